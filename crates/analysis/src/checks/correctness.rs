@@ -9,7 +9,7 @@ use fwit_run_file::verification::{
 };
 
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-use super::requests::counts_for_operation_kind;
+use super::counts::counts_for_operation_kind;
 use super::{CheckKind, CheckStatus, StatusAndDetail};
 
 /// The checks that fail on a single violation.

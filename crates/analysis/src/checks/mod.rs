@@ -5,15 +5,23 @@
 //!
 //! cli/tests/cli/checks.rs tests every command against every kind of broken server.
 
+mod capacity;
 mod cleanup;
 mod correctness;
+mod counts;
+mod default_name;
+mod error_thresholds;
 mod events;
 mod faults;
 mod flows;
+mod frequent_error;
+mod inferred;
 mod load;
 mod login;
 mod nodes;
+mod operations;
 mod planned;
+mod reads;
 mod redirects;
 mod requests;
 mod revocation;
@@ -24,9 +32,10 @@ pub use fwit_run_file::checks::{Check, CheckKind, CheckStatus, CheckWaiver, over
 use fwit_run_file::format::RunFile;
 use fwit_run_file::health::ThresholdResult;
 
+pub use self::default_name::check_with_default_name;
 use self::faults::evaluate_fault_injection;
 use self::load::evaluate_load_completed;
-pub use self::planned::{check_with_default_name, planned_checks};
+pub use self::planned::planned_checks;
 pub(crate) use self::redirects::describe_common_page;
 
 /// A status, and the evidence for it.
@@ -35,7 +44,7 @@ type StatusAndDetail = (CheckStatus, String);
 /// The checks that were planned for this run, with their results. Failed faults come first.
 pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
     let mut checks = if file.checks.is_empty() {
-        planned::infer_checks_from_evidence(file)
+        inferred::infer_checks_from_evidence(file)
     } else {
         file.checks.clone()
     };
@@ -86,16 +95,16 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
         CheckKind::Revocation => revocation::evaluate_revocations(file),
         CheckKind::Cleanup => file.cleanup.as_ref().map(cleanup::evaluate_cleanup),
         CheckKind::Requests => Some(requests::evaluate_error_share(file)),
-        CheckKind::Operations => Some(requests::evaluate_failing_operations(file)),
+        CheckKind::Operations => Some(operations::evaluate_failing_operations(file)),
         CheckKind::Nodes => Some(nodes::evaluate_failing_nodes(file)),
         CheckKind::Redirects => redirects::evaluate_redirects(file),
-        CheckKind::ReadsReturnValues => Some(requests::evaluate_reads_return_values(file)),
+        CheckKind::ReadsReturnValues => Some(reads::evaluate_reads_return_values(file)),
         CheckKind::EventsDelivered => Some(events::evaluate_event_delivery(&file.subscribers)),
         CheckKind::Threshold => {
             file.thresholds.iter().find(|t| t.text == check.name).map(evaluate_threshold)
         }
         CheckKind::CapacityLimit => {
-            file.capacity.as_ref().and_then(requests::evaluate_any_rate_met_limit)
+            file.capacity.as_ref().and_then(capacity::evaluate_any_rate_met_limit)
         }
         kind if kind.is_correctness() => correctness::evaluate_correctness_check(kind, file),
         _ => return check,

@@ -3,19 +3,30 @@
 
 use std::collections::BTreeMap;
 
+use fwit_plan::json;
+use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::plan::settings::set_value_at_path;
 use serde_json::Value;
+
+use super::format::{ExperimentFile, VariantSpec};
 
 /// Fields that variants can't change: the experiment sets them itself, or changes would make the
 /// variants incomparable.
 pub(super) const FIXED_PLAN_PATHS: [&str; 6] =
     ["format", "version", "seed", "load.warmup_s", "load.duration_s", "verify"];
 
-/// Sets fields in a plan file's JSON. Returns a (path, message) for each path that cannot be set.
+/// A change that cannot be applied.
+#[derive(Debug)]
+pub(super) struct InvalidChange {
+    pub path: String,
+    pub message: String,
+}
+
+/// Sets fields in a plan file's JSON.
 pub(super) fn apply_changes_and_list_problems(
     plan: &mut Value,
     changes: &BTreeMap<String, Value>,
-) -> Vec<(String, String)> {
+) -> Vec<InvalidChange> {
     let mut problems = Vec::new();
     for (path, value) in changes {
         let problem = if FIXED_PLAN_PATHS.iter().any(|f| path == f) {
@@ -23,9 +34,19 @@ pub(super) fn apply_changes_and_list_problems(
         } else {
             set_value_at_path(plan, path, value).err()
         };
-        problems.extend(problem.map(|message| (path.clone(), message)));
+        problems.extend(problem.map(|message| InvalidChange { path: path.clone(), message }));
     }
     problems
+}
+
+impl ExperimentFile {
+    /// The base plan with a variant's changes; `None` if the result is not a plan file.
+    pub fn variant_plan(&self, variant: &VariantSpec) -> Option<PlanFile> {
+        let mut plan = json::parse_json(json::to_compact_string(&self.base).as_bytes()).ok()?;
+        // Validation reports the paths that cannot be set.
+        apply_changes_and_list_problems(&mut plan, &variant.changes);
+        json::from_value(&plan).ok()
+    }
 }
 
 #[cfg(test)]

@@ -1,19 +1,20 @@
 //! The estimator of an experiment: it tests the chosen metrics of two variants pair by pair.
 
+mod redundancy;
+
 use fwit_quantities::sample::Measure;
 use fwit_quantities::sides::Sides;
 use fwit_stats::error::StatsError;
 
+use self::redundancy::is_redundant;
 use super::format::{ExperimentFile, MetricComparison};
 use super::metrics::{OperationGroup, PeriodMetricSelector, PeriodMetrics, primary_metrics};
 use super::model::min_pairs_for_significance;
 use super::paired::{PairTests, PairedValues, TestedMetric};
 use super::pooled_tails::{VariantPeriods, test_pooled_tails};
+use super::tested_evidence::{build_evidence, report_without_gate};
 use crate::judgement::metric_choice::for_operations_of_pairs;
-use crate::judgement::{
-    Certainty, ChosenMetric, Estimate, Evidence, EvidenceBuilder, Metric, Policy, Role, RunProfile,
-    Statistic, judge,
-};
+use crate::judgement::{ChosenMetric, Evidence, EvidenceBuilder, Role, RunProfile, Statistic};
 
 pub(super) struct PairEstimator<'a> {
     file: &'a ExperimentFile,
@@ -51,7 +52,7 @@ impl<'a> PairEstimator<'a> {
         variants: Sides<VariantPeriods<'a>>,
         measure: Measure,
     ) -> PairEstimator<'a> {
-        let is_native = file.is_native();
+        let is_native = crate::environment::is_native(&file.environment);
         let profiles = variants.map(|variant| {
             let periods = variant.records.iter().zip(variant.metrics);
             periods
@@ -187,60 +188,4 @@ impl<'a> PairEstimator<'a> {
         }
         Ok(report_without_gate(tests, &self.builder(), tested))
     }
-}
-
-/// Gives each test its estimate with the objections, and the order of the evidence.
-pub(super) fn build_evidence(
-    builder: &EvidenceBuilder,
-    chosen: &[ChosenMetric],
-    tested: &mut Vec<TestedMetric>,
-) -> Evidence {
-    let mut unused = std::mem::take(tested);
-    let evidence = builder.build(chosen, |metric: &Metric| {
-        let found =
-            unused.remove(unused.iter().position(|tested| tested.estimate.metric == *metric)?);
-        let estimate = found.estimate.clone();
-        tested.push(found);
-        Some(estimate)
-    });
-    for (tested, estimate) in tested.iter_mut().zip(&evidence.estimates) {
-        tested.estimate = estimate.clone();
-    }
-    evidence
-}
-
-pub(super) fn choose_all(tested: &[TestedMetric]) -> Vec<ChosenMetric> {
-    tested.iter().map(|tested| tested.estimate.metric.clone().into()).collect()
-}
-
-pub(super) fn report_without_gate(
-    tests: &PairTests,
-    builder: &EvidenceBuilder,
-    mut tested: Vec<TestedMetric>,
-) -> Vec<MetricComparison> {
-    let judgement =
-        judge(build_evidence(builder, &choose_all(&tested), &mut tested), Policy::Report);
-    tested
-        .iter()
-        .zip(judgement.metrics)
-        .map(|(tested, judged)| tests.report(tested, judged.verdict))
-        .collect()
-}
-
-/// Whether `estimate` is that of a supplementary `choice`, and adds nothing to the primary metrics.
-fn is_redundant(choice: &ChosenMetric, estimate: &Estimate, primaries: &[TestedMetric]) -> bool {
-    choice.role == Role::Supplementary
-        && estimate.metric == choice.metric
-        && primaries.iter().any(|primary| shows_the_same(&primary.estimate, estimate))
-}
-
-/// Whether the change of reads or writes already shows that of an operation.
-fn shows_the_same(primary: &Estimate, operation: &Estimate) -> bool {
-    let is_as_certain =
-        [Certainty::BeyondNoise, operation.certainty()].contains(&primary.certainty());
-    primary.metric.statistic == operation.metric.statistic
-        && primary.looks_better() == operation.looks_better()
-        && primary.size() > primary.metric.log_margin()
-        && 2.0 * primary.size() > operation.size()
-        && is_as_certain
 }

@@ -5,12 +5,16 @@
 
 mod benchmark;
 mod comparison;
+mod margins;
+mod setup;
+mod unit;
+mod verdict;
+mod version;
 
 use std::collections::BTreeMap;
 
-use fwit_plan::json;
 use fwit_plan::plan::serialization::PlanFile;
-use fwit_run_file::format::{BASE_RUN_VERSION, RunFile};
+use fwit_run_file::format::RunFile;
 use fwit_run_file::labels::UserLabels;
 use fwit_run_file::timeline::RunEndReason;
 use serde::{Deserialize, Serialize};
@@ -20,19 +24,16 @@ pub use self::benchmark::{
     BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults,
 };
 pub use self::comparison::{
-    AbsoluteDifference, MetricComparison, MetricUnit, PeriodCounts, ReportedVerdict,
-    VariantComparison, VariantPercentileRatio,
+    AbsoluteDifference, MetricComparison, PeriodCounts, VariantComparison, VariantPercentileRatio,
 };
-use crate::judgement::Statistic;
+pub use self::margins::MetricMargins;
+pub use self::unit::MetricUnit;
+pub use self::verdict::ReportedVerdict;
+use self::version::BASE_VERSION;
+pub use self::version::EXPERIMENT_FORMAT_VERSION;
 
-/// The newest version of the file format.
-pub const EXPERIMENT_FORMAT_VERSION: u32 = 5;
-/// The version for newer plans and benchmarks.
-const NEW_PLAN_VERSION: u32 = 4;
-/// The version written for files that use no later feature, so that earlier releases can read them.
-pub(super) const BASE_VERSION: u32 = 3;
-/// Maximum number of benchmark metrics in the base version.
-const MAX_METRICS_IN_BASE_VERSION: usize = 32;
+/// The `format` of every experiment file.
+pub(super) const FORMAT_NAME: &str = "fwit-experiment";
 
 /// An experiment, in the format of its file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -99,57 +100,6 @@ pub struct ExperimentFile {
     pub benchmark: Option<BenchmarkResults>,
 }
 
-impl ExperimentFile {
-    /// Its settings as a file to edit and start. After a run, the order of the periods is drawn anew.
-    pub fn to_setup_json(&self) -> String {
-        const SETTINGS: [&str; 9] =
-            ["format", "version", "name", "labels", "seed", "base", "arms", "design", "margins"];
-        let mut file = ExperimentFile { periods: Vec::new(), ..self.clone() };
-        if self.ended.is_some() {
-            file.design.order.clear();
-            file.labels = UserLabels::default();
-        }
-        let mut json = serde_json::to_value(file).unwrap_or_default();
-        if let Some(fields) = json.as_object_mut() {
-            fields.retain(|name, _| SETTINGS.contains(&name.as_str()));
-        }
-        fwit_plan::json::to_pretty_string(&json)
-    }
-
-    /// Sets the lowest version that supports everything in this file. Version 4 adds plans of
-    /// version 2, and benchmarks with zeros, absent values, or more than 32 metrics.
-    pub fn set_required_version(&mut self) {
-        self.base.version = self.base.min_format_version();
-        let plans = self.variants.iter().filter_map(|variant| self.variant_plan(variant));
-        let plan_version =
-            plans.map(|plan| plan.min_format_version()).fold(self.base.version, u32::max);
-        let has_new_plan = plan_version > 1;
-        let has_new_benchmark = self.benchmark.as_ref().is_some_and(|benchmark| {
-            let measured = benchmark.periods.iter().filter(|period| period.failure.is_none());
-            let mut values = measured.flat_map(|period| &period.values);
-            benchmark.metrics.len() > MAX_METRICS_IN_BASE_VERSION
-                || values.any(|value| value.is_none_or(|value| value == 0.0))
-        });
-        let has_new_run = self.periods.iter().any(|period| period.run.version > BASE_RUN_VERSION);
-        self.version = if has_new_run
-            || plan_version >= fwit_plan::plan::serialization::IDENTITIES_PLAN_VERSION
-        {
-            EXPERIMENT_FORMAT_VERSION
-        } else if has_new_plan || has_new_benchmark {
-            NEW_PLAN_VERSION
-        } else {
-            BASE_VERSION
-        };
-    }
-
-    /// The base plan with a variant's changes; `None` if the result is not a plan file.
-    pub fn variant_plan(&self, variant: &VariantSpec) -> Option<PlanFile> {
-        let mut plan = json::parse_json(json::to_compact_string(&self.base).as_bytes()).ok()?;
-        super::apply_changes::apply_changes_and_list_problems(&mut plan, &variant.changes);
-        json::from_value(&plan).ok()
-    }
-}
-
 /// One of `arms`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -193,23 +143,6 @@ impl Default for ExperimentDesign {
     }
 }
 
-/// `margins`: for each metric, the smallest ratio that matters, minus 1.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct MetricMargins {
-    pub throughput: f64,
-    pub p50: f64,
-    pub p90: f64,
-    pub p99: f64,
-}
-
-impl Default for MetricMargins {
-    fn default() -> Self {
-        let [p50, p90, p99] = [0.5, 0.9, 0.99].map(|p| Statistic::Percentile(p).default_margin());
-        MetricMargins { throughput: Statistic::Throughput.default_margin(), p50, p90, p99 }
-    }
-}
-
 /// One of `periods`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -232,7 +165,7 @@ pub struct PeriodRecord {
 }
 
 fn default_format_name() -> String {
-    "fwit-experiment".into()
+    FORMAT_NAME.into()
 }
 
 fn default_version() -> u32 {

@@ -27,23 +27,25 @@ mod metric_text;
 mod metrics;
 mod model;
 mod name;
+mod outcome;
 mod outlier_detection;
 mod overall;
 mod paired;
+mod period;
 mod pooled_tails;
 mod read;
 mod responses;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;
 mod sequence;
+mod tested_evidence;
 mod together;
 mod validate;
 pub mod view;
 
-pub use self::assemble::ExperimentOutcome;
 pub use crate::judgement::OverallVerdict;
 pub use analyze::analyze_experiment;
-pub use assemble::{ExperimentMetadata, PeriodId, assemble_experiment_result, period_from_run};
+pub use assemble::{ExperimentMetadata, assemble_experiment_result};
 pub use combine::combine_experiments;
 pub use compare::{VariantComparisons, compare_variants_with_first};
 pub use extend::extend_experiment;
@@ -55,6 +57,8 @@ pub use model::{
     default_experiment_file, min_pairs_for_period_order, min_pairs_for_significance,
     stickiness_experiment,
 };
+pub use outcome::ExperimentOutcome;
+pub use period::{PeriodId, period_from_run};
 pub use read::{ExperimentReadError, read_and_analyze_experiment, read_experiment};
 pub use sequence::{ExperimentEvent, ExperimentStartingPoint, run_periods_in_order};
 pub use together::analyze_experiments_together;

@@ -1,10 +1,11 @@
 //! An experiment that can be run.
 
 mod defaults;
+mod inputs;
+mod limits;
 mod min_pairs;
 mod stickiness;
 
-use fwit_plan::data::{RunInputs, SuppliedInputs};
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
 use fwit_stats::design::draw_variant_order_for_pair;
@@ -12,19 +13,11 @@ use fwit_stats::random::RandomStream;
 
 pub use self::defaults::default_experiment_file;
 pub(super) use self::defaults::template_design;
+pub use self::limits::{MAX_PAIRS, MAX_VARIANTS, PERIOD_RANGE_S, PILOT_PAIRS};
 pub use self::min_pairs::{min_pairs_for_period_order, min_pairs_for_significance};
 pub use self::stickiness::{STICKINESS_PATHS, stickiness_experiment};
-use super::format::{ExperimentFile, MetricMargins};
-use crate::judgement::Statistic;
+use super::format::ExperimentFile;
 
-/// The smallest number of pairs of an experiment: a pilot, which shows how many are needed.
-pub const PILOT_PAIRS: u32 = 2;
-/// The smallest number of pairs that gives a 95 % confidence interval.
-pub const MIN_PAIRS: u32 = 6;
-pub const MAX_PAIRS: u32 = 200;
-pub const PERIOD_RANGE_S: std::ops::RangeInclusive<f64> = 2.0..=3_600.0;
-pub const MAX_VARIANTS: usize = 8;
-pub const PRIMARY_METRIC_COUNT: usize = 5;
 /// The time that a period takes beyond its length, for connections and last events, µs.
 const PERIOD_OVERHEAD_US: u64 = 1_000_000;
 
@@ -52,23 +45,6 @@ impl Experiment {
         self.variants.iter().map(|variant| &variant.plan).collect()
     }
 
-    /// Reads the data files of all variants, and records them in the base plan.
-    ///
-    /// # Errors
-    /// As for [`RunInputs::load`].
-    pub fn load_inputs(&mut self, supplied: SuppliedInputs) -> Result<RunInputs, String> {
-        let protocols: Vec<_> =
-            self.variants.iter().map(|variant| &*variant.plan.cluster.protocol).collect();
-        let inputs = RunInputs::load(&protocols, supplied)?;
-        // An entry would make a variant invalid whose protocol does not use the file.
-        if let Some(first) =
-            protocols.first().filter(|first| protocols.iter().all(|other| other == *first))
-        {
-            inputs.describe_files(first, &mut self.file.base.data);
-        }
-        Ok(inputs)
-    }
-
     pub fn pair_count(&self) -> usize {
         self.order.len()
     }
@@ -77,8 +53,7 @@ impl Experiment {
         Micros::from_secs(self.file.design.period_s)
     }
 
-    /// Estimated duration: the periods, plus a second each for connections and last
-    /// events.
+    /// Estimated duration: the periods, each with its overhead.
     pub fn estimated_duration(&self) -> Micros {
         self.estimated_duration_of(self.pair_count() * self.variants.len())
     }
@@ -98,30 +73,13 @@ impl Experiment {
 
     /// The seed of both variants of a pair. It is below 2^53, so that JavaScript can represent it.
     pub fn pair_seed(&self, pair: usize) -> u64 {
-        RandomStream::new(self.file.seed, "experiment-pair", pair as u64).next_u64() >> 11
+        RandomStream::new(self.file.seed, "experiment-pair", pair as u64).next_u64()
+            >> (u64::BITS - f64::MANTISSA_DIGITS)
     }
 
     pub fn period_plan(&self, variant: usize, pair: usize) -> Option<Plan> {
         let mut plan = self.variants.get(variant)?.plan.clone();
         plan.seed = self.pair_seed(pair);
         Some(plan)
-    }
-}
-
-impl ExperimentFile {
-    /// Whether the load was sent without a browser.
-    pub(super) fn is_native(&self) -> bool {
-        crate::environment::is_native(&self.environment)
-    }
-}
-
-impl MetricMargins {
-    pub(super) fn margin_of(&self, statistic: Statistic) -> f64 {
-        match statistic {
-            Statistic::Percentile(percentile) if percentile <= 0.5 => self.p50,
-            Statistic::Percentile(percentile) if percentile <= 0.95 => self.p90,
-            Statistic::Percentile(_) => self.p99,
-            _ => self.throughput,
-        }
     }
 }

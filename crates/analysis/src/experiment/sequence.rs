@@ -1,16 +1,21 @@
 //! Runs an experiment's periods in order. Every completed period is included in the result. The
 //! caller provides the function that runs a single period.
 
+mod interim;
+mod pending;
+
 use std::fmt::Display;
 
 use fwit_quantities::units::Micros;
 use fwit_run_file::timeline::RunEndReason;
 
-use super::assemble::{ExperimentOutcome, PeriodId};
-use super::compare;
-use super::format::{ExperimentFile, PeriodRecord};
+use self::interim::{interim_verdicts, is_stop_metric_decided};
+use self::pending::{PendingPair, list_pending_pairs};
+use super::format::PeriodRecord;
 use super::model::Experiment;
-use super::view::{ExperimentProgress, InterimVerdict, ReportedVerdict, VariantComparison};
+use super::outcome::ExperimentOutcome;
+use super::period::PeriodId;
+use super::view::ExperimentProgress;
 use crate::run::view::LiveSnapshot;
 
 /// An event during an experiment.
@@ -115,54 +120,4 @@ pub async fn run_periods_in_order<E: Display>(
         }
     }
     Ok(outcome)
-}
-
-#[derive(Clone, Copy)]
-struct PendingPair {
-    pair: usize,
-    /// From 1.
-    attempt: u32,
-}
-
-/// The pairs without a complete attempt. Older files may have excluded periods, and pairs of which
-/// only a part was run.
-fn list_pending_pairs(experiment: &Experiment, finished: &[PeriodRecord]) -> Vec<PendingPair> {
-    let mut pending = Vec::new();
-    for pair in 0..experiment.pair_count() {
-        let periods = || finished.iter().filter(|period| period.pair as usize == pair);
-        let is_complete = |attempt: u32| {
-            let valid =
-                periods().filter(|period| period.attempt == attempt && period.invalid.is_none());
-            valid.count() == experiment.variants.len()
-        };
-        let last_attempt = periods().map(|period| period.attempt).max().unwrap_or(0);
-        if !(1..=last_attempt).any(is_complete) {
-            pending.push(PendingPair { pair, attempt: last_attempt + 1 });
-        }
-    }
-    pending
-}
-
-/// Verdicts on the pairs so far. They are based only on e-values, so they are valid at any time.
-fn interim_verdicts(file: &ExperimentFile) -> Vec<InterimVerdict> {
-    let Ok(compared) = compare::interim_primary_comparisons(file) else { return Vec::new() };
-    let verdicts_of = |c: &VariantComparison| -> Vec<InterimVerdict> {
-        c.primaries
-            .iter()
-            .map(|m| InterimVerdict {
-                metric: m.name.clone(),
-                variant: c.variant,
-                verdict: m.verdict,
-                description: m.text.clone(),
-            })
-            .collect()
-    };
-    compared.iter().flat_map(verdicts_of).collect()
-}
-
-/// Whether the metric in `stop_when_decided` is decided in every comparison.
-fn is_stop_metric_decided(experiment: &Experiment, verdicts: &[InterimVerdict]) -> bool {
-    let Some(metric) = &experiment.file.design.stop_when_decided else { return false };
-    let mut matching = verdicts.iter().filter(|c| c.metric == *metric).peekable();
-    matching.peek().is_some() && matching.all(|c| c.verdict != ReportedVerdict::Inconclusive)
 }

@@ -8,11 +8,12 @@ use fwit_stats::metric_family::InferenceDesign;
 use fwit_stats::randomization::RandomizationTest;
 
 use super::{VariantComparisons, compared_measure};
-use crate::experiment::evidence::{paired_values, report_without_gate};
+use crate::experiment::evidence::paired_values;
 use crate::experiment::format::{ExperimentFile, MetricComparison};
 use crate::experiment::metric_text::VariantNames;
 use crate::experiment::metrics::primary_metrics;
 use crate::experiment::paired::PairTests;
+use crate::experiment::tested_evidence::report_without_gate;
 use crate::judgement::EvidenceBuilder;
 
 /// The primary metrics, over the periods of the first variant and those of `variant`.

@@ -3,7 +3,8 @@
 use fwit_quantities::sides::Sides;
 use serde::{Deserialize, Serialize};
 
-use super::comparison::{MetricUnit, PeriodCounts};
+use super::comparison::PeriodCounts;
+use super::unit::MetricUnit;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct BenchmarkResults {

@@ -1,77 +1,10 @@
 //! The `comparisons` of an experiment's file: the results that fwit computes from the periods.
 
-use fwit_quantities::ratio::ChangeWording;
 use fwit_quantities::sides::Sides;
-use fwit_quantities::units::{Micros, format_three_significant_digits};
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum MetricUnit {
-    /// Successful requests per second.
-    PerSecond,
-    /// Microseconds.
-    Micros,
-    /// Any other benchmark metric.
-    Plain,
-}
-
-impl MetricUnit {
-    /// A value with this unit.
-    pub fn format(self, value: f64) -> String {
-        match self {
-            Self::PerSecond => format!("{}/s", format_three_significant_digits(value)),
-            Self::Micros if value > 0.0 && value < 1.0 => {
-                format!("{} ns", format_three_significant_digits(value * 1e3))
-            }
-            Self::Micros => Micros(value.round() as u64).to_string(),
-            Self::Plain => format_three_significant_digits(value),
-        }
-    }
-
-    /// A difference with this unit, with its sign.
-    pub fn format_signed(self, value: f64) -> String {
-        format!("{}{}", if value < 0.0 { "−" } else { "+" }, self.format(value.abs()))
-    }
-
-    /// The wording for a change in a value of this unit.
-    pub fn ratio_wording(self) -> ChangeWording {
-        if self == Self::Micros { ChangeWording::Latency } else { ChangeWording::Magnitude }
-    }
-}
-
-/// One of the five fixed verdicts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ReportedVerdict {
-    /// B differs from A by more than the margin.
-    Different,
-    /// There is a difference, but it may be smaller or larger than the margin.
-    DifferentMarginOpen,
-    /// There is a difference, and it is smaller than the margin.
-    SmallerThanMargin,
-    /// Equivalent within the margin.
-    NoRelevantDifference,
-    /// There are not enough pairs yet, or they vary too much.
-    Inconclusive,
-}
-
-impl ReportedVerdict {
-    /// Whether it means that there is a difference, of any size.
-    pub fn is_difference(self) -> bool {
-        !matches!(self, ReportedVerdict::NoRelevantDifference | ReportedVerdict::Inconclusive)
-    }
-
-    pub fn label(self) -> &'static str {
-        match self {
-            ReportedVerdict::Different => "different",
-            ReportedVerdict::DifferentMarginOpen => "different, margin open",
-            ReportedVerdict::SmallerThanMargin => "different, smaller than the margin",
-            ReportedVerdict::NoRelevantDifference => "no relevant difference",
-            ReportedVerdict::Inconclusive => "inconclusive",
-        }
-    }
-}
+use super::unit::MetricUnit;
+use super::verdict::ReportedVerdict;
 
 /// The comparison of one metric between two variants.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -3,10 +3,11 @@
 use super::PeriodMetrics;
 use super::operation_group::OperationGroup;
 use crate::experiment::format::MetricMargins;
-use crate::experiment::model::PRIMARY_METRIC_COUNT;
 use crate::experiment::view::MetricUnit;
 use crate::judgement::{Metric, Scope, Statistic};
 use crate::run::columns::percentile_name;
+
+const PRIMARY_METRIC_COUNT: usize = 5;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::experiment) enum PeriodMetricSelector {

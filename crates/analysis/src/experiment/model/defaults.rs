@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::serialization::to_plan_file;
 
-use crate::experiment::format::{ExperimentDesign, ExperimentFile, MetricMargins, VariantSpec};
+use crate::experiment::format::{
+    ExperimentDesign, ExperimentFile, FORMAT_NAME, MetricMargins, VariantSpec,
+};
 
 /// An experiment with the default design and this base plan.
 pub fn default_experiment_file(
@@ -15,7 +17,7 @@ pub fn default_experiment_file(
 ) -> ExperimentFile {
     let mut file = ExperimentFile {
         cleanup: None,
-        format: "fwit-experiment".into(),
+        format: FORMAT_NAME.into(),
         version: crate::experiment::format::EXPERIMENT_FORMAT_VERSION,
         id: String::new(),
         name: name.into(),

@@ -3,7 +3,7 @@
 use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 use fwit_stats::randomization::smallest_attainable_p;
 
-use super::MIN_PAIRS;
+use super::limits::MIN_PAIRS;
 
 /// The smallest number of pairs that can show a significant difference with this number of
 /// variants: the smallest possible p-value, times the number of comparisons, must be at most 0.05.

@@ -6,7 +6,7 @@ use fwit_quantities::units::Micros;
 use serde_json::Value;
 
 use super::Problems;
-use crate::experiment::apply_changes::apply_changes_and_list_problems;
+use crate::experiment::apply_changes::{InvalidChange, apply_changes_and_list_problems};
 use crate::experiment::format::{ExperimentFile, VariantSpec};
 use crate::experiment::model::{ExperimentVariant, MAX_VARIANTS};
 
@@ -46,7 +46,7 @@ fn build_variant_plan(
 ) -> Option<Plan> {
     let invalid_changes = apply_changes_and_list_problems(&mut json, &variant.changes);
     let are_changes_valid = invalid_changes.is_empty();
-    for (path, message) in invalid_changes {
+    for InvalidChange { path, message } in invalid_changes {
         problems.add(&path, message);
     }
     let plan_file = match fwit_plan::json::from_value::<PlanFile>(&json) {

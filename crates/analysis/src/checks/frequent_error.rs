@@ -1,0 +1,22 @@
+//! Names the most frequent error in the detail of a check.
+
+use fwit_run_file::format::RunFile;
+
+/// The node that an imported run stores if the other tool's file names none.
+const UNNAMED_NODE: &str = "unknown";
+
+/// `, most often “HTTP 500” at n1`, for the errors of these operations.
+pub(super) fn describe_most_frequent_error(
+    file: &RunFile,
+    is_included: impl Fn(&str) -> bool,
+) -> String {
+    let groups = file.errors.iter().filter(|group| is_included(&group.op));
+    let most_frequent = groups.max_by_key(|group| group.count);
+    let Some(group) = most_frequent.filter(|group| !group.is_unexplained()) else {
+        return String::new();
+    };
+    match group.failing_node().as_str() {
+        UNNAMED_NODE => format!(", most often “{}”", group.text),
+        node => format!(", most often “{}” at {node}", group.text),
+    }
+}
