@@ -1,44 +1,27 @@
 //! Bounds the error that the load generator itself adds to a figure. docs/reference/latency.md
 //! describes the rules for users, and `cargo xtask prove delays` checks them.
 
-use fwit_quantities::sides::Sides;
-use fwit_run_file::format::RunFile;
-use fwit_run_file::warning::WarningKind;
-use serde::{Deserialize, Serialize};
+mod profile;
 
+use fwit_quantities::sides::Sides;
+use serde::Serialize;
+
+use self::profile::SharedDelay;
+pub use self::profile::{GeneratorProfile, LoadGenerator};
 use super::metric::Metric;
-use super::statistic::{Scope, Statistic};
-use crate::run::view::{LatencyBreakdown, Measure};
+use super::statistic::Statistic;
+use crate::run::view::Measure;
 
 /// Even an idle browser delays a request by up to this, µs. What both sides share of it belongs to
 /// the instrument, and can't reverse a direction.
 const IDLE_BROWSER_DELAY_US: f64 = 5_000.0;
 /// The same for the p99 of its timers' lateness, µs.
 const IDLE_BROWSER_STALL_US: f64 = 10_000.0;
-/// Without the browser's own timing of requests, their delay is estimated as this many µs plus this
-/// multiple of the timers' mean lateness. A request passes between threads four times.
-const ASSUMED_BROWSER_DELAY_US: f64 = 2_000.0;
-const THREAD_HANDOVERS: f64 = 4.0;
-/// The mean and the p99 of a native timer's lateness on an idle machine, µs. They come from the
-/// timers' resolution, and delay no response.
-const NATIVE_TIMER_RESOLUTION_US: [f64; 2] = [1_200.0, 2_000.0];
-/// Redirects affect a percentile if they are more than this share of the requests above it.
-const MIN_REDIRECTED_SHARE: f64 = 0.2;
 /// Stalls that affect few requests can exceed a median. So at most this share of a native figure
 /// counts as delay.
 const MAX_NATIVE_DELAY_SHARE: f64 = 0.9;
 /// Two sides have had the same connection limit if their requests in flight differ by less.
 const SAME_CONCURRENCY_FACTOR: f64 = 1.15;
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum LoadGenerator {
-    Browser,
-    /// The native engine, or a simulation.
-    Native,
-    /// Its delay is unknown.
-    #[default]
-    OtherTool,
-}
 
 /// The released names for why a browser left a figure undecided.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -49,124 +32,23 @@ pub enum BrowserLimit {
     TooSmall,
 }
 
-/// What a run shows of its load generator.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct GeneratorProfile {
-    kind: LoadGenerator,
-    /// Of a typical hop, µs.
-    delay_us: f64,
-    /// What the slowest requests may have in addition, µs.
-    stall_us: f64,
-    /// Whether the page's clock has timed the requests, so that all latencies include the browser.
-    uses_page_clock: bool,
-    /// In a closed load, the mean time from one request of a client to its next, µs.
-    cycle_us: Option<f64>,
-    /// Only the scopes that have redirected requests.
-    redirected_shares: Vec<(Scope, f64)>,
-    has_waited_for_connections: bool,
-    /// The mean of that wait, µs.
-    connection_wait_us: f64,
-    in_flight: f64,
-    was_busy: bool,
-}
-
-impl GeneratorProfile {
-    /// `parts` are those of all requests.
-    pub(super) fn new(
-        file: &RunFile,
-        kind: LoadGenerator,
-        parts: Option<LatencyBreakdown>,
-        rate_per_s: f64,
-        redirected_shares: Vec<(Scope, f64)>,
-    ) -> GeneratorProfile {
-        if kind == LoadGenerator::OtherTool || file.capacity.is_some() {
-            return GeneratorProfile::default();
-        }
-        let [mean_lateness_us, p99_lateness_us] =
-            file.health.own_delay_us.unwrap_or_default().map(|us| us as f64);
-        let uses_page_clock = file.time_sources.page_clock > file.time_sources.wire;
-        let (delay_us, stall_us) = match (kind, parts.filter(|_| !uses_page_clock)) {
-            (LoadGenerator::Browser, Some(parts)) => {
-                (parts.browser_us + parts.page_us, p99_lateness_us)
-            }
-            (LoadGenerator::Browser, None) => {
-                (ASSUMED_BROWSER_DELAY_US + THREAD_HANDOVERS * mean_lateness_us, p99_lateness_us)
-            }
-            _ => {
-                let [mean_us, p99_us] = NATIVE_TIMER_RESOLUTION_US;
-                let delay_us = (mean_lateness_us - mean_us).max(0.0);
-                (delay_us, (p99_lateness_us - p99_us - delay_us).max(0.0))
-            }
-        };
-        let has_waited_for_connections =
-            file.health.warning(WarningKind::ConnectionLimit).is_some();
-        let wait = parts.filter(|_| has_waited_for_connections);
-        let is_closed = !file.plan.load.is_open() && rate_per_s > 0.0;
-        GeneratorProfile {
-            kind,
-            delay_us,
-            stall_us,
-            uses_page_clock,
-            cycle_us: is_closed.then(|| 1e6 * f64::from(file.plan.load.clients) / rate_per_s),
-            redirected_shares,
-            has_waited_for_connections,
-            connection_wait_us: wait.map_or(0.0, |parts| parts.wait_us),
-            in_flight: file.concurrency.effective,
-            was_busy: file.health.was_busy(),
-        }
-    }
-
-    pub fn kind(&self) -> LoadGenerator {
-        self.kind
-    }
-
-    /// The most that it has added to a median cluster latency, µs.
-    pub fn median_error_us(&self, scope: Scope) -> f64 {
-        let median = Metric::new(Statistic::Percentile(0.5), scope);
-        self.error_us(&median, Measure::Cluster, SharedDelay::default())
-    }
-
-    /// The most that the generator has added to a latency, or to a client's cycle, µs. `shared` is
-    /// left out.
-    fn error_us(&self, metric: &Metric, measure: Measure, shared: SharedDelay) -> f64 {
-        let stall_us = if metric.is_tail() { self.stall_us - shared.stall_us } else { 0.0 };
-        let delay_us = (self.delay_us - shared.delay_us).max(0.0);
-        let includes_client = measure == Measure::Response || !metric.is_latency();
-        let wait_us = if includes_client { self.connection_wait_us } else { 0.0 };
-        if self.kind != LoadGenerator::Browser {
-            return wait_us + delay_us + stall_us;
-        }
-        // The network's own times leave out the browser's queue and the page. They still include the
-        // delays of its network process, which are at most as long.
-        let factor = if self.uses_page_clock || includes_client { 2.0 } else { 1.0 };
-        // A browser reports only when a redirect began and ended.
-        let has_redirects =
-            matches!(measure, Measure::Cluster | Measure::Response) && self.is_redirected(metric);
-        let redirect_us = if has_redirects { self.delay_us } else { 0.0 };
-        wait_us + factor * (delay_us + redirect_us) + stall_us.max(0.0)
-    }
-
-    fn is_redirected(&self, metric: &Metric) -> bool {
-        let share_above =
-            if let Statistic::Percentile(p) = metric.statistic { 1.0 - p } else { 0.5 };
-        // In a closed load, the rate of one operation depends on all others.
-        let scope = if metric.is_latency() { &metric.scope } else { &Scope::All };
-        let mut shares = self.redirected_shares.iter();
-        shares.any(|(known, share)| known == scope && *share > MIN_REDIRECTED_SHARE * share_above)
-    }
-}
-
-/// What an idle browser adds to both sides.
-#[derive(Clone, Copy, Default)]
-struct SharedDelay {
-    delay_us: f64,
-    stall_us: f64,
-}
-
 type Side<'a> = &'a [&'a GeneratorProfile];
 
 fn mean_of(side: Side, value_of: impl Fn(&GeneratorProfile) -> f64) -> f64 {
     side.iter().map(|profile| value_of(profile)).sum::<f64>() / side.len().max(1) as f64
+}
+
+fn shared_delay(baseline: Side, candidate: Side) -> SharedDelay {
+    let lower_of = |value_of: fn(&GeneratorProfile) -> f64, limit: f64| {
+        let of_browser = |run: &GeneratorProfile| {
+            if run.kind == LoadGenerator::Browser { value_of(run) } else { 0.0 }
+        };
+        mean_of(baseline, of_browser).min(mean_of(candidate, of_browser)).min(limit)
+    };
+    SharedDelay {
+        delay_us: lower_of(|run| run.delay_us, IDLE_BROWSER_DELAY_US),
+        stall_us: lower_of(|run| run.stall_us, IDLE_BROWSER_STALL_US),
+    }
 }
 
 /// Whether clients waited for connections, unless the other side had no more requests in flight for
@@ -209,16 +91,7 @@ impl GeneratorError {
         if !is_throughput && (!metric.is_latency() || measure == Measure::Wait) {
             return GeneratorError::default();
         }
-        let lower_of = |value_of: fn(&GeneratorProfile) -> f64, limit: f64| {
-            let of_browser = |run: &GeneratorProfile| {
-                if run.kind == LoadGenerator::Browser { value_of(run) } else { 0.0 }
-            };
-            mean_of(baseline, of_browser).min(mean_of(candidate, of_browser)).min(limit)
-        };
-        let shared = SharedDelay {
-            delay_us: lower_of(|run| run.delay_us, IDLE_BROWSER_DELAY_US),
-            stall_us: lower_of(|run| run.stall_us, IDLE_BROWSER_STALL_US),
-        };
+        let shared = shared_delay(baseline, candidate);
         let error_us = |run: &GeneratorProfile| run.error_us(metric, measure, shared);
         let Sides { baseline: before, candidate: after } = values;
         let (baseline_delay, candidate_delay) = if is_throughput {
@@ -283,7 +156,9 @@ impl GeneratorError {
 
     /// Whether a wait for connections alone could explain this ratio of the costs.
     pub(super) fn is_explained_by_wait(&self, measured: f64) -> bool {
-        self.may_be_any_lower && measured >= 1.0 || self.may_be_any_higher && measured <= 1.0
+        let explains_rise = self.may_be_any_lower && measured >= 1.0;
+        let explains_fall = self.may_be_any_higher && measured <= 1.0;
+        explains_rise || explains_fall
     }
 
     /// Whether a side had fewer connections than its clients needed.

@@ -1,25 +1,29 @@
-//! The typical values of each group of runs, and their judgement against the baseline of its row.
+//! A table of groups of runs, each judged against the baseline of its row.
 
 mod cell;
+mod change;
 mod estimator;
+mod extent;
+mod ranked;
+mod value;
 
 use fwit_quantities::sides::Sides;
 use fwit_stats::multiplicity::hochberg_adjust;
 use fwit_stats::repeats::{PooledVariance, find_disturbed_groups};
 use serde::Serialize;
 
-pub use self::cell::{GroupCell, GroupChange, GroupValue};
+pub use self::cell::GroupCell;
+pub use self::change::GroupChange;
 use self::estimator::Estimator;
+pub use self::value::GroupValue;
 use super::builder::EvidenceBuilder;
-use super::conclusion::Conclusion;
 use super::evidence::{Basis, Evidence, Role};
-use super::judge::{JudgedMetric, Judgement, Policy, judge};
+use super::judge::{Judgement, Policy, judge};
 use super::metric::Metric;
 use super::metric_choice::{self, ChosenMetric};
 use super::profile::RunProfile;
 use super::statistic::Statistic;
 use crate::grouping::Grouping;
-use crate::grouping::run_names::has_injected_fault;
 use crate::run::compare::RunComparison;
 use crate::run::view::{Measure, Percentile, RunView};
 
@@ -108,20 +112,8 @@ impl<'a> GroupTable<'a> {
             single_runs: single_runs.filter(|_| grouping.is_by_single_run),
         };
 
-        // One for each cell. That of a baseline is empty.
-        let mut evidence = Vec::new();
-        for (row, cells) in grouping.rows.iter().zip(&cells) {
-            evidence.push(Evidence::default());
-            for (group, cell) in row.runs.iter().zip(cells).skip(1) {
-                let groups = Sides::new(&row.runs[0][..], group);
-                let Sides { baseline, candidate } =
-                    groups.map(|group| group.iter().map(|run| &profiles[*run]));
-                let builder = EvidenceBuilder::new(baseline, candidate, measure);
-                evidence.push(builder.build(chosen, |metric| {
-                    estimator.estimate(metric, groups, Sides::new(&cells[0], cell))
-                }));
-            }
-        }
+        let mut evidence =
+            collect_evidence(grouping, &cells, profiles, measure, chosen, &estimator);
         for role in [Role::Main, Role::Selected, Role::Supplementary] {
             correct_p_values(&mut evidence, role);
         }
@@ -143,56 +135,35 @@ impl<'a> GroupTable<'a> {
     pub fn judgements_of(&self, group: usize) -> Vec<&Judgement> {
         self.cells.iter().map(|cells| &cells[group].judgement).collect()
     }
-
-    /// The groups besides the baseline that a headline may name. Among several, one with a fault or
-    /// an outage can only be worse.
-    pub fn ranked_groups(&self, whole_runs: &[&RunView]) -> Vec<usize> {
-        let all = Vec::from_iter(1..self.grouping.names.len());
-        let is_undisturbed = |run: &usize| {
-            whole_runs[*run].outages.is_empty() && !has_injected_fault(whole_runs[*run])
-        };
-        let is_ranked = |group: &usize| {
-            let mut runs = self.grouping.rows.iter().flat_map(|row| &row.runs[*group]);
-            Conclusion::new(&self.judgements_of(*group)).has_cost() || runs.any(is_undisturbed)
-        };
-        let ranked = Vec::from_iter(all.iter().copied().filter(is_ranked));
-        if ranked.is_empty() { all } else { ranked }
-    }
-
-    /// The rows in which a group has this finding's outcome in its metric.
-    pub fn rows_with(&self, group: usize, finding: &JudgedMetric) -> Vec<usize> {
-        let is_alike = |judged: &JudgedMetric| {
-            judged.verdict.outcome() == finding.verdict.outcome()
-                && judged.estimate.looks_better() == finding.estimate.looks_better()
-        };
-        let has_finding = |row: &usize| {
-            self.cells[*row][group].judged(&finding.estimate.metric).is_some_and(is_alike)
-        };
-        (0..self.cells.len()).filter(has_finding).collect()
-    }
-
-    /// Whether “from N on” is proven: a change of the metric holds in these rows, which are all the
-    /// higher ones, and the intervals of all lower rows exclude its first ratio.
-    pub fn begins_at_first_row(&self, group: usize, metric: &Metric, rows: &[usize]) -> bool {
-        let all = &self.grouping.rows;
-        let Some(first) = rows.first().copied().filter(|first| *first > 0) else { return false };
-        let Some(change) = self.cells[first][group].judged(metric) else { return false };
-        let ratio = change.estimate.ratio;
-        let excludes_change = |row: usize| {
-            let lower = self.cells[row][group].judged(metric);
-            let interval = lower.filter(|lower| lower.verdict.is_comparable());
-            interval
-                .and_then(|lower| lower.estimate.interval)
-                .is_some_and(|[low, high]| if ratio > 1.0 { high < ratio } else { low > ratio })
-        };
-        first + rows.len() == all.len()
-            && all.iter().all(|row| row.position.is_some() && row.facet.is_empty())
-            && (0..first).all(excludes_change)
-    }
 }
 
 fn list_profiles(runs: &[&RunView], measure: Measure) -> Vec<RunProfile> {
     runs.iter().map(|run| RunProfile::from_run(run, measure)).collect()
+}
+
+/// One for each cell. That of a baseline is empty.
+fn collect_evidence(
+    grouping: &Grouping,
+    cells: &[Vec<GroupCell>],
+    profiles: &[RunProfile],
+    measure: Measure,
+    chosen: &[ChosenMetric],
+    estimator: &Estimator,
+) -> Vec<Evidence> {
+    let mut evidence = Vec::new();
+    for (row, cells) in grouping.rows.iter().zip(cells) {
+        evidence.push(Evidence::default());
+        for (group, cell) in row.runs.iter().zip(cells).skip(1) {
+            let groups = Sides::new(&row.runs[0][..], group);
+            let Sides { baseline, candidate } =
+                groups.map(|group| group.iter().map(|run| &profiles[*run]));
+            let builder = EvidenceBuilder::new(baseline, candidate, measure);
+            evidence.push(builder.build(chosen, |metric| {
+                estimator.estimate(metric, groups, Sides::new(&cells[0], cell))
+            }));
+        }
+    }
+    evidence
 }
 
 /// By Hochberg's method, for all tests of a table with this role together.

@@ -1,24 +1,23 @@
 //! The policy that turns evidence into verdicts. docs/reference/statistics.md describes it for users.
 
+mod assessment;
 mod noise;
 mod objections;
 mod rule;
+mod shares;
 mod worst_case;
 
 use fwit_quantities::sides::Sides;
 use fwit_run_file::checks::CheckStatus;
-use serde::Serialize;
 
+pub use self::assessment::ChangeAssessment;
 use self::objections::{what_could_explain, what_could_hide_a_regression, what_prevents_better};
 pub use self::rule::{RuleEvidence, judge_rule};
-use super::evidence::{Basis, Estimate, Evidence, Reason, Role};
+use self::shares::{judge_share, judge_shift};
+use super::evidence::{Estimate, Evidence, Reason, Role};
 use super::metric::Metric;
-use super::statistic::{ResponseClass, Scope, Statistic};
-use super::work::{MIN_ERROR_RISE, OutcomeShift, ShiftKind, WorkDifference};
-use crate::run::columns::BetterDirection;
-
-/// In JSON's `tendency`, values that differ by less are the same.
-const MIN_TENDENCY: f64 = 0.005;
+use super::statistic::{ResponseClass, Statistic};
+use super::work::{MIN_ERROR_RISE, WorkDifference};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Policy {
@@ -98,18 +97,6 @@ pub struct JudgedMetric {
     pub verdict: Verdict,
 }
 
-/// The direction of a change of any size, unless its verdict speaks against it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ChangeAssessment {
-    Better,
-    Worse,
-    /// The values differ by less than half a percent.
-    Same,
-    /// The values differ, but neither direction is better, or there are too few samples to tell.
-    Neutral,
-}
-
 impl JudgedMetric {
     /// Whether it is a main figure of all operations, reads or writes.
     pub fn is_broad(&self) -> bool {
@@ -125,28 +112,6 @@ impl JudgedMetric {
             _ if self.verdict.excludes_regression => false,
             Statistic::Share(_) => after - before > MIN_ERROR_RISE,
             _ => self.estimate.orient(*ratio) > 1.0 + metric.margin,
-        }
-    }
-
-    pub fn assess(&self, work: &WorkDifference) -> ChangeAssessment {
-        let JudgedMetric { estimate, verdict } = self;
-        let metric = &estimate.metric;
-        if (estimate.ratio - 1.0).abs() < MIN_TENDENCY {
-            return ChangeAssessment::Same;
-        }
-        let has_direction = metric.statistic != Statistic::Other(BetterDirection::Neither)
-            && estimate.basis != Basis::TooFewSamples
-            && verdict.is_comparable()
-            && verdict.certainty != Certainty::WithinNoise;
-        let may_be_due_to_errors =
-            !metric.counts_failures() && (work.has_rise() || work.has_more_errors(metric));
-        match estimate.looks_better() {
-            _ if !has_direction => ChangeAssessment::Neutral,
-            true if may_be_due_to_errors && verdict.outcome != Outcome::Better => {
-                ChangeAssessment::Neutral
-            }
-            true => ChangeAssessment::Better,
-            false => ChangeAssessment::Worse,
         }
     }
 }
@@ -231,43 +196,6 @@ pub fn judge_metric(estimate: &Estimate, work: &WorkDifference, policy: Policy) 
             && !estimate.could_error_hide_regression(),
         bound: (has_direction && !estimate.is_error_negligible_at(estimate.cost()))
             .then(|| estimate.worst_case().ratio),
-    }
-}
-
-fn judge_share(class: ResponseClass, op: Option<&str>, work: &WorkDifference) -> Verdict {
-    let mut proven = work.all_shifts().filter(|shift| shift.kind != ShiftKind::Unproven);
-    let shift = proven.find(|shift| shift.class == class && shift.op.as_deref() == op);
-    let unchanged = Verdict {
-        outcome: Outcome::Undecided,
-        certainty: Certainty::Unconfirmed,
-        excludes_regression: false,
-        bound: None,
-    };
-    shift.map_or(unchanged, |shift| judge_shift(shift).verdict)
-}
-
-fn judge_shift(shift: &OutcomeShift) -> JudgedMetric {
-    let has_risen = shift.rise() > 0.0;
-    let outcome = match shift.kind {
-        ShiftKind::Slight => Outcome::Equivalent,
-        ShiftKind::Uneven | ShiftKind::Unproven => Outcome::Undecided,
-        _ if shift.has_lost_most => Outcome::Worse,
-        _ if shift.class != ResponseClass::Errors => {
-            Outcome::NotComparable(Reason::Responses(shift.class))
-        }
-        _ if has_risen => Outcome::Worse,
-        _ => Outcome::Better,
-    };
-    let certainty = match shift.kind {
-        ShiftKind::Uneven | ShiftKind::Unproven => Certainty::WithinNoise,
-        ShiftKind::Counted if !shift.has_lost_most => Certainty::Unconfirmed,
-        _ => Certainty::BeyondNoise,
-    };
-    let excludes_regression = !has_risen || shift.kind == ShiftKind::Slight;
-    let scope = Scope::of_operation(shift.op.as_deref());
-    JudgedMetric {
-        estimate: Estimate::new(Metric::new(Statistic::Share(shift.class), scope), shift.shares),
-        verdict: Verdict { outcome, certainty, excludes_regression, bound: None },
     }
 }
 

@@ -20,6 +20,7 @@ mod metric;
 pub(crate) mod metric_choice;
 mod overall;
 mod profile;
+mod ranking;
 pub mod run_findings;
 pub mod sentence;
 pub mod series;
@@ -28,7 +29,7 @@ mod statistic;
 pub mod work;
 
 pub use builder::EvidenceBuilder;
-pub use conclusion::{Conclusion, Ranking};
+pub use conclusion::Conclusion;
 pub use evidence::{Basis, Estimate, Evidence, Reason, Role};
 pub use judge::{
     Certainty, ChangeAssessment, JudgedMetric, Judgement, Outcome, Policy, RuleEvidence, Verdict,
@@ -38,4 +39,5 @@ pub use metric::Metric;
 pub use metric_choice::ChosenMetric;
 pub use overall::{OverallFindings, OverallVerdict};
 pub use profile::RunProfile;
+pub use ranking::Ranking;
 pub use statistic::{BetterDirection, ResponseClass, Scope, Statistic, ValueLimit};

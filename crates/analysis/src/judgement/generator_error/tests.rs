@@ -1,16 +1,16 @@
 //! The verdicts of pairs whose load generators had a known delay.
 
 use fwit_quantities::sides::Sides;
-use fwit_run_file::warning::WarningLevel;
+use fwit_run_file::warning::{WarningKind, WarningLevel};
 
 use super::*;
 use crate::judgement::sentence::{describe_conclusion, describe_open_figures};
 use crate::judgement::{
     Conclusion, Estimate, EvidenceBuilder, Judgement, Outcome, Policy, Reason, RuleEvidence,
-    RunProfile, judge, judge_rule,
+    RunProfile, Scope, judge, judge_rule,
 };
 use crate::run::sample::sample_run_view;
-use crate::run::view::{OperationKind, RunView};
+use crate::run::view::{LatencyBreakdown, OperationKind, RunView};
 
 fn browser_run(delay_ms: f64) -> RunView {
     let mut run = sample_run_view("a", 1.0);

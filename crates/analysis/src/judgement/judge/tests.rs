@@ -6,6 +6,7 @@ use super::Certainty::{BeyondNoise, Unconfirmed, WithinNoise};
 use super::Outcome::{Better, Equivalent, NotComparable, Undecided, Worse};
 use super::*;
 use crate::judgement::work::{ResponseCounts, RunResponses};
+use crate::judgement::{Basis, Scope};
 
 const MORE_ERRORS: Outcome = NotComparable(Reason::Responses(ResponseClass::Errors));
 

@@ -73,8 +73,8 @@ impl Estimate {
                 let excludes_one = |estimate: &Estimate| {
                     estimate.interval.is_some_and(|[low, high]| low > 1.0 || high < 1.0)
                 };
-                worst_case.outcome_at_face_value() != measured
-                    || excludes_one(self) && !excludes_one(&worst_case)
+                let loses_proof = excludes_one(self) && !excludes_one(&worst_case);
+                worst_case.outcome_at_face_value() != measured || loses_proof
             }
             _ => {
                 let [low, high] = self.error.cost_range(cost);

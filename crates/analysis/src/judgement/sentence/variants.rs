@@ -5,8 +5,9 @@ use fwit_quantities::sides::Sides;
 use super::headline::Headline;
 use super::{describe_conclusion, describe_scope, sentence_end};
 use crate::grouping::run_names::capitalize_generated;
-use crate::judgement::conclusion::{Conclusion, Ranking};
+use crate::judgement::conclusion::Conclusion;
 use crate::judgement::judge::Judgement;
+use crate::judgement::ranking::Ranking;
 
 /// The headline of one or more variants against a baseline.
 pub fn describe_variants(baseline: &str, variants: &[(&str, &Judgement)]) -> Headline {
