@@ -17,7 +17,7 @@ use super::MAX_COMPARED_RUNS;
 use super::axes::{Axes, AxisChooser, find_baseline};
 use super::dimensions::{CLIENTS, GroupedFiles, PatternMatches, find_dimensions};
 use super::labels::{are_counted, shortest_labels};
-use super::layout::{GroupRow, Grouping, GroupingChoice};
+use super::layout::{GroupRow, Grouping, GroupingChoice, PooledOrigin};
 use super::levels::{level_count, levels_of};
 use super::origin::{are_from_different_days, are_from_different_sweeps, start_day, start_time_us};
 use crate::run::view::RunView;
@@ -86,12 +86,12 @@ impl Grouping {
 }
 
 /// See [`Grouping::pooled`].
-fn pooled_origin(rows: &[GroupRow], runs: &[&RunView], paths: &[String]) -> Option<&'static str> {
+fn pooled_origin(rows: &[GroupRow], runs: &[&RunView], paths: &[String]) -> Option<PooledOrigin> {
     let groups = || rows.iter().flat_map(|row| &row.runs);
     if groups().any(|group| are_from_different_days(group, runs, paths)) {
-        Some("days")
+        Some(PooledOrigin::Days)
     } else if groups().any(|group| are_from_different_sweeps(group, runs, paths)) {
-        Some("sweeps")
+        Some(PooledOrigin::Sweeps)
     } else {
         None
     }

@@ -12,9 +12,9 @@ use super::numbering::with_positions;
 use super::origin::start_day;
 use super::paths::{below_given_folder, source_path};
 use super::pattern::{PathMatch, PathPattern};
-use super::regularity::{
-    candidate_patterns, have_different_loads, is_regular, runs_at_usual_depth, runs_in_filled_lines,
-};
+use super::pattern_guess::candidate_patterns;
+use super::regular_subset::{runs_at_usual_depth, runs_in_filled_lines};
+use super::regularity::{have_different_loads, is_regular};
 use super::strays::find_strays;
 use crate::judgement::series::order_as_series;
 use crate::run::intervals::settings_hash;

@@ -4,6 +4,8 @@ mod description;
 mod member_names;
 mod options;
 mod order;
+mod selection;
+mod single_runs;
 mod ungrouped;
 mod user_choice;
 
@@ -29,6 +31,13 @@ pub struct GroupRow {
     pub runs: Vec<Vec<usize>>,
 }
 
+/// What the repeats of one group differ in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum PooledOrigin {
+    Days,
+    Sweeps,
+}
+
 /// Its indexes and lists are those of the [selected](Grouping::select) runs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Grouping {
@@ -50,9 +59,9 @@ pub struct Grouping {
     /// Which of the given runs are not compared, and why.
     #[serde(skip)]
     pub left_out: Option<String>,
-    /// `days` or `sweeps`, if the repeats of a group come from different ones.
+    /// `Some` if the repeats of a group have different origins.
     #[serde(skip)]
-    pub pooled: Option<&'static str>,
+    pub(super) pooled: Option<PooledOrigin>,
     /// Why the user's choice was not followed.
     #[serde(skip)]
     pub problem: Option<String>,
@@ -73,49 +82,5 @@ pub struct Grouping {
     pub note: Option<String>,
     /// For each of `names`, whether most requests failed in all its runs.
     #[serde(skip)]
-    pub failed_groups: Vec<bool>,
-}
-
-impl Grouping {
-    /// The compared ones of a list with one entry per given run.
-    pub fn select<T: Clone>(&self, all: &[T]) -> Vec<T> {
-        self.selected.iter().filter_map(|run| all.get(*run).cloned()).collect()
-    }
-
-    /// Like [`Grouping::select`]. The result then counts as the given runs.
-    pub fn keep_selected<T>(&mut self, all: Vec<T>) -> Vec<T> {
-        let all =
-            all.into_iter().enumerate().filter(|(run, _)| self.selected.binary_search(run).is_ok());
-        let kept = Vec::from_iter(all.map(|(_, item)| item));
-        self.selected = (0..kept.len()).collect();
-        kept
-    }
-
-    /// Compares each of the runs with these names with the first.
-    pub fn of_single_runs(names: Vec<String>) -> Grouping {
-        let runs = (0..names.len()).map(|run| vec![run]).collect();
-        Grouping {
-            by: BY_RUN.into(),
-            selected: (0..names.len()).collect(),
-            names,
-            rows: vec![GroupRow { runs, ..GroupRow::default() }],
-            is_by_single_run: true,
-            may_be_series: true,
-            ..Grouping::default()
-        }
-    }
-
-    /// The same single runs under other names.
-    #[must_use]
-    pub fn with_run_names(&self, names: Vec<String>) -> Grouping {
-        let Grouping { may_be_series, copies, .. } = *self;
-        Grouping {
-            may_be_series,
-            copies,
-            note: self.note.clone(),
-            left_out: self.left_out.clone(),
-            apart: self.apart.clone(),
-            ..Grouping::of_single_runs(names)
-        }
-    }
+    pub(super) failed_groups: Vec<bool>,
 }

@@ -14,6 +14,8 @@ mod numbering;
 mod origin;
 mod paths;
 mod pattern;
+mod pattern_guess;
+mod regular_subset;
 mod regularity;
 pub mod run_names;
 pub mod settings;

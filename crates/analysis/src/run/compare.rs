@@ -5,7 +5,7 @@
 mod change;
 mod header;
 mod metrics;
-pub(in crate::run) mod plans;
+mod plans;
 
 use serde::Serialize;
 

@@ -2,26 +2,15 @@
 //! it as approximate.
 
 use fwit_run_file::format::RunFile;
-use fwit_run_file::shared_view::{RequestScope, RunPart, SharedView};
+use fwit_run_file::shared_view::{RunPart, SharedView};
 
 use super::selection::RunSelection;
-use super::view::{LatencySummary, Measure, RunView};
+use super::shared_scope::{resolve_selection, visit_latencies};
+use super::view::{Measure, RunView};
 
-/// The entry of `left_out` in a part of a linked run.
+/// The entry of `left_out` in a part of a linked run. The file format has that list only as texts,
+/// so this one also marks the part as coarse.
 const OMITTED_EXACT_FIGURES: &str = "exact figures for other filters";
-
-pub(super) fn resolve_selection(file: &RunFile, selection: &RunSelection) -> RunPart {
-    let ops = file
-        .operations
-        .iter()
-        .enumerate()
-        .filter(|(_, op)| selection.includes_operation(&op.name, op.kind));
-    RunPart {
-        seconds: selection.seconds,
-        ops: selection.filters_operations().then(|| ops.map(|(index, _)| index).collect()),
-        nodes: selection.nodes.clone(),
-    }
-}
 
 /// The sender's figures, if they are for all of this file.
 pub(super) fn applicable_shared_view(file: &RunFile) -> Option<&SharedView> {
@@ -42,30 +31,6 @@ pub(super) fn select_shared_view(part: &mut RunFile, selection: &RunSelection) {
         !part.left_out.is_empty() && !selection.is_whole_run()
     };
     part.left_out.extend(is_coarse.then(|| OMITTED_EXACT_FIGURES.into()));
-}
-
-pub(super) fn scope_of_operation(file: &RunFile, op: Option<&str>) -> RequestScope {
-    file.operations
-        .iter()
-        .position(|known| Some(known.name.as_str()) == op)
-        .map_or(RequestScope::All, RequestScope::Operation)
-}
-
-/// Visits the latencies that a filtered view shows.
-pub(super) fn visit_latencies(
-    file: &RunFile,
-    view: &mut RunView,
-    visit: &mut dyn FnMut(RequestScope, Measure, &mut LatencySummary),
-) {
-    for row in view.by_op.iter_mut().chain([&mut view.total]) {
-        let scope = scope_of_operation(file, row.op.as_deref());
-        Measure::ALL
-            .into_iter()
-            .for_each(|measure| visit(scope, measure, row.latency_mut(measure)));
-    }
-    view.by_kind
-        .iter_mut()
-        .for_each(|(kind, summary)| visit(RequestScope::Kind(*kind), Measure::Cluster, summary));
 }
 
 pub(super) fn apply_exact_figures(file: &RunFile, view: &mut RunView) {

@@ -1,19 +1,25 @@
 //! Collects the one-sentence warnings that are shown above a run's results.
 
 mod activity;
+mod exact_outage;
 mod failures;
 mod gaps;
+mod leaders;
 mod not_found;
+mod protocol_version;
+mod warmup_failures;
 
 use fwit_run_file::format::RunFile;
 
 pub use self::activity::SecondActivity;
 use self::activity::list_second_activity;
-use self::failures::{mostly_failed_warning, warmup_failures_warning};
-use self::gaps::{longest_exact_outage, no_success_gap_warning};
-use self::not_found::{
-    all_reads_not_found_warning, mostly_not_found_warning, operation_not_found_warning,
-};
+use self::exact_outage::longest_exact_outage;
+use self::failures::MostlyFailed;
+use self::gaps::SilentGap;
+use self::leaders::SeveralLeaders;
+use self::not_found::NotFound;
+use self::protocol_version::protocol_version_hints;
+use self::warmup_failures::WarmupFailures;
 use super::outages::Outage;
 use super::view::{ErrorGroup, StatsRow};
 
@@ -31,38 +37,19 @@ pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<Str
     }
     let mut headlines = build_headline_warnings(total, &file.errors, &seconds);
     headlines.extend(outage.as_ref().map(Outage::to_warning));
-    if mostly_not_found_warning(total).is_none() {
-        headlines.extend(
-            all_reads_not_found_warning(file).or_else(|| operation_not_found_warning(&file.totals)),
-        );
-    }
-    headlines.extend(several_leaders_warning(file));
-    headlines.extend(super::useless_responses::protocol_version_hints(file));
+    headlines.extend(NotFound::in_some_operations(file, total).as_ref().map(NotFound::to_warning));
+    headlines.extend(SeveralLeaders::find(file).as_ref().map(SeveralLeaders::to_warning));
+    headlines.extend(protocol_version_hints(file));
     headlines.extend(match &file.joined {
         Some(joined) => joined
             .describe_problems()
             .map(|problems| format!("This is not the planned load: {problems}.")),
         None => fwit_run_file::browsers::incomplete_browsers_warning(&file.browsers),
     });
-    if total.issued == 0 && total.completed == 0 {
-        headlines.extend(warmup_failures_warning(file));
+    if is_nothing_measured(total) {
+        headlines.extend(WarmupFailures::find(file).map(WarmupFailures::to_warning));
     }
     headlines
-}
-
-/// After a fault or an election, a node's last report may be outdated instead.
-fn several_leaders_warning(file: &RunFile) -> Option<String> {
-    let leaders = Vec::from_iter(
-        file.nodes.iter().filter(|node| node.leads == Some(true)).map(|node| node.name.as_str()),
-    );
-    let is_steady = file.faults.is_empty()
-        && file.leadership.iter().all(|history| history.elections().is_empty());
-    (leaders.len() > 1 && is_steady).then(|| {
-        format!(
-            "{} each report that they lead. Check that they belong to one cluster.",
-            leaders.join(" and ")
-        )
-    })
 }
 
 /// The warnings, from the totals, the errors (the most frequent first), and the finished seconds of
@@ -72,20 +59,24 @@ pub fn build_headline_warnings(
     errors: &[ErrorGroup],
     seconds: &[SecondActivity],
 ) -> Vec<String> {
-    if total.issued == 0 && total.completed == 0 {
+    if is_nothing_measured(total) {
         return vec!["No request was measured.".into()];
     }
-    let failures = mostly_failed_warning(total, errors).into_iter();
-    failures
-        .chain(mostly_not_found_warning(total))
-        .chain(no_success_gap_warning(total, seconds))
-        .collect()
+    let warnings = [
+        MostlyFailed::find(total, errors).map(MostlyFailed::to_warning),
+        NotFound::in_nearly_all(total).as_ref().map(NotFound::to_warning),
+        SilentGap::find(total.completed, seconds).map(SilentGap::to_warning),
+    ];
+    warnings.into_iter().flatten().collect()
+}
+
+fn is_nothing_measured(total: &StatsRow) -> bool {
+    total.issued == 0 && total.completed == 0
 }
 
 #[cfg(test)]
 mod tests {
     use fwit_quantities::sample::RequestOutcome;
-    use fwit_run_file::format::OutcomeCounts;
 
     use super::*;
 
@@ -108,15 +99,6 @@ mod tests {
             last_us: 0,
             samples: Vec::new(),
         }
-    }
-
-    fn seconds_with_successes(successes: &[u32]) -> Vec<SecondActivity> {
-        let second = |(t, successes): (usize, &u32)| SecondActivity {
-            t_s: t as u32,
-            successes: *successes,
-            pending_requests: 2.0,
-        };
-        successes.iter().enumerate().map(second).collect()
     }
 
     #[test]
@@ -161,44 +143,5 @@ mod tests {
             warning(0, 500)
         );
         assert_eq!(warning(50, 450) + &warning(0, 19), "");
-    }
-
-    #[test]
-    fn warns_about_an_operation_that_is_always_not_found() {
-        let counts = |ok: u64, not_found: u64| {
-            let mut outcomes = [0; RequestOutcome::COUNT];
-            outcomes[RequestOutcome::Ok.index()] = ok;
-            outcomes[RequestOutcome::NotFound.index()] = not_found;
-            OutcomeCounts::new(ok + not_found, outcomes)
-        };
-        let warning = |wrong| {
-            let totals = [("get", counts(100, 20)), ("list", wrong), ("rare", counts(0, 5))];
-            operation_not_found_warning(&totals.map(|(op, counts)| (op.to_string(), counts)).into())
-        };
-        assert_eq!(warning(counts(1, 90)), None);
-        let text = warning(counts(0, 90)).unwrap();
-        assert_eq!(text, "Every response to “list” was “not found”: is the path right?");
-    }
-
-    #[test]
-    fn reports_a_long_response_gap_with_its_start() {
-        let mut successes = [100; 24];
-        assert_eq!(
-            no_success_gap_warning(&total_row(2_400, 0), &seconds_with_successes(&successes)),
-            None
-        );
-        successes[16..].fill(0);
-        let text =
-            no_success_gap_warning(&total_row(1_600, 0), &seconds_with_successes(&successes))
-                .unwrap();
-        assert_eq!(text, "No request succeeded in the last 8 s of the measured time.");
-        successes[20] = 1;
-        let text =
-            no_success_gap_warning(&total_row(1_601, 0), &seconds_with_successes(&successes))
-                .unwrap();
-        assert_eq!(text, "No request succeeded for at least 4 s, from 0:16 on.");
-        // At about one response per second, three seconds without one are not unusual.
-        let slow = [1, 1, 0, 0, 0, 1, 1, 2, 1];
-        assert_eq!(no_success_gap_warning(&total_row(7, 0), &seconds_with_successes(&slow)), None);
     }
 }

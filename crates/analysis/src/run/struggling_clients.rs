@@ -37,8 +37,14 @@ fn median(values: impl Iterator<Item = f64>) -> Option<f64> {
     values.get(values.len() / 2).copied().filter(|_| values.len() >= MIN_PEERS)
 }
 
-/// The ratio to the `usual` means of the operations, and whether it is clearly high.
-fn compare_latency(client: &VirtualClientView, usual: &[Option<f64>]) -> Option<(f64, bool)> {
+#[derive(Clone, Copy)]
+struct RelativeLatency {
+    ratio: f64,
+    is_clearly_high: bool,
+}
+
+/// `usual` has the usual mean of each operation, µs.
+fn compare_latency(client: &VirtualClientView, usual: &[Option<f64>]) -> Option<RelativeLatency> {
     let mut own = 0.0;
     let mut expected = 0.0;
     let mut variance = 0.0;
@@ -51,7 +57,10 @@ fn compare_latency(client: &VirtualClientView, usual: &[Option<f64>]) -> Option<
         count = count.saturating_add(op.count);
     }
     let is_clear = count >= MIN_REQUESTS && own - expected > MIN_STANDARD_ERRORS * variance.sqrt();
-    (expected > 0.0).then(|| (own / expected, is_clear && own >= LATENCY_FACTOR * expected))
+    (expected > 0.0).then(|| RelativeLatency {
+        ratio: own / expected,
+        is_clearly_high: is_clear && own >= LATENCY_FACTOR * expected,
+    })
 }
 
 /// The worst comes first. Clients are compared with those of their own node, because the latency
@@ -78,9 +87,9 @@ pub fn find_struggling_clients(run: &RunView) -> Vec<StrugglingClient<'_>> {
             let latency = compare_latency(client, &usual);
             let fails_more = client.errors >= MIN_ERRORS
                 && error_share >= MIN_ERROR_SHARE.max(ERROR_FACTOR * usual_errors);
-            if fails_more || latency.is_some_and(|(_, is_slow)| is_slow) {
+            if fails_more || latency.is_some_and(|latency| latency.is_clearly_high) {
                 let requests = request_count(client);
-                let latency_ratio = latency.map(|(ratio, _)| ratio);
+                let latency_ratio = latency.map(|latency| latency.ratio);
                 found.push(StrugglingClient { client, requests, error_share, latency_ratio });
             }
         }

@@ -2,6 +2,7 @@
 
 mod count_warnings;
 mod distributions;
+mod last_hops;
 mod reported;
 mod rows;
 mod seconds;
@@ -14,7 +15,7 @@ use fwit_stats::sparse::SparseHistogram;
 
 use self::count_warnings::list_count_warnings;
 use self::distributions::{build_log_histograms, percentile_curves};
-use self::reported::with_last_hops_of_older_file;
+use self::last_hops::with_last_hops_of_older_file;
 pub use self::rows::build_stats_row;
 use self::rows::{measured_row, summarize_operation_kind};
 use self::seconds::series_by_operation;
@@ -24,7 +25,7 @@ pub use super::row_figures::{summarize_histogram, summarize_with_censored};
 use super::selection::RunSelection;
 use super::time_buckets::{bucket_width_s, build_time_buckets};
 use super::view::{ClientOpStats, Measure, RunView, VirtualClientView};
-use super::{headline_warnings, time_series};
+use super::{headline_warnings, heat_map};
 
 /// Computes the view of a run.
 pub fn build_run_view(file: &RunFile) -> RunView {
@@ -40,7 +41,7 @@ pub fn build_run_view(file: &RunFile) -> RunView {
         by_op_node: cells.filter(|row| row.issued > 0).collect(),
         op_seconds: series_by_operation(file, used),
         histograms: build_log_histograms(&measured, used),
-        heat: time_series::build_heat_map(file, &times),
+        heat: heat_map::build_heat_map(file, &times),
         ..view
     };
     add_percentile_curves(file, &measured, &mut view);

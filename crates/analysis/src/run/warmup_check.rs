@@ -16,6 +16,25 @@ const MIN_NOTABLE_DEVIATION: f64 = 0.05;
 /// A hint if the start of the measured window still looks like warm-up. `seconds` are the run's
 /// whole seconds; the measured window begins at `warmup_s`. Only for a constant load.
 pub fn short_warmup_hint(seconds: &[PerSecondView], warmup_s: f64) -> Option<String> {
+    Some(match find_short_warmup(seconds, warmup_s)? {
+        ShortWarmup::NeverSettled => {
+            "Rate or latency still changed at half of the measured window: it never \
+             settled. Measure longer, or look what changed."
+                .into()
+        }
+        ShortWarmup::SettledLate { late_s, suggested_s } => format!(
+            "The first {late_s} s of the measured window still look like warm-up: set the \
+             warm-up to {suggested_s} s."
+        ),
+    })
+}
+
+enum ShortWarmup {
+    NeverSettled,
+    SettledLate { late_s: usize, suggested_s: f64 },
+}
+
+fn find_short_warmup(seconds: &[PerSecondView], warmup_s: f64) -> Option<ShortWarmup> {
     let first = warmup_s.ceil();
     let window: Vec<&PerSecondView> =
         seconds.iter().filter(|s| f64::from(s.t_s) >= first).collect();
@@ -31,7 +50,7 @@ pub fn short_warmup_hint(seconds: &[PerSecondView], warmup_s: f64) -> Option<Str
             Some(*last)
         })
         .collect();
-    let mut drop = 0;
+    let mut late_s = 0;
     let mut settled = true;
     for series in [rate, latency] {
         let Ok(warmup) = mser5_truncation(&series) else { continue };
@@ -40,22 +59,14 @@ pub fn short_warmup_hint(seconds: &[PerSecondView], warmup_s: f64) -> Option<Str
         if warmup.drop_values > 0
             && (mean - warmup.mean_after).abs() > MIN_NOTABLE_DEVIATION * warmup.mean_after.abs()
         {
-            drop = drop.max(warmup.drop_values);
+            late_s = late_s.max(warmup.drop_values);
             settled &= warmup.is_steady;
         }
     }
     if !settled {
-        let text = "Rate or latency still changed at half of the measured window: it never \
-                    settled. Measure longer, or look what changed.";
-        return (window.len() >= MIN_S_FOR_NEVER_SETTLED).then(|| text.into());
+        return (window.len() >= MIN_S_FOR_NEVER_SETTLED).then_some(ShortWarmup::NeverSettled);
     }
-    let suggested_s = first + drop as f64;
-    (drop > 0).then(|| {
-        format!(
-            "The first {drop} s of the measured window still look like warm-up: set the \
-                 warm-up to {suggested_s} s."
-        )
-    })
+    (late_s > 0).then_some(ShortWarmup::SettledLate { late_s, suggested_s: first + late_s as f64 })
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Describes an arrangement in a few words.
 
-use super::Grouping;
 use super::user_choice::{BY_ALL, BY_RUN, NO_DIMENSION};
+use super::{Grouping, PooledOrigin};
 
 impl Grouping {
     /// `by folder, across clients, 3 repeats each, from different days`. `None` for single runs.
@@ -20,7 +20,10 @@ impl Grouping {
             phrases.extend(self.across.as_ref().map(|across| format!("across {across}")));
         }
         phrases.extend(repeats);
-        phrases.extend(self.pooled.map(|unit| format!("from different {unit}")));
+        phrases.extend(self.pooled.map(|origin| match origin {
+            PooledOrigin::Days => "from different days".to_owned(),
+            PooledOrigin::Sweeps => "from different sweeps".to_owned(),
+        }));
         if self.is_by_single_run || phrases.is_empty() { None } else { Some(phrases.join(", ")) }
     }
 }

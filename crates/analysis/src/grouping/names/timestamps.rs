@@ -28,10 +28,14 @@ fn strip_pattern<'a>(text: &'a str, pattern: &str) -> Option<&'a str> {
         .then_some(rest)
 }
 
+/// A number such as `20000000` is a size or a count: it has six zeros after its first two digits.
+fn starts_with_round_number(text: &str) -> bool {
+    text.get(2..).is_some_and(|rest| rest.starts_with("000000"))
+}
+
 /// The date of the timestamp at the start of a text, and the text after that timestamp.
 fn split_timestamp(text: &str) -> Option<(&str, &str)> {
-    // Round numbers are sizes or counts.
-    if text.get(2..8) == Some("000000") {
+    if starts_with_round_number(text) {
         return None;
     }
     DATE_PATTERNS.iter().find_map(|date| {

@@ -1,59 +1,87 @@
 //! Finds the longest time without a successful request.
 
-use fwit_run_file::format::RunFile;
-use fwit_run_file::leadership::WriteGap;
+use std::ops::Range;
 
 use super::activity::SecondActivity;
-use crate::run::outages::{Outage, write_gaps_of_cluster};
-use crate::run::view::StatsRow;
 
 /// A gap without successful requests is reported if it lasts at least this many seconds …
-const MIN_GAP_S: usize = 3;
+pub(super) const MIN_GAP_S: usize = 3;
 /// … and if at least this many successful requests were expected in it.
 const MIN_EXPECTED_IN_GAP: f64 = 10.0;
 
-/// The longest gap between acknowledged writes that has several silent seconds, and that ended
-/// before the run did.
-pub(super) fn longest_exact_outage(file: &RunFile, seconds: &[SecondActivity]) -> Option<Outage> {
-    let end_s = file.window.warmup_s + file.window.measured_s;
-    let is_outage = |gap: &WriteGap| {
-        let inside = seconds.iter().filter(|second| second.begins_between(gap.from_s, gap.until_s));
-        gap.until_s + 1.0 < end_s && inside.filter(|second| second.is_silent()).count() >= MIN_GAP_S
-    };
-    let length_s = |gap: &WriteGap| gap.until_s - gap.from_s;
-    let gaps = write_gaps_of_cluster(file).into_iter().filter(is_outage);
-    let WriteGap { from_s, until_s, .. } =
-        gaps.max_by(|a, b| length_s(a).total_cmp(&length_s(b)))?;
-    Some(Outage { from_s, until_s, is_writes_only: false, is_exact: true })
+#[derive(Clone, Copy)]
+pub(super) struct SilentGap {
+    start_s: u32,
+    length_s: usize,
+    lasts_until_end: bool,
 }
 
-/// A warning about the longest gap without a successful request, if some were expected in it.
-pub(super) fn no_success_gap_warning(
-    total: &StatsRow,
-    seconds: &[SecondActivity],
-) -> Option<String> {
+impl SilentGap {
+    /// The longest gap, if successes were expected in it. `completed` counts those of the run.
+    pub(super) fn find(completed: u64, seconds: &[SecondActivity]) -> Option<SilentGap> {
+        let longest = longest_silence(seconds);
+        let length_s = longest.len();
+        let usual_per_s = completed as f64 / (seconds.len() - length_s).max(1) as f64;
+        if length_s < MIN_GAP_S || usual_per_s * (length_s as f64) < MIN_EXPECTED_IN_GAP {
+            return None;
+        }
+        let start_s = seconds.get(longest.start)?.t_s;
+        Some(SilentGap { start_s, length_s, lasts_until_end: longest.end == seconds.len() })
+    }
+
+    pub(super) fn to_warning(self) -> String {
+        let SilentGap { start_s, length_s, lasts_until_end } = self;
+        if lasts_until_end {
+            return format!("No request succeeded in the last {length_s} s of the measured time.");
+        }
+        let start = format!("{}:{:02}", start_s / 60, start_s % 60);
+        format!("No request succeeded for at least {length_s} s, from {start} on.")
+    }
+}
+
+/// The indexes of the longest series of silent seconds; of equally long ones, the first.
+fn longest_silence(seconds: &[SecondActivity]) -> Range<usize> {
     let mut longest = 0..0;
     let mut from = 0;
-    for (i, second) in seconds.iter().enumerate() {
+    for (index, second) in seconds.iter().enumerate() {
         if !second.is_silent() {
-            from = i + 1;
-        } else if i + 1 - from > longest.len() {
-            longest = from..i + 1;
+            from = index + 1;
+        } else if index + 1 - from > longest.len() {
+            longest = from..index + 1;
         }
     }
-    let active_seconds = seconds.len() - longest.len();
-    let usual = total.completed as f64 / active_seconds.max(1) as f64;
-    if longest.len() < MIN_GAP_S || usual * (longest.len() as f64) < MIN_EXPECTED_IN_GAP {
-        return None;
+    longest
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn seconds_with_successes(successes: &[u32]) -> Vec<SecondActivity> {
+        let second = |(t, successes): (usize, &u32)| SecondActivity {
+            t_s: t as u32,
+            successes: *successes,
+            pending_requests: 2.0,
+        };
+        successes.iter().enumerate().map(second).collect()
     }
-    let length = longest.len();
-    if longest.end == seconds.len() {
-        return Some(format!("No request succeeded in the last {length} s of the measured time."));
+
+    fn gap_warning(completed: u64, successes: &[u32]) -> Option<String> {
+        SilentGap::find(completed, &seconds_with_successes(successes)).map(SilentGap::to_warning)
     }
-    let start_s = seconds.get(longest.start)?.t_s;
-    Some(format!(
-        "No request succeeded for at least {length} s, from {}:{:02} on.",
-        start_s / 60,
-        start_s % 60
-    ))
+
+    #[test]
+    fn reports_a_long_response_gap_with_its_start() {
+        let mut successes = [100; 24];
+        assert_eq!(gap_warning(2_400, &successes), None);
+        successes[16..].fill(0);
+        let text = gap_warning(1_600, &successes).unwrap();
+        assert_eq!(text, "No request succeeded in the last 8 s of the measured time.");
+        successes[20] = 1;
+        let text = gap_warning(1_601, &successes).unwrap();
+        assert_eq!(text, "No request succeeded for at least 4 s, from 0:16 on.");
+        // At about one response per second, three seconds without one are not unusual.
+        let slow = [1, 1, 0, 0, 0, 1, 1, 2, 1];
+        assert_eq!(gap_warning(7, &slow), None);
+    }
 }

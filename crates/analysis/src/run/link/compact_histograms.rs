@@ -7,6 +7,9 @@ use fwit_stats::histogram::{new_latency_histogram, recorded_buckets};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
+/// About twelve days. A link with a later end of a cell is invalid.
+const END_LIMIT_US: u64 = 1 << 40;
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct CompactHistograms {
     /// The last value of each cell, µs, as the difference from the previous one. The first cell
@@ -78,8 +81,7 @@ impl CompactHistograms {
         let mut ends = Vec::with_capacity(self.ends.len());
         let mut end = 0_u64;
         for delta in &self.ends {
-            // At most about twelve days.
-            end = end.checked_add(*delta).filter(|end| *end < 1 << 40)?;
+            end = end.checked_add(*delta).filter(|end| *end < END_LIMIT_US)?;
             ends.push(end);
         }
         self.histograms.iter().map(|cells| decode_histogram(&ends, cells)).collect()
@@ -148,39 +150,39 @@ mod tests {
     }
 
     proptest! {
-            /// No sample is lost. Percentiles in a bucket with its own cell stay exact; others change
-            /// by at most a cell.
-            #[test]
-            fn kept_percentiles_are_exact(
-                a in proptest::collection::vec(0..60_000_000_u64, 1..300),
-                b in proptest::collection::vec(0..60_000_u64, 0..300),
-                p in 0.0..1.0_f64,
-            ) {
-                let both = [histogram_from_values(&a), histogram_from_values(&b)];
-                let exact = both[0].value_at_quantile(p);
-                let mut ends = CellBoundaries::new(20, both[0].max().max(both[1].max()));
-                ends.add_own_cell_for(exact);
-                let back = CompactHistograms::new(&ends, &both).to_histograms().unwrap();
-                prop_assert_eq!(back[0].value_at_quantile(p), exact);
-                for (before, after) in both.iter().zip(&back) {
-                    prop_assert_eq!(before.len(), after.len());
-    let before = before.value_at_quantile(0.5);
-    let after = after.value_at_quantile(0.5);
-                    prop_assert!(before.abs_diff(after) as f64 <= 1.0 + before as f64 * 0.13, "{} {}", before, after);
-                }
-            }
-
-            /// Invalid numbers in a link never cause a panic.
-            #[test]
-            fn any_numbers_are_histograms_or_none(
-                ends in proptest::collection::vec(0..u64::MAX, 0..9),
-                cells in proptest::collection::vec(any::<u64>(), 0..9),
-            ) {
-                let small = |list: &[u64], shift: u32| list.iter().map(|n| n >> shift).collect::<Vec<_>>();
-                for shift in [0, 30, 60] {
-                    let histograms = vec![small(&cells, shift)];
-                    let _ = CompactHistograms { ends: small(&ends, shift), histograms }.to_histograms();
-                }
+        /// No sample is lost. Percentiles in a bucket with its own cell stay exact; others change
+        /// by at most a cell.
+        #[test]
+        fn kept_percentiles_are_exact(
+            a in proptest::collection::vec(0..60_000_000_u64, 1..300),
+            b in proptest::collection::vec(0..60_000_u64, 0..300),
+            p in 0.0..1.0_f64,
+        ) {
+            let both = [histogram_from_values(&a), histogram_from_values(&b)];
+            let exact = both[0].value_at_quantile(p);
+            let mut ends = CellBoundaries::new(20, both[0].max().max(both[1].max()));
+            ends.add_own_cell_for(exact);
+            let back = CompactHistograms::new(&ends, &both).to_histograms().unwrap();
+            prop_assert_eq!(back[0].value_at_quantile(p), exact);
+            for (before, after) in both.iter().zip(&back) {
+                prop_assert_eq!(before.len(), after.len());
+                let before = before.value_at_quantile(0.5);
+                let after = after.value_at_quantile(0.5);
+                prop_assert!(before.abs_diff(after) as f64 <= 1.0 + before as f64 * 0.13, "{} {}", before, after);
             }
         }
+
+        /// Invalid numbers in a link never cause a panic.
+        #[test]
+        fn any_numbers_are_histograms_or_none(
+            ends in proptest::collection::vec(0..u64::MAX, 0..9),
+            cells in proptest::collection::vec(any::<u64>(), 0..9),
+        ) {
+            let small = |list: &[u64], shift: u32| list.iter().map(|n| n >> shift).collect::<Vec<_>>();
+            for shift in [0, 30, 60] {
+                let histograms = vec![small(&cells, shift)];
+                let _ = CompactHistograms { ends: small(&ends, shift), histograms }.to_histograms();
+            }
+        }
+    }
 }

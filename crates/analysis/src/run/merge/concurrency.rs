@@ -6,7 +6,8 @@ use fwit_run_file::histogram_codec::round_to_three_decimals;
 
 use super::fixed_point::{time_weighted_mean, to_thousandths};
 
-/// Sums over the measured windows.
+/// Sums over the measured windows. All but `due` and `dropped` are a mean times its seconds, in
+/// millionths, because the sum of whole numbers does not depend on the order.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ConcurrencySums {
     in_flight: u64,

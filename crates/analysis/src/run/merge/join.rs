@@ -16,7 +16,7 @@ use fwit_run_file::warning::WarningKind;
 use super::error::MergeError;
 use super::merger::RunMerger;
 use super::part::{ClockOffset, RunPart};
-use crate::run::compare::plans::first_plan_difference;
+use super::plan_mismatch::{PlanMismatch, find_plan_mismatch};
 
 /// The starts of the parts may differ by this share of the measured time.
 const MAX_SKEW_SHARE: f64 = 0.2;
@@ -86,10 +86,12 @@ impl PartialRun {
         if part.count != self.first.count || !(1..=part.count).contains(&part.number) {
             return Err(format!("of {} is not one of {} parts", part.count, self.first.count));
         }
-        if let Some((field, own, other)) = first_plan_difference(&part.plan, &self.first.plan) {
+        if let Some(PlanMismatch { field, found, expected }) =
+            find_plan_mismatch(&part.plan, &self.first.plan)
+        {
             let first = self.first.number;
             return Err(format!(
-                "has another plan than part {first}: {field} is {own}, not {other}"
+                "has another plan than part {first}: {field} is {found}, not {expected}"
             ));
         }
         let delay_s = part.start_delay_s(&file.started_at);
@@ -114,10 +116,10 @@ impl PartialRun {
         let PartOfRun { run_id, start_at, .. } = self.first;
         self.problems.sort();
         self.problems.dedup();
-        let unfinished = self.merger.added_parts().filter(|(part, _)| !part.is_complete());
+        let unfinished = self.merger.parts().added().filter(|(part, _)| !part.is_complete());
         self.problems.extend(unfinished.map(|(part, _)| format!("{} did not finish", part.name)));
         self.problems.extend(describe_little_overlap(&self.merger));
-        let missing = self.merger.pending_parts();
+        let missing = self.merger.parts().pending();
         self.problems.extend(describe_missing(&missing, self.first.count));
         let failure =
             format!("The parts of “{run_id}” can't be joined: {}.", self.problems.join("; "));
@@ -157,9 +159,9 @@ fn describe_missing(indexes: &[u32], count: u32) -> Option<String> {
 }
 
 fn describe_little_overlap(merger: &RunMerger) -> Option<String> {
-    let (first, first_us) = merger.added_parts().min_by_key(|(_, start_us)| *start_us)?;
-    let (last, last_us) = merger.added_parts().max_by_key(|(_, start_us)| *start_us)?;
-    let measured_s = merger.added_parts().map(|(part, _)| part.measured_s).fold(0.0, f64::max);
+    let (first, first_us) = merger.parts().added().min_by_key(|(_, start_us)| *start_us)?;
+    let (last, last_us) = merger.parts().added().max_by_key(|(_, start_us)| *start_us)?;
+    let measured_s = merger.parts().added().map(|(part, _)| part.measured_s).fold(0.0, f64::max);
     let skew_s = last_us.abs_diff(first_us) as f64 / 1e6;
     let allowed_s = (MAX_SKEW_SHARE * measured_s).max(MIN_ALLOWED_SKEW_S.min(measured_s));
     (skew_s > allowed_s).then(|| {

@@ -15,6 +15,7 @@
 //! The tests are in crates/runner/tests/merge/.
 
 mod arrangement;
+mod browser_result;
 mod clients;
 mod concurrency;
 mod error;
@@ -28,8 +29,10 @@ mod merger;
 mod metadata;
 mod nodes;
 mod part;
+mod plan_mismatch;
 mod run_time;
 mod seconds;
+mod slots;
 mod sums;
 mod validate;
 

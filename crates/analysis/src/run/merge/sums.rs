@@ -11,7 +11,7 @@ use fwit_run_file::latencies::EncodedHistogram;
 use fwit_run_file::measurements::Measurements;
 use fwit_run_file::subscribers::SubscriberStats;
 use fwit_run_file::traffic::TrafficCounts;
-use fwit_run_file::workload::{CleanupResult, LoginResult};
+use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, LoginResult};
 use fwit_stats::histogram::{canonical_histogram, new_latency_histogram};
 use hdrhistogram::Histogram;
 
@@ -37,7 +37,7 @@ pub(crate) struct RunSums {
     window: WindowDurations,
     measurements: Measurements,
     nodes: MergedNodes,
-    pub(super) findings: MergedErrorsAndViolations,
+    findings: MergedErrorsAndViolations,
     statuses: BTreeMap<u16, u64>,
     traffic: TrafficCounts,
     published: u64,
@@ -50,7 +50,7 @@ pub(crate) struct RunSums {
     longest_outage_with_pauses_us: Option<u64>,
     flows: Vec<FlowResult>,
     login: Option<LoginResult>,
-    pub(super) cleanup: Option<CleanupResult>,
+    cleanup: Option<CleanupResult>,
 }
 
 impl RunSums {
@@ -167,6 +167,15 @@ impl RunSums {
             self.cleanup.get_or_insert_default().merge(cleanup);
         }
         PartDetails { clients, subscribers: subscribers.list, health, environment }
+    }
+
+    /// For a part whose cleanup has no result.
+    pub(super) fn mark_cleanup_interrupted(&mut self) {
+        self.cleanup.get_or_insert_default().skipped = Some(CleanupSkipReason::Interrupted);
+    }
+
+    pub(super) fn findings(&self) -> &MergedErrorsAndViolations {
+        &self.findings
     }
 
     /// Replaces the fields of `merged` that have sums. Times count from `start_us`. `client_ranges`

@@ -7,7 +7,7 @@ use fwit_run_file::{RunFileError, validation};
 
 use super::error::MergeError;
 use super::part::RunPart;
-use crate::run::compare::plans::first_plan_difference;
+use super::plan_mismatch::{PlanMismatch, find_plan_mismatch};
 
 /// The label of fwit's version in a run's environment.
 const VERSION_ENVIRONMENT_KEY: &str = "fwit";
@@ -28,7 +28,7 @@ pub(super) fn validate_part(
 ) -> Result<SharedPartProperties, MergeError> {
     let mismatch = |reason| MergeError::Mismatch { browser: part.name.clone(), reason };
     let run = &part.run;
-    if let Some((field, found, expected)) = first_plan_difference(
+    if let Some(PlanMismatch { field, found, expected }) = find_plan_mismatch(
         &without_browser_specific_fields(&run.plan),
         &without_browser_specific_fields(plan),
     ) {

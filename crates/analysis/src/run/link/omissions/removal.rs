@@ -1,0 +1,123 @@
+//! Removes one kind of data from a run. Each function returns whether there was any.
+
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
+use fwit_run_file::format::RunFile;
+
+use super::COARSE_STEP;
+use crate::run::link::coarse_seconds::coarsen_seconds;
+use crate::run::link::options::LinkOptions;
+use crate::run::view::Measure;
+
+pub(super) fn clear_if_nonempty<T>(list: &mut Vec<T>) -> bool {
+    !std::mem::take(list).is_empty()
+}
+
+pub(super) fn remove_per_second_breakdown(run: &mut RunFile, options: &LinkOptions) -> bool {
+    let shows_response_times = matches!(options.measure, Measure::Response | Measure::Wait);
+    let mut any = false;
+    for second in &mut run.series.seconds {
+        any |= std::mem::take(&mut second.parts) != [0; 9];
+        any |= second.littles_law_ratio.take().is_some();
+        for op in second.ops.values_mut().filter(|_| !shows_response_times) {
+            any |= !std::mem::take(&mut op.response).is_empty();
+        }
+    }
+    any
+}
+
+/// Seconds without a success keep theirs, because it tells an outage from a pause.
+pub(super) fn remove_concurrency(run: &mut RunFile) -> bool {
+    let mut any = false;
+    for second in &mut run.series.seconds {
+        if second.ops.values().any(|op| op.successes > 0) {
+            any |= second.in_flight + second.waiting > 0.0;
+            second.in_flight = 0.0;
+            second.waiting = 0.0;
+        }
+    }
+    any
+}
+
+pub(super) fn remove_slowest_requests(run: &mut RunFile) -> bool {
+    let mut any = clear_if_nonempty(&mut run.slowest);
+    for second in &mut run.series.seconds {
+        any |= second.slowest.take().is_some();
+    }
+    any
+}
+
+/// What the selection needs stays.
+pub(super) fn remove_per_second_nodes_and_outcomes(
+    run: &mut RunFile,
+    options: &LinkOptions,
+) -> bool {
+    let selection = &options.selection;
+    let mut any = false;
+    for second in &mut run.series.seconds {
+        if selection.nodes.is_empty() {
+            any |= !std::mem::take(&mut second.nodes).is_empty();
+        }
+        let is_selected =
+            selection.seconds.is_some_and(|(from, to)| (from..to).contains(&second.t_s));
+        for op in second.ops.values_mut() {
+            if !is_selected {
+                any |= std::mem::take(&mut op.not_found) > 0;
+                any |= std::mem::take(&mut op.conflict) > 0;
+            }
+            // Timeouts are part of the latencies.
+            any |= op.kinds.extract_if(.., |kind, _| *kind != RequestOutcome::Timeout).count() > 0;
+        }
+    }
+    any
+}
+
+pub(super) fn remove_error_samples(run: &mut RunFile) -> bool {
+    let mut any = false;
+    for group in &mut run.errors {
+        any |= clear_if_nonempty(&mut group.samples);
+    }
+    any
+}
+
+pub(super) fn remove_secondary_latencies(run: &mut RunFile, options: &LinkOptions) -> bool {
+    let is_retained = |measure: Measure| {
+        [Measure::Cluster, Measure::Response, options.measure].contains(&measure)
+    };
+    let before = run.latency.len() + run.censored.len();
+    run.latency.retain(|entry| is_retained(entry.measure));
+    run.censored.retain(|entry| is_retained(entry.measure));
+    run.latency.len() + run.censored.len() < before
+}
+
+pub(super) fn remove_events(run: &mut RunFile) -> bool {
+    clear_if_nonempty(&mut run.timeline)
+        | run.leadership.take().is_some()
+        | clear_if_nonempty(&mut run.health.annotations)
+}
+
+pub(super) fn remove_environment(run: &mut RunFile) -> bool {
+    !std::mem::take(&mut run.environment).is_empty()
+}
+
+pub(super) fn remove_error_groups(run: &mut RunFile) -> bool {
+    clear_if_nonempty(&mut run.errors)
+}
+
+/// Always counts as an omission.
+pub(super) fn reduce_to_summary(run: &mut RunFile, options: &LinkOptions) -> bool {
+    /// These entries of the environment decide the run's group.
+    const GROUPING_LABELS: [&str; 4] = ["client", "threads", "pipelining", "workers"];
+    let (from, to) = options.selection.seconds.unwrap_or_default();
+    run.series.seconds.retain(|second| (from..to).contains(&second.t_s));
+    coarsen_seconds(run, 60, COARSE_STEP, &options.selection);
+    remove_per_second_nodes_and_outcomes(run, options);
+    remove_secondary_latencies(run, options);
+    run.clients.clear();
+    run.parts.clear();
+    run.environment.retain(|name, _| {
+        GROUPING_LABELS.contains(&name.as_str())
+            || CONNECTION_SETTINGS.iter().any(|setting| setting.label == name)
+    });
+    true
+}
