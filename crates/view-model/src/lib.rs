@@ -11,6 +11,8 @@ pub mod charts;
 pub mod comparison;
 pub mod document;
 pub mod experiment;
+mod filter_names;
+pub mod latency_format;
 pub mod library;
 pub mod number_format;
 pub mod page;

@@ -1,63 +1,15 @@
-//! Charts that compare the latency distributions of several runs: of requests, and of clients.
-
-use std::collections::BTreeMap;
+//! The chart of how mean latencies are distributed over the clients.
 
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::view::{LogHistogram, OperationKind, RunView, VirtualClientView};
+use fwit_analysis::run::view::{OperationKind, RunView, VirtualClientView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
-use fwit_chart::histogram::{BarHeightMode, HistogramChart, HistogramSeries};
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::strip::{StripChart, StripClient, StripClientGroup, StripRow};
 
 use super::{OptionalChart, some_chart};
 use crate::comparison::compared_runs::RunStyle;
-use crate::page::view_state::OPERATION_KINDS;
-
-/// The share of each run's requests by cluster latency.
-pub fn comparison_histogram(
-    runs: &[&RunView],
-    styles: &[RunStyle],
-) -> Result<OptionalChart, ChartError> {
-    let mut histograms = Vec::new();
-    for (run, style) in runs.iter().zip(styles) {
-        let total = run.histograms.iter().find(|histogram| histogram.op.is_none());
-        histograms.extend(total.map(|histogram| (histogram, style)));
-    }
-    // All runs have their edges on one logarithmic grid.
-    let Some(log_step) = histograms.iter().find_map(|(histogram, _)| log_step_of(histogram)) else {
-        return Ok(None);
-    };
-    let grid_index = |edge_us: &f64| (edge_us.ln() / log_step).round() as i64;
-    let indices = histograms.iter().flat_map(|(histogram, _)| &histogram.edges_us).map(grid_index);
-    let first = indices.clone().min().unwrap_or_default();
-    let last = indices.max().unwrap_or_default();
-    let mut series = Vec::new();
-    for style in distinct_styles(styles) {
-        let repeats = Vec::from_iter(histograms.iter().filter(|(_, other)| *other == style));
-        if repeats.is_empty() {
-            continue;
-        }
-        let mut by_index = BTreeMap::<i64, u64>::new();
-        for (edge_us, count) in repeats
-            .iter()
-            .flat_map(|(histogram, _)| histogram.edges_us.iter().zip(&histogram.counts))
-        {
-            *by_index.entry(grid_index(edge_us)).or_default() += count;
-        }
-        let counts =
-            (first..last).map(|index| by_index.get(&index).copied().unwrap_or_default()).collect();
-        series.push(HistogramSeries { label: style.name.clone(), color: style.color(), counts });
-    }
-    let edges_us = (first..=last).map(|index| (index as f64 * log_step).exp()).collect();
-    let axis = ChartAxis::log("latency", AxisQuantity::Micros);
-    HistogramChart::new("Latency distribution", axis, edges_us, series, BarHeightMode::Fraction)
-        .map(some_chart)
-}
-
-fn log_step_of(histogram: &LogHistogram) -> Option<f64> {
-    Some((histogram.edges_us.get(1)? / histogram.edges_us.first()?).ln())
-}
+use crate::filter_names::OPERATION_KINDS;
 
 struct ChartedClient<'a> {
     /// The index of its run's style among the distinct styles.
@@ -145,7 +97,7 @@ fn client_rows(
 }
 
 /// Repeats have the same style, and follow each other.
-fn distinct_styles(styles: &[RunStyle]) -> Vec<&RunStyle> {
+pub(super) fn distinct_styles(styles: &[RunStyle]) -> Vec<&RunStyle> {
     let mut distinct = Vec::from_iter(styles);
     distinct.dedup();
     distinct

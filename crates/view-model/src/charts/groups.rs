@@ -8,11 +8,10 @@ use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{Curve, CurvePoint, LineChart};
 use fwit_chart::number::AxisQuantity;
-use fwit_quantities::units::capitalize;
 
-use super::time_series::{extent_of, latency_axis};
+use super::value_axis::{extent_of, latency_axis};
 use super::{OptionalChart, some_chart};
-use crate::comparison::change::format_value;
+use crate::comparison::change::{capitalize_metric, format_value};
 use crate::comparison::compared_runs::RunStyle;
 use crate::comparison::figures::Figures;
 
@@ -127,15 +126,6 @@ impl ChartedGroups<'_> {
             self.groups.iter().map(curve).collect(),
         )
         .map(some_chart)
-    }
-}
-
-/// `Read p50`, but `p99`.
-pub fn capitalize_metric(metric: &Metric) -> String {
-    if metric.is_latency() && metric.name.starts_with('p') {
-        metric.name.clone()
-    } else {
-        capitalize(&metric.name)
     }
 }
 

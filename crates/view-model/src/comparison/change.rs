@@ -9,7 +9,7 @@ use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
 use crate::document::TableCell;
 use crate::number_format::format_ms;
-use crate::run::capacity::format_sustained_rate;
+use crate::run::capacity::rate_format::format_sustained_rate;
 use crate::tone::ColorTone;
 
 /// For a change that the load generator's own error could explain.
@@ -136,6 +136,15 @@ fn describe_certainty(judged: &JudgedMetric, confidence_interval: Option<&str>) 
     }
     let measured = format_ratio_short(judged.estimate.ratio);
     format!("Measured: {measured}. The bound allows for the load generator's error. {interval}")
+}
+
+/// `Read p50`, but `p99`.
+pub fn capitalize_metric(metric: &Metric) -> String {
+    if metric.is_latency() && metric.name.starts_with('p') {
+        metric.name.clone()
+    } else {
+        capitalize(&metric.name)
+    }
 }
 
 #[cfg(test)]

@@ -3,58 +3,19 @@
 use std::collections::BTreeMap;
 
 use fwit_analysis::grouping::settings::DifferingSetting;
-use fwit_analysis::run::view::{RunView, UserLabels};
+use fwit_analysis::run::view::RunView;
 use fwit_quantities::sides::Sides;
 
 use super::differences::listed_settings;
+use super::tags::{COMMIT, tags_by_key};
 
 const MAX_NAMED_CHANGES: usize = 3;
-const SHORT_HASH_CHARS: usize = 7;
-/// The length of a SHA-256 hash.
-const MAX_HASH_CHARS: usize = 64;
-const COMMIT: &str = "commit";
-const COMMIT_TAG_KEYS: [&str; 5] = [COMMIT, "sha", "rev", "revision", "git"];
-/// They only count or date the runs.
-const IGNORED_TAG_KEYS: [&str; 7] = ["seed", "date", "time", "run", "repeat", "rep", "round"];
 
 /// A run, or the repeats of a group.
 #[derive(Debug)]
 pub struct ChangedSide<'a> {
     pub name: &'a str,
     pub runs: Vec<&'a RunView>,
-}
-
-/// A hash has both letters and digits, which tells it from a word and from a date.
-fn is_commit_hash(text: &str) -> bool {
-    (SHORT_HASH_CHARS..=MAX_HASH_CHARS).contains(&text.len())
-        && text.bytes().all(|byte| byte.is_ascii_hexdigit())
-        && text.contains(|c: char| c.is_ascii_digit())
-        && text.contains(|c: char| c.is_ascii_alphabetic())
-}
-
-/// The values of a run's tags by their keys. Tags without a key have `tag`, or `commit` if they are
-/// hashes.
-fn tags_by_key(labels: &UserLabels) -> BTreeMap<String, String> {
-    let mut tags = BTreeMap::<String, String>::new();
-    for tag in &labels.tags {
-        let plain_key = if is_commit_hash(tag) { COMMIT } else { "tag" };
-        let (key, value) = tag
-            .split_once('=')
-            .map_or((plain_key, &**tag), |(key, value)| (key.trim(), value.trim()));
-        let key = if COMMIT_TAG_KEYS.contains(&&*key.to_lowercase()) { COMMIT } else { key };
-        let value =
-            if key == COMMIT && is_commit_hash(value) { &value[..SHORT_HASH_CHARS] } else { value };
-        tags.entry(key.into())
-            .and_modify(|all| *all += &format!(" {value}"))
-            .or_insert(value.into());
-    }
-    tags.retain(|key, _| !IGNORED_TAG_KEYS.contains(&key.as_str()));
-    tags
-}
-
-/// The commit that a run is tagged with.
-pub fn commit_of(labels: &UserLabels) -> Option<String> {
-    tags_by_key(labels).remove(COMMIT)
 }
 
 /// The value that each side has in all its runs, if the two differ. `values` has one for each run.
@@ -149,6 +110,7 @@ fn label_within_sentence(label: &str) -> String {
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::sample::sample_run_view;
+    use fwit_analysis::run::view::UserLabels;
 
     use super::*;
 

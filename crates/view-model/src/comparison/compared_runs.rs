@@ -4,109 +4,20 @@
 //! The first run is always the baseline. A run keeps its name, colour and line style when it is
 //! moved.
 
-use std::fmt;
+mod url;
 
 use fwit_analysis::grouping::GroupingChoice;
+pub use fwit_analysis::grouping::{MAX_COMPARED_RUNS, MAX_NAME_CHARS};
 use fwit_analysis::run::compare::run_letter;
 use fwit_analysis::run::operation_aliases::OperationAliases;
-use fwit_analysis::run::view::RunView;
-use fwit_chart::color::{ColorName, SERIES_COLOR_COUNT};
-use fwit_chart::readout::LegendSymbol;
-use fwit_chart::scene::{DashPattern, MarkerShape};
-use fwit_plan::protocol::encode_query_value;
+use fwit_chart::color::SERIES_COLOR_COUNT;
 
-pub use fwit_analysis::grouping::{MAX_COMPARED_RUNS, MAX_NAME_CHARS};
+pub use super::run_style::{COLOR_NAMES, RunStyle, line_style_label};
 
 const _: () = assert!(MAX_COMPARED_RUNS == SERIES_COLOR_COUNT);
 
 /// More groups share one colour in bars, and one name above the headline.
 pub const MAX_NAMED_GROUPS: usize = 4;
-
-/// The names of the colours, for users who can't see them.
-pub const COLOR_NAMES: [&str; SERIES_COLOR_COUNT] = [
-    "blue", "orange", "violet", "teal", "pink", "ochre", "navy", "brown", "grey", "purple",
-    "lavender", "ink",
-];
-
-/// The names of the n-th series' dash and marker.
-pub fn line_style_label(series_index: usize) -> String {
-    let dash = match DashPattern::for_series(series_index) {
-        DashPattern::Solid => "solid",
-        DashPattern::Dashed => "dashed",
-        DashPattern::Dotted => "dotted",
-        DashPattern::DashDot => "dashes and dots",
-    };
-    let shape = match MarkerShape::for_series(series_index) {
-        MarkerShape::Circle => "circles",
-        MarkerShape::Square => "squares",
-        MarkerShape::Diamond => "diamonds",
-        MarkerShape::TriangleUp => "triangles up",
-        MarkerShape::TriangleDown => "triangles down",
-        MarkerShape::Plus | MarkerShape::Cross => "crosses",
-    };
-    format!("{dash}, {shape}")
-}
-
-/// How a run is shown in a comparison.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RunStyle {
-    /// Its name in charts and tables.
-    pub name: String,
-    /// Zero-based index into the series colours.
-    pub color: usize,
-    /// Zero-based index into the series dashes and markers.
-    pub line_style: usize,
-}
-
-impl RunStyle {
-    pub fn default_for_index(n: usize) -> RunStyle {
-        RunStyle {
-            name: run_letter(n),
-            color: n % SERIES_COLOR_COUNT,
-            line_style: n % SERIES_COLOR_COUNT,
-        }
-    }
-
-    /// The style of a run that is shown alone. It is the one that it has among [`Self::for_names`]
-    /// if its stickiness is compared.
-    pub fn for_run(run: &RunView) -> RunStyle {
-        let is_not_sticky =
-            run.file.source.is_none() && run.file.plan.has_leader() && !run.is_sticky();
-        let name = if run.file.name.is_empty() { "Without a name" } else { &run.file.name };
-        RunStyle { name: name.into(), ..RunStyle::default_for_index(is_not_sticky.into()) }
-    }
-
-    /// The default styles of runs or groups with these names.
-    pub fn for_names(names: &[String]) -> Vec<RunStyle> {
-        let is_swapped = names == ["not sticky", "sticky"];
-        let style = |(index, name): (usize, &String)| RunStyle {
-            name: name.clone(),
-            ..RunStyle::default_for_index(if is_swapped { 1 - index } else { index })
-        };
-        names.iter().enumerate().map(style).collect()
-    }
-
-    pub fn color(&self) -> ColorName {
-        ColorName::for_series(self.color)
-    }
-
-    /// For a second line of the same run: navy beside blue, and brown beside orange.
-    pub fn second_tone(&self) -> ColorName {
-        const OFFSET_TO_DARK_TONES: usize = 6;
-        ColorName::for_series(if self.color < 2 {
-            self.color + OFFSET_TO_DARK_TONES
-        } else {
-            self.color
-        })
-    }
-
-    pub fn legend_symbol(&self) -> LegendSymbol {
-        LegendSymbol::LineWithMarker(
-            DashPattern::for_series(self.line_style),
-            MarkerShape::for_series(self.line_style),
-        )
-    }
-}
 
 /// One run of a comparison.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -127,27 +38,6 @@ pub enum RunSource {
     Embedded(String),
     /// A file at this URL.
     Published(String),
-}
-
-impl RunSource {
-    /// An embedded run begins with its format's version, and has no slash.
-    fn from_query_value(value: &str) -> RunSource {
-        match value {
-            "" => RunSource::Library,
-            _ if value.contains('/') => RunSource::Published(value.into()),
-            _ => RunSource::Embedded(value.into()),
-        }
-    }
-
-    fn to_query_value(&self) -> String {
-        match self {
-            RunSource::Library => String::new(),
-            RunSource::Published(url) if !url.contains('/') => {
-                encode_query_value(&format!("./{url}"))
-            }
-            RunSource::Embedded(text) | RunSource::Published(text) => encode_query_value(text),
-        }
-    }
 }
 
 /// The runs of a comparison; the first is the baseline.
@@ -173,30 +63,6 @@ impl From<Vec<String>> for ComparedRuns {
 }
 
 impl ComparedRuns {
-    /// Applies the names, colours and line styles from a URL. Missing or invalid values fall back
-    /// to the defaults. Colours and line styles are numbered from 1.
-    pub fn from_query_values(
-        ids: Vec<String>,
-        names: &[String],
-        colors: &[String],
-        lines: &[String],
-    ) -> ComparedRuns {
-        let mut compared_runs = ComparedRuns::from(ids);
-        let number = |list: &[String], n: usize| {
-            let value = list.get(n)?.parse::<usize>().ok()?;
-            (1..=SERIES_COLOR_COUNT).contains(&value).then(|| value - 1)
-        };
-        for (n, entry) in compared_runs.list.iter_mut().enumerate() {
-            let style = &mut entry.style;
-            if let Some(name) = names.get(n) {
-                style.name = name.chars().take(MAX_NAME_CHARS).collect();
-            }
-            style.color = number(colors, n).unwrap_or(style.color);
-            style.line_style = number(lines, n).unwrap_or(style.line_style);
-        }
-        compared_runs
-    }
-
     /// Sets the runs' styles, in order.
     #[must_use]
     pub fn with_styles(mut self, styles: Vec<RunStyle>) -> ComparedRuns {
@@ -219,12 +85,6 @@ impl ComparedRuns {
     pub fn with_sources(mut self, sources: impl IntoIterator<Item = RunSource>) -> ComparedRuns {
         self.list.iter_mut().zip(sources).for_each(|(run, source)| run.source = source);
         self
-    }
-
-    /// Like [`ComparedRuns::with_sources`], with the values of a URL's `from` parameter.
-    #[must_use]
-    pub fn with_source_query_values(self, values: &[String]) -> ComparedRuns {
-        self.with_sources(values.iter().map(|value| RunSource::from_query_value(value)))
     }
 
     /// What identifies each run's data: its id and source.
@@ -321,63 +181,6 @@ impl ComparedRuns {
         }
         compared_runs
     }
-
-    /// `names=…`, `colors=…`, `lines=…`, `pairs=…`, the grouping and `from=…`. `pairs` has two names
-    /// per pair. `from` is last, so that a truncated link is detected.
-    fn query_parameters(&self) -> Vec<String> {
-        let mut parameters = Vec::new();
-        parameters.extend(self.style_parameter("names", |style| encode_query_value(&style.name)));
-        parameters.extend(self.style_parameter("colors", |style| (style.color + 1).to_string()));
-        parameters
-            .extend(self.style_parameter("lines", |style| (style.line_style + 1).to_string()));
-
-        let paired = self.pairs.iter().flat_map(|(from, to)| [from, to]);
-        let paired: Vec<String> = paired.map(|name| encode_query_value(name)).collect();
-        if !paired.is_empty() {
-            parameters.push(format!("pairs={}", paired.join(",")));
-        }
-
-        let GroupingChoice { by, across, baseline, repeats, pattern, row } = &self.grouping;
-        let choices = [
-            ("by", by),
-            ("across", across),
-            ("baseline", baseline),
-            ("repeats", repeats),
-            ("pattern", pattern),
-            ("row", row),
-        ];
-        for (name, value) in choices {
-            if !value.is_empty() {
-                parameters.push(format!("{name}={}", encode_query_value(value)));
-            }
-        }
-
-        let sources = Vec::from_iter(self.list.iter().map(|run| run.source.to_query_value()));
-        if sources.iter().any(|source| !source.is_empty()) {
-            parameters.push(format!("from={}", sources.join(",")));
-        }
-        parameters
-    }
-
-    /// One value for each run. `None` if all runs have their defaults.
-    fn style_parameter(&self, name: &str, value_of: fn(&RunStyle) -> String) -> Option<String> {
-        let values = Vec::from_iter(self.list.iter().map(|run| value_of(&run.style)));
-        let defaults =
-            Vec::from_iter((0..values.len()).map(|n| value_of(&RunStyle::default_for_index(n))));
-        (values != defaults).then(|| format!("{name}={}", values.join(",")))
-    }
-}
-
-/// `ID,ID`, followed by a query for values that differ from the defaults.
-impl fmt::Display for ComparedRuns {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.ids().join(","))?;
-        let parameters = self.query_parameters();
-        if !parameters.is_empty() {
-            write!(f, "?{}", parameters.join("&"))?;
-        }
-        Ok(())
-    }
 }
 
 #[cfg(test)]
@@ -417,20 +220,5 @@ mod tests {
             read.styles()[1],
             RunStyle { name: "99".into(), ..RunStyle::default_for_index(1) }
         );
-    }
-
-    #[test]
-    fn default_styles_are_all_distinct() {
-        let styles: Vec<RunStyle> =
-            (0..MAX_COMPARED_RUNS).map(RunStyle::default_for_index).collect();
-        for (n, style) in styles.iter().enumerate() {
-            let sign = style.legend_symbol();
-            let color = style.color();
-            assert!(
-                styles[..n]
-                    .iter()
-                    .all(|other| other.legend_symbol() != sign && other.color() != color)
-            );
-        }
     }
 }

@@ -1,15 +1,15 @@
-//! What differs between compared runs besides their speed: settings and leaders.
+//! Lists the settings that differ between compared runs.
 
 use fwit_analysis::grouping::settings::{
     DifferingSetting, differing_settings, load_generator_name,
 };
-use fwit_analysis::run::view::{Outage, RunView};
+use fwit_analysis::grouping::{Dimension, Grouping};
+use fwit_analysis::run::view::RunView;
 
 /// With more runs, only the distinct values are listed.
 const MAX_RUNS_WITH_VALUES: usize = 2;
 /// Long enough for an address.
 const MAX_VALUE_CHARS: usize = 48;
-const MAX_LISTED_LEADERS: usize = 3;
 
 /// The label and the values of each setting that differs between whole runs.
 pub fn list_differences(runs: &[&RunView]) -> Vec<(String, String)> {
@@ -29,18 +29,8 @@ pub(super) fn listed_settings(runs: &[&RunView]) -> impl Iterator<Item = Differi
     differing_settings(runs).into_iter().filter(move |setting| !is_of_list_entry(&setting.label))
 }
 
-/// `None` unless the runs that have a leader had different ones.
-pub fn describe_other_leaders(runs: &[&RunView]) -> Option<String> {
-    let leaders = Vec::from_iter(runs.iter().filter_map(|run| describe_leaders(run)));
-    Some(format!("The leaders were {}.", join_if_different(&leaders)?))
-}
-
-fn join_if_different(values: &[String]) -> Option<String> {
+pub(super) fn join_if_different(values: &[String]) -> Option<String> {
     values.windows(2).any(|pair| pair[0] != pair[1]).then(|| join_values(values))
-}
-
-pub(super) fn longest_outage(run: &RunView) -> Option<&Outage> {
-    run.outages.iter().max_by_key(|outage| outage.duration())
 }
 
 /// `50 → 20` for two runs; for more, their distinct values.
@@ -52,19 +42,26 @@ pub fn join_values(values: &[String]) -> String {
     distinct.map(|(_, value)| value.as_str()).collect::<Vec<_>>().join(" / ")
 }
 
-/// `n1`, or `n1, then n3`.
-fn describe_leaders(run: &RunView) -> Option<String> {
-    let spans = run.file.leadership.iter().flat_map(|leadership| &leadership.spans);
-    let measured = spans.filter(|span| span.until_s >= run.file.window.warmup_s);
-    let mut names: Vec<&str> = measured.filter_map(|span| span.node.as_deref()).collect();
-    names.dedup();
-    if names.is_empty() {
-        names
-            .extend(run.file.nodes.iter().find(|n| n.leads == Some(true)).map(|n| n.name.as_str()));
+/// The names and values of what else differs between the compared groups.
+pub(crate) fn side_effects(grouping: &Grouping) -> impl Iterator<Item = (&str, String)> {
+    /// Longer values would not leave room for a sentence on the headline's second line.
+    const MAX_VALUES_CHARS: usize = 70;
+    let dimensions = grouping.dimensions.iter().flat_map(Dimension::members);
+    dimensions.filter(|dimension| dimension.name != grouping.by).filter_map(|dimension| {
+        let text = join_values(&differing_values(grouping, dimension)?);
+        let text = if text.len() <= MAX_VALUES_CHARS { text } else { "differs".into() };
+        Some((dimension.name.as_str(), text))
+    })
+}
+
+/// The value of each group, in the first row in which they differ.
+fn differing_values(grouping: &Grouping, dimension: &Dimension) -> Option<Vec<String>> {
+    for row in &grouping.rows {
+        let first_runs = row.runs.iter().filter_map(|group| group.first());
+        let values = Vec::from_iter(first_runs.map(|run| dimension.values[*run].clone()));
+        if values.iter().any(|value| *value != values[0]) {
+            return Some(values);
+        }
     }
-    match names.len() {
-        0 => None,
-        1..=MAX_LISTED_LEADERS => Some(names.join(", then ")),
-        count => Some(format!("{count} in turn")),
-    }
+    None
 }

@@ -1,33 +1,26 @@
-//! The headlines of compared runs: of a pair, a ranking, a sweep, a single curve and a series.
+//! Chooses the headline of a comparison.
 
 mod curve;
+pub(crate) mod list;
 mod problems;
+pub(crate) mod steps;
+mod stickiness;
 mod sweep;
 
-use fwit_analysis::grouping::{Grouping, ListReason};
+use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
-use fwit_analysis::judgement::failures::has_mostly_failed;
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::sentence::{Headline, describe_open_figures, describe_variants};
-use fwit_analysis::judgement::series::{
-    JudgedStep, RunFigures, find_series, judge_steps, main_step,
-};
-use fwit_analysis::judgement::single_run::saturated_leader_rate;
-use fwit_analysis::judgement::{Conclusion, JudgedMetric, Ranking, Reason};
-use fwit_analysis::run::view::RunView;
-use fwit_quantities::sides::Sides;
-use fwit_quantities::units::format_three_significant_digits;
+use fwit_analysis::judgement::{Conclusion, JudgedMetric, Ranking};
 
 use self::curve::{curve_headline, peak_row};
 use self::problems::describe_worst_problem;
+use self::steps::step_answer;
+use self::stickiness::describe_stickiness;
 use self::sweep::sweep_headline;
-use super::caveats::side_effects;
 use super::change::format_value;
+use super::differences::side_effects;
 use super::input::HeadlineInput;
-use crate::library::trend::RunTrend;
-use crate::run::stickiness::{
-    describe_cause, describe_client_groups, dividing_kind, nothing_redirects,
-};
 
 /// The index of the baseline among the groups.
 const BASELINE: usize = 0;
@@ -57,28 +50,6 @@ pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> Compari
     }
     answer.headline = answer.headline.below(describe_worst_problem(input, &answer.findings));
     answer
-}
-
-/// It names no winner.
-pub fn list_headline(grouping: &Grouping, runs: &[&RunView]) -> Headline {
-    let count = runs.len();
-    let list = grouping.list.as_ref();
-    let mut headline = Headline::new(match list.map(|list| list.reason) {
-        Some(ListReason::OneRun) => "All files have the same run.".into(),
-        Some(ListReason::DifferentLoads) => {
-            format!("These {count} runs have different loads, so they are listed and not ranked.")
-        }
-        _ => {
-            format!("These {count} runs form no regular groups, so they are listed and not ranked.")
-        }
-    });
-    let failed = runs.iter().filter(|run| has_mostly_failed(run)).count();
-    headline.add_reason((failed > 0).then(|| format!("Most requests failed in {failed} of them.")));
-    let pattern = list.and_then(|list| list.pattern.as_ref());
-    headline.add_reason(
-        pattern.map(|pattern| format!("To group them, try the pattern {pattern} (--pattern).")),
-    );
-    headline
 }
 
 /// Against a baseline that has failed, all others would only be better in their errors.
@@ -190,85 +161,4 @@ fn explain_conclusion(
 
 fn row_of(table: &GroupTable, group: usize, finding: &JudgedMetric) -> Option<usize> {
     table.cells.iter().position(|cells| cells[group].judgement.all().any(|other| other == finding))
-}
-
-/// The main step with the change of the plan at it, and the latest other step. `name_of` names a
-/// run of the trend.
-pub fn steps_headline(
-    trend: &RunTrend,
-    steps: &[JudgedStep],
-    name_of: impl Fn(usize) -> String,
-) -> Option<Headline> {
-    let main = main_step(steps)?;
-    let other = steps.iter().rfind(|step| step.run_after != main.run_after);
-    let describe = |step: &JudgedStep| {
-        describe_step(step, &name_of(step.run_after), steps.last() == Some(step))
-    };
-    let mut headline = Headline::new(describe(main));
-    headline.add_reason(trend.describe_plan_change_at(main));
-    headline.add_reason(other.map(describe));
-    headline.add_reason(other.and_then(|other| trend.describe_plan_change_at(other)));
-    Some(headline)
-}
-
-/// `Since “night 10”: p50 40 % slower.` Only the last step's level lasts to the end.
-pub fn describe_step(step: &JudgedStep, run_name: &str, is_last: bool) -> String {
-    let changes = match step.conclusion() {
-        Conclusion::Masked(_, judged) => {
-            let reason = judged.verdict.masked_by().map(Reason::describe).unwrap_or_default();
-            format!("{} changed, but {reason}", judged.estimate.metric.name)
-        }
-        Conclusion::NotComparable(reason, judged) if !judged.estimate.metric.counts_failures() => {
-            reason.describe()
-        }
-        conclusion => {
-            Vec::from_iter(conclusion.findings().map(|judged| judged.describe(""))).join(", ")
-        }
-    };
-    format!("{} “{run_name}”: {changes}.", if is_last { "Since" } else { "At" })
-}
-
-/// For the single runs of one series, if they step to a new level in the order of their times.
-fn step_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
-    let HeadlineInput { table, runs, names, measure, .. } = input;
-    let order = find_series(table.grouping, runs)?;
-    let figures = Vec::from_iter(order.iter().map(|run| RunFigures::new(runs[*run], measure)));
-    let steps = judge_steps(&Vec::from_iter(&figures), measure);
-    let step = main_step(&steps)?;
-    let in_order = Vec::from_iter(order.iter().map(|run| runs[*run]));
-    let trend = RunTrend::from_compared_runs(&in_order, names);
-    Some(ComparisonAnswer {
-        headline: steps_headline(&trend, &steps, |run| names[order[run]].clone())?,
-        findings: step.conclusion().findings().cloned().collect(),
-        is_of_step: true,
-        row: 0,
-        group: 0,
-    })
-}
-
-/// The groups of clients in one of two whole runs, or that stickiness had no effect.
-fn describe_stickiness(
-    HeadlineInput { runs, whole_runs, names, .. }: HeadlineInput,
-) -> Option<String> {
-    let [a, b] = whole_runs else { return None };
-    if runs.iter().zip(whole_runs).any(|(part, whole)| part.total.issued != whole.total.issued) {
-        return None;
-    }
-    if a.is_sticky() != b.is_sticky() && nothing_redirects(a) && nothing_redirects(b) {
-        return Some("Nothing redirected, so stickiness had no effect.".into());
-    }
-    names.iter().zip(whole_runs).rev().find_map(|(name, run)| {
-        let kind = dividing_kind(run)?;
-        let groups = format!("In “{name}”, {} (means).", describe_client_groups(run, kind)?);
-        let cause =
-            describe_saturated_leader(Sides::new(a, b)).or_else(|| describe_cause(run, kind));
-        Some(cause.map_or(groups.clone(), |cause| format!("{groups} {cause}")))
-    })
-}
-
-fn describe_saturated_leader(runs: Sides<&RunView>) -> Option<String> {
-    let rate = format_three_significant_digits(saturated_leader_rate(runs)?);
-    Some(format!(
-        "The leader is saturated at {rate} requests/s, so more clients there only wait longer."
-    ))
 }

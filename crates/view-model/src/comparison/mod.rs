@@ -9,5 +9,8 @@ pub mod figures;
 pub mod headline;
 pub mod input;
 pub mod json;
+pub(crate) mod leaders;
+mod run_style;
+pub(crate) mod tags;
 #[cfg(test)]
 mod tests;

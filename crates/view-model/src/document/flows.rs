@@ -4,7 +4,7 @@ use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
 use fwit_run_file::count_format::format_count_with_noun;
 
-use super::requests::value_cell;
+use super::stats_table::value_cell;
 use super::table::table_row;
 use super::{Block, DocumentTable, RowKind, TableCell, TextStyle, number_column, text_column};
 use crate::number_format::format_integer;

@@ -4,38 +4,22 @@
 //! output has no `style` attributes, because the hosted page's Content Security Policy forbids
 //! them.
 
+mod stacked_bars;
+mod table;
+mod untrusted_text;
+
 use fwit_chart::color::ColorName;
 use fwit_chart::legend_symbol::render_symbol_svg;
 use fwit_chart::tooltip::Tooltip;
-use maud::{Markup, PreEscaped, Render, html};
+use maud::{Markup, PreEscaped, html};
 
-use super::{
-    Block, CheckStatus, ColumnHeader, DocumentTable, IntervalPlot, MetricTile, RowKind, StatusNote,
-    TableCell, TextStyle,
+use self::stacked_bars::render_stacked_bars;
+pub use self::table::{
+    column_css_class, render_column_groups, render_column_header, render_table_rows,
 };
-use crate::number_format::format_percent;
-use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
+pub use self::untrusted_text::UntrustedText;
+use super::{Block, CheckStatus, MetricTile, StatusNote, TextStyle};
 use crate::run::node_status::NodeStatusRow;
-
-/// Cell text longer than this many bytes may wrap.
-const CELL_WRAP_THRESHOLD: usize = 32;
-
-/// Text from a file or a node. Besides being escaped, it loses control characters other than line
-/// feeds, and the characters that change the direction of the surrounding text.
-#[derive(Clone, Copy, Debug)]
-pub struct UntrustedText<'a>(pub &'a str);
-
-impl Render for UntrustedText<'_> {
-    fn render_to(&self, buffer: &mut String) {
-        let printable = self.0.chars().filter_map(|c| match c {
-            '\n' => Some(c),
-            '\t' => Some(' '),
-            '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => None,
-            _ => (!c.is_control()).then_some(c),
-        });
-        printable.collect::<String>().render_to(buffer);
-    }
-}
 
 /// A `<p>` element, or nothing if the text is empty.
 pub fn render_paragraph(class: Option<&str>, text: &str) -> Markup {
@@ -165,170 +149,6 @@ fn render_inline_bar(share: f64, color: usize) -> Markup {
         svg.bar aria-hidden="true" {
             rect width=(format!("{percent:.1}%")) height="100%"
                 fill={ "var(--series-" (series) ")" } {}
-        }
-    }
-}
-
-pub fn column_css_class(header: &ColumnHeader) -> String {
-    let classes = [
-        header.is_number.then_some("number"),
-        header.is_interval.then_some("interval"),
-        header.is_wide_only.then_some("wide-column"),
-        (header.hide_priority > 0).then_some("spare"),
-    ];
-    Vec::from_iter(classes.into_iter().flatten()).join(" ")
-}
-
-pub fn render_column_header(header: &ColumnHeader) -> Markup {
-    html! {
-        span class=[header.color.map(color_css_class)] { (UntrustedText(&header.text)) }
-        @if !header.unit.is_empty() { ", " (header.unit) }
-    }
-}
-
-/// The cells of the row above the column headers. Empty if the columns have no groups.
-pub fn render_column_groups(table: &DocumentTable) -> Markup {
-    let runs =
-        table.headers.chunk_by(|a, b| (&a.group, a.is_interval) == (&b.group, b.is_interval));
-    html! {
-        @for columns in runs.filter(|_| table.headers.iter().any(|header| header.group.is_some())) {
-            @match &columns[0].group {
-                Some((name, unit)) if !columns[0].is_interval => th scope="colgroup" colspan=(columns.len()) class=(group_css_class(&columns[0])) {
-                    div { (UntrustedText(name)) " " span { (UntrustedText(unit)) } }
-                },
-                _ => td colspan=(columns.len()) class=(group_css_class(&columns[0])) {},
-            }
-        }
-    }
-}
-
-/// A group is hidden with its columns.
-fn group_css_class(first: &ColumnHeader) -> String {
-    column_css_class(&ColumnHeader { is_number: false, ..first.clone() })
-}
-
-pub fn render_table_rows(table: &DocumentTable, rows: &[Vec<TableCell>]) -> Markup {
-    let class = |row: &[TableCell]| match row.first()?.row {
-        RowKind::Highlighted => Some("highlighted"),
-        RowKind::Child => Some("child"),
-        RowKind::Plain | RowKind::Parent { .. } => None,
-    };
-    html! {
-        @for row in rows {
-            tr class=[class(row)] {
-                @for (column, (cell, header)) in row.iter().zip(&table.headers).enumerate() {
-                    (render_cell(cell, header, column == 0))
-                }
-            }
-            "\n"
-        }
-    }
-}
-
-fn render_cell(cell: &TableCell, header: &ColumnHeader, is_row_header: bool) -> Markup {
-    let wrap = if cell.text.len() > CELL_WRAP_THRESHOLD { " wrap" } else { "" };
-    let class = format!("{}{wrap} {}", column_css_class(header), cell.tone.css_name());
-    let title = cell.tooltip.as_deref().map(UntrustedText);
-    let content = render_cell_content(cell);
-    html! {
-        @if is_row_header {
-            th scope="row" class=(class) title=[title] { (content) }
-        } @else {
-            td class=(class) title=[title] { (content) }
-        }
-    }
-}
-
-fn render_cell_content(cell: &TableCell) -> Markup {
-    let text = UntrustedText(&cell.text);
-    html! {
-        @if let RowKind::Parent { is_open } = cell.row {
-            details.fold open[is_open] { summary { (text) } }
-        } @else if let Some(link) = &cell.link {
-            @let is_external = !link.starts_with('#');
-            a href=(UntrustedText(link)) target=[is_external.then_some("_blank")] rel="noopener noreferrer" { (text) }
-        } @else if let Some(row) = cell.opens_row {
-            span.opens-row data-row=(row) role="link" tabindex="0" { (text) }
-        } @else if let Some(operation) = &cell.selects_operation {
-            span.selects-operation data-operation=(UntrustedText(operation)) { (text) }
-        } @else if cell.details.is_empty() {
-            (text)
-        } @else {
-            details {
-                summary { (text) }
-                ul {
-                    @for line in cell.details.iter().filter(|line| !line.is_empty()) {
-                        li { (UntrustedText(line)) }
-                    }
-                }
-            }
-        }
-        @if let Some((share, color)) = cell.bar { (render_inline_bar(share, color)) }
-        @if let Some(plot) = cell.plot { (render_interval_plot(plot)) }
-    }
-}
-
-/// The neighbouring cells have the same figures as text.
-fn render_interval_plot(
-    IntervalPlot { estimate, interval: [low, high], margin }: IntervalPlot,
-) -> Markup {
-    let x = |position: f64| format!("{:.1}%", 50.0 + 48.0 * position.clamp(-1.0, 1.0));
-    html! {
-        svg.interval-plot aria-hidden="true" {
-            rect x=(x(-margin)) y="15%" width=(format!("{:.1}%", 96.0 * margin.min(1.0))) height="70%" rx="3" {}
-            line.zero x1="50%" x2="50%" y2="100%" {}
-            line x1=(x(low)) x2=(x(high)) y1="50%" y2="50%" {}
-            circle cx=(x(estimate)) cy="50%" r="3.3" {}
-        }
-    }
-}
-
-/// Stacked bars on a common scale, with their legend.
-fn render_stacked_bars(bars: &[LatencyBreakdownBar]) -> Markup {
-    let max_us = bars.iter().map(|bar| bar.response_us).fold(1.0, f64::max);
-    html! {
-        ul.parts-legend {
-            @for segment in latency_breakdown::legend_entries(bars) {
-                li title=(segment.description) {
-                    span class={ "parts-key part-" (segment.index) } {}
-                    (segment.name)
-                }
-            }
-        }
-        div.parts-bars {
-            @for bar in bars {
-                div.parts-label title=(UntrustedText(&bar.label)) { (UntrustedText(&bar.label)) }
-                svg.parts-bar role="img" aria-label=(UntrustedText(&bar.accessible_label())) {
-                    (render_bar_segments(bar, max_us))
-                }
-                div.parts-sum {
-                    (latency_breakdown::format_segment_ms(bar.response_us)) " " small { "ms" }
-                }
-            }
-        }
-    }
-}
-
-/// The segments of one bar, whose full width stands for `max_us`.
-fn render_bar_segments(bar: &LatencyBreakdownBar, max_us: f64) -> Markup {
-    let percent = |value: f64| format!("{value:.2}%");
-    let mut end = 0.0;
-    let segments = bar.segments.iter().map(|segment| {
-        let start = end;
-        let width = 100.0 * segment.mean_us / max_us;
-        end += width;
-        (segment, start, width)
-    });
-    html! {
-        @for (segment, start, width) in segments {
-            @let ms = latency_breakdown::format_segment_ms(segment.mean_us);
-            @let fraction = format_percent(bar.segment_fraction(segment));
-            g class={ "part-" (segment.index) @if width < 20.0 { " part-small" } } {
-                title { (segment.name) ": " (ms) " ms, " (fraction) ": " (segment.description) }
-                rect x=(percent(start)) width=(percent(width)) height="100%" {}
-                // If the value does not fit in the bar, it appears only in the tooltip.
-                text x=(percent(start + width / 2.0)) y="50%" { @if width > 6.0 { (ms) } }
-            }
         }
     }
 }

@@ -5,8 +5,10 @@ use fwit_chart::number::format_fixed;
 
 use super::table::table_row;
 use super::{Block, DocumentTable, TableCell, TextStyle, number_column, text_block, text_column};
-use crate::charts::FIRST_GROUP_COLOR;
 use crate::number_format::{format_integer, format_ms};
+
+/// Groups of clients leave the first two colours to compared runs.
+const FIRST_GROUP_COLOR: usize = 2;
 
 pub(super) fn run_group_blocks(run: &RunView) -> Vec<Block> {
     if run.clients.is_empty() {

@@ -1,12 +1,11 @@
 //! The tables of a document.
 
-use fwit_analysis::run::view::PercentileVisibility;
-use fwit_chart::color::ColorName;
+mod cell;
+pub(super) mod column;
+mod text;
 
-use super::Block;
-use crate::number_format;
-use crate::run::endpoints::EndpointLabels;
-use crate::tone::ColorTone;
+pub use self::cell::{IntervalPlot, RowKind, TableCell};
+pub use self::column::{ColumnHeader, number_column, text_column};
 
 /// The first cell of each row is the row's heading.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -47,10 +46,6 @@ impl DocumentTable {
         )
     }
 
-    pub fn into_block(self) -> Block {
-        Block::Table(self)
-    }
-
     /// The rows that open and close together. Other rows are alone.
     pub fn row_groups(&self) -> impl Iterator<Item = &[Vec<TableCell>]> {
         self.rows.chunk_by(|_, next| next.first().is_some_and(|cell| cell.row == RowKind::Child))
@@ -82,41 +77,6 @@ impl DocumentTable {
         }
     }
 
-    /// For Markdown and the terminal: one table for each group of columns, and a sentence about the
-    /// rows that are omitted.
-    pub fn to_text_tables(&self) -> (Vec<DocumentTable>, Option<String>) {
-        let columns =
-            Vec::from_iter((1..self.headers.len()).filter(|column| self.is_in_text(*column)));
-        let groups = columns.chunk_by(|a, b| self.headers[*a].group == self.headers[*b].group);
-        let shown = self.max_brief_rows.unwrap_or(usize::MAX).min(self.rows.len());
-        let tables = groups.map(|group| self.text_table(group, shown)).collect();
-        let omitted = self.rows.len() - shown;
-        (tables, (omitted > 0).then(|| format!("{omitted} more are in the page.")))
-    }
-
-    fn is_in_text(&self, column: usize) -> bool {
-        let mut cells = self.rows.iter().filter_map(|row| row.get(column));
-        !self.headers[column].is_wide_only && cells.all(|cell| cell.plot.is_none())
-    }
-
-    /// The rows' headings and one group of columns. The group's title heads the first column.
-    fn text_table(&self, group: &[usize], row_count: usize) -> DocumentTable {
-        let mut table = self.with_columns(&[&[0], group].concat());
-        if let Some((name, unit)) = &self.headers[group[0]].group {
-            table.headers[0].text = format!("{name} {unit}");
-        }
-        for header in table.headers.iter_mut().filter(|header| !header.unit.is_empty()) {
-            header.text = format!("{} {}", header.text, header.unit);
-        }
-        table.rows.truncate(row_count);
-        for heading in table.rows.iter_mut().filter_map(|row| row.first_mut()) {
-            if heading.row == RowKind::Child {
-                heading.text.insert_str(0, "· ");
-            }
-        }
-        table
-    }
-
     /// Sorts the rows by a column. Rows without a value come last in both directions.
     pub fn sort_by_column(&mut self, column: usize, descending: bool) {
         let key = |row: &Vec<TableCell>| {
@@ -127,165 +87,11 @@ impl DocumentTable {
     }
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ColumnHeader {
-    pub text: String,
-    pub unit: &'static str,
-    pub is_number: bool,
-    pub is_sortable: bool,
-    /// The name and the unit above it, which neighbouring columns share.
-    pub group: Option<(String, String)>,
-    /// Of the run whose values it has.
-    pub color: Option<ColorName>,
-    /// Whether the page shows it only on request.
-    pub is_interval: bool,
-    /// Whether only a wide window shows it. Text has no such columns.
-    pub is_wide_only: bool,
-    /// Whether the terminal keeps its texts whole, even if the lines get too long.
-    pub is_never_cut: bool,
-    /// A narrow terminal hides the column with the highest value first, and a phone hides all with
-    /// a nonzero value. Columns with 0 are always shown.
-    pub hide_priority: u8,
-}
-
-impl ColumnHeader {
-    pub fn with_hide_priority(self, hide_priority: u8) -> ColumnHeader {
-        ColumnHeader { hide_priority, ..self }
-    }
-
-    pub fn with_unit(self, unit: &'static str) -> ColumnHeader {
-        ColumnHeader { unit, ..self }
-    }
-}
-
-pub(super) fn interval_column(text: &str) -> ColumnHeader {
-    ColumnHeader { is_interval: true, hide_priority: 1, ..number_column(text) }
-}
-
-pub fn text_column(text: &str) -> ColumnHeader {
-    ColumnHeader { text: text.into(), ..ColumnHeader::default() }
-}
-
-pub fn number_column(text: &str) -> ColumnHeader {
-    ColumnHeader { is_number: true, ..text_column(text) }
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum RowKind {
-    #[default]
-    Plain,
-    /// The row whose figures the tiles show.
-    Highlighted,
-    /// Shows or hides the children that follow it.
-    Parent {
-        is_open: bool,
-    },
-    Child,
-}
-
-/// Positions from −1 to 1 across a cell, with no change at 0.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct IntervalPlot {
-    pub estimate: f64,
-    pub interval: [f64; 2],
-    pub margin: f64,
-}
-
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct TableCell {
-    pub text: String,
-    pub tone: ColorTone,
-    pub tooltip: Option<String>,
-    /// Only in the first cell of a row.
-    pub row: RowKind,
-    pub plot: Option<IntervalPlot>,
-    /// Lines that the reader can expand.
-    pub details: Vec<String>,
-    /// An inline bar: its length from 0 to 1, and its colour index.
-    pub bar: Option<(f64, usize)>,
-    /// An HTTP URL or an address within the page, with more information about the cell.
-    pub link: Option<String>,
-    /// The row of grouped runs that a click opens in the page.
-    pub opens_row: Option<usize>,
-    /// The operation that a click selects in the page.
-    pub selects_operation: Option<String>,
-    /// The sort key.
-    pub value: Option<f64>,
-}
-
-impl TableCell {
-    pub fn with_tone(text: impl Into<String>, tone: ColorTone) -> TableCell {
-        TableCell { text: text.into(), tone, ..TableCell::default() }
-    }
-
-    pub fn heading(text: impl Into<String>, row: RowKind) -> TableCell {
-        TableCell { text: text.into(), row, ..TableCell::default() }
-    }
-
-    /// The heading of an endpoint's row. Its tooltip has the name that thresholds use.
-    pub(super) fn endpoint(operation: &str, labels: &EndpointLabels) -> TableCell {
-        let label = labels.of(operation);
-        TableCell {
-            tooltip: (label != operation).then(|| format!("Operation “{operation}”")),
-            selects_operation: Some(operation.into()),
-            ..label.into()
-        }
-    }
-
-    pub fn passed_if(has_passed: bool) -> TableCell {
-        let (text, tone) = if has_passed {
-            ("✓ passed", ColorTone::Good)
-        } else {
-            ("✗ failed", ColorTone::Bad)
-        };
-        TableCell::with_tone(text, tone)
-    }
-
-    /// A count that is highlighted unless it is zero.
-    pub fn from_failure_count(n: u64) -> TableCell {
-        TableCell::with_tone(
-            number_format::format_integer(n),
-            if n > 0 { ColorTone::Bad } else { ColorTone::Plain },
-        )
-    }
-}
-
-impl From<String> for TableCell {
-    fn from(text: String) -> TableCell {
-        TableCell::with_tone(text, ColorTone::Plain)
-    }
-}
-
-impl From<&str> for TableCell {
-    fn from(text: &str) -> TableCell {
-        text.to_owned().into()
-    }
-}
-
-impl From<&String> for TableCell {
-    fn from(text: &String) -> TableCell {
-        text.clone().into()
-    }
-}
-
-impl From<number_format::FormattedValue> for TableCell {
-    /// Prefixes an uncertain value with `≈`, so that colour is not the only cue.
-    fn from(figure: number_format::FormattedValue) -> TableCell {
-        let (text, tone) = match figure.visibility {
-            PercentileVisibility::Full => (figure.text, ColorTone::Plain),
-            PercentileVisibility::Greyed => {
-                (number_format::mark_as_rough(figure.text), ColorTone::Faint)
-            }
-            PercentileVisibility::Hidden => (figure.text, ColorTone::Faint),
-        };
-        TableCell { tooltip: figure.caveat, ..TableCell::with_tone(text, tone) }
-    }
-}
-
 /// A row of anything that converts to cells.
 macro_rules! table_row {
     ($($cell:expr),+ $(,)?) => { vec![$($crate::document::TableCell::from($cell)),+] };
 }
+
 pub(super) use table_row;
 
 #[cfg(test)]

@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 use fwit_analysis::run::view::RunView;
 use fwit_chart::stacked_bars::{BarPart, StackedBar, StackedBarChart};
 
-use super::{Section, SectionLayout, chart_block, new_section};
+use super::chart_blocks::chart_block;
+use super::section::new_section;
+use super::{Section, SectionLayout};
 use crate::charts::some_chart;
 use crate::comparison::compared_runs::RunStyle;
-use crate::run::endpoints::is_api;
+use crate::run::api::is_api;
 use crate::run::latency_breakdown::{LatencyBreakdownBar, LatencySegment, format_segment_ms};
 
 const HEADING: &str = "Where the time goes (mean, ms)";

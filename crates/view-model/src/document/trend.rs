@@ -6,14 +6,16 @@ use fwit_analysis::run::view::Percentile;
 use fwit_quantities::units::format_three_significant_digits;
 
 use super::SectionLayout::{Main, Titled};
+use super::section::new_section;
 use super::table::table_row;
 use super::{
     Block, BoardColumn, BuiltTabs, Cause, Caveats, ChartSync, Document, DocumentTable, Headline,
-    MetricTile, RowKind, TableCell, new_section, number_column, text_column,
+    MetricTile, RowKind, TableCell, number_column, text_column,
 };
+use crate::charts::ChartWithNote;
 use crate::comparison::change::format_number;
 use crate::comparison::figures::error_metric;
-use crate::comparison::headline::{describe_step, steps_headline};
+use crate::comparison::headline::steps::{describe_step, steps_headline};
 use crate::library::trend::{RunTrend, TrendRun};
 use crate::number_format::{format_count_with_noun, format_ms};
 use crate::page::route::Route;
@@ -114,7 +116,11 @@ pub(super) fn trend_board(trend: &RunTrend, percentile: Percentile) -> Vec<Board
             },
             MetricTile::from_change,
         );
-        BoardColumn::new(vec![tile], ChartSync::Runs, (trend.metric_chart(metric), String::new()))
+        BoardColumn::new(
+            vec![tile],
+            ChartSync::Runs,
+            ChartWithNote::without_note(trend.metric_chart(metric)),
+        )
     };
     metrics.iter().map(column).collect()
 }

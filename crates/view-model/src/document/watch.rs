@@ -3,11 +3,14 @@
 use fwit_analysis::run::remote_progress::RemoteProgressWithHistory;
 use fwit_quantities::units::capitalize;
 
+use super::section::new_section;
 use super::{
     BoardColumn, BuiltTabs, ChartSync, Document, DocumentTable, Headline, MetricTile,
-    SectionLayout, TableCell, new_section, number_column, text_column,
+    SectionLayout, TableCell, number_column, text_column,
 };
-use crate::charts::{LiveCharts, TimelineMarks};
+use crate::charts::ChartWithNote;
+use crate::charts::live::LiveCharts;
+use crate::charts::timeline_marks::TimelineMarks;
 use crate::comparison::compared_runs::RunStyle;
 use crate::number_format::{format_count_with_noun, format_integer};
 use crate::page::view_state::ResultTab;
@@ -38,7 +41,8 @@ pub fn watch_document(
         total_s: 0.0,
         style: &style,
     };
-    let column = |tiles, chart| BoardColumn::new(tiles, ChartSync::None, (chart, String::new()));
+    let column =
+        |tiles, chart| BoardColumn::new(tiles, ChartSync::None, ChartWithNote::without_note(chart));
     let board = vec![
         column(latency, charts.latency(false)),
         column(vec![MetricTile::new("Throughput", "", rate, "/s"), errors], charts.throughput()),

@@ -3,7 +3,7 @@
 use fwit_run_file::labels::UserLabels;
 use fwit_run_file::relabel::{replace_labels_in_json, replace_name_in_json};
 
-use crate::library::LibraryCard;
+use super::card::LibraryCard;
 
 /// Fields that are `None` stay unchanged. Editing a recovered run saves it permanently.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,12 +1,19 @@
 //! Runs that the library lists as one row: a sweep, or a folder that was opened.
 
+mod folders;
+mod list;
+mod sweep_files;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 
+pub use self::folders::{folder_path, group_by_folder};
+pub use self::list::{ListEntry, list_entries};
+pub use self::sweep_files::group_sweep_files;
+use super::card::{CARD_VERSION, LibraryCard};
 use super::labels::run_count_label;
-use super::{CARD_VERSION, LibraryCard};
 
 /// It is stored apart from its runs, which need not all exist any more.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,81 +45,6 @@ pub fn add_group(groups: &mut Vec<RunGroup>, new: RunGroup) {
     groups.retain(|group| group.ids.len() > 1);
 }
 
-/// One group for each top-level folder, named after the deepest folder that has all its runs.
-/// `runs` are IDs with the paths of their folders.
-pub fn group_by_folder<'a>(runs: impl Iterator<Item = (String, &'a str)>) -> Vec<RunGroup> {
-    let mut by_top_folder = BTreeMap::<&str, Vec<RunInFolder>>::new();
-    for (id, path) in runs {
-        let path = Vec::from_iter(path.split('/').filter(|part| !["", ".", ".."].contains(part)));
-        if let Some(&top) = path.first() {
-            by_top_folder.entry(top).or_default().push(RunInFolder { id, path });
-        }
-    }
-    by_top_folder.values().map(|runs| folder_group(runs)).collect()
-}
-
-struct RunInFolder<'a> {
-    id: String,
-    /// The folders from the top down.
-    path: Vec<&'a str>,
-}
-
-/// There is at least one run, and all have the same top-level folder.
-fn folder_group(runs: &[RunInFolder]) -> RunGroup {
-    let first = &runs[0].path;
-    let is_common =
-        |depth: &usize| runs.iter().all(|run| run.path.get(*depth) == first.get(*depth));
-    let depth = (0..first.len()).take_while(is_common).count();
-    RunGroup {
-        folder: Some(first[depth - 1].into()),
-        ids: runs.iter().map(|run| run.id.clone()).collect(),
-        subfolders: runs.iter().map(|run| (run.id.clone(), run.path[depth..].join("/"))).collect(),
-        headline: None,
-    }
-}
-
-/// A file named like `07-name-ID.fwit.json`. Files sort in the order in which a sweep writes them.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct NumberedFile {
-    /// The time with which its ID begins.
-    started: String,
-    number: u32,
-    id: String,
-}
-
-impl NumberedFile {
-    fn parse(id: String, file_name: &str) -> Option<NumberedFile> {
-        const ID_TIME_CHARS: usize = "20261230-203648".len();
-        const MIN_DIGITS: usize = 2;
-        let (digits, _) = file_name.strip_suffix(&format!("-{id}.fwit.json"))?.split_once('-')?;
-        let number = digits.parse::<u32>().ok().filter(|_| digits.len() >= MIN_DIGITS)?;
-        Some(NumberedFile { started: id.get(..ID_TIME_CHARS)?.to_owned(), number, id })
-    }
-}
-
-/// One group for each sweep whose files are among these. `runs` are IDs with the names of their
-/// files.
-pub fn group_sweep_files<'a>(runs: impl Iterator<Item = (String, &'a str)>) -> Vec<RunGroup> {
-    let mut files =
-        Vec::from_iter(runs.filter_map(|(id, file_name)| NumberedFile::parse(id, file_name)));
-    files.sort();
-    // A run's own name may begin with a number too, but hardly with the next one.
-    let sweeps = files.chunk_by(|earlier, later| later.number == earlier.number + 1);
-    let group = |files: &[NumberedFile]| RunGroup {
-        ids: files.iter().map(|file| file.id.clone()).collect(),
-        ..RunGroup::default()
-    };
-    sweeps.filter(|files| files.len() > 1).map(group).collect()
-}
-
-/// The path from its group's folder on; empty for other runs.
-pub fn folder_path(groups: &[RunGroup], id: &str) -> String {
-    let path = |group: &RunGroup| {
-        Some(format!("{}/{}", group.folder.as_ref()?, group.subfolders.get(id)?))
-    };
-    groups.iter().rev().find_map(path).unwrap_or_default().trim_end_matches('/').into()
-}
-
 impl RunGroup {
     /// The folder, or what the names of a sweep's runs have in common.
     pub fn name(&self, cards: &[LibraryCard]) -> String {
@@ -137,40 +69,6 @@ impl RunGroup {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum ListEntry {
-    Run(String),
-    /// The IDs of its runs, in the list's order.
-    Group(Vec<String>),
-}
-
-impl ListEntry {
-    pub fn ids(&self) -> &[String] {
-        match self {
-            ListEntry::Run(id) => std::slice::from_ref(id),
-            ListEntry::Group(ids) => ids,
-        }
-    }
-}
-
-/// A group takes the place of its first run in `sorted_ids`.
-pub fn list_entries(sorted_ids: Vec<String>, groups: &[RunGroup]) -> Vec<ListEntry> {
-    let members = Vec::from_iter(groups.iter().map(|group| BTreeSet::from_iter(&group.ids)));
-    let mut lists = Vec::<(Option<usize>, Vec<String>)>::new();
-    for id in sorted_ids {
-        let group = members.iter().position(|ids| ids.contains(&id));
-        match group.and_then(|_| lists.iter_mut().find(|(known, _)| *known == group)) {
-            Some((_, ids)) => ids.push(id),
-            None => lists.push((group, vec![id])),
-        }
-    }
-    let entry = |(_, mut ids): (_, Vec<String>)| match ids.len() {
-        1 => ListEntry::Run(ids.remove(0)),
-        _ => ListEntry::Group(ids),
-    };
-    lists.into_iter().map(entry).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -187,34 +85,5 @@ mod tests {
             Vec::from_iter(entries.iter().map(|entry| entry.ids().concat())),
             ["f", "dc", "ba", "e"]
         );
-    }
-
-    #[test]
-    fn each_opened_folder_is_a_group() {
-        let paths = ["/tmp/v1/a", "", "/tmp/v1/b", "./v2", "", "./v2/x"];
-        let groups = group_by_folder(paths.into_iter().map(|path| (path.into(), path)));
-        let found = groups.iter().map(|group| (group.folder.as_deref().unwrap(), group.ids.len()));
-        assert_eq!(Vec::from_iter(found), [("v1", 2), ("v2", 2)]);
-        assert_eq!(folder_path(&groups, "/tmp/v1/b"), "v1/b");
-    }
-
-    #[test]
-    fn the_files_of_each_sweep_form_a_group() {
-        let files = [
-            (2, "100001-b"),
-            (1, "100001-z"),
-            (3, "100009-c"),
-            (1, "110000-d"),
-            (2, "110005-e"),
-            (50, "120000-f"),
-        ]
-        .map(|(number, id)| {
-            (format!("20261230-{id}"), format!("{number:02}-clients-20261230-{id}.fwit.json"))
-        });
-        let groups = group_sweep_files(files.iter().map(|(id, name)| (id.clone(), name.as_str())));
-        let ends = |group: &RunGroup| {
-            String::from_iter(group.ids.iter().filter_map(|id| id.chars().last()))
-        };
-        assert_eq!(Vec::from_iter(groups.iter().map(ends)), ["zbc", "de"]);
     }
 }

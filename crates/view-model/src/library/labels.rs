@@ -1,35 +1,14 @@
-//! Labels and messages of the library list.
+//! The texts with which the library counts its runs and reports changes to them.
+
+mod storage;
 
 use fwit_quantities::units::Micros;
 
-use crate::library::{LibraryCard, LibraryCardKind};
+pub use self::storage::{describe_storage_persistence, persistence_request_message};
+use super::card::{LibraryCard, LibraryCardKind};
+pub use super::plan_summary::card_plan_summary;
 use crate::number_format;
-use crate::run::messages;
 use crate::run::messages::format_planned_duration;
-
-/// A summary of the plan: clients, nodes, duration; for an experiment, its variants.
-pub fn card_plan_summary(card: &LibraryCard) -> String {
-    if card.kind == LibraryCardKind::Experiment {
-        return card.about.clone();
-    }
-    if card.measured_s <= 0.0 && !card.tool.is_empty() {
-        return String::new();
-    }
-    let span = messages::format_planned_duration(Micros::from_secs(card.measured_s.round()));
-    match (card.tool.is_empty(), card.clients) {
-        (false, 0) => span,
-        (false, n) => format!("{n} clients, {span}"),
-        (true, n) => {
-            let sticky = match card.sticky {
-                _ if card.is_leaderless => "",
-                true => ", sticky",
-                false => ", not sticky",
-            };
-            let nodes = if card.nodes == 1 { "node" } else { "nodes" };
-            format!("{n} clients, {} {nodes}, {span}{sticky}", card.nodes)
-        }
-    }
-}
 
 /// `1 run`, `2 runs`.
 pub fn run_count_label(n: usize) -> String {
@@ -68,37 +47,6 @@ pub fn describe_library(cards: &[LibraryCard], visible: usize) -> String {
     )
 }
 
-/// How long the browser keeps the page's data.
-pub fn describe_storage_persistence(
-    is_persistent: Option<bool>,
-    is_secure_context: bool,
-) -> &'static str {
-    match (is_persistent, is_secure_context) {
-        (Some(true), _) => "The browser keeps them until you delete them.",
-        (Some(false), _) => {
-            "The browser may delete them when the disk is full, or when the page was not visited \
-             for long."
-        }
-        (None, true) => "This browser does not say how long it keeps them.",
-        (None, false) => {
-            "Whether the browser keeps them can't be asked here: this page came over http from \
-             another machine. Open it over https or from this machine."
-        }
-    }
-}
-
-/// Reports the result of asking the browser for persistent storage.
-pub fn persistence_request_message(granted: Option<bool>) -> &'static str {
-    match granted {
-        Some(true) => "The browser keeps your runs until you delete them.",
-        Some(false) => {
-            "The browser said no. Many allow it once the page is a bookmark, is installed, or was \
-             visited often. Export your runs to be safe."
-        }
-        None => "This browser can't be asked to keep data. Export your runs to be safe.",
-    }
-}
-
 /// A message about an interrupted run, and what was saved of it.
 pub fn recovered_run_message(card: &LibraryCard) -> String {
     let saved = match (card.kind, card.measured_s) {
@@ -122,17 +70,6 @@ mod tests {
 
     fn sample_card() -> LibraryCard {
         LibraryCard { nodes: 3, ..LibraryCard::from_run(&sample_run_view("a", 1.0), 2_000_000) }
-    }
-
-    #[test]
-    fn summarizes_card_plan() {
-        let run = sample_card();
-        assert_eq!(card_plan_summary(&run), "50 clients, 3 nodes, 20 s, sticky");
-        let tool = LibraryCard { tool: "k6".into(), clients: 0, ..run.clone() };
-        assert_eq!(card_plan_summary(&tool), "20 s");
-        let experiment =
-            LibraryCard { kind: LibraryCardKind::Experiment, about: "A / B".into(), ..run };
-        assert_eq!(card_plan_summary(&experiment), "A / B");
     }
 
     #[test]

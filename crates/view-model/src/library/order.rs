@@ -2,8 +2,8 @@
 
 use std::cmp::Ordering;
 
-use super::search::fold_case_and_accents;
-use crate::library::LibraryCard;
+use super::card::LibraryCard;
+use super::folding::fold_case_and_accents;
 
 /// A column that the list can be sorted by.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -109,6 +109,12 @@ impl PartialEq for TotalOrderF64 {
 
 impl Eq for TotalOrderF64 {}
 
+/// Sorts by start, newest first. Runs with the same start are sorted by ID, so that the order is
+/// stable.
+pub fn sort_newest_first(cards: &mut [LibraryCard]) {
+    cards.sort_by(|a, b| b.started_at.cmp(&a.started_at).then_with(|| a.id.cmp(&b.id)));
+}
+
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::sample::sample_run_view;
@@ -171,5 +177,17 @@ mod tests {
                 .aria_sort(LibrarySortColumn::StartTime),
             Some("ascending")
         );
+    }
+
+    #[test]
+    fn the_newest_run_comes_first() {
+        let card = |id: &str, at: &str| LibraryCard {
+            started_at: at.into(),
+            ..LibraryCard::from_run(&sample_run_view(id, 1.0), 0)
+        };
+        let mut cards =
+            vec![card("b", "2026-01-01"), card("a", "2026-01-01"), card("c", "2026-01-02")];
+        sort_newest_first(&mut cards);
+        assert_eq!(cards.into_iter().map(|c| c.id).collect::<Vec<_>>(), ["c", "a", "b"]);
     }
 }

@@ -3,8 +3,9 @@
 
 use fwit_analysis::run::view::RunEndReason;
 
+use super::card::{LibraryCard, LibraryCardKind};
+use super::folding::fold_case_and_accents;
 use super::labels;
-use crate::library::{LibraryCard, LibraryCardKind};
 
 /// Values accepted by the `is:` filter.
 pub const IS_FILTER_VALUES: [&str; 7] =
@@ -30,13 +31,13 @@ impl LibraryQuery {
         let mut search = LibraryQuery::default();
         for term in split_query_terms(text) {
             let term = fold_case_and_accents(&term);
-            let list = match term.split_once(':') {
+            let (list, value) = match term.split_once(':') {
                 Some(("tag", tag)) if !tag.is_empty() => (&mut search.tags, tag),
                 Some(("tool", tool)) if !tool.is_empty() => (&mut search.tools, tool),
                 Some(("is", kind)) if IS_FILTER_VALUES.contains(&kind) => (&mut search.kinds, kind),
                 _ => (&mut search.terms, term.as_str()),
             };
-            list.0.push(list.1.to_string());
+            list.push(value.to_string());
         }
         search
     }
@@ -49,7 +50,7 @@ impl LibraryQuery {
     pub fn matches_in_folder(&self, card: &LibraryCard, folder: &str) -> bool {
         let tags =
             || card.labels.tags.iter().map(|tag| fold_case_and_accents(&tag.replace('"', "")));
-        let tool = fold_case_and_accents(if card.tool.is_empty() { "fwit" } else { &card.tool });
+        let tool = fold_case_and_accents(card.imported_from().unwrap_or("fwit"));
         self.tags.iter().all(|required| tags().any(|tag| tag == *required))
             && self.tools.iter().all(|required| tool.contains(required))
             && self.kinds.iter().all(|kind| card_has_kind(card, kind))
@@ -86,7 +87,7 @@ fn card_has_kind(card: &LibraryCard, kind: &str) -> bool {
         "experiment" => card.kind == LibraryCardKind::Experiment,
         "run" => card.kind == LibraryCardKind::Run,
         "simulated" => card.simulated,
-        "imported" => !card.tool.is_empty(),
+        "imported" => card.imported_from().is_some(),
         "doubtful" => card.warning_count > 0,
         "stopped" => card.ended == RunEndReason::Stopped,
         "recovered" => card.ended == RunEndReason::Recovered,
@@ -131,37 +132,6 @@ fn split_query_terms(text: &str) -> Vec<String> {
     terms.push(term.trim_end().to_string());
     terms.retain(|term| !term.is_empty());
     terms
-}
-
-/// Converts to lower case, and removes the accents of European alphabets.
-pub fn fold_case_and_accents(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for c in text.chars().flat_map(char::to_lowercase) {
-        match c {
-            // Combining accents, which follow their letter.
-            '\u{300}'..='\u{36f}' => {}
-            'à'..='å' | 'ā' | 'ă' | 'ą' => out.push('a'),
-            'ç' | 'ć' | 'ĉ' | 'ċ' | 'č' => out.push('c'),
-            'ď' | 'đ' => out.push('d'),
-            'è'..='ë' | 'ē' | 'ĕ' | 'ė' | 'ę' | 'ě' => out.push('e'),
-            'ĝ' | 'ğ' | 'ġ' | 'ģ' => out.push('g'),
-            'ì'..='ï' | 'ĩ' | 'ī' | 'ĭ' | 'į' | 'ı' => out.push('i'),
-            'ĺ' | 'ļ' | 'ľ' | 'ł' => out.push('l'),
-            'ñ' | 'ń' | 'ņ' | 'ň' => out.push('n'),
-            'ò'..='ö' | 'ø' | 'ō' | 'ŏ' | 'ő' => out.push('o'),
-            'ŕ' | 'ŗ' | 'ř' => out.push('r'),
-            'ś' | 'ŝ' | 'ş' | 'š' | 'ș' => out.push('s'),
-            'ţ' | 'ť' | 'ț' => out.push('t'),
-            'ù'..='ü' | 'ũ' | 'ū' | 'ŭ' | 'ů' | 'ű' | 'ų' => out.push('u'),
-            'ý' | 'ÿ' => out.push('y'),
-            'ź' | 'ż' | 'ž' => out.push('z'),
-            'ß' => out.push_str("ss"),
-            'æ' => out.push_str("ae"),
-            'œ' => out.push_str("oe"),
-            c => out.push(c),
-        }
-    }
-    out
 }
 
 #[cfg(test)]

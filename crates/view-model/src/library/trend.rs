@@ -1,31 +1,24 @@
-//! Trends across runs: throughput, latency and errors in chronological order, with marks where the
-//! plan changed.
+//! A trend: saved runs in chronological order.
 //!
 //! Only library cards are read, not run files, so that hundreds of runs can be shown at once. No
 //! line connects runs of different plans or tools, or a real run with a simulated one.
 
-use fwit_analysis::grouping::settings::is_generated_field;
-use fwit_analysis::judgement::series::{
-    JudgedStep, MIN_SERIES_LENGTH, RunSetup, judge_steps, split_into_series,
-};
-use fwit_analysis::judgement::{Metric, Outcome};
-use fwit_analysis::run::columns::ValueUnit;
-use fwit_analysis::run::compare::diff_plan_json;
-use fwit_analysis::run::view::{Measure, RunView};
-use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
-use fwit_chart::axis::ChartAxis;
-use fwit_chart::color::ColorName;
-use fwit_chart::figure::ChartError;
-use fwit_chart::line::{LineChart, LineSeries};
-use fwit_chart::number::AxisQuantity;
-use fwit_plan::plan::field_labels::{field_label, format_field_value};
+mod card_metric;
+mod chart;
+mod setup_changes;
+mod steps;
 
-use crate::charts::groups::capitalize_metric;
-use crate::charts::time_series::{extent_of, latency_axis};
-use crate::charts::{OptionalChart, some_chart};
-use crate::comparison::changes::commit_of;
-use crate::library::{LibraryCard, LibraryCardKind};
+use fwit_analysis::judgement::Metric;
+use fwit_analysis::judgement::series::{JudgedStep, MIN_SERIES_LENGTH};
+use fwit_analysis::run::view::RunView;
+
+use self::card_metric::CardMetric;
+use self::setup_changes::{describe_setup_changes, summarize_changes};
+use self::steps::{find_steps, list_series};
+use super::card::{LibraryCard, LibraryCardKind};
+use crate::comparison::tags::commit_of;
 use crate::run::import_source::has_start_time;
+use crate::run::start_time::format_utc;
 
 /// A time in the user's time zone.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -64,53 +57,13 @@ impl TrendRun {
 
     /// `None` if cards lack the metric.
     pub fn value_of(&self, metric: &Metric) -> Option<f64> {
-        card_metrics(&self.card)[metric_index(metric)?]
+        CardMetric::from_metric(metric)?.value_in(&self.card)
     }
 
     /// What changed, in short: `Clients: 50 → 100 and 2 more`. Empty if nothing changed.
     pub fn summarize_plan_changes(&self) -> String {
         summarize_changes(&self.plan_changes)
     }
-}
-
-fn summarize_changes(changes: &[String]) -> String {
-    match changes {
-        [] => String::new(),
-        [one] => one.clone(),
-        [first, more @ ..] => format!("{first} and {} more", more.len()),
-    }
-}
-
-/// The indexes of the runs of each series.
-fn list_series(runs: &[TrendRun]) -> Vec<Vec<usize>> {
-    let setups = runs.iter().map(|TrendRun { card, .. }| RunSetup {
-        tool: &card.tool,
-        is_simulated: card.simulated,
-        settings_hash: card.setting,
-    });
-    split_into_series(&Vec::from_iter(setups))
-}
-
-/// The steps of all series, in the order of the runs.
-fn find_steps(runs: &[TrendRun]) -> Vec<JudgedStep> {
-    let mut steps = Vec::new();
-    for members in list_series(runs) {
-        let figures = Vec::from_iter(members.iter().map(|run| &runs[*run].card.figures));
-        steps.extend(judge_steps(&figures, Measure::Cluster).into_iter().map(|step| JudgedStep {
-            run_before: members[step.run_before],
-            run_after: members[step.run_after],
-            ..step
-        }));
-    }
-    steps.sort_by_key(|step| step.run_after);
-    steps
-}
-
-/// The names of [`card_metrics`].
-const METRIC_NAMES: [&str; 5] = ["throughput", "p50", "p95", "p99", "errors"];
-
-fn metric_index(metric: &Metric) -> Option<usize> {
-    METRIC_NAMES.iter().position(|name| *name == metric.name)
 }
 
 /// Runs in the order in which they began.
@@ -174,10 +127,7 @@ impl RunTrend {
             ..LibraryCard::from_run(run, 0)
         };
         let cards = Vec::from_iter(runs.iter().zip(names).enumerate().map(card));
-        let in_utc = |text: &str| LocalTime {
-            text: text.chars().take(19).collect::<String>().replace('T', " ") + " UTC",
-            seconds: 0.0,
-        };
+        let in_utc = |text: &str| LocalTime { text: format_utc(text), seconds: 0.0 };
         RunTrend::from_cards(&Vec::from_iter(&cards), false, in_utc)
     }
 
@@ -210,156 +160,9 @@ impl RunTrend {
         commit.filter(|_| is_own).unwrap_or_else(|| self.runs[run].label())
     }
 
-    /// What tells the runs apart: their commits, days or times of day, or else their names.
-    fn axis_names(&self) -> Vec<String> {
-        let started = |run: &TrendRun, part: std::ops::Range<usize>| {
-            run.start_time
-                .text
-                .get(part)
-                .filter(|_| has_start_time(&run.card.started_at))
-                .map(String::from)
-        };
-        let commit = |run: &TrendRun| commit_of(&run.card.labels);
-        let day = |run: &TrendRun| started(run, 0..10);
-        let time = |run: &TrendRun| started(run, 11..19);
-        let varying_names = |name_of: &dyn Fn(&TrendRun) -> Option<String>| {
-            let names: Vec<String> = self.runs.iter().map(name_of).collect::<Option<_>>()?;
-            names.iter().any(|name| *name != names[0]).then_some(names)
-        };
-        let varying =
-            varying_names(&commit).or_else(|| varying_names(&day)).or_else(|| varying_names(&time));
-        varying.unwrap_or_else(|| self.runs.iter().map(|run| run.card.name.clone()).collect())
-    }
-
-    /// One metric from run to run, with its steps. Runs with confidence intervals get error bars.
-    pub fn metric_chart(&self, metric: &Metric) -> Result<OptionalChart, ChartError> {
-        let values =
-            Vec::from_iter(self.runs.iter().map(|run| run.value_of(metric).unwrap_or(f64::NAN)));
-        let (Some(index), extent @ Some(_)) =
-            (metric_index(metric), extent_of(values.iter().copied()))
-        else {
-            return Ok(None);
-        };
-        let x_axis = if self.by_time {
-            ChartAxis::linear("began", AxisQuantity::Date)
-        } else {
-            ChartAxis {
-                ticks: self.runs.iter().map(|run| run.x).collect(),
-                tick_names: self.axis_names(),
-                ..ChartAxis::linear("runs", AxisQuantity::Count)
-            }
-        };
-        let y_axis = match metric.unit {
-            ValueUnit::Micros => latency_axis(extent),
-            ValueUnit::Share => ChartAxis::linear("failed", AxisQuantity::Fraction),
-            _ => ChartAxis::linear("requests", AxisQuantity::PerSecond),
-        };
-        let ends = |run: &TrendRun| run.card.intervals.get(index).copied().flatten();
-        let edge = |side: usize| {
-            self.runs.iter().map(|run| ends(run).map_or(f64::NAN, |ends| ends[side])).collect()
-        };
-        let band = self.runs.iter().any(|run| ends(run).is_some()).then(|| [edge(0), edge(1)]);
-        let series = LineSeries {
-            label: metric.name.clone(),
-            color: ColorName::for_series(0),
-            y: values.into(),
-            band,
-        };
-        let title = format!("{} from run to run", capitalize_metric(metric));
-        let chart =
-            LineChart::new(&title, x_axis, y_axis, self.runs.iter().map(|run| run.x).collect())?
-                .with_y_from_zero(true)
-                .with_x_labels(self.runs.iter().map(TrendRun::label).collect())?
-                .with_annotations(self.marks(metric))
-                .with_breaks(self.plan_change_points().map(|(n, _)| n).collect())
-                .with_error_bars();
-        chart.with_series(series).map(some_chart)
-    }
-
-    /// A line between two runs where the plan changes, or where this metric steps.
-    fn marks(&self, metric: &Metric) -> TimeAnnotations {
-        let mark = |row, at: f64, label, color| HighlightedRange {
-            from: at,
-            to: at + 0.01,
-            row,
-            label,
-            kind: HighlightKind::Moment(color),
-        };
-        let changes = self
-            .plan_change_points()
-            .map(|(_, at)| mark("New plan", at, String::new(), ColorName::Muted));
-        let steps = self.steps.iter().filter_map(|step| {
-            let judged = step.judgement.all().find(|judged| judged.estimate.metric == *metric)?;
-            let color = match judged.verdict.outcome() {
-                Outcome::Worse => ColorName::Bad,
-                Outcome::Better => ColorName::Good,
-                _ => ColorName::Muted,
-            };
-            Some(mark("Step", self.runs[step.run_after].x - 0.5, judged.describe(""), color))
-        });
-        TimeAnnotations { highlights: changes.chain(steps).collect() }
-    }
-
     /// Number of different plans.
     pub fn distinct_plan_count(&self) -> usize {
         self.runs.iter().map(|run| run.group + 1).max().unwrap_or_default()
-    }
-
-    /// Where the plan changes: the index of the run, and the middle between its position and that
-    /// of the run before.
-    fn plan_change_points(&self) -> impl Iterator<Item = (usize, f64)> {
-        let pairs = self.runs.iter().zip(self.runs.iter().skip(1)).enumerate();
-        pairs
-            .filter(|(_, (a, b))| a.group != b.group)
-            .map(|(n, (a, b))| (n + 1, f64::midpoint(a.x, b.x)))
-    }
-}
-
-/// Rate, p50, p95, p99 and error share; `None` where the run lacks the metric.
-fn card_metrics(card: &LibraryCard) -> [Option<f64>; 5] {
-    let us = |us: Option<u64>| us.map(|us| us as f64);
-    let ran = card.rate_per_s > 0.0 || card.errors > 0;
-    [
-        Some(card.rate_per_s),
-        us(card.p50_us),
-        us(card.p95_us),
-        us(card.p99_us),
-        ran.then_some(card.error_share),
-    ]
-}
-
-/// The differences between two runs that are not due to chance or the cluster.
-fn describe_setup_changes(before: &LibraryCard, card: &LibraryCard) -> Vec<String> {
-    let mut changes = Vec::new();
-    if measured_by(before) != measured_by(card) {
-        changes.push(format!("Measured by: {} → {}", measured_by(before), measured_by(card)));
-    }
-    let has_plans = before.tool.is_empty() && card.tool.is_empty();
-    // An imported run has no plan, but may have a number of clients.
-    if !has_plans && before.clients != card.clients && before.clients.min(card.clients) > 0 {
-        changes.push(format!("Clients: {} → {}", before.clients, card.clients));
-    }
-    if has_plans && before.setting != card.setting {
-        for difference in diff_plan_json(&[&before.plan, &card.plan]) {
-            let field = &difference.field;
-            if field != "seed" && !is_generated_field(field) {
-                let values = difference.values.iter().map(|value| format_field_value(field, value));
-                changes.push(format!(
-                    "{}: {}",
-                    field_label(field),
-                    Vec::from_iter(values).join(" → ")
-                ));
-            }
-        }
-    }
-    changes
-}
-
-fn measured_by(card: &LibraryCard) -> &str {
-    match card.tool.as_str() {
-        "" if card.simulated => "simulated",
-        "" => "fwit",
-        tool => tool,
     }
 }
 

@@ -3,9 +3,10 @@
 use fwit_analysis::run::time_buckets::{CommonTimeAxis, end_of_complete_seconds};
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView, available_measures};
 
-use super::view_state::OPERATION_KINDS;
-use crate::run::endpoints::{EndpointLabels, is_api};
-use crate::run::selection::time_origin_s;
+use crate::filter_names::OPERATION_KINDS;
+use crate::run::api::is_api;
+use crate::run::endpoints::EndpointLabels;
+use crate::run::time_origin::time_origin_s;
 
 /// A list is empty if it would offer no choice.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -2,7 +2,10 @@
 //! live updates.
 
 pub mod filter_options;
+pub(crate) mod host;
 pub mod plan_form;
+mod query;
+mod result_tab;
 pub mod route;
 pub mod share_link_messages;
 pub mod snapshot_buffer;

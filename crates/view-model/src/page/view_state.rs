@@ -8,30 +8,16 @@
 use std::collections::BTreeMap;
 
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::view::{Measure, OperationKind, Percentile};
+use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_plan::protocol::encode_query_value;
 
-use super::route::query_values;
+use super::query::query_values;
+pub use super::result_tab::ResultTab;
+use crate::filter_names::OPERATION_KINDS;
+pub use crate::filter_names::percentile_label;
 
 /// Further values in a URL are ignored.
 const MAX_VALUES_PER_PARAMETER: usize = 100;
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum ResultTab {
-    #[default]
-    Summary,
-    Distribution,
-    Nodes,
-    /// The single operations of a sweep.
-    Operations,
-    /// The further curves of a sweep.
-    Curves,
-    /// The runs of a ranking over time.
-    OverTime,
-    /// The tests of an experiment.
-    Statistics,
-    Details,
-}
 
 /// Each tab's name in a URL, followed by the names that earlier releases had.
 const TAB_URL_NAMES: [(&str, ResultTab); 10] = [
@@ -46,31 +32,6 @@ const TAB_URL_NAMES: [(&str, ResultTab); 10] = [
     ("errors", ResultTab::Details),
     ("events", ResultTab::Details),
 ];
-
-impl ResultTab {
-    pub fn label(self) -> &'static str {
-        match self {
-            ResultTab::Summary => "Summary",
-            ResultTab::Distribution => "Distribution",
-            ResultTab::Nodes => "Nodes and clients",
-            ResultTab::Operations => "Operations",
-            ResultTab::Curves => "More curves",
-            ResultTab::OverTime => "Over time",
-            ResultTab::Statistics => "Statistics",
-            ResultTab::Details => "Details",
-        }
-    }
-
-    /// The tab that opens in its place in a view with these tabs.
-    #[must_use]
-    pub fn nearest_of(self, tabs: &[ResultTab]) -> ResultTab {
-        let substitute = match self {
-            ResultTab::Statistics | ResultTab::Nodes => ResultTab::Details,
-            _ => ResultTab::Summary,
-        };
-        [self, substitute].into_iter().find(|tab| tabs.contains(tab)).unwrap_or_default()
-    }
-}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResultViewState {
@@ -142,15 +103,6 @@ const QUERY_PARAMETERS: [&str; 13] = [
     "range",
     "fault",
 ];
-
-/// The kinds of operations that can be selected, with their names in URLs and labels.
-pub const OPERATION_KINDS: [(OperationKind, &str); 2] =
-    [(OperationKind::Read, "reads"), (OperationKind::Write, "writes")];
-
-/// `p50`, `p99.9`.
-pub fn percentile_label(percentile: Percentile) -> String {
-    fwit_analysis::run::columns::percentile_name(percentile.quantile())
-}
 
 impl ResultViewState {
     /// Parses the state from a URL fragment. Invalid values are ignored.
@@ -257,6 +209,8 @@ impl ResultViewState {
 
 #[cfg(test)]
 mod tests {
+    use fwit_analysis::run::view::OperationKind;
+
     use super::*;
 
     #[test]

@@ -1,27 +1,17 @@
-//! Recognizes runs whose load the browser could not send, and finds a load that it can.
+//! Recognizes runs whose load the browser could not send.
+
+mod lighter_load;
 
 use fwit_analysis::run::view::RunView;
-use fwit_plan::plan::{LoadModel, Plan, validate_plan};
-use fwit_quantities::units::Micros;
 use fwit_run_file::warning::WarningKind;
+
+pub use self::lighter_load::{lighter_plans, plans_of, with_default_browser_load};
 
 /// Two slow cores send this many requests per second beside a local cluster. Delays at a lower rate
 /// come from other programs.
 const EASY_RATE_PER_S: f64 = 120.0;
-/// The form's first load, whose rate stays below [`EASY_RATE_PER_S`].
-const DEFAULT_CLIENTS: u32 = 12;
-const DEFAULT_MODEL: LoadModel =
-    LoadModel::Closed { think: Micros(80_000), jitter: Micros(40_000) };
-/// A lighter load has at most this fraction of the rate at which the browser was the limit.
-const LIGHTER_FRACTION: f64 = 0.25;
 /// With more errors, requests queue up because of the nodes.
 const MAX_ERROR_SHARE: f64 = 0.2;
-
-pub fn with_default_browser_load(mut plan: Plan) -> Plan {
-    plan.load.clients = DEFAULT_CLIENTS;
-    plan.load.model = DEFAULT_MODEL;
-    plan
-}
 
 /// How the browser limited a run.
 #[derive(Clone, Copy)]
@@ -63,44 +53,11 @@ pub fn describe_browser_limit(runs: &[&RunView]) -> Option<String> {
     ))
 }
 
-/// `None` if one is unknown.
-pub fn plans_of(runs: &[&RunView]) -> Option<Vec<Plan>> {
-    let plan =
-        |run: &&RunView| validate_plan(&run.file.plan).ok().filter(|_| run.file.source.is_none());
-    runs.iter().map(plan).collect()
-}
-
-/// The runs' plans, all slowed down alike so that they stay comparable. Closed loads keep their
-/// clients, and get a longer think time. `None` if a plan is unknown, or has stages of rates.
-pub fn lighter_plans(runs: &[&RunView]) -> Option<Vec<Plan>> {
-    let reached = runs.iter().map(|run| run.total.rate_per_s).reduce(f64::min)?;
-    let target = (LIGHTER_FRACTION * reached).max(1.0);
-    let mut plans = plans_of(runs)?;
-    let clients = plans.iter().map(|plan| plan.load.clients).max()?;
-    let offered =
-        runs.iter().filter_map(|run| run.file.plan.load.rate_per_s).fold(target, f64::max);
-    for plan in &mut plans {
-        match &mut plan.load.model {
-            LoadModel::Closed { think, jitter } => {
-                // The jitter keeps the clients from sending in bursts.
-                let pause = Micros::from_millis((1_000.0 * f64::from(clients) / target).ceil());
-                *think = *think + pause;
-                *jitter = *jitter + Micros(pause.0 / 2);
-            }
-            LoadModel::Open { .. } if !plan.load.stages.is_empty() => return None,
-            LoadModel::Open { rate_per_s, .. } => {
-                *rate_per_s = (*rate_per_s * target / offered).ceil();
-            }
-        }
-    }
-    Some(plans)
-}
-
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::sample::sample_run_view;
-    use fwit_plan::plan::preset_plan;
     use fwit_plan::plan::serialization::to_plan_file;
+    use fwit_plan::plan::{LoadModel, Plan, preset_plan};
     use fwit_run_file::warning::WarningLevel;
 
     use super::*;

@@ -1,13 +1,12 @@
-//! The latency that the browser itself adds to a request: its description, the marks on affected
-//! percentiles in tables, and the hosts on which it may be measured.
+//! The latency that the browser itself adds to a request, which distorts small percentiles.
 
 use fwit_analysis::run::view::{
     BrowserCalibration, Measure, PercentileVisibility, RunView, StatsRow, percentile_visibility,
 };
-use fwit_plan::plan::BaseUrl;
 use fwit_quantities::units::Micros;
 
 use super::table_cells::StatColumn;
+pub use crate::page::host::check_calibration_allowed;
 
 /// Percentiles below this multiple of the browser overhead are marked.
 const OVERHEAD_MARK_FACTOR: u64 = 10;
@@ -98,24 +97,10 @@ pub fn describe_browser_overhead(run: &RunView) -> Option<String> {
     (!run.is_simulated() && !run.is_native()).then_some(known)
 }
 
-/// Checks that a page served from `host` (including the port) may send load to its own server. Only
-/// loopback hosts are allowed.
-pub fn check_calibration_allowed(host: &str) -> Result<(), String> {
-    let url = BaseUrl::parse(&format!("http://{host}"));
-    if url.is_ok_and(|url| url.is_loopback()) {
-        return Ok(());
-    }
-    Err(format!(
-        "Not measured: this page comes from {host}, and fwit loads no host that you did not \
-         name. Open it from this machine: cargo xtask demo."
-    ))
-}
-
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::sample::sample_run_view;
-    use fwit_analysis::run::view::Percentile;
-    use fwit_analysis::run::view::TimeSourceCounts;
+    use fwit_analysis::run::view::{Percentile, TimeSourceCounts};
 
     use super::*;
 
@@ -129,20 +114,6 @@ mod tests {
             page_p50_us: Some(4_000),
             ..BrowserCalibration::default()
         }
-    }
-
-    #[test]
-    fn allows_calibration_only_on_loopback_hosts() {
-        for host in ["localhost:8080", "127.0.0.1:8290", "[::1]:80", "l1.localhost", "127.0.0.1"] {
-            assert_eq!(check_calibration_allowed(host), Ok(()), "{host}");
-        }
-        for host in ["fwit.example.org", "192.168.1.7:8080", "localhost.example.org", "127.a.org"] {
-            let message = check_calibration_allowed(host).unwrap_err();
-            assert!(
-                message.contains(&format!("comes from {host},")) && message.contains("xtask demo")
-            );
-        }
-        assert!(check_calibration_allowed("").is_err());
     }
 
     #[test]

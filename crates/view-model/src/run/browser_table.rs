@@ -1,12 +1,12 @@
 //! The table of the browsers or parts that a run was merged from.
 
-use fwit_analysis::run::view::Percentile;
-use fwit_analysis::run::view::{BrowserResult, HealthVerdict, RunView};
+use fwit_analysis::run::view::{BrowserResult, HealthVerdict, Percentile, RunView};
 use fwit_plan::plan::split::PartKind;
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_run_file::count_format::format_count_with_noun;
 
-use crate::number_format::{FormattedValue, format_integer, percentile_cell};
+use crate::latency_format::{FormattedValue, percentile_cell};
+use crate::number_format::format_integer;
 
 /// If there are more browsers, those with problems are listed first.
 const MAX_ROWS: usize = 50;

@@ -1,54 +1,13 @@
-//! Presents a capacity search: its headline and reason, progress messages, and a chart of latency by
-//! request rate.
+//! Describes the result of a capacity search.
+
+mod progress;
+pub(crate) mod rate_format;
 
 use fwit_analysis::run::view::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
-use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
-use fwit_chart::axis::ChartAxis;
-use fwit_chart::color::ColorName;
-use fwit_chart::figure::ChartError;
-use fwit_chart::line::{Level, LineChart, LineSeries};
-use fwit_chart::number::AxisQuantity;
-use fwit_plan::plan::threshold::{Threshold, ThresholdMetric, parse_threshold};
-use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_quantities::units::Micros;
 
-use super::messages::format_planned_duration;
-use crate::charts::time_series::{extent_of, latency_axis};
-use crate::charts::{OptionalChart, some_chart};
-use crate::number_format::{format_integer, join_some_with_and};
-
-const MAX_NAMED_NODES: usize = 5;
-/// A rate such as 12.3 has no exact binary form, and must not lose its last digit to that.
-const BINARY_ERROR: f64 = 1e-9;
-
-/// A rate with three digits, or as a whole number from 100 on.
-pub(crate) fn format_rate(per_s: f64) -> String {
-    if per_s >= 100.0 {
-        format_integer(per_s.round() as u64)
-    } else {
-        format_three_significant_digits(per_s)
-    }
-}
-
-/// The number of digits of [`format_rate`], as a factor.
-fn digit_scale(per_s: f64) -> f64 {
-    match per_s {
-        100.0.. => 1.0,
-        10.0.. => 10.0,
-        _ => 100.0,
-    }
-}
-
-/// Rounded down, while [`format_failed_rate`] rounds up. So a capacity never reads as a rate that
-/// has failed.
-pub(crate) fn format_sustained_rate(per_s: f64) -> String {
-    let scale = digit_scale(per_s);
-    format_rate((per_s * scale + BINARY_ERROR).floor() / scale)
-}
-
-pub(crate) fn format_failed_rate(per_s: f64) -> String {
-    let scale = digit_scale(per_s);
-    format_rate((per_s * scale - BINARY_ERROR).ceil() / scale)
-}
+pub use self::progress::{capacity_search_load_warning, capacity_search_progress_message};
+use self::rate_format::{format_failed_rate, format_rate, format_sustained_rate};
 
 /// The result in one sentence.
 pub fn capacity_headline(capacity: &CapacityResult) -> String {
@@ -133,126 +92,12 @@ pub fn step_near_capacity(capacity: &CapacityResult) -> Option<&CapacityStep> {
         .or_else(|| capacity.steps.iter().min_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s)))
 }
 
-/// The load that a search will send, shown before it starts.
-pub fn capacity_search_load_warning(at_most_per_s: f64, nodes: &[&str], length: Micros) -> String {
-    format!(
-        "Sends up to {} requests/s to {}, for at most {}.",
-        format_rate(at_most_per_s),
-        join_some_with_and(nodes, MAX_NAMED_NODES),
-        format_planned_duration(length)
-    )
-}
-
-/// What the search is doing.
-pub fn capacity_search_progress_message(capacity: &CapacityResult, target_per_s: f64) -> String {
-    let now = if target_per_s < 0.1 {
-        "Waiting for the cluster to recover".to_string()
-    } else {
-        format!("Trying {} requests/s", format_rate(target_per_s))
-    };
-    match capacity.interval_per_s {
-        Some([low, high]) => {
-            format!(
-                "{now}. The capacity is between {} and {}.",
-                format_rate(low),
-                format_rate(high)
-            )
-        }
-        None if capacity.found == CapacityFinding::AtLeast => {
-            format!(
-                "{now}. {} is met up to {}.",
-                capacity.limit,
-                format_sustained_rate(capacity.per_s)
-            )
-        }
-        None => format!("{now}."),
-    }
-}
-
-/// Latency by request rate, with the confidence interval of the capacity marked.
-pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart, ChartError> {
-    let mut steps: Vec<CapacityStep> = capacity.steps.clone();
-    steps.retain(|step| step.rate_per_s.is_finite() && step.successes_per_s > 0.0);
-    steps.sort_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s));
-    // A repeated rate needs a position of its own.
-    for index in 1..steps.len() {
-        steps[index].rate_per_s =
-            steps[index].rate_per_s.max(steps[index - 1].rate_per_s.next_up());
-    }
-    if steps.len() < 2 {
-        return Ok(None);
-    }
-    let us = |us: u64| (us > 0).then_some(us as f64);
-    let p99_where = |has_passed| {
-        steps
-            .iter()
-            .map(move |step| us(step.p99_us).filter(|_| capacity.has_passed(step) == has_passed))
-    };
-    let interval = capacity.interval_per_s.map(|[from, to]| HighlightedRange {
-        from,
-        to,
-        row: "Estimate",
-        label: format!("{} to {}/s", format_rate(from), format_rate(to)),
-        kind: HighlightKind::Shaded,
-    });
-    let limit = match parse_threshold(&capacity.limit, &[]) {
-        Ok(Threshold { metric: ThresholdMetric::Latency(..), limit, .. }) => Some(Level {
-            value: limit,
-            label: format!("limit: {}", capacity.limit),
-            is_band: false,
-        }),
-        _ => None,
-    };
-    let all_p99 = || steps.iter().map(|step| us(step.p99_us));
-    let passed = steps.iter().filter(|step| capacity.has_passed(step)).count();
-    let highest_rate = steps.last().map_or(0.0, |step| step.rate_per_s);
-    let chart = LineChart::new(
-        "p99 latency by rate",
-        ChartAxis::linear("requests", AxisQuantity::PerSecond),
-        latency_axis(extent_of(all_p99().flatten())),
-        steps.iter().map(|step| step.rate_per_s).collect(),
-    )?
-    .with_series(points("", ColorName::Axis, all_p99()))?
-    .with_series(points(&format!("{passed} passed"), ColorName::Good, p99_where(true)))?
-    .with_series(points(
-        &format!("{} failed", steps.len() - passed),
-        ColorName::Bad,
-        p99_where(false),
-    ))?
-    .with_scattered_series(vec![1, 2])
-    .with_style_indices(vec![0; 3])
-    .with_x_start(0.0)
-    .with_x_end(1.05 * highest_rate)
-    .with_y_from_zero(true)
-    .with_level(limit)
-    .with_annotations(TimeAnnotations { highlights: Vec::from_iter(interval) });
-    Ok(some_chart(chart))
-}
-
-fn points(label: &str, color: ColorName, values: impl Iterator<Item = Option<f64>>) -> LineSeries {
-    LineSeries {
-        label: label.into(),
-        color,
-        y: values.map(|value| value.unwrap_or(f64::NAN)).collect(),
-        band: None,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use fwit_quantities::sample::RequestOutcome;
 
     use super::*;
-
-    #[test]
-    fn a_sustained_rate_never_reads_as_a_higher_one_that_failed() {
-        for (sustained, failed) in [(299.6, 300.0), (300.0, 300.2), (12.3, 12.31), (9.999, 10.0)] {
-            let shown = [format_sustained_rate(sustained), format_failed_rate(failed)];
-            let [low, high] = shown.each_ref().map(|text| text.parse::<f64>().unwrap());
-            assert!(low <= sustained && high >= failed, "{shown:?}");
-        }
-        assert_eq!(format_sustained_rate(12.3), "12.3");
-    }
+    use crate::charts::capacity::latency_by_rate_chart;
 
     #[test]
     fn describes_each_search_outcome() {

@@ -1,8 +1,11 @@
-//! Describes a run's checks: the overall summary and each individual check.
+//! Describes the status of a run's checks.
+
+pub(crate) mod serious_failure;
+pub(crate) mod worst;
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
-use fwit_quantities::units::capitalize;
 
+pub use self::worst::describe_worst_problem;
 use crate::number_format::{format_count_with_noun, format_integer};
 
 /// How many checks have each status: `1 of 7 checks failed, 2 not checked.`
@@ -40,67 +43,12 @@ pub fn describe_check(check: &Check) -> String {
     format!("{variant}{name}: {}{waiver}", check.detail)
 }
 
-/// The most serious check that failed or was not checked. Checks that are not waived take priority,
-/// and among those, fault checks. Of equal status, correctness comes first.
-fn worst_problem<'a>(checks: impl DoubleEndedIterator<Item = &'a Check>) -> Option<&'a Check> {
-    let problems = checks.filter(|check| check.is_failed_or_unchecked()).rev();
-    problems.max_by_key(|c| {
-        (c.waiver.is_none(), c.kind == CheckKind::Fault, c.status, c.kind.is_correctness())
-    })
-}
-
-pub fn describe_worst_problem<'a>(
-    checks: impl DoubleEndedIterator<Item = &'a Check>,
-) -> Option<String> {
-    let worst = worst_problem(checks)?;
-    Some(format!("{}: {}.", capitalize(worst.status.label()), describe_check(worst)))
-}
-
-/// The headline of a comparison whose runs or variants have these checks, if one has a problem.
-pub fn check_headline(checks: &[Check]) -> Option<String> {
-    let worst = worst_problem(checks.iter())?;
-    let is_same = |check: &&Check| (&check.name, check.status) == (&worst.name, worst.status);
-    let count = checks.iter().filter(is_same).count();
-    let times = if count > 1 { format!(", {count} times") } else { String::new() };
-    let place = match &worst.variant {
-        Some(variant) if worst.kind == CheckKind::Threshold => {
-            format!(" ({variant}: {})", worst.detail)
-        }
-        Some(variant) if count == 1 => format!(" with {variant}"),
-        _ => String::new(),
-    };
-    let status = capitalize(worst.status.label());
-    Some(format!("{status}: the check “{}”{times}{place}.", display_name(worst)))
-}
-
-/// The headline of a run if a check matters more than the latency: a fault that was not
-/// injected, or incorrect data.
-pub fn failed_check_headline(checks: &[Check]) -> Option<String> {
-    if let Some(fault) = checks.iter().find(|c| c.is_failed_fault_injection()) {
-        return Some(format!("“{}”: {}.", fault.name, fault.detail));
-    }
-    let failures = [
-        (CheckKind::WritesKept, "the cluster loses acknowledged writes"),
-        (CheckKind::Linearizable, "the cluster rolls values back"),
-        (CheckKind::Counters, "the cluster loses or repeats increments"),
-        (CheckKind::RefusedWrites, "the cluster returns wrong data"),
-        (CheckKind::ValuesMatch, "the cluster returns wrong data"),
-        // A node may only have been behind.
-        (CheckKind::NodesAgree, "the nodes still had different data at the end"),
-        (CheckKind::ReadsAreFresh, "the cluster returns stale values"),
-        (CheckKind::EventsDelivered, "the cluster loses events"),
-    ];
-    let has_failed =
-        |kind| checks.iter().any(|c| c.kind == kind && c.status == CheckStatus::Failed);
-    let (_, message) = failures.into_iter().find(|(kind, _)| has_failed(*kind))?;
-    Some(capitalize(message) + ".")
-}
-
 #[cfg(test)]
 mod tests {
     use fwit_analysis::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 
     use super::*;
+    use crate::run::checks::serious_failure::SeriousFailure;
 
     #[test]
     fn only_passed_checks_are_summarized_as_passed() {
@@ -120,9 +68,12 @@ mod tests {
     fn headline_prefers_failed_fault_to_lost_writes() {
         let lost = Check::new(CheckKind::WritesKept, "x").with_result(Failed, "");
         let fault = Check::new(CheckKind::Fault, "at 1s: cut n1").with_result(NotChecked, "no");
-        assert_eq!(failed_check_headline(&[lost.clone(), fault]).unwrap(), "“at 1s: cut n1”: no.");
         assert_eq!(
-            failed_check_headline(&[lost]).unwrap(),
+            SeriousFailure::find(&[lost.clone(), fault]).unwrap().describe(),
+            "“at 1s: cut n1”: no."
+        );
+        assert_eq!(
+            SeriousFailure::find(&[lost]).unwrap().describe(),
             "The cluster loses acknowledged writes."
         );
     }

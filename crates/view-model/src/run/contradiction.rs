@@ -9,7 +9,7 @@ use fwit_chart::spans::{SpanChartBar, TimelineChart};
 use fwit_run_file::leadership::LeaderElection;
 use fwit_run_file::verification::{HistoryOperation, NonLinearizableHistory};
 
-use super::event_descriptions::describe_election_outcome;
+use super::leadership::describe_election_outcome;
 use crate::charts::{OptionalChart, some_chart};
 
 /// Leaders are polled once a second, so an election is seen up to this much later.

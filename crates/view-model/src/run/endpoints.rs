@@ -7,16 +7,9 @@ use fwit_plan::protocol::edit::unique_operation_name;
 use fwit_plan::protocol::file::OperationSpec;
 use fwit_plan::secret::redact_path;
 
-const MAX_LABEL_CHARS: usize = 80;
+use super::api::is_api;
 
-/// Whether its operations are endpoints, which say more than its reads and writes: those of a
-/// user's own protocol without a leader, or another tool's named requests.
-pub fn is_api(run: &RunView) -> bool {
-    match run.file.source {
-        Some(_) => run.ops.len() > 1,
-        None => run.file.plan.cluster.custom.is_some() && !run.file.plan.has_leader(),
-    }
-}
+const MAX_LABEL_CHARS: usize = 80;
 
 /// `GET /items/{id}` for each operation whose name fwit has generated. Users' own names stay.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,60 +1,17 @@
 //! Describes the selected part of a run.
 
+mod seconds;
+
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::time_buckets::CommonTimeAxis;
-use fwit_analysis::run::view::RunView;
 use fwit_chart::number::format_time_range;
 
-use crate::page::view_state::OPERATION_KINDS;
+pub use self::seconds::{
+    MAX_LENGTH_IN_SECONDS, format_second, parse_seconds, round_out_to_seconds,
+};
+use crate::filter_names::OPERATION_KINDS;
 
 pub const NODES_IGNORED_NOTE: &str = "All nodes are included: for a time range, files have no \
     latency distribution by node.";
-
-/// The whole seconds of a span in a chart over time: all that overlap it, at least one.
-pub fn round_out_to_seconds([from, to]: [f64; 2]) -> (u32, u32) {
-    let from = from.max(0.0).floor() as u32;
-    (from, (to.max(0.0).ceil() as u32).max(from.saturating_add(1)))
-}
-
-/// The second of these runs' common time axis that charts and tables call 0. It is the end of the
-/// warm-up, unless a run has times in its texts, which count from the start of the warm-up.
-pub fn time_origin_s(runs: &[&RunView]) -> u32 {
-    if runs.iter().any(|run| has_written_times(run)) {
-        return 0;
-    }
-    CommonTimeAxis::new(runs.iter().map(|run| &run.file)).warmup_s
-}
-
-fn has_written_times(run: &RunView) -> bool {
-    let file = &run.file;
-    let has_leader_events = file
-        .leadership
-        .as_ref()
-        .is_some_and(|history| !history.gaps.is_empty() || !history.elections().is_empty());
-    let has_findings = file.verification.as_ref().is_some_and(|results| {
-        !results.findings.is_empty()
-            || results.linearizable.as_ref().is_some_and(|found| found.broken > 0)
-    });
-    let has_events = !file.timeline.is_empty() || !run.outages.is_empty();
-    has_events || has_leader_events || has_findings || !file.plan.load.stages.is_empty()
-}
-
-/// Times in longer runs are shown as minutes and seconds.
-pub const MAX_LENGTH_IN_SECONDS: u32 = 120;
-
-/// `45`, or `10:45` in a run of more than [`MAX_LENGTH_IN_SECONDS`]. The warm-up may be negative.
-pub fn format_second(second: i64, length_s: u32) -> String {
-    if length_s > MAX_LENGTH_IN_SECONDS && second >= 0 {
-        super::event_descriptions::format_elapsed(second as f64)
-    } else {
-        second.to_string()
-    }
-}
-
-/// Reads `645`, `10:45` or `1:02:03`.
-pub fn parse_seconds(text: &str) -> Option<f64> {
-    text.split(':').try_fold(0.0, |sum, part| Some(60.0 * sum + part.trim().parse::<f64>().ok()?))
-}
 
 /// What is selected, in a few words: `writes · node n1 · 10–20 s`. Empty for the whole run.
 /// Times count from `origin_s`.
@@ -76,24 +33,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn range_is_rounded_out_to_at_least_one_second() {
-        let ranges = [[1.2, 4.1], [3.0, 3.0], [-5.0, 0.5], [f64::NAN, f64::NAN]];
-        assert_eq!(ranges.map(round_out_to_seconds), [(1, 5), (3, 4), (0, 1), (0, 1)]);
-    }
-
-    #[test]
     fn label_names_each_filter() {
         let seconds = Some((10, 20));
         let kind = Some(OPERATION_KINDS[1].0);
         let selection = RunSelection { seconds, kind, ops: Vec::new(), nodes: vec!["n1".into()] };
         assert_eq!(selection_label(&selection, 0), "writes · node n1 · 10–20 s");
-    }
-
-    #[test]
-    fn times_are_read_as_they_are_shown() {
-        for (second, length_s) in [(45, 60), (645, 1_440), (3_723, 7_200)] {
-            assert_eq!(parse_seconds(&format_second(second, length_s)), Some(second as f64));
-        }
-        assert_eq!([parse_seconds(""), parse_seconds("1:x")], [None, None]);
     }
 }

@@ -1,15 +1,13 @@
-//! Server metrics reported by the nodes, as charts over time, and their growth of memory.
+//! Charts over time of the metrics that the nodes report about themselves.
 
-use fwit_analysis::run::memory_growth::{MemoryGrowth, find_memory_growth};
 use fwit_analysis::run::view::{NodeMetricSeries, ServerMetrics};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::LineChart;
 use fwit_chart::number::AxisQuantity;
 
-use crate::charts::time_series::TimelineMarks;
+use crate::charts::timeline_marks::TimelineMarks;
 use crate::charts::{OptionalChart, some_chart};
-use crate::number_format::{format_bytes, format_percent};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServerMetric {
@@ -78,20 +76,6 @@ pub fn server_metric_chart(
     Ok(some_chart(chart))
 }
 
-/// One sentence for each node whose memory grew steadily.
-pub fn describe_memory_growth(metrics: &ServerMetrics) -> Vec<String> {
-    let describe = |growth: MemoryGrowth| {
-        format!(
-            "The memory of {} grew by {} a minute, from {} to {}.",
-            growth.node,
-            format_percent(growth.share_per_minute),
-            format_bytes(growth.first_bytes as u64),
-            format_bytes(growth.last_bytes as u64)
-        )
-    };
-    find_memory_growth(metrics).into_iter().map(describe).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::sample::sample_run_view;
@@ -139,7 +123,5 @@ mod tests {
         .unwrap()
         .unwrap();
         assert_eq!(drawn.legend()[0].label, "n2");
-        let notes = describe_memory_growth(run.file.vitals.as_ref().unwrap());
-        assert!(notes[0].starts_with("The memory of n2 grew by 5.77"), "{notes:?}");
     }
 }

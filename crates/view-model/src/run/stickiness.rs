@@ -1,17 +1,16 @@
-//! What leader stickiness did in a run: which clients were slow, whether it had any effect, and
-//! what to compare it with.
+//! Recognizes runs in which leader stickiness had no effect.
 
 mod client_groups;
+mod group_sentences;
+mod opposite_plan;
+mod place;
+mod slowness_cause;
 
 use fwit_analysis::run::view::{RunView, VirtualClientView};
-use fwit_plan::plan::Plan;
 
-pub use self::client_groups::{
-    describe_cause, describe_client_groups, dividing_kind, mean_of_kind_us,
-};
-
-/// A longer name is cut, so that it stays valid with a suffix.
-const MAX_KEPT_NAME_CHARS: usize = 80;
+pub use self::client_groups::{dividing_kind, mean_of_kind_us};
+pub use self::group_sentences::{describe_cause, describe_client_groups};
+pub use self::opposite_plan::opposite_stickiness;
 
 fn has_known_leader(run: &RunView) -> bool {
     run.file.nodes.iter().any(|node| node.leads == Some(true))
@@ -50,31 +49,4 @@ pub fn stickiness_note(run: &RunView) -> Option<String> {
     };
     (run.is_sticky() && nothing_redirects(run))
         .then(|| format!("Nothing redirected, so stickiness had no effect. {remedy}"))
-}
-
-/// A button's label, and the plan that differs from the run in where the clients go. `None` if
-/// there is no such plan.
-pub fn opposite_stickiness(run: &RunView, plan: Plan) -> Option<(&'static str, Plan)> {
-    let toggle_label = if run.is_sticky() {
-        "Run again with stickiness off"
-    } else {
-        "Run again with stickiness on"
-    };
-    if !nothing_redirects(run) {
-        return Some((toggle_label, plan.with_stickiness_toggled()));
-    }
-
-    // Without redirects, clients reach the leader only if fwit sends them there.
-    if !has_known_leader(run) {
-        return None;
-    }
-    if !run.is_sticky() {
-        return Some((
-            toggle_label,
-            Plan { send_to_leader: true, ..plan.with_stickiness_toggled() },
-        ));
-    }
-    let name =
-        String::from_iter(plan.name.chars().take(MAX_KEPT_NAME_CHARS)) + ", all on the leader";
-    Some(("Run again with all clients on the leader", Plan { send_to_leader: true, name, ..plan }))
 }

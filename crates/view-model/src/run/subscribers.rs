@@ -1,14 +1,20 @@
 //! Describes what subscribers received. Delivery is reported as complete only if that was verified.
 
-use fwit_analysis::run::view::Percentile;
-use fwit_analysis::run::view::{OperationKind, RunView, SubscriberResults};
+use fwit_analysis::run::view::{OperationKind, Percentile, RunView, SubscriberResults};
 
-use crate::number_format::{format_integer, percentile_cell};
-use crate::tone::ColorTone;
+use crate::latency_format::percentile_cell;
+use crate::number_format::format_integer;
+
+#[derive(Debug)]
+pub struct DeliverySummary {
+    pub line: String,
+    /// Whether events were lost, none arrived, or a subscriber never connected.
+    pub has_problem: bool,
+}
 
 /// The delivered and the lost events in one line. `None` without subscribers, or if the run
 /// publishes nothing.
-pub fn event_delivery_summary(run: &RunView) -> Option<(ColorTone, String)> {
+pub fn event_delivery_summary(run: &RunView) -> Option<DeliverySummary> {
     let events = &run.file.subscribers;
     let publishes = run.ops.iter().any(|(_, kind)| *kind == OperationKind::Publish);
     if run.file.source.is_some() || events.list.is_empty() || !publishes {
@@ -17,17 +23,13 @@ pub fn event_delivery_summary(run: &RunView) -> Option<(ColorTone, String)> {
     let delivered = events.total_delivered();
     let lost = events.total_lost();
     let unconnected = events.list.iter().filter(|s| !s.has_connected()).count();
-    let tone = if lost > 0 || delivered == 0 || unconnected > 0 {
-        ColorTone::Warn
-    } else {
-        ColorTone::Plain
-    };
+    let has_problem = lost > 0 || delivered == 0 || unconnected > 0;
     let mut line =
         format!("Events: {} delivered, {} lost.", format_integer(delivered), format_integer(lost));
     if unconnected > 0 {
         line += &format!(" {unconnected} of {} subscribers never connected.", events.list.len());
     }
-    Some((tone, line))
+    Some(DeliverySummary { line, has_problem })
 }
 
 /// What a run shows about the loss of events.

@@ -1,19 +1,22 @@
-//! The verdict at the top of a result: how fast the cluster is and why, in one sentence each.
+//! Chooses the findings for the verdict at the top of a result, in the order of their importance.
 
-use fwit_analysis::judgement::failures;
-use fwit_analysis::judgement::generator_error::LoadGenerator;
+pub(crate) mod sentences;
+
 use fwit_analysis::judgement::run_findings::{
-    DistantLeader, FailingNodes, LatencyExplanation, LatencyShift, Medians, RoundTripShare,
+    FailingNodes, LatencyExplanation, LatencyShift, Medians,
 };
-use fwit_analysis::judgement::single_run::{self, LatencyCause};
-use fwit_analysis::run::view::{NodeRecord, RunView};
-use fwit_quantities::units::{Micros, capitalize};
+use fwit_analysis::judgement::{failures, single_run};
+use fwit_analysis::run::view::RunView;
+use fwit_quantities::units::capitalize;
 
-use super::event_descriptions::{describe_election_outcome, describe_worst_fault};
-use super::node_status::{describe_slow_node, format_node_names};
+use self::sentences::{
+    describe_added_delay, describe_error_share, describe_explanation, describe_failing_nodes,
+    describe_medians, describe_slow_node, describe_speed,
+};
+use super::fault_effects::describe_faults;
+use super::leadership::describe_election_outcome;
 use super::stickiness::{describe_cause, describe_client_groups, dividing_kind};
 use super::{capacity, rolling};
-use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunVerdict {
@@ -113,55 +116,10 @@ fn verdict_on_speed(run: &RunView) -> RunVerdict {
     }
 }
 
-fn describe_speed(
-    run: &RunView,
-    shift: Option<LatencyShift>,
-    client_delay: Option<&str>,
-) -> String {
-    let speed = match shift {
-        Some(LatencyShift { event, before, after }) => {
-            format!("Requests took {before} before “{event}”, and {after} after it (medians).")
-        }
-        None => Medians::find(run).map_or_else(|| describe_successes(run), describe_medians),
-    };
-    match client_delay {
-        Some(delay) => format!("{}; {delay}.", speed.trim_end_matches('.')),
-        None => speed,
-    }
-}
-
-fn describe_error_share(run: &RunView) -> String {
-    format!("{} of the requests failed.", format_percent(run.total.error_share()))
-}
-
 /// `the browser added up to 90.0 ms`, if that is a large part of a median.
 fn describe_client_delay(run: &RunView) -> Option<String> {
     let (generator, delay_us) = single_run::large_client_delay(run)?;
     Some(describe_added_delay(generator, delay_us))
-}
-
-pub(crate) fn describe_added_delay(generator: LoadGenerator, delay_us: f64) -> String {
-    let subject =
-        if generator == LoadGenerator::Browser { "the browser" } else { "the load generator" };
-    format!("{subject} added up to {} ms", format_ms(delay_us))
-}
-
-/// For a run whose medians are unknown.
-fn describe_successes(run: &RunView) -> String {
-    format!("{} succeeded.", format_count_with_noun(run.total.successes(), "request"))
-}
-
-/// The effects of the worst fault, the most important first. If a fault was not injected, its
-/// apparent effect is coincidence.
-pub(crate) fn describe_faults(run: &RunView) -> Option<Vec<String>> {
-    let is_injected = run.file.faults.iter().all(|fault| fault.failed == 0);
-    let mut sentences = rolling::describe_rolling_fault(run)
-        .or_else(|| describe_worst_fault(run).filter(|_| is_injected))
-        .unwrap_or_default();
-    if let Some(overlap) = rolling::describe_overlapping_faults(run) {
-        sentences.insert(sentences.len().min(1), overlap);
-    }
-    (!sentences.is_empty()).then_some(sentences)
 }
 
 /// The run's main warnings, without the outages that the verdict on a fault already reports.
@@ -173,80 +131,12 @@ pub(crate) fn problems_beside_verdict(run: &RunView) -> Vec<String> {
     problems
 }
 
-fn describe_failing_nodes(failing: FailingNodes) -> String {
-    match failing {
-        FailingNodes::Unresponsive(nodes) => {
-            format!("{} did not respond.", format_node_names(&nodes))
-        }
-        FailingNodes::MostErrors { node, errors, requests } => format!(
-            "Most errors are at {node}: {} of its {} requests failed.",
-            format_integer(errors),
-            format_integer(requests)
-        ),
-    }
-}
-
-fn describe_medians(medians: Medians) -> String {
-    match medians {
-        Medians::OfAll(median) => format!("Requests take {median} (median)."),
-        Medians::SameForBothKinds(median) => format!("Reads and writes take {median} (median)."),
-        Medians::ByKind { read, write } => format!("Reads take {read}, writes {write} (medians)."),
-    }
-}
-
-fn describe_explanation(run: &RunView, explanation: &LatencyExplanation) -> String {
-    let (cause, all) = match explanation {
-        LatencyExplanation::DistantLeader(leader) => return describe_distant_leader(leader),
-        LatencyExplanation::Component { cause, mean_latency } => (*cause, mean_latency),
-    };
-    let micros = |us: f64| Micros(us as u64);
-    match cause {
-        // At a fixed rate, the wait also includes the lateness of timers.
-        LatencyCause::Wait(us) if run.file.plan.load.is_open() => {
-            format!("Requests were sent {} after they were due (mean).", micros(us))
-        }
-        LatencyCause::Wait(us) => {
-            format!("Requests waited {} for a connection before they were sent (mean).", micros(us))
-        }
-        LatencyCause::Redirects(us) => {
-            let target = if run.file.plan.has_leader() { " to the leader" } else { "" };
-            format!("Redirects{target} take {} of the mean latency of {all}.", micros(us))
-        }
-        LatencyCause::Nodes(us) => {
-            format!("The nodes themselves take {} of the mean latency of {all}.", micros(us))
-        }
-    }
-}
-
-fn describe_distant_leader(
-    DistantLeader { name, rtt, nearer_nodes, included_in }: &DistantLeader,
-) -> String {
-    let others = describe_nearer_nodes(nearer_nodes).unwrap_or_default();
-    let whole = match included_in {
-        RoundTripShare::NoMedian => {
-            return format!("The leader, {name}, has a round-trip time of {rtt}{others}.");
-        }
-        RoundTripShare::Reads => "a read",
-        RoundTripShare::Writes => "a write",
-        RoundTripShare::AllRequests => "the median latency",
-    };
-    format!("Of {whole}, {rtt} is the round trip to {name}, the leader{others}.")
-}
-
-/// `; n2 and n3 have an RTT of up to 5.10 ms`.
-fn describe_nearer_nodes(nodes: &[&NodeRecord]) -> Option<String> {
-    let rtts_us = || nodes.iter().filter_map(|node| node.rtt_us);
-    let (shortest_us, longest_us) = rtts_us().min().zip(rtts_us().max())?;
-    let verb = if nodes.len() == 1 { "has" } else { "have" };
-    let bound = if longest_us > shortest_us { "up to " } else { "" };
-    Some(format!("; {} {verb} an RTT of {bound}{}", format_node_names(nodes), Micros(longest_us)))
-}
-
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::sample::sample_run_view;
-    use fwit_analysis::run::view::{LatencyBreakdown, StatsRow};
-    use fwit_analysis::run::view::{LatencySummary, OperationKind};
+    use fwit_analysis::run::view::{
+        LatencyBreakdown, LatencySummary, NodeRecord, OperationKind, StatsRow,
+    };
     use fwit_quantities::sample::RequestOutcome;
 
     use super::*;

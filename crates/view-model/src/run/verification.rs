@@ -255,7 +255,6 @@ pub fn violation_label(violation: ViolationKind) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-
     use fwit_analysis::checks::evaluate_checks;
     use fwit_analysis::run::view::RunFile;
 

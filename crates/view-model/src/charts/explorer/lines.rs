@@ -16,7 +16,7 @@ use super::change_limits::ChangeLimits;
 use super::details::Details;
 use super::samples::{Reading, Samples, SideSamples, values_of};
 use super::{ExploredQuantity, ExploredSide, TimeExplorer};
-use crate::charts::time_series::{extent_of, latency_axis};
+use crate::charts::value_axis::{extent_of, latency_axis};
 use crate::page::view_state::{EnlargedView, percentile_label};
 
 /// The least range of a chart of changes whose noise is unknown.

@@ -4,7 +4,7 @@ use fwit_analysis::run::view::HealthVerdict;
 use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
 
 use super::{ChartedRun, TimeCharts};
-use crate::charts::time_series::{MIN_MARK_DURATION_S, TimelineMarks, WARMUP_ROW};
+use crate::charts::timeline_marks::{MIN_MARK_DURATION_S, TimelineMarks, WARMUP_ROW};
 
 impl TimeCharts<'_> {
     /// In a comparison, each mark is named after its run.

@@ -13,7 +13,7 @@ use fwit_run_file::traffic_notes::describe_redirects;
 use crate::comparison::input::HeadlineInput;
 use crate::page::share_link_messages::omitted_data_message;
 use crate::run::browser_limit::describe_browser_limit;
-use crate::run::messages::late_responses_note;
+use crate::run::late_responses::late_responses_note;
 use crate::run::stickiness::stickiness_note;
 
 /// A run that sent a smaller share of its planned rate has fallen behind.

@@ -5,7 +5,7 @@ use fwit_analysis::run::compare::have_different_clocks;
 use fwit_analysis::run::view::RunView;
 use fwit_quantities::sample::RequestOutcome;
 
-use super::side_effects;
+use crate::comparison::differences::side_effects;
 use crate::comparison::input::HeadlineInput;
 
 /// Runs count as equally long up to this ratio of the longest to the shortest.

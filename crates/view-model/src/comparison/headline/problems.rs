@@ -2,11 +2,10 @@
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::judgement::JudgedMetric;
-use fwit_analysis::run::view::RunView;
+use fwit_analysis::run::view::{Outage, RunView};
 
-use crate::comparison::differences::longest_outage;
 use crate::comparison::input::HeadlineInput;
-use crate::run::checks::check_headline;
+use crate::run::checks::worst::check_headline;
 
 /// `findings` are those that the verdict names.
 pub(super) fn describe_worst_problem(
@@ -64,4 +63,8 @@ fn is_covered(check: &Check, run: &RunView, findings: &[JudgedMetric]) -> bool {
         }
         _ => false,
     }
+}
+
+fn longest_outage(run: &RunView) -> Option<&Outage> {
+    run.outages.iter().max_by_key(|outage| outage.duration())
 }

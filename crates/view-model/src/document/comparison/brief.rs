@@ -3,17 +3,18 @@
 use fwit_analysis::judgement::{Metric, Scope, Statistic};
 
 use super::metrics::tails_of;
-use super::{BASELINE, CANDIDATE, Compared, ONLY_ROW, Shape};
+use super::{BASELINE, CANDIDATE, Compared, ONLY_ROW, Shape, list};
 use crate::comparison::change::{format_number, unit_label};
 use crate::comparison::figures::error_metric;
-use crate::document::table::{ColumnHeader, interval_column};
-use crate::document::{Block, DocumentTable, TableCell, number_column, text_column};
+use crate::document::table::column::interval_column;
+use crate::document::{Block, ColumnHeader, DocumentTable, TableCell, number_column, text_column};
+use crate::run::endpoints::EndpointLabels;
 
 /// With more groups, a sweep gets one line for each.
 const MAX_GROUP_COLUMNS: usize = 5;
 
 /// `None` if the page's table is as short.
-pub(super) fn brief_table(compared: &Compared) -> Option<Block> {
+fn brief_table(compared: &Compared) -> Option<Block> {
     let table = match compared.shape {
         Shape::Pair if !compared.figures.table.is_of_capacities() => pair_table(compared),
         Shape::Sweep if compared.figures.styles.len() <= MAX_GROUP_COLUMNS => sweep_table(compared),
@@ -157,4 +158,25 @@ fn table_of_rows(
     let rows = compared.grouping().rows.iter().enumerate();
     let lines = rows.map(|(index, row)| [vec![row.label.clone().into()], cells_of(index)].concat());
     DocumentTable::new("Changes", headers, lines.collect())
+}
+
+/// For Markdown and the terminal. Empty if the page's table is short enough for them.
+pub(super) fn brief_blocks(compared: &Compared) -> Vec<Block> {
+    let Some(table) = brief_table(compared) else { return Vec::new() };
+    let mut blocks = vec![with_endpoint_labels(table, &compared.labels)];
+    let grouping = compared.grouping();
+    if grouping.apart.len() <= list::MAX_RUNS_APART_IN_TEXT {
+        blocks.extend(list::runs_apart_blocks(grouping, compared.input.comparison.measure));
+    }
+    blocks
+}
+
+/// The rows are named like the metrics in the headline.
+fn with_endpoint_labels(mut block: Block, labels: &EndpointLabels) -> Block {
+    if let Block::Table(table) = &mut block {
+        for heading in table.rows.iter_mut().filter_map(|row| row.first_mut()) {
+            heading.text = labels.apply_to(&heading.text);
+        }
+    }
+    block
 }

@@ -7,7 +7,7 @@ use fwit_analysis::run::view::{Measure, RunView};
 use fwit_run_file::import_source::UNCOUNTED_FAILURES;
 
 use super::ComparisonInput;
-use crate::document::run::context_facts;
+use crate::document::run::facts::context_facts;
 
 pub(super) fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec<String> {
     let runs = input.whole_runs;

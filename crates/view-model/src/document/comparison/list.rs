@@ -4,7 +4,7 @@ use fwit_analysis::grouping::{Grouping, RunApart};
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
-use crate::document::requests::value_cell;
+use crate::document::stats_table::value_cell;
 use crate::document::{
     Block, ColumnHeader, DocumentTable, RowKind, TableCell, TextStyle, number_column, text_column,
 };

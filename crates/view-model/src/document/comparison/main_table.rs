@@ -5,12 +5,12 @@ mod pair;
 use fwit_analysis::judgement::Metric;
 use fwit_quantities::units::capitalize;
 
-use super::board::ranked_groups;
 use super::metrics::tails_of;
+use super::ranking::ranked_groups;
 use super::{BASELINE, CANDIDATE, Compared, Shape};
 use crate::comparison::change::unit_label;
 use crate::comparison::figures::Figures;
-use crate::document::table::interval_column;
+use crate::document::table::column::interval_column;
 use crate::document::{
     CheckStatus, ColumnHeader, DocumentTable, MetricTile, RowKind, TableCell, number_column,
     text_column,

@@ -6,9 +6,9 @@ use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
 
 use super::{ComparisonInput, Shape};
 use crate::comparison::figures::error_metric;
-use crate::document::run::{best_tail, has_reads_and_writes};
-use crate::page::view_state::OPERATION_KINDS;
-use crate::run::endpoints::is_api;
+use crate::filter_names::OPERATION_KINDS;
+use crate::run::api::is_api;
+use crate::run::latency_choice::{best_tail, has_reads_and_writes};
 
 /// The table of a pair may show each of these.
 const PAIR_QUANTILES: [f64; 4] = [0.5, 0.9, 0.95, 0.99];

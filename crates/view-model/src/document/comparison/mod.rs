@@ -1,47 +1,57 @@
 //! Builds the document that compares runs: a pair, repeats, a ranking, a sweep or a series.
 
+mod bars;
 mod board;
 mod brief;
+mod by_operation;
+mod details_tab;
+mod distribution_tab;
 mod facts;
+mod frame;
 mod list;
 mod main_table;
 mod metrics;
+mod over_time;
+mod pages;
+mod plan_differences;
+mod provisional;
+mod ranking;
+mod run_list;
+mod styled_runs;
 mod tables;
 mod tabs;
 #[cfg(test)]
 pub(crate) mod tests;
+mod view_caveats;
 
 use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::Metric;
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::compare::RunComparison;
 use fwit_analysis::run::intervals::ComparisonIntervals;
-use fwit_analysis::run::operation_aliases::unmatched_operations;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
-use fwit_quantities::sides::Sides;
 
-pub use self::board::{preview_board, sweep_charts_block};
 use self::facts::facts_of;
+use self::frame::first_screen;
 use self::metrics::{board_metrics, detail_metrics, only_kind_of};
-use super::{
-    Block, BuiltTabs, Cause, Caveats, Document, Headline, Legend, SectionLayout, hint_block,
-    name_filter, new_section, trend,
-};
+pub use self::provisional::{preview_board, sweep_charts_block};
+use self::styled_runs::StyledRuns;
+use self::view_caveats::add_caveats_of_view;
+use super::section::new_section;
+use super::{BuiltTabs, Document, SectionLayout};
 use crate::charts::over_time::TimeCharts;
 use crate::comparison::caveats::{caveats_of_list, list_caveats};
-use crate::comparison::changes::{ChangedSide, describe_changes};
-use crate::comparison::compared_runs::{MAX_NAMED_GROUPS, RunStyle};
-use crate::comparison::differences::describe_other_leaders;
+use crate::comparison::compared_runs::RunStyle;
 use crate::comparison::figures::Figures;
-use crate::comparison::headline::{ComparisonAnswer, comparison_answer, list_headline};
+use crate::comparison::headline::list::list_headline;
+use crate::comparison::headline::{ComparisonAnswer, comparison_answer};
 use crate::comparison::input::HeadlineInput;
 use crate::library::trend::RunTrend;
 use crate::number_format::format_count_with_noun;
 use crate::page::filter_options::MAIN_PERCENTILES;
-use crate::page::view_state::{ResultTab, percentile_label};
+use crate::page::view_state::ResultTab;
 use crate::run::endpoints::EndpointLabels;
-use crate::run::selection::NODES_IGNORED_NOTE;
 
 /// The index of the baseline among the groups.
 const BASELINE: usize = 0;
@@ -49,9 +59,6 @@ const BASELINE: usize = 0;
 const CANDIDATE: usize = 1;
 /// The index of the row of a table that is no sweep.
 const ONLY_ROW: usize = 0;
-
-const UNPAIRED_OPERATIONS_HINT: &str = "Operations are compared by name. Pair those with different \
-                                        names with `fwit compare --pair`.";
 
 /// The lists have one entry per run, the baseline first.
 #[derive(Clone, Copy, Debug)]
@@ -111,34 +118,6 @@ impl Shape {
         } else {
             Shape::Pair
         }
-    }
-}
-
-/// The lists have one entry per run.
-#[derive(Default)]
-struct StyledRuns<'a> {
-    selected: Vec<&'a RunView>,
-    whole: Vec<&'a RunView>,
-    /// Repeats have the same style, and follow each other.
-    styles: Vec<RunStyle>,
-}
-
-impl<'a> StyledRuns<'a> {
-    fn push(&mut self, selected: &'a RunView, whole: &'a RunView, style: &RunStyle) {
-        self.selected.push(selected);
-        self.whole.push(whole);
-        self.styles.push(style.clone());
-    }
-
-    /// The first run of each group.
-    fn without_repeats(&self) -> StyledRuns<'a> {
-        let mut firsts = StyledRuns::default();
-        for (index, style) in self.styles.iter().enumerate() {
-            if firsts.styles.last() != Some(style) {
-                firsts.push(self.selected[index], self.whole[index], style);
-            }
-        }
-        firsts
     }
 }
 
@@ -267,80 +246,6 @@ fn series_of(Compared { input, answer, .. }: &Compared) -> Option<RunTrend> {
     has_series.then(|| RunTrend::from_compared_runs(input.runs, &input.names()))
 }
 
-/// The document without its tabs.
-fn first_screen(compared: &Compared, series: Option<&RunTrend>, caveats: Caveats) -> Document {
-    let input = compared.input;
-    let table = compared.figures.table;
-    let mut cells = table.cells.iter().flatten();
-    let mut document = Document {
-        headline: displayed_headline(compared),
-        caveats,
-        is_limited_by_browser: cells.any(|cell| cell.judgement.work.browser_limit.is_some()),
-        ..Document::new(&title_of(table.grouping), facts_of(input, input.groups()), "")
-    };
-    let operations = Vec::from_iter(input.runs.iter().map(|run| run.op_names()));
-    if !unmatched_operations(&operations).is_empty() {
-        document.notes.push(hint_block(UNPAIRED_OPERATIONS_HINT));
-    }
-
-    if let Some(series) = series {
-        document.title = format_count_with_noun(input.styles.len() as u64, "run");
-        document.board = trend::trend_board(series, input.percentile);
-        return document;
-    }
-    document.keys.clone_from(&compared.figures.styles);
-    document.board = board::comparison_board(compared);
-    document.legend = legend_of(table);
-    if input.tabs == BuiltTabs::All {
-        document.brief = brief_blocks(compared);
-    }
-    document
-}
-
-/// The answer with the reader's filter, the labels of endpoints, and what was changed.
-fn displayed_headline(compared: &Compared) -> Headline {
-    let Compared { input, answer, labels, .. } = compared;
-    let mut headline = answer.headline.clone();
-    if !input.are_capacity_searches() {
-        name_filter(&mut headline, input.selection, input.whole_runs);
-    }
-    headline.text = labels.apply_to(&headline.text);
-    headline.reason = labels.apply_to(&headline.reason);
-
-    if compared.shape != Shape::Sweep && !answer.is_of_step && answer.group != BASELINE {
-        let grouping = compared.grouping();
-        let runs_by_group = &grouping.rows[ONLY_ROW].runs;
-        let sides = Sides::new(BASELINE, answer.group).map(|group| ChangedSide {
-            name: &grouping.names[group],
-            runs: runs_by_group[group].iter().map(|run| input.whole_runs[*run]).collect(),
-        });
-        headline.add_reason(describe_changes(&sides));
-    }
-    headline
-}
-
-fn legend_of(table: &GroupTable) -> Legend {
-    let mut cells = table.cells.iter().flatten();
-    if table.grouping.names.len() <= 1 {
-        Legend::None
-    } else if cells.any(|cell| cell.judgement.masked().next().is_some()) {
-        Legend::NoiseOrDelay
-    } else {
-        Legend::Noise
-    }
-}
-
-/// For Markdown and the terminal. Empty if the page's table is short enough for them.
-fn brief_blocks(compared: &Compared) -> Vec<Block> {
-    let Some(table) = brief::brief_table(compared) else { return Vec::new() };
-    let mut blocks = vec![with_endpoint_labels(table, &compared.labels)];
-    let grouping = compared.grouping();
-    if grouping.apart.len() <= list::MAX_RUNS_APART_IN_TEXT {
-        blocks.extend(list::runs_apart_blocks(grouping, compared.input.comparison.measure));
-    }
-    blocks
-}
-
 fn list_document(input: ComparisonInput, grouping: &Grouping) -> Document {
     let title = format_count_with_noun(input.runs.len() as u64, "run");
     let document = Document {
@@ -357,50 +262,4 @@ fn list_document(input: ComparisonInput, grouping: &Grouping) -> Document {
         input.tabs,
         &summary,
     )
-}
-
-/// The rows are named like the metrics in the headline.
-fn with_endpoint_labels(mut block: Block, labels: &EndpointLabels) -> Block {
-    if let Block::Table(table) = &mut block {
-        for heading in table.rows.iter_mut().filter_map(|row| row.first_mut()) {
-            heading.text = labels.apply_to(&heading.text);
-        }
-    }
-    block
-}
-
-fn title_of(grouping: &Grouping) -> String {
-    match grouping.names.len() {
-        1 => grouping
-            .across
-            .as_ref()
-            .map_or("Repeats".into(), |across| format!("Sweep across {across}")),
-        2..=MAX_NAMED_GROUPS => grouping.names.join(" vs. "),
-        count => format!("{count} groups"),
-    }
-}
-
-fn add_caveats_of_view(caveats: &mut Caveats, input: ComparisonInput, table: &GroupTable) {
-    let has_percentile = |run: &&RunView| {
-        run.total.latency(input.comparison.measure).has_percentile(input.percentile)
-    };
-    if input.percentile != Percentile::P50 && !input.whole_runs.iter().any(has_percentile) {
-        caveats.add(
-            Cause::MissingValues,
-            format!("These runs have no {}.", percentile_label(input.percentile)),
-        );
-    }
-    if input.selection.seconds.is_some() && !input.selection.nodes.is_empty() {
-        caveats.add(Cause::MissingValues, NODES_IGNORED_NOTE.to_owned());
-    }
-    if let count @ 1.. = table.cells.iter().flatten().map(|cell| cell.failed_runs).sum::<usize>() {
-        let runs = format_count_with_noun(count as u64, "run");
-        caveats.add(
-            Cause::MissingValues,
-            format!("Most requests failed in {runs}, of which only the errors count."),
-        );
-    }
-    // The facts say so.
-    caveats.remove(Cause::Simulated);
-    caveats.add(Cause::OtherLeaders, describe_other_leaders(input.whole_runs));
 }

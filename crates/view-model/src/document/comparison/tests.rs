@@ -15,8 +15,9 @@ use fwit_run_file::import_source::LATENCY_STEP_US;
 
 use super::*;
 use crate::comparison::differences::list_differences;
-use crate::document::{Block, DocumentTable, RowKind};
+use crate::document::{Block, Cause, DocumentTable, RowKind};
 use crate::page::view_state::ResultTab;
+use crate::run::selection::NODES_IGNORED_NOTE;
 
 /// A run with 20 + `more_per_s` requests per second, of which half are writes.
 fn run(is_sticky: bool, read_ms: u64, write_ms: u64, more_per_s: usize) -> RunFile {

@@ -1,52 +1,23 @@
-//! The tiles and the two charts of a run.
+//! The board of a run's document.
 
-use fwit_analysis::run::view::{LatencySummary, Percentile, RunView};
+use fwit_analysis::run::view::RunView;
 use fwit_chart::line::Level;
 use fwit_quantities::units::Micros;
 
 use super::ShownRun;
-use super::tiles::{errors_tile, has_reads_and_writes};
+use super::tiles::{errors_tile, percentile_tile, tail_tile};
+use crate::charts::ChartWithNote;
 use crate::charts::over_time::TimeCharts;
-use crate::charts::{self, CurveGrouping};
-use crate::document::board::kind_heading;
-use crate::document::{BoardColumn, ChartSync, MetricTile, TableCell};
-use crate::number_format::{format_count_with_noun, format_mean_and_max, percentile_cell};
-use crate::page::view_state::{OPERATION_KINDS, percentile_label};
+use crate::charts::percentiles::{CurveGrouping, run_percentile_chart};
+use crate::document::tile::kind_heading;
+use crate::document::{BoardColumn, ChartSync, MetricTile};
+use crate::filter_names::OPERATION_KINDS;
+use crate::latency_format::{format_max, format_mean};
+use crate::number_format::format_count_with_noun;
+use crate::run::latency_choice::{best_tail, has_reads_and_writes};
 use crate::run::table_cells::{StatColumn, latency_table_cell};
 use crate::run::verdict::run_verdict;
 use crate::tone::ColorTone;
-
-fn percentile_tile(
-    name: &str,
-    summary: Option<&LatencySummary>,
-    percentile: Percentile,
-) -> MetricTile {
-    let value = summary
-        .map_or("–".into(), |summary| TableCell::from(percentile_cell(summary, percentile)).text);
-    MetricTile::new(name, &percentile_label(percentile), value, "ms")
-}
-
-/// The highest of p99, p95 and p90 that all of these latencies have enough samples for.
-pub(in crate::document) fn best_tail(summaries: &[&LatencySummary]) -> Option<Percentile> {
-    let is_known = |tail: &Percentile| {
-        summaries.iter().all(|summary| summary.percentile_us_if_enough_samples(*tail).is_some())
-    };
-    [Percentile::P99, Percentile::P95, Percentile::P90].into_iter().find(is_known)
-}
-
-/// The best tail that the selected requests have, or else their maximum.
-pub(in crate::document) fn tail_tile(
-    name: &str,
-    whole: &LatencySummary,
-    selected: &LatencySummary,
-) -> MetricTile {
-    match best_tail(&[selected]) {
-        None if whole.has_max() && selected.count_including_censored() > 0 => {
-            MetricTile::new(name, "max", format_mean_and_max(selected).1, "ms")
-        }
-        tail => percentile_tile(name, Some(selected), tail.unwrap_or(Percentile::P99)),
-    }
-}
 
 pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
     let ShownRun { whole, selected, selection, measure, percentile, style, .. } = shown;
@@ -80,10 +51,11 @@ pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
         return vec![rate_column(rate_tiles)];
     }
     if !charts.has_data() {
-        let curve = (
-            charts::run_percentile_chart(selected, *measure, CurveGrouping::Operation),
-            String::new(),
-        );
+        let curve = ChartWithNote::without_note(run_percentile_chart(
+            selected,
+            *measure,
+            CurveGrouping::Operation,
+        ));
         let rate = BoardColumn { tiles: rate_tiles, ..BoardColumn::default() };
         return vec![BoardColumn::new(latency_tiles, ChartSync::None, curve), rate];
     }
@@ -121,9 +93,9 @@ fn latency_tiles(shown: &ShownRun, is_split: bool) -> Vec<MetricTile> {
         });
         return tiles.into_iter().chain([tail_tile("All", all, selected)]).collect();
     }
-    let (mean, max) = format_mean_and_max(selected);
+
     let first = match all.has_percentile(shown.percentile) {
-        false if all.has_mean() => MetricTile::new("Latency", "mean", mean, "ms"),
+        false if all.has_mean() => MetricTile::new("Latency", "mean", format_mean(selected), "ms"),
         _ => percentile_tile("Latency", Some(selected), shown.percentile),
     };
     let has_higher_tail =
@@ -131,7 +103,7 @@ fn latency_tiles(shown: &ShownRun, is_split: bool) -> Vec<MetricTile> {
     let second = if has_higher_tail {
         Some(tail_tile("Latency", all, selected))
     } else {
-        all.has_max().then(|| MetricTile::new("Latency", "max", max, "ms"))
+        all.has_max().then(|| MetricTile::new("Latency", "max", format_max(selected), "ms"))
     };
     [first].into_iter().chain(second).collect()
 }

@@ -5,6 +5,8 @@ use fwit_analysis::run::view::{CapacityResult, CapacityStep};
 
 use super::ShownRun;
 use super::tiles::errors_tile;
+use crate::charts::ChartWithNote;
+use crate::charts::capacity::latency_by_rate_chart;
 use crate::charts::over_time::TimeCharts;
 use crate::document::table::table_row;
 use crate::document::{
@@ -12,9 +14,8 @@ use crate::document::{
     text_column,
 };
 use crate::number_format::{format_ms, format_percent};
-use crate::run::capacity::{
-    format_failed_rate, format_sustained_rate, latency_by_rate_chart, step_near_capacity,
-};
+use crate::run::capacity::rate_format::{format_failed_rate, format_sustained_rate};
+use crate::run::capacity::step_near_capacity;
 
 /// `None` without a finished step.
 pub(super) fn capacity_board(
@@ -33,7 +34,7 @@ pub(super) fn capacity_board(
     let latency = BoardColumn::new(
         vec![latency],
         ChartSync::None,
-        (latency_by_rate_chart(search), String::new()),
+        ChartWithNote::without_note(latency_by_rate_chart(search)),
     );
     Some(vec![
         BoardColumn { is_wide: true, ..latency },

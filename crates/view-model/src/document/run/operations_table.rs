@@ -3,15 +3,17 @@
 
 use fwit_analysis::run::view::{LatencySummary, Percentile, StatsRow};
 
-use super::{ShownRun, has_reads_and_writes};
-use crate::document::board::kind_heading;
-use crate::document::requests::value_cell;
+use super::ShownRun;
+use crate::document::stats_table::value_cell;
+use crate::document::tile::kind_heading;
 use crate::document::{
     ColumnHeader, DocumentTable, RowKind, TableCell, number_column, text_column,
 };
+use crate::filter_names::OPERATION_KINDS;
 use crate::page::filter_options::MAIN_PERCENTILES;
-use crate::page::view_state::OPERATION_KINDS;
-use crate::run::endpoints::{EndpointLabels, is_api};
+use crate::run::api::is_api;
+use crate::run::endpoints::EndpointLabels;
+use crate::run::latency_choice::has_reads_and_writes;
 use crate::run::table_cells::StatColumn;
 
 pub(super) fn operations_table(shown: &ShownRun) -> DocumentTable {

@@ -1,24 +1,41 @@
 //! Tiles that several kinds of boards have.
 
-use fwit_analysis::run::view::{Measure, Percentile, RunView};
+use fwit_analysis::run::view::{LatencySummary, Percentile, RunView};
 
-use crate::document::MetricTile;
+use crate::document::{MetricTile, TableCell};
+use crate::latency_format::{format_max, percentile_cell};
 use crate::number_format::format_integer;
-use crate::page::view_state::OPERATION_KINDS;
+use crate::page::view_state::percentile_label;
+use crate::run::latency_choice::best_tail;
 
-/// Files have the latencies of reads and writes only as cluster latencies.
-pub(in crate::document) fn has_reads_and_writes(run: &RunView, measure: Measure) -> bool {
-    let has_median = |(kind, _): &(_, _)| {
-        run.summary_of_kind(*kind)
-            .is_some_and(|summary| summary.count > 0 && summary.has_percentile(Percentile::P50))
-    };
-    measure == Measure::Cluster && OPERATION_KINDS.iter().all(has_median)
-}
-
-pub(super) fn errors_tile(run: &RunView) -> MetricTile {
+pub(in crate::document) fn errors_tile(run: &RunView) -> MetricTile {
     MetricTile::from_failures(
         "Errors",
         run.total.errors(),
         &format_integer(run.total.errors() + run.total.successes()),
     )
+}
+
+pub(super) fn percentile_tile(
+    name: &str,
+    summary: Option<&LatencySummary>,
+    percentile: Percentile,
+) -> MetricTile {
+    let value = summary
+        .map_or("–".into(), |summary| TableCell::from(percentile_cell(summary, percentile)).text);
+    MetricTile::new(name, &percentile_label(percentile), value, "ms")
+}
+
+/// The best tail that the selected requests have, or else their maximum.
+pub(in crate::document) fn tail_tile(
+    name: &str,
+    whole: &LatencySummary,
+    selected: &LatencySummary,
+) -> MetricTile {
+    match best_tail(&[selected]) {
+        None if whole.has_max() && selected.count_including_censored() > 0 => {
+            MetricTile::new(name, "max", format_max(selected), "ms")
+        }
+        tail => percentile_tile(name, Some(selected), tail.unwrap_or(Percentile::P99)),
+    }
 }

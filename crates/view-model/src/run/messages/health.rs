@@ -1,4 +1,4 @@
-//! Messages about the health of the load generator, and about what disturbed it.
+//! Summarizes the health of the load generator in a label and a reason.
 
 use fwit_analysis::run::view::{
     DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict, RunView,
@@ -6,10 +6,6 @@ use fwit_analysis::run::view::{
 use fwit_run_file::warning::WarningKind;
 
 use crate::run::browser_limit::find_browser_limit;
-
-const MAX_LISTED_DISTURBANCES: usize = 8;
-/// A shorter disturbance gets one time instead of two, because times have one decimal.
-const MIN_DISTURBANCE_SPAN_S: f64 = 0.05;
 
 /// A simulation has no measurement to evaluate, but its model may have reached a limit.
 pub fn health_label_and_meaning(
@@ -56,11 +52,7 @@ pub fn health_label_and_reason(
         return (label, cause.into());
     }
     let first = health.limits.iter().chain(&health.timing_warnings).next();
-    let first = first.map(|text| match text.find(". ") {
-        Some(end) => text[..=end].to_string(),
-        None => text.clone(),
-    });
-    (label, first.unwrap_or_else(|| meaning.to_string()))
+    (label, first.map_or(meaning, |warning| first_sentence(warning)).to_string())
 }
 
 /// One cause and one action for all warnings about the load generator's own delays, which a busy
@@ -81,12 +73,6 @@ pub fn describe_client_side_cause(health: &GeneratorHealth) -> Option<&'static s
     }
 }
 
-/// Whether charts mark a disturbance. CPU pressure is not marked, because it usually lasts for most
-/// of a run.
-pub fn is_marked_in_charts(annotation: &DisturbanceSpan) -> bool {
-    annotation.kind != DisturbanceKind::Pressure
-}
-
 /// Like [`health_label_and_reason`]. Closing other programs does not help a browser at its limit.
 pub fn run_health_label_and_reason(run: &RunView) -> (&'static str, String) {
     let (label, reason) = health_label_and_reason(&run.file.health, run.is_simulated());
@@ -96,31 +82,9 @@ pub fn run_health_label_and_reason(run: &RunView) -> (&'static str, String) {
     (label, reason)
 }
 
-/// The disturbances that charts over time mark, in a sentence. `None` if there are none.
-pub fn describe_marked_disturbances(
-    annotations: &[DisturbanceSpan],
-    origin_s: u32,
-) -> Option<String> {
-    let marked = Vec::from_iter(annotations.iter().filter(|span| is_marked_in_charts(span)));
-    if marked.is_empty() {
-        return None;
-    }
-    let listed = marked.iter().take(MAX_LISTED_DISTURBANCES);
-    let mut phrases = Vec::from_iter(listed.map(|span| describe_disturbance(span, origin_s)));
-    if marked.len() > MAX_LISTED_DISTURBANCES {
-        phrases.push(format!("{} more", marked.len() - MAX_LISTED_DISTURBANCES));
-    }
-    Some(format!("Marked in the charts: {}.", phrases.join("; ")))
-}
-
-fn describe_disturbance(span: &DisturbanceSpan, origin_s: u32) -> String {
-    let from_s = span.at_s - f64::from(origin_s);
-    let to_s = span.until_s - f64::from(origin_s);
-    if span.until_s - span.at_s < MIN_DISTURBANCE_SPAN_S {
-        format!("{} at {from_s:.1} s", span.description)
-    } else {
-        format!("{} {from_s:.1} to {to_s:.1} s", span.description)
-    }
+/// With its full stop. A file stores a warning as one text, whose first sentence names the problem.
+fn first_sentence(text: &str) -> &str {
+    text.find(". ").map_or(text, |end| &text[..=end])
 }
 
 #[cfg(test)]

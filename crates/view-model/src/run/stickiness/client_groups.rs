@@ -1,17 +1,13 @@
-//! Groups of fast and slow clients: where they are, and why the slow ones are slow.
+//! Decides whether the clients of a run form groups of fast and slow ones.
 
 use fwit_analysis::run::latency_groups::view::LatencyGroup;
 use fwit_analysis::run::view::{OperationKind, RunView};
-use fwit_quantities::units::Micros;
 
-use crate::number_format::{format_count_with_noun, join_with_and};
-use crate::page::view_state::OPERATION_KINDS;
-use crate::run::browser_limit::find_browser_limit;
+use crate::filter_names::OPERATION_KINDS;
 
 /// Groups that differ by less are left to the tab Clients.
 const MIN_GROUP_RATIO: f64 = 1.5;
-const MAX_DESCRIBED_GROUPS: usize = 3;
-const MAX_NAMED_NODES: usize = 4;
+pub(super) const MAX_DESCRIBED_GROUPS: usize = 3;
 /// From this share of errors on, the means of successful requests are not representative.
 const MAX_STEADY_ERROR_SHARE: f64 = 0.01;
 
@@ -20,7 +16,7 @@ pub fn mean_of_kind_us(group: &LatencyGroup, kind: OperationKind) -> Option<f64>
 }
 
 /// The means of clients are for the whole run, and leave out failures.
-fn is_steady(run: &RunView) -> bool {
+pub(super) fn is_steady(run: &RunView) -> bool {
     run.outages.is_empty()
         && run.total.error_share() < MAX_STEADY_ERROR_SHARE
         && run.file.capacity.is_none()
@@ -39,176 +35,4 @@ pub fn dividing_kind(run: &RunView) -> Option<OperationKind> {
     let fastest_us = mean_of_kind_us(groups.first()?, kind)?;
     let slowest_us = mean_of_kind_us(groups.last()?, kind)?;
     (slowest_us >= MIN_GROUP_RATIO * fastest_us).then_some(kind)
-}
-
-fn is_on_leader(group: &LatencyGroup) -> bool {
-    group.role.as_deref() == Some("leader")
-}
-
-/// The nodes that only one group's clients use.
-enum Place<'a> {
-    Leader,
-    /// All other groups are on the leader.
-    Followers,
-    /// Sorted by name.
-    Nodes(Vec<&'a str>),
-}
-
-impl<'a> Place<'a> {
-    /// `None` if the group's nodes have clients of other groups too, and so explain nothing.
-    fn find(run: &RunView, group: &'a LatencyGroup) -> Option<Place<'a>> {
-        let names = group.nodes.iter().map(|(name, _)| name.as_str());
-        let mut names = Vec::from_iter(names.filter(|name| !name.is_empty()));
-        let others = || run.latency_groups.groups.iter().filter(|other| *other != group);
-        let is_shared =
-            others().flat_map(|other| &other.nodes).any(|(name, _)| names.contains(&name.as_str()));
-        if names.is_empty() || is_shared {
-            return None;
-        }
-
-        if is_on_leader(group) {
-            return Some(Place::Leader);
-        }
-        if group.role.is_some() && others().all(is_on_leader) {
-            return Some(Place::Followers);
-        }
-        names.sort_unstable();
-        Some(Place::Nodes(names))
-    }
-
-    /// ` on the leader`.
-    fn describe(&self) -> String {
-        match self {
-            Place::Leader => " on the leader".into(),
-            Place::Followers => " on followers".into(),
-            Place::Nodes(names) if names.len() > MAX_NAMED_NODES => {
-                format!(" on {} nodes", names.len())
-            }
-            Place::Nodes(names) => format!(" on {}", join_with_and(names)),
-        }
-    }
-}
-
-/// `9 clients on followers read in 66.0 ms, and 6 on the leader in 206 ms`. These are means.
-pub fn describe_client_groups(run: &RunView, kind: OperationKind) -> Option<String> {
-    let groups = &run.latency_groups.groups;
-    let has_all_clients = run.latency_groups.of_client.iter().all(Option::is_some);
-    if groups.is_empty()
-        || groups.len() > MAX_DESCRIBED_GROUPS
-        || !is_steady(run)
-        || !has_all_clients
-    {
-        return None;
-    }
-
-    let mut text = String::new();
-    for (index, group) in groups.iter().enumerate() {
-        let count = group.clients.len();
-        let place = Place::find(run, group).map(|place| place.describe()).unwrap_or_default();
-        let time = Micros(mean_of_kind_us(group, kind)? as u64);
-        if index == 0 {
-            let all = if count == run.clients.len() && count > 1 { "all " } else { "" };
-            let clients = format_count_with_noun(count as u64, "client");
-            let verb = if kind == OperationKind::Read { "read" } else { "write" };
-            let ending = if count == 1 { "s" } else { "" };
-            text += &format!("{all}{clients}{place} {verb}{ending} in {time}");
-        } else {
-            let separator = if index + 1 == groups.len() { ", and " } else { ", " };
-            text += &format!("{separator}{count}{place} in {time}");
-        }
-    }
-    Some(text)
-}
-
-/// Why the slowest clients are slow.
-enum SlownessCause {
-    RedirectToLeader,
-    /// All their nodes are far away.
-    Distance(RoundTrips),
-    DistanceOfSomeNodes,
-    /// None of their nodes is far away.
-    SlowNodes(RoundTrips),
-}
-
-#[derive(Clone, Copy)]
-struct RoundTrips {
-    /// The shortest among the nodes of the slowest clients.
-    of_slow: Micros,
-    /// The longest among the nodes of the fastest clients.
-    of_fast: Micros,
-}
-
-/// One for each of the group's nodes. `None` if one is unknown.
-fn round_trips_of(run: &RunView, group: &LatencyGroup) -> Option<Vec<Micros>> {
-    let round_trip = |(name, _): &(String, u32)| {
-        run.file.nodes.iter().find(|node| *name == node.name)?.round_trip_us().map(Micros)
-    };
-    group.nodes.iter().map(round_trip).collect()
-}
-
-fn is_often_redirected(run: &RunView, kind: OperationKind) -> bool {
-    let mut operations = run.by_op.iter().zip(&run.ops);
-    operations.any(|(row, (_, op_kind))| *op_kind == kind && row.is_often_redirected())
-}
-
-fn find_slowness_cause(run: &RunView, kind: OperationKind) -> Option<SlownessCause> {
-    let fast = run.latency_groups.groups.first()?;
-    let slow = run.latency_groups.groups.last()?;
-    // Nodes explain nothing unless the slow clients have their own.
-    Place::find(run, slow)?;
-
-    let of_slow_nodes = round_trips_of(run, slow)?;
-    let round_trips = RoundTrips {
-        of_slow: *of_slow_nodes.iter().min()?,
-        of_fast: round_trips_of(run, fast)?.into_iter().max()?,
-    };
-    // A node is far away if its longer round trip explains more than half of the gap.
-    let gap_us = mean_of_kind_us(slow, kind)? - mean_of_kind_us(fast, kind)?;
-    let is_far = |rtt: &Micros| 2.0 * rtt.since(round_trips.of_fast).0 as f64 > gap_us;
-    let are_all_far = of_slow_nodes.iter().all(is_far);
-    let is_redirected = !is_on_leader(slow) && is_often_redirected(run, kind);
-
-    // Only distance can't come from a browser that is the limit.
-    if find_browser_limit(run).is_some() && (is_redirected || !are_all_far) {
-        None
-    } else if is_redirected && is_on_leader(fast) {
-        Some(SlownessCause::RedirectToLeader)
-    } else if are_all_far {
-        Some(SlownessCause::Distance(round_trips))
-    } else if of_slow_nodes.iter().any(is_far) {
-        Some(SlownessCause::DistanceOfSomeNodes)
-    } else if is_redirected {
-        None
-    } else {
-        Some(SlownessCause::SlowNodes(round_trips))
-    }
-}
-
-/// Why the slowest clients are slow: their nodes' distance, a redirect, or the nodes themselves.
-pub fn describe_cause(run: &RunView, kind: OperationKind) -> Option<String> {
-    let cause = find_slowness_cause(run, kind)?;
-    let slow = run.latency_groups.groups.last()?;
-    let (subject, bound) = match &slow.nodes[..] {
-        _ if is_on_leader(slow) => ("The leader".into(), ""),
-        [(name, _)] => (format!("Node {name}"), ""),
-        _ => ("Each of the slow clients' nodes".into(), "at least "),
-    };
-    let compare = |RoundTrips { of_slow, of_fast }: RoundTrips| {
-        format!("round-trip time is {bound}{of_slow}, against {of_fast}")
-    };
-    Some(match cause {
-        SlownessCause::RedirectToLeader => {
-            "Followers redirect these requests to the leader, which adds a round trip.".into()
-        }
-        SlownessCause::Distance(rtts) => {
-            format!("{subject} is farther away: its {}.", compare(rtts))
-        }
-        SlownessCause::DistanceOfSomeNodes => {
-            "Only some of the slow clients' nodes are farther away.".into()
-        }
-        SlownessCause::SlowNodes(rtts) => format!(
-            "{subject} responds more slowly; distance does not explain it. Its {}.",
-            compare(rtts)
-        ),
-    })
 }

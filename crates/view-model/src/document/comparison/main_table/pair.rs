@@ -5,13 +5,13 @@ use fwit_analysis::run::view::OperationKind;
 
 use super::{side_by_side_cells, side_by_side_headers};
 use crate::comparison::figures::error_metric;
-use crate::document::board::kind_heading;
 use crate::document::comparison::metrics::{operations_of, tails_of};
 use crate::document::comparison::{BASELINE, Compared, ONLY_ROW};
 use crate::document::flows::{flow_heading, step_heading};
+use crate::document::tile::kind_heading;
 use crate::document::{ColumnHeader, DocumentTable, RowKind, TableCell, text_column};
-use crate::page::view_state::OPERATION_KINDS;
-use crate::run::endpoints::is_api;
+use crate::filter_names::OPERATION_KINDS;
+use crate::run::api::is_api;
 use crate::tone::ColorTone;
 
 const P50: Statistic = Statistic::Percentile(0.5);

@@ -1,0 +1,103 @@
+//! Marks the events of a run on the time axis of a chart.
+
+use fwit_analysis::run::view::{
+    DisturbanceSpan, LeadershipHistory, Outage, RunView, TimelineEvent, TimelineEventKind,
+};
+use fwit_chart::annotations;
+use fwit_chart::annotations::{HighlightKind, HighlightedRange};
+use fwit_chart::axis::ChartAxis;
+
+use crate::run::disturbances::is_marked_in_charts;
+use crate::run::time_origin::time_origin_s;
+
+/// What time series charts mark: the warm-up, periods of inaccurate timing, faults and other
+/// events, and the leaders.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct TimelineMarks<'a> {
+    /// Length of the warm-up, s.
+    pub warmup_s: f64,
+    /// Periods in which the timing may be inaccurate.
+    pub annotations: &'a [DisturbanceSpan],
+    /// Faults, notes, changes of the load.
+    pub timeline: &'a [TimelineEvent],
+    /// The leader at each time.
+    pub leadership: Option<&'a LeadershipHistory>,
+    pub outages: &'a [Outage],
+    /// Whether the run is from another tool, which has only one kind of latency.
+    pub is_imported: bool,
+    /// Whether a browser sent the load.
+    pub is_browser_run: bool,
+    /// The second that the time axis labels as 0.
+    pub origin_s: u32,
+}
+
+impl<'a> TimelineMarks<'a> {
+    pub fn from_run(run: &'a RunView) -> TimelineMarks<'a> {
+        TimelineMarks {
+            warmup_s: run.file.window.warmup_s,
+            annotations: &run.file.health.annotations,
+            timeline: &run.file.timeline,
+            leadership: run.file.leadership.as_ref(),
+            outages: &run.outages,
+            is_imported: run.file.source.is_some(),
+            is_browser_run: run.is_browser_run(),
+            origin_s: time_origin_s(&[run]),
+        }
+    }
+
+    /// While a run is live, its times count from the start of the warm-up, as its clock does.
+    pub fn from_live_run(run: &'a RunView) -> TimelineMarks<'a> {
+        TimelineMarks { origin_s: 0, ..TimelineMarks::from_run(run) }
+    }
+
+    pub fn time_axis(&self) -> ChartAxis {
+        ChartAxis::time(self.origin_s.into())
+    }
+
+    /// The name of the row with the periods of inaccurate timing.
+    pub fn disturbance_row(&self) -> &'static str {
+        if self.is_browser_run { "Browser busy" } else { "Client busy" }
+    }
+
+    /// In the order of the event track's rows.
+    pub fn to_time_annotations(&self) -> annotations::TimeAnnotations {
+        let mut highlights = Vec::new();
+        let mut add = |row, [from, to]: [f64; 2], label: &str, kind| {
+            let to = to.max(from + MIN_MARK_DURATION_S);
+            highlights.push(HighlightedRange { from, to, row, label: label.into(), kind });
+        };
+        for (kind, row) in TIMELINE_ROWS {
+            for event in self.timeline.iter().filter(|event| event.kind == kind) {
+                add(row, [event.at_s, event.until_s], &event.description, HighlightKind::Event);
+            }
+        }
+        let changed = self.leadership.filter(|history| !history.elections().is_empty());
+        for span in changed.iter().flat_map(|history| &history.spans) {
+            if let Some(leader) = &span.node {
+                add("Leader", [span.from_s, span.until_s], leader, HighlightKind::State);
+            }
+        }
+        for outage in self.outages {
+            let scope = if outage.is_writes_only { "writes, " } else { "" };
+            let label = format!("{scope}{}", outage.describe_duration());
+            add("Outage", [outage.from_s, outage.until_s], &label, HighlightKind::Outage);
+        }
+        for span in self.annotations.iter().filter(|span| is_marked_in_charts(span)) {
+            add(self.disturbance_row(), [span.at_s, span.until_s], "", HighlightKind::Event);
+        }
+        if self.warmup_s > 0.0 {
+            add(WARMUP_ROW, [0.0, self.warmup_s], "", HighlightKind::Shaded);
+        }
+        annotations::TimeAnnotations { highlights }
+    }
+}
+
+const TIMELINE_ROWS: [(TimelineEventKind, &str); 3] = [
+    (TimelineEventKind::Fault, "Fault"),
+    (TimelineEventKind::Level, "Load"),
+    (TimelineEventKind::Note, "Note"),
+];
+pub(super) const WARMUP_ROW: &str = "Warm-up";
+
+/// Shorter events are widened to this duration so that they are visible.
+pub(super) const MIN_MARK_DURATION_S: f64 = 0.2;
