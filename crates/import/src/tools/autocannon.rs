@@ -87,7 +87,7 @@ fn parse_autocannon_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, I
         parse_json_documents::<AutocannonResult>("autocannon JSON", &input.read_remaining_text()?)?;
     let mut drafts: Vec<RunDraft> = files.iter().map(build_draft).collect();
     if let (Some(last), Some(parse_warning)) = (drafts.last_mut(), parse_warning) {
-        last.warn(parse_warning);
+        last.warn_of_loss(parse_warning);
     }
     Ok(drafts)
 }
@@ -268,6 +268,8 @@ fn parse_percentile_key(key: &str) -> Option<f64> {
 
 #[cfg(test)]
 mod tests {
+    use fwit_run_file::import_source::UNREAD_DATA;
+
     use super::*;
 
     #[test]
@@ -300,5 +302,8 @@ mod tests {
         assert_eq!(drafts.len(), 2);
         assert!(drafts[1].warnings().iter().any(|w| w.contains("line 5")), "{drafts:?}");
         assert!(!format!("{drafts:?}").contains("secret"));
+        let reports_loss =
+            |draft: &RunDraft| draft.environment.iter().any(|(name, _)| name == UNREAD_DATA);
+        assert!(!reports_loss(&drafts[0]) && reports_loss(&drafts[1]));
     }
 }
