@@ -113,6 +113,7 @@ fn restore_node_names(run: &mut RunFile, plan: &Plan) {
     run.counts.iter_mut().for_each(|c| name(&mut c.node));
     run.latency.iter_mut().for_each(|l| name(&mut l.node));
     run.errors.iter_mut().for_each(|e| name(&mut e.node));
+    run.slowest.iter_mut().for_each(|s| name(&mut s.node));
     run.clients.iter_mut().for_each(|e| name(&mut e.home));
 }
 
@@ -124,4 +125,44 @@ fn entry_within_node_limit<'a, T: Default>(
         return None;
     }
     Some(map.entry(name.to_string()).or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_plan::plan::serialization::{parse_plan, to_plan_file};
+    use fwit_quantities::sample::RequestOutcome;
+    use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
+
+    use super::*;
+    use crate::draft::{LatencyDefinition, RequestSample, RunDraft, SourceInfo};
+
+    #[test]
+    fn slowest_requests_have_the_node_names_of_the_plan() {
+        let plan = r#"{"cluster":{"protocol":"etcd","nodes":[{"name":"far","url":"http://a:1"}]}}"#;
+        let results = ScriptPlanAndHopCounts::new(Some(to_plan_file(&parse_plan(plan).unwrap())));
+        let mut draft = RunDraft::new(SourceInfo {
+            tool: "k6",
+            format: "JSON lines",
+            unit: "ms",
+            carries: LatencyDetail::Samples,
+            corrected: OmissionCorrection::Uncorrected,
+            latency: LatencyDefinition::without_scope("of a request"),
+        });
+        draft.add_sample(&RequestSample {
+            op: "get",
+            kind: OperationKind::Read,
+            url: &results.draft_node_name("far"),
+            began_us: Some(1_795_814_721_000_000),
+            latency_us: Some(5_000),
+            outcome: RequestOutcome::Ok,
+            redirected: false,
+            client: None,
+            status: 0,
+            error: "",
+        });
+        draft.script_results = Some(Box::new(results));
+        let run = draft.into_run_file("x").unwrap();
+        assert_eq!(run.nodes[0].name, "far");
+        assert_eq!(run.slowest[0].node, "far");
+    }
 }
