@@ -6,6 +6,7 @@
 
 use super::csv_header::{find_column, header_has_columns};
 use super::locust::{MAX_COUNT, op_name};
+use super::skipped_rows::SkippedRows;
 use super::{Importer, RecordLayout, locust_csv};
 use crate::csv_rows::csv_error;
 use crate::draft::RunDraft;
@@ -54,10 +55,20 @@ fn parse_failures_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impo
         return Ok(vec![draft]);
     };
     let times = [column("First Seen"), column("Last Seen")];
-    for row in csv.records().take(MAX_ROWS) {
-        let Ok(row) = row else { continue };
+    let mut invalid = SkippedRows::default();
+    let mut rows = csv.records();
+    let line_of = |position: Option<&csv::Position>| position.map_or(1, csv::Position::line);
+    for row in rows.by_ref().take(MAX_ROWS) {
+        let row = match row {
+            Ok(row) => row,
+            Err(error) => {
+                invalid.record_skipped_line(line_of(error.position()));
+                continue;
+            }
+        };
         let cell = |at| row.get(at).unwrap_or_default().trim();
         let Some(n) = cell(count).parse().ok().filter(|n| (1..=MAX_COUNT).contains(n)) else {
+            invalid.record_skipped_line(line_of(row.position()));
             continue;
         };
         let [first, last] = times.map(|at| parse_rfc3339_to_epoch_us(cell(at?)));
@@ -69,6 +80,13 @@ fn parse_failures_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impo
         let outcome = classify_failure(http_status_from_error(cell(error)), cell(error));
         let span = first.zip(last).map(|(first_us, last_us)| TimeSpan { first_us, last_us });
         draft.add_error_details(op_node, outcome, cell(error), n, span);
+    }
+    // The warnings name the file, because they are shown with a run that has several.
+    invalid.warn_with_subject(&mut draft, "Invalid rows of the failures file", "line");
+    if rows.next().is_some() {
+        draft.warn_of_loss(format!(
+            "The failures file has more than {MAX_ROWS} rows: the rest were left out."
+        ));
     }
     Ok(vec![draft])
 }
@@ -84,6 +102,28 @@ fn http_status_from_error(error: &str) -> u16 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::tools::locust_files::try_merge;
+
+    #[test]
+    fn the_run_warns_of_rows_that_were_left_out() {
+        let valid = "GET,/a,refused,1\n";
+        let invalid = "GET,/a,refused,many\n";
+        for (rows, expected) in [
+            (valid.repeat(MAX_ROWS), None),
+            (valid.repeat(MAX_ROWS + 1), Some("more than 5000 rows")),
+            (format!("{valid}{invalid}"), Some("left out: 1, the first in line 3")),
+            (invalid.to_string(), Some("left out: 1, the first in line 2")),
+        ] {
+            let text = format!("Method,Name,Error,Occurrences\n{rows}");
+            let mut input = ImportInput::new("x", text.as_bytes()).unwrap();
+            let failures = parse_failures_csv(&mut input).unwrap().remove(0);
+            let mut run = locust_csv::new_locust_csv_draft("stats CSV");
+            try_merge(&mut run, failures);
+            let warnings = run.warnings().join("\n");
+            assert_eq!(warnings.contains("left out"), expected.is_some(), "{warnings}");
+            assert!(expected.is_none_or(|part| warnings.contains(part)), "{warnings}");
+        }
+    }
 
     #[test]
     fn the_status_is_found_in_the_text_of_an_error() {

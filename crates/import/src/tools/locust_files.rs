@@ -23,11 +23,14 @@ pub(crate) fn is_history(draft: &RunDraft) -> bool {
 
 /// Adds another file of the same run. Returns `false` if it has nothing to add.
 pub(crate) fn try_merge(run: &mut RunDraft, other: RunDraft) -> bool {
-    if has_only_failures(&other) && other.has_errors() {
-        merge_failure_reasons(run, &other);
-        return true;
+    if has_only_failures(&other) {
+        run.merge_warnings(&other);
+        if other.has_errors() {
+            merge_failure_reasons(run, &other);
+        }
+        return other.has_errors();
     }
-    if has_only_failures(&other) || other.source_info.tool != LOCUST_TOOL_NAME {
+    if other.source_info.tool != LOCUST_TOOL_NAME {
         return false;
     }
     if is_history(&other) {
