@@ -28,7 +28,7 @@ pub struct RunSummary {
 }
 
 pub fn run_summary(run: &RunView) -> RunSummary {
-    let facts = run_setup_facts(run);
+    let facts = run_setup_facts(run).into_iter().map(|fact| fact.text).collect();
     RunSummary {
         head: Document {
             notes: finding_blocks(run),

@@ -7,32 +7,66 @@ use fwit_run_file::connection_settings::{CONNECTION_SETTINGS, ConnectionSetting}
 use super::messages::end_reason_label;
 use crate::number_format::format_count_with_noun;
 
-/// What was run, in short: `50 clients · 3 nodes · 20 s · not sticky`.
-pub fn run_setup_facts(run: &RunView) -> Vec<String> {
-    if let Some(source) = &run.file.source {
-        let tool = format!("{} {}", source.tool, source.version.as_deref().unwrap_or_default());
-        return vec![tool.trim().into(), source.form.clone(), format!("from “{}”", source.file)];
+/// The facts that some views leave out, because they say the same elsewhere.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FactKind {
+    Host,
+    Tool,
+    SourceFile,
+    SingleNode,
+    Stickiness,
+    Other,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Fact {
+    pub kind: FactKind,
+    pub text: String,
+}
+
+impl Fact {
+    pub fn new(kind: FactKind, text: impl Into<String>) -> Fact {
+        Fact { kind, text: text.into() }
     }
 
-    let mut facts = Vec::from_iter(describe_load_size(run));
-    facts.push(format_count_with_noun(run.file.nodes.len() as u64, "node"));
-    facts.push(format_planned_duration(Micros::from_secs(run.file.window.measured_s)));
+    pub fn other(text: impl Into<String>) -> Fact {
+        Fact::new(FactKind::Other, text)
+    }
+}
+
+/// What was run, in short: `50 clients · 3 nodes · 20 s · not sticky`.
+pub(crate) fn run_setup_facts(run: &RunView) -> Vec<Fact> {
+    if let Some(source) = &run.file.source {
+        let tool = format!("{} {}", source.tool, source.version.as_deref().unwrap_or_default());
+        return vec![
+            Fact::new(FactKind::Tool, tool.trim()),
+            Fact::other(source.form.clone()),
+            Fact::new(FactKind::SourceFile, format!("from “{}”", source.file)),
+        ];
+    }
+
+    let mut facts = Vec::from_iter(describe_load_size(run).map(Fact::other));
+    let nodes = run.file.nodes.len();
+    let kind = if nodes == 1 { FactKind::SingleNode } else { FactKind::Other };
+    facts.push(Fact::new(kind, format_count_with_noun(nodes as u64, "node")));
+    facts.push(Fact::other(format_planned_duration(Micros::from_secs(run.file.window.measured_s))));
     if run.file.plan.has_leader() {
-        facts.push(if run.is_sticky() { "leader-sticky" } else { "not sticky" }.to_string());
+        let text = if run.is_sticky() { "leader-sticky" } else { "not sticky" };
+        facts.push(Fact::new(FactKind::Stickiness, text));
     }
     if run.is_simulated() {
-        facts.push("simulated".to_string());
+        facts.push(Fact::other("simulated"));
     }
     if run.is_native() {
-        facts.push("native client".to_string());
+        facts.push(Fact::other("native client"));
         for ConnectionSetting { label, .. } in CONNECTION_SETTINGS {
             if let Some(value) = run.file.environment.get(label) {
-                facts.push(format!("{label}: {value}"));
+                facts.push(Fact::other(format!("{label}: {value}")));
             }
         }
     }
     if run.file.ended != RunEndReason::Completed {
-        facts.push(end_reason_label(run.file.ended).to_string());
+        facts.push(Fact::other(end_reason_label(run.file.ended)));
     }
     facts
 }

@@ -25,11 +25,11 @@ impl<'a> UnlimitedFailures<'a> {
     pub fn find(run: &'a RunView) -> Option<UnlimitedFailures<'a>> {
         for row in &run.flows {
             let Some(flow) = row.op.as_deref() else { continue };
-            if row.errors() > 0 && !has_threshold_on(run, &format!("{flow}.errors")) {
+            if row.errors() > 0 && !has_flow_limit(run, flow) {
                 return Some(UnlimitedFailures::Passes { flow, share: row.error_share() });
             }
         }
-        if run.total.errors() > 0 && !has_threshold_on(run, "errors") {
+        if run.total.errors() > 0 && list_error_limits(run).is_empty() {
             return Some(UnlimitedFailures::Requests { share: run.total.error_share() });
         }
         let row = run.by_op.iter().find(|row| row.errors() > 0 && !has_error_limit(run, row))?;
@@ -54,23 +54,48 @@ impl<'a> UnlimitedFailures<'a> {
     }
 }
 
-/// Whether a threshold on errors applies to this operation. One in another tool's syntax may.
+/// Whether a threshold on errors applies to this operation. One on a flow, or in another tool's
+/// syntax, may.
 fn has_error_limit(run: &RunView, operation: &StatsRow) -> bool {
-    let rows = run.by_op.iter().chain(&run.flows);
-    let names = Vec::from_iter(rows.filter_map(|row| row.op.as_deref()));
-    let is_flow = |name: &Option<String>| run.flows.iter().any(|flow| flow.op == *name);
-    run.file.thresholds.iter().any(|result| match parse_threshold(&result.text, &names) {
-        Ok(Threshold { metric: ThresholdMetric::Errors, op, .. }) => {
-            op.is_none() || op == operation.op || is_flow(&op)
+    list_error_limits(run).iter().any(|limit| match limit {
+        ErrorLimit::AllRequests | ErrorLimit::Unparsed(_) => true,
+        ErrorLimit::Named(name) => {
+            let mut rows = run.flows.iter().chain([operation]);
+            rows.any(|row| row.op.as_ref() == Some(name))
         }
-        Ok(_) => false,
-        Err(_) => result.text.contains("errors"),
     })
 }
 
-/// Searches the texts, because those in another tool's syntax can't be parsed.
-fn has_threshold_on(run: &RunView, metric: &str) -> bool {
-    run.file.thresholds.iter().any(|threshold| threshold.text.contains(metric))
+/// What a threshold on errors applies to.
+
+enum ErrorLimit {
+    AllRequests,
+    /// An operation or a flow.
+    Named(String),
+    /// A threshold in another tool's syntax that mentions errors. Its text is all there is.
+    Unparsed(String),
+}
+
+fn list_error_limits(run: &RunView) -> Vec<ErrorLimit> {
+    let rows = run.by_op.iter().chain(&run.flows);
+    let names = Vec::from_iter(rows.filter_map(|row| row.op.as_deref()));
+    let limit_of = |text: &str| match parse_threshold(text, &names) {
+        Ok(Threshold { metric: ThresholdMetric::Errors, op, .. }) => {
+            Some(op.map_or(ErrorLimit::AllRequests, ErrorLimit::Named))
+        }
+        Ok(_) => None,
+        Err(_) => text.contains("errors").then(|| ErrorLimit::Unparsed(text.into())),
+    };
+    run.file.thresholds.iter().filter_map(|result| limit_of(&result.text)).collect()
+}
+
+/// A limit on all requests does not count the passes through a flow.
+fn has_flow_limit(run: &RunView, flow: &str) -> bool {
+    list_error_limits(run).iter().any(|limit| match limit {
+        ErrorLimit::AllRequests => false,
+        ErrorLimit::Named(name) => name == flow,
+        ErrorLimit::Unparsed(text) => text.contains(&format!("{flow}.errors")),
+    })
 }
 
 #[cfg(test)]

@@ -1,5 +1,4 @@
-//! The facts above the headline of a comparison: what all runs have in common, and how two of them
-//! differ.
+//! The facts above the headline of a comparison.
 
 use fwit_analysis::checks::{CheckKind, CheckStatus};
 use fwit_analysis::grouping::Grouping;
@@ -8,22 +7,12 @@ use fwit_run_file::import_source::UNCOUNTED_FAILURES;
 
 use super::ComparisonInput;
 use crate::document::run::facts::context_facts;
+use crate::run::setup_facts::{Fact, FactKind};
 
 pub(super) fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec<String> {
     let runs = input.whole_runs;
     let facts_by_run = Vec::from_iter(runs.iter().map(|run| facts_of_run(run)));
-    let mut facts = common_facts(&facts_by_run);
-
-    if let Some((method, address)) = common_request(runs) {
-        facts.retain(|fact| !address.starts_with(fact.as_str()) && fact != "1 node");
-        facts.insert(0, format!("{method} {address}"));
-    }
-    // The fact with the tool's name has its version, which not every output prints.
-    if let Some(tool) = common_tool_of_many(runs)
-        && !facts.iter().any(|fact| fact.starts_with(tool))
-    {
-        facts.insert(0, tool.to_owned());
-    }
+    let mut facts = describe_common_setup(runs, common_facts(&facts_by_run));
     if let [before, after] = &facts_by_run[..] {
         facts.extend(describe_difference(before, after, &input.names()));
     }
@@ -42,26 +31,50 @@ pub(super) fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec
 }
 
 /// Without the file and the stickiness, which the names of the runs already have.
-fn facts_of_run(run: &RunView) -> Vec<String> {
+fn facts_of_run(run: &RunView) -> Vec<Fact> {
     let mut facts = context_facts(run);
-    facts.retain(|fact| !fact.starts_with("from “") && !fact.ends_with("sticky"));
+    facts.retain(|fact| !matches!(fact.kind, FactKind::SourceFile | FactKind::Stickiness));
     facts
 }
 
-fn common_facts(facts_by_run: &[Vec<String>]) -> Vec<String> {
+/// The `common` facts, after the tool or the request of all runs.
+fn describe_common_setup(runs: &[&RunView], mut common: Vec<Fact>) -> Vec<String> {
+    if let Some(Request { method, address }) = common_request(runs) {
+        common.retain(|fact| match fact.kind {
+            FactKind::Host => !address.starts_with(fact.text.as_str()),
+            kind => kind != FactKind::SingleNode,
+        });
+        common.insert(0, Fact::other(format!("{method} {address}")));
+    }
+    // The fact with the tool's name has its version, which not every output prints.
+    let names_tool = common.iter().any(|fact| fact.kind == FactKind::Tool);
+    if !names_tool && let Some(tool) = common_tool_of_many(runs) {
+        common.insert(0, Fact::new(FactKind::Tool, tool));
+    }
+    common.into_iter().map(|fact| fact.text).collect()
+}
+
+fn common_facts(facts_by_run: &[Vec<Fact>]) -> Vec<Fact> {
     let mut common = facts_by_run.first().cloned().unwrap_or_default();
     common.retain(|fact| facts_by_run.iter().all(|facts| facts.contains(fact)));
     common
 }
 
-/// The method, and the address without its scheme, if all runs are named after the same URL.
-fn common_request<'a>(runs: &[&'a RunView]) -> Option<(&'a str, &'a str)> {
+struct Request<'a> {
+    method: &'a str,
+    /// Without its scheme.
+    address: &'a str,
+}
+
+/// `None` unless all runs have the same name of the form `GET http://host/path`, which
+/// `fwit run URL` generates.
+fn common_request<'a>(runs: &[&'a RunView]) -> Option<Request<'a>> {
     let first: &'a RunView = runs.first().copied()?;
     let (method, url) = first.file.name.split_once(" http")?;
     let (_, address) = url.split_once("://")?;
     let is_common =
         runs.iter().all(|run| run.file.name == first.file.name && run.file.source.is_none());
-    is_common.then_some((method, address))
+    is_common.then_some(Request { method, address })
 }
 
 /// The tool that has made all runs, if there are more than two.
@@ -74,10 +87,10 @@ fn common_tool_of_many<'a>(runs: &[&'a RunView]) -> Option<&'a str> {
 }
 
 /// `20 clients → 5 clients`. `None` unless both runs have a fact of their own besides `names`.
-fn describe_difference(before: &[String], after: &[String], names: &[String]) -> Option<String> {
-    let own_facts = |facts: &[String], others: &[String]| {
-        let own = facts.iter().filter(|fact| !others.contains(fact) && !names.contains(fact));
-        Vec::from_iter(own.cloned()).join(", ")
+fn describe_difference(before: &[Fact], after: &[Fact], names: &[String]) -> Option<String> {
+    let own_facts = |facts: &[Fact], others: &[Fact]| {
+        let own = facts.iter().filter(|fact| !others.contains(fact) && !names.contains(&fact.text));
+        Vec::from_iter(own.map(|fact| fact.text.as_str())).join(", ")
     };
     let own_before = own_facts(before, after);
     let own_after = own_facts(after, before);
