@@ -1,7 +1,9 @@
-//! The command line, and the addresses and delays that result from it.
+//! The command line.
 
-use std::ffi::OsString;
-use std::net::{Ipv4Addr, SocketAddr};
+mod node_arguments;
+mod ports;
+mod validation;
+
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -117,11 +119,6 @@ pub struct FaultTargetFlags {
     pub node_url: String,
 }
 
-/// The value's name on the command line.
-fn value_enum_name(value: &impl ValueEnum) -> String {
-    value.to_possible_value().map(|v| v.get_name().to_owned()).unwrap_or_default()
-}
-
 /// What a follower does with a write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum FollowerWriteMode {
@@ -215,188 +212,35 @@ fn parse_millis(text: &str) -> Result<f64, String> {
     }
 }
 
-const EXTRA_PORT_OFFSET: u16 = 10_000;
-
 impl ClusterFlags {
-    /// Checks combinations of flags.
-    ///
-    /// # Errors
-    /// When ports are out of range or overlap, or there are more client delays than nodes.
-    pub fn validate(&self) -> anyhow::Result<()> {
-        let nodes = u16::from(self.nodes);
-        let peer = self.first_peer_port()?;
-        for (flag, first) in [("--port", self.port), ("--peer-port", peer)] {
-            anyhow::ensure!(first > 0, "{flag} must not be 0; choose a free port");
-            anyhow::ensure!(
-                first.checked_add(nodes - 1).is_some(),
-                "{flag} {first}: too high for {nodes} nodes"
-            );
-        }
-        anyhow::ensure!(
-            self.port.abs_diff(peer) >= nodes,
-            "public ports from {} and peer ports from {peer} overlap; use --peer-port",
-            self.port
-        );
-        anyhow::ensure!(
-            self.extra_ports == 0
-                || self.port.checked_add(EXTRA_PORT_OFFSET + nodes * self.extra_ports).is_some(),
-            "--port {} is too high for --extra-ports",
-            self.port
-        );
-        anyhow::ensure!(
-            self.client_ms.len() <= usize::from(self.nodes),
-            "--client-ms has {} values for {nodes} nodes",
-            self.client_ms.len()
-        );
-        Ok(())
-    }
-
-    /// The first peer port.
-    ///
-    /// # Errors
-    /// When the public port plus 1000 is not a valid port.
-    pub fn first_peer_port(&self) -> anyhow::Result<u16> {
-        self.peer_port.or_else(|| self.port.checked_add(1000)).ok_or_else(|| {
-            anyhow::anyhow!("--port {} leaves no room for peer ports; use --peer-port", self.port)
-        })
-    }
-
     pub fn node_ids(&self) -> std::ops::RangeInclusive<NodeId> {
         1..=NodeId::from(self.nodes)
-    }
-
-    /// A node's public port.
-    pub fn public_port(&self, id: NodeId) -> u16 {
-        self.port + node_port_offset(id)
-    }
-
-    /// A node's additional public ports.
-    pub fn extra_port_range(&self, id: NodeId) -> std::ops::Range<u16> {
-        let first =
-            self.port.saturating_add(EXTRA_PORT_OFFSET + node_port_offset(id) * self.extra_ports);
-        first..first.saturating_add(self.extra_ports)
-    }
-
-    /// The additional ports of all nodes as the page's links have them: `17101-17108,17109-17116`.
-    pub fn extra_port_list(&self) -> Option<String> {
-        let ranges = self.node_ids().map(|id| self.extra_port_range(id));
-        let ranges = ranges.map(|ports| format!("{}-{}", ports.start, ports.end - 1));
-        (self.extra_ports > 0).then(|| ranges.collect::<Vec<_>>().join(","))
-    }
-
-    /// A node's public URL.
-    pub fn public_url(&self, id: NodeId) -> String {
-        format!("http://127.0.0.1:{}", self.public_port(id))
-    }
-
-    /// A node's peer address.
-    ///
-    /// # Errors
-    /// As [`Self::first_peer_port`].
-    pub fn peer_address(&self, id: NodeId) -> anyhow::Result<SocketAddr> {
-        Ok(SocketAddr::from((Ipv4Addr::LOCALHOST, self.first_peer_port()? + node_port_offset(id))))
     }
 
     /// Half of the round trip between a client and the node.
     pub fn client_one_way_delay(&self, id: NodeId) -> Duration {
         duration_from_millis(
-            self.client_ms.get(usize::from(node_port_offset(id))).copied().unwrap_or(0.0),
+            self.client_ms.get(usize::from(node_index(id))).copied().unwrap_or(0.0),
         ) / 2
-    }
-
-    /// The flags as arguments for a node. The key is passed in [`API_KEY_ENV`] instead.
-    pub fn to_args(&self) -> Vec<OsString> {
-        let mut args: Vec<String> = vec![
-            format!("--nodes={}", self.nodes),
-            format!("--port={}", self.port),
-            format!("--writes={}", value_enum_name(&self.writes)),
-            format!("--reads={}", value_enum_name(&self.reads)),
-            format!("--extra-ports={}", self.extra_ports),
-            format!("--rate={}", self.rate),
-            format!("--event-rate={}", self.event_rate),
-            format!("--hop-ms={}", self.hop_ms),
-            format!("--read-ms={}", self.read_ms),
-            format!("--write-ms={}", self.write_ms),
-            format!("--redirect-ms={}", self.redirect_ms),
-            format!("--write-timeout-ms={}", self.write_timeout_ms),
-        ];
-        args.extend(self.peer_port.map(|port| format!("--peer-port={port}")));
-        args.extend(self.client_ms.iter().map(|ms| format!("--client-ms={ms}")));
-        args.extend(self.faults.then(|| "--faults".to_owned()));
-        args.extend(self.page_origin.iter().map(|origin| format!("--page-origin={origin}")));
-        args.extend(self.allow_host.iter().map(|host| format!("--allow-host={host}")));
-        args.into_iter().map(OsString::from).collect()
     }
 }
 
+/// The value of a flag in milliseconds. The parser admits only values that fit.
 pub fn duration_from_millis(millis: f64) -> Duration {
     Duration::try_from_secs_f64(millis / 1000.0).unwrap_or_default()
 }
 
-fn node_port_offset(id: NodeId) -> u16 {
+/// The position of a node among all nodes, from 0.
+fn node_index(id: NodeId) -> u16 {
     // Node IDs are 1 to 7.
     u16::try_from(id.saturating_sub(1)).unwrap_or(0)
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn parse_up_flags(args: &[&str]) -> UpFlags {
-        let cli = Cli::parse_from(["fwit-cluster", "up"].iter().chain(args));
-        match cli.task {
-            ClusterCommand::Up(flags) => *flags,
-            other => panic!("{other:?}"),
-        }
-    }
-
-    #[test]
-    fn cluster_flags_round_trip_through_args() {
-        let flags = parse_up_flags(&[
-            "--nodes=5",
-            "--client-ms=1,2.5,0",
-            "--writes=forward",
-            "--reads=newest",
-            "--faults",
-            "--rate=7",
-            "--page-origin=http://p",
-            "--allow-host=a",
-            "--allow-host=b",
-            "--hop-ms=0.25",
-            "--peer-port=9000",
-        ]);
-        let args: Vec<String> =
-            flags.cluster.to_args().into_iter().map(|a| a.into_string().unwrap()).collect();
-        let again = parse_up_flags(&args.iter().map(String::as_str).collect::<Vec<_>>());
-        assert_eq!(format!("{:?}", flags.cluster), format!("{:?}", again.cluster));
-    }
-
-    #[test]
-    fn rejects_overlapping_ports_and_excess_delays() {
-        assert!(parse_up_flags(&[]).cluster.validate().is_ok());
-        assert!(
-            parse_up_flags(&["--peer-port=7102"])
-                .cluster
-                .validate()
-                .unwrap_err()
-                .to_string()
-                .contains("overlap")
-        );
-        assert!(
-            parse_up_flags(&["--port=65000"])
-                .cluster
-                .validate()
-                .unwrap_err()
-                .to_string()
-                .contains("--peer-port")
-        );
-        assert!(
-            parse_up_flags(&["--client-ms=1,2,3,4"])
-                .cluster
-                .validate()
-                .unwrap_err()
-                .to_string()
-                .contains("4 values")
-        );
+fn parse_up_flags(args: &[&str]) -> UpFlags {
+    let cli = Cli::parse_from(["fwit-cluster", "up"].iter().chain(args));
+    match cli.task {
+        ClusterCommand::Up(flags) => *flags,
+        other => panic!("{other:?}"),
     }
 }

@@ -12,19 +12,24 @@
 //! | `secret` | the shared secret with which nodes of a cluster authenticate |
 //! | `raft` | consensus, log, state, leader |
 //! | `shape` | precise delays, a node's single server, gates |
+//! | `rate_limits` | the limits of a node and of each API key |
+//! | `route`, `fault` | the kinds of requests and of faults |
 //! | `metrics` | a node's metrics |
 //!
 //! Dependencies: `serve` -> `http` -> `node` -> `raft`,
-//! `metrics`, `secret`, `shape`; `raft` -> `shape`. All may use `flags`. The cluster imports
-//! nothing of fwit's page, and treats it like any browser.
+//! `metrics`, `rate_limits`, `secret`, `shape`; `raft` -> `secret`, `shape`. All may use `flags`,
+//! `route` and `fault`. The cluster imports nothing of fwit's page, and treats it like any browser.
 
 pub mod control;
+pub mod fault;
 pub mod flags;
 pub mod http;
 pub mod metrics;
 pub mod node;
 pub mod page;
 pub mod raft;
+pub mod rate_limits;
+pub mod route;
 pub mod secret;
 pub mod serve;
 pub mod shape;

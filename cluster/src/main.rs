@@ -2,6 +2,7 @@
 
 use anyhow::Context;
 use clap::Parser;
+use fwit_cluster::fault::Fault;
 use fwit_cluster::flags::{Cli, ClusterCommand};
 use fwit_cluster::{control, page, serve, up};
 use tracing_subscriber::filter::{LevelFilter, Targets};
@@ -22,15 +23,7 @@ fn main() -> std::process::ExitCode {
 }
 
 fn run_command(cli: Cli) -> anyhow::Result<()> {
-    let quiet = || {
-        Targets::new().with_default(LevelFilter::ERROR).with_target("openraft", LevelFilter::OFF)
-    };
-    let targets = match std::env::var(LOG_FILTER_ENV_VAR) {
-        Ok(text) => text.parse().with_context(|| format!("{LOG_FILTER_ENV_VAR} is {text:?}"))?,
-        Err(_) => quiet(),
-    };
-    let log = tracing_subscriber::fmt::layer().with_writer(std::io::stderr);
-    tracing_subscriber::registry().with(log.with_filter(targets)).init();
+    init_logging()?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(async {
         match cli.task {
@@ -46,10 +39,25 @@ fn run_command(cli: Cli) -> anyhow::Result<()> {
             ClusterCommand::Node(flags) => serve::run_node(flags).await,
             ClusterCommand::Page(flags) => page::run_page_server(flags).await,
             ClusterCommand::Status(flags) => control::print_cluster_status(&flags).await,
-            ClusterCommand::Pause(target) => control::inject_fault(&target, "pause").await,
-            ClusterCommand::Resume(target) => control::inject_fault(&target, "resume").await,
-            ClusterCommand::StepDown(target) => control::inject_fault(&target, "step-down").await,
-            ClusterCommand::Crash(target) => control::inject_fault(&target, "crash").await,
+            ClusterCommand::Pause(target) => control::inject_fault(&target, Fault::Pause).await,
+            ClusterCommand::Resume(target) => control::inject_fault(&target, Fault::Resume).await,
+            ClusterCommand::StepDown(target) => {
+                control::inject_fault(&target, Fault::StepDown).await
+            }
+            ClusterCommand::Crash(target) => control::inject_fault(&target, Fault::Crash).await,
         }
     })
+}
+
+fn init_logging() -> anyhow::Result<()> {
+    let quiet = || {
+        Targets::new().with_default(LevelFilter::ERROR).with_target("openraft", LevelFilter::OFF)
+    };
+    let targets = match std::env::var(LOG_FILTER_ENV_VAR) {
+        Ok(text) => text.parse().with_context(|| format!("{LOG_FILTER_ENV_VAR} is {text:?}"))?,
+        Err(_) => quiet(),
+    };
+    let log = tracing_subscriber::fmt::layer().with_writer(std::io::stderr);
+    tracing_subscriber::registry().with(log.with_filter(targets)).init();
+    Ok(())
 }

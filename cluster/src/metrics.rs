@@ -1,9 +1,13 @@
 //! A node's metrics, in the Prometheus text format.
 
+mod process_usage;
+mod rejection_reason;
+
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use axum::http::{Method, StatusCode};
 use prometheus_client::encoding::{EncodeLabelSet, EncodeLabelValue, text};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -11,12 +15,15 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::{Metric, Registry};
 
-use crate::http::route::PublicRoute;
-use crate::raft::leader::LeadershipView;
+use self::process_usage::read_process_usage;
+use crate::raft::leader::{LeadershipView, Role};
+use crate::route::PublicRoute;
+
+pub use self::rejection_reason::RejectionReason;
 
 /// Where a request came from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, EncodeLabelValue)]
-#[allow(non_camel_case_types)]
+#[allow(non_camel_case_types, reason = "the names of the variants are the label values")]
 pub enum RequestSource {
     client,
     /// Another node that forwarded a client's request.
@@ -45,6 +52,15 @@ struct RejectionLabels {
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct RoleLabels {
     role: &'static str,
+}
+
+/// A request that has been counted, and whose response has not.
+#[derive(Debug, Clone, Copy)]
+pub struct CountedRequest {
+    route: &'static str,
+    method: &'static str,
+    is_preflight: bool,
+    via: RequestSource,
 }
 
 /// The counters of one node; clones share them.
@@ -124,39 +140,36 @@ fn register<M: Metric + Clone + Default>(registry: &mut Registry, name: &str, he
 
 impl NodeMetrics {
     /// Counts a request that arrived.
-    pub fn record_request(&self, route: PublicRoute, via: RequestSource) {
-        self.requests.get_or_create(&RequestLabels { route: route.metric_label(), via }).inc();
+    pub fn record_request(
+        &self,
+        route: PublicRoute,
+        method: &Method,
+        via: RequestSource,
+    ) -> CountedRequest {
+        let route = route.metric_label();
+        self.requests.get_or_create(&RequestLabels { route, via }).inc();
+        CountedRequest {
+            route,
+            method: method_metric_label(method),
+            is_preflight: *method == Method::OPTIONS,
+            via,
+        }
     }
 
     /// Counts a response, `took` after the request arrived. Preflights are counted, but excluded
     /// from the latencies.
-    pub fn record_response(
-        &self,
-        route: PublicRoute,
-        method: &str,
-        code: u16,
-        via: RequestSource,
-        took: Duration,
-    ) {
-        self.responses
-            .get_or_create(&ResponseLabels {
-                route: route.metric_label(),
-                method: method.to_owned(),
-                code,
-                via,
-            })
-            .inc();
-        if method != "OPTIONS" {
-            self.latency_s
-                .get_or_create(&RequestLabels { route: route.metric_label(), via })
-                .observe(took.as_secs_f64());
+    pub fn record_response(&self, request: CountedRequest, status: StatusCode, took: Duration) {
+        let CountedRequest { route, method, is_preflight, via } = request;
+        let labels =
+            ResponseLabels { route, method: method.to_owned(), code: status.as_u16(), via };
+        self.responses.get_or_create(&labels).inc();
+        if !is_preflight {
+            self.latency_s.get_or_create(&RequestLabels { route, via }).observe(took.as_secs_f64());
         }
     }
 
-    /// Counts a refused request. `reason` is `ratelimited`, `unauthorized`, `host`, `secret`,
-    /// `origin`, `no_leader`, `leader_dead`, `no_majority`, `stopped` or `catching_up`.
-    pub fn record_rejection(&self, reason: &'static str) {
-        self.rejected.get_or_create(&RejectionLabels { reason }).inc();
+    pub fn record_rejection(&self, reason: RejectionReason) {
+        self.rejected.get_or_create(&RejectionLabels { reason: reason.metric_label() }).inc();
     }
 
     /// Records a change of leader at the current time.
@@ -175,15 +188,17 @@ impl NodeMetrics {
         view: LeadershipView,
         applied_index: u64,
     ) -> Result<String, std::fmt::Error> {
-        for role in ["leader", "follower", "candidate", "stopped"] {
-            self.role.get_or_create(&RoleLabels { role }).set(i64::from(role == view.role_name()));
+        for role in Role::ALL {
+            self.role
+                .get_or_create(&RoleLabels { role: role.name() })
+                .set(i64::from(role == view.role()));
         }
         self.term.set(view.term.cast_signed());
         self.leader.set(view.leader.unwrap_or(0).cast_signed());
         self.applied.set(applied_index.cast_signed());
         if let Some(process) = read_process_usage() {
             self.cpu.set(process.cpu_s);
-            self.memory.set(process.memory);
+            self.memory.set(process.memory_bytes);
             self.threads.set(process.threads);
             self.open_files.set(process.open_files);
         }
@@ -193,29 +208,16 @@ impl NodeMetrics {
     }
 }
 
-/// Resource usage of this process.
-struct ProcessUsage {
-    cpu_s: f64,
-    memory: i64,
-    threads: i64,
-    open_files: i64,
-}
-
-/// Reads /proc/self/stat and /proc/self/fd, see proc(5). `None` without /proc.
-#[cfg(unix)]
-fn read_process_usage() -> Option<ProcessUsage> {
-    let stat = fwit_process::ProcessStat::from_file("/proc/self/stat".as_ref())?;
-    let per_second = f64::from(u32::try_from(rustix::param::clock_ticks_per_second()).ok()?);
-    let open_files = std::fs::read_dir("/proc/self/fd").ok()?.count();
-    Some(ProcessUsage {
-        cpu_s: stat.cpu_ticks as f64 / per_second,
-        memory: i64::from(stat.resident_pages) * i64::try_from(rustix::param::page_size()).ok()?,
-        threads: i64::from(stat.threads),
-        open_files: i64::try_from(open_files).ok()?,
-    })
-}
-
-#[cfg(not(unix))]
-fn read_process_usage() -> Option<ProcessUsage> {
-    None
+/// The method as a label. Unknown methods share one label, so that they can't add time series.
+fn method_metric_label(method: &Method) -> &'static str {
+    match method.as_str() {
+        "GET" => "GET",
+        "POST" => "POST",
+        "PUT" => "PUT",
+        "DELETE" => "DELETE",
+        "PATCH" => "PATCH",
+        "HEAD" => "HEAD",
+        "OPTIONS" => "OPTIONS",
+        _ => "OTHER",
+    }
 }

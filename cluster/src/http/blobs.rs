@@ -7,17 +7,19 @@ use axum::body::{Body, Bytes};
 use axum::extract::multipart::MultipartError;
 use axum::extract::{Multipart, Query, State};
 use axum::http::header::{ACCEPT_RANGES, CONTENT_RANGE, CONTENT_TYPE, RANGE};
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::{HeaderMap, HeaderName, StatusCode};
 use axum::response::{IntoResponse, Response};
 
-use super::key_value::{self, KeyQuery, PrefixQuery};
+use super::byte_range::{ByteRange, parse_byte_range};
+use super::key_queries::{KeyQuery, PrefixQuery};
 use super::namespace::Namespace;
+use super::write_body::parse_write_body;
 use super::{MAX_VALUE_BYTES, responses};
 use crate::node::ClusterNode;
 use crate::raft::state::{CommandOutcome, WriteCommand};
 
-const BLOB_EXISTS_HEADER: &str = "x-blob-already-exists";
-const TOMBSTONE_EXISTS_HEADER: &str = "x-blob-tombstone-exists";
+pub const BLOB_EXISTS_HEADER: HeaderName = HeaderName::from_static("x-blob-already-exists");
+pub const TOMBSTONE_EXISTS_HEADER: HeaderName = HeaderName::from_static("x-blob-tombstone-exists");
 
 /// Stores the multipart file `blob` under the field `key`.
 pub async fn handle_set(
@@ -29,7 +31,7 @@ pub async fn handle_set(
         Ok(form) => form,
         Err(error) => return responses::bad_request(format!("Invalid multipart form: {error}")),
     };
-    let (key, blob) = match read_key_and_blob_fields(form).await {
+    let BlobForm { key, blob } = match read_form(form).await {
         Ok(parts) => parts,
         Err(error) => {
             return responses::text_response(
@@ -67,9 +69,12 @@ pub async fn handle_set(
     }
 }
 
-async fn read_key_and_blob_fields(
-    mut form: Multipart,
-) -> Result<(Option<String>, Option<Bytes>), MultipartError> {
+struct BlobForm {
+    key: Option<String>,
+    blob: Option<Bytes>,
+}
+
+async fn read_form(mut form: Multipart) -> Result<BlobForm, MultipartError> {
     let mut key = None;
     let mut blob = None;
     while let Some(field) = form.next_field().await? {
@@ -79,7 +84,7 @@ async fn read_key_and_blob_fields(
             _ => {}
         }
     }
-    Ok((key, blob))
+    Ok(BlobForm { key, blob })
 }
 
 /// Returns the raw bytes, or the requested range of them.
@@ -118,39 +123,13 @@ pub async fn handle_get(
     }
 }
 
-/// What a `Range` header selects.
-#[derive(Debug, PartialEq, Eq)]
-enum ByteRange {
-    /// Both offsets are included.
-    Part { first: usize, last: usize },
-    /// The blob has none of the requested bytes.
-    Unsatisfiable,
-}
-
-/// Parses a `Range` header (RFC 9110, 14.2) for a blob of this length. `None` if the header is
-/// invalid or has several ranges. The whole blob is sent then.
-fn parse_byte_range(text: &str, length: usize) -> Option<ByteRange> {
-    let (first, last): (usize, usize) = match text.strip_prefix("bytes=")?.split_once('-')? {
-        ("", suffix) => (length.saturating_sub(suffix.parse().ok()?), usize::MAX),
-        (first, "") => (first.parse().ok()?, usize::MAX),
-        (first, last) => (first.parse().ok()?, last.parse().ok()?),
-    };
-    if last < first {
-        return None;
-    }
-    if first >= length {
-        return Some(ByteRange::Unsatisfiable);
-    }
-    Some(ByteRange::Part { first, last: last.min(length - 1) })
-}
-
 /// Removes a blob.
 pub async fn handle_delete(
     State(node): State<ClusterNode>,
     namespace: Namespace,
     bytes: Bytes,
 ) -> Response {
-    let key = match key_value::parse_write_body("delete", &bytes) {
+    let key = match parse_write_body("delete", &bytes) {
         Ok(body) => body.key,
         Err(response) => return *response,
     };
@@ -172,22 +151,5 @@ pub async fn handle_list_keys(
     let keys = node.machine.with_state(|state| {
         state.list_blob_keys(&namespace.stored_key(&page.prefix), page.offset, page.limit)
     });
-    key_value::key_list_response(&namespace.own_keys(&keys), false)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{ByteRange, parse_byte_range};
-
-    #[test]
-    fn parses_byte_ranges() {
-        assert_eq!(parse_byte_range("bytes=2-4", 10), Some(ByteRange::Part { first: 2, last: 4 }));
-        assert_eq!(parse_byte_range("bytes=2-", 10), Some(ByteRange::Part { first: 2, last: 9 }));
-        assert_eq!(parse_byte_range("bytes=-3", 10), Some(ByteRange::Part { first: 7, last: 9 }));
-        assert_eq!(parse_byte_range("bytes=5-99", 10), Some(ByteRange::Part { first: 5, last: 9 }));
-        assert_eq!(parse_byte_range("bytes=10-", 10), Some(ByteRange::Unsatisfiable));
-        assert_eq!(parse_byte_range("bytes=0-0", 0), Some(ByteRange::Unsatisfiable));
-        assert_eq!(parse_byte_range("bytes=1-2,4-5", 10), None);
-        assert_eq!(parse_byte_range("lines=1-2", 10), None);
-    }
+    responses::data_response(namespace.own_keys(&keys))
 }

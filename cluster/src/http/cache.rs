@@ -5,9 +5,9 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 
-use super::key_value::{self, KeyQuery, PrefixQuery};
+use super::key_queries::{KeyQuery, PrefixQuery};
 use super::namespace::Namespace;
-use super::responses;
+use super::{key_value, responses};
 use crate::node::ClusterNode;
 use crate::raft::state::Keyspace;
 
@@ -60,7 +60,7 @@ pub async fn handle_get(
         .machine
         .with_state(|state| state.get(Keyspace::Cache, &namespace.stored_key(&query.key)))
     {
-        Some(value) => key_value::value_response(&value),
+        Some(value) => responses::data_response(&*value),
         None => responses::not_found_response(),
     }
 }

@@ -9,6 +9,8 @@ use axum::http::{Method, StatusCode};
 use axum::response::Response;
 
 use super::responses;
+use crate::fault::Fault;
+use crate::metrics::RejectionReason;
 use crate::node::ClusterNode;
 
 /// Time limit for `step-down`. After that, the response is 504.
@@ -28,7 +30,7 @@ pub fn rejection_or_preflight_response(node: &ClusterNode, request: &Request) ->
         ));
     }
     if request.headers().get(ORIGIN).is_some_and(|origin| !is_allowed_page_origin(node, origin)) {
-        node.metrics.record_rejection("origin");
+        node.metrics.record_rejection(RejectionReason::Origin);
         return Some(responses::text_response(
             StatusCode::FORBIDDEN,
             "Pages of this origin may not use /fault",
@@ -46,18 +48,18 @@ pub async fn handle_fault(
     State(node): State<ClusterNode>,
     Path(fault_name): Path<String>,
 ) -> Response {
-    match fault_name.as_str() {
-        "pause" => {
+    match Fault::from_name(&fault_name) {
+        Some(Fault::Pause) => {
             node.set_paused(true);
             responses::empty_response(StatusCode::OK)
         }
-        "resume" => {
+        Some(Fault::Resume) => {
             node.set_paused(false);
             responses::empty_response(StatusCode::OK)
         }
-        "step-down" => step_down(&node).await,
-        "crash" => std::process::abort(),
-        _ => responses::text_response(
+        Some(Fault::StepDown) => step_down(&node).await,
+        Some(Fault::Crash) => std::process::abort(),
+        None => responses::text_response(
             StatusCode::NOT_FOUND,
             "Faults are pause, resume, step-down and crash",
         ),

@@ -1,21 +1,23 @@
 //! Decides where a data request is processed: here, or at the leader after a redirect or by
 //! forwarding.
 
-use axum::body::Body;
 use axum::extract::Request;
-use axum::http::header::{
-    ACCEPT_RANGES, CONTENT_RANGE, CONTENT_TYPE, HOST, HeaderName, LOCATION, RANGE,
-};
+use axum::http::header::{HOST, LOCATION};
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 
-use super::namespace::{NAMESPACE_HEADER, Namespace};
-use super::route::DataRouteKind;
-use super::{MAX_BODY_BYTES, cors, responses};
+use super::host::host_without_port;
+use super::responses;
+use super::unavailable::{
+    catching_up_response, consensus_stopped_response, leader_unreachable_response,
+    no_leader_response, no_majority_response,
+};
 use crate::flags::{FollowerReadMode, FollowerWriteMode};
+use crate::metrics::RejectionReason;
 use crate::node::ClusterNode;
 use crate::raft::NodeId;
 use crate::raft::leader::LeadershipView;
+use crate::route::DataRouteKind;
 
 /// Where a request goes.
 #[derive(Debug)]
@@ -27,11 +29,6 @@ pub enum RequestDispatch {
     /// It is forwarded to the leader.
     Forward(NodeId),
 }
-
-const CONTENT_TYPE_OPTIONS_HEADER: HeaderName = HeaderName::from_static("x-content-type-options");
-const BLOB_EXISTS_HEADER: HeaderName = HeaderName::from_static("x-blob-already-exists");
-const TOMBSTONE_EXISTS_HEADER: HeaderName = HeaderName::from_static("x-blob-tombstone-exists");
-const FORWARDED_BY: HeaderName = HeaderName::from_static("x-forwarded-by");
 
 /// Where a request can be processed, as far as this node knows the leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,9 +56,9 @@ fn choose_routing_target(
     if view.stopped {
         return RoutingTarget::Stopped;
     }
-    if kind == DataRouteKind::Read
-        && (reads != FollowerReadMode::Forward || view.leading && !is_transferring)
-    {
+    let is_active_leader = view.leading && !is_transferring;
+    let serves_reads = is_active_leader || reads != FollowerReadMode::Forward;
+    if kind == DataRouteKind::Read && serves_reads {
         return RoutingTarget::Local;
     }
     match view.leader {
@@ -79,7 +76,7 @@ fn current_routing_target(
     kind: DataRouteKind,
     reads: FollowerReadMode,
 ) -> RoutingTarget {
-    choose_routing_target(*node.leader.borrow(), node.is_transferring_leadership(), kind, reads)
+    choose_routing_target(node.leadership(), node.is_transferring_leadership(), kind, reads)
 }
 
 /// Decides where a request of `kind` goes.
@@ -103,7 +100,7 @@ pub fn route_request(
         RoutingTarget::NoMajority => no_majority_response(node),
         RoutingTarget::NoLeader => no_leader_response(node),
         RoutingTarget::LeaderGone => {
-            node.metrics.record_rejection("leader_dead");
+            node.metrics.record_rejection(RejectionReason::LeaderDead);
             leader_unreachable_response()
         }
     };
@@ -133,7 +130,7 @@ pub fn reject_forwarded_if_unservable(node: &ClusterNode, kind: DataRouteKind) -
 
 /// The rejection of a subscriber that would get old events, or none at all.
 pub fn reject_subscriber_if_not_ready(node: &ClusterNode) -> Option<Response> {
-    if node.leader.borrow().stopped {
+    if node.leadership().stopped {
         return Some(consensus_stopped_response(node));
     }
     (!node.is_caught_up()).then(|| catching_up_response(node))
@@ -145,11 +142,8 @@ fn redirect_to_leader(node: &ClusterNode, leader: NodeId, request: &Request) -> 
     let host =
         request.headers().get(HOST).and_then(|host| host.to_str().ok()).unwrap_or("127.0.0.1");
     let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
-    let location = format!(
-        "http://{}:{}{path}",
-        cors::host_without_port(host),
-        node.flags.public_port(leader)
-    );
+    let location =
+        format!("http://{}:{}{path}", host_without_port(host), node.flags.public_port(leader));
     match HeaderValue::try_from(location) {
         Ok(location) => {
             ([(LOCATION, location)], responses::empty_response(StatusCode::TEMPORARY_REDIRECT))
@@ -157,99 +151,6 @@ fn redirect_to_leader(node: &ClusterNode, leader: NodeId, request: &Request) -> 
         }
         Err(_) => responses::bad_request("The path cannot be put into a Location header"),
     }
-}
-
-/// 503: no node leads.
-fn no_leader_response(node: &ClusterNode) -> Response {
-    node.metrics.record_rejection("no_leader");
-    let message = "Failed to determine cluster leader for forwarding: no current leader";
-    responses::text_response(StatusCode::SERVICE_UNAVAILABLE, message)
-}
-
-/// 503: this node leads, but can't reach a majority.
-fn no_majority_response(node: &ClusterNode) -> Response {
-    node.metrics.record_rejection("no_majority");
-    responses::text_response(
-        StatusCode::SERVICE_UNAVAILABLE,
-        "This node is the leader, but no majority of the nodes responds to it; nothing was changed",
-    )
-}
-
-/// 503: this node no longer processes requests, and does not know the leader.
-fn consensus_stopped_response(node: &ClusterNode) -> Response {
-    node.metrics.record_rejection("stopped");
-    let reason = node.consensus_stop_reason().unwrap_or_default();
-    responses::text_response(
-        StatusCode::SERVICE_UNAVAILABLE,
-        format!("This node's consensus has stopped ({reason}); fix the cause and restart it"),
-    )
-}
-
-/// 503: this node has just started, and has not yet applied everything that was acknowledged.
-fn catching_up_response(node: &ClusterNode) -> Response {
-    node.metrics.record_rejection("catching_up");
-    responses::text_response(
-        StatusCode::SERVICE_UNAVAILABLE,
-        "This node is catching up with the cluster; try again",
-    )
-}
-
-fn leader_unreachable_response() -> Response {
-    responses::text_response(StatusCode::BAD_GATEWAY, "Failed to forward request to leader")
-}
-
-/// Forwards a request to the leader's peer port, and returns the response. A failed request is not
-/// repeated, because the leader may have processed it.
-pub async fn forward_to_leader(node: &ClusterNode, leader: NodeId, request: Request) -> Response {
-    let (parts, body) = request.into_parts();
-    let Ok(body) = axum::body::to_bytes(body, MAX_BODY_BYTES).await else {
-        return responses::text_response(StatusCode::PAYLOAD_TOO_LARGE, "The body is too large");
-    };
-    let path = parts.uri.path_and_query().map_or("/", |path| path.as_str());
-    let url = format!("http://{}{path}", node.peers.peer_address(leader));
-    let mut call = node.peers.client.request(parts.method, url).body(body);
-    if let Some(id) = parts.extensions.get().and_then(Namespace::header_value) {
-        call = call.header(NAMESPACE_HEADER, id);
-    }
-    for name in [CONTENT_TYPE, RANGE] {
-        if let Some(value) = parts.headers.get(&name) {
-            call = call.header(name, value);
-        }
-    }
-    let exchange = async {
-        node.timer.sleep(node.peers.hop_delay).await;
-        let leader_response = call.send().await?;
-        let status = leader_response.status();
-        let headers = leader_response.headers().clone();
-        let body = leader_response.bytes().await?;
-        node.timer.sleep(node.peers.hop_delay).await;
-        Ok::<_, reqwest::Error>((status, headers, body))
-    };
-    let mut view = node.leader.clone();
-    let leader_changed = view.wait_for(|view| view.leader != Some(leader) || !view.leader_alive);
-    let (status, headers, body) = tokio::select! {
-        exchange = exchange => match exchange {
-            Ok(exchange) => exchange,
-            Err(_) => return leader_unreachable_response(),
-        },
-        _ = leader_changed => return leader_unreachable_response(),
-    };
-    let mut response = (status, Body::from(body)).into_response();
-    for name in [
-        CONTENT_TYPE,
-        ACCEPT_RANGES,
-        CONTENT_RANGE,
-        cors::SERVED_BY,
-        CONTENT_TYPE_OPTIONS_HEADER,
-        BLOB_EXISTS_HEADER,
-        TOMBSTONE_EXISTS_HEADER,
-    ] {
-        if let Some(value) = headers.get(&name) {
-            response.headers_mut().insert(name, value.clone());
-        }
-    }
-    response.headers_mut().insert(FORWARDED_BY, node.name_header.clone());
-    response
 }
 
 #[cfg(test)]

@@ -11,8 +11,10 @@ use crate::raft::batch::SubmitError;
 
 const TEXT_CONTENT_TYPE: HeaderValue = HeaderValue::from_static("text/plain; charset=utf-8");
 const JSON_CONTENT_TYPE: HeaderValue = HeaderValue::from_static("application/json");
+pub const CONTENT_TYPE_OPTIONS_HEADER: HeaderName =
+    HeaderName::from_static("x-content-type-options");
 const NOSNIFF_HEADER: (HeaderName, HeaderValue) =
-    (HeaderName::from_static("x-content-type-options"), HeaderValue::from_static("nosniff"));
+    (CONTENT_TYPE_OPTIONS_HEADER, HeaderValue::from_static("nosniff"));
 
 /// A line of text. All errors have this form, except for `ping`'s 401.
 pub fn text_response(code: StatusCode, message: impl Into<String>) -> Response {
@@ -38,6 +40,16 @@ pub fn json_response(code: StatusCode, value: &impl Serialize) -> Response {
             format!("cannot encode the response: {error}"),
         ),
     }
+}
+
+#[derive(Serialize)]
+struct DataBody<T> {
+    data: T,
+}
+
+/// 200 with `{"data":…}`.
+pub fn data_response(data: impl Serialize) -> Response {
+    json_response(StatusCode::OK, &DataBody { data })
 }
 
 /// An empty response.

@@ -1,4 +1,4 @@
-//! `/ping`, `/db/api/v1/ping`, `/db/api/v1/limits` and `/metrics`.
+//! The routes with which a node reports on itself: `ping`, `limits` and `/metrics`.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -7,13 +7,13 @@ use axum::response::{IntoResponse, Response};
 use serde_json::json;
 
 use super::responses;
-use crate::node::ClusterNode;
+use crate::node::{ClusterNode, node_name};
 
 /// The node's name and state, and its leader. `leader` is the leader's peer address, as in insi.
 /// The fields from `leader_url` on are not in insi. `leader`, `leader_url` and `leader_node` are
 /// empty while no leader is known, or its process is gone.
 pub async fn handle_ping(State(node): State<ClusterNode>) -> Response {
-    let view = *node.leader.borrow();
+    let view = node.leadership();
     let leader = view.reachable_leader();
     let status = match node.consensus_stop_reason() {
         Some(reason) => format!("stopped: {reason}"),
@@ -25,10 +25,10 @@ pub async fn handle_ping(State(node): State<ClusterNode>) -> Response {
         "leader": leader.map_or_else(String::new, |id| node.peers.peer_address(id).to_string()),
         "node-badge-id": format!("00000000-0000-4000-8000-{:012}", node.id),
         "status": status,
-        "uptime": format!("{:.2}s", node.started.elapsed().as_secs_f64()),
+        "uptime": format!("{:.2}s", node.uptime().as_secs_f64()),
         "leader_url": leader.map_or_else(String::new, |id| node.flags.public_url(id)),
-        "leader_node": leader.map_or_else(String::new, |id| format!("n{id}")),
-        "role": view.role_name(),
+        "leader_node": leader.map_or_else(String::new, node_name),
+        "role": view.role().name(),
         "node": node.name,
         "term": view.term,
         "caught_up": node.is_caught_up(),
@@ -62,7 +62,7 @@ pub async fn handle_usage_and_limits(State(node): State<ClusterNode>) -> Respons
 /// Prometheus text (OpenMetrics 1.0).
 pub async fn handle_metrics(State(node): State<ClusterNode>) -> Response {
     let applied = node.raft.metrics().borrow().last_applied.map_or(0, |id| id.index);
-    match node.metrics.encode_prometheus_text(*node.leader.borrow(), applied) {
+    match node.metrics.encode_prometheus_text(node.leadership(), applied) {
         Ok(text) => {
             ([(CONTENT_TYPE, "application/openmetrics-text; version=1.0.0; charset=utf-8")], text)
                 .into_response()

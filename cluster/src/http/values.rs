@@ -4,9 +4,10 @@ use axum::body::Bytes;
 use axum::extract::{Query, State};
 use axum::response::Response;
 
-use super::key_value::{self, KeyQuery, PrefixQuery, WriteRequestBody};
+use super::key_queries::{KeyQuery, PrefixQuery};
 use super::namespace::Namespace;
-use super::responses;
+use super::write_body::{WriteRequestBody, parse_write_body};
+use super::{key_value, responses};
 use crate::node::ClusterNode;
 use crate::raft::state::{Keyspace, WriteCommand};
 
@@ -59,7 +60,7 @@ pub async fn handle_get(
         .machine
         .with_state(|state| state.get(Keyspace::Values, &namespace.stored_key(&query.key)))
     {
-        Some(value) if !value.is_empty() => key_value::value_response(&value),
+        Some(value) if !value.is_empty() => responses::data_response(&*value),
         _ => responses::not_found_response(),
     }
 }
@@ -70,7 +71,7 @@ pub async fn handle_increment(
     namespace: Namespace,
     bytes: Bytes,
 ) -> Response {
-    match key_value::parse_write_body("bump", &bytes) {
+    match parse_write_body("bump", &bytes) {
         Ok(WriteRequestBody { key, value, .. }) => match value.parse() {
             Ok(by) => {
                 key_value::submit_write(
@@ -86,7 +87,7 @@ pub async fn handle_increment(
     }
 }
 
-/// Lists keys. Offset and limit are required.
+/// Lists keys. Offset and limit are required. Without keys, the list is `null`.
 pub async fn handle_list_keys(
     State(node): State<ClusterNode>,
     namespace: Namespace,
@@ -102,7 +103,8 @@ pub async fn handle_list_keys(
                     page.limit,
                 )
             });
-            key_value::key_list_response(&namespace.own_keys(&keys), true)
+            let keys = namespace.own_keys(&keys);
+            responses::data_response((!keys.is_empty()).then_some(keys))
         }
         Err(response) => *response,
     }

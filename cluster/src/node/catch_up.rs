@@ -35,7 +35,8 @@ impl ClusterNode {
     }
 
     /// Waits until this node has applied everything that the leader had committed at the time of
-    /// the call. Returns `false` if that takes longer than 2 s, or no leader responds.
+    /// the call. Returns `false` if that takes longer than [`CATCH_UP_TIMEOUT`], or no leader
+    /// responds.
     pub async fn wait_until_up_to_date(&self) -> bool {
         let leader = self.leader.borrow().reachable_leader();
         match leader {

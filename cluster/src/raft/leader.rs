@@ -1,22 +1,32 @@
-//! This node's view of who leads, and whether the leader's process is running.
-//!
-//! Raft notices a dead leader only after about a second without messages. A TCP connection to the
-//! leader's peer port shows it immediately: the connection of a killed process closes, and a new
-//! one is refused. From then on, clients get 502 instead of waiting.
+//! A node's view of who leads, derived from openraft's metrics.
 
-use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use openraft::ServerState;
-use tokio::io::AsyncReadExt;
-use tokio::net::TcpStream;
-use tokio::sync::watch;
 
-use super::{NodeId, Raft, RaftMetrics};
+use super::{NodeId, RaftMetrics};
 
-/// How often a leader that refuses connections is tried again.
-const RECONNECT_INTERVAL: Duration = Duration::from_millis(50);
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Role {
+    Leader,
+    Follower,
+    Candidate,
+    Stopped,
+}
+
+impl Role {
+    pub const ALL: [Self; 4] = [Self::Leader, Self::Follower, Self::Candidate, Self::Stopped];
+
+    /// The name in `ping` and in the metrics.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Leader => "leader",
+            Self::Follower => "follower",
+            Self::Candidate => "candidate",
+            Self::Stopped => "stopped",
+        }
+    }
+}
 
 /// A node's view of the cluster's leadership.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -38,13 +48,12 @@ pub struct LeadershipView {
 }
 
 impl LeadershipView {
-    /// `leader`, `follower`, `candidate` or `stopped`.
-    pub fn role_name(&self) -> &'static str {
+    pub fn role(&self) -> Role {
         match self {
-            Self { stopped: true, .. } => "stopped",
-            Self { leading: true, .. } => "leader",
-            Self { candidate: true, .. } => "candidate",
-            _ => "follower",
+            Self { stopped: true, .. } => Role::Stopped,
+            Self { leading: true, .. } => Role::Leader,
+            Self { candidate: true, .. } => Role::Candidate,
+            _ => Role::Follower,
         }
     }
 
@@ -56,7 +65,7 @@ impl LeadershipView {
     /// `leader_alive` is whether the leader's process is running. If this node leads,
     /// `since_quorum_ack` is the time since a majority last responded. It has a quorum as long as
     /// that is at most `quorum_timeout`.
-    fn from_metrics(
+    pub(super) fn from_metrics(
         metrics: &RaftMetrics,
         leader_alive: bool,
         since_quorum_ack: Duration,
@@ -80,7 +89,7 @@ impl LeadershipView {
     }
 
     /// The view of a node whose consensus stopped in `term`. It no longer learns who leads.
-    fn stopped_in_term(term: u64) -> Self {
+    pub(super) fn stopped_in_term(term: u64) -> Self {
         Self { stopped: true, term, ..Self::default() }
     }
 }
@@ -91,12 +100,16 @@ fn is_leader(metrics: &RaftMetrics) -> bool {
 
 /// The term in which this node leads, and when it began to lead.
 #[derive(Debug, Default)]
-struct LeadershipTenure(Option<(u64, Instant)>);
+pub(super) struct LeadershipTenure(Option<(u64, Instant)>);
 
 impl LeadershipTenure {
     /// The time from the last response of a majority until `now`. If there was none, the time since
     /// this node began to lead. Zero if it does not lead.
-    fn time_since_quorum_ack(&mut self, metrics: &RaftMetrics, now: Instant) -> Duration {
+    pub(super) fn time_since_quorum_ack(
+        &mut self,
+        metrics: &RaftMetrics,
+        now: Instant,
+    ) -> Duration {
         if !is_leader(metrics) {
             self.0 = None;
             return Duration::ZERO;
@@ -104,105 +117,6 @@ impl LeadershipTenure {
         let begun = self.0.filter(|(term, _)| *term == metrics.current_term);
         let (_, since) = *self.0.insert(begun.unwrap_or((metrics.current_term, now)));
         metrics.millis_since_quorum_ack.map_or_else(|| now - since, Duration::from_millis)
-    }
-}
-
-/// Starts watching the leadership. A leader is considered to have a quorum until its followers
-/// could have elected another one: they wait for one `election_timeout_max`, and start an election
-/// after one more.
-///
-/// `peer_address` returns the peer address of a node. `on_leader_change` is called at each change
-/// of leader.
-pub fn spawn_leadership_watcher(
-    raft: &Raft,
-    peer_address: impl Fn(NodeId) -> SocketAddr + Send + Sync + 'static,
-    on_leader_change: impl Fn(LeadershipView) + Send + 'static,
-) -> watch::Receiver<LeadershipView> {
-    let quorum_timeout = Duration::from_millis(2 * raft.config().election_timeout_max);
-    let (sender, receiver) = watch::channel(LeadershipView::default());
-    tokio::spawn(track_leadership(
-        raft.metrics(),
-        quorum_timeout,
-        sender,
-        Arc::new(peer_address),
-        on_leader_change,
-    ));
-    receiver
-}
-
-async fn track_leadership(
-    mut metrics: watch::Receiver<RaftMetrics>,
-    quorum_timeout: Duration,
-    sender: watch::Sender<LeadershipView>,
-    peer_address: Arc<impl Fn(NodeId) -> SocketAddr + Send + Sync + 'static>,
-    on_leader_change: impl Fn(LeadershipView),
-) {
-    let (alive_sender, mut alive) = watch::channel(true);
-    let alive_sender = Arc::new(alive_sender);
-    let mut watched: Option<NodeId> = None;
-    let mut probe: Option<tokio::task::JoinHandle<()>> = None;
-    let mut tenure = LeadershipTenure::default();
-    let mut ended = false;
-    loop {
-        let mut view = {
-            let metrics = metrics.borrow_and_update();
-            let now_alive = *alive.borrow_and_update();
-            let since_quorum_ack = tenure.time_since_quorum_ack(&metrics, Instant::now());
-            if ended {
-                LeadershipView::stopped_in_term(metrics.current_term)
-            } else {
-                LeadershipView::from_metrics(&metrics, now_alive, since_quorum_ack, quorum_timeout)
-            }
-        };
-        let target = view.leader.filter(|_| !view.leading);
-        if target != watched {
-            watched = target;
-            if let Some(old) = probe.take() {
-                old.abort();
-            }
-            alive_sender.send_replace(true);
-            view.leader_alive = true;
-            if let Some(leader) = target {
-                probe = Some(tokio::spawn(monitor_leader_liveness(
-                    peer_address(leader),
-                    alive_sender.clone(),
-                )));
-            }
-        }
-        let before = *sender.borrow();
-        if before != view {
-            // First, so that no write is acknowledged before the recorded time of the election.
-            if before.leader != view.leader {
-                on_leader_change(view);
-            }
-            sender.send_replace(view);
-        }
-        if ended {
-            return;
-        }
-        // If consensus panics, it does not report an error, but the channel closes.
-        ended = tokio::select! {
-            more = metrics.changed() => more.is_err(),
-            more = alive.changed() => more.is_err(),
-        };
-    }
-}
-
-/// Keeps a connection to the leader open, and sets `alive` to whether that is possible.
-async fn monitor_leader_liveness(peer: SocketAddr, alive: Arc<watch::Sender<bool>>) {
-    loop {
-        match TcpStream::connect(peer).await {
-            Ok(mut stream) => {
-                alive.send_if_modified(|is_alive| !std::mem::replace(is_alive, true));
-                // Nothing is ever sent. The read returns when the process ends, or when the leader
-                // closes the idle connection.
-                let _ = stream.read(&mut [0; 1]).await;
-            }
-            Err(_) => {
-                alive.send_if_modified(|is_alive| std::mem::replace(is_alive, false));
-                tokio::time::sleep(RECONNECT_INTERVAL).await;
-            }
-        }
     }
 }
 
@@ -250,7 +164,7 @@ mod tests {
                 view,
                 LeadershipView { stopped: true, term: 3, ..LeadershipView::default() }
             );
-            assert_eq!((view.role_name(), view.reachable_leader()), ("stopped", None));
+            assert_eq!((view.role().name(), view.reachable_leader()), ("stopped", None));
         }
     }
 
@@ -279,18 +193,5 @@ mod tests {
             &raft_metrics_of_node_1(ServerState::Follower, Some(2)),
             QUORUM_TIMEOUT * 4
         ));
-    }
-
-    /// A panic in consensus is not reported in its metrics.
-    #[tokio::test]
-    async fn closed_metrics_channel_means_consensus_stopped() {
-        let (metrics_sender, metrics) =
-            watch::channel(raft_metrics_of_node_1(ServerState::Leader, Some(1)));
-        let (sender, mut views) = watch::channel(LeadershipView::default());
-        let nowhere = Arc::new(|_| SocketAddr::from(([127, 0, 0, 1], 0)));
-        tokio::spawn(track_leadership(metrics, QUORUM_TIMEOUT, sender, nowhere, |_| {}));
-        views.wait_for(|view| view.leading).await.unwrap();
-        drop(metrics_sender);
-        views.wait_for(|view| view.stopped && view.leader.is_none()).await.unwrap();
     }
 }

@@ -241,7 +241,7 @@ mod tests {
         async fn build(&self) -> StorageResult<(tempfile::TempDir, LogStore, StateMachine)> {
             let folder = tempfile::tempdir().unwrap();
             let log = LogStore::open(&folder.path().join("log.redb")).unwrap();
-            let (machine, _) = StateMachine::open(folder.path()).unwrap();
+            let machine = StateMachine::open(folder.path()).unwrap();
             Ok((folder, log, machine))
         }
     }

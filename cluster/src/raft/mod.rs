@@ -6,8 +6,11 @@
 
 pub mod batch;
 pub mod leader;
+mod leader_probe;
+pub mod leader_watcher;
 pub mod log;
 pub mod network;
+pub mod snapshot_file;
 pub mod state;
 pub mod state_machine;
 

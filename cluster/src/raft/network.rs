@@ -19,6 +19,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{NodeId, TypeConfig};
+use crate::secret::PeerSecret;
 use crate::shape::{PreciseTimer, TrafficGate};
 
 /// Paths of the peer port that Raft's messages go to.
@@ -31,24 +32,61 @@ pub const ELECT_PATH: &str = "/raft/elect";
 /// acknowledged write. Nodes that don't lead respond with 503.
 pub const READ_INDEX_PATH: &str = "/raft/read-index";
 
+/// Idle connections to other nodes are closed after this time, before those nodes would close them.
+const PEER_IDLE_TIMEOUT: Duration = Duration::from_secs(10);
+const PEER_CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
+/// Each forwarded request in flight needs its own connection.
+const MAX_IDLE_CONNECTIONS_PER_PEER: usize = 256;
+/// The pause before another attempt to reach an unreachable node.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+
 /// The connections to all nodes. Clones share them.
 #[derive(Debug, Clone)]
 pub struct PeerNetwork {
     /// The HTTP client. It sends the cluster's secret with each request.
     pub client: reqwest::Client,
     /// One-way delay between two nodes.
-    pub hop_delay: Duration,
+    hop_delay: Duration,
     /// Waits with sub-millisecond precision.
-    pub timer: PreciseTimer,
+    timer: PreciseTimer,
     /// Closed while the node is paused.
     pub pause_gate: TrafficGate,
     /// Closed while the node transfers its leadership. It then sends no entries.
     pub replication_gate: TrafficGate,
     /// Peer addresses, node 1 first.
-    pub addresses: Arc<[SocketAddr]>,
+    addresses: Arc<[SocketAddr]>,
 }
 
 impl PeerNetwork {
+    /// `addresses` are the peer addresses, node 1 first. Both gates start open.
+    pub fn new(
+        addresses: Arc<[SocketAddr]>,
+        secret: &PeerSecret,
+        hop_delay: Duration,
+        timer: PreciseTimer,
+    ) -> reqwest::Result<Self> {
+        Ok(Self {
+            client: reqwest::Client::builder()
+                .no_proxy()
+                .redirect(reqwest::redirect::Policy::none())
+                .default_headers(secret.auth_headers())
+                .pool_max_idle_per_host(MAX_IDLE_CONNECTIONS_PER_PEER)
+                .pool_idle_timeout(PEER_IDLE_TIMEOUT)
+                .connect_timeout(PEER_CONNECT_TIMEOUT)
+                .build()?,
+            hop_delay,
+            timer,
+            pause_gate: TrafficGate::default(),
+            replication_gate: TrafficGate::default(),
+            addresses,
+        })
+    }
+
+    /// Waits for the one-way delay between two nodes.
+    pub fn wait_one_hop(&self) -> impl Future<Output = ()> {
+        self.timer.sleep(self.hop_delay)
+    }
+
     /// The peer address of a node. For an unknown number, an address that refuses connections.
     pub fn peer_address(&self, node: NodeId) -> SocketAddr {
         usize::try_from(node)
@@ -89,7 +127,7 @@ impl PeerConnection {
     {
         self.peers.pause_gate.wait_until_open().await;
         let body = postcard::to_stdvec(message).map_err(|e| to_network_error(&e))?;
-        self.peers.timer.sleep(self.peers.hop_delay).await;
+        self.peers.wait_one_hop().await;
         let url = format!("http://{}{path}", self.peers.peer_address(self.target));
         let response = self.peers.client.post(url).timeout(timeout).body(body).send().await;
         let response = response.map_err(|e| {
@@ -106,7 +144,7 @@ impl PeerConnection {
             ))));
         }
         let bytes = response.bytes().await.map_err(|e| to_network_error(&e))?;
-        self.peers.timer.sleep(self.peers.hop_delay).await;
+        self.peers.wait_one_hop().await;
         self.peers.pause_gate.wait_until_open().await;
         let result: Result<T, E> =
             postcard::from_bytes(&bytes).map_err(|e| to_network_error(&e))?;
@@ -147,6 +185,6 @@ impl RaftNetwork<TypeConfig> for PeerConnection {
     }
 
     fn backoff(&self) -> Backoff {
-        Backoff::new(std::iter::repeat(Duration::from_millis(100)))
+        Backoff::new(std::iter::repeat(RETRY_INTERVAL))
     }
 }

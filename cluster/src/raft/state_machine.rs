@@ -1,10 +1,9 @@
-//! The state machine: applies committed entries to the [`ReplicatedState`], sends events to
-//! subscribers, and writes and reads snapshots.
+//! openraft's state machine: applies committed entries to the [`ReplicatedState`].
 //!
 //! The state is in memory. On disk, it is the last snapshot plus the log after it.
 
-use std::io::{self, Cursor, Write};
-use std::path::{Path, PathBuf};
+use std::io::Cursor;
+use std::path::Path;
 use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use openraft::storage::{RaftStateMachine, Snapshot};
@@ -15,28 +14,14 @@ use openraft::{
 use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
 
+use super::snapshot_file::{SnapshotError, SnapshotFile};
 use super::state::{ReplicatedState, WriteCommand};
 use super::{BatchOutcomes, NodeId, TypeConfig};
 
 /// How many events a slow subscriber may be behind before it is disconnected.
 const MAX_SUBSCRIBER_LAG_EVENTS: usize = 16_384;
-const SNAPSHOT_FILE_NAME: &str = "snapshot";
 
 type StorageResult<T> = Result<T, StorageError<NodeId>>;
-
-/// Why a snapshot could not be read or written.
-#[derive(Debug, thiserror::Error)]
-pub enum SnapshotError {
-    /// A file system operation failed.
-    #[error("snapshot {path}: {source}")]
-    File { path: PathBuf, source: io::Error },
-    /// The bytes are not a snapshot of this version.
-    #[error("snapshot does not decode: {0}; remove the data folder of this node to start it anew")]
-    Decode(#[from] postcard::Error),
-    /// The task that wrote the snapshot did not finish.
-    #[error("the snapshot writer stopped: {0}")]
-    Writer(#[from] tokio::task::JoinError),
-}
 
 /// An event as subscribers of this node get it.
 #[derive(Debug, Clone)]
@@ -76,31 +61,29 @@ pub struct LogBacklogSize {
 #[derive(Debug, Clone)]
 pub struct StateMachine {
     data: Arc<RwLock<AppliedStateWithBacklogSize>>,
-    folder: PathBuf,
+    snapshot_file: SnapshotFile,
     events: broadcast::Sender<PublishedEvent>,
 }
 
 impl StateMachine {
-    /// Opens the last snapshot in `folder`, or starts with an empty state. Also returns the stream
-    /// of events.
+    /// Opens the last snapshot in `folder`, or starts with an empty state.
     ///
     /// # Errors
     /// When there is a snapshot that cannot be read or does not decode.
-    pub fn open(folder: &Path) -> Result<(Self, broadcast::Sender<PublishedEvent>), SnapshotError> {
-        let path = folder.join(SNAPSHOT_FILE_NAME);
-        let applied = match std::fs::read(&path) {
-            Ok(bytes) => postcard::from_bytes(&bytes)?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => AppliedState::default(),
-            Err(source) => return Err(SnapshotError::File { path, source }),
+    pub fn open(folder: &Path) -> Result<Self, SnapshotError> {
+        let snapshot_file = SnapshotFile::in_folder(folder);
+        let applied = match snapshot_file.read_blocking()? {
+            Some(bytes) => postcard::from_bytes(&bytes)?,
+            None => AppliedState::default(),
         };
         let (events, _) = broadcast::channel(MAX_SUBSCRIBER_LAG_EVENTS);
         let inner = AppliedStateWithBacklogSize { applied, backlog: LogBacklogSize::default() };
-        let machine = Self {
-            data: Arc::new(RwLock::new(inner)),
-            folder: folder.to_path_buf(),
-            events: events.clone(),
-        };
-        Ok((machine, events))
+        Ok(Self { data: Arc::new(RwLock::new(inner)), snapshot_file, events })
+    }
+
+    /// The events that this node applies from now on.
+    pub fn subscribe_to_events(&self) -> broadcast::Receiver<PublishedEvent> {
+        self.events.subscribe()
     }
 
     /// The state as this node has applied it, O(1).
@@ -168,29 +151,6 @@ impl StateMachine {
         }
         inner.applied.state.apply(command)
     }
-
-    async fn save_snapshot(&self, applied: AppliedState) -> Result<Vec<u8>, SnapshotError> {
-        let folder = self.folder.clone();
-        tokio::task::spawn_blocking(move || {
-            let bytes = postcard::to_stdvec(&applied)?;
-            write_snapshot_atomically(&folder, &bytes).map_err(|source| SnapshotError::File {
-                path: folder.join(SNAPSHOT_FILE_NAME),
-                source,
-            })?;
-            Ok(bytes)
-        })
-        .await?
-    }
-}
-
-/// Writes the snapshot to a temporary file, forces it to disk, and then replaces the old one.
-fn write_snapshot_atomically(folder: &Path, bytes: &[u8]) -> io::Result<()> {
-    let mut file = tempfile::NamedTempFile::new_in(folder)?;
-    file.write_all(bytes)?;
-    file.as_file().sync_all()?;
-    file.persist(folder.join(SNAPSHOT_FILE_NAME)).map_err(|e| e.error)?;
-    // Makes the rename durable. Windows can't open a folder as a file.
-    if cfg!(unix) { std::fs::File::open(folder)?.sync_all() } else { Ok(()) }
 }
 
 fn snapshot_meta(applied: &AppliedState) -> SnapshotMeta<NodeId, BasicNode> {
@@ -215,7 +175,7 @@ impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
             (inner.applied.clone(), inner.backlog)
         };
         let meta = snapshot_meta(&applied);
-        let bytes = self.save_snapshot(applied).await.map_err(|e| to_storage_error(&e))?;
+        let bytes = self.snapshot_file.save(applied).await.map_err(|e| to_storage_error(&e))?;
         let mut inner = self.write_lock();
         inner.backlog.entries = inner.backlog.entries.saturating_sub(covered.entries);
         inner.backlog.bytes = inner.backlog.bytes.saturating_sub(covered.bytes);
@@ -259,19 +219,15 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             postcard::from_bytes(snapshot.get_ref()).map_err(|e| to_storage_error(&e.into()))?;
         applied.last = meta.last_log_id;
         applied.membership = meta.last_membership.clone();
-        self.save_snapshot(applied.clone()).await.map_err(|e| to_storage_error(&e))?;
+        self.snapshot_file.save(applied.clone()).await.map_err(|e| to_storage_error(&e))?;
         *self.write_lock() =
             AppliedStateWithBacklogSize { applied, backlog: LogBacklogSize::default() };
         Ok(())
     }
 
     async fn get_current_snapshot(&mut self) -> StorageResult<Option<Snapshot<TypeConfig>>> {
-        let path = self.folder.join(SNAPSHOT_FILE_NAME);
-        let bytes = match tokio::fs::read(&path).await {
-            Ok(bytes) => bytes,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(source) => return Err(to_storage_error(&SnapshotError::File { path, source })),
-        };
+        let stored = self.snapshot_file.read().await.map_err(|e| to_storage_error(&e))?;
+        let Some(bytes) = stored else { return Ok(None) };
         let applied: AppliedState =
             postcard::from_bytes(&bytes).map_err(|e| to_storage_error(&e.into()))?;
         Ok(Some(Snapshot { meta: snapshot_meta(&applied), snapshot: Box::new(Cursor::new(bytes)) }))

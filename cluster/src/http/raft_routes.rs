@@ -1,16 +1,14 @@
-//! The peer port: its access control and Raft's routes.
+//! The routes of the peer port that receive Raft's messages.
 
 use axum::Router;
 use axum::body::Bytes;
-use axum::extract::{DefaultBodyLimit, Request, State};
-use axum::http::{HeaderMap, StatusCode};
-use axum::middleware::Next;
+use axum::extract::{DefaultBodyLimit, State};
+use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{cors, responses};
 use crate::node::ClusterNode;
 use crate::raft::network::{APPEND_PATH, ELECT_PATH, READ_INDEX_PATH, SNAPSHOT_PATH, VOTE_PATH};
 
@@ -27,36 +25,6 @@ pub fn raft_routes(node: &ClusterNode) -> Router {
         .route(READ_INDEX_PATH, get(handle_read_index))
         .layer(DefaultBodyLimit::max(MAX_RAFT_MESSAGE_BYTES))
         .with_state(node.clone())
-}
-
-/// Delays all requests while the node is paused, and rejects those that don't come from a node of
-/// the cluster. Without this check, any web page could get requests processed on this port.
-pub async fn peer_access_middleware(
-    State(node): State<ClusterNode>,
-    request: Request,
-    next: Next,
-) -> Response {
-    node.peers.pause_gate.wait_until_open().await;
-    let response = match reject_unless_peer(&node, request.headers()) {
-        Some(rejection) => rejection,
-        None => next.run(request).await,
-    };
-    node.peers.pause_gate.wait_until_open().await;
-    response
-}
-
-fn reject_unless_peer(node: &ClusterNode, headers: &HeaderMap) -> Option<Response> {
-    if !cors::is_allowed_host(cors::host_without_port(cors::host_header(headers)), &[]) {
-        node.metrics.record_rejection("host");
-        let message = "The peer port accepts only requests to a loopback address";
-        return Some(responses::text_response(StatusCode::MISDIRECTED_REQUEST, message));
-    }
-    if !node.secret.matches_headers(headers) {
-        node.metrics.record_rejection("secret");
-        let message = "The peer port is for the nodes of this cluster only";
-        return Some(responses::text_response(StatusCode::FORBIDDEN, message));
-    }
-    None
 }
 
 async fn handle_append_entries(State(node): State<ClusterNode>, body: Bytes) -> Response {

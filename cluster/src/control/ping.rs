@@ -1,0 +1,40 @@
+//! Asks a running node for its state.
+
+use std::time::Duration;
+
+use serde::Deserialize;
+
+const PING_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The fields that are read from a node's response to `ping`.
+#[derive(Debug, Clone, Deserialize)]
+pub struct PingResponse {
+    /// `n1`, `n2`, ...
+    pub node: String,
+    /// The name of its [`crate::raft::leader::Role`].
+    pub role: String,
+    leader_url: String,
+    pub term: u64,
+    /// Whether it has applied everything that was acknowledged before it started.
+    pub caught_up: bool,
+}
+
+impl PingResponse {
+    /// `None` while no leader is known. The response has an empty text then.
+    pub fn leader_url(&self) -> Option<&str> {
+        Some(self.leader_url.as_str()).filter(|url| !url.is_empty())
+    }
+}
+
+/// Sends a `ping` to a node. `None` without a valid response in time.
+pub async fn ping_node(
+    client: &reqwest::Client,
+    url: String,
+    api_key: Option<&str>,
+) -> Option<PingResponse> {
+    let mut request = client.get(format!("{url}/db/api/v1/ping")).timeout(PING_TIMEOUT);
+    if let Some(key) = api_key {
+        request = request.header("authorization", key);
+    }
+    request.send().await.ok()?.json().await.ok()
+}
