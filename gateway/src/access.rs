@@ -6,12 +6,19 @@
 //! origin with every request whose response a script can read, and with every POST. A request
 //! without an origin needs the token, and must not come from a page.
 
+mod host;
+mod token;
+
 use std::net::IpAddr;
 
 use axum::http::header::{self, HeaderMap, HeaderName, HeaderValue};
 use axum::http::request::Parts;
 use axum::http::uri::PathAndQuery;
 use axum::http::{Method, StatusCode};
+
+use crate::url_host::{http_origin, ip_as_url_host};
+
+pub use self::token::PathToken;
 
 const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 
@@ -33,8 +40,7 @@ pub struct AccessPolicy {
     pub page_port: Option<u16>,
     /// Allowed host names besides those of loopback.
     pub hosts: Vec<String>,
-    /// `/` and the token, if there is one. Every path must begin with it.
-    pub token: Option<String>,
+    pub token: Option<PathToken>,
 }
 
 impl AccessPolicy {
@@ -62,17 +68,7 @@ impl AccessPolicy {
                  --allow-origin"
             )));
         }
-        let path = head.uri.path_and_query().filter(|path| path.as_str().starts_with('/'));
-        let path = match (path, &head.method) {
-            (Some(path), _) => path.clone(),
-            (None, &Method::OPTIONS) => PathAndQuery::from_static("/"),
-            (None, _) => {
-                return Err(AccessDenial {
-                    status: StatusCode::BAD_REQUEST,
-                    message: "the request has no path".to_owned(),
-                });
-            }
-        };
+        let path = request_path(head)?;
         let Some(token) = &self.token else {
             return if has_origin {
                 Ok(path)
@@ -83,7 +79,7 @@ impl AccessPolicy {
                 ))
             };
         };
-        let Some(path) = strip_token(token, &path) else {
+        let Some(path) = token.strip_from(&path) else {
             return Err(forbidden_denial(
                 "the token at the beginning of the path is missing or wrong",
             ));
@@ -96,83 +92,32 @@ impl AccessPolicy {
     }
 
     fn is_allowed_origin(&self, origin: &str, local_ip: IpAddr) -> bool {
-        let served = self.page_port.is_some_and(|port| {
-            ["127.0.0.1", "localhost", "[::1]"].iter().any(|host| origin == http_origin(host, port))
-                || (!local_ip.is_loopback()
-                    && origin == http_origin(&ip_as_url_host(local_ip), port))
-        });
+        let served = self.page_port.is_some_and(|port| is_own_page(origin, port, local_ip));
         served || self.origins.iter().any(|allowed| allowed == origin)
     }
+}
 
-    /// Checks that the request's host is a name of this machine, which a foreign site can't have.
-    fn check_host(&self, head: &Parts, local_ip: IpAddr) -> Result<(), AccessDenial> {
-        let mut values = head.headers.get_all(header::HOST).iter();
-        let host = values.next().and_then(|host| host.to_str().ok()).unwrap_or("");
-        // If the request line has a whole URL, its host is checked too.
-        let of_uri = head.uri.authority().map(|authority| authority.as_str());
-        let good = values.next().is_none()
-            && self.is_allowed_host(strip_port(host), local_ip)
-            && of_uri.is_none_or(|name| self.is_allowed_host(strip_port(name), local_ip));
-        if good {
-            return Ok(());
-        }
-        Err(AccessDenial {
-            status: StatusCode::MISDIRECTED_REQUEST,
-            message: format!(
-                "{host:?} is not a name of this gateway; use 127.0.0.1, or start it with \
-                 --allow-host"
-            ),
-        })
-    }
-
-    fn is_allowed_host(&self, name: &str, local_ip: IpAddr) -> bool {
-        let lower = name.to_ascii_lowercase();
-        let lower = lower.strip_suffix('.').unwrap_or(&lower);
-        let bare = lower.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(lower);
-        let address: Option<IpAddr> = bare.parse().ok();
-        address.is_some_and(|ip| ip == local_ip || (ip.is_loopback() && local_ip.is_loopback()))
-            || (local_ip.is_loopback() && (lower == "localhost" || lower.ends_with(".localhost")))
-            || self.hosts.iter().any(|allowed| allowed.eq_ignore_ascii_case(lower))
+/// `OPTIONS *` has no path, and counts as a request for `/`.
+fn request_path(head: &Parts) -> Result<PathAndQuery, AccessDenial> {
+    match head.uri.path_and_query().filter(|path| path.as_str().starts_with('/')) {
+        Some(path) => Ok(path.clone()),
+        None if head.method == Method::OPTIONS => Ok(PathAndQuery::from_static("/")),
+        None => Err(AccessDenial {
+            status: StatusCode::BAD_REQUEST,
+            message: "the request has no path".to_owned(),
+        }),
     }
 }
 
-/// The host name of a `Host` header, without its port; an IPv6 address keeps its brackets.
-pub fn strip_port(host: &str) -> &str {
-    match host.rsplit_once(':') {
-        Some((name, port)) if port.bytes().all(|b| b.is_ascii_digit()) && !name.is_empty() => name,
-        _ => host,
-    }
-}
-
-/// The origin of a page at this host and port, in the form that browsers send.
-pub fn http_origin(host: &str, port: u16) -> String {
-    if port == 80 { format!("http://{host}") } else { format!("http://{host}:{port}") }
-}
-
-fn ip_as_url_host(address: IpAddr) -> String {
-    match address {
-        IpAddr::V4(v4) => v4.to_string(),
-        IpAddr::V6(v6) => format!("[{v6}]"),
-    }
+/// Whether a page at `origin` is the one that the gateway serves on `port`.
+fn is_own_page(origin: &str, port: u16, local_ip: IpAddr) -> bool {
+    let is_at = |host: &str| origin == http_origin(host, port);
+    let is_at_local_address = || !local_ip.is_loopback() && is_at(&ip_as_url_host(local_ip));
+    ["127.0.0.1", "localhost", "[::1]"].into_iter().any(is_at) || is_at_local_address()
 }
 
 fn forbidden_denial(text: impl Into<String>) -> AccessDenial {
     AccessDenial { status: StatusCode::FORBIDDEN, message: text.into() }
-}
-
-/// The path without the token, or `None` if it does not begin with the token.
-fn strip_token(token: &str, path: &PathAndQuery) -> Option<PathAndQuery> {
-    let (prefix, rest) = path.as_str().split_at_checked(token.len())?;
-    // Constant time, so that the duration reveals nothing about the token.
-    let differs = prefix.bytes().zip(token.bytes()).fold(0, |sum, (a, b)| sum | (a ^ b));
-    if differs != 0 {
-        return None;
-    }
-    match rest.bytes().next() {
-        Some(b'/') => rest.parse().ok(),
-        None | Some(b'?') => format!("/{rest}").parse().ok(),
-        Some(_) => None,
-    }
 }
 
 #[cfg(test)]
@@ -334,7 +279,8 @@ mod tests {
             Err(403)
         );
 
-        let policy = AccessPolicy { token: Some("/abc".to_owned()), ..policy_with_page_port() };
+        let policy =
+            AccessPolicy { token: Some(PathToken("/abc".to_owned())), ..policy_with_page_port() };
         let admit_path = |path: &str, headers: &[(&str, &str)]| {
             admit_test_request(&policy, LOOPBACK_IP, path, &[&[host], headers].concat())
         };

@@ -13,6 +13,8 @@ use rustls::pki_types::pem::{self, PemObject as _};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
 
+use crate::pem_file::read_certificates;
+
 #[derive(Clone, Debug, Default, Args)]
 pub struct ClientCertificateFlags {
     /// A PEM file with a client certificate for nodes that require one, followed by its chain
@@ -31,19 +33,6 @@ pub struct ClientCertificate {
     was_requested: AtomicBool,
 }
 
-/// The certificates in the PEM file of a flag. There is at least one.
-pub(crate) fn read_certificates(
-    flag: &str,
-    file: &Path,
-) -> anyhow::Result<Vec<CertificateDer<'static>>> {
-    let place = format!("{flag} {}", file.display());
-    let found: Vec<_> = CertificateDer::pem_file_iter(file)
-        .and_then(Iterator::collect)
-        .with_context(|| format!("{place}: can't be read as PEM"))?;
-    ensure!(!found.is_empty(), "{place}: contains no certificate (-----BEGIN CERTIFICATE-----)");
-    Ok(found)
-}
-
 impl ClientCertificateFlags {
     /// # Errors
     /// When a file can't be read, or the key does not belong to the certificate.
@@ -60,7 +49,7 @@ impl ClientCertificateFlags {
 fn load_certified_key(chain: Vec<CertificateDer<'static>>, file: &Path) -> Result<CertifiedKey> {
     let text = std::fs::read(file).context("can't be read")?;
     ensure!(
-        !String::from_utf8_lossy(&text).contains("ENCRYPTED"),
+        !is_encrypted_pem(&text),
         "the key is encrypted: decrypt it with `openssl pkey -in FILE -out NEW_FILE`"
     );
     // The parser's errors may quote a line of the key.
@@ -79,6 +68,11 @@ fn load_certified_key(chain: Vec<CertificateDer<'static>>, file: &Path) -> Resul
         "the key does not belong to the first certificate of --client-cert"
     );
     Ok(certified)
+}
+
+/// PKCS#8 has the word in its label, and OpenSSL's older format in its `Proc-Type` header.
+fn is_encrypted_pem(text: &[u8]) -> bool {
+    String::from_utf8_lossy(text).contains("ENCRYPTED")
 }
 
 impl ClientCertificate {

@@ -2,12 +2,12 @@
 //! and timing headers that the page needs to measure it.
 //!
 //! It covers access control (`access`), the API key and its redaction (`key`), forwarding (`proxy`,
-//! `upgrade`, `upstream`, `tls`), redirects (`leader`), response headers (`response`) and ports
-//! (`listen`). It treats fwit like any page of an allowed origin.
+//! `upgrade`, `upstream`, `tls`), redirects (`leader`), response headers (`response_headers`) and
+//! ports (`run`). It treats fwit like any page of an allowed origin.
 //!
 //! Invariants: no request is forwarded before `access` has admitted it. Every response, including
-//! rejections, passes through `response::add_common_headers`. The gateway's own messages pass
-//! through `GatewayApiKey::redact`.
+//! rejections, passes through `response_headers::add_common_headers`. The gateway's own messages
+//! pass through `GatewayApiKey::redact`.
 //!
 //! `tests/gateway` tests the behaviour described in the README, with real sockets.
 
@@ -15,11 +15,15 @@ pub mod access;
 pub mod client_certificate;
 mod complete_body;
 pub mod flags;
+mod hop_by_hop;
 pub mod key;
 pub mod leader;
+mod pem_file;
 pub mod proxy;
 pub mod response;
+pub mod response_headers;
 pub mod run;
 pub mod tls;
 pub mod upgrade;
 pub mod upstream;
+mod url_host;

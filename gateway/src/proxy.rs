@@ -12,14 +12,14 @@ use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper::Version;
 use hyper::body::Incoming;
 
-use crate::access::{AccessDenial, AccessPolicy, http_origin, strip_port};
+use crate::access::{AccessDenial, AccessPolicy, PathToken};
 use crate::complete_body::CompleteHttp2Body;
 use crate::flags::NodeConfig;
 use crate::key::GatewayApiKey;
 use crate::leader::{self, RedirectTarget};
-use crate::response;
-use crate::upgrade;
 use crate::upstream::{self, UpstreamClient};
+use crate::url_host::{http_origin, strip_port};
+use crate::{hop_by_hop, response, response_headers, upgrade};
 
 /// Maximum size of a request's path and headers.
 const MAX_HEADER_BYTES: usize = 32 << 10;
@@ -56,7 +56,7 @@ pub struct ProxiedNode {
 impl ProxiedNode {
     /// The address of this node at the gateway. `host` is a name of this machine.
     pub fn gateway_url(&self, host: &str, policy: &AccessPolicy) -> String {
-        http_origin(host, self.port) + policy.token.as_deref().unwrap_or("")
+        http_origin(host, self.port) + policy.token.as_ref().map_or("", PathToken::as_path_prefix)
     }
 
     fn upstream_uri(&self, path: &PathAndQuery) -> Option<Uri> {
@@ -115,7 +115,7 @@ impl GatewayState {
         if let Some(key) = &self.key {
             key.remove_headers_containing_key(response.headers_mut());
         }
-        response::add_common_headers(response.headers_mut(), allowed_origin, upstream_time);
+        response_headers::add_common_headers(response.headers_mut(), allowed_origin, upstream_time);
         response
     }
 
@@ -165,7 +165,7 @@ impl GatewayState {
             return Err(AccessDenial { status: StatusCode::BAD_REQUEST, message: text });
         };
         let request_host = request.headers().get(header::HOST).cloned();
-        let is_websocket = upgrade::is_websocket_request(request.headers());
+        let is_websocket = hop_by_hop::is_websocket_request(request.headers());
         let page = is_websocket.then(|| hyper::upgrade::on(&mut request));
         let sent = Instant::now();
         let result = self
@@ -202,8 +202,8 @@ impl GatewayState {
         });
         *out.status_mut() = status;
         *out.headers_mut() = head.headers;
-        upgrade::strip_hop_by_hop_headers(out.headers_mut(), switched);
-        response::remove_blocked_upstream_headers(out.headers_mut());
+        hop_by_hop::strip_hop_by_hop_headers(out.headers_mut(), switched);
+        response_headers::remove_blocked_upstream_headers(out.headers_mut());
         Ok(out)
     }
 
@@ -225,7 +225,7 @@ impl GatewayState {
         *request.uri_mut() = uri;
         let headers = request.headers_mut();
         *headers = head.headers;
-        upgrade::strip_hop_by_hop_headers(headers, is_websocket);
+        hop_by_hop::strip_hop_by_hop_headers(headers, is_websocket);
         for name in BLOCKED_REQUEST_HEADERS {
             headers.remove(name);
         }
@@ -330,5 +330,6 @@ async fn drain_body(mut body: Incoming, max_bytes: usize) {
             seen += frame.data_ref().map_or(0, |data| data.len());
         }
     };
+    // A body that is too slow only costs the reuse of its connection.
     let _ = tokio::time::timeout(DRAIN_TIMEOUT, read).await;
 }

@@ -22,7 +22,9 @@ pub fn shutdown_signal(on_stdin_eof: bool) -> io::Result<impl Future<Output = ()
     let (sender, eof) = tokio::sync::oneshot::channel();
     if on_stdin_eof {
         std::thread::spawn(move || {
+            // A read error ends the input too.
             let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
+            // Sending fails if a signal came first.
             let _ = sender.send(());
         });
     }

@@ -1,6 +1,6 @@
-//! Starts commands in their own process group, and stops such groups.
+//! Process groups, with which a command can be stopped together with its children.
 
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GroupSignal {
@@ -8,13 +8,6 @@ pub enum GroupSignal {
     Terminate,
     /// SIGKILL.
     Kill,
-}
-
-/// Builds `sh -c SCRIPT`, without standard input.
-pub fn shell_command(script: &str) -> Command {
-    let mut command = Command::new("sh");
-    command.arg("-c").arg(script).stdin(Stdio::null());
-    command
 }
 
 /// Makes the command the leader of a new process group, whose ID is the child's process ID. Ctrl-C
@@ -43,8 +36,10 @@ pub fn signal_process_group(group_id: u32, signal: GroupSignal) {
 mod tests {
     use std::io::{BufRead as _, BufReader};
     use std::os::unix::process::ExitStatusExt as _;
+    use std::process::Stdio;
 
     use super::*;
+    use crate::shell_command;
 
     #[test]
     fn signal_reaches_the_children_of_a_command() {

@@ -4,29 +4,16 @@
 //! Timeouts and the handling of a command's output are out of scope, because they differ between
 //! the callers.
 
+mod error_chain;
 mod group;
 mod open_files;
+mod shell;
 mod stat;
+mod user;
 
-pub use group::{GroupSignal, shell_command, signal_process_group, use_new_process_group};
+pub use error_chain::format_error_chain;
+pub use group::{GroupSignal, signal_process_group, use_new_process_group};
 pub use open_files::raise_open_file_limit;
+pub use shell::shell_command;
 pub use stat::{ProcessStat, list_process_ids};
-
-/// Whether this process runs as root. Always false on Windows.
-pub fn is_root() -> bool {
-    #[cfg(unix)]
-    return rustix::process::geteuid().is_root();
-    #[cfg(not(unix))]
-    false
-}
-
-/// An error's message, followed by those of its causes.
-pub fn format_error_chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(next) = cause {
-        text += &format!(": {next}");
-        cause = next.source();
-    }
-    text
-}
+pub use user::is_root;
