@@ -10,13 +10,28 @@ use anyhow::{Context as _, Result, ensure};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-/// A budget's label, its limit in gzipped bytes, and substrings of the file names that it excludes.
-type SizeBudget = (&'static str, usize, &'static [&'static str]);
+#[derive(Clone, Copy)]
+struct SizeBudget {
+    label: &'static str,
+    gzipped_bytes: usize,
+    /// Files are not counted if their name contains one of these.
+    excluded: &'static [&'static str],
+}
+
+impl SizeBudget {
+    const fn new(
+        label: &'static str,
+        gzipped_bytes: usize,
+        excluded: &'static [&'static str],
+    ) -> Self {
+        Self { label, gzipped_bytes, excluded }
+    }
+}
 
 const SIZE_BUDGETS: [SizeBudget; 3] = [
-    ("until a link's first chart", 700_000, &["worker", "split_rest"]),
-    ("until the form", 2_690_000, &["worker"]),
-    ("all files", 5_350_000, &[]),
+    SizeBudget::new("until a link's first chart", 700_000, &["worker", "split_rest"]),
+    SizeBudget::new("until the form", 2_690_000, &["worker"]),
+    SizeBudget::new("all files", 5_350_000, &[]),
 ];
 
 /// The page may be larger than a budget by this many percent before the test fails.
@@ -48,7 +63,8 @@ fn main() -> Result<()> {
 }
 
 /// Prints the size of a budget's files, and fails if it exceeds the budget by more than the margin.
-fn check_budget(files: &[FileSize], (label, budget, excluded): SizeBudget) -> Result<()> {
+fn check_budget(files: &[FileSize], budget: SizeBudget) -> Result<()> {
+    let SizeBudget { label, gzipped_bytes: budget, excluded } = budget;
     let counted = files.iter().filter(|file| !excluded.iter().any(|part| file.name.contains(part)));
     let gzipped: usize = counted.map(|file| file.gzipped).sum();
     eprintln!("{gzipped:>21} {label}");
@@ -120,10 +136,11 @@ mod tests {
         let files = measure_file_sizes(&dist).unwrap();
         assert_eq!([&files[0].name, &files[1].name], ["sub/a.wasm", "index.html"]);
         let total = files[0].gzipped + files[1].gzipped;
-        check_budget(&files, ("all", total * 100 / 105 + 1, &[])).unwrap();
-        check_budget(&files, ("first", 1_000, &[".wasm"])).unwrap();
-        let message =
-            check_budget(&files, ("all", total * 100 / 105 - 1, &[])).unwrap_err().to_string();
+        check_budget(&files, SizeBudget::new("all", total * 100 / 105 + 1, &[])).unwrap();
+        check_budget(&files, SizeBudget::new("first", 1_000, &[".wasm"])).unwrap();
+        let message = check_budget(&files, SizeBudget::new("all", total * 100 / 105 - 1, &[]))
+            .unwrap_err()
+            .to_string();
         assert!(
             message.contains("5.0 % more than") && message.contains("raise the budget"),
             "{message}"

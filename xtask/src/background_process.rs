@@ -1,16 +1,15 @@
-//! Starts a program in the background, reads its output, and stops it.
+//! A program that runs in the background until it is stopped.
 //!
 //! The program must exit when its standard input is closed. This process holds the other end of
 //! that pipe, so the program also exits if this process is killed.
 
-use std::collections::VecDeque;
 use std::process::{Child, ChildStdin, Command, Stdio};
-use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
 
-use crate::process;
+use crate::process::{self, OutputTail};
 
 /// Interval between checks for a stop signal while waiting.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -23,7 +22,7 @@ pub struct BackgroundProcess {
     child: Child,
     stdin: Option<ChildStdin>,
     lines: Receiver<String>,
-    tail: VecDeque<String>,
+    tail: OutputTail,
 }
 
 impl BackgroundProcess {
@@ -44,24 +43,16 @@ impl BackgroundProcess {
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()),
         )
         .with_context(|| format!("cannot start {}", command.get_program().to_string_lossy()))?;
-        let (sender, lines) = mpsc::channel();
         let stdin = child.stdin.take();
-        let out = child.stdout.take();
-        let err = child.stderr.take();
-        if let Some(out) = out {
-            process::forward_lines(out, sender.clone());
-        }
-        if let Some(err) = err {
-            process::forward_lines(err, sender);
-        }
-        let mut service = Self { label, child, stdin, lines, tail: VecDeque::new() };
+        let lines = process::read_output_lines(&mut child);
+        let mut service = Self { label, child, stdin, lines, tail: OutputTail::default() };
         let deadline = Instant::now() + timeout;
         loop {
             let remaining = deadline.saturating_duration_since(Instant::now());
             match service.lines.recv_timeout(remaining.min(POLL_INTERVAL)) {
                 Ok(line) => {
                     let ready = on_line(&line).with_context(|| format!("{label} said `{line}`"));
-                    process::push_tail_line(&mut service.tail, line);
+                    service.tail.push(line);
                     if ready? {
                         return Ok(service);
                     }
@@ -90,7 +81,7 @@ impl BackgroundProcess {
         match self.lines.recv_timeout(timeout) {
             Ok(line) => {
                 on_line(&line);
-                process::push_tail_line(&mut self.tail, line);
+                self.tail.push(line);
                 true
             }
             Err(RecvTimeoutError::Timeout) => true,
@@ -101,9 +92,9 @@ impl BackgroundProcess {
     /// The last lines of the program's log.
     pub fn log_tail(&mut self) -> String {
         while let Ok(line) = self.lines.try_recv() {
-            process::push_tail_line(&mut self.tail, line);
+            self.tail.push(line);
         }
-        Vec::from(self.tail.clone()).join("\n")
+        self.tail.to_string()
     }
 
     /// Stops the program and waits for it to exit.

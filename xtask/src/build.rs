@@ -9,7 +9,8 @@ use fwit_builder::{
     is_wasm_target_installed, page_cargo_command,
 };
 
-use crate::tools::{CLIPPY_WRAPPER_ARGS, cargo_command, find_on_path};
+use crate::cargo::{CLIPPY_WRAPPER_ARGS, cargo_command};
+use crate::tools::find_on_path;
 use crate::{process, workspace};
 
 /// The target folder of the page's WebAssembly build. It differs from the native one, so that both

@@ -9,7 +9,6 @@ use clap::{Args, CommandFactory as _, Parser, value_parser};
 
 use crate::bench::BenchOptions;
 use crate::dist::DistOptions;
-use crate::optional_tools;
 use crate::prove::{self, ValidationProof};
 use crate::publish::PublishOptions;
 use crate::test::TestStep;
@@ -110,13 +109,7 @@ pub fn parse_args(args: impl IntoIterator<Item = OsString>) -> Result<Task, clap
                 .check_ports()
                 .map_err(|error| Task::command().error(ErrorKind::ValueValidation, error))?;
         }
-        Task::Test { steps } => {
-            let is_chosen = |step: &TestStep| {
-                steps.contains(step)
-                    || steps.is_empty() && (*step != TestStep::Proofs || optional_tools::is_ci())
-            };
-            *steps = TestStep::ALL.into_iter().filter(is_chosen).collect();
-        }
+        Task::Test { steps } => *steps = TestStep::select(steps),
         _ => {}
     }
     Ok(task)

@@ -35,8 +35,8 @@ impl ClusterProcess {
     /// Starts `program up FLAGS --exit-on-stdin-eof` and waits until the cluster is ready.
     ///
     /// # Errors
-    /// As [`BackgroundProcess::start`], and if the cluster prints an announcement that cannot be
-    /// parsed, or announces no node.
+    /// As [`BackgroundProcess::start_and_wait_until_ready`], and if the cluster prints an
+    /// announcement that cannot be parsed, or announces no node.
     pub fn start(program: &Path, flags: &[impl AsRef<OsStr>], timeout: Duration) -> Result<Self> {
         let mut command = Command::new(program);
         command.arg("up").args(flags).arg("--exit-on-stdin-eof");

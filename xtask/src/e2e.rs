@@ -7,8 +7,21 @@ use anyhow::{Result, bail};
 use fwit_builder::PageBuildProfile;
 
 use crate::browser::{ChromeInstallation, FirefoxInstallation};
-use crate::tools::{cargo_command, study_command, workspace_cargo_command};
+use crate::cargo::{cargo_command, study_command, workspace_cargo_command};
 use crate::{build, process, workspace};
+
+/// An environment variable that configures a test.
+#[derive(Debug, Clone, Copy)]
+pub struct EnvVariable {
+    pub name: &'static str,
+    pub value: &'static str,
+}
+
+impl EnvVariable {
+    pub const fn new(name: &'static str, value: &'static str) -> Self {
+        Self { name, value }
+    }
+}
 
 /// Sets the environment variables that name the built programs, the page and the browsers.
 ///
@@ -58,9 +71,9 @@ pub fn example_command(name: &str) -> Command {
 ///
 /// # Errors
 /// When something does not build, there is no browser, or a test fails.
-pub fn run_long_tests_with_env(name_filter: &str, (variable, value): (&str, &str)) -> Result<()> {
+pub fn run_long_tests_with_env(name_filter: &str, variable: EnvVariable) -> Result<()> {
     build::build_test_page()?;
-    compile_and_run_tests(name_filter, |command| command.env(variable, value))
+    compile_and_run_tests(name_filter, |command| command.env(variable.name, variable.value))
 }
 
 /// Like [`run_long_tests_with_env`], without a variable.
@@ -80,6 +93,7 @@ fn compile_and_run_tests(
 ) -> Result<()> {
     process::echo_and_run(&mut compile_tests_command())?;
     let found = process::capture_stdout(e2e_test_command().args(["--", "--list", name_filter]));
+    // The test harness lists each test as `NAME: test`.
     if !found.is_some_and(|list| list.contains(": test")) {
         bail!("no end-to-end test has `{name_filter}` in its name");
     }

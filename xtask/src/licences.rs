@@ -8,8 +8,8 @@ use std::{env, fs};
 use anyhow::{Context as _, Result};
 use fwit_builder::WASM_TARGET;
 
+use crate::cargo::cargo_command;
 use crate::process;
-use crate::tools::cargo_command;
 
 /// Writes `THIRD-PARTY-LICENSES` into a folder. It lists each crate in the CLI and in the embedded
 /// page, with its licence and the licence files that it ships.

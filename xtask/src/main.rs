@@ -4,11 +4,14 @@ use std::process::ExitCode;
 
 use xtask::cli::{self, Task};
 
+/// As shells report a program that SIGINT has ended: 128 + 2.
+const INTERRUPTED_EXIT_CODE: u8 = 130;
+
 fn main() -> ExitCode {
     let task = cli::parse_args(std::env::args_os().skip(1)).unwrap_or_else(|error| error.exit());
     match run_task(task) {
         Ok(()) => ExitCode::SUCCESS,
-        Err(_) if xtask::process::is_stop_requested() => ExitCode::from(130),
+        Err(_) if xtask::process::is_stop_requested() => ExitCode::from(INTERRUPTED_EXIT_CODE),
         Err(error) => {
             eprintln!("xtask: {error:#}");
             ExitCode::FAILURE

@@ -1,22 +1,22 @@
-//! Runs, monitors and stops child processes.
-//!
-//! Every command gets its own process group and no stdin. A signal to this process stops all
-//! groups: they get SIGTERM, then SIGKILL after [`STOP_GRACE_PERIOD`] or on a second signal.
+//! Runs a command to completion, with a time limit and without standard input.
 
-use std::collections::VecDeque;
-use std::io::{BufRead as _, BufReader, Read};
-use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::thread;
+mod groups;
+mod outcome;
+mod output;
+
+use std::process::{Command, Stdio};
+use std::sync::mpsc::RecvTimeoutError;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
-use fwit_process::{GroupSignal, signal_process_group, use_new_process_group};
+use fwit_process::{GroupSignal, signal_process_group};
 
-/// How long a program may take to stop after it was asked to.
-pub const STOP_GRACE_PERIOD: Duration = Duration::from_secs(10);
+pub use self::groups::{
+    STOP_GRACE_PERIOD, install_signal_handler, is_stop_requested, spawn_in_process_group,
+    wait_and_unregister, wait_or_kill,
+};
+pub use self::outcome::CommandOutcome;
+pub use self::output::{OutputTail, read_output_lines};
 
 /// On two cores with empty caches, the longest command takes a third of this.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(90 * 60);
@@ -28,71 +28,11 @@ const OUTPUT_DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// Interval of the "still runs" message while a command prints nothing.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(20);
 
-/// Number of lines of a command's output that are kept for its error.
-const MAX_TAIL_LINES: usize = 40;
-
-static STOP_REQUESTED: AtomicBool = AtomicBool::new(false);
-static PROCESS_GROUPS: Mutex<Vec<u32>> = Mutex::new(Vec::new());
-
-/// Whether a signal has asked this process to stop.
-pub fn is_stop_requested() -> bool {
-    STOP_REQUESTED.load(Ordering::SeqCst)
-}
-
-/// Installs a handler for SIGINT, SIGTERM and SIGHUP that stops the running commands, and then lets
-/// this process exit cleanly.
-///
-/// # Errors
-/// If the system rejects the handler, or one is already installed.
-pub fn install_signal_handler() -> Result<()> {
-    ctrlc::set_handler(|| {
-        let is_repeated = STOP_REQUESTED.swap(true, Ordering::SeqCst);
-        signal_all_groups(if is_repeated { GroupSignal::Kill } else { GroupSignal::Terminate });
-        if !is_repeated {
-            thread::spawn(|| {
-                thread::sleep(STOP_GRACE_PERIOD);
-                signal_all_groups(GroupSignal::Kill);
-            });
-        }
-    })
-    .context("cannot watch for Ctrl-C")
-}
-
-/// The outcome of a command.
-#[derive(Debug)]
-pub struct CommandOutcome {
-    pub success: bool,
-    /// "exit status: 1" or the like.
-    pub status: String,
-    /// Wall time.
-    pub elapsed: Duration,
-    /// The last lines of standard output and standard error, in the order of their arrival.
-    pub tail: VecDeque<String>,
-}
-
-impl CommandOutcome {
-    /// The line that best explains why the command failed: its last error, otherwise its last line.
-    pub fn failure_reason(&self) -> String {
-        let plain = |line: &String| strip_ansi_codes(line).trim().to_owned();
-        let lines: Vec<String> =
-            self.tail.iter().map(plain).filter(|line| !line.is_empty()).collect();
-        let is_error_line = |line: &&String| {
-            line.starts_with("error:")
-                || line.starts_with("error[")
-                || line.contains("FAILED")
-                || line.starts_with("Error")
-                || line.contains("panicked at")
-        };
-        let reason = lines.iter().rfind(is_error_line).or(lines.last());
-        reason.map_or_else(|| self.status.clone(), |line| format!("{line} ({})", self.status))
-    }
-}
-
 /// Runs a command to completion. Calls `on_line` with each line that it prints, and with `None`
 /// after each second without output.
 ///
 /// # Errors
-/// If it cannot be started, takes longer than 90 minutes, or this process receives a stop signal. A
+/// If it cannot be started, exceeds [`COMMAND_TIMEOUT`], or this process receives a stop signal. A
 /// command that fails is not an error: its [`CommandOutcome`] has `success` set to `false`.
 pub fn run_command(
     command: &mut Command,
@@ -112,21 +52,15 @@ fn run_with_timeout(
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()),
     )
     .with_context(|| format!("cannot start `{name}`"))?;
-    let (sender, lines) = mpsc::channel();
-    if let Some(out) = child.stdout.take() {
-        forward_lines(out, sender.clone());
-    }
-    if let Some(err) = child.stderr.take() {
-        forward_lines(err, sender);
-    }
-    let mut tail = VecDeque::new();
+    let lines = read_output_lines(&mut child);
+    let mut tail = OutputTail::default();
     let mut ended_at = None;
     let mut timed_out = false;
     loop {
         match lines.recv_timeout(Duration::from_secs(1)) {
             Ok(line) => {
                 on_line(Some(&line));
-                push_tail_line(&mut tail, line);
+                tail.push(line);
             }
             Err(RecvTimeoutError::Disconnected) => break,
             Err(RecvTimeoutError::Timeout) => on_line(None),
@@ -138,7 +72,7 @@ fn run_with_timeout(
         if ended_at.is_none() && !matches!(child.try_wait(), Ok(None)) {
             ended_at = Some(Instant::now());
         }
-        if ended_at.is_some_and(|outcome: Instant| outcome.elapsed() > OUTPUT_DRAIN_TIMEOUT) {
+        if ended_at.is_some_and(|ended: Instant| ended.elapsed() > OUTPUT_DRAIN_TIMEOUT) {
             break;
         }
     }
@@ -151,7 +85,7 @@ fn run_with_timeout(
         bail!(
             "`{name}` was killed after {} s; its last line: {}",
             timeout.as_secs(),
-            tail.back().map_or("", |line| line)
+            tail.lines().last().unwrap_or_default()
         );
     }
     Ok(CommandOutcome {
@@ -204,92 +138,12 @@ pub fn capture_stdout(command: &mut Command) -> Option<String> {
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
-/// Starts a command in its own process group, which is stopped when this process receives a signal.
-/// Wait for it with [`wait_and_unregister`].
-pub fn spawn_in_process_group(command: &mut Command) -> std::io::Result<Child> {
-    use_new_process_group(command);
-    // Hold the lock while spawning, so that a signal sees either no process or a registered one.
-    let mut groups = lock_process_groups();
-    if is_stop_requested() {
-        return Err(std::io::Error::other("stopped"));
-    }
-    let child = command.spawn()?;
-    groups.push(child.id());
-    Ok(child)
-}
-
-/// Waits for a child of [`spawn_in_process_group`] to exit.
-pub fn wait_and_unregister(child: &mut Child) -> std::io::Result<ExitStatus> {
-    let status = child.wait();
-    lock_process_groups().retain(|group| *group != child.id());
-    status
-}
-
-/// Waits for a child of [`spawn_in_process_group`] that was asked to stop, and kills its group
-/// after `timeout`. Returns whether it exited on its own.
-pub fn wait_or_kill(child: &mut Child, timeout: Duration) -> bool {
-    let deadline = Instant::now() + timeout;
-    let mut exited = true;
-    while matches!(child.try_wait(), Ok(None)) {
-        if Instant::now() >= deadline {
-            exited = false;
-            signal_process_group(child.id(), GroupSignal::Kill);
-            break;
-        }
-        thread::sleep(Duration::from_millis(10));
-    }
-    let _ = wait_and_unregister(child);
-    exited
-}
-
-/// Sends each line of a stream to a channel, from a thread that ends with the stream.
-pub fn forward_lines(stream: impl Read + Send + 'static, lines: mpsc::Sender<String>) {
-    thread::spawn(move || {
-        let mut stream = BufReader::new(stream);
-        let mut line = Vec::new();
-        while matches!(stream.read_until(b'\n', &mut line), Ok(n) if n > 0) {
-            let text = String::from_utf8_lossy(&line).trim_end_matches(['\n', '\r']).to_owned();
-            line.clear();
-            // Keep reading even without a receiver: a full pipe would block the child.
-            let _ = lines.send(text);
-        }
-    });
-}
-
-/// Appends a line, and drops the oldest beyond [`MAX_TAIL_LINES`].
-pub fn push_tail_line(tail: &mut VecDeque<String>, line: String) {
-    if tail.len() == MAX_TAIL_LINES {
-        tail.pop_front();
-    }
-    tail.push_back(line);
-}
-
 /// Formats a command as it would be typed in a shell.
 pub fn format_command(command: &Command) -> String {
     let program = std::path::Path::new(command.get_program());
     let mut parts = vec![program.file_name().unwrap_or_default().to_string_lossy().into_owned()];
     parts.extend(command.get_args().map(|arg| arg.to_string_lossy().into_owned()));
     parts.join(" ")
-}
-
-fn lock_process_groups() -> MutexGuard<'static, Vec<u32>> {
-    PROCESS_GROUPS.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-fn signal_all_groups(signal: GroupSignal) {
-    for group in lock_process_groups().iter() {
-        signal_process_group(*group, signal);
-    }
-}
-
-fn strip_ansi_codes(line: &str) -> String {
-    let mut plain = String::with_capacity(line.len());
-    let mut rest = line;
-    while let Some((before, after)) = rest.split_once("\x1b[") {
-        plain.push_str(before);
-        rest = after.find(|c: char| c.is_ascii_alphabetic()).map_or("", |end| &after[end + 1..]);
-    }
-    plain + rest
 }
 
 #[cfg(unix)]
@@ -371,15 +225,5 @@ mod tests {
     fn error_names_the_missing_program() {
         let error = run_checked(&mut Command::new("fwit-no-such-program")).unwrap_err();
         assert!(format!("{error:#}").contains("fwit-no-such-program"), "{error:#}");
-    }
-
-    #[test]
-    fn a_program_that_does_not_stop_is_killed_with_its_children() {
-        let mut command = shell_command("sleep 1000 & wait");
-        let mut child = spawn_in_process_group(command.stdout(Stdio::piped())).unwrap();
-        let mut out = child.stdout.take().unwrap();
-        assert!(!wait_or_kill(&mut child, Duration::ZERO));
-        // The pipe is closed only when the grandchild has ended too.
-        assert_eq!(out.read(&mut [0]).unwrap(), 0);
     }
 }

@@ -70,14 +70,14 @@ impl BuildJob {
         let lock_progress = || progress.lock().unwrap_or_else(PoisonError::into_inner);
         let ended = process::run_command(&mut self.command, |line| {
             let mut progress = lock_progress();
-            if line.is_some_and(|line| line.trim_start().starts_with("Compiling ")) {
+            if line.is_some_and(announces_crate) {
                 progress.builds[index].compiled_crates += 1;
             }
             progress.print_if_due();
         })?;
         if !ended.success {
             let name = process::format_command(&self.command);
-            let tail = Vec::from(ended.tail.clone()).join("\n");
+            let tail = &ended.tail;
             bail!("`{name}` failed: {}\n{tail}", ended.failure_reason());
         }
         if let Some(step) = self.post_build {
@@ -89,6 +89,11 @@ impl BuildJob {
         progress.print_if_due();
         Ok(())
     }
+}
+
+/// Whether this is the line that cargo prints when it starts to compile a crate.
+fn announces_crate(line: &str) -> bool {
+    line.trim_start().starts_with("Compiling ")
 }
 
 /// Runs the builds concurrently and shows their progress. Their output is shown only on failure.

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
 
-use crate::tools::cargo_command;
+use crate::cargo::cargo_command;
 use crate::{dist, process};
 
 #[derive(Debug, PartialEq, Eq, clap::Args)]

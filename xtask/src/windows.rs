@@ -4,9 +4,10 @@ use std::fs;
 use std::process::Command;
 
 use anyhow::{Result, ensure};
-use fwit_builder::write_hosted_page;
+use fwit_builder::{DEFAULT_PATH_SEGMENT, write_hosted_page};
 
-use crate::tools::{cargo_command, find_on_path};
+use crate::cargo::cargo_command;
+use crate::tools::find_on_path;
 use crate::{build, process, workspace};
 
 const TARGET: &str = "x86_64-pc-windows-gnu";
@@ -27,7 +28,7 @@ pub fn run_smoke_test_under_wine() -> Result<()> {
     process::echo_and_run(Command::new("rustup").args(["target", "add", TARGET]))?;
     let target_dir = workspace::target_dir()?.join("windows");
     let page = target_dir.join("page");
-    write_hosted_page(&build::build_test_page()?, &page, "fwit")?;
+    write_hosted_page(&build::build_test_page()?, &page, DEFAULT_PATH_SEGMENT)?;
     let mut compile = cargo_command();
     compile.args(["build", "--locked", "--package", "fwit", "--target", TARGET]);
     compile.args(["--config", "profile.dev.incremental = false", "--target-dir"]).arg(&target_dir);

@@ -8,6 +8,9 @@ use anyhow::{Context as _, Result, bail};
 
 use crate::FileMap;
 
+/// Trunk's *initializer*, which shows the start page while the module loads.
+pub const INITIALIZER_FILE: &str = "start.js";
+
 /// Marks where the links to the built files go in the page's head.
 const LINKS_PLACEHOLDER: &str = "<!-- files -->";
 
@@ -61,7 +64,7 @@ impl PageAssets {
                 Some("rust") if attribute_value(line, "data-type") == Some("worker") => {}
                 Some("rust") => {
                     let start = attribute_value(line, "data-initializer").unwrap_or_default();
-                    assets.copied.insert(crate::INITIALIZER_FILE.to_owned(), read(start)?);
+                    assets.copied.insert(INITIALIZER_FILE.to_owned(), read(start)?);
                     assets.html += LINKS_PLACEHOLDER;
                 }
                 _ => bail!("index.html asks for something that only Trunk knows: {line}"),

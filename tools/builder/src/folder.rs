@@ -7,6 +7,11 @@ use anyhow::{Context as _, Result};
 
 use crate::FileMap;
 
+/// A folder that can't be read counts as missing.
+pub fn is_empty_or_missing(folder: &Path) -> bool {
+    !fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some())
+}
+
 /// Reads all files below a folder, recursively.
 pub fn read_tree(folder: &Path) -> Result<FileMap> {
     let mut files = FileMap::new();

@@ -1,28 +1,22 @@
 //! Builds the page for static hosts. It works under any path and a strict Content-Security-Policy,
 //! lists published runs, and works offline after the first visit.
 
+mod previous_page;
+mod service_worker;
+
 use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 
-use crate::{
-    FileMap, REGISTER_SCRIPT_FILE, SECOND_SERVICE_WORKER_FILE, folder, is_build_name,
-    read_build_name,
-};
-
-/// The hosted page's policy blocks everything that it does not name. Connections may go anywhere,
-/// because the cluster may be anywhere. `wasm-unsafe-eval` allows compiling WebAssembly, but not
-/// evaluating scripts.
-pub const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src \
-                          'self'; style-src 'self'; img-src 'self'; connect-src * data:; \
-                          base-uri 'none'; form-action 'none'";
+use self::previous_page::remove_previous_page;
+use self::service_worker::render_service_worker;
+use crate::build_name::read_build_name;
+use crate::folder;
+use crate::hosting_files::{CONTENT_SECURITY_POLICY, REGISTER_SCRIPT_FILE, trailing_slash_script};
 
 /// The default last segment of the path that the page is served at.
 pub const DEFAULT_PATH_SEGMENT: &str = "fwit";
-
-pub(crate) const TRAILING_SLASH_SCRIPT: &str = include_str!("../files/slash.js");
-pub(crate) const SERVICE_WORKER_TEMPLATE: &str = include_str!("../files/sw.js");
 
 /// Where the page finds the list of published runs.
 const RUNS_INDEX_PATH: &str = "runs/index.json";
@@ -36,9 +30,6 @@ const SAMPLE_RUNS: [(&str, &[u8]); 4] = [
     ("runs/not-sticky.json.gz", include_bytes!("../runs/not-sticky.json.gz")),
     ("runs/sticky-or-not.json.gz", include_bytes!("../runs/sticky-or-not.json.gz")),
 ];
-
-/// The files and folders, besides builds, that a new page replaces.
-const REPLACED_ENTRIES: [&str; 4] = ["index.html", "sw.js", "slash.js", "docs"];
 
 /// Writes the hosted page to `out`, from the `page` that [`crate::bundle_compiled_page`] wrote.
 /// `path_segment` is the last segment of the path at which it also works without a trailing slash.
@@ -57,9 +48,9 @@ pub fn write_hosted_page(page: &Path, out: &Path, path_segment: &str) -> Result<
         !["docs", "runs"].contains(&path_segment),
         "`{path_segment}` is a folder of the page itself"
     );
-    let is_empty = !fs::read_dir(out).is_ok_and(|mut entries| entries.next().is_some());
+
     ensure!(
-        is_empty || is_hosted_page(out),
+        folder::is_empty_or_missing(out) || is_hosted_page(out),
         "{} holds something else than a page of `cargo xtask dist`",
         out.display()
     );
@@ -67,7 +58,7 @@ pub fn write_hosted_page(page: &Path, out: &Path, path_segment: &str) -> Result<
     let mut files = folder::read_tree(page)?;
     let html = files.remove("index.html").context("there is no index.html")?;
     let html = String::from_utf8(html).context("index.html is not UTF-8")?;
-    let slash = TRAILING_SLASH_SCRIPT.replace("@AT@", path_segment);
+    let slash = trailing_slash_script(path_segment);
     files.insert("index.html".into(), add_hosted_head_tags(&html, &build, path_segment)?.into());
     files.insert("sw.js".into(), render_service_worker(&files, &build, path_segment).into());
     files.insert("slash.js".into(), slash.clone().into());
@@ -100,48 +91,13 @@ fn add_hosted_head_tags(html: &str, build: &str, path_segment: &str) -> Result<S
     ))
 }
 
-/// Returns the service worker that caches this build. `workers.js`, the second service worker
-/// script, is not cached.
-fn render_service_worker(files: &FileMap, build: &str, path_segment: &str) -> String {
-    let inside = files.keys().filter_map(|path| path.strip_prefix(build)?.strip_prefix('/'));
-    let list = |paths: &mut dyn Iterator<Item = &str>| {
-        let list: Vec<String> = paths.map(|path| format!("{path:?}")).collect();
-        format!("[\n  {},\n]", list.join(",\n  "))
-    };
-    let mut manual = files.keys().map(String::as_str).filter(|path| path.starts_with("docs/"));
-    SERVICE_WORKER_TEMPLATE
-        .replace("@BUILD@", build)
-        .replace("@AT@", path_segment)
-        .replace("@FILES@", &list(&mut inside.filter(|path| *path != SECOND_SERVICE_WORKER_FILE)))
-        .replace("@MANUAL@", &list(&mut manual))
-}
-
-/// Removes the page, and all builds except the latest.
-fn remove_previous_page(out: &Path) -> Result<()> {
-    let Ok(entries) = fs::read_dir(out) else { return Ok(()) };
-    let last = read_build_name(out).unwrap_or_default();
-    for entry in entries {
-        let path = entry?.path();
-        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let slash = fs::read_to_string(path.join("slash.js")).unwrap_or_default();
-        let is_slash_folder = slash == TRAILING_SLASH_SCRIPT.replace("@AT@", &name);
-        let is_old_build = is_build_name(&name) && name != last;
-        if !(REPLACED_ENTRIES.contains(&name.as_str()) || is_old_build || is_slash_folder) {
-            continue;
-        }
-        let removed =
-            if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
-        removed.with_context(|| format!("cannot remove {}", path.display()))?;
-    }
-    Ok(())
-}
-
 #[cfg(test)]
 mod tests {
     use std::path::PathBuf;
 
     use super::*;
-    use crate::HOSTED_SCRIPTS;
+    use crate::FileMap;
+    use crate::hosting_files::HOSTED_SCRIPTS;
 
     const BUILD_NAMES: [&str; 3] =
         ["fwit-000000000000000a", "fwit-000000000000000b", "fwit-000000000000000c"];

@@ -1,18 +1,14 @@
-//! Builds the page's WebAssembly: cargo compiles it, and wasm-bindgen turns it into a JavaScript
-//! module.
+//! The cargo commands that compile the page for WebAssembly.
 
-use std::env::consts::EXE_EXTENSION;
+use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::{env, fs};
 
-use anyhow::{Context as _, Result, bail, ensure};
-
-use crate::{FileMap, folder};
+use anyhow::{Context as _, Result, bail};
 
 /// The folder for compiling `fwit-bindgen`, in the page's target folder.
-const BINDGEN_TARGET_DIR: &str = "bindgen";
+pub(crate) const BINDGEN_TARGET_DIR: &str = "bindgen";
 
 /// The Rust target triple of the page.
 pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
@@ -37,7 +33,7 @@ impl PageBuildProfile {
     }
 
     /// The folder that cargo builds the profile in.
-    fn output_folder(self) -> &'static str {
+    pub(crate) fn output_folder(self) -> &'static str {
         match self {
             Self::Dev => "debug",
             Self::Page => "page",
@@ -73,7 +69,7 @@ pub fn page_cargo_command(
     Ok(command)
 }
 
-/// Returns the command that compiles `fwit-bindgen`, which [`generate_bindings`] runs. It uses a
+/// Returns the command that compiles `fwit-bindgen`, which `bindings` runs. It uses a
 /// separate target folder, so that it can compile at the same time as the page.
 pub fn compile_bindgen_tool_command(
     root: &Path,
@@ -97,40 +93,6 @@ fn cargo_command(root: &Path) -> Command {
         command.env_remove(variable);
     }
     command
-}
-
-/// Runs wasm-bindgen on a package that [`page_cargo_command`] compiled, and returns the generated
-/// files. Their names start with `name`.
-///
-/// # Errors
-/// If the package was not compiled, or wasm-bindgen rejects it.
-pub fn generate_bindings(
-    root: &Path,
-    target: &Path,
-    profile: PageBuildProfile,
-    package: &str,
-    name: &str,
-) -> Result<FileMap> {
-    let folder = profile.output_folder();
-    let compiled = target.join(WASM_TARGET).join(folder).join(package).with_extension("wasm");
-    let out = target.join(format!("bindgen-{folder}-{name}"));
-    // Otherwise files of another version would be included.
-    let _ = fs::remove_dir_all(&out);
-    let run = |command: &mut Command| {
-        let status = command.status().with_context(|| format!("cannot run {command:?}"))?;
-        ensure!(status.success(), "{command:?} failed: {status}");
-        Ok(())
-    };
-    run(compile_bindgen_tool_command(root, target, profile).arg("--quiet"))?;
-    let bindgen =
-        target.join(BINDGEN_TARGET_DIR).join("debug/fwit-bindgen").with_extension(EXE_EXTENSION);
-    let mut command = Command::new(bindgen);
-    command.args([&compiled, &out]).arg(name);
-    if profile == PageBuildProfile::Page && package == "fwit-page" {
-        command.arg("split");
-    }
-    run(&mut command)?;
-    folder::read_tree(&out)
 }
 
 /// Whether the toolchain can compile for [`WASM_TARGET`].

@@ -1,10 +1,15 @@
 //! The proofs, how long each takes, and which of them CI runs (`cargo xtask test proofs`).
 
-use super::{ProofMethod, StudyInvocation, ValidationProof};
+use super::ValidationProof;
+use super::method::{ProofMethod, StudyInvocation};
+use crate::e2e::EnvVariable;
 
 /// The short forms that CI runs.
-pub(super) const CI_STUDIES: [StudyInvocation; 3] =
-    [("verdicts", &["1"]), ("single_run_coverage", &["12"]), ("latency_group_rates", &["4", "4"])];
+pub(super) const CI_STUDIES: [StudyInvocation; 3] = [
+    StudyInvocation { name: "verdicts", arguments: &["1"] },
+    StudyInvocation { name: "single_run_coverage", arguments: &["12"] },
+    StudyInvocation { name: "latency_group_rates", arguments: &["4", "4"] },
+];
 
 pub const ALL_PROOFS: [ValidationProof; 31] = [
     ValidationProof {
@@ -14,7 +19,7 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
         duration: "12 min",
         method: ProofMethod::Sequence(&[
             ProofMethod::IgnoredTests("::slow_"),
-            ProofMethod::EndToEnd("::slow_", ("CI", "true")),
+            ProofMethod::EndToEnd("::slow_", EnvVariable::new("CI", "true")),
         ]),
     },
     ValidationProof {
@@ -29,7 +34,10 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
         description: "that a run, a shared link, a comparison and zooming work in Safari's engine; \
                 needs webkit2gtk-driver and xvfb",
         duration: "2 min",
-        method: ProofMethod::EndToEnd("webkit::", ("WEBKIT_DISABLE_COMPOSITING_MODE", "1")),
+        method: ProofMethod::EndToEnd(
+            "webkit::",
+            EnvVariable::new("WEBKIT_DISABLE_COMPOSITING_MODE", "1"),
+        ),
     },
     ValidationProof {
         name: "packages",
@@ -51,23 +59,26 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
                 (docs/dev/evidence.md)",
         duration: "40 min",
         method: ProofMethod::Studies(&[
-            ("verdicts", &["2000"]),
-            ("single_run_coverage", &["2000"]),
-            ("experiment_power", &["1000", "300"]),
+            StudyInvocation { name: "verdicts", arguments: &["2000"] },
+            StudyInvocation { name: "single_run_coverage", arguments: &["2000"] },
+            StudyInvocation { name: "experiment_power", arguments: &["1000", "300"] },
         ]),
     },
     ValidationProof {
         name: "steps",
         description: "how many steps the trend finds, next to Apache Otava (docs/dev/evidence.md)",
         duration: "2 min",
-        method: ProofMethod::Studies(&[("trend_steps", &[])]),
+        method: ProofMethod::Studies(&[StudyInvocation { name: "trend_steps", arguments: &[] }]),
     },
     ValidationProof {
         name: "delays",
         description: "whether the page's directions and bounds are right on 40 clusters with known \
                 delays (docs/dev/evidence.md)",
         duration: "10 min",
-        method: ProofMethod::EndToEnd("known_delays::", ("FWIT_DELAY_CASES", "0..40")),
+        method: ProofMethod::EndToEnd(
+            "known_delays::",
+            EnvVariable::new("FWIT_DELAY_CASES", "0..40"),
+        ),
     },
     ValidationProof {
         name: "busy",
@@ -82,8 +93,11 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
                 baseline are wrong (docs/dev/evidence.md)",
         duration: "30 min",
         method: ProofMethod::Sequence(&[
-            ProofMethod::Studies(&[("gate_rates", &["1000", "300"])]),
-            ProofMethod::EndToEnd("gate::", ("FWIT_GATE", "all")),
+            ProofMethod::Studies(&[StudyInvocation {
+                name: "gate_rates",
+                arguments: &["1000", "300"],
+            }]),
+            ProofMethod::EndToEnd("gate::", EnvVariable::new("FWIT_GATE", "all")),
         ]),
     },
     ValidationProof {
@@ -91,7 +105,10 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
         description: "how often latency groups are found where there are none, or missed \
                 (docs/dev/evidence.md)",
         duration: "10 min",
-        method: ProofMethod::Studies(&[("latency_group_rates", &[])]),
+        method: ProofMethod::Studies(&[StudyInvocation {
+            name: "latency_group_rates",
+            arguments: &[],
+        }]),
     },
     ValidationProof {
         name: "native",
@@ -111,12 +128,15 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
                 (docs/dev/evidence.md)",
         duration: "90 min",
         method: ProofMethod::Sequence(&[
-            ProofMethod::Studies(&[("experiment_power", &["1000", "1000", "20"])]),
+            ProofMethod::Studies(&[StudyInvocation {
+                name: "experiment_power",
+                arguments: &["1000", "1000", "20"],
+            }]),
             ProofMethod::Script("ab.sh"),
             ProofMethod::Tests {
                 package: "fwit-stats",
                 filter: "search",
-                variable: ("FWIT_SEARCHES", "1000"),
+                variable: EnvVariable::new("FWIT_SEARCHES", "1000"),
             },
             ProofMethod::IgnoredTests("the_slow_commit_is_found"),
         ]),
@@ -135,7 +155,7 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
         method: ProofMethod::Tests {
             package: "fwit-import",
             filter: "errors_or_valid_runs",
-            variable: ("FWIT_FUZZ_ROUNDS", "300"),
+            variable: EnvVariable::new("FWIT_FUZZ_ROUNDS", "300"),
         },
     },
     ValidationProof {
@@ -147,12 +167,12 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
             ProofMethod::Tests {
                 package: "fwit-stats",
                 filter: "capacity",
-                variable: ("FWIT_SEARCHES", "1000"),
+                variable: EnvVariable::new("FWIT_SEARCHES", "1000"),
             },
             ProofMethod::Tests {
                 package: "fwit-runner",
                 filter: "confidence_interval_covers_true_capacity",
-                variable: ("FWIT_SEARCHES", "100"),
+                variable: EnvVariable::new("FWIT_SEARCHES", "100"),
             },
             ProofMethod::Script("capacity.sh"),
         ]),
@@ -162,13 +182,16 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
         description: "that axe-core finds nothing serious in any state of any view, wide and narrow, light \
                 and dark; the end-to-end tests look at a part of them",
         duration: "10 min",
-        method: ProofMethod::EndToEnd("axe", ("FWIT_AXE", "all")),
+        method: ProofMethod::EndToEnd("axe", EnvVariable::new("FWIT_AXE", "all")),
     },
     ValidationProof {
         name: "firefox",
         description: "that every state of every view is reached in Firefox too",
         duration: "3 min",
-        method: ProofMethod::EndToEnd("every_state_is_reached_in_firefox", ("CI", "true")),
+        method: ProofMethod::EndToEnd(
+            "every_state_is_reached_in_firefox",
+            EnvVariable::new("CI", "true"),
+        ),
     },
     ValidationProof {
         name: "k6",
@@ -201,14 +224,17 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
         description: "that the first run on the demo's cluster is healthy, and that \"Sticky or not?\" has \
                 an answer with 8 pairs of 10 s",
         duration: "5 min",
-        method: ProofMethod::EndToEnd("newcomer", ("FWIT_NEWCOMER_PERIOD_S", "10")),
+        method: ProofMethod::EndToEnd("newcomer", EnvVariable::new("FWIT_NEWCOMER_PERIOD_S", "10")),
     },
     ValidationProof {
         name: "attention",
         description: "that a tab which is hidden for longer than browsers wait to slow it changes no \
                 number",
         duration: "10 min",
-        method: ProofMethod::EndToEnd("accuracy::measured::attention", ("FWIT_HIDDEN_S", "330")),
+        method: ProofMethod::EndToEnd(
+            "accuracy::measured::attention",
+            EnvVariable::new("FWIT_HIDDEN_S", "330"),
+        ),
     },
     ValidationProof {
         name: "real",
@@ -216,28 +242,28 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
                 most three, and that a busy leader is decided in five minutes, by clicks \
                 (docs/dev/evidence.md)",
         duration: "35 min",
-        method: ProofMethod::EndToEnd("real", ("FWIT_REAL", "20")),
+        method: ProofMethod::EndToEnd("real", EnvVariable::new("FWIT_REAL", "20")),
     },
     ValidationProof {
         name: "kills",
         description: "that a run whose tab is reloaded, closed, crashed, or whose worker is ended, is \
                 found again (docs/dev/evidence.md)",
         duration: "10 min",
-        method: ProofMethod::EndToEnd("recovery", ("FWIT_KILLS", "20")),
+        method: ProofMethod::EndToEnd("recovery", EnvVariable::new("FWIT_KILLS", "20")),
     },
     ValidationProof {
         name: "grid",
         description: "that two and four browsers of a Selenium Grid make one run, whose counts are the \
                 nodes' own, and that a killed browser costs its own part only (docs/dev/evidence.md)",
         duration: "6 min",
-        method: ProofMethod::EndToEnd("drive::grid", ("FWIT_GRID_S", "60")),
+        method: ProofMethod::EndToEnd("drive::grid", EnvVariable::new("FWIT_GRID_S", "60")),
     },
     ValidationProof {
         name: "faults",
         description: "that no acknowledged write is lost while nodes are killed, paused and started again \
                 (docs/dev/evidence.md)",
         duration: "5 min",
-        method: ProofMethod::EndToEnd("faults", ("FWIT_FAULT_ROUNDS", "10")),
+        method: ProofMethod::EndToEnd("faults", EnvVariable::new("FWIT_FAULT_ROUNDS", "10")),
     },
     ValidationProof {
         name: "order",
@@ -249,9 +275,9 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
             ProofMethod::Tests {
                 package: "fwit-engine",
                 filter: "linearizability",
-                variable: ("FWIT_HISTORIES", "1000000"),
+                variable: EnvVariable::new("FWIT_HISTORIES", "1000000"),
             },
-            ProofMethod::EndToEnd("order::", ("FWIT_ORDER_S", "600")),
+            ProofMethod::EndToEnd("order::", EnvVariable::new("FWIT_ORDER_S", "600")),
         ]),
     },
     ValidationProof {
@@ -268,6 +294,6 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
         description: "that the page's memory after 20 minutes of load is that after five \
                 (docs/dev/evidence.md)",
         duration: "22 min",
-        method: ProofMethod::EndToEnd("soak", ("FWIT_SOAK_S", "1200")),
+        method: ProofMethod::EndToEnd("soak", EnvVariable::new("FWIT_SOAK_S", "1200")),
     },
 ];
