@@ -14,8 +14,9 @@
 #[path = "../../../crates/runner/tests/common/power.rs"]
 mod power;
 
-use fwit_studies::format_proportion_with_interval;
-use power::{
+use fwit_studies::{format_proportion_with_interval, run_in_parallel};
+
+use self::power::{
     CpuContention, DEFAULT_CASE, ExperimentCase, ExperimentVerdicts, MetricVerdict,
     run_experiment_case,
 };
@@ -26,17 +27,8 @@ fn run_experiments(
     experiment_count: u64,
     table_row: u64,
 ) -> Vec<ExperimentVerdicts> {
-    let part = |from: u64| {
-        let seeds =
-            (from..experiment_count).step_by(2).map(|number| 1_000_000 * table_row + number);
-        seeds.map(|seed| run_experiment_case(case, seed)).collect::<Vec<ExperimentVerdicts>>()
-    };
-    std::thread::scope(|scope| {
-        let other = scope.spawn(|| part(1));
-        let mut all = part(0);
-        all.extend(other.join().unwrap());
-        all
-    })
+    let first_seed = 1_000_000 * table_row;
+    run_in_parallel(experiment_count, |number| run_experiment_case(case, first_seed + number))
 }
 
 fn count_items(found: impl Iterator) -> u64 {

@@ -17,7 +17,7 @@ use fwit_analysis::run::view::RunView;
 use fwit_plan::plan::serialization;
 use fwit_run_file::format::RunFile;
 use fwit_runner::report::RunMetadata;
-use fwit_studies::format_proportion_with_interval;
+use fwit_studies::{format_proportion_with_interval, run_in_parallel};
 use fwit_test_support::simulated;
 
 const RULES: [&str; 4] =
@@ -58,34 +58,25 @@ fn count_rule_outcomes(latency_factor: f64, pair_count: u64) -> Vec<RuleOutcomes
         .iter()
         .map(|rule| regression::parse_baseline_rule(rule, &["get", "set"]).unwrap())
         .collect();
-    let part = |from: u64| {
-        let mut counts = vec![RuleOutcomes::default(); rules.len()];
-        for pair in (from..pair_count).step_by(2) {
-            let (file_a, view_a) = simulate_run(2 * pair + 1, 1.0);
-            let (file_b, view_b) = simulate_run(2 * pair + 2, latency_factor);
-            let before = RunWithView { file: &file_a, view: &view_a };
-            let now = RunWithView { file: &file_b, view: &view_b };
-            for (count, result) in
-                counts.iter_mut().zip(regression::evaluate_baseline_rules(&rules, before, now))
-            {
-                match result.status {
-                    CheckStatus::Passed => {}
-                    CheckStatus::Failed => count.failed += 1,
-                    _ => count.inconclusive += 1,
-                }
+    let statuses_per_pair = run_in_parallel(pair_count, |pair| {
+        let (file_a, view_a) = simulate_run(2 * pair + 1, 1.0);
+        let (file_b, view_b) = simulate_run(2 * pair + 2, latency_factor);
+        let before = RunWithView { file: &file_a, view: &view_a };
+        let now = RunWithView { file: &file_b, view: &view_b };
+        let results = regression::evaluate_baseline_rules(&rules, before, now);
+        Vec::from_iter(results.into_iter().map(|result| result.status))
+    });
+    let mut counts = vec![RuleOutcomes::default(); rules.len()];
+    for statuses in statuses_per_pair {
+        for (count, status) in counts.iter_mut().zip(statuses) {
+            match status {
+                CheckStatus::Passed => {}
+                CheckStatus::Failed => count.failed += 1,
+                _ => count.inconclusive += 1,
             }
         }
-        counts
-    };
-    std::thread::scope(|scope| {
-        let other = scope.spawn(|| part(1));
-        let mut all = part(0);
-        for (sum, more) in all.iter_mut().zip(other.join().unwrap()) {
-            sum.failed += more.failed;
-            sum.inconclusive += more.inconclusive;
-        }
-        all
-    })
+    }
+    counts
 }
 
 fn main() {

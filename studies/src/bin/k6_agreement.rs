@@ -16,6 +16,12 @@ fn main() -> Result<()> {
     };
     let k6 = K6Runner::install()?;
     eprintln!("{}", k6.version().trim());
+    check_local_cluster(&k6, seconds)?;
+    check_etcd(&k6, seconds)?;
+    check_webdis(&k6, seconds)
+}
+
+fn check_local_cluster(k6: &K6Runner, seconds: u64) -> Result<()> {
     let cluster = TestCluster::start(3, &["--client-ms", "10,2,2", "--write-ms", "3"])?;
     for sticky in [true, false] {
         let name = if sticky { "sticky" } else { "not sticky" };
@@ -27,33 +33,34 @@ fn main() -> Result<()> {
         println!("the nodes have as many");
     }
     cluster.stop()?;
-    if let Some(etcd) = EtcdCluster::start()? {
-        let output = k6.run_plan(&twenty_client_plan(
-            "etcd",
-            "etcd",
-            &etcd.plan_nodes_json(),
-            true,
-            seconds,
-        ))?;
-        print_run_summary("etcd", &output)?;
-        let methods = ["Put", "Range", "DeleteRange", "Txn"];
-        let handled = methods.map(|method| etcd.successful_grpc_calls(method));
-        let handled = handled.into_iter().sum::<Result<u64>>()?;
-        let all = output.run.totals.values().chain(output.run.warmup_totals.values());
-        let successes: u64 = all.map(|c| c.ok + c.not_found + c.conflict).sum();
-        ensure!(successes == handled, "k6 has {successes} answers, etcd handled {handled}");
-        println!("etcd handled {handled} requests, and k6 has as many answers");
-    }
-    if let Some(webdis) = WebdisCluster::start()? {
-        let output = k6.run_plan(&twenty_client_plan(
-            "redis-webdis",
-            "redis-webdis",
-            &webdis.plan_nodes_json(),
-            true,
-            seconds,
-        ))?;
-        print_run_summary("redis-webdis", &output)?;
-    }
+    Ok(())
+}
+
+fn check_etcd(k6: &K6Runner, seconds: u64) -> Result<()> {
+    let Some(etcd) = EtcdCluster::start()? else { return Ok(()) };
+    let output =
+        k6.run_plan(&twenty_client_plan("etcd", "etcd", &etcd.plan_nodes_json(), true, seconds))?;
+    print_run_summary("etcd", &output)?;
+    let methods = ["Put", "Range", "DeleteRange", "Txn"];
+    let handled = methods.map(|method| etcd.successful_grpc_calls(method));
+    let handled = handled.into_iter().sum::<Result<u64>>()?;
+    let all = output.run.totals.values().chain(output.run.warmup_totals.values());
+    let successes: u64 = all.map(|c| c.ok + c.not_found + c.conflict).sum();
+    ensure!(successes == handled, "k6 has {successes} answers, etcd handled {handled}");
+    println!("etcd handled {handled} requests, and k6 has as many answers");
+    Ok(())
+}
+
+fn check_webdis(k6: &K6Runner, seconds: u64) -> Result<()> {
+    let Some(webdis) = WebdisCluster::start()? else { return Ok(()) };
+    let output = k6.run_plan(&twenty_client_plan(
+        "redis-webdis",
+        "redis-webdis",
+        &webdis.plan_nodes_json(),
+        true,
+        seconds,
+    ))?;
+    print_run_summary("redis-webdis", &output)?;
     Ok(())
 }
 

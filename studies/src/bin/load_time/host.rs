@@ -20,8 +20,14 @@ use hyper_util::rt::TokioIo;
 use tokio::net::TcpListener;
 use tokio::runtime;
 
-/// Content type and gzipped content by path.
-type GzippedFiles = HashMap<String, (&'static str, Bytes)>;
+#[derive(Clone)]
+struct GzippedFile {
+    content_type: &'static str,
+    bytes: Bytes,
+}
+
+/// By the path of their URL.
+type GzippedFiles = HashMap<String, GzippedFile>;
 
 /// Serves a folder until this program ends, and returns its URL.
 ///
@@ -54,13 +60,14 @@ async fn accept_connections(listener: TcpListener, files: Arc<GzippedFiles>) {
                 let response = file_response(&files, request.uri().path());
                 async move { Ok::<_, Infallible>(response) }
             });
+            // A browser that closes its connection is not an error.
             let _ = http1::Builder::new().serve_connection(TokioIo::new(stream), service).await;
         });
     }
 }
 
 fn file_response(files: &GzippedFiles, path: &str) -> Response<Full<Bytes>> {
-    let Some((content_type, bytes)) = files.get(path) else {
+    let Some(GzippedFile { content_type, bytes }) = files.get(path) else {
         let mut missing = Response::new(Full::default());
         *missing.status_mut() = StatusCode::NOT_FOUND;
         return missing;
@@ -87,7 +94,10 @@ fn load_folder(folder: &Path, prefix: &str, files: &mut GzippedFiles) -> Result<
                 Some("woff2") => "font/woff2",
                 _ => "application/octet-stream",
             };
-            files.insert(format!("{prefix}{name}"), (content_type, gzip(&fs::read(&path)?)?));
+            files.insert(
+                format!("{prefix}{name}"),
+                GzippedFile { content_type, bytes: gzip(&fs::read(&path)?)? },
+            );
         }
     }
     Ok(())
