@@ -66,8 +66,9 @@ fn the_manual_has_every_flag() {
 
 #[test]
 fn the_manual_has_every_metric() {
-    let row = |[name, kind, labels, help]: [&str; 4]| {
-        format!("| `{name}` | {kind} | {labels} | {help} |\n")
+    let row = |family: fwit_export::openmetrics::MetricFamily| {
+        let labels = family.labels.join(", ");
+        format!("| `{}` | {} | {labels} | {} |\n", family.name, family.kind.name(), family.help)
     };
     let rows = fwit_export::openmetrics::METRIC_FAMILIES.map(row).concat();
     assert_docs_table_current(

@@ -1,7 +1,7 @@
 //! Files in a folder or an archive that have no results.
 
 use fwit_import::ImportError;
-use fwit_import::error::{SkippedFile, describe_skipped_files};
+use fwit_import::skipped_files::{SkippedFile, describe_skipped_files};
 
 pub fn is_unrelated(error: &anyhow::Error) -> bool {
     error.downcast_ref().is_some_and(ImportError::is_unrelated)

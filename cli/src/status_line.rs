@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Percentile};
 use fwit_quantities::units::{Micros, format_three_significant_digits};
-use fwit_view_model::number_format;
+use fwit_view_model::{latency_format, number_format};
 use fwit_view_model::run::{capacity, messages};
 
 /// The current state of a run.
@@ -68,7 +68,7 @@ impl StatusLine {
 
 impl From<&LiveSnapshot> for StatusLine {
     fn from(live: &LiveSnapshot) -> StatusLine {
-        let percentile = |p| number_format::percentile_cell(&live.view.total.cluster, p).text;
+        let percentile = |p| latency_format::percentile_cell(&live.view.total.cluster, p).text;
         StatusLine {
             phase: live.phase,
             verify: live.view.file.plan.verify,

@@ -92,18 +92,18 @@ fn render_keys(document: Memo<Document>) -> AnyView {
 /// Nothing unless the run has several faults.
 fn render_fault_menu(document: Memo<Document>, fault: RwSignal<Option<usize>>) -> AnyView {
     let faults = Memo::new(move |_| document.read().faults.clone());
-    let has_choice = Memo::new(move |_| !faults.read().0.is_empty());
+    let has_choice = Memo::new(move |_| !faults.read().names.is_empty());
     let menu = move || {
         let options = Signal::derive(move || {
             faults
                 .get()
-                .0
+                .names
                 .into_iter()
                 .enumerate()
                 .map(|(index, name)| (index.to_string(), name))
                 .collect()
         });
-        let chosen = Signal::derive(move || faults.read().1.to_string());
+        let chosen = Signal::derive(move || faults.read().shown.to_string());
         let choose = Callback::new(move |index: String| fault.set(index.parse().ok()));
         view! { <div class="filter-bar fault-menu">{select_menu("filter-fault".into(), "Fault", options, chosen, choose)}</div> }
     };

@@ -124,7 +124,7 @@ fn run_plan(
     };
     let server = VirtualTimeServer(BrokenServer::new(defect), clock.clone());
     let run = TestRun::new(plan, server, clock.clone(), "r1".into(), None, StopHandle::default());
-    run.capacity.replace(search);
+    run.set_capacity_search(search);
     let ended = clock.block_on(run.execute(|_| ())).unwrap().unwrap();
     run.to_run_file(ended, &RunMetadata::default())
 }

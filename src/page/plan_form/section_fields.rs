@@ -37,7 +37,7 @@ fn render_field_control(form: PlanFormState, field: &'static PlanField) -> AnyVi
     let hint = if field.kind == PlanFieldKind::Text { "" } else { field.description };
     match field.kind {
         PlanFieldKind::Choice(options) => view! { <SelectField field=path label options value set /> }.into_any(),
-        kind => view! { <TextField form field=path label unit=field.unit hint keyboard=input_mode(kind) value set /> }.into_any(),
+        kind => view! { <TextField form field=path label unit=field.unit_symbol() hint keyboard=input_mode(kind) value set /> }.into_any(),
     }
 }
 

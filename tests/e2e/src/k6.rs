@@ -10,7 +10,7 @@ use fwit_import::ImportedItem;
 use fwit_plan::plan::serialization;
 use fwit_run_file::format::RunFile;
 use serde_json::Value;
-use xtask::{process, tools};
+use xtask::{install, process};
 
 use crate::cluster::REDIRECTS_KEY;
 
@@ -47,7 +47,7 @@ impl K6Runner {
     /// # Errors
     /// When it is not there, and micromamba is missing or fails.
     pub fn install() -> Result<Self> {
-        Ok(Self { program: tools::find_or_install_k6()? })
+        Ok(Self { program: install::find_or_install_k6()? })
     }
 
     /// The version as k6 prints it.

@@ -3,6 +3,7 @@
 use std::io::Cursor;
 
 use fwit_engine::recorder::Recorder;
+use fwit_engine::run_windows::RunWindows;
 use fwit_import::{ImportedItem, import_file};
 use fwit_plan::protocol::OperationKind::{Read, Write};
 use fwit_quantities::sample::{RequestOutcome, RequestSample};
@@ -26,7 +27,8 @@ pub fn record(log: &Log) -> RunFile {
     let ops = Vec::from_iter(
         OPERATIONS.map(String::from).into_iter().chain(further.map(|op| format!("GET /{op}"))),
     );
-    let mut recorder = Recorder::new(ops.clone(), nodes.to_vec(), 1, us(0), (us(from), us(to)));
+    let windows = RunWindows { start: us(0), measured_from: us(from), measured_to: us(to) };
+    let mut recorder = Recorder::new(ops.clone(), nodes.to_vec(), 1, windows);
     let mut events = Vec::from_iter(log.requests.iter().flat_map(|request| {
         [(request.start_ms, true, request), (request.end_ms(), false, request)]
     }));

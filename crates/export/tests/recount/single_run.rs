@@ -39,7 +39,7 @@ pub fn check(file: &RunFile, log: &Log, filter: &Filter) {
             check_tile(tile, &tile.value, log, filter);
             continue;
         };
-        let fault = &part.run.faults[document.faults.1];
+        let fault = &part.run.faults[document.faults.shown];
         for (name, shown) in [(first, tile.before.as_ref().unwrap()), (last, &tile.value)] {
             let phase = match name.rsplit(' ').next() {
                 Some("before") => fault.before.as_ref().unwrap(),

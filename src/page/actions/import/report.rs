@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use fwit_import::error::{describe_errors, describe_skipped_files};
+use fwit_import::skipped_files::{describe_errors, describe_skipped_files};
 use fwit_view_model::comparison::compared_runs::MAX_COMPARED_RUNS;
 use fwit_view_model::page::route::Route;
 
