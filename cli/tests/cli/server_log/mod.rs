@@ -96,7 +96,7 @@ impl Case {
 
     fn run(&self, origin: &str) -> (RunFile, RunView, Vec<HashMap<String, String>>) {
         let folder = TempDir::new().unwrap();
-        let timeout = if self.behavior == Behavior::Stalls { "1s" } else { "20s" };
+        let timeout = if self.behavior == Behavior::Stalls { "3s" } else { "20s" };
         let mut line = format!(
             "run {origin}/load/${{uuid}} {} --threads {} --timeout {timeout} --set warmup=0s --insecure -o run.json --log log.csv",
             self.load, self.threads
