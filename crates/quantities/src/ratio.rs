@@ -1,13 +1,15 @@
 //! Formats relative changes: how one value compares with another.
 //!
 //! There is one notation: a signed percentage, and a factor from 2× on. Sentences have a word in
-//! place of the sign, and a factor for twice as fast or more. Fractions are compared by their difference in
-//! percentage points, not by a ratio.
+//! place of the sign, and a factor for twice as fast or more. Fractions are compared by their
+//! difference in percentage points, not by a ratio.
 
 use crate::units::{format_three_significant_digits, format_with_digit_groups};
 
 /// From this ratio on, a change is shown as a factor, not in percent.
 const MIN_FACTOR_RATIO: f64 = 1.995;
+/// From here on, a number with one decimal would be 10.0 or more, so it has none.
+const ROUNDS_TO_TEN: f64 = 9.95;
 
 /// The comparatives that describe a change in one kind of metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,11 +25,12 @@ pub enum ChangeWording {
 pub fn describe_ratio(ratio: f64, wording: ChangeWording) -> String {
     let is_much_faster =
         wording == ChangeWording::Latency && ratio > 0.0 && 1.0 / ratio >= MIN_FACTOR_RATIO;
-    let change = format_ratio_short(if is_much_faster { 1.0 / ratio } else { ratio });
-    match change.as_str() {
-        "–" => change,
-        "0 %" => "the same".into(),
-        _ => format!("{} {}", change.trim_start_matches(['+', '−']), wording.comparative(ratio)),
+    match RoundedChange::new(if is_much_faster { 1.0 / ratio } else { ratio }) {
+        RoundedChange::Undefined => "–".into(),
+        RoundedChange::Zero => "the same".into(),
+        RoundedChange::Factor(size) | RoundedChange::Percent { size, .. } => {
+            format!("{size} {}", wording.comparative(ratio))
+        }
     }
 }
 
@@ -58,11 +61,11 @@ impl ChangeWording {
 
 /// Formats a ratio as a change: `+12 %`, `−52 %`, `0 %`, `2.0×`.
 pub fn format_ratio_short(ratio: f64) -> String {
-    match ratio {
-        _ if !ratio.is_finite() || ratio < 0.0 => "–".into(),
-        9.95.. => format!("{}×", format_with_digit_groups(ratio.round() as i64)),
-        MIN_FACTOR_RATIO.. => format!("{ratio:.1}×"),
-        _ => format_percent_change(ratio),
+    match RoundedChange::new(ratio) {
+        RoundedChange::Undefined => "–".into(),
+        RoundedChange::Zero => "0 %".into(),
+        RoundedChange::Factor(size) => size,
+        RoundedChange::Percent { sign, size } => format!("{sign}{size}"),
     }
 }
 
@@ -85,14 +88,39 @@ pub fn format_percentage_points(difference: f64) -> String {
     }
 }
 
-fn format_percent_change(ratio: f64) -> String {
-    let percent = (ratio - 1.0) * 100.0;
-    let digits = percent_decimals(ratio, percent);
-    let size = format!("{:.digits$}", percent.abs());
-    if is_formatted_zero(&size) {
-        return "0 %".into();
+/// A ratio at the precision with which it is shown.
+enum RoundedChange {
+    /// The ratio is negative or not finite.
+    Undefined,
+    /// Too small for the digits that are shown.
+    Zero,
+    /// `size` has no sign: `12 %`.
+    Percent { sign: char, size: String },
+    /// Such as `2.0×`.
+    Factor(String),
+}
+
+impl RoundedChange {
+    fn new(ratio: f64) -> Self {
+        match ratio {
+            _ if !ratio.is_finite() || ratio < 0.0 => Self::Undefined,
+            ROUNDS_TO_TEN.. => {
+                Self::Factor(format!("{}×", format_with_digit_groups(ratio.round() as i64)))
+            }
+            MIN_FACTOR_RATIO.. => Self::Factor(format!("{ratio:.1}×")),
+            _ => Self::in_percent(ratio),
+        }
     }
-    format!("{}{size} %", if percent < 0.0 { "−" } else { "+" })
+
+    fn in_percent(ratio: f64) -> Self {
+        let percent = (ratio - 1.0) * 100.0;
+        let digits = percent_decimals(ratio, percent);
+        let number = format!("{:.digits$}", percent.abs());
+        if is_formatted_zero(&number) {
+            return Self::Zero;
+        }
+        Self::Percent { sign: if percent < 0.0 { '−' } else { '+' }, size: format!("{number} %") }
+    }
 }
 
 /// Changes below 10 % have one decimal. So do changes near −100 %, and the nearest have as many as
@@ -100,13 +128,14 @@ fn format_percent_change(ratio: f64) -> String {
 fn percent_decimals(ratio: f64, percent: f64) -> usize {
     if ratio > 0.0 && ratio < 0.001 {
         -ratio.log10().floor() as usize - 2
-    } else if percent.abs() < 9.95 || (ratio > 0.0 && ratio < 0.02) {
+    } else if percent.abs() < ROUNDS_TO_TEN || (ratio > 0.0 && ratio < 0.02) {
         1
     } else {
         0
     }
 }
 
+/// Reads the digits, so that the result can't disagree with the formatter's rounding.
 fn is_formatted_zero(number: &str) -> bool {
     number.bytes().all(|b| matches!(b, b'0' | b'.'))
 }
