@@ -1,6 +1,6 @@
-//! A sample as sorted buckets with counts, and the percentile rule that fwit uses everywhere.
+//! A sample as sorted buckets with counts.
 //!
-//! The rule is HdrHistogram's: the p-quantile is the smallest recorded value such that at least
+//! As in HdrHistogram, the p-quantile is the smallest recorded value such that at least
 //! `ceil(p * n)` samples are at or below it, and a value is reported as the highest value of its
 //! bucket. p = 0 reports the lowest value of the first bucket. Every table, file and chart of
 //! single runs uses this rule. Comparisons of periods use [`median_unbiased_quantile`].
@@ -9,7 +9,14 @@
 //! low + width)`, and its samples are assumed to be spread evenly over it. If they were all at one
 //! point, a clock's rounding would look like many latency groups.
 
-use super::error::{StatsError, require_in_range};
+mod interpolation;
+mod visibility;
+
+pub(crate) use interpolation::{SampleCell, median_unbiased_quantile, median_unbiased_rank};
+pub use visibility::{PercentileVisibility, percentile_visibility};
+
+use crate::descriptive::sorted_copy;
+use crate::error::{StatsError, require_enough_finite_values, require_in_range};
 
 /// One bucket of equal values.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -56,10 +63,10 @@ impl BucketedSample {
     /// # Errors
     /// A value that is not finite; a negative or non-finite tick.
     pub fn from_values(values: &[f64], clock_resolution: f64) -> Result<Self, StatsError> {
-        super::error::require_enough_finite_values("a sample", values, 0)?;
+        require_enough_finite_values("a sample", values, 0)?;
         require_in_range("the clock's tick", clock_resolution, 0.0, f64::MAX)?;
         let mut out = Self::default();
-        for v in super::error::sorted_copy(values) {
+        for v in sorted_copy(values) {
             match out.buckets.last_mut() {
                 Some(last) if v - last.reported < clock_resolution * 0.5 || v == last.reported => {
                     last.count += 1;
@@ -151,7 +158,7 @@ impl BucketedSample {
     /// The interpolated p-quantile, for comparisons: see [`median_unbiased_quantile`].
     pub fn interpolated_quantile(&self, p: f64) -> Option<f64> {
         median_unbiased_quantile(
-            self.buckets.iter().map(|b| (b.low, b.width, b.count)),
+            self.buckets.iter().map(|b| SampleCell { low: b.low, width: b.width, count: b.count }),
             self.total,
             p,
         )
@@ -191,94 +198,12 @@ impl BucketedSample {
     }
 }
 
-/// The p-quantile of `total` samples in ascending cells (low, width, count) by Hyndman and Fan's
-/// eighth rule (The American Statistician 50, 1996): rank (n + 1/3) p + 1/3, linear between the two
-/// nearest samples. A cell's samples are spread evenly over it. For any n, the result is about as
-/// often too high as too low. With the rank `ceil(p n)`, p99 of 300 samples would tend to be lower
-/// than p99 of 399. `None` when empty or `p` is not in [0, 1].
-pub(crate) fn median_unbiased_quantile(
-    cells: impl Iterator<Item = (f64, f64, u64)>,
-    total: u64,
-    p: f64,
-) -> Option<f64> {
-    if total == 0 || !(0.0..=1.0).contains(&p) {
-        return None;
-    }
-    let rank = ((total as f64 + 1.0 / 3.0) * p + 1.0 / 3.0).clamp(1.0, total as f64);
-    let below = rank.floor();
-    let above = rank.ceil();
-    let mut cumulative = 0.0;
-    let mut low = None;
-    for (start, width, count) in cells {
-        let count = count as f64;
-        let order_statistic = |k: f64| start + width * (k - cumulative - 0.5) / count;
-        if low.is_none() && cumulative + count >= below {
-            low = Some(order_statistic(below));
-        }
-        if let Some(low) = low.filter(|_| cumulative + count >= above) {
-            return Some(low + (rank - below) * (order_statistic(above) - low));
-        }
-        cumulative += count;
-    }
-    None
-}
-
-/// How a percentile is shown, depending on the sample's size.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum PercentileVisibility {
-    /// At least ten samples are above it: shown normally.
-    Full,
-    /// Between three and ten: shown in grey, with its sample size.
-    Greyed,
-    /// Fewer than three: not shown.
-    Hidden,
-}
-
-/// How the p-quantile of `n` samples may be shown: full from `n >= 10 / (1 - p)`, hidden below `3 /
-/// (1 - p)`, greyed between. p = 1 (the maximum) is full for any sample; a `p` outside [0, 1] is
-/// hidden.
-pub fn percentile_visibility(p: f64, n: u64) -> PercentileVisibility {
-    if !(0.0..=1.0).contains(&p) || n == 0 {
-        return PercentileVisibility::Hidden;
-    }
-    if p == 1.0 {
-        return PercentileVisibility::Full;
-    }
-    // `1.0 - 0.999` is not exactly 0.001. The factor corrects this, so that 10,000 samples are
-    // enough for p99.9.
-    let beyond = n as f64 * (1.0 - p) * (1.0 + 1e-9);
-    if beyond >= 10.0 {
-        PercentileVisibility::Full
-    } else if beyond >= 3.0 {
-        PercentileVisibility::Greyed
-    } else {
-        PercentileVisibility::Hidden
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use hdrhistogram::Histogram;
     use proptest::prelude::*;
 
     use super::*;
-
-    #[test]
-    fn percentile_visibility_changes_at_its_thresholds() {
-        assert_eq!(percentile_visibility(0.99, 1000), PercentileVisibility::Full);
-        assert_eq!(percentile_visibility(0.99, 999), PercentileVisibility::Greyed);
-        assert_eq!(percentile_visibility(0.99, 300), PercentileVisibility::Greyed);
-        assert_eq!(percentile_visibility(0.99, 299), PercentileVisibility::Hidden);
-        assert_eq!(
-            (percentile_visibility(0.999, 10_000), percentile_visibility(0.999, 9_999)),
-            (PercentileVisibility::Full, PercentileVisibility::Greyed)
-        );
-        assert_eq!(
-            (percentile_visibility(1.0, 1), percentile_visibility(1.0, 0)),
-            (PercentileVisibility::Full, PercentileVisibility::Hidden)
-        );
-        assert_eq!(percentile_visibility(f64::NAN, 1000), PercentileVisibility::Hidden);
-    }
 
     #[test]
     fn rounded_values_become_buckets_of_a_tick() {

@@ -5,6 +5,10 @@
 //! requests is fitted as a logistic function of the rate's logarithm. Latencies within a step are
 //! not independent, so the confidence interval comes from a jackknife over steps.
 
+mod lateness_curve;
+
+use self::lateness_curve::LatenessCurve;
+
 /// Factor by which the rate grows until one is too high. It is less than 2, so that a cluster that
 /// rejects the excess still serves more than half of the requests.
 const RAMP_UP_FACTOR: f64 = 1.7;
@@ -15,20 +19,14 @@ const RAMP_DOWN_FACTOR: f64 = 3.0;
 const BRACKET_TOLERANCE: f64 = 0.04;
 /// Distance of the two alternating rates from the estimate, in logits of the fitted curve.
 const PROBE_OFFSET_LOGITS: f64 = 0.9;
-/// Higher fractions are capped at this one, because the degree of an overload says nothing about
-/// the capacity.
-const MAX_LATE_FRACTION: f64 = 0.3;
-/// Candidate slopes of the fitted curve, in logits per log rate.
-const CANDIDATE_SLOPES: [f64; 7] = [6.0, 12.0, 25.0, 50.0, 100.0, 200.0, 400.0];
+/// The limits of that distance, as log ratios.
+const MIN_PROBE_OFFSET: f64 = 0.003;
+const MAX_PROBE_OFFSET: f64 = 0.1;
 /// Only steps within this log ratio of the estimate affect the width of the confidence interval.
 const JACKKNIFE_WINDOW: f64 = 0.25;
 /// Half-width of the confidence interval in standard errors. It is more than the usual 2.0, because
 /// the slope is estimated from few steps. Determined by simulating queues of known capacity.
 const CRITICAL_VALUE: f64 = 3.0;
-/// Steps of the bisection for the capacity. Each halves the error.
-const BISECTION_STEPS: u32 = 30;
-/// A steeper curve is preferred only if its deviance is below this fraction of the best so far.
-const REQUIRED_DEVIANCE_RATIO: f64 = 0.999;
 
 /// The result of one step of load at a constant rate.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -49,36 +47,13 @@ pub struct CapacityInterval {
     pub high: f64,
 }
 
-/// The fraction of late requests as a logistic function of the rate's logarithm.
-#[derive(Clone, Copy)]
-struct LatenessCurve {
-    /// The logit of the allowed fraction.
-    allowed_logit: f64,
-    /// The logarithm of the rate at which the curve has the allowed fraction.
-    log_capacity: f64,
-    /// In logits per log rate.
-    slope: f64,
-}
-
-impl LatenessCurve {
-    fn late_fraction(self, rate: f64) -> f64 {
-        let logit = self.allowed_logit + self.slope * (libm::log(rate) - self.log_capacity);
-        1.0 / (1.0 + libm::exp(-logit.clamp(-30.0, 30.0)))
-    }
-
-    /// How many more requests of the step were late than the curve predicts.
-    fn surplus(self, step: &RateStepResult) -> f64 {
-        let fitted = self.late_fraction(step.rate).min(MAX_LATE_FRACTION);
-        step.requests * (step.late_fraction.min(MAX_LATE_FRACTION) - fitted)
-    }
-
-    /// Half the binomial deviance of the step from the curve.
-    fn deviance(self, step: &RateStepResult) -> f64 {
-        let fitted = self.late_fraction(step.rate).clamp(1e-6, MAX_LATE_FRACTION);
-        let observed = step.late_fraction.min(MAX_LATE_FRACTION);
-        let term = |a: f64, b: f64| if a > 0.0 { a * libm::log(a / b) } else { 0.0 };
-        step.requests * (term(observed, fitted) + term(1.0 - observed, 1.0 - fitted))
-    }
+/// The tried rates that are nearest to the capacity.
+struct RateBracket {
+    /// The highest rate below `failed` that passed. Higher ones don't count, because a short step
+    /// can pass at a rate that fails in a longer one.
+    passed: Option<f64>,
+    /// The lowest rate that failed.
+    failed: Option<f64>,
 }
 
 /// Chooses the rates of a capacity search within two bounds, and estimates the capacity from the
@@ -139,17 +114,13 @@ impl CapacityEstimator {
         step.late_fraction <= self.allowed_late_fraction
     }
 
-    /// The lowest rate that failed, and before it the highest lower one that passed. A short step
-    /// can pass at a rate that fails in a longer one.
-    fn passing_and_failing_rates(&self) -> (Option<f64>, Option<f64>) {
+    fn bracket(&self) -> RateBracket {
         let rates = |passed| {
             self.steps.iter().filter(move |s| self.is_within_limit(s) == passed).map(|s| s.rate)
         };
         let failed = rates(false).reduce(f64::min);
-        (
-            rates(true).filter(|rate| failed.is_none_or(|failed| *rate < failed)).reduce(f64::max),
-            failed,
-        )
+        let below_failure = rates(true).filter(|rate| failed.is_none_or(|failed| *rate < failed));
+        RateBracket { passed: below_failure.reduce(f64::max), failed }
     }
 
     /// Whether the rates still change by large factors, so that short steps are enough.
@@ -166,7 +137,8 @@ impl CapacityEstimator {
             return Some(rate);
         }
         let tried = |rate: f64| self.steps.iter().filter(|s| s.rate == rate).count();
-        match self.passing_and_failing_rates() {
+        let RateBracket { passed, failed } = self.bracket();
+        match (passed, failed) {
             (None, None) => Some(self.first_rate),
             (Some(passed), None) if passed >= self.max_rate => {
                 (tried(self.max_rate) < 2).then_some(self.max_rate)
@@ -181,7 +153,8 @@ impl CapacityEstimator {
             }
             _ => {
                 let LatenessCurve { log_capacity: best, slope, .. } = self.fit_curve(None);
-                let offset = (PROBE_OFFSET_LOGITS / slope).clamp(0.003, 0.1);
+                let offset =
+                    (PROBE_OFFSET_LOGITS / slope).clamp(MIN_PROBE_OFFSET, MAX_PROBE_OFFSET);
                 let offset = if self.steps.len().is_multiple_of(2) { offset } else { -offset };
                 Some(libm::exp(best + offset).clamp(self.min_rate, self.max_rate))
             }
@@ -192,7 +165,9 @@ impl CapacityEstimator {
     /// `undetectable_overload` is the fraction of overload that is too small to be noticed within a
     /// step.
     pub fn estimate(&self, undetectable_overload: f64) -> Option<CapacityInterval> {
-        let (Some(passed), Some(failed)) = self.passing_and_failing_rates() else { return None };
+        let RateBracket { passed: Some(passed), failed: Some(failed) } = self.bracket() else {
+            return None;
+        };
         let best = self.fit_curve(None).log_capacity;
         let half_width = CRITICAL_VALUE * self.jackknife_standard_error(best);
         let [mut low, mut high] = [best - half_width, best + half_width].map(libm::exp);
@@ -231,34 +206,8 @@ impl CapacityEstimator {
         if let Some(index) = excluded_step {
             steps.remove(index);
         }
-        let allowed = self.allowed_late_fraction;
-        let allowed_logit = libm::log(allowed / (1.0 - allowed));
-
-        let mut best =
-            LatenessCurve { allowed_logit, log_capacity: 0.0, slope: CANDIDATE_SLOPES[0] };
-        let mut least_deviance = f64::INFINITY;
-        for slope in CANDIDATE_SLOPES {
-            let curve = self.shift_to_match(LatenessCurve { slope, ..best }, &steps);
-            let deviance: f64 = steps.iter().map(|step| curve.deviance(step)).sum();
-            if deviance < least_deviance * REQUIRED_DEVIANCE_RATIO {
-                least_deviance = deviance;
-                best = curve;
-            }
-        }
-        best
-    }
-
-    /// Sets the curve's capacity so that it predicts as many late requests as the steps had.
-    fn shift_to_match(&self, curve: LatenessCurve, steps: &[RateStepResult]) -> LatenessCurve {
-        let mut low = libm::log(self.min_rate / RAMP_DOWN_FACTOR);
-        let mut high = libm::log(self.max_rate * RAMP_UP_FACTOR);
-        for _ in 0..BISECTION_STEPS {
-            let middle = f64::midpoint(low, high);
-            let shifted = LatenessCurve { log_capacity: middle, ..curve };
-            let surplus: f64 = steps.iter().map(|step| shifted.surplus(step)).sum();
-            if surplus > 0.0 { high = middle } else { low = middle }
-        }
-        LatenessCurve { log_capacity: f64::midpoint(low, high), ..curve }
+        let possible_rates = self.min_rate / RAMP_DOWN_FACTOR..=self.max_rate * RAMP_UP_FACTOR;
+        LatenessCurve::fit(&steps, self.allowed_late_fraction, &possible_rates)
     }
 }
 

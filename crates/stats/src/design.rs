@@ -1,11 +1,15 @@
-//! The order of an experiment's variants, and the pairs of periods for its A-A control.
+//! The order of an experiment's variants.
 //!
 //! Orders are random but balanced. Every pair has both variants, and each variant comes first
 //! equally often, so that a trend or a periodic disturbance of the machine does not look like a
 //! difference. Source: randomized multiple interleaved trials, Abedi and Brecht, ICPE 2017;
 //! balanced squares, Williams, Aust. J. Sci. Res. A 2, 1949.
 
-use super::random::RandomStream;
+mod aa_control;
+
+pub use aa_control::aa_control_pairs;
+
+use crate::random::RandomStream;
 
 /// The order of the two periods of a pair.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -83,16 +87,6 @@ pub fn draw_variant_order_for_pair(
     order
 }
 
-/// The A-A control: pairs of consecutive periods of one variant, in time order. The earlier period
-/// is alternately the first and the second of its pair, so a steady trend cancels out. With both
-/// variants, `n` pairs give `n` control pairs in total (for even n), so the control has the same
-/// power as the experiment. The same analysis must find no difference there.
-pub fn aa_control_pairs(periods: usize) -> Vec<(usize, usize)> {
-    (0..periods / 2)
-        .map(|i| if i % 2 == 0 { (2 * i, 2 * i + 1) } else { (2 * i + 1, 2 * i) })
-        .collect()
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
@@ -124,14 +118,6 @@ mod tests {
             .filter(|s| ab(3, *s) == (draw_variant_order_for_pair(2, 3, 2, *s) == [0, 1]))
             .count();
         assert!([heads, same, again].iter().all(|n| (430..570).contains(n)), "{heads} {same}");
-    }
-
-    #[test]
-    fn control_cancels_a_trend() {
-        let trend = |i: usize| 10.0 + i as f64;
-        let sum: f64 = aa_control_pairs(8).iter().map(|&(a, b)| trend(b) - trend(a)).sum();
-        assert_eq!(sum, 0.0);
-        assert_eq!((aa_control_pairs(5).len(), aa_control_pairs(1).len()), (2, 0));
     }
 
     proptest! {

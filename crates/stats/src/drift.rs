@@ -1,7 +1,8 @@
 //! Tests whether a series drifts: the Mann-Kendall test, and Theil and Sen's slope.
 
-use super::distributions::normal_cdf;
-use super::error::{StatsError, median_of_sorted, require_enough_finite_values};
+use crate::descriptive::{median_of_sorted, sorted_copy};
+use crate::distributions::normal_cdf;
+use crate::error::{StatsError, require_enough_finite_values};
 
 /// A trend test with its slope.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -44,7 +45,7 @@ pub fn mann_kendall_test(x: &[f64]) -> Result<MannKendallTrend, StatsError> {
         }
     }
     slopes.sort_unstable_by(f64::total_cmp);
-    let sorted = super::error::sorted_copy(x);
+    let sorted = sorted_copy(x);
     let term = |t: f64| t * (t - 1.0) * (2.0 * t + 5.0);
     let ties: f64 = sorted.chunk_by(|a, b| a == b).map(|c| term(c.len() as f64)).sum();
     let variance = (term(n as f64) - ties) / 18.0;
@@ -89,12 +90,12 @@ mod tests {
     }
 
     proptest! {
-            #[test]
-            fn reversing_the_series_flips_the_sign(x in prop::collection::vec(-100.0_f64..100.0, 4..40)) {
-                let back: Vec<f64> = x.iter().rev().copied().collect();
-    let a = mann_kendall_test(&x).unwrap();
-    let b = mann_kendall_test(&back).unwrap();
-                prop_assert!(a.s == -b.s && (a.slope + b.slope).abs() < 1e-9 && (a.z + b.z).abs() < 1e-12);
-            }
+        #[test]
+        fn reversing_the_series_flips_the_sign(x in prop::collection::vec(-100.0_f64..100.0, 4..40)) {
+            let back: Vec<f64> = x.iter().rev().copied().collect();
+            let a = mann_kendall_test(&x).unwrap();
+            let b = mann_kendall_test(&back).unwrap();
+            prop_assert!(a.s == -b.s && (a.slope + b.slope).abs() < 1e-9 && (a.z + b.z).abs() < 1e-12);
         }
+    }
 }

@@ -1,4 +1,4 @@
-//! The error type of this crate, input validation, and a few basic helpers for samples.
+//! Rejects input that a statistic can't use.
 
 /// The input of a statistic is insufficient or invalid. The message names the method, the position
 /// and the requirement.
@@ -92,28 +92,4 @@ pub fn require_in_range(
     } else {
         Err(StatsError::OutOfRange { subject, value, low, high })
     }
-}
-
-/// The values in ascending order.
-pub fn sorted_copy(values: &[f64]) -> Vec<f64> {
-    let mut v = values.to_vec();
-    v.sort_unstable_by(f64::total_cmp);
-    v
-}
-
-/// Middle value of sorted values (mean of the two middle ones), NaN when empty.
-pub fn median_of_sorted(v: &[f64]) -> f64 {
-    match v.len() {
-        0 => f64::NAN,
-        n if n % 2 == 1 => v[n / 2],
-        n => f64::midpoint(v[n / 2 - 1], v[n / 2]),
-    }
-}
-
-/// Mean and variance (divided by n - 1) in one pass over the deviations; `(NaN, NaN)` when empty.
-pub fn mean_and_variance(v: &[f64]) -> (f64, f64) {
-    let n = v.len() as f64;
-    let mean = v.iter().sum::<f64>() / n;
-    let squares: f64 = v.iter().map(|x| (x - mean) * (x - mean)).sum();
-    (mean, squares / (n - 1.0))
 }

@@ -85,7 +85,7 @@ impl ErrorAggregator {
     /// The groups, most frequent first.
     pub fn groups_by_frequency(&self) -> Vec<(&ErrorGroupKey, &ErrorGroupTally)> {
         let mut list: Vec<_> = self.groups.iter().collect();
-        list.sort_by(|a, b| b.1.count.cmp(&a.1.count).then(a.0.cmp(b.0)));
+        list.sort_by(|(key_a, a), (key_b, b)| b.count.cmp(&a.count).then(key_a.cmp(key_b)));
         list
     }
 }

@@ -10,6 +10,8 @@
 //!
 //! Published reference values for the tests are in tests/fixtures/vectors.json.
 
+pub mod correlation;
+pub mod descriptive;
 pub mod distributions;
 pub mod error;
 pub mod error_groups;

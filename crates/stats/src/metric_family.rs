@@ -9,20 +9,15 @@
 //! If pairs were added after an interim analysis, or the experiment stopped as soon as it was
 //! decided, the e-process replaces both p-values: see [`super::e_process`].
 
-use super::e_process;
-use super::error::StatsError;
-use super::paired::LogRatioInterval;
-use super::power::{PLANNED_EFFECT_IN_MARGINS, RequiredPairs, pairs_needed};
-use super::randomization::{PairedComparison, RandomizationTest};
+mod advice;
 
-/// The number of additional pairs needed to show a true difference of a given size.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub struct SampleSizeAdvice {
-    /// The difference as a ratio, minus 1. Always above 0.
-    pub effect: f64,
-    /// Pairs needed in addition to the existing ones.
-    pub additional: RequiredPairs,
-}
+pub use advice::SampleSizeAdvice;
+
+use self::advice::advise_sample_size;
+use crate::e_process;
+use crate::error::StatsError;
+use crate::paired::LogRatioInterval;
+use crate::randomization::{PairedComparison, RandomizationTest};
 
 /// The results of one metric's tests.
 #[derive(Debug, Clone, PartialEq)]
@@ -75,12 +70,12 @@ pub fn log_e_threshold(metrics: usize, comparisons: usize) -> f64 {
     libm::log((metrics * comparisons).max(1) as f64 / SIGNIFICANCE_LEVEL)
 }
 
-/// Tests all metrics of one comparison. Each has its margin as a log ratio. A difference is reported only if its
-/// p is at most 0.05. This p is corrected for the other metrics by testing them with the same
-/// random orders, and multiplied by the number of comparisons. If only e-values are used (see
-/// [`InferenceDesign::is_sequential`]), the e-value has to be large enough instead. Without a
-/// correction, about every fifth experiment with five metrics would report a difference where there
-/// is none.
+/// Tests all metrics of one comparison. Each has its margin as a log ratio. A difference is
+/// reported only if its p is significant. This p is corrected for the other metrics by testing them
+/// with the same random orders, and multiplied by the number of comparisons. If only e-values are
+/// used (see [`InferenceDesign::is_sequential`]), the e-value has to be large enough instead.
+/// Without a correction, about every fifth experiment with five metrics would report a difference
+/// where there is none.
 pub fn evaluate_metric_family(
     test: &RandomizationTest,
     family: &[(f64, &PairedComparison)],
@@ -154,37 +149,6 @@ fn decide_by_e_values(
         is_equivalent: e_process::max_log_e_value(&equivalence_path) >= threshold,
         interval: e_process::anytime_valid_interval(log_ratios, margin, SIGNIFICANCE_LEVEL)?,
     })
-}
-
-/// Advice to add more pairs than this is not shown.
-const MAX_ADVISED_PAIRS: u64 = 50;
-
-/// The additional pairs needed to show a difference of 1.5 margins, or the observed difference if
-/// that is larger. If there are enough pairs for this already, the advice is for 1 margin, then for
-/// half a margin. `None` if more than [`MAX_ADVISED_PAIRS`] pairs are needed.
-fn advise_sample_size(
-    log_margin: f64,
-    comparison: &PairedComparison,
-    tests: usize,
-    min_pairs: u64,
-) -> Option<SampleSizeAdvice> {
-    let existing_pairs = comparison.log_ratios.len() as u64;
-    let plan_for = |margins: f64| {
-        let effect = (margins * log_margin).max(comparison.estimate.abs());
-        let needed = pairs_needed(
-            comparison.sd,
-            comparison.degrees_of_freedom,
-            effect,
-            SIGNIFICANCE_LEVEL / tests as f64,
-            min_pairs,
-        )
-        .ok()?;
-        let pairs = needed.pairs.checked_sub(existing_pairs).filter(|more| *more > 0)?;
-        let more = RequiredPairs { pairs, upper_bound: needed.upper_bound - existing_pairs };
-        Some(SampleSizeAdvice { effect: libm::expm1(effect), additional: more })
-    };
-    let advice = [PLANNED_EFFECT_IN_MARGINS, 1.0, 0.5].into_iter().find_map(plan_for);
-    advice.filter(|advice| advice.additional.pairs <= MAX_ADVISED_PAIRS)
 }
 
 #[cfg(test)]

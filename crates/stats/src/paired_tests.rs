@@ -1,16 +1,18 @@
-//! Tests of `paired`.
+//! Tests of `paired`, and of the one-sample methods on its log ratios.
 
 use proptest::prelude::*;
 
+use super::hodges_lehmann::walsh_averages;
 use super::*;
-use crate::error::mean_and_variance;
+use crate::descriptive::sample_variance;
+use crate::random::RandomStream;
 use crate::reference_values::{as_f64, as_f64_list, assert_close, load_reference_values};
 
 #[test]
 fn matches_reference_values() {
     let v = &load_reference_values()["paired calc"];
     let d = as_f64_list(&v["log_ratios"]);
-    let sd = mean_and_variance(&d).1.sqrt();
+    let sd = sample_variance(&d).sqrt();
     assert_close(
         &[hodges_lehmann_estimate(&d).unwrap(), sd],
         &[as_f64(&v["HL"]), as_f64(&v["sd"])],

@@ -5,8 +5,8 @@
 //! The planned difference is larger than the margin. If it were equal to the margin, no number of
 //! pairs could reliably show that the difference is larger than the margin.
 
-use super::distributions::{chi2_upper_tail, normal_quantile};
-use super::error::{StatsError, require_in_range};
+use crate::distributions::{chi2_quantile, normal_quantile};
+use crate::error::{StatsError, require_in_range};
 
 /// The effect size that the number of pairs is planned for, as a multiple of the margin.
 pub const PLANNED_EFFECT_IN_MARGINS: f64 = 1.5;
@@ -57,27 +57,12 @@ pub fn pairs_needed(
     Ok(RequiredPairs { pairs: pairs_for(sd), upper_bound: pairs_for(upper) })
 }
 
-/// The `p`-quantile of the chi-squared distribution.
-fn chi2_quantile(p: f64, df: f64) -> f64 {
-    let mut low = 0.0;
-    let mut high = 10.0 * df + 10.0;
-    for _ in 0..100 {
-        let middle = f64::midpoint(low, high);
-        if 1.0 - chi2_upper_tail(middle, df) < p { low = middle } else { high = middle }
-    }
-    f64::midpoint(low, high)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn matches_reference_values() {
-        // scipy.stats.chi2.ppf(0.2, [1, 8, 18])
-        for (df, quantile) in [(1.0, 0.064_184_8), (8.0, 4.593_574), (18.0, 12.856_953)] {
-            assert!((chi2_quantile(0.2, df) - quantile).abs() < 1e-5, "{df}");
-        }
         // (1.959964 + 0.841621)^2 (0.05 / 0.07)^2 + 1.92 = 5.92; at 0.01: 7.05 + 3.32 = 9.28.
         let needed = |level| pairs_needed(0.05, 8, 0.07, level, 6).unwrap();
         assert_eq!((needed(0.05).pairs, needed(0.01).pairs), (6, 10));

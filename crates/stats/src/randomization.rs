@@ -26,22 +26,30 @@
 //! Ann. Math. Statist. 35, 1964, for the limit; Westfall and Young, *Resampling-Based Multiple
 //! Testing*, 1993, algorithm 2.8, for several metrics.
 
-use super::design::PairOrder;
-use super::error::{
-    StatsError, mean_and_variance, median_of_sorted, require_enough_finite_values, sorted_copy,
-};
-use super::paired::LogRatioInterval;
-use super::random::RandomStream;
+mod bisection;
+mod max_t;
+mod weights;
+mod winsorizing;
+
+use std::ops::RangeInclusive;
+
+pub use weights::{MAX_PAIRS_FOR_EXACT_TEST, RANDOM_ORDER_COUNT};
+
+use self::bisection::{bisect_boundary, bisect_consistently_with_zero};
+use self::weights::{order_weights, other_orders, sign_flip_weights};
+use self::winsorizing::{winsorize, winsorize_around_median};
+use crate::descriptive::sample_variance;
+use crate::design::PairOrder;
+use crate::error::{StatsError, require_enough_finite_values};
+use crate::paired::LogRatioInterval;
 
 /// The minimum number of pairs for testing with orders instead of sign flips.
 pub const MIN_PAIRS_FOR_ORDER_PERMUTATION: usize = 8;
-/// The maximum number of pairs for which all orders are tried.
-pub const MAX_PAIRS_FOR_EXACT_TEST: usize = 13;
-/// The number of random orders for more pairs than that.
-pub const RANDOM_ORDER_COUNT: usize = 9_999;
 /// The minimum number of pairs in each order. With fewer, a drift can't be distinguished from a
 /// difference.
 pub const MIN_PAIRS_PER_ORDER: usize = 2;
+/// With fewer pairs, drift can't be separated from their spread.
+const MIN_PAIRS_FOR_DETRENDING: usize = 4;
 
 /// The smallest possible two-sided p for this number of pairs, `pairs_with_a_first` of which ran A
 /// first. Assumes that all orders are tried, even if the test uses random ones.
@@ -56,19 +64,10 @@ pub fn smallest_attainable_p(pairs: usize, pairs_with_a_first: usize) -> f64 {
     (0..pairs_with_a_first).fold(2.0, |p, i| p * (i + 1) as f64 / (pairs - i) as f64)
 }
 
-/// Values are winsorized at this many standard deviations (estimated from the median absolute
-/// deviation) from the median. For normal values, the estimate is 95 % as efficient as the mean
-/// (Huber).
-const HUBER_K: f64 = 1.345;
-/// The standard deviation of normal values, divided by their median absolute deviation.
-const MAD_TO_SD: f64 = 1.4826;
-/// Steps of the bisection for the estimate and the interval bounds. Each halves the error.
-const BISECTION_STEPS: u32 = 30;
-
 /// Degrees of freedom of [`PairedComparison::sd`] for this number of pairs. The deviations are from
 /// the mean of each order, or from the common mean if there are fewer than four pairs.
 pub fn degrees_of_freedom(pairs: usize) -> usize {
-    pairs.saturating_sub(if pairs < 4 { 1 } else { 2 })
+    pairs.saturating_sub(if pairs < MIN_PAIRS_FOR_DETRENDING { 1 } else { 2 })
 }
 
 /// The statistics of one metric's pairs, for the table and the verdict.
@@ -113,6 +112,12 @@ struct WinsorizedMetric {
     values: Vec<f64>,
     /// Square root of the sum of squares of the values. It is the same for all orders.
     scale: f64,
+}
+
+/// The fractions of orders whose statistic is at least, and at most, that of the actual order.
+struct OneSidedPValues {
+    above: f64,
+    below: f64,
 }
 
 impl RandomizationTest {
@@ -161,8 +166,7 @@ impl RandomizationTest {
             return WinsorizedMetric { values, scale };
         }
         let mut values: Vec<f64> = shifted.zip(&self.orders).map(|(d, o)| d * o).collect();
-        let center = median_of_sorted(&sorted_copy(&values));
-        winsorize(&mut values, center);
+        winsorize_around_median(&mut values);
         let mean = values.iter().sum::<f64>() / values.len().max(1) as f64;
         let scale = values.iter().map(|v| (v - mean) * (v - mean)).sum::<f64>().sqrt();
         WinsorizedMetric { values, scale }
@@ -188,15 +192,15 @@ impl RandomizationTest {
     pub fn compare_variants(&self, log_ratios: Vec<f64>) -> Result<PairedComparison, StatsError> {
         self.validate_log_ratios(&log_ratios)?;
         let estimate = self.point_estimate(&log_ratios);
-        let [above, below] = self.one_sided_p_values(&log_ratios, 0.0);
-        let (sd, df) = self.detrended_sd(&log_ratios, estimate);
+        let OneSidedPValues { above, below } = self.one_sided_p_values(&log_ratios, 0.0);
+        let sd = self.detrended_sd(&log_ratios, estimate);
         Ok(PairedComparison {
             estimate,
             ci95: self.confidence_interval(&log_ratios, estimate, 0.95),
             ci90: self.confidence_interval(&log_ratios, estimate, 0.90),
             p: (2.0 * above.min(below)).min(1.0),
             sd,
-            degrees_of_freedom: df,
+            degrees_of_freedom: degrees_of_freedom(log_ratios.len()),
             log_ratios,
         })
     }
@@ -204,15 +208,14 @@ impl RandomizationTest {
     /// The difference at which the statistic of the actual order is 0.
     fn point_estimate(&self, log_ratios: &[f64]) -> f64 {
         let Some(row) = self.weight_rows.first() else { return 0.0 };
-        let (low, high) = min_max(log_ratios);
+        let (low, high) = value_range(log_ratios).into_inner();
         let above =
             |shift: f64| weighted_sum(row, &self.winsorized_metric(log_ratios, shift)) > 0.0;
         bisect_boundary(low, high, above)
     }
 
-    /// The fractions of orders whose statistic is at least, and at most, that of the actual order,
-    /// if the true difference is `shift`.
-    fn one_sided_p_values(&self, log_ratios: &[f64], shift: f64) -> [f64; 2] {
+    /// The p-values if the true difference is `shift`.
+    fn one_sided_p_values(&self, log_ratios: &[f64], shift: f64) -> OneSidedPValues {
         let prepared = self.winsorized_metric(log_ratios, shift);
         let mut statistics = self.weight_rows.iter().map(|row| weighted_sum(row, &prepared));
         let observed = statistics.next().unwrap_or_default();
@@ -223,7 +226,8 @@ impl RandomizationTest {
             above += u32::from(other >= observed - tolerance);
             below += u32::from(other <= observed + tolerance);
         }
-        [above, below].map(|count| f64::from(count) / self.weight_rows.len().max(1) as f64)
+        let share = |count: u32| f64::from(count) / self.weight_rows.len().max(1) as f64;
+        OneSidedPValues { above: share(above), below: share(below) }
     }
 
     /// All true differences that the test does not reject. `None` if there are too few orders to
@@ -235,16 +239,12 @@ impl RandomizationTest {
         level: f64,
     ) -> Option<LogRatioInterval> {
         let tail_level = (1.0 - level) / 2.0 + 1e-9;
-        let (low, high) = min_max(log_ratios);
+        let (low, high) = value_range(log_ratios).into_inner();
         let far = 2.0 * (high - low) + 1e-9;
-        let is_too_low = |shift: f64| {
-            let [above, _] = self.one_sided_p_values(log_ratios, shift);
-            above <= tail_level
-        };
-        let is_too_high = |shift: f64| {
-            let [_, below] = self.one_sided_p_values(log_ratios, shift);
-            below <= tail_level
-        };
+        let is_too_low =
+            |shift: f64| self.one_sided_p_values(log_ratios, shift).above <= tail_level;
+        let is_too_high =
+            |shift: f64| self.one_sided_p_values(log_ratios, shift).below <= tail_level;
         if !is_too_low(low - far) || !is_too_high(high + far) {
             return None;
         }
@@ -256,183 +256,24 @@ impl RandomizationTest {
         Some(LogRatioInterval { low, high, coverage })
     }
 
-    /// Standard deviation of the log ratios without the effect of drift, and its degrees of
-    /// freedom. With fewer than four pairs, drift can't be separated.
-    fn detrended_sd(&self, log_ratios: &[f64], estimate: f64) -> (f64, usize) {
+    /// Standard deviation of the log ratios without the effect of drift.
+    fn detrended_sd(&self, log_ratios: &[f64], estimate: f64) -> f64 {
         let n = log_ratios.len();
-        if n < 4 {
-            return (mean_and_variance(log_ratios).1.sqrt(), n.saturating_sub(1));
+        if n < MIN_PAIRS_FOR_DETRENDING {
+            return sample_variance(log_ratios).sqrt();
         }
         let order = |(d, o): (&f64, &f64)| (d - estimate) * o;
         let mut values: Vec<f64> = log_ratios.iter().zip(&self.orders).map(order).collect();
-        let center = median_of_sorted(&sorted_copy(&values));
-        winsorize(&mut values, center);
-        let squares = mean_and_variance(&values).1 * (n - 1) as f64;
-        ((squares / degrees_of_freedom(n) as f64).sqrt(), degrees_of_freedom(n))
-    }
-
-    /// p of each metric, corrected for testing several metrics: the step-down maximum of the
-    /// standardised estimates, with the same orders for all metrics. Each list has one log ratio
-    /// per pair. If the metrics are correlated, this loses less power than dividing the level by
-    /// the number of metrics.
-    pub fn adjusted_p_values(
-        &self,
-        log_ratios_by_metric: &[&[f64]],
-    ) -> Result<Vec<f64>, StatsError> {
-        let mut prepared = Vec::with_capacity(log_ratios_by_metric.len());
-        for log_ratios in log_ratios_by_metric {
-            self.validate_log_ratios(log_ratios)?;
-            prepared.push(self.winsorized_metric(log_ratios, 0.0));
-        }
-        Ok(self.step_down_max_t(&prepared, |estimate, _| estimate.abs()))
-    }
-
-    /// p of equivalence of each metric, corrected for testing several metrics. The null hypothesis
-    /// is that the difference is at least as large as the margin (a log ratio above 0). Each metric
-    /// is tested against the nearer of its two margins, together with the others as in
-    /// [`RandomizationTest::adjusted_p_values`].
-    ///
-    /// Source: Schuirmann, J. Pharmacokin. Biopharm. 15, 1987, for the two one-sided tests. The
-    /// nearer margin has the larger p of the two.
-    pub fn adjusted_equivalence_p_values(
-        &self,
-        log_ratios_and_margins: &[(&[f64], f64)],
-    ) -> Result<Vec<f64>, StatsError> {
-        let mut prepared = Vec::with_capacity(log_ratios_and_margins.len());
-        let mut signs = Vec::with_capacity(log_ratios_and_margins.len());
-        for (log_ratios, margin) in log_ratios_and_margins {
-            self.validate_log_ratios(log_ratios)?;
-            let estimate = weighted_sum(
-                self.weight_rows.first().map_or(&[], Vec::as_slice),
-                &self.winsorized_metric(log_ratios, 0.0),
-            );
-            let sign = if estimate < 0.0 { -1.0 } else { 1.0 };
-            prepared.push(self.winsorized_metric(log_ratios, sign * margin));
-            signs.push(sign);
-        }
-        // The values are relative to the margin, so an estimate far from it, on the side of 0, is
-        // evidence of equivalence.
-        Ok(self.step_down_max_t(&prepared, |estimate, metric| -estimate * signs[metric]))
-    }
-
-    /// Step-down maxT over all orders. `extremity` takes an estimate and its metric; its result is
-    /// larger if there is more evidence against the hypothesis.
-    fn step_down_max_t(
-        &self,
-        family: &[WinsorizedMetric],
-        extremity: impl Fn(f64, usize) -> f64,
-    ) -> Vec<f64> {
-        let standardised = |row: &[f64]| -> Vec<f64> {
-            family
-                .iter()
-                .enumerate()
-                .map(|(metric, prepared)| {
-                    let evidence = extremity(weighted_sum(row, prepared), metric);
-                    if prepared.scale > 0.0 { evidence / prepared.scale } else { f64::NEG_INFINITY }
-                })
-                .collect()
-        };
-        let Some(first) = self.weight_rows.first() else { return Vec::new() };
-        let observed = standardised(first);
-        let mut by_size: Vec<usize> = (0..family.len()).collect();
-        by_size.sort_by(|a, b| observed[*b].total_cmp(&observed[*a]));
-        let mut hits = vec![0_u32; family.len()];
-        for row in &self.weight_rows {
-            let permuted = standardised(row);
-            let mut largest = f64::NEG_INFINITY;
-            for &metric in by_size.iter().rev() {
-                largest = largest.max(permuted[metric]);
-                hits[metric] += u32::from(largest >= observed[metric] - 1e-12);
-            }
-        }
-        let mut p = vec![1.0; family.len()];
-        let mut running_max = 0.0_f64;
-        for metric in by_size {
-            if family[metric].scale > 0.0 {
-                running_max =
-                    running_max.max(f64::from(hits[metric]) / self.weight_rows.len() as f64);
-                p[metric] = running_max;
-            }
-        }
-        p
+        winsorize_around_median(&mut values);
+        let squares = sample_variance(&values) * (n - 1) as f64;
+        (squares / degrees_of_freedom(n) as f64).sqrt()
     }
 }
 
-/// The weights of a mean in which each pair whose bit is set in `flips` has the opposite sign.
-fn sign_flip_weights(pairs: usize, flips: u32) -> Vec<f64> {
-    let sign = |pair: usize| if flips >> pair & 1 == 1 { -1.0 } else { 1.0 };
-    (0..pairs).map(|pair| sign(pair) / pairs as f64).collect()
-}
-
-/// The weights of half the difference between the mean of the AB pairs and that of the BA pairs.
-fn order_weights(orders: &[f64], a_first: usize) -> Vec<f64> {
-    let pairs_in_order = |order: f64| if order > 0.0 { a_first } else { orders.len() - a_first };
-    orders.iter().map(|order| order / (2.0 * pairs_in_order(*order).max(1) as f64)).collect()
-}
-
-/// All other orders with as many AB pairs as the actual one, or random ones if there are too many.
-fn other_orders(actual: &[f64], a_first: usize, seed: u64) -> Vec<Vec<f64>> {
-    let pairs = actual.len();
-    let mut others = Vec::new();
-    if pairs <= MAX_PAIRS_FOR_EXACT_TEST {
-        for bits in (0_u32..1 << pairs).filter(|bits| bits.count_ones() as usize == a_first) {
-            let other: Vec<f64> =
-                (0..pairs).map(|pair| if bits >> pair & 1 == 1 { 1.0 } else { -1.0 }).collect();
-            if other != actual {
-                others.push(other);
-            }
-        }
-    } else {
-        let mut stream = RandomStream::new(seed, "redraws", 0);
-        let mut shuffled = actual.to_vec();
-        for _ in 0..RANDOM_ORDER_COUNT {
-            stream.shuffle(&mut shuffled);
-            others.push(shuffled.clone());
-        }
-    }
-    others
-}
-
-/// Clamps values to [`HUBER_K`] robust standard deviations around `center`.
-fn winsorize(values: &mut [f64], center: f64) {
-    let distances: Vec<f64> = values.iter().map(|v| (v - center).abs()).collect();
-    let max_distance = HUBER_K * MAD_TO_SD * median_of_sorted(&sorted_copy(&distances));
-    if max_distance > 0.0 {
-        values.iter_mut().for_each(|v| *v = v.clamp(center - max_distance, center + max_distance));
-    }
-}
-
-fn min_max(values: &[f64]) -> (f64, f64) {
-    values
-        .iter()
-        .fold((f64::INFINITY, f64::NEG_INFINITY), |(low, high), v| (low.min(*v), high.max(*v)))
-}
-
-/// The point between `low` and `high` up to which `condition` is true.
-fn bisect_boundary(mut low: f64, mut high: f64, condition: impl Fn(f64) -> bool) -> f64 {
-    for _ in 0..BISECTION_STEPS {
-        let middle = f64::midpoint(low, high);
-        if condition(middle) { low = middle } else { high = middle }
-    }
-    f64::midpoint(low, high)
-}
-
-/// Like [`bisect_boundary`], but the result is on the side of 0 that `condition(0)` implies.
-/// Because of winsorizing, a test may reject 0 and accept a difference just beyond it.
-fn bisect_consistently_with_zero(low: f64, high: f64, condition: impl Fn(f64) -> bool) -> f64 {
-    let found = bisect_boundary(low, high, &condition);
-    let includes_zero = low < 0.0 && 0.0 < high;
-    if !includes_zero {
-        return found;
-    }
-    let holds_at_zero = condition(0.0);
-    if holds_at_zero && found < 0.0 {
-        bisect_boundary(0.0, high, condition)
-    } else if !holds_at_zero && found > 0.0 {
-        bisect_boundary(low, 0.0, condition)
-    } else {
-        found
-    }
+/// From the smallest to the largest value.
+fn value_range(values: &[f64]) -> RangeInclusive<f64> {
+    let values = || values.iter().copied();
+    values().fold(f64::INFINITY, f64::min)..=values().fold(f64::NEG_INFINITY, f64::max)
 }
 
 fn weighted_sum(row: &[f64], prepared: &WinsorizedMetric) -> f64 {

@@ -4,6 +4,7 @@
 use PairOrder::{Ab, Ba};
 
 use super::*;
+use crate::random::RandomStream;
 
 const ORDERS: [PairOrder; 8] = [Ab, Ba, Ab, Ba, Ba, Ab, Ab, Ba];
 const FAMILY: [[f64; 8]; 3] = [

@@ -1,9 +1,9 @@
-//! Compares groups of repeated runs with a t-test on the logarithms of their values.
+//! Compares groups of repeated runs with t-tests.
 
 use fwit_quantities::sides::Sides;
 
+use crate::descriptive::{arithmetic_mean, sample_variance};
 use crate::distributions::{t_cdf, t_quantile};
-use crate::error::mean_and_variance;
 
 pub const MIN_REPEATS_FOR_INTERVAL: usize = 3;
 /// Repeats with equal values still have the rounding error of their histograms.
@@ -33,6 +33,13 @@ pub struct RatioTest {
     pub interval: [f64; 2],
     /// Two-sided.
     pub p: f64,
+}
+
+/// The standard error of the difference between two means.
+struct StandardError {
+    error: f64,
+    /// Its degrees of freedom.
+    df: f64,
 }
 
 fn variance_of(values: &[f64]) -> f64 {
@@ -88,7 +95,7 @@ impl PooledVariance {
         if baseline.len().min(other.len()) < MIN_REPEATS_FOR_INTERVAL {
             return None;
         }
-        let (error, df) = if baseline.len() == other.len() {
+        let StandardError { error, df } = if baseline.len() == other.len() {
             self.pooled_error(baseline, other)
         } else {
             let groups = Sides::new(baseline, other);
@@ -102,22 +109,22 @@ impl PooledVariance {
         })
     }
 
-    /// The standard error of the difference of two groups of equal size, and its degrees of freedom.
-    fn pooled_error(self, baseline: &[f64], other: &[f64]) -> (f64, f64) {
+    /// The standard error of the difference of two groups of equal size.
+    fn pooled_error(self, baseline: &[f64], other: &[f64]) -> StandardError {
         let own = PooledVariance::of_groups([baseline, other]);
         let is_much_noisier = own.variance() > 2.0 * self.variance();
         let df = if is_much_noisier { own.degrees_of_freedom } else { self.degrees_of_freedom };
         let variance = self.variance().max(own.variance());
-        ((variance * 2.0 / baseline.len() as f64).sqrt(), df)
+        StandardError { error: (variance * 2.0 / baseline.len() as f64).sqrt(), df }
     }
 }
 
-/// The same by Welch's method. In a pooled variance, a large group would hide the noise of a small one.
-fn welch_error(variances: Sides<f64>, counts: Sides<usize>) -> (f64, f64) {
+/// By Welch's method. In a pooled variance, a large group would hide the noise of a small one.
+fn welch_error(variances: Sides<f64>, counts: Sides<usize>) -> StandardError {
     let of_mean = variances.zip(counts).map(|(variance, count)| variance / count as f64);
     let Sides { baseline: a, candidate: b } = of_mean;
     let Sides { baseline: a_df, candidate: b_df } = counts.map(|count| count as f64 - 1.0);
-    ((a + b).sqrt(), (a + b).powi(2) / (a * a / a_df + b * b / b_df))
+    StandardError { error: (a + b).sqrt(), df: (a + b).powi(2) / (a * a / a_df + b * b / b_df) }
 }
 
 /// The two-sided p-value of a t-test on the values themselves, which may be zero. It is Welch's if
@@ -126,11 +133,12 @@ pub fn test_difference(baseline: &[f64], other: &[f64]) -> Option<f64> {
     if baseline.len().min(other.len()) < MIN_REPEATS_FOR_INTERVAL {
         return None;
     }
-    let [(mean_a, variance_a), (mean_b, variance_b)] = [baseline, other].map(mean_and_variance);
+    let [mean_a, mean_b] = [baseline, other].map(arithmetic_mean);
+    let [variance_a, variance_b] = [baseline, other].map(sample_variance);
     if variance_a + variance_b == 0.0 {
         return Some(if mean_a == mean_b { 1.0 } else { 0.0 });
     }
-    let (error, welch_df) =
+    let StandardError { error, df: welch_df } =
         welch_error(Sides::new(variance_a, variance_b), Sides::new(baseline.len(), other.len()));
     let df = if baseline.len() == other.len() { 2.0 * (other.len() - 1) as f64 } else { welch_df };
     Some(2.0 * t_cdf(-(mean_b - mean_a).abs() / error, df))

@@ -1,5 +1,6 @@
 //! Tests of `sections`. `tests/sections.rs` tests how often intervals include the true value.
 
+use super::correction::ar1_variance_of_mean;
 use super::*;
 use crate::random::RandomStream;
 use crate::reference_values::assert_close;
@@ -23,7 +24,7 @@ fn intervals_match_t_distribution_reference() {
     assert_close(&[a.log_standard_error], &[0.02920530479818993], 1e-12);
     assert_close(&a.confidence_interval(0.95), &[9.276742551092832, 10.779645920886276], 1e-9);
     let b = SectionEstimate::new(12.0, &[12.0, 12.5, 11.0, 12.0, 13.0, 12.2], 1.5).unwrap();
-    let (ratio, interval) = b.ratio_to(&a, 0.95);
+    let RatioWithInterval { ratio, interval } = b.ratio_to(&a, 0.95);
     assert_close(&[ratio], &[1.2], 1e-12);
     assert_close(&interval, &[1.0845203232219673, 1.3277759477313889], 1e-9);
     assert!(SectionEstimate::new(10.0, &[9.0, 10.0, 11.0, 10.5, 9.5, 0.0], 1.0).is_none());

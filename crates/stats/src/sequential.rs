@@ -12,16 +12,17 @@
 //! and Graubard, *Survey Methodology* 24, 1998 (with their factor (t / z)² for few batches);
 //! correction for several looks, Bonferroni.
 
+mod batches;
+
 use hdrhistogram::Histogram;
 
-use super::distributions::{beta_quantile, binomial_cdf, normal_quantile, t_quantile};
-use super::series::effective_sample_size;
+pub use batches::BatchedRatioEstimator;
+
+use self::batches::{RatioEstimate, RatioSums};
+use crate::distributions::{beta_quantile, binomial_cdf, normal_quantile, t_quantile};
 
 /// The maximum fraction of runs that are stopped wrongly, over all looks and thresholds.
 pub const MAX_FALSE_STOP_RATE: f64 = 0.01;
-/// The maximum number of batches, an even number. When it is reached, neighbouring batches are
-/// merged in pairs.
-const MAX_BATCHES: usize = 120;
 /// The minimum error probability of one look.
 const MIN_ALPHA: f64 = 1e-12;
 
@@ -40,121 +41,24 @@ pub struct ConfidenceBounds {
     pub high: f64,
 }
 
-/// The numerator and the denominator of a ratio.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-struct RatioSums {
-    numerator: f64,
-    denominator: f64,
+struct EffectiveProportion {
+    share: f64,
+    /// The number of independent requests that would give the same precision as the batches. It is
+    /// at most the actual number of requests.
+    size: f64,
 }
 
-impl RatioSums {
-    fn total(batches: &[RatioSums]) -> RatioSums {
-        RatioSums {
-            numerator: batches.iter().map(|batch| batch.numerator).sum(),
-            denominator: batches.iter().map(|batch| batch.denominator).sum(),
-        }
-    }
-}
-
-struct RatioEstimate {
-    ratio: f64,
-    variance: f64,
-    /// Degrees of freedom of the variance.
-    df: f64,
-}
-
-/// The increases of a ratio's numerator and denominator from one look to the next.
-#[derive(Clone, Debug)]
-pub struct BatchedRatioEstimator {
-    list: Vec<RatioSums>,
-    /// The cumulative sums at the last look.
-    last_sums: RatioSums,
-    looks_per_batch: usize,
-    looks_in_last_batch: usize,
-}
-
-impl Default for BatchedRatioEstimator {
-    fn default() -> BatchedRatioEstimator {
-        BatchedRatioEstimator {
-            list: Vec::new(),
-            last_sums: RatioSums::default(),
-            looks_per_batch: 1,
-            looks_in_last_batch: 1,
-        }
-    }
-}
-
-impl BatchedRatioEstimator {
-    /// Sets the initial values of the sums. Only increases from there are counted.
-    pub fn set_initial_sums(&mut self, numerator: f64, denominator: f64) {
-        self.last_sums = RatioSums { numerator, denominator };
-    }
-
-    /// Records a look, with the current cumulative sums.
-    pub fn record_cumulative_sums(&mut self, numerator: f64, denominator: f64) {
-        let increase = RatioSums {
-            numerator: numerator - self.last_sums.numerator,
-            denominator: denominator - self.last_sums.denominator,
-        };
-        // A batch needs a denominator above 0. Without one, this increase becomes part of the next
-        // look.
-        if increase.denominator <= 0.0 {
-            return;
-        }
-        self.last_sums = RatioSums { numerator, denominator };
-        match self.list.last_mut() {
-            Some(last) if self.looks_in_last_batch < self.looks_per_batch => {
-                last.numerator += increase.numerator;
-                last.denominator += increase.denominator;
-                self.looks_in_last_batch += 1;
-            }
-            _ => self.begin_batch(increase),
-        }
-    }
-
-    fn begin_batch(&mut self, first_look: RatioSums) {
-        // All batches are complete here, so merged pairs have equal numbers of looks too.
-        if self.list.len() == MAX_BATCHES {
-            self.list = self.list.chunks(2).map(RatioSums::total).collect();
-            self.looks_per_batch *= 2;
-        }
-        self.list.push(first_look);
-        self.looks_in_last_batch = 1;
-    }
-
-    fn sums(&self) -> RatioSums {
-        RatioSums::total(&self.list)
-    }
-
-    /// `None` if there are fewer than two batches.
-    fn estimate(&self) -> Option<RatioEstimate> {
-        if self.list.len() < 2 {
-            return None;
-        }
-        let k = self.list.len() as f64;
-        let RatioSums { numerator, denominator } = self.sums();
-        let ratio = numerator / denominator;
-        let residuals: Vec<f64> =
-            self.list.iter().map(|batch| batch.numerator - ratio * batch.denominator).collect();
-        let squares: f64 = residuals.iter().map(|d| d * d).sum();
-        let effective = effective_sample_size(&residuals).unwrap_or(k).clamp(1.0, k);
-        let variance = k / (k - 1.0) * squares / (denominator * denominator) * k / effective;
-        Some(RatioEstimate { ratio, variance, df: (effective - 1.0).max(1.0) })
-    }
-}
-
-/// The proportion, and the number of independent requests that would give the same precision as
-/// these batches. That number is at most the actual number of requests.
-fn proportion_and_effective_size(
+fn effective_proportion(
     batches: &BatchedRatioEstimator,
     alpha: f64,
-) -> Option<(f64, f64)> {
+) -> Option<EffectiveProportion> {
     let RatioEstimate { ratio: share, variance, df } = batches.estimate()?;
     let n = batches.sums().denominator;
     let independent = share * (1.0 - share) / n;
     let design_effect = if independent > 0.0 { (variance / independent).max(1.0) } else { 1.0 };
     let small_sample_factor = normal_quantile(alpha) / t_quantile(alpha, df);
-    Some((share, n / design_effect * small_sample_factor * small_sample_factor))
+    let size = n / design_effect * small_sample_factor * small_sample_factor;
+    Some(EffectiveProportion { share, size })
 }
 
 /// Bounds of a proportion (0 to 1), from batches of hits and trials: Clopper and Pearson's bounds
@@ -162,7 +66,7 @@ fn proportion_and_effective_size(
 ///
 /// Source: Korn and Graubard, *Survey Methodology* 24, 1998.
 pub fn proportion_bounds(batches: &BatchedRatioEstimator, alpha: f64) -> Option<ConfidenceBounds> {
-    let (share, n) = proportion_and_effective_size(batches, alpha)?;
+    let EffectiveProportion { share, size: n } = effective_proportion(batches, alpha)?;
     let hits = share * n;
     let low = if hits > 0.0 { beta_quantile(hits, n - hits + 1.0, alpha) } else { 0.0 };
     let high = if hits < n { beta_quantile(hits + 1.0, n - hits, 1.0 - alpha) } else { 1.0 };
@@ -182,8 +86,7 @@ pub fn quantile_bounds(
     batches: &BatchedRatioEstimator,
     alpha: f64,
 ) -> Option<ConfidenceBounds> {
-    let (_, effective_size) = proportion_and_effective_size(batches, alpha)?;
-    let n = effective_size.floor();
+    let n = effective_proportion(batches, alpha)?.size.floor();
     let whole = n as u64;
     let share = |rank: u64| rank as f64 / n * histogram.len() as f64;
     // The value of rank r is above the quantile with probability P(B <= r - 1).

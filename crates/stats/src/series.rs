@@ -2,12 +2,13 @@
 //!
 //! A series has one value per second, in time order, in any unit.
 
-use super::error::{StatsError, mean_and_variance, require_enough_finite_values};
+use crate::descriptive::arithmetic_mean;
+use crate::error::{StatsError, require_enough_finite_values};
 
 /// Autocovariances at lags 0..=`max_lag`, each divided by n. This form is biased, but consistent.
 fn autocovariance(x: &[f64], max_lag: usize) -> Vec<f64> {
     let n = x.len();
-    let (mean, _) = mean_and_variance(x);
+    let mean = arithmetic_mean(x);
     let e: Vec<f64> = x.iter().map(|v| v - mean).collect();
     (0..=max_lag.min(n - 1))
         .map(|k| (k..n).map(|i| e[i] * e[i - k]).sum::<f64>() / n as f64)
@@ -46,6 +47,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::descriptive::sample_variance;
     use crate::reference_values::{as_f64, as_f64_list, assert_close, load_reference_values};
 
     /// The series of the reference file: AR(1) with coefficient 0.7, from Marsaglia's xorshift32.
@@ -70,7 +72,8 @@ mod tests {
     fn matches_reference_values() {
         let v = &load_reference_values()["autocorrelation calc"];
         let x = reference_ar1_series();
-        let (mean, variance) = mean_and_variance(&x);
+        let mean = arithmetic_mean(&x);
+        let variance = sample_variance(&x);
         assert_close(&[mean, variance], &[as_f64(&v["mean"]), as_f64(&v["var"])], 1e-8);
         assert_close(&autocorrelation(&x, 5).unwrap(), &as_f64_list(&v["acf_biased_1_5"]), 1e-8);
         assert_close(&[effective_sample_size(&x).unwrap()], &[as_f64(&v["geyer_ess"])], 1e-6);

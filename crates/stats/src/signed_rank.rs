@@ -5,7 +5,7 @@
 //! ranks (Hollander, Wolfe and Chicken, *Nonparametric Statistical Methods*, 3.1); intervals from
 //! Walsh averages, ibid. 3.3.
 
-use super::distributions::{normal_cdf, normal_quantile};
+use crate::distributions::{normal_cdf, normal_quantile};
 
 /// The maximum number of pairs for the exact distribution.
 pub const MAX_PAIRS_FOR_EXACT_DISTRIBUTION: usize = 50;
@@ -24,10 +24,18 @@ fn rank_sum_counts(ranks: &[usize]) -> Vec<f64> {
     ways
 }
 
-/// The Walsh averages that bound the interval of this level are the `k`-th smallest and the `k`-th
-/// largest, counted from 1. Returns `k` and the exact coverage. `None` if there are too few pairs
-/// for the level (fewer than 6 at 95 %, or than 5 at 90 %).
-pub fn walsh_rank_and_coverage(n: usize, level: f64) -> Option<(usize, f64)> {
+/// A confidence interval from the `rank`-th smallest to the `rank`-th largest Walsh average.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct WalshRank {
+    /// Counted from 1.
+    pub rank: usize,
+    /// The interval's actual coverage.
+    pub coverage: f64,
+}
+
+/// The interval of this level for `n` pairs. `None` if there are too few pairs for the level (fewer
+/// than 6 at 95 %, or than 5 at 90 %).
+pub fn walsh_rank_and_coverage(n: usize, level: f64) -> Option<WalshRank> {
     let half = (1.0 - level) / 2.0;
     if n == 0 || !(half > 0.0 && half < 0.5) {
         return None;
@@ -38,7 +46,7 @@ pub fn walsh_rank_and_coverage(n: usize, level: f64) -> Option<(usize, f64)> {
         let sd = (nf * (nf + 1.0) * (2.0 * nf + 1.0) / 24.0).sqrt();
         let k = (mean + normal_quantile(half) * sd - 0.5).floor() + 1.0;
         let coverage = 1.0 - 2.0 * normal_cdf((k - 1.0 - mean + 0.5) / sd);
-        return (k >= 1.0).then_some((k as usize, coverage));
+        return (k >= 1.0).then_some(WalshRank { rank: k as usize, coverage });
     }
     let ranks: Vec<usize> = (1..=n).collect();
     let all = libm::exp2(n as f64);
@@ -49,7 +57,7 @@ pub fn walsh_rank_and_coverage(n: usize, level: f64) -> Option<(usize, f64)> {
         if below > half {
             break;
         }
-        found = Some((w + 1, 1.0 - 2.0 * below));
+        found = Some(WalshRank { rank: w + 1, coverage: 1.0 - 2.0 * below });
     }
     found
 }
@@ -60,7 +68,7 @@ mod tests {
 
     #[test]
     fn matches_reference_values() {
-        let (k, coverage) = walsh_rank_and_coverage(10, 0.95).unwrap();
+        let WalshRank { rank: k, coverage } = walsh_rank_and_coverage(10, 0.95).unwrap();
         assert_eq!((k, coverage), (9, 1.0 - 50.0 / 1024.0)); // the 9th and 47th of 55, 95.1 %
     }
 
@@ -68,7 +76,8 @@ mod tests {
     fn handles_smallest_sample_sizes() {
         assert!(
             walsh_rank_and_coverage(5, 0.95).is_none()
-                && walsh_rank_and_coverage(6, 0.95) == Some((1, 1.0 - 2.0 / 64.0))
+                && walsh_rank_and_coverage(6, 0.95)
+                    == Some(WalshRank { rank: 1, coverage: 1.0 - 2.0 / 64.0 })
         );
         assert!(
             walsh_rank_and_coverage(4, 0.90).is_none()
@@ -84,7 +93,10 @@ mod tests {
     fn normal_approximation_agrees_with_exact_distribution() {
         let k50 = walsh_rank_and_coverage(50, 0.95).unwrap();
         let k51 = walsh_rank_and_coverage(51, 0.95).unwrap();
-        assert_eq!(k50.0, 435); // tables: T(0.025, 50) = 434
-        assert!(k51.0 > k50.0 && k51.0 < k50.0 + 30 && (k51.1 - 0.95).abs() < 0.003, "{k51:?}");
+        assert_eq!(k50.rank, 435); // tables: T(0.025, 50) = 434
+        assert!(
+            k51.rank > k50.rank && k51.rank < k50.rank + 30 && (k51.coverage - 0.95).abs() < 0.003,
+            "{k51:?}"
+        );
     }
 }

@@ -7,9 +7,12 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::buckets::{SampleCell, median_unbiased_quantile};
+
 /// Counts by bucket, in ascending order, without empty buckets.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SparseHistogram {
+    /// Each bucket's index and count. Files store them as these pairs.
     cells: Vec<(u16, u32)>,
 }
 
@@ -43,8 +46,11 @@ impl SparseHistogram {
 
     /// Adds `count` values to a bucket.
     pub fn add_to_bucket(&mut self, bucket: u16, count: u32) {
-        match self.cells.binary_search_by_key(&bucket, |c| c.0) {
-            Ok(at) => self.cells[at].1 = self.cells[at].1.saturating_add(count),
+        match self.cells.binary_search_by_key(&bucket, |(index, _)| *index) {
+            Ok(at) => {
+                let (_, sum) = &mut self.cells[at];
+                *sum = sum.saturating_add(count);
+            }
             Err(at) => self.cells.insert(at, (bucket, count)),
         }
     }
@@ -58,10 +64,10 @@ impl SparseHistogram {
         let mut sum = Vec::with_capacity(self.cells.len() + other.cells.len());
         let mut left = self.cells.iter().copied().peekable();
         for &(bucket, count) in &other.cells {
-            while let Some(cell) = left.next_if(|cell| cell.0 < bucket) {
+            while let Some(cell) = left.next_if(|(index, _)| *index < bucket) {
                 sum.push(cell);
             }
-            let both = left.next_if(|cell| cell.0 == bucket).map_or(0, |cell| cell.1);
+            let both = left.next_if(|(index, _)| *index == bucket).map_or(0, |(_, own)| own);
             sum.push((bucket, both.saturating_add(count)));
         }
         sum.extend(left);
@@ -70,8 +76,10 @@ impl SparseHistogram {
 
     /// The sum of many histograms. It takes linear time, where merging them one by one would not.
     pub fn sum<'a>(parts: impl Iterator<Item = &'a SparseHistogram> + Clone) -> SparseHistogram {
-        let lowest = parts.clone().filter_map(|part| Some(part.cells.first()?.0)).min();
-        let highest = parts.clone().filter_map(|part| Some(part.cells.last()?.0)).max();
+        let lowest =
+            parts.clone().filter_map(|part| part.cells.first()).map(|(index, _)| *index).min();
+        let highest =
+            parts.clone().filter_map(|part| part.cells.last()).map(|(index, _)| *index).max();
         let (Some(lowest), Some(highest)) = (lowest, highest) else { return Self::default() };
         let mut counts = vec![0_u32; usize::from(highest.saturating_sub(lowest)) + 1];
         for (index, count) in parts.flat_map(|part| &part.cells) {
@@ -80,7 +88,7 @@ impl SparseHistogram {
             }
         }
         SparseHistogram {
-            cells: (lowest..=highest).zip(counts).filter(|cell| cell.1 > 0).collect(),
+            cells: (lowest..=highest).zip(counts).filter(|(_, count)| *count > 0).collect(),
         }
     }
 
@@ -91,7 +99,7 @@ impl SparseHistogram {
 
     /// Number of values.
     pub fn count(&self) -> u64 {
-        self.cells.iter().map(|c| u64::from(c.1)).sum()
+        self.cells.iter().map(|(_, count)| u64::from(*count)).sum()
     }
 
     /// Whether the histogram has no values.
@@ -116,9 +124,9 @@ impl SparseHistogram {
     pub fn interpolated_quantile(&self, p: f64) -> Option<f64> {
         let cell = |&(bucket, count): &(u16, u32)| {
             let (low, width) = bucket_start_and_width(bucket);
-            (low as f64, width as f64, u64::from(count))
+            SampleCell { low: low as f64, width: width as f64, count: u64::from(count) }
         };
-        super::buckets::median_unbiased_quantile(self.cells.iter().map(cell), self.count(), p)
+        median_unbiased_quantile(self.cells.iter().map(cell), self.count(), p)
     }
 
     /// Encodes the histogram for a file. Each bucket becomes two numbers: the difference from the
@@ -142,11 +150,13 @@ impl SparseHistogram {
         let mut cells = Vec::with_capacity(gaps.len() / 2);
         let mut last: u32 = 0;
         for (i, pair) in gaps.chunks_exact(2).enumerate() {
-            let bucket = last.checked_add(pair[0]).filter(|b| *b <= u32::from(MAX_BUCKET_INDEX))?;
-            if pair[1] == 0 || (i > 0 && pair[0] == 0) {
+            let [gap, count] = [pair[0], pair[1]];
+            let bucket = last.checked_add(gap).filter(|b| *b <= u32::from(MAX_BUCKET_INDEX))?;
+            let repeats_bucket = i > 0 && gap == 0;
+            if count == 0 || repeats_bucket {
                 return None;
             }
-            cells.push((bucket as u16, pair[1]));
+            cells.push((bucket as u16, count));
             last = bucket;
         }
         Some(SparseHistogram { cells })
@@ -174,44 +184,44 @@ mod tests {
     }
 
     proptest! {
-            /// The percentiles equal those of an HdrHistogram with two significant digits.
-            #[test]
-            fn agrees_with_hdrhistogram(values in proptest::collection::vec(1..60_000_000_u64, 1..300), p in 0.0..1.0_f64) {
-                let mut hdr = Histogram::<u64>::new_with_bounds(1, 1 << 62, 2).unwrap();
-                let mut sparse = SparseHistogram::default();
-                for v in values {
-                    hdr.record(v).unwrap();
-                    sparse.record(v);
-                }
-                prop_assert_eq!(sparse.value_at_quantile(p), Some(hdr.value_at_quantile(p)));
+        /// The percentiles equal those of an HdrHistogram with two significant digits.
+        #[test]
+        fn agrees_with_hdrhistogram(values in proptest::collection::vec(1..60_000_000_u64, 1..300), p in 0.0..1.0_f64) {
+            let mut hdr = Histogram::<u64>::new_with_bounds(1, 1 << 62, 2).unwrap();
+            let mut sparse = SparseHistogram::default();
+            for v in values {
+                hdr.record(v).unwrap();
+                sparse.record(v);
             }
+            prop_assert_eq!(sparse.value_at_quantile(p), Some(hdr.value_at_quantile(p)));
+        }
 
-            /// Writing and reading keeps the counts, and merging equals counting all values in one
-            /// histogram.
-            #[test]
-            fn encoding_round_trips_and_merging_adds_counts(a in proptest::collection::vec(any::<u64>(), 0..50), b in proptest::collection::vec(any::<u64>(), 0..50)) {
-                let histogram = |values: &[u64]| {
-                    let mut s = SparseHistogram::default();
-                    values.iter().for_each(|v| s.record(*v));
-                    s
-                };
-    let sa = histogram(&a);
-    let sb = histogram(&b);
-                prop_assert_eq!(SparseHistogram::from_delta_encoded(&sa.to_delta_encoded()), Some(sa.clone()));
-    let mut ab = sa.clone();
-    let mut ba = sb.clone();
-                ab.merge(&sb);
-                ba.merge(&sa);
-                prop_assert_eq!(&ab, &ba);
-                prop_assert_eq!(ab, histogram(&[a, b].concat()));
-            }
+        /// Writing and reading keeps the counts, and merging equals counting all values in one
+        /// histogram.
+        #[test]
+        fn encoding_round_trips_and_merging_adds_counts(a in proptest::collection::vec(any::<u64>(), 0..50), b in proptest::collection::vec(any::<u64>(), 0..50)) {
+            let histogram = |values: &[u64]| {
+                let mut s = SparseHistogram::default();
+                values.iter().for_each(|v| s.record(*v));
+                s
+            };
+            let sa = histogram(&a);
+            let sb = histogram(&b);
+            prop_assert_eq!(SparseHistogram::from_delta_encoded(&sa.to_delta_encoded()), Some(sa.clone()));
+            let mut ab = sa.clone();
+            let mut ba = sb.clone();
+            ab.merge(&sb);
+            ba.merge(&sa);
+            prop_assert_eq!(&ab, &ba);
+            prop_assert_eq!(ab, histogram(&[a, b].concat()));
+        }
 
-            /// Invalid numbers in a file never cause a panic.
-            #[test]
-            fn decoding_arbitrary_numbers_never_panics(gaps in proptest::collection::vec(any::<u32>(), 0..20)) {
-                if let Some(s) = SparseHistogram::from_delta_encoded(&gaps) {
-                    let _ = (s.count(), s.value_at_quantile(0.99));
-                }
+        /// Invalid numbers in a file never cause a panic.
+        #[test]
+        fn decoding_arbitrary_numbers_never_panics(gaps in proptest::collection::vec(any::<u32>(), 0..20)) {
+            if let Some(s) = SparseHistogram::from_delta_encoded(&gaps) {
+                let _ = (s.count(), s.value_at_quantile(0.99));
             }
         }
+    }
 }

@@ -11,6 +11,8 @@
 
 use hdrhistogram::Histogram;
 
+use crate::buckets::median_unbiased_rank;
+
 /// A percentile or a maximum, or its lower bound.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CensoredEstimate {
@@ -90,7 +92,7 @@ pub fn interpolated_censored_quantile(
     p: f64,
 ) -> Option<f64> {
     let n = events.len().saturating_add(censored.len()) as f64;
-    let rank = ((n + 1.0 / 3.0) * p + 1.0 / 3.0).clamp(1.0, n.max(1.0));
+    let rank = median_unbiased_rank(n, p);
     let neighbours = [rank.floor() / n, rank.ceil() / n];
     let found = kaplan_meier_quantiles(events, censored, &neighbours)?;
     let middle = |found: &CensoredEstimate| {

@@ -1,147 +1,17 @@
-//! Latency groups of clients. The first step is whether the clients differ by more than sampling
-//! noise, the second whether they form groups.
+//! Divides clients into latency groups by their mean latencies.
 //!
-//! Noise: Cochran's Q of the means with weights n / sd^2 (Biometrics 10, 1954) and I^2 (Higgins and
-//! Thompson, Statistics in Medicine 21, 2002). Groups: exact 2- and 3-means of the ln means with a
-//! good fit, or the dip test. In addition, the smallest group must have at least 3 clients and 5 %
-//! of them, and the means of neighbouring groups must differ by a factor of 1.25.
+//! The clients must first differ by more than sampling noise. The groups are then the exact 2- or
+//! 3-means of the ln means, if they fit well or the dip test confirms them, and if they are large
+//! enough and far enough apart.
 
-use super::super::distributions::chi2_upper_tail;
-use super::super::error::{StatsError, require_enough_finite_values};
+pub use super::client_means::{
+    ClientMeanLatencies, DataAccessKind, OperationMeanLatency, PooledMeanLatency,
+};
+
 use super::dip::dip_test;
+use super::heterogeneity::{HeterogeneityTestResult, heterogeneity_test};
 use super::kmeans::{KMeansClustering, optimal_kmeans_1d};
-
-/// What an operation does to the data.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum DataAccessKind {
-    /// Only reads.
-    Read,
-    Write,
-    /// Neither (publish, ping).
-    Other,
-}
-
-/// The mean latency of one operation of one client.
-#[derive(Debug, Clone, PartialEq)]
-pub struct OperationMeanLatency {
-    /// Its name.
-    pub op: String,
-    /// What it does.
-    pub kind: DataAccessKind,
-    /// Finished requests.
-    pub count: u64,
-    /// Mean latency in microseconds.
-    pub mean_us: f64,
-    /// Standard deviation of single requests in microseconds; imported files often have none.
-    pub sd_us: Option<f64>,
-}
-
-/// A client with its means, from a run or an imported file.
-#[derive(Debug, Clone, PartialEq)]
-pub struct ClientMeanLatencies {
-    pub name: String,
-    /// Its node, if known.
-    pub node: Option<String>,
-    /// Its operations. Those without finished requests may be missing.
-    pub ops: Vec<OperationMeanLatency>,
-}
-
-/// A client's mean latency over some operations.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub struct PooledMeanLatency {
-    /// Requests.
-    pub count: u64,
-    /// Mean in microseconds, with operations weighted by their requests.
-    pub mean_us: f64,
-    /// Standard deviation of single requests, within and between the operations. `None` if an
-    /// operation has none.
-    pub sd_us: Option<f64>,
-}
-
-impl ClientMeanLatencies {
-    /// Mean over the operations for which `includes_operation` is true. `None` without finished
-    /// requests, or if no mean is a valid number.
-    pub fn pooled_mean(
-        &self,
-        includes_operation: impl Fn(&OperationMeanLatency) -> bool,
-    ) -> Option<PooledMeanLatency> {
-        let is_usable = |o: &&OperationMeanLatency| {
-            includes_operation(o) && o.count > 0 && o.mean_us.is_finite() && o.mean_us >= 0.0
-        };
-        let ops: Vec<&OperationMeanLatency> = self.ops.iter().filter(is_usable).collect();
-        let count: u64 = ops.iter().fold(0, |n, o| n.saturating_add(o.count));
-        if count == 0 {
-            return None;
-        }
-        let share = |o: &OperationMeanLatency| o.count as f64 / count as f64;
-        let mean_us: f64 = ops.iter().map(|o| share(o) * o.mean_us).sum();
-        let variance: Option<f64> = ops
-            .iter()
-            .map(|o| {
-                let sd = o.sd_us.filter(|s| s.is_finite() && *s >= 0.0)?;
-                let deviation = o.mean_us - mean_us;
-                Some(share(o) * (sd * sd + deviation * deviation))
-            })
-            .sum();
-        Some(PooledMeanLatency { count, mean_us, sd_us: variance.map(f64::sqrt) })
-    }
-}
-
-/// A test of whether means differ by more than their sampling noise.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub struct HeterogeneityTestResult {
-    /// Cochran's Q.
-    pub q: f64,
-    /// Its p-value (chi-square, n - 1 degrees of freedom).
-    pub p: f64,
-    /// Fraction of the variation that is not noise, 0 to 1.
-    pub i_squared: f64,
-}
-
-impl HeterogeneityTestResult {
-    /// p below 0.001 and I^2 of 0.75 or more.
-    pub fn is_significant_and_large(&self) -> bool {
-        self.p < 0.001 && self.i_squared >= 0.75
-    }
-}
-
-/// Cochran's Q and I^2 for means with their standard errors (any unit).
-///
-/// # Errors
-/// Fewer than 2 means, different lengths, a value that is not finite, a standard error that is not
-/// positive.
-pub fn heterogeneity_test(
-    means: &[f64],
-    standard_errors: &[f64],
-) -> Result<HeterogeneityTestResult, StatsError> {
-    let subject = "Cochran's Q";
-    require_enough_finite_values(subject, means, 2)?;
-    if means.len() != standard_errors.len() {
-        return Err(StatsError::LengthMismatch {
-            subject,
-            left: means.len(),
-            right: standard_errors.len(),
-        });
-    }
-    if let Some(index) = standard_errors.iter().position(|e| !(e.is_finite() && *e > 0.0)) {
-        return Err(StatsError::InvalidValue {
-            subject,
-            index,
-            value: standard_errors[index],
-            expected: "a positive error",
-        });
-    }
-    let weights: Vec<f64> = standard_errors.iter().map(|e| 1.0 / (e * e)).collect();
-    let pooled =
-        means.iter().zip(&weights).map(|(m, w)| m * w).sum::<f64>() / weights.iter().sum::<f64>();
-    let q: f64 = means.iter().zip(&weights).map(|(m, w)| w * (m - pooled) * (m - pooled)).sum();
-    let df = means.len() as f64 - 1.0;
-    Ok(HeterogeneityTestResult {
-        q,
-        p: chi2_upper_tail(q, df),
-        i_squared: if q > 0.0 { ((q - df) / q).max(0.0) } else { 0.0 },
-    })
-}
+use crate::error::{StatsError, require_enough_finite_values};
 
 /// The latency groups of clients.
 #[derive(Debug, Clone, PartialEq)]
@@ -169,6 +39,9 @@ const MAX_THREE_TO_TWO_RESIDUAL_RATIO: f64 = 0.2;
 const DIP_SIGNIFICANCE_LEVEL: f64 = 0.01;
 /// The least ratio of the geometric means of neighbouring groups.
 const MIN_GROUP_RATIO: f64 = 1.25;
+const MIN_GROUP_CLIENTS: usize = 3;
+/// A group has at least one in this many of all clients.
+const MAX_CLIENTS_PER_MEMBER: usize = 20;
 
 /// Finds groups by the clients' means. Clients with `None` are in no group.
 pub fn cluster_clients(
@@ -233,10 +106,9 @@ fn choose_clustering<'a>(
     }
 }
 
-/// Whether every group has at least 3 clients and 5 % of them, and neighbours differ by a factor of
-/// [`MIN_GROUP_RATIO`].
+/// Whether every group is large enough among `n` clients, and far enough from its neighbours.
 fn are_well_separated(c: &KMeansClustering, n: usize) -> bool {
-    let min_members = 3.max(n.div_ceil(20));
+    let min_members = MIN_GROUP_CLIENTS.max(n.div_ceil(MAX_CLIENTS_PER_MEMBER));
     c.clusters.len() > 1
         && c.clusters.iter().all(|c| c.members.len() >= min_members)
         && c.clusters.windows(2).all(|w| w[1].centre - w[0].centre >= libm::log(MIN_GROUP_RATIO))

@@ -6,7 +6,7 @@
 
 use std::ops::{Range, RangeInclusive};
 
-use super::super::error::{StatsError, require_enough_finite_values, require_in_range};
+use crate::error::{StatsError, require_enough_finite_values, require_in_range};
 
 /// Names the method in errors.
 const SUBJECT: &str = "one-dimensional clusters";
@@ -244,27 +244,27 @@ mod tests {
     }
 
     proptest! {
-            #[test]
-            fn matches_brute_force_optimum(x in prop::collection::vec(-50.0_f64..50.0, 3..14)) {
-                let inner = |c: &KMeansClustering| c.clusters.iter().map(|c| c.within_sum_of_squares).sum::<f64>();
-    let two = optimal_kmeans_1d(&x, &[], 2).unwrap();
-    let three = optimal_kmeans_1d(&x, &[], 3).unwrap();
-                let mut v = x;
-                v.sort_by(f64::total_cmp);
-                let ss = |s: &[f64]| {
-                    let m = s.iter().sum::<f64>() / s.len() as f64;
-                    s.iter().map(|a| (a - m) * (a - m)).sum::<f64>()
-                };
-                let n = v.len();
-                let best2 = (1..n).map(|i| ss(&v[..i]) + ss(&v[i..])).fold(f64::MAX, f64::min);
-                let best3 = (1..n - 1)
-                    .flat_map(|i| (i + 1..n).map(move |j| (i, j)))
-                    .map(|(i, j)| ss(&v[..i]) + ss(&v[i..j]) + ss(&v[j..]))
-                    .fold(f64::MAX, f64::min);
-                prop_assert!((inner(&two) - best2).abs() < 1e-6 && (inner(&three) - best3).abs() < 1e-6);
-                prop_assert!(three.gvf >= two.gvf - 1e-9);
-                let members: usize = three.clusters.iter().map(|c| c.members.len()).sum();
-                prop_assert_eq!(members, n);
-            }
+        #[test]
+        fn matches_brute_force_optimum(x in prop::collection::vec(-50.0_f64..50.0, 3..14)) {
+            let inner = |c: &KMeansClustering| c.clusters.iter().map(|c| c.within_sum_of_squares).sum::<f64>();
+            let two = optimal_kmeans_1d(&x, &[], 2).unwrap();
+            let three = optimal_kmeans_1d(&x, &[], 3).unwrap();
+            let mut v = x;
+            v.sort_by(f64::total_cmp);
+            let ss = |s: &[f64]| {
+                let m = s.iter().sum::<f64>() / s.len() as f64;
+                s.iter().map(|a| (a - m) * (a - m)).sum::<f64>()
+            };
+            let n = v.len();
+            let best2 = (1..n).map(|i| ss(&v[..i]) + ss(&v[i..])).fold(f64::MAX, f64::min);
+            let best3 = (1..n - 1)
+                .flat_map(|i| (i + 1..n).map(move |j| (i, j)))
+                .map(|(i, j)| ss(&v[..i]) + ss(&v[i..j]) + ss(&v[j..]))
+                .fold(f64::MAX, f64::min);
+            prop_assert!((inner(&two) - best2).abs() < 1e-6 && (inner(&three) - best3).abs() < 1e-6);
+            prop_assert!(three.gvf >= two.gvf - 1e-9);
+            let members: usize = three.clusters.iter().map(|c| c.members.len()).sum();
+            prop_assert_eq!(members, n);
         }
+    }
 }

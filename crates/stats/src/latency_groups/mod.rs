@@ -6,15 +6,21 @@
 //!
 //! `tests.rs` covers the whole pipeline, the dip test and false alarms.
 
+mod findings;
 pub mod pipeline;
 
 pub mod labels;
 
+pub mod bimodal;
 pub mod dip;
 mod dip_table;
+mod log_bins;
 pub mod valley;
 
+mod client_means;
 pub mod clients;
+mod differences;
+pub mod heterogeneity;
 pub mod kmeans;
 pub mod profile;
 

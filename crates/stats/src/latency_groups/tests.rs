@@ -4,14 +4,15 @@ use proptest::prelude::*;
 
 use super::clients::{
     ClientMeanLatencies, DataAccessKind, OperationMeanLatency, PooledMeanLatency, cluster_clients,
-    heterogeneity_test,
 };
 use super::dip::{dip_p_value, dip_statistic_of_sorted, dip_test};
+use super::heterogeneity::heterogeneity_test;
 use super::labels::LatenciesByLabel;
 use super::pipeline::{find_bimodal_split, find_latency_groups};
-use super::profile::{average_ranks, pearson_correlation, profile_latency_groups};
+use super::profile::{NodeClients, profile_latency_groups};
 use super::valley::find_clearest_valley;
 use crate::buckets::BucketedSample;
+use crate::descriptive::{arithmetic_mean, sample_variance};
 use crate::random::RandomStream;
 use crate::reference_values::{as_f64, as_f64_list, load_reference_values};
 
@@ -69,7 +70,8 @@ fn count_heterogeneity_false_positives(samples_per_client: usize) -> usize {
         let mut s = RandomStream::new(seed, "alike", 0);
         let mut client = || {
             let v: Vec<f64> = (0..samples_per_client).map(|_| s.lognormal(5.0, 1.0)).collect();
-            let (mean, variance) = crate::error::mean_and_variance(&v);
+            let mean = arithmetic_mean(&v);
+            let variance = sample_variance(&v);
             (libm::log(mean), (variance / samples_per_client as f64).sqrt() / mean)
         };
         let (means, errors): (Vec<f64>, Vec<f64>) = (0..20).map(|_| client()).unzip();
@@ -258,7 +260,7 @@ fn the_pipeline_finds_names_and_explains_pinned_readers() {
     let found = report.clients.as_ref().unwrap();
     assert_eq!(found.latency_groups.iter().map(Vec::len).collect::<Vec<_>>(), [32, 16]);
     let p = report.profile.as_ref().unwrap();
-    assert_eq!(p.latency_groups[1].nodes, [("n1".to_owned(), 16)]);
+    assert_eq!(p.latency_groups[1].nodes, [NodeClients { node: "n1".to_owned(), count: 16 }]);
     assert!(p.pearson.unwrap() < -0.9 && p.spearman.unwrap() < -0.5);
     assert!((p.latency_groups[0].ops[1].unwrap().mean_us - 227_600.0).abs() < 2_000.0);
     let text = report.findings.join("\n");
@@ -297,17 +299,6 @@ fn unimodal_sample_has_no_findings() {
         .is_ok()
     );
     assert!(profile_latency_groups(&clients_pinned_to_nodes(), &[vec![48]]).is_err());
-}
-
-#[test]
-fn computes_ranks_and_pearson_correlation() {
-    assert_eq!(average_ranks(&[10.0, 30.0, 10.0, 20.0]), [1.5, 4.0, 1.5, 3.0]);
-    assert_eq!(pearson_correlation(&[1.0, 2.0, 3.0], &[2.0, 4.0, 6.0]), Some(1.0));
-    assert_eq!(pearson_correlation(&[1.0, 2.0, 3.0], &[3.0, 2.0, 1.0]), Some(-1.0));
-    assert!(
-        pearson_correlation(&[1.0; 5], &[2.0; 5]).is_none()
-            && pearson_correlation(&[1.0, 2.0], &[1.0, 2.0]).is_none()
-    );
 }
 
 proptest! {

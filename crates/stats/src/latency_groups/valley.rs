@@ -1,12 +1,11 @@
 //! The valley test: does a histogram of latencies have two modes with a valley between them?
 //!
-//! The bins have equal widths in the logarithm. Counts are spread evenly over their buckets, so
-//! that a clock's ticks don't look like modes. A valley is an inner bin that has less than half the
-//! count of the lower mode after smoothing. Each side must have at least 5 % of all samples, and
-//! the difference must be at least 4 standard deviations of Poisson counts on the square-root
-//! scale. studies/src/bin/latency_group_rates.rs measures the error rates.
+//! A valley is an inner bin whose smoothed count is far below that of the lower mode. Each side
+//! must have a share of all samples, and the difference must be significant for Poisson counts on
+//! the square-root scale. studies/src/bin/latency_group_rates.rs measures the error rates.
 
-use super::super::buckets::{Bucket, BucketedSample};
+use super::log_bins::{bin_counts, logarithmic_bin_edges};
+use crate::buckets::BucketedSample;
 
 /// A valley between two modes.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -27,8 +26,6 @@ const MIN_SIDE_FRACTION: f64 = 0.05;
 const MAX_VALLEY_TO_MODE_RATIO: f64 = 0.5;
 /// In standard deviations of Poisson counts.
 const MIN_VALLEY_SCORE: f64 = 4.0;
-const MIN_BINS: f64 = 8.0;
-const MAX_BINS: f64 = 400.0;
 
 /// A bin that is a valley. See [`HistogramValley`] for its depth and score.
 #[derive(Clone, Copy)]
@@ -45,6 +42,9 @@ pub fn find_clearest_valley(
     sample: &BucketedSample,
     clock_resolution: f64,
 ) -> Option<HistogramValley> {
+    if sample.sample_count() < MIN_VALLEY_SAMPLES {
+        return None;
+    }
     let edges = logarithmic_bin_edges(sample, clock_resolution)?;
     let bins = edges.len() - 1;
     let raw = bin_counts(sample.buckets(), &edges, clock_resolution);
@@ -56,36 +56,6 @@ pub fn find_clearest_valley(
     let end = (valley_bin..bins).take_while(|&j| smooth[j] <= floor).last().unwrap_or(valley_bin);
     let boundary = (edges[valley_bin] * edges[end + 1]).sqrt();
     Some(HistogramValley { boundary, fraction_below: sample.cdf(boundary), depth, score })
-}
-
-/// Bins for the middle 99 % of the sample, half as wide as by Freedman and Diaconis' rule. `None` if
-/// the sample is too small, does not vary, or is not positive.
-fn logarithmic_bin_edges(sample: &BucketedSample, clock_resolution: f64) -> Option<Vec<f64>> {
-    let n = sample.sample_count();
-    let median = sample.quantile(0.5)?;
-    if n < MIN_VALLEY_SAMPLES || !(median.is_finite() && median > 0.0) {
-        return None;
-    }
-    let ln_at = |p: f64| sample.quantile(p).filter(|q| *q > 0.0).map(libm::log);
-    let first = ln_at(0.005)?;
-    let last = ln_at(0.995)?;
-    let iqr = ln_at(0.75)? - ln_at(0.25)?;
-
-    // With a bin narrower than two ticks or one bucket, the clock's ticks would be visible.
-    let bucket = sample.buckets().iter().find(|b| b.reported >= median).map_or(0.0, |b| b.width);
-    let coarse = bucket.max(clock_resolution);
-    let width = (iqr / libm::cbrt(n as f64)).max(2.0 * coarse / median);
-    if !(last > first && width.is_finite()) {
-        return None;
-    }
-    let bins = if width > 0.0 {
-        ((last - first) / width).ceil().clamp(MIN_BINS, MAX_BINS)
-    } else {
-        MAX_BINS
-    };
-    let bins = bins as usize;
-    let edge = |i: usize| libm::exp(first + (last - first) * i as f64 / bins as f64);
-    Some((0..=bins).map(edge).collect())
 }
 
 /// The modes of a sample, as indices of bins that have equal widths in the logarithm. Each is the
@@ -163,31 +133,6 @@ fn best_scoring_valley(
         before += raw[i];
     }
     best
-}
-
-/// Samples per bin, each bucket (at least a tick wide) spread evenly over its width.
-fn bin_counts(buckets: &[Bucket], edges: &[f64], clock_resolution: f64) -> Vec<f64> {
-    let mut out = vec![0.0; edges.len() - 1];
-    for b in buckets {
-        let width = b.width.max(clock_resolution);
-        let middle = b.low + b.width / 2.0;
-        let low = middle - width / 2.0;
-        let high = middle + width / 2.0;
-        let mut bin = edges.partition_point(|e| *e <= low).saturating_sub(1);
-        while bin < out.len() && edges[bin] <= high {
-            let inside = high.min(edges[bin + 1]) - low.max(edges[bin]);
-            let share = if width > 0.0 {
-                (inside / width).max(0.0)
-            } else if edges[bin] <= low && low < edges[bin + 1] {
-                1.0
-            } else {
-                0.0
-            };
-            out[bin] += share * b.count as f64;
-            bin += 1;
-        }
-    }
-    out
 }
 
 #[cfg(test)]

@@ -134,17 +134,6 @@ fn slow_long_run_keeps_error_rate() {
     assert!(wrong <= 1, "{wrong}");
 }
 
-#[test]
-fn number_of_batches_is_bounded() {
-    let mut batches = BatchedRatioEstimator::default();
-    (1..=1_001).for_each(|i| batches.record_cumulative_sums(f64::from(i), f64::from(2 * i)));
-    assert!(batches.list.len() <= MAX_BATCHES);
-    assert_eq!(batches.sums(), RatioSums { numerator: 1_001.0, denominator: 2_002.0 });
-    let (last, whole) = batches.list.split_last().unwrap();
-    assert!(whole.iter().all(|b| b.denominator == 2.0 * batches.looks_per_batch as f64));
-    assert_eq!(last.denominator, 2.0 * batches.looks_in_last_batch as f64);
-}
-
 /// The fraction of runs that a test stops, and the median look at which it does. `simulate_second`
 /// returns the increases of both sums in one second.
 fn stop_fraction_and_median_second(
