@@ -1,10 +1,13 @@
 //! Annotations of charts over time: what they shade behind the data. Their names are in the
 //! [event track](crate::event_track), because a plot has no text.
 
-use super::axis::ChartAxis;
-use super::color::{ColorName, Fill};
-use super::scale::PlotFrame;
-use super::scene::{DashPattern, PixelPoint, Rect, SceneItem, Stroke};
+use crate::axis::ChartAxis;
+use crate::color::{ColorName, Fill};
+use crate::scale::PlotFrame;
+use crate::scene::{DashPattern, PixelPoint, Rect, SceneItem, Stroke};
+
+/// Keeps the shortest ranges visible.
+pub(crate) const MIN_HIGHLIGHT_WIDTH_PX: f64 = 2.0;
 
 /// The meaning of a highlighted time range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,13 +39,19 @@ pub struct HighlightedRange {
 }
 
 impl HighlightedRange {
+    pub(crate) fn has_label(&self) -> bool {
+        !self.label.is_empty()
+    }
+
     /// The part of the plot that it covers. `None` if it is not visible.
     pub(crate) fn rect_in(&self, frame: &PlotFrame) -> Option<Rect> {
         let plot = frame.plot;
         let [left, right] =
             [self.from, self.to].map(|value| frame.x.to_px(value).clamp(plot.x, plot.right()));
-        let is_visible = right > left || self.from < self.to && frame.x.contains(self.from);
-        is_visible.then(|| Rect::new(left, plot.y, (right - left).max(2.0), plot.h))
+        let begins_in_plot = self.from < self.to && frame.x.contains(self.from);
+        let is_visible = right > left || begins_in_plot;
+        is_visible
+            .then(|| Rect::new(left, plot.y, (right - left).max(MIN_HIGHLIGHT_WIDTH_PX), plot.h))
     }
 }
 
@@ -88,9 +97,13 @@ impl TimeAnnotations {
     /// Describes the annotations for the chart's text summary.
     pub fn describe(&self, x_axis: &ChartAxis) -> String {
         let describe = |range: &HighlightedRange| {
-            let name = format!("{}: {}", range.row, range.label);
+            let name = if range.has_label() {
+                format!("{}: {}", range.row, range.label)
+            } else {
+                range.row.to_owned()
+            };
             let [from, to] = [range.from, range.to].map(|value| x_axis.format_value(value));
-            format!(" {} from {from} to {to}.", name.trim_end_matches(": "))
+            format!(" {name} from {from} to {to}.")
         };
         self.highlights.iter().map(describe).collect()
     }

@@ -1,17 +1,24 @@
 //! Horizontal bars in named rows, each with its value at its end.
 
-use super::color::{ColorName, Fill};
-use super::figure::{Chart, ChartTable, DrawnChart};
-use super::scene::{
-    ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, TextAnchor, TextBaseline,
-    TextLabel, TextSize,
+use crate::color::{ColorName, Fill};
+use crate::figure::{Chart, ChartTable, DrawnChart};
+use crate::scene::{
+    ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, TextLabel, TextSize,
 };
-use super::truncation::truncate_to_width;
-use super::viewport::{CursorNavigation, Viewport};
+use crate::truncation::truncate_to_width;
+use crate::viewport::{CursorNavigation, Viewport};
 
 const MAX_ROW_HEIGHT_PX: f64 = 30.0;
 const BAR_PITCH_PX: f64 = 16.0;
 const GAP_PX: f64 = 8.0;
+/// Names that need more of the chart's width are truncated.
+const MAX_NAME_WIDTH_SHARE: f64 = 0.42;
+const SINGLE_BAR_THICKNESS_PX: f64 = 14.0;
+/// If a row has several bars.
+const GROUPED_BAR_THICKNESS_PX: f64 = 9.0;
+/// Keeps small values above zero visible.
+const MIN_BAR_LENGTH_PX: f64 = 2.0;
+const PALE_ALPHA: f64 = 0.45;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BarStyle {
@@ -31,10 +38,34 @@ pub struct Bar {
     pub style: BarStyle,
 }
 
+impl Bar {
+    fn draw(&self, rect: Rect) -> SceneItem {
+        let rects = vec![rect];
+        match self.style {
+            BarStyle::Solid => SceneItem::Rects { rects, fill: Fill::solid(self.color) },
+            BarStyle::Pale => {
+                SceneItem::Rects { rects, fill: Fill::translucent(self.color, PALE_ALPHA) }
+            }
+            BarStyle::Hatched => SceneItem::Hatch { rects, color: ColorName::Hatch },
+        }
+    }
+}
+
 #[derive(Clone, Debug)]
 pub struct BarRow {
     pub name: String,
     pub bars: Vec<Bar>,
+}
+
+impl BarRow {
+    /// The name of one of its bars, for texts that can't show rows.
+    fn full_name(&self, bar: &Bar) -> String {
+        if bar.series.is_empty() {
+            self.name.clone()
+        } else {
+            format!("{}, {}", self.name, bar.series)
+        }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -54,11 +85,7 @@ impl BarChart {
     }
 
     fn named_bars(&self) -> impl Iterator<Item = (String, &Bar)> {
-        let bars = self.rows.iter().flat_map(|row| row.bars.iter().map(move |bar| (row, bar)));
-        bars.map(|(row, bar)| match bar.series.as_str() {
-            "" => (row.name.clone(), bar),
-            series => (format!("{}, {series}", row.name), bar),
-        })
+        self.rows.iter().flat_map(|row| row.bars.iter().map(move |bar| (row.full_name(bar), bar)))
     }
 }
 
@@ -80,55 +107,46 @@ impl Chart for BarChart {
 
     fn draw(&self, _: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
         let name_widths = self.rows.iter().map(|row| measure(&row.name, TextSize::Normal));
-        let name_width = name_widths.fold(0.0, f64::max).min(0.42 * size.width);
+        let name_width = name_widths.fold(0.0, f64::max).min(MAX_NAME_WIDTH_SHARE * size.width);
         let text_widths = self.named_bars().map(|(_, bar)| measure(&bar.text, TextSize::Small));
         let left = name_width + 2.0 * GAP_PX;
         let full_length = (size.width - left - GAP_PX - text_widths.fold(0.0, f64::max)).max(0.0);
         let largest = self.named_bars().map(|(_, bar)| bar.value).fold(f64::MIN_POSITIVE, f64::max);
         let roomy_height = MAX_ROW_HEIGHT_PX + BAR_PITCH_PX * (self.bars_per_row() - 1.0);
         let row_height = (size.height / self.rows.len().max(1) as f64).min(roomy_height);
-        let thickness = if self.bars_per_row() > 1.0 { 9.0 } else { 14.0 };
+        let thickness = if self.bars_per_row() > 1.0 {
+            GROUPED_BAR_THICKNESS_PX
+        } else {
+            SINGLE_BAR_THICKNESS_PX
+        };
 
         let mut scene = Scene::new(size);
-        let text_at = |x, y, text, size, color| {
-            let anchor = TextAnchor::Start;
-            let baseline = TextBaseline::Middle;
-            SceneItem::Text(TextLabel {
-                position: PixelPoint::new(x, y),
-                text,
-                anchor,
-                baseline,
-                size,
-                color,
-            })
-        };
+
         for (index, row) in self.rows.iter().enumerate() {
             let middle = row_height * (index as f64 + 0.5);
             let name = truncate_to_width(&row.name, TextSize::Normal, name_width, measure);
-            scene.items.push(text_at(0.0, middle, name, TextSize::Normal, ColorName::Text));
+            let start = PixelPoint::new(0.0, middle);
+            scene.items.push(SceneItem::Text(TextLabel::starting_at(
+                start,
+                name,
+                TextSize::Normal,
+                ColorName::Text,
+            )));
             for (place, bar) in row.bars.iter().enumerate() {
                 let y = middle + BAR_PITCH_PX * (place as f64 - (row.bars.len() - 1) as f64 / 2.0);
                 let length = if bar.value > 0.0 {
-                    (full_length * bar.value / largest).max(2.0)
+                    (full_length * bar.value / largest).max(MIN_BAR_LENGTH_PX)
                 } else {
                     0.0
                 };
-                let rects = vec![Rect::new(left, y - thickness / 2.0, length, thickness)];
-                scene.items.push(match bar.style {
-                    BarStyle::Solid => SceneItem::Rects { rects, fill: Fill::solid(bar.color) },
-                    BarStyle::Pale => {
-                        SceneItem::Rects { rects, fill: Fill::translucent(bar.color, 0.45) }
-                    }
-                    BarStyle::Hatched => SceneItem::Hatch { rects, color: ColorName::Hatch },
-                });
-                let x = left + length + GAP_PX;
-                scene.items.push(text_at(
-                    x,
-                    y,
+                scene.items.push(bar.draw(Rect::new(left, y - thickness / 2.0, length, thickness)));
+                let end = PixelPoint::new(left + length + GAP_PX, y);
+                scene.items.push(SceneItem::Text(TextLabel::starting_at(
+                    end,
                     bar.text.clone(),
                     TextSize::Small,
                     ColorName::Muted,
-                ));
+                )));
             }
         }
         DrawnChart::without_plot(scene)

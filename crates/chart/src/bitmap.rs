@@ -1,7 +1,7 @@
 //! Encodes a raster as a BMP file that can be embedded in an SVG.
 
-use super::color::ColorPalette;
-use super::scene::Raster;
+use crate::color::ColorPalette;
+use crate::scene::Raster;
 
 const FILE_HEADER_BYTES: u32 = 14;
 /// The size of a BITMAPV4HEADER.
@@ -56,5 +56,22 @@ pub(crate) fn encode_bmp(raster: &Raster, palette: &ColorPalette) -> Option<Vec<
 fn append_fields(out: &mut Vec<u8>, fields: &[u32]) {
     for field in fields {
         out.extend_from_slice(&field.to_le_bytes());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bmp_has_expected_size_and_bottom_up_rows() {
+        let raster = Raster { width: 1, height: 2, levels: vec![255, 0] };
+        let b = encode_bmp(&raster, &ColorPalette::light()).unwrap();
+        assert_eq!((b.len(), &b[..2]), (122 + 8, &b"BM"[..]));
+        assert_eq!((b[125], b[129]), (0, 255), "the lower row comes first, and is empty");
+        assert_eq!(
+            encode_bmp(&Raster { width: 2, height: 2, levels: vec![1] }, &ColorPalette::light()),
+            None
+        );
     }
 }

@@ -1,8 +1,8 @@
 //! Reduces the points of a line without changing the picture: keeps the first, smallest, largest
 //! and last value of each pixel column.
 
-use super::scale::{AxisScale, ScaleKind};
-use super::scene::PixelPoint;
+use crate::scale::{AxisScale, ScaleKind};
+use crate::scene::PixelPoint;
 
 /// Appends the line through `(x[i], y[i])` to `out`, with at most four points per pixel column of
 /// `sx`. NaN in `y` makes a gap, at most one per column. `x` must be ascending. Of the points
@@ -144,37 +144,6 @@ impl PixelColumn {
     }
 }
 
-/// The minimum and maximum finite value of `y` where `x` is in the given domain. With
-/// `positive_only`, ignores values that are not above zero.
-pub fn y_extent(x: &[f64], y: &[f64], [lo, hi]: [f64; 2], positive_only: bool) -> Option<[f64; 2]> {
-    let n = x.len().min(y.len());
-    let from = x[..n].partition_point(|v| *v < lo);
-    let to = x[..n].partition_point(|v| *v <= hi);
-    let mut found: Option<[f64; 2]> = None;
-    for &v in y.get(from..to).unwrap_or_default() {
-        if v.is_finite() && (!positive_only || v > 0.0) {
-            found = Some(found.map_or([v, v], |[a, b]| [a.min(v), b.max(v)]));
-        }
-    }
-    found
-}
-
-/// Index of the value in `x` that is nearest to `target`; the first one in case of a tie. `x` must
-/// be ascending.
-pub fn nearest_index(x: &[f64], target: f64) -> Option<usize> {
-    if x.is_empty() || target.is_nan() {
-        return None;
-    }
-    let i = x.partition_point(|v| *v < target);
-    Some(if i == 0 {
-        0
-    } else if i == x.len() || target - x[i - 1] <= x[i] - target {
-        i - 1
-    } else {
-        i
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
@@ -227,7 +196,6 @@ mod tests {
         decimate_line(&[], &[], &sx, &sy, &mut out);
         decimate_line(&[0.0, 1.0], &[1.0], &sx, &sy, &mut out);
         assert_eq!(out.len(), 1);
-        assert_eq!(nearest_index(&[], 1.0), None);
     }
 
     proptest! {
@@ -248,16 +216,6 @@ mod tests {
                 prop_assert_eq!(all().next(), retained().next());
                 prop_assert_eq!(all().next_back(), retained().next_back());
             }
-        }
-
-        #[test]
-        fn nearest_index_matches_linear_search(
-            mut x in prop::collection::vec(-100.0..100.0f64, 1..50), at in -150.0..150.0f64,
-        ) {
-            x.sort_by(f64::total_cmp);
-            x.dedup();
-            let slow = (0..x.len()).min_by(|a, b| (x[*a] - at).abs().total_cmp(&(x[*b] - at).abs()));
-            prop_assert_eq!(nearest_index(&x, at).map(|i| (x[i] - at).abs()), slow.map(|i| (x[i] - at).abs()));
         }
     }
 }

@@ -1,11 +1,14 @@
 //! The labelled rows of events between a plot and its x axis.
 
-use super::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
-use super::axis::text_item;
-use super::color::{ColorName, Fill};
-use super::scale::PlotFrame;
-use super::scene::{MeasureText, PixelPoint, Rect, SceneItem, TextAnchor, TextBaseline, TextSize};
-use super::truncation::truncate_to_width;
+use crate::annotations::{
+    HighlightKind, HighlightedRange, MIN_HIGHLIGHT_WIDTH_PX, TimeAnnotations,
+};
+use crate::color::{ColorName, Fill};
+use crate::scale::PlotFrame;
+use crate::scene::{
+    MeasureText, PixelPoint, Rect, SceneItem, TextAnchor, TextBaseline, TextSize, text_item,
+};
+use crate::truncation::truncate_to_width;
 
 const LANE_HEIGHT_PX: f64 = 16.0;
 pub(crate) const LANE_PITCH_PX: f64 = 19.0;
@@ -92,7 +95,7 @@ fn lanes_of_row<'a>(annotations: &'a TimeAnnotations, row: &'static str) -> Vec<
     for event in events {
         // Without labels, overlapping events can share a lane.
         let is_free = |lane: &Lane| {
-            event.label.is_empty() || lane.events.last().is_none_or(|last| last.to <= event.from)
+            !event.has_label() || lane.events.last().is_none_or(|last| last.to <= event.from)
         };
         let index =
             lanes.iter().position(is_free).unwrap_or(lanes.len()).min(MAX_LANES_PER_ROW - 1);
@@ -114,7 +117,10 @@ fn draw_lane(
     let bars = Vec::from_iter(lane.events.iter().filter_map(|event| {
         let rect = event.rect_in(frame)?;
         // The gap separates states that follow each other.
-        Some((*event, Rect::new(rect.x, area.y, (rect.w - 1.0).max(2.0), area.h)))
+        Some((
+            *event,
+            Rect::new(rect.x, area.y, (rect.w - 1.0).max(MIN_HIGHLIGHT_WIDTH_PX), area.h),
+        ))
     }));
     let mut labels = Vec::new();
     let mut taken_until = area.x;
@@ -125,7 +131,7 @@ fn draw_lane(
         let width = measure(&event.label, TextSize::Small);
         let LabelPlace { left, room } = label_place(*bar, [taken_until, next_start], width);
         taken_until = taken_until.max(bar.right());
-        if event.label.is_empty() || room < width.min(MIN_LABEL_WIDTH_PX) {
+        if !event.has_label() || room < width.min(MIN_LABEL_WIDTH_PX) {
             continue;
         }
         let text = truncate_to_width(&event.label, TextSize::Small, room, measure);
@@ -164,7 +170,7 @@ fn colors_of(event: &HighlightedRange) -> (Fill, ColorName) {
     match event.kind {
         HighlightKind::Outage => (Fill::translucent(ColorName::Bad, 0.2), ColorName::Bad),
         HighlightKind::Moment(color) => (Fill::translucent(color, 0.6), color),
-        HighlightKind::Event if event.label.is_empty() => {
+        HighlightKind::Event if !event.has_label() => {
             (Fill::translucent(ColorName::Muted, 0.5), ColorName::Text)
         }
         HighlightKind::Event => (Fill::translucent(ColorName::Muted, 0.32), ColorName::Text),

@@ -1,97 +1,25 @@
 //! The heat map of latencies over time: a logarithmic latency axis, and counts as colours.
 
 mod drawing;
+mod grid;
 
-use super::annotations::TimeAnnotations;
-use super::axis::{self, ChartAxis};
-use super::color::ColorName;
-use super::event_track::EventTrack;
-use super::figure::{Chart, ChartError, ChartTable, DrawnChart, check_length};
-use super::number::AxisQuantity;
-use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
-use super::scale::{AxisScale, PlotFrame, ScaleKind};
-use super::scene::{ChartSize, DashPattern, MeasureText, Scene};
-use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+pub use grid::HeatmapGrid;
+
+use self::grid::GridCell;
+use crate::annotations::TimeAnnotations;
+use crate::axis::{self, ChartAxis};
+use crate::color::ColorName;
+use crate::event_track::EventTrack;
+use crate::figure::{Chart, ChartError, ChartTable, DrawnChart, check_length};
+use crate::legend::{LegendEntry, LegendSymbol};
+use crate::number::AxisQuantity;
+use crate::readout::{CursorReadout, ReadoutValue};
+use crate::scale::{PlotFrame, ScaleKind, sanitize_domain};
+use crate::scene::{ChartSize, DashPattern, MeasureText, Scene};
+use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 /// The colour of lines: the only series colour that is not similar to one in the ramp.
 const LINE_COLOR: ColorName = ColorName::Series(1);
-
-/// Keeps a value on the edge of a cell from being rounded into the previous cell.
-const CELL_EDGE_TOLERANCE: f64 = 1e-9;
-
-/// The grid of a heatmap: columns of equal duration, and logarithmic bins.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct HeatmapGrid {
-    /// Start of the first column, in the unit of the x axis.
-    pub start: f64,
-    /// Length of a column.
-    pub step: f64,
-    /// Number of columns.
-    pub columns: usize,
-    /// Lower end of the lowest bin, above zero, in the unit of the y axis.
-    pub lowest: f64,
-    /// Ratio of a bin's upper end to its lower end, above 1.
-    pub ratio: f64,
-    /// Number of bins.
-    pub bins: usize,
-}
-
-/// A place in the grid.
-#[derive(Clone, Copy)]
-struct GridCell {
-    column: usize,
-    /// `None` for the whole column.
-    bin: Option<usize>,
-}
-
-impl HeatmapGrid {
-    fn validate(&self) -> Result<(), ChartError> {
-        let positive = [
-            ("column length", self.step),
-            ("lowest bin", self.lowest),
-            ("bin ratio", self.ratio - 1.0),
-        ];
-        for (subject, value) in positive {
-            if !(value > 0.0 && value.is_finite()) {
-                return Err(ChartError::InvalidValue {
-                    subject: subject.into(),
-                    needed: "above zero and finite",
-                    value,
-                });
-            }
-        }
-        if !self.start.is_finite() {
-            return Err(ChartError::InvalidValue {
-                subject: "start".into(),
-                needed: "finite",
-                value: self.start,
-            });
-        }
-        Ok(())
-    }
-
-    /// The cell nearest to the cursor. It has a bin if the cursor has a vertical position.
-    fn cell_at(&self, cursor: ChartCursor) -> Option<GridCell> {
-        if self.columns == 0 || self.bins == 0 || cursor.x.is_nan() {
-            return None;
-        }
-        let index = |position: f64, count: usize| {
-            ((position + CELL_EDGE_TOLERANCE).floor().max(0.0) as usize).min(count - 1)
-        };
-        let column = index((cursor.x - self.start) / self.step, self.columns);
-        let bin =
-            cursor.y.map(|y| index(libm::log(y / self.lowest) / libm::log(self.ratio), self.bins));
-        Some(GridCell { column, bin })
-    }
-
-    fn bin_lower_edge(&self, bin: usize) -> f64 {
-        self.lowest * self.ratio.powf(bin as f64)
-    }
-
-    fn column_start(&self, column: usize) -> f64 {
-        self.start + self.step * column as f64
-    }
-}
 
 /// A chart of counts by time and latency.
 #[derive(Clone, Debug)]
@@ -180,6 +108,10 @@ impl Heatmap {
     }
 }
 
+fn total_count(counts: &[u32]) -> u64 {
+    counts.iter().map(|count| u64::from(*count)).sum()
+}
+
 /// The lowest and the highest bin that are not empty.
 fn occupied_bin_range(counts: &[u32], bins: usize) -> Option<[usize; 2]> {
     let mut occupied_bins: Option<[usize; 2]> = None;
@@ -196,8 +128,7 @@ fn occupied_bin_range(counts: &[u32], bins: usize) -> Option<[usize; 2]> {
 impl CursorNavigation for Heatmap {
     fn x_domain(&self) -> [f64; 2] {
         let grid = &self.grid;
-        AxisScale::new(self.x_axis.kind, [grid.start, grid.column_start(grid.columns)], [0.0, 1.0])
-            .domain()
+        sanitize_domain(self.x_axis.kind, [grid.start, grid.column_start(grid.columns)])
     }
 
     fn step_cursor(
@@ -244,7 +175,7 @@ impl Chart for Heatmap {
         let Some([low, high]) = self.occupied_bins else {
             return format!("{}: no requests.", self.title);
         };
-        let total: u64 = self.counts.iter().map(|c| u64::from(*c)).sum();
+        let total = total_count(&self.counts);
         let per_bin = |bin: usize| {
             self.counts.iter().skip(bin).step_by(self.grid.bins).map(|c| u64::from(*c)).sum::<u64>()
         };
@@ -299,7 +230,7 @@ impl Chart for Heatmap {
             return CursorReadout::default();
         };
         let count = |v: u64| AxisQuantity::Count.format_value(v as f64);
-        let total: u64 = self.column_counts(column).iter().map(|c| u64::from(*c)).sum();
+        let total = total_count(self.column_counts(column));
         let mut values = Vec::new();
         if let Some(b) = bin {
             let value = count(u64::from(self.column_counts(column)[b]));
@@ -332,17 +263,16 @@ impl Chart for Heatmap {
         let q = self.y_axis.quantity;
         ChartTable::new(headers.map(str::to_owned).to_vec(), self.grid.columns, move |i| {
             let column = self.column_counts(i);
-            let total: u64 = column.iter().map(|c| u64::from(*c)).sum();
-            let first = column.iter().position(|c| *c > 0);
-            let last = column.iter().rposition(|c| *c > 0);
+            let total = total_count(column);
+            let occupied = occupied_bin_range(column, column.len());
             let mode = (0..column.len()).max_by_key(|b| column[*b]).filter(|_| total > 0);
             let text = |v: Option<f64>| v.map_or("–".to_owned(), |v| q.format_value(v));
             vec![
                 self.x_axis.format_value(self.grid.column_start(i)),
                 AxisQuantity::Count.format_value(total as f64),
-                text(first.map(|b| self.grid.bin_lower_edge(b))),
+                text(occupied.map(|[low, _]| self.grid.bin_lower_edge(low))),
                 mode.map_or("–".to_owned(), |b| self.format_bin_range(b)),
-                text(last.map(|b| self.grid.bin_lower_edge(b + 1))),
+                text(occupied.map(|[_, high]| self.grid.bin_lower_edge(high + 1))),
             ]
         })
     }
@@ -350,8 +280,8 @@ impl Chart for Heatmap {
 
 #[cfg(test)]
 mod tests {
-    use super::super::scene::estimate_text_width;
     use super::*;
+    use crate::scene::estimate_text_width;
 
     fn heatmap_from_fn(columns: usize, bins: usize, f: impl Fn(usize, usize) -> u32) -> Heatmap {
         let grid = HeatmapGrid { start: 0.0, step: 1.0, columns, lowest: 100.0, ratio: 1.2, bins };

@@ -1,24 +1,18 @@
 //! The distribution of values: logarithmic bins as bars or outlines. Several distributions can be
 //! overlaid, and modes can be marked.
 
-use std::ops::Range;
+mod drawing;
 
-use super::axis::{self, ChartAxis, PlotMargins};
-use super::color::{ColorName, Fill};
-use super::figure::{
-    Chart, ChartError, ChartTable, DrawnChart, check_ascending, check_length, step_cursor_through,
-};
-use super::number::AxisQuantity;
-use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
-use super::scale::{AxisScale, PlotFrame, ScaleKind};
-use super::scene::{
-    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor,
-    TextBaseline, TextSize,
-};
-use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
-
-/// Wider bars are separated by a gap of one pixel.
-const MAX_TOUCHING_BAR_WIDTH_PX: f64 = 5.0;
+use crate::axis::ChartAxis;
+use crate::color::ColorName;
+use crate::cursor::step_cursor_through;
+use crate::figure::{Chart, ChartError, ChartTable, DrawnChart, check_ascending, check_length};
+use crate::legend::{LegendEntry, LegendSymbol};
+use crate::number::AxisQuantity;
+use crate::readout::{CursorReadout, ReadoutValue};
+use crate::scale::{PlotFrame, ScaleKind, sanitize_domain};
+use crate::scene::{ChartSize, DashPattern, MeasureText};
+use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 /// One distribution.
 #[derive(Clone, Debug, PartialEq)]
@@ -109,15 +103,6 @@ impl HistogramChart {
         self
     }
 
-    fn bar_value(&self, s: &HistogramSeries, bin: usize) -> f64 {
-        let total: u64 = s.counts.iter().sum();
-        match self.height {
-            BarHeightMode::Count => s.counts[bin] as f64,
-            BarHeightMode::Fraction if total == 0 => 0.0,
-            BarHeightMode::Fraction => s.counts[bin] as f64 / total as f64,
-        }
-    }
-
     fn bar_values(&self, s: &HistogramSeries) -> Vec<f64> {
         let total: u64 = s.counts.iter().sum();
         let unit = if self.height == BarHeightMode::Fraction { total.max(1) as f64 } else { 1.0 };
@@ -131,82 +116,9 @@ impl HistogramChart {
         self.series.iter().enumerate().filter(|(i, _)| view.is_series_visible(*i))
     }
 
-    /// The bins that overlap the domain.
-    fn bins_in_domain(&self, [lo, hi]: [f64; 2]) -> Range<usize> {
-        let bins = self.bin_centers.len();
-        let from = self.edges.partition_point(|e| *e <= lo).saturating_sub(1).min(bins);
-        let to = self.edges.partition_point(|e| *e < hi).min(bins);
-        from..to.max(from)
-    }
-
-    /// The highest of these bins in the visible series; 1 if they are all empty.
-    fn highest_bar(&self, view: &Viewport, bins: &Range<usize>) -> f64 {
-        let mut highest = 0.0;
-        for (_, series) in self.visible_series(view) {
-            let values = self.bar_values(series);
-            highest = values[bins.clone()].iter().copied().fold(highest, f64::max);
-        }
-        if highest > 0.0 { highest } else { 1.0 }
-    }
-
-    fn bar_rects(
-        &self,
-        series: &HistogramSeries,
-        bins: Range<usize>,
-        frame: &PlotFrame,
-    ) -> Vec<Rect> {
-        let values = self.bar_values(series);
-        let base = frame.y.to_px(0.0);
-        let bar = |bin: usize| {
-            let left = frame.x.to_px(self.edges[bin]);
-            let right = frame.x.to_px(self.edges[bin + 1]);
-            let gap = if right - left > MAX_TOUCHING_BAR_WIDTH_PX { 1.0 } else { 0.0 };
-            Rect::from_corners(left, frame.y.to_px(values[bin]), right - gap, base)
-        };
-        bins.map(bar).collect()
-    }
-
-    /// A line along the tops of the bars. It begins and ends on the x axis.
-    fn outline(
-        &self,
-        series: &HistogramSeries,
-        bins: Range<usize>,
-        frame: &PlotFrame,
-    ) -> Vec<PixelPoint> {
-        let values = self.bar_values(series);
-        let on_axis =
-            |edge: usize| frame.to_pixel_point(self.edges.get(edge).copied().unwrap_or(1.0), 0.0);
-        let mut points = Vec::with_capacity(bins.len() * 2 + 2);
-        points.push(on_axis(bins.start));
-        for bin in bins.clone() {
-            points.push(frame.to_pixel_point(self.edges[bin], values[bin]));
-            points.push(frame.to_pixel_point(self.edges[bin + 1], values[bin]));
-        }
-        points.push(on_axis(bins.end));
-        points
-    }
-
-    /// A single distribution has bars. Several have outlines, so that none hides another.
-    fn distribution_items(
-        &self,
-        view: &Viewport,
-        bins: &Range<usize>,
-        frame: &PlotFrame,
-    ) -> Vec<SceneItem> {
-        let mut items = Vec::new();
-        for (index, series) in self.visible_series(view) {
-            if self.series.len() == 1 {
-                let rects = self.bar_rects(series, bins.clone(), frame);
-                items.push(SceneItem::Rects { rects, fill: Fill::translucent(series.color, 0.85) });
-                continue;
-            }
-            let points = self.outline(series, bins.clone(), frame);
-            let fill = Fill::translucent(series.color, 0.16);
-            let stroke = Stroke::solid(series.color, 1.5).with_dash(DashPattern::for_series(index));
-            items.push(SceneItem::Area { points: points.clone(), fill });
-            items.push(SceneItem::Path { points, stroke });
-        }
-        items
+    /// The bins in which any series has a value, ascending.
+    fn occupied_bins(&self) -> impl DoubleEndedIterator<Item = usize> {
+        (0..self.bin_centers.len()).filter(|bin| self.series.iter().any(|s| s.counts[*bin] > 0))
     }
 
     /// A count, or a fraction with its count: `12.5 % (40)`.
@@ -215,61 +127,23 @@ impl HistogramChart {
         match self.height {
             BarHeightMode::Count => count,
             BarHeightMode::Fraction => {
-                let fraction = AxisQuantity::Fraction.format_value(self.bar_value(series, bin));
+                let fraction = AxisQuantity::Fraction.format_value(self.bar_values(series)[bin]);
                 format!("{fraction} ({count})")
             }
         }
-    }
-
-    /// A line at each mark, with its name above the plot.
-    fn value_mark_items(
-        &self,
-        frame: &PlotFrame,
-        size: ChartSize,
-        measure: MeasureText<'_>,
-    ) -> Vec<SceneItem> {
-        let plot = frame.plot;
-        let mut marks =
-            Vec::from_iter(self.marks.iter().filter(|mark| frame.x.contains(mark.value)));
-        marks.sort_by(|a, b| a.value.total_cmp(&b.value));
-        let mut items = Vec::new();
-        let mut free_from = plot.x;
-        for mark in marks {
-            let x = frame.x.to_px(mark.value);
-            let ends = vec![[PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())]];
-            let stroke = Stroke::solid(mark.color, 1.0).with_dash(DashPattern::Dashed);
-            items.push(SceneItem::Segments { ends, stroke });
-            let width = measure(&mark.label, TextSize::Small);
-            let left = (x - width / 2.0).min(size.width - width).max(free_from);
-            if left + width <= size.width {
-                free_from = left + width + 8.0;
-                let at = PixelPoint::new(left, plot.y - axis::CAPTION_HEIGHT_PX);
-                let label = mark.label.clone();
-                items.push(axis::text_item(
-                    at,
-                    label,
-                    TextAnchor::Start,
-                    TextBaseline::Top,
-                    mark.color,
-                ));
-            }
-        }
-        items
     }
 }
 
 impl CursorNavigation for HistogramChart {
     fn x_domain(&self) -> [f64; 2] {
         // Empty bins at both ends are not shown.
-        let any = |i: &usize| self.series.iter().any(|s| s.counts[*i] > 0);
-        let n = self.bin_centers.len();
-        let first = (0..n).find(any);
-        let last = (0..n).rfind(any);
+        let first = self.occupied_bins().next();
+        let last = self.occupied_bins().next_back();
         let d = match (first, last) {
             (Some(a), Some(b)) => [self.edges[a], self.edges[b + 1]],
             _ => [1.0, 10.0],
         };
-        AxisScale::new(self.x_axis.kind, d, [0.0, 1.0]).domain()
+        sanitize_domain(self.x_axis.kind, d)
     }
 
     fn step_cursor(
@@ -323,29 +197,7 @@ impl Chart for HistogramChart {
     }
 
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        let x_domain = view.visible_domain(self.x_domain());
-        let bins = self.bins_in_domain(x_domain);
-        let max_value = self.highest_bar(view, &bins);
-        let caption = if self.marks.is_empty() { 0.0 } else { axis::CAPTION_HEIGHT_PX };
-        let margins = PlotMargins { caption, ..PlotMargins::default() };
-        let height = axis::plot_height(size, &self.x_axis, &self.y_axis, margins);
-        let y_domain = self.y_axis.nice_domain([0.0, max_value], height);
-        let (frame, axis_items) = axis::layout_xy_axes(
-            size,
-            &self.x_axis,
-            x_domain,
-            &self.y_axis,
-            y_domain,
-            margins,
-            measure,
-        );
-        let data = self.distribution_items(view, &bins, &frame);
-
-        let mut scene = Scene::new(size);
-        scene.items = axis_items;
-        scene.items.push(SceneItem::Clip { rect: frame.plot, items: data });
-        scene.items.extend(self.value_mark_items(&frame, size, measure));
-        DrawnChart { scene, frame }
+        self.draw_chart(view, size, measure)
     }
 
     fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
@@ -368,9 +220,7 @@ impl Chart for HistogramChart {
         let mut headers = vec![format!("{} from", self.x_axis.column_header()), "to".to_owned()];
         headers.extend(self.series.iter().map(|s| s.label.clone()));
         let q = self.x_axis.quantity;
-        let filled: Vec<usize> = (0..self.bin_centers.len())
-            .filter(|i| self.series.iter().any(|s| s.counts[*i] > 0))
-            .collect();
+        let filled = Vec::from_iter(self.occupied_bins());
         ChartTable::new(headers, filled.len(), move |row| {
             let i = filled[row];
             let mut out = vec![q.format_value(self.edges[i]), q.format_value(self.edges[i + 1])];
@@ -384,8 +234,9 @@ impl Chart for HistogramChart {
 
 #[cfg(test)]
 mod tests {
-    use super::super::scene::estimate_text_width;
     use super::*;
+    use crate::axis;
+    use crate::scene::estimate_text_width;
 
     fn two_series_histogram(height: BarHeightMode) -> HistogramChart {
         let edges = (0..=10).map(|i| 100.0 * 2f64.powi(i)).collect();

@@ -1,14 +1,14 @@
 //! Renders the legend symbol of a series as a small SVG. Its colour comes from the page's CSS.
 
-use super::color::ColorName;
-use super::readout::LegendSymbol;
-use super::scene::MarkerShape;
+use crate::color::ColorName;
+use crate::legend::LegendSymbol;
+use crate::scene::{DashPattern, MarkerShape, OutlineVertex};
 
 /// Renders the symbol as an inline SVG of 26 by 12 pixels. It is hidden from screen readers, which
 /// read the series name instead.
 pub fn render_symbol_svg(symbol: LegendSymbol, color: ColorName) -> String {
     let color = color.css_property();
-    let line = |dash: super::scene::DashPattern| {
+    let line = |dash: DashPattern| {
         let pattern: Vec<String> = dash.dash_array().iter().map(f64::to_string).collect();
         format!(
             "<path d=\"M1 6H25\" stroke=\"var({color})\" stroke-width=\"2\" \
@@ -42,11 +42,10 @@ fn marker_svg(shape: MarkerShape, color: &str) -> String {
             "<circle cx=\"13\" cy=\"6\" r=\"{MARKER_RADIUS_PX}\" fill=\"var({color})\"/>"
         );
     }
-    let (corners, n) = shape.outline_vertices(MARKER_RADIUS_PX);
     let mut d = String::new();
-    for (i, (x, y)) in corners[..n].iter().enumerate() {
-        let start = i == 0 || (shape.is_stroked() && i % 2 == 0);
-        d += &format!("{}{:.1} {:.1}", if start { 'M' } else { 'L' }, 13.0 + x, 6.0 + y);
+    for OutlineVertex { dx, dy, starts_subpath } in shape.outline_vertices(MARKER_RADIUS_PX) {
+        let command = if starts_subpath { 'M' } else { 'L' };
+        d += &format!("{command}{:.1} {:.1}", 13.0 + dx, 6.0 + dy);
     }
     if shape.is_stroked() {
         format!("<path d=\"{d}\" stroke=\"var({color})\" stroke-width=\"2\"/>")
@@ -57,7 +56,6 @@ fn marker_svg(shape: MarkerShape, color: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::scene::DashPattern;
     use super::*;
 
     #[test]

@@ -11,18 +11,22 @@
 
 pub mod caption;
 pub mod color;
+mod legend;
 pub mod ramp;
 pub mod readout;
+mod rgb;
 pub mod scene;
 pub mod truncation;
 
 pub mod annotations;
 pub mod axis;
+mod cursor;
 mod date;
 pub mod decimate;
 pub mod number;
 pub mod scale;
 pub mod ticks;
+mod y_domain;
 
 pub mod bars;
 mod event_track;
@@ -32,6 +36,7 @@ pub mod histogram;
 pub mod line;
 pub mod line_decorations;
 mod line_labels;
+mod neutral_band;
 pub mod percentile;
 pub mod range_chart;
 pub mod range_panel;

@@ -1,50 +1,28 @@
-//! A line chart of values over time: several series, confidence bands, and annotated time ranges
-//! such as faults and the warm-up.
+//! A line chart of several series over common x values.
 
+mod chart;
 mod curves;
 mod drawing;
+mod level;
+mod series;
 
 use std::sync::Arc;
 
 pub use curves::{Curve, CurvePoint};
+pub use level::Level;
+pub use series::{LineKind, LineSeries, SeriesStyle};
 
-use super::annotations::TimeAnnotations;
-use super::axis::{self, ChartAxis, PlotMargins};
-use super::color::ColorName;
-use super::decimate;
-use super::event_track::EventTrack;
-use super::figure::{
-    Chart, ChartError, ChartTable, DrawnChart, check_ascending, check_length, step_cursor_through,
-};
-use super::line_decorations::NeutralBand;
-use super::number::format_change;
-use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
-use super::scale::{AxisScale, PlotFrame, ScaleKind};
-use super::scene::{ChartSize, DashPattern, MarkerShape, MeasureText, Scene};
-use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
-
-/// More lines get a legend.
-const MAX_LABELLED_LINES: usize = 4;
-
-/// A horizontal reference line.
-#[derive(Clone, Debug)]
-pub struct Level {
-    pub value: f64,
-    pub label: String,
-    /// Whether the area below it is shaded instead.
-    pub is_band: bool,
-}
-
-/// One series: a value for each time of the chart, NaN if there is none.
-#[derive(Clone, Debug)]
-pub struct LineSeries {
-    pub label: String,
-    pub color: ColorName,
-    /// A value for each time, in the unit of the y axis; NaN is a gap.
-    pub y: Arc<[f64]>,
-    /// Lower and upper bound of the confidence interval of each value, NaN if there is none.
-    pub band: Option<[Arc<[f64]>; 2]>,
-}
+use self::series::PlottedSeries;
+use crate::annotations::TimeAnnotations;
+use crate::axis::ChartAxis;
+use crate::color::ColorName;
+use crate::cursor::step_cursor_through;
+use crate::figure::{ChartError, check_ascending, check_length};
+use crate::neutral_band::NeutralBand;
+use crate::readout::ReadoutValue;
+use crate::scale::{PlotFrame, sanitize_domain};
+use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+use crate::y_domain::ValueExtent;
 
 /// A chart of values over time.
 #[derive(Clone, Debug)]
@@ -53,27 +31,19 @@ pub struct LineChart {
     x_axis: ChartAxis,
     y_axis: ChartAxis,
     x: Arc<[f64]>,
-    series: Vec<LineSeries>,
+    series: Vec<PlottedSeries>,
     annotations: TimeAnnotations,
     y_from_zero: bool,
     /// Start of the x axis, if it is before the first value.
     x_start: Option<f64>,
     /// End of the period that the last value represents.
     x_end: Option<f64>,
-    /// For each series, the index of its marker style. If empty, markers follow from the colours.
-    style_indices: Vec<usize>,
-    /// Indices of the series that are dashed.
-    secondary_series: Vec<usize>,
     /// Ascending indices into `x` at which the lines are interrupted.
     breaks: Vec<usize>,
     /// Whether intervals are drawn as error bars at each value, instead of a band along the line.
     has_error_bars: bool,
     /// A name for each position on the x axis. If empty, its value is shown.
     x_labels: Vec<String>,
-    /// For each series, the indices into `x` that its line connects. If empty, all in order.
-    paths: Vec<Vec<usize>>,
-    /// Indices of the series that have markers and no line.
-    scattered_series: Vec<usize>,
     /// Values that the y axis includes besides those of the series.
     y_extent: Option<[f64; 2]>,
     level: Option<Level>,
@@ -101,13 +71,9 @@ impl LineChart {
             y_from_zero: false,
             x_start: None,
             x_end: None,
-            style_indices: Vec::new(),
-            secondary_series: Vec::new(),
             breaks: Vec::new(),
             has_error_bars: false,
             x_labels: Vec::new(),
-            paths: Vec::new(),
-            scattered_series: Vec::new(),
             y_extent: None,
             level: None,
             neutral_band: None,
@@ -115,16 +81,28 @@ impl LineChart {
         })
     }
 
+    /// Adds a series with a solid line.
+    ///
+    /// # Errors
+    /// As for [`LineChart::with_styled_series`].
+    pub fn with_series(self, series: LineSeries) -> Result<Self, ChartError> {
+        self.with_styled_series(series, SeriesStyle::default())
+    }
+
     /// Adds a series.
     ///
     /// # Errors
     /// The series or its band does not have one value for each time.
-    pub fn with_series(mut self, series: LineSeries) -> Result<Self, ChartError> {
+    pub fn with_styled_series(
+        mut self,
+        series: LineSeries,
+        style: SeriesStyle,
+    ) -> Result<Self, ChartError> {
         check_length(&series.label, series.y.len(), self.x.len())?;
         for edge in series.band.iter().flatten() {
             check_length(&format!("{} (band)", series.label), edge.len(), self.x.len())?;
         }
-        self.series.push(series);
+        self.series.push(PlottedSeries::new(series, style, self.series.len()));
         Ok(self)
     }
 
@@ -165,27 +143,6 @@ impl LineChart {
         self
     }
 
-    /// Sets the marker style index of each series, instead of deriving it from the colour. This
-    /// gives a run the same marker in several charts.
-    pub fn with_style_indices(mut self, style_indices: Vec<usize>) -> Self {
-        self.style_indices = style_indices;
-        self
-    }
-
-    /// Draws these series dashed, so that they can share their colour and
-    /// marker with another series.
-    #[must_use]
-    pub fn with_secondary_series(mut self, indices: Vec<usize>) -> Self {
-        self.secondary_series = indices;
-        self
-    }
-
-    /// Draws these series as markers without a line.
-    #[must_use]
-    pub fn with_scattered_series(self, scattered_series: Vec<usize>) -> Self {
-        Self { scattered_series, ..self }
-    }
-
     /// Extends the y axis to include these values.
     #[must_use]
     pub fn with_y_extent(self, y_extent: Option<[f64; 2]>) -> Self {
@@ -208,8 +165,12 @@ impl LineChart {
         Self { shows_change, ..self }
     }
 
-    pub(crate) fn axes(&self) -> (&ChartAxis, &ChartAxis) {
-        (&self.x_axis, &self.y_axis)
+    pub(crate) fn x_axis(&self) -> &ChartAxis {
+        &self.x_axis
+    }
+
+    pub(crate) fn y_axis(&self) -> &ChartAxis {
+        &self.y_axis
     }
 
     /// The rows and labels of the events in a range.
@@ -224,17 +185,8 @@ impl LineChart {
         })
     }
 
-    /// A series without a label only guides the eye.
-    fn named_series(&self) -> impl Iterator<Item = (usize, &LineSeries)> {
-        self.series.iter().enumerate().filter(|(_, series)| !series.label.is_empty())
-    }
-
-    fn dash_pattern(&self, series: usize) -> DashPattern {
-        if self.secondary_series.contains(&series) {
-            DashPattern::Dashed
-        } else {
-            DashPattern::Solid
-        }
+    fn named_series(&self) -> impl Iterator<Item = &LineSeries> {
+        self.series.iter().filter(|series| series.is_named()).map(|series| &series.data)
     }
 
     /// Interrupts the lines at these ascending indices into `x`, because the values on either side
@@ -262,58 +214,28 @@ impl LineChart {
         self.x_labels.get(n).cloned().unwrap_or_else(|| self.x_axis.format_value(self.x[n]))
     }
 
-    /// The n-th value of a series, and its confidence interval if it has one.
-    fn format_with_interval(&self, series: &LineSeries, n: usize) -> String {
-        let text = |value| self.y_axis.quantity.format_value(value);
-        match &series.band {
-            Some([low, high]) if low[n].is_finite() && high[n].is_finite() => {
-                format!("{} ({} to {})", text(series.y[n]), text(low[n]), text(high[n]))
-            }
-            _ => text(series.y[n]),
-        }
-    }
-
     /// The end of the time that the n-th value represents.
     fn period_end(&self, n: usize) -> f64 {
         let step = || n.checked_sub(1).map_or(1.0, |before| self.x[n] - self.x[before]);
         self.x.get(n + 1).copied().unwrap_or_else(|| self.x[n] + step())
     }
 
-    fn marker_shape(&self, series: usize) -> MarkerShape {
-        if self.scattered_series.contains(&series) && self.series[series].color == ColorName::Bad {
-            return MarkerShape::Cross;
-        }
-        MarkerShape::for_series(
-            self.style_indices
-                .get(series)
-                .copied()
-                .unwrap_or(self.series[series].color.series_index_or(series)),
-        )
-    }
-
     fn visible_series<'a>(
         &'a self,
         view: &'a Viewport,
-    ) -> impl Iterator<Item = (usize, &'a LineSeries)> {
+    ) -> impl Iterator<Item = (usize, &'a PlottedSeries)> {
         self.series.iter().enumerate().filter(|(i, _)| view.is_series_visible(*i))
     }
 
-    fn y_domain(&self, view: &Viewport, x: [f64; 2], height: f64) -> [f64; 2] {
-        let log = self.y_axis.kind == ScaleKind::Log;
-        let mut d = self.y_extent.or(self.level.as_ref().map(|level| [level.value; 2]));
-        for (_, s) in self.visible_series(view) {
-            for y in std::iter::once(&s.y).chain(s.band.iter().flatten()) {
-                if let Some([a, b]) = decimate::y_extent(&self.x, y, x, log) {
-                    d = Some(d.map_or([a, b], |[lo, hi]| [lo.min(a), hi.max(b)]));
-                }
+    fn y_domain(&self, view: &Viewport, x_domain: [f64; 2], height: f64) -> [f64; 2] {
+        let always_shown = self.y_extent.or(self.level.as_ref().map(|level| [level.value; 2]));
+        let mut extent = ValueExtent::new(&self.y_axis, always_shown);
+        for (_, PlottedSeries { data, .. }) in self.visible_series(view) {
+            for y in std::iter::once(&data.y).chain(data.band.iter().flatten()) {
+                extent.include_line(&self.x, y, x_domain);
             }
         }
-        let [mut lo, hi] = d.unwrap_or(if log { [1.0, 10.0] } else { [0.0, 1.0] });
-        if self.y_from_zero && !log {
-            lo = lo.min(0.0);
-        }
-        self.y_axis
-            .nice_domain(AxisScale::new(self.y_axis.kind, [lo, hi], [1.0, 0.0]).domain(), height)
+        extent.to_domain(self.y_from_zero, height)
     }
 }
 
@@ -325,7 +247,7 @@ impl CursorNavigation for LineChart {
             }
             _ => [self.x_start.unwrap_or(0.0), self.x_end.unwrap_or(1.0)],
         };
-        AxisScale::new(self.x_axis.kind, domain, [0.0, 1.0]).domain()
+        sanitize_domain(self.x_axis.kind, domain)
     }
 
     fn step_cursor(
@@ -343,133 +265,6 @@ impl CursorNavigation for LineChart {
             (Some(index), Some(end)) => [from, self.period_end(index).min(end)],
             _ => [from, to],
         }
-    }
-}
-
-impl Chart for LineChart {
-    fn title(&self) -> &str {
-        &self.title
-    }
-
-    fn summary_text(&self) -> String {
-        let ends = [self.x.first(), self.x.last()].map(|x| x.copied().unwrap_or_default());
-        let [from, to] = ends.map(|x| self.x_axis.format_value(x));
-        let mut out = format!("{}, from {from} to {to}.", self.title);
-        for (_, s) in self.named_series() {
-            let mut v: Vec<f64> = s.y.iter().copied().filter(|v| v.is_finite()).collect();
-            if v.is_empty() {
-                out += &format!(" {}: no values.", s.label);
-                continue;
-            }
-            let n = v.len();
-            v.sort_unstable_by(f64::total_cmp);
-            let median = v[n / 2];
-            let (lo, hi) = v.iter().fold((f64::MAX, f64::MIN), |(l, h), x| (l.min(*x), h.max(*x)));
-            let text = |v| self.y_axis.quantity.format_value(v);
-            out += &format!(
-                " {}: typically {}, between {} and {}.",
-                s.label,
-                text(median),
-                text(lo),
-                text(hi)
-            );
-        }
-        out + &self.annotations.describe(&self.x_axis)
-    }
-
-    fn legend(&self) -> Vec<LegendEntry> {
-        let is_multi_series = self.series.len() > 1;
-        let sign = |i| {
-            if is_multi_series {
-                LegendSymbol::LineWithMarker(self.dash_pattern(i), self.marker_shape(i))
-            } else {
-                LegendSymbol::Line(DashPattern::Solid)
-            }
-        };
-        self.named_series()
-            .map(|(i, s)| LegendEntry {
-                label: s.label.clone(),
-                color: s.color,
-                symbol: sign(i),
-                series: Some(i),
-            })
-            .collect()
-    }
-
-    fn has_direct_labels(&self) -> bool {
-        self.named_series().count() <= MAX_LABELLED_LINES
-    }
-
-    /// The index of the position on the x axis.
-    fn item_index_at_cursor(&self, view: &Viewport, _: &PlotFrame) -> Option<usize> {
-        decimate::nearest_index(&self.x, view.cursor?.x)
-    }
-
-    fn extra_height(&self) -> f64 {
-        EventTrack::new(&self.annotations).extra_height()
-    }
-
-    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        self.draw_within(view, size, PlotMargins::default(), measure)
-    }
-
-    fn draw_overlay(
-        &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        size: ChartSize,
-        _: MeasureText<'_>,
-    ) -> Scene {
-        let mut scene = Scene::new(size);
-        axis::draw_selection(view, frame, &mut scene.items);
-        let Some(i) = view.cursor.and_then(|c| decimate::nearest_index(&self.x, c.x)) else {
-            return scene;
-        };
-        scene.items.extend(axis::cursor_line(frame, self.x[i]));
-        scene.items.extend(self.cursor_markers(view, i, frame));
-        scene
-    }
-
-    fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
-        let Some(i) = view.cursor.and_then(|c| decimate::nearest_index(&self.x, c.x)) else {
-            return CursorReadout::default();
-        };
-        let mut values: Vec<ReadoutValue> = self
-            .visible_series(view)
-            .filter(|(_, s)| !s.label.is_empty() && (self.paths.is_empty() || s.y[i].is_finite()))
-            .map(|(n, s)| ReadoutValue {
-                series: Some(n),
-                label: s.label.clone(),
-                value: self.format_with_interval(s, i),
-            })
-            .collect();
-        if self.shows_change
-            && let [before, after] = &self.series[..]
-        {
-            let value = format_change(before.y[i], after.y[i]);
-            values.push(ReadoutValue { series: None, label: "change".into(), value });
-        }
-        values.extend(self.events_between([self.x[i], self.period_end(i)]));
-        CursorReadout { position_label: self.x_label(i), values }
-    }
-
-    fn data_table(&self) -> ChartTable<'_> {
-        let mut headers = vec![self.x_axis.column_header().to_owned()];
-        for (_, s) in self.named_series() {
-            headers.push(s.label.clone());
-            if s.band.is_some() {
-                headers.extend([format!("{}, low", s.label), format!("{}, high", s.label)]);
-            }
-        }
-        let q = self.y_axis.quantity;
-        ChartTable::new(headers, self.x.len(), move |i| {
-            let mut row = vec![self.x_label(i)];
-            for (_, s) in self.named_series() {
-                row.push(q.format_value(s.y[i]));
-                row.extend(s.band.iter().flatten().map(|edge| q.format_value(edge[i])));
-            }
-            row
-        })
     }
 }
 

@@ -1,14 +1,21 @@
-//! Markers, bands and error bars of a line.
+//! The geometry of what is drawn along a line: markers, bands and error bars.
 
 use std::sync::Arc;
 
-use super::color::{ColorName, Fill};
-use super::decimate;
-use super::scale::PlotFrame;
-use super::scene::{PixelPoint, Rect, SceneItem, Stroke};
+pub use crate::neutral_band::NeutralBand;
+
+use crate::decimate;
+use crate::scale::PlotFrame;
+use crate::scene::PixelPoint;
 
 /// Distance between the markers of a long line.
 const MARKER_SPACING_PX: f64 = 110.0;
+/// From the left edge of the plot.
+const FIRST_MARKER_PX: f64 = 14.0;
+/// Of the line across each end of an error bar.
+const CAP_HALF_WIDTH_PX: f64 = 3.0;
+/// This many series have their markers at different positions.
+const MARKER_PHASES: usize = 7;
 
 /// Positions for some markers along the line of the n-th series, each at one of its points. Markers
 /// of neighbouring series are at different positions, even if the lines are the same.
@@ -17,7 +24,9 @@ pub(super) fn spaced_marker_positions(
     frame: &PlotFrame,
     series_index: usize,
 ) -> Vec<PixelPoint> {
-    let mut next = frame.plot.x + 14.0 + MARKER_SPACING_PX * (series_index % 7) as f64 / 7.0;
+    let phase = (series_index % MARKER_PHASES) as f64;
+    let mut next =
+        frame.plot.x + FIRST_MARKER_PX + MARKER_SPACING_PX * phase / MARKER_PHASES as f64;
     let mut out = Vec::new();
     for p in points.iter().filter(|p| p.is_drawable()) {
         if p.x >= next {
@@ -59,8 +68,9 @@ pub(super) fn error_bar_segments(
     for (x, (low, high)) in x.iter().zip(low.iter().zip(high.iter())) {
         let [a, b] = [frame.to_pixel_point(*x, *low), frame.to_pixel_point(*x, *high)];
         if a.is_drawable() && b.is_drawable() {
-            let cap =
-                |p: PixelPoint| [PixelPoint::new(p.x - 3.0, p.y), PixelPoint::new(p.x + 3.0, p.y)];
+            let cap = |p: PixelPoint| {
+                [p.x - CAP_HALF_WIDTH_PX, p.x + CAP_HALF_WIDTH_PX].map(|x| PixelPoint::new(x, p.y))
+            };
             out.extend([[a, b], cap(a), cap(b)]);
         }
     }
@@ -74,61 +84,4 @@ pub(super) fn isolated_points(points: &[PixelPoint]) -> Vec<PixelPoint> {
         .filter(|i| points[*i].is_drawable() && !drawn(i.checked_sub(1)) && !drawn(Some(i + 1)))
         .map(|i| points[i])
         .collect()
-}
-
-/// The values around zero at which a line of changes has no colour.
-#[derive(Clone, Debug)]
-pub struct NeutralBand {
-    /// The lower and the upper end for each series. Those of the first are shaded.
-    pub limits: Vec<[f64; 2]>,
-    pub color_below: ColorName,
-    pub color_above: ColorName,
-}
-
-impl NeutralBand {
-    /// The shading, and the line at zero.
-    pub(crate) fn draw_background(&self, frame: &PlotFrame) -> Vec<SceneItem> {
-        let plot = frame.plot;
-        let shading = self.limits.first().map(|limits| {
-            let [bottom, top] = limits.map(|end| frame.y.to_px(end).clamp(plot.y, plot.bottom()));
-            let rects = vec![Rect::from_corners(plot.x, top, plot.right(), bottom)];
-            SceneItem::Rects { rects, fill: Fill::translucent(ColorName::Muted, 0.14) }
-        });
-        let ends = [plot.x, plot.right()].map(|x| PixelPoint::new(x, frame.y.to_px(0.0)));
-        let zero =
-            SceneItem::Segments { ends: vec![ends], stroke: Stroke::hairline(ColorName::Muted) };
-        shading.into_iter().chain([zero]).collect()
-    }
-
-    /// The parts of a series' line that are outside its limits, with the area up to them.
-    pub(crate) fn draw_beyond(
-        &self,
-        series: usize,
-        points: &[PixelPoint],
-        stroke: Stroke,
-        frame: &PlotFrame,
-    ) -> Vec<SceneItem> {
-        let Some(limits) = self.limits.get(series) else { return Vec::new() };
-        let plot = frame.plot;
-        let zero_y = frame.y.to_px(0.0);
-        let mut outline = Vec::new();
-        for part in points.split(|point| !point.is_drawable()) {
-            if let [first, .., last] = part {
-                outline.extend_from_slice(part);
-                outline.extend([last.x, first.x].map(|x| PixelPoint::new(x, zero_y)));
-                outline.push(PixelPoint::BREAK);
-            }
-        }
-        let [bottom, top] = limits.map(|end| frame.y.to_px(end).clamp(plot.y, plot.bottom()));
-        let side = |(from_y, to_y, color)| SceneItem::Clip {
-            rect: Rect::from_corners(plot.x, from_y, plot.right(), to_y),
-            items: vec![
-                SceneItem::Area { points: outline.clone(), fill: Fill::translucent(color, 0.12) },
-                SceneItem::Path { points: points.to_vec(), stroke: Stroke { color, ..stroke } },
-            ],
-        };
-        [(plot.y, top, self.color_above), (bottom, plot.bottom(), self.color_below)]
-            .map(side)
-            .into()
-    }
 }

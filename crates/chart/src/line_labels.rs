@@ -1,10 +1,10 @@
 //! The names of a few lines, in the margin right of the plot, each near the end of its line.
 
-use super::color::ColorName;
-use super::scene::{
+use crate::color::ColorName;
+use crate::scene::{
     MeasureText, PixelPoint, Rect, SceneItem, TextAnchor, TextBaseline, TextLabel, TextSize,
 };
-use super::truncation::{truncate_distinctly, truncate_middle};
+use crate::truncation::{truncate_distinctly, truncate_middle};
 
 const ROW_HEIGHT_PX: f64 = 14.0;
 /// Between the plot and the names.
@@ -35,9 +35,10 @@ fn wrap<'a>(
     may_wrap: bool,
     measure: MeasureText<'_>,
 ) -> Vec<&'a str> {
+    const SEPARATOR: &str = ", ";
     let is_too_wide = may_wrap && measure(name, TextSize::Strong) > max_width;
-    match name.rfind(", ").filter(|_| is_too_wide) {
-        Some(comma) => vec![&name[..=comma], &name[comma + 2..]],
+    match name.rfind(SEPARATOR).filter(|_| is_too_wide) {
+        Some(comma) => vec![&name[..=comma], &name[comma + SEPARATOR.len()..]],
         None => vec![name],
     }
 }
@@ -116,12 +117,7 @@ fn place_names(
     let mut free_from = plot.y - ROW_HEIGHT_PX / 2.0;
     for (end_y, line) in ends {
         let truncate = |row| {
-            truncate_distinctly(
-                row,
-                all_rows.iter().copied(),
-                (TextSize::Strong, max_width),
-                measure,
-            )
+            truncate_distinctly(row, all_rows.iter().copied(), TextSize::Strong, max_width, measure)
         };
         let rows =
             wrap(&line.label, max_width, may_wrap, measure).into_iter().map(truncate).collect();

@@ -1,8 +1,21 @@
-//! Formats numbers for display. The kind of value determines its unit, and an axis uses one unit
-//! for all its labels.
+//! Formats the values of a chart. The kind of value determines its unit.
 
-use super::date;
-use super::scale::ScaleKind;
+mod change;
+mod decimal;
+mod tick_format;
+mod time;
+mod unit;
+
+pub use change::format_change;
+pub use decimal::format_fixed;
+pub(crate) use decimal::trim_trailing_zeros;
+pub use tick_format::TickFormat;
+pub use time::{format_run_time, format_time_range};
+
+use self::decimal::{format_three_digits, round_to_three_digits};
+use self::time::format_minutes_and_seconds;
+use self::unit::ScaledUnit;
+use crate::date;
 
 /// The kind of value on an axis, and the unit of its `f64`s.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,139 +40,10 @@ pub enum AxisQuantity {
     Plain,
 }
 
-const MINUS: char = '\u{2212}';
-const HOUR_S: f64 = 3600.0;
-const DAY_S: f64 = 86_400.0;
-/// A date axis that is longer has years in its labels.
-const MAX_SPAN_WITHOUT_YEAR_S: f64 = 300.0 * DAY_S;
-/// Keeps a tick such as 999.999… from missing the next larger unit through a rounding error.
-const ROUNDING_ALLOWANCE: f64 = 1.0 + 1e-9;
-
-/// Formats `v` with this number of decimals and a Unicode minus sign, never as "−0". From five
-/// digits on, thousands are separated by a narrow space, as in tables.
-pub fn format_fixed(v: f64, decimals: usize) -> String {
-    if !v.is_finite() {
-        return "–".to_owned();
-    }
-    let digits = format!("{:.decimals$}", v.abs());
-    let (whole, part) = digits.split_at(digits.find('.').unwrap_or(digits.len()));
-    let mut out = String::with_capacity(digits.len() + 4);
-    if v < 0.0 && digits.bytes().any(|b| (b'1'..=b'9').contains(&b)) {
-        out.push(MINUS);
-    }
-    for (i, c) in whole.chars().enumerate() {
-        if i > 0 && whole.len() > 4 && (whole.len() - i).is_multiple_of(3) {
-            out.push('\u{202f}');
-        }
-        out.push(c);
-    }
-    out + part
-}
-
-/// Number of decimals that show `v` with this number of significant digits, at most 6.
-fn decimals_for_significant_digits(v: f64, digits: i32) -> usize {
-    if v == 0.0 || !v.is_finite() {
-        return 0;
-    }
-    (digits - 1 - v.abs().log10().floor() as i32).clamp(0, 6) as usize
-}
-
-/// `v` rounded to three significant digits, so that 999.6 becomes 1000 before a unit is chosen.
-fn round_to_three_digits(v: f64) -> f64 {
-    if v == 0.0 || !v.is_finite() {
-        return v;
-    }
-    let p = 10f64.powi(2 - v.abs().log10().floor() as i32);
-    if p.is_finite() && p > 0.0 { (v * p).round() / p } else { v }
-}
-
-fn format_three_digits(v: f64) -> String {
-    let v = round_to_three_digits(v);
-    format_fixed(v, decimals_for_significant_digits(v, 3))
-}
-
-fn latency_divisor_and_unit(v: f64) -> (f64, &'static str) {
-    match v.abs() {
-        a if a < 1e3 => (1.0, "µs"),
-        a if a < 1e6 => (1e3, "ms"),
-        _ => (1e6, "s"),
-    }
-}
-
-fn si_divisor_and_prefix(v: f64) -> (f64, &'static str) {
-    match v.abs() {
-        a if a < 1e3 => (1.0, ""),
-        a if a < 1e6 => (1e3, "k"),
-        a if a < 1e9 => (1e6, "M"),
-        _ => (1e9, "G"),
-    }
-}
-
-/// Seconds as `m:ss`, or as `h:mm:ss` if `show_hours` is set. `decimals`: number of decimals of the
-/// seconds.
-fn format_minutes_and_seconds(seconds: f64, decimals: usize, show_hours: bool) -> String {
-    let unit = 10f64.powi(decimals as i32);
-    let total = (seconds.abs() * unit).round();
-    let secs = (total / unit).floor();
-    let part = remainder(total, unit);
-    let sign = if seconds < 0.0 && total > 0.0 { "\u{2212}" } else { "" };
-    let h = (secs / HOUR_S).floor();
-    let m = (secs / 60.0).floor();
-    let s = remainder(secs, 60.0);
-    let mut out = if show_hours {
-        format!("{sign}{h}:{:02}:{s:02}", remainder(m, 60.0))
-    } else {
-        format!("{sign}{m}:{s:02}")
-    };
-    if decimals > 0 {
-        out += &format!(".{part:0decimals$}");
-    }
-    out
-}
-
-/// Formats seconds since the start of a run to a hundredth: `3.20 s`, `6:59.05`.
-pub fn format_run_time(seconds: f64) -> String {
-    if seconds < 59.995 {
-        format!("{seconds:.2} s")
-    } else {
-        format_minutes_and_seconds(seconds, 2, seconds >= HOUR_S)
-    }
-}
-
-/// The change from one value to another: `−85 %`, or `12×` from three times on.
-pub fn format_change(before: f64, after: f64) -> String {
-    let ratio = if before == after { 1.0 } else { after / before };
-    let percent = (100.0 * (ratio - 1.0)).round();
-    match ratio {
-        _ if !ratio.is_finite() => "–".into(),
-        10.0.. => format!("{}×", format_fixed(ratio, 0)),
-        3.0.. => format!("{}×", format_fixed(ratio, 1)),
-        _ if percent > 0.0 => format!("+{percent} %"),
-        _ => format!("{} %", format_fixed(percent, 0)),
-    }
-}
-
-/// A range of seconds: `18–28 s`, `0:50–2:10`, or `−5 to 3 s`.
-pub fn format_time_range([from, to]: [f64; 2]) -> String {
-    let separator = if from < 0.0 { " to " } else { "–" };
-    if to > 120.0 {
-        let ends = [from, to].map(|end| format_minutes_and_seconds(end, 0, to >= HOUR_S));
-        return ends.join(separator);
-    }
-    let number = |end: f64| format_fixed(end, if end.fract() == 0.0 { 0 } else { 1 });
-    format!("{}{separator}{} s", number(from), number(to))
-}
-
-/// The remainder of a division, for non-negative values. Avoids `%` on floats, which needs a
-/// 128-bit division.
-fn remainder(value: f64, divisor: f64) -> f64 {
-    value - divisor * (value / divisor).floor()
-}
-
 /// A percentile rank in percent, without trailing zeros: 0.999 is `99.9%`.
 fn format_percentile_rank(p: f64) -> String {
     let text = format!("{:.6}", p * 100.0);
-    format!("{}%", text.trim_end_matches('0').trim_end_matches('.'))
+    format!("{}%", trim_trailing_zeros(&text))
 }
 
 impl AxisQuantity {
@@ -171,20 +55,23 @@ impl AxisQuantity {
         }
         match self {
             Self::Micros => {
-                let (div, unit) = latency_divisor_and_unit(round_to_three_digits(v));
-                format!("{} {unit}", format_three_digits(v / div))
+                let ScaledUnit { divisor, symbol } =
+                    ScaledUnit::for_latency(round_to_three_digits(v));
+                format!("{} {symbol}", format_three_digits(v / divisor))
             }
+            // The limits are just below a minute and an hour, because the seconds are rounded.
             Self::Elapsed if v.abs() < 59.95 => {
                 let text = format!("{:.2}", v.abs());
-                let text = text.trim_end_matches('0').trim_end_matches('.');
+                let text = trim_trailing_zeros(&text);
                 let sign = if v < 0.0 && text != "0" { "\u{2212}" } else { "" };
                 format!("{sign}{text} s")
             }
             Self::Elapsed => format_minutes_and_seconds(v, 0, v.abs() >= 3599.5),
             Self::Date => date::format_date_time(v),
             Self::PerSecond => {
-                let (div, unit) = si_divisor_and_prefix(round_to_three_digits(v));
-                format!("{}{unit}/s", format_three_digits(v / div))
+                let ScaledUnit { divisor, symbol } =
+                    ScaledUnit::for_count(round_to_three_digits(v));
+                format!("{}{symbol}/s", format_three_digits(v / divisor))
             }
             Self::Count => format_fixed(v, if v.fract() == 0.0 { 0 } else { 1 }),
             Self::Fraction => format!("{} %", format_three_digits(v * 100.0)),
@@ -195,133 +82,15 @@ impl AxisQuantity {
             Self::Plain => format_three_digits(v),
         }
     }
-}
 
-/// The format of all labels of an axis.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct TickFormat {
-    quantity: AxisQuantity,
-    divisor: f64,
-    decimals: usize,
-    suffix: &'static str,
-    unit: &'static str,
-    style: LabelStyle,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum LabelStyle {
-    /// Numbers. The last one is followed by the unit.
-    Number,
-    /// Minutes and seconds, or with hours.
-    Clock { hours: bool },
-    /// Days, with the time or the year if needed.
-    Date { time: bool, year: bool },
-    /// Each label has its own unit: for log axes.
-    UnitPerLabel,
-}
-
-impl TickFormat {
-    /// The format for ticks that are `step` apart (0 if the spacing varies) on an axis from `low`
-    /// to `high`.
-    pub fn new(quantity: AxisQuantity, kind: ScaleKind, [low, high]: [f64; 2], step: f64) -> Self {
-        let max_abs = low.abs().max(high.abs());
-        let mut n = Self {
-            quantity,
-            divisor: 1.0,
-            decimals: 0,
-            suffix: "",
-            unit: "",
-            style: LabelStyle::Number,
-        };
-        if kind != ScaleKind::Linear {
-            n.style = LabelStyle::UnitPerLabel;
-            return n;
-        }
-        match quantity {
-            AxisQuantity::Micros => (n.divisor, n.unit) = latency_divisor_and_unit(max_abs),
-            AxisQuantity::PerSecond if max_abs < 10_000.0 => n.unit = "/s",
-            AxisQuantity::PerSecond => {
-                n.unit = "/s";
-                (n.divisor, n.suffix) = si_divisor_and_prefix(max_abs);
+    /// A value, and its interval if both ends are finite: `12.3 ms (11.9 ms to 12.8 ms)`.
+    pub(crate) fn format_with_interval(self, value: f64, interval: Option<[f64; 2]>) -> String {
+        let value = self.format_value(value);
+        match interval {
+            Some([low, high]) if low.is_finite() && high.is_finite() => {
+                format!("{value} ({} to {})", self.format_value(low), self.format_value(high))
             }
-            AxisQuantity::Count if max_abs >= 10_000.0 => {
-                (n.divisor, n.suffix) = si_divisor_and_prefix(max_abs);
-            }
-            AxisQuantity::Fraction | AxisQuantity::Change => (n.divisor, n.unit) = (0.01, "%"),
-            AxisQuantity::Rank => (n.divisor, n.suffix) = (0.01, "%"),
-            AxisQuantity::Elapsed if max_abs > 60.0 => {
-                n.style = LabelStyle::Clock { hours: max_abs >= HOUR_S };
-            }
-            AxisQuantity::Elapsed => n.unit = "s",
-            AxisQuantity::Date => {
-                n.style = LabelStyle::Date {
-                    time: step < DAY_S,
-                    year: high - low > MAX_SPAN_WITHOUT_YEAR_S,
-                };
-            }
-            AxisQuantity::Count | AxisQuantity::Plain => {}
-        }
-        n.decimals = decimals_for_step(step / n.divisor);
-        n
-    }
-
-    /// The unit for the last label. Empty if the labels have it, or if there is none.
-    pub fn unit(&self) -> &'static str {
-        self.unit
-    }
-
-    /// The label of a tick at `v`.
-    pub fn format_tick(&self, v: f64) -> String {
-        match self.style {
-            LabelStyle::Number if v == 0.0 => "0".to_owned(),
-            LabelStyle::Number => {
-                let sign = if self.quantity == AxisQuantity::Change && v > 0.0 { "+" } else { "" };
-                format!("{sign}{}{}", format_fixed(v / self.divisor, self.decimals), self.suffix)
-            }
-            LabelStyle::Clock { hours } => format_minutes_and_seconds(v, self.decimals, hours),
-            LabelStyle::Date { time, year } => date::format_date_tick(v, time, year),
-            LabelStyle::UnitPerLabel => format_with_own_unit(self.quantity, v),
-        }
-    }
-}
-
-/// Number of decimals needed to distinguish ticks that are `step` apart.
-fn decimals_for_step(step: f64) -> usize {
-    if step <= 0.0 || !step.is_finite() {
-        return 0;
-    }
-    // A step of 2.5 or 0.25 needs one digit more than its magnitude.
-    let first = (-step.log10().floor()).clamp(0.0, 9.0) as usize;
-    (first..=9)
-        .find(|&d| {
-            let s = step * 10f64.powi(d as i32);
-            (s - s.round()).abs() < 1e-6 * s.abs().max(1.0)
-        })
-        .unwrap_or(first)
-}
-
-/// A round value with its own unit, without trailing zeros: `200 µs`, `1.5 s`, `20k`.
-fn format_with_own_unit(quantity: AxisQuantity, v: f64) -> String {
-    let short = |v: f64| {
-        let d = decimals_for_significant_digits(v, 4);
-        let text = format_fixed(v, d);
-        if d > 0 { text.trim_end_matches('0').trim_end_matches('.').to_owned() } else { text }
-    };
-    match quantity {
-        AxisQuantity::Micros => {
-            let (div, unit) = latency_divisor_and_unit(v * ROUNDING_ALLOWANCE);
-            format!("{} {unit}", short(v / div))
-        }
-        AxisQuantity::PerSecond | AxisQuantity::Count | AxisQuantity::Plain => {
-            let (div, unit) = si_divisor_and_prefix(v * ROUNDING_ALLOWANCE);
-            let per = if quantity == AxisQuantity::PerSecond { "/s" } else { "" };
-            format!("{}{unit}{per}", short(v / div))
-        }
-        AxisQuantity::Fraction => format!("{} %", short(v * 100.0)),
-        AxisQuantity::Rank => format_percentile_rank(v),
-        AxisQuantity::Elapsed if v < 60.0 => format_with_own_unit(AxisQuantity::Micros, v * 1e6),
-        AxisQuantity::Change | AxisQuantity::Elapsed | AxisQuantity::Date => {
-            quantity.format_value(v)
+            _ => value,
         }
     }
 }
@@ -352,37 +121,5 @@ mod tests {
         ] {
             assert_eq!(q.format_value(v), expected);
         }
-    }
-
-    #[test]
-    fn fixed_format_uses_unicode_minus_and_no_negative_zero() {
-        assert_eq!(format_fixed(-0.001, 2), "0.00");
-        assert_eq!(format_fixed(-1_234.5, 1), "\u{2212}1234.5");
-        assert_eq!(format_fixed(999.0, 0), "999");
-    }
-
-    #[test]
-    fn an_axis_has_one_unit_for_all_its_labels() {
-        let n = TickFormat::new(AxisQuantity::Micros, ScaleKind::Linear, [0.0, 2_500.0], 500.0);
-        assert_eq!(
-            (n.format_tick(0.0), n.format_tick(500.0), n.unit()),
-            ("0".into(), "0.5".into(), "ms")
-        );
-        let n =
-            TickFormat::new(AxisQuantity::PerSecond, ScaleKind::Linear, [0.0, 40_000.0], 10_000.0);
-        assert_eq!((n.format_tick(20_000.0), n.unit()), ("20k".into(), "/s"));
-        let n = TickFormat::new(AxisQuantity::Elapsed, ScaleKind::Linear, [0.0, 600.0], 30.0);
-        assert_eq!((n.format_tick(90.0), n.unit()), ("1:30".into(), ""));
-        let n = TickFormat::new(AxisQuantity::Elapsed, ScaleKind::Linear, [61.0, 62.0], 0.5);
-        assert_eq!(n.format_tick(61.5), "1:01.5");
-        let n = TickFormat::new(AxisQuantity::Count, ScaleKind::Linear, [0.0, 3.0], 0.25);
-        assert_eq!(n.format_tick(0.25), "0.25");
-    }
-
-    #[test]
-    fn labels_of_a_log_axis_carry_their_own_unit() {
-        let n = TickFormat::new(AxisQuantity::Micros, ScaleKind::Log, [10.0, 1e7], 0.0);
-        let labels: Vec<_> = [100.0, 1e3, 2e4, 1e6].map(|v| n.format_tick(v)).into();
-        assert_eq!(labels, ["100 µs", "1 ms", "20 ms", "1 s"]);
     }
 }

@@ -1,92 +1,22 @@
 //! Latency by percentile, on the axis of HdrHistogram: each additional nine takes the same length.
 
-use super::axis::{self, ChartAxis, PlotMargins};
-use super::color::{ColorName, Fill};
-use super::decimate;
-use super::figure::{
-    Chart, ChartError, ChartTable, DrawnChart, check_ascending, check_length, step_cursor_through,
-};
-use super::line_decorations::spaced_marker_positions;
-use super::number::AxisQuantity;
-use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
-use super::scale::{AxisScale, PlotFrame, ScaleKind};
-use super::scene::{
-    ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem, Stroke,
-};
-use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+mod curve;
 
-/// Ranks that differ by less are equal, apart from rounding errors.
-const RANK_TOLERANCE: f64 = 1e-12;
+pub use curve::{PercentileCurve, max_reliable_rank};
 
-/// One curve: values at ascending percentile ranks.
-#[derive(Clone, Debug)]
-pub struct PercentileCurve {
-    pub label: String,
-    pub color: ColorName,
-    /// Ascending ranks, from 0 to below 1.
-    pub ranks: Vec<f64>,
-    /// The value at each rank, in the unit of the axis.
-    pub values: Vec<f64>,
-    /// Lower and upper bound of the confidence interval at each rank, NaN if there is none.
-    pub band: Option<[Vec<f64>; 2]>,
-    /// The last rank with enough samples above it. The curve is grey beyond it. See
-    /// [`max_reliable_rank`].
-    pub max_reliable_rank: f64,
-}
-
-impl PercentileCurve {
-    fn validate(&self) -> Result<(), ChartError> {
-        check_ascending(&self.label, &self.ranks)?;
-        check_length(&self.label, self.values.len(), self.ranks.len())?;
-        for edge in self.band.iter().flatten() {
-            check_length(&format!("{} (band)", self.label), edge.len(), self.ranks.len())?;
-        }
-        for &value in self.ranks.first().into_iter().chain(self.ranks.last()) {
-            if !(0.0..1.0).contains(&value) {
-                let subject = format!("{} (rank)", self.label);
-                let needed = "from 0 to below 1";
-                return Err(ChartError::InvalidValue { subject, needed, value });
-            }
-        }
-        Ok(())
-    }
-
-    /// The area between the bounds of the confidence intervals.
-    fn band_item(&self, frame: &PlotFrame) -> Option<SceneItem> {
-        let [low, high] = self.band.as_ref()?;
-        let mut points = Vec::new();
-        let mut lower_edge = Vec::new();
-        decimate::decimate_line(&self.ranks, high, &frame.x, &frame.y, &mut points);
-        decimate::decimate_line(&self.ranks, low, &frame.x, &frame.y, &mut lower_edge);
-        points.extend(lower_edge.iter().rev());
-        points.retain(|point| point.is_drawable());
-        Some(SceneItem::Area { points, fill: Fill::translucent(self.color, 0.16) })
-    }
-
-    /// The value at a rank, and its confidence interval if it has one.
-    fn format_at_rank(&self, rank: f64, quantity: AxisQuantity) -> String {
-        let Some(i) = index_at_rank(self, rank) else { return "–".to_owned() };
-        let text = |value| quantity.format_value(value);
-        // Tables mark uncertain values with the same symbol.
-        let mark = if self.ranks[i] > self.max_reliable_rank { "≈" } else { "" };
-        let value = text(self.values[i]);
-        match &self.band {
-            Some([low, high]) if low[i].is_finite() && high[i].is_finite() => {
-                format!("{mark}{value} ({} to {})", text(low[i]), text(high[i]))
-            }
-            _ => format!("{mark}{value}"),
-        }
-    }
-}
-
-/// The highest rank with at least `min_samples_above` of the `n` samples above it.
-pub fn max_reliable_rank(sample_count: u64, min_samples_above: u64) -> f64 {
-    if sample_count == 0 {
-        0.0
-    } else {
-        (1.0 - min_samples_above as f64 / sample_count as f64).max(0.0)
-    }
-}
+use self::curve::SplitLine;
+use crate::axis::{self, ChartAxis, PlotMargins};
+use crate::color::{ColorName, Fill};
+use crate::cursor::step_cursor_through;
+use crate::figure::{Chart, ChartError, ChartTable, DrawnChart};
+use crate::legend::{LegendEntry, LegendSymbol};
+use crate::line_decorations::spaced_marker_positions;
+use crate::number::AxisQuantity;
+use crate::readout::{CursorReadout, ReadoutValue};
+use crate::scale::{PlotFrame, ScaleKind, sanitize_domain};
+use crate::scene::{ChartSize, DashPattern, MarkerShape, MeasureText, Scene, SceneItem, Stroke};
+use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+use crate::y_domain::ValueExtent;
 
 /// A chart of latency over percentile rank.
 #[derive(Clone, Debug)]
@@ -97,9 +27,6 @@ pub struct PercentileChart {
     curves: Vec<PercentileCurve>,
     /// All ranks of all curves, through which the cursor moves.
     ranks: Vec<f64>,
-    /// For each curve, the index of its dash and marker style. If empty, dashes follow from the
-    /// colours, and there are no markers.
-    style_indices: Vec<usize>,
 }
 
 /// The ranks that the data table lists.
@@ -125,28 +52,12 @@ impl PercentileChart {
             kind: ScaleKind::Percentile,
             ..ChartAxis::linear("percentile", AxisQuantity::Rank)
         };
-        Ok(Self {
-            title: title.to_owned(),
-            x_axis,
-            y_axis,
-            curves,
-            ranks,
-            style_indices: Vec::new(),
-        })
+        Ok(Self { title: title.to_owned(), x_axis, y_axis, curves, ranks })
     }
 
-    /// Sets the dash and marker style index of each curve. This gives a run the same style in
-    /// several charts, and distinguishes more curves than dashes alone.
-    pub fn with_style_indices(mut self, style_indices: Vec<usize>) -> Self {
-        self.style_indices = style_indices;
-        self
-    }
-
-    fn style_index(&self, curve: usize) -> usize {
-        self.style_indices
-            .get(curve)
-            .copied()
-            .unwrap_or(self.curves[curve].color.series_index_or(curve))
+    fn style_index(&self, index: usize) -> usize {
+        let curve = &self.curves[index];
+        curve.style_index.unwrap_or(curve.color.series_index_or(index))
     }
 
     fn visible_curves<'a>(
@@ -156,31 +67,25 @@ impl PercentileChart {
         self.curves.iter().enumerate().filter(|(i, _)| view.is_series_visible(*i))
     }
 
-    fn y_domain(&self, view: &Viewport, x: [f64; 2], height: f64) -> [f64; 2] {
-        let log = self.y_axis.kind == ScaleKind::Log;
-        let mut d: Option<[f64; 2]> = None;
-        for (_, c) in self.visible_curves(view) {
-            for y in std::iter::once(&c.values).chain(c.band.iter().flatten()) {
-                if let Some([a, b]) = decimate::y_extent(&c.ranks, y, x, log) {
-                    d = Some(d.map_or([a, b], |[lo, hi]| [lo.min(a), hi.max(b)]));
-                }
+    fn y_domain(&self, view: &Viewport, x_domain: [f64; 2], height: f64) -> [f64; 2] {
+        let mut extent = ValueExtent::new(&self.y_axis, None);
+        for (_, curve) in self.visible_curves(view) {
+            for y in std::iter::once(&curve.values).chain(curve.band.iter().flatten()) {
+                extent.include_line(&curve.ranks, y, x_domain);
             }
         }
-        let [lo, hi] = d.unwrap_or(if log { [1.0, 10.0] } else { [0.0, 1.0] });
-        let lo = if log { lo } else { lo.min(0.0) };
-        self.y_axis
-            .nice_domain(AxisScale::new(self.y_axis.kind, [lo, hi], [1.0, 0.0]).domain(), height)
+        extent.to_domain(true, height)
     }
 
     fn draw_curve(&self, index: usize, frame: &PlotFrame, items: &mut Vec<SceneItem>) {
         let curve = &self.curves[index];
         let style = self.style_index(index);
-        let [reliable, uncertain] = Self::split_at_reliable_rank(curve, frame);
+        let SplitLine { reliable, uncertain } = curve.split_at_reliable_rank(frame);
 
         let dotted =
             Stroke::solid(curve.color, 1.25).with_dash(DashPattern::Dotted).with_alpha(0.6);
         items.push(SceneItem::Path { points: uncertain, stroke: dotted });
-        if index < self.style_indices.len() {
+        if curve.style_index.is_some() {
             items.push(SceneItem::Markers {
                 points: spaced_marker_positions(&reliable, frame, index),
                 shape: MarkerShape::for_series(style),
@@ -192,37 +97,6 @@ impl PercentileChart {
         let stroke = Stroke::solid(curve.color, 2.0).with_dash(DashPattern::for_series(style));
         items.push(SceneItem::Path { points: reliable, stroke });
     }
-
-    /// The line of a curve, split at the last reliable rank into a normal and a grey part.
-    fn split_at_reliable_rank(c: &PercentileCurve, frame: &PlotFrame) -> [Vec<PixelPoint>; 2] {
-        let split = c.ranks.partition_point(|p| *p <= c.max_reliable_rank + RANK_TOLERANCE);
-        let mut solid = Vec::new();
-        let mut grey = Vec::new();
-        decimate::decimate_line(
-            &c.ranks[..split],
-            &c.values[..split],
-            &frame.x,
-            &frame.y,
-            &mut solid,
-        );
-        let from = split.saturating_sub(1);
-        if split < c.ranks.len() {
-            decimate::decimate_line(
-                &c.ranks[from..],
-                &c.values[from..],
-                &frame.x,
-                &frame.y,
-                &mut grey,
-            );
-        }
-        [solid, grey]
-    }
-}
-
-/// The index of the value for rank `p`: that of the nearest rank at or above it, as in a histogram.
-fn index_at_rank(c: &PercentileCurve, p: f64) -> Option<usize> {
-    let i = c.ranks.partition_point(|r| *r < p - RANK_TOLERANCE);
-    (i < c.ranks.len()).then_some(i)
 }
 
 /// The number of digits depends on the position on the axis: one more for each nine. A rank is
@@ -239,7 +113,7 @@ impl CursorNavigation for PercentileChart {
     fn x_domain(&self) -> [f64; 2] {
         let first = if self.ranks.first().is_some_and(|rank| *rank >= 0.5) { 0.5 } else { 0.0 };
         let last = self.ranks.last().copied().unwrap_or(0.99);
-        AxisScale::new(ScaleKind::Percentile, [first, last], [0.0, 1.0]).domain()
+        sanitize_domain(ScaleKind::Percentile, [first, last])
     }
 
     fn step_cursor(
@@ -262,10 +136,9 @@ impl Chart for PercentileChart {
         for c in &self.curves {
             let quoted: Vec<String> = [0.5, 0.99, 0.999]
                 .into_iter()
-                .filter_map(|p| index_at_rank(c, p).map(|i| (p, c.values[i])))
+                .filter_map(|p| c.index_at_rank(p).map(|i| (p, c.values[i])))
                 .map(|(p, v)| {
-                    let uncertainty_note =
-                        if p > c.max_reliable_rank { " (few samples)" } else { "" };
+                    let uncertainty_note = if c.is_uncertain(p) { " (few samples)" } else { "" };
                     format!(
                         "{} at {}{uncertainty_note}",
                         self.y_axis.quantity.format_value(v),
@@ -283,17 +156,17 @@ impl Chart for PercentileChart {
         let entry = |(i, c): (usize, &PercentileCurve)| LegendEntry {
             label: c.label.clone(),
             color: c.color,
-            symbol: match self.style_indices.get(i) {
+            symbol: match c.style_index {
                 Some(n) => LegendSymbol::LineWithMarker(
-                    DashPattern::for_series(*n),
-                    MarkerShape::for_series(*n),
+                    DashPattern::for_series(n),
+                    MarkerShape::for_series(n),
                 ),
                 None => LegendSymbol::Line(DashPattern::for_series(self.style_index(i))),
             },
             series: Some(i),
         };
         let mut out: Vec<LegendEntry> = self.curves.iter().enumerate().map(entry).collect();
-        if self.curves.iter().any(|c| c.ranks.last().is_some_and(|p| *p > c.max_reliable_rank)) {
+        if self.curves.iter().any(|c| c.ranks.last().is_some_and(|p| c.is_uncertain(*p))) {
             let label = "≈ too few samples".to_owned();
             out.push(LegendEntry {
                 label,
@@ -346,11 +219,10 @@ impl Chart for PercentileChart {
         axis::draw_crosshair(view, frame, &at, size, measure, &mut scene.items);
         let Some(cursor) = view.cursor else { return scene };
         for (n, c) in self.visible_curves(view) {
-            let Some(i) = index_at_rank(c, cursor.x) else { continue };
+            let Some(i) = c.index_at_rank(cursor.x) else { continue };
             let p = frame.to_pixel_point(cursor.x, c.values[i]);
             if p.is_drawable() && frame.plot.contains(p) {
-                let color =
-                    if c.ranks[i] > c.max_reliable_rank { ColorName::Muted } else { c.color };
+                let color = if c.is_uncertain(c.ranks[i]) { ColorName::Muted } else { c.color };
                 let points = vec![p];
                 let fill = Fill::solid(color);
                 let shape = MarkerShape::for_series(self.style_index(n));
@@ -387,8 +259,8 @@ impl Chart for PercentileChart {
         let rows: Vec<f64> = TABLE_RANKS.into_iter().filter(|p| *p <= last + 1e-9).collect();
         ChartTable::new(headers, rows.len(), move |i| {
             let mut row = vec![AxisQuantity::Rank.format_value(rows[i])];
-            row.extend(self.curves.iter().map(|c| match index_at_rank(c, rows[i]) {
-                Some(at) if rows[i] > c.max_reliable_rank => {
+            row.extend(self.curves.iter().map(|c| match c.index_at_rank(rows[i]) {
+                Some(at) if c.is_uncertain(rows[i]) => {
                     format!("{} (few samples)", self.y_axis.quantity.format_value(c.values[at]))
                 }
                 Some(at) => self.y_axis.quantity.format_value(c.values[at]),
@@ -401,8 +273,8 @@ impl Chart for PercentileChart {
 
 #[cfg(test)]
 mod tests {
-    use super::super::scene::estimate_text_width;
     use super::*;
+    use crate::scene::estimate_text_width;
 
     fn sample_curve(label: &str, n: u64) -> PercentileCurve {
         let ranks: Vec<f64> = (0..40).map(|i| 1.0 - 10f64.powf(-f64::from(i) / 10.0)).collect();
@@ -414,6 +286,7 @@ mod tests {
             values,
             band: None,
             max_reliable_rank: max_reliable_rank(n, 10),
+            style_index: None,
         }
     }
 
@@ -427,16 +300,11 @@ mod tests {
     }
 
     #[test]
-    fn reliable_rank_leaves_ten_samples_above() {
-        assert_eq!(max_reliable_rank(1000, 10), 0.99);
-        assert_eq!((max_reliable_rank(0, 10), max_reliable_rank(5, 10)), (0.0, 0.0));
-    }
-
-    #[test]
     fn tail_with_few_samples_is_grey_and_mentioned_in_summary() {
         let c = chart_with_sample_count(1000);
         let f = c.draw(&Viewport::default(), ChartSize::new(500.0, 300.0), &estimate_text_width);
-        let [solid, grey] = PercentileChart::split_at_reliable_rank(&c.curves[0], &f.frame);
+        let SplitLine { reliable: solid, uncertain: grey } =
+            c.curves[0].split_at_reliable_rank(&f.frame);
         let limit = f.frame.x.to_px(0.99);
         assert!(solid.iter().all(|p| p.x <= limit + 1e-6) && solid.len() > 10);
         assert!(
@@ -451,9 +319,9 @@ mod tests {
     #[test]
     fn the_value_at_a_rank_is_that_of_the_next_rank() {
         let c = sample_curve("A", 1000);
-        assert_eq!(index_at_rank(&c, 0.0), Some(0));
-        assert_eq!(index_at_rank(&c, 0.5), Some(4));
-        assert_eq!(index_at_rank(&c, 0.99999), None);
+        assert_eq!(c.index_at_rank(0.0), Some(0));
+        assert_eq!(c.index_at_rank(0.5), Some(4));
+        assert_eq!(c.index_at_rank(0.99999), None);
     }
 
     #[test]

@@ -1,28 +1,33 @@
 //! An enlarged chart over time. The reader selects a range in it, and a panel beside the plot shows
 //! that range in detail.
 
-use super::axis::{self, CAPTION_HEIGHT_PX, PlotMargins};
-use super::color::{ColorName, Fill};
-use super::decimate::nearest_index;
-use super::figure::{Chart, ChartTable, DrawnChart};
-use super::line::LineChart;
-use super::range_panel::{PanelLayout, RangePanel};
-use super::readout::{CursorReadout, LegendEntry};
-use super::scale::PlotFrame;
-use super::scene::{
-    ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor, TextBaseline,
-    TextLabel, TextSize,
+mod marker;
+
+use self::marker::{STRIP_HEIGHT_PX, draw_range};
+use crate::axis::{self, CAPTION_HEIGHT_PX, PlotMargins};
+use crate::color::ColorName;
+use crate::cursor::nearest_index;
+use crate::figure::{Chart, ChartTable, DrawnChart};
+use crate::legend::LegendEntry;
+use crate::line::LineChart;
+use crate::range_panel::{PanelLayout, RangePanel};
+use crate::readout::CursorReadout;
+use crate::scale::PlotFrame;
+use crate::scene::{
+    ChartSize, MeasureText, PixelPoint, Rect, Scene, TextAnchor, TextBaseline, text_item,
 };
-use super::tooltip::{Tooltip, TooltipRow};
-use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+use crate::tooltip::{Tooltip, TooltipCell, TooltipRow};
+use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 /// In a narrower chart, the panel is below the plot.
 const MIN_SIDE_BY_SIDE_WIDTH_PX: f64 = 640.0;
 const PANEL_WIDTH_SHARE: f64 = 0.22;
 const PANEL_HEIGHT_SHARE: f64 = 0.4;
 const PANEL_GAP_PX: f64 = 20.0;
-/// Of the strip above the plot that has the range's name and handles.
-const STRIP_HEIGHT_PX: f64 = 22.0;
+/// Above the title of a panel that is below the lines.
+const STACKED_PANEL_GAP_PX: f64 = 12.0;
+/// Below such a panel.
+const PANEL_LABELS_HEIGHT_PX: f64 = 24.0;
 /// Keeps the strip clear of the caption above the y axis.
 const MIN_LEFT_MARGIN_PX: f64 = 60.0;
 
@@ -77,52 +82,7 @@ impl RangeChart {
     }
 
     fn format_range(&self, range: [f64; 2]) -> String {
-        self.lines.axes().0.format_range(range)
-    }
-
-    /// The shading of the range, and its strip with a handle at each end.
-    fn draw_range(
-        &self,
-        range: [f64; 2],
-        frame: &PlotFrame,
-        measure: MeasureText<'_>,
-    ) -> Vec<SceneItem> {
-        let plot = frame.plot;
-        let [left, right] = range.map(|end| frame.x.to_px(end).clamp(plot.x, plot.right()));
-        if right <= left {
-            return Vec::new();
-        }
-        let top = plot.y - STRIP_HEIGHT_PX;
-        let grey = |rects, alpha| SceneItem::Rects {
-            rects,
-            fill: Fill::translucent(ColorName::Muted, alpha),
-        };
-        let edge = |x| [PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())];
-        let handle = |x: f64| Rect::new(x - 2.0, top, 4.0, STRIP_HEIGHT_PX);
-        let text = self.format_range(range);
-        let width = measure(&text, TextSize::Strong);
-        let text_left = match width + 12.0 {
-            needed if needed <= right - left => (left + right - width) / 2.0,
-            needed if needed <= plot.right() - right => right + 8.0,
-            _ => (left - 8.0 - width).max(plot.x),
-        };
-        vec![
-            grey(vec![Rect::from_corners(left, plot.y, right, plot.bottom())], 0.08),
-            grey(vec![Rect::from_corners(left, top, right, plot.y)], 0.16),
-            SceneItem::Segments {
-                ends: vec![edge(left), edge(right)],
-                stroke: Stroke::hairline(ColorName::Axis),
-            },
-            grey(vec![handle(left), handle(right)], 1.0),
-            SceneItem::Text(TextLabel {
-                position: PixelPoint::new(text_left, top + STRIP_HEIGHT_PX / 2.0),
-                text,
-                anchor: TextAnchor::Start,
-                baseline: TextBaseline::Middle,
-                size: TextSize::Strong,
-                color: ColorName::Text,
-            }),
-        ]
+        self.lines.x_axis().format_range(range)
     }
 }
 
@@ -137,8 +97,8 @@ fn panel_plot(size: ChartSize, lines_size: ChartSize, lines_plot: Rect) -> Rect 
         let left = lines_size.width + PANEL_GAP_PX;
         Rect::from_corners(left, lines_plot.y, right, lines_plot.bottom())
     } else {
-        let top = lines_size.height + STRIP_HEIGHT_PX + 12.0;
-        Rect::from_corners(lines_plot.x, top, right, size.height - 24.0)
+        let top = lines_size.height + STRIP_HEIGHT_PX + STACKED_PANEL_GAP_PX;
+        Rect::from_corners(lines_plot.x, top, right, size.height - PANEL_LABELS_HEIGHT_PX)
     }
 }
 
@@ -199,9 +159,9 @@ impl Chart for RangeChart {
         let mut scene = Scene { items: scene.items, ..Scene::new(size) };
 
         if !self.y_caption.is_empty() {
-            let at = PixelPoint::new(frame.plot.x - 8.0, 0.0);
+            let at = PixelPoint::new(frame.plot.x - axis::LABEL_GAP_PX, 0.0);
             let caption = self.y_caption.into();
-            scene.items.push(axis::text_item(
+            scene.items.push(text_item(
                 at,
                 caption,
                 TextAnchor::End,
@@ -210,13 +170,13 @@ impl Chart for RangeChart {
             ));
         }
         if let Some(range) = view.range {
-            scene.items.extend(self.draw_range(range, &frame, measure));
+            scene.items.extend(draw_range(range, self.format_range(range), &frame, measure));
         }
         let Some(periods) = self.shown_periods(view) else { return DrawnChart { scene, frame } };
 
         let layout = PanelLayout {
             plot: panel_plot(size, lines_size, frame.plot),
-            y_axis: self.lines.axes().1,
+            y_axis: self.lines.y_axis(),
             y_domain: frame.y.domain(),
             has_y_labels: !is_side_by_side(size),
             subtitle: self.format_range(self.extent_of(&periods)),
@@ -247,7 +207,7 @@ impl Chart for RangeChart {
             TooltipRow {
                 key: None,
                 label: event.label,
-                cells: vec![(event.value, ColorName::Text)],
+                cells: vec![TooltipCell::plain(event.value)],
             }
         }));
         tooltip

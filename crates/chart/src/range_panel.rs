@@ -1,34 +1,28 @@
 //! The panel of a [range chart](crate::range_chart). It has the same y axis as the plot.
 
-use super::axis::{self, ChartAxis};
-use super::color::{ColorName, Fill};
-use super::line_decorations::NeutralBand;
-use super::scale::{AxisScale, PlotFrame, ScaleKind};
-use super::scene::{
-    MarkerShape, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline,
-    TextLabel, TextSize,
+mod change_bars;
+mod distributions;
+
+pub use change_bars::ChangeBar;
+pub use distributions::{Distribution, DistributionBucket};
+
+use self::change_bars::draw_change_bars;
+use self::distributions::draw_distributions;
+use crate::axis::{self, ChartAxis};
+use crate::color::ColorName;
+use crate::neutral_band::NeutralBand;
+use crate::scale::{AxisScale, PlotFrame, ScaleKind};
+use crate::scene::{
+    MeasureText, PixelPoint, Rect, SceneItem, TextAnchor, TextBaseline, TextLabel, TextSize,
 };
-use crate::truncation;
+use crate::truncation::truncate_to_width;
 
-const BIN_HEIGHT_PX: f64 = 8.0;
-const COLUMN_GAP_PX: f64 = 10.0;
-const CHANGE_BAR_WIDTH_PX: f64 = 12.0;
-
-#[derive(Clone, Debug, PartialEq)]
-pub struct Distribution {
-    pub label: String,
-    pub color: ColorName,
-    /// The lowest and the highest value of each bucket, in the unit of the y axis, and its count.
-    pub buckets: Vec<([f64; 2], u64)>,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub struct ChangeBar {
-    pub label: String,
-    /// 0 for no change.
-    pub change: f64,
-    pub color: ColorName,
-}
+/// From the top of the title to the plot.
+const TITLE_OFFSET_PX: f64 = 20.0;
+const SUBTITLE_GAP_PX: f64 = 7.0;
+/// Between the plot and the labels below it.
+const COLUMN_LABEL_GAP_PX: f64 = 8.0;
+const BAR_ALPHA: f64 = 0.85;
 
 #[derive(Clone, Debug)]
 pub enum RangePanel {
@@ -51,7 +45,8 @@ pub(crate) struct PanelLayout<'a> {
     pub subtitle: String,
 }
 
-fn text(x: f64, y: f64, text: String, size: TextSize, color: ColorName) -> SceneItem {
+/// A text whose top left corner is at this position.
+fn text_below(x: f64, y: f64, text: String, size: TextSize, color: ColorName) -> SceneItem {
     let position = PixelPoint::new(x, y);
     let anchor = TextAnchor::Start;
     let baseline = TextBaseline::Top;
@@ -66,26 +61,31 @@ impl RangePanel {
             x: AxisScale::new(ScaleKind::Linear, [0.0, 1.0], [plot.x, plot.right()]),
             y: AxisScale::new(layout.y_axis.kind, layout.y_domain, [plot.bottom(), plot.y]),
         };
-        let title_y = plot.y - 20.0;
+        let title_y = plot.y - TITLE_OFFSET_PX;
         let title = match self {
             RangePanel::Distributions(_) => "Distribution",
             RangePanel::Changes { title, .. } => title,
             RangePanel::Empty(reason) => {
-                let reason =
-                    truncation::truncate_to_width(reason, TextSize::Small, plot.w, measure);
-                return vec![text(plot.x, title_y, reason, TextSize::Small, ColorName::Muted)];
+                let reason = truncate_to_width(reason, TextSize::Small, plot.w, measure);
+                return vec![text_below(
+                    plot.x,
+                    title_y,
+                    reason,
+                    TextSize::Small,
+                    ColorName::Muted,
+                )];
             }
         };
-        let subtitle_x = plot.x + measure(title, TextSize::Strong) + 7.0;
-        let subtitle = truncation::truncate_to_width(
+        let subtitle_x = plot.x + measure(title, TextSize::Strong) + SUBTITLE_GAP_PX;
+        let subtitle = truncate_to_width(
             &layout.subtitle,
             TextSize::Normal,
             plot.right() - subtitle_x,
             measure,
         );
         let mut items = vec![
-            text(plot.x, title_y, title.into(), TextSize::Strong, ColorName::Text),
-            text(subtitle_x, title_y, subtitle, TextSize::Normal, ColorName::Muted),
+            text_below(plot.x, title_y, title.into(), TextSize::Strong, ColorName::Text),
+            text_below(subtitle_x, title_y, subtitle, TextSize::Normal, ColorName::Muted),
         ];
         let ticks = axis::y_axis_ticks(&frame.y, layout.y_axis, measure);
         axis::draw_y_grid(plot, &ticks, &mut items);
@@ -103,116 +103,5 @@ impl RangePanel {
             RangePanel::Empty(_) => {}
         }
         items
-    }
-}
-
-/// The shares of a distribution in equally high bins, from the top of the plot down.
-struct BinnedShares {
-    bins: Vec<f64>,
-    has_higher_values: bool,
-    has_lower_values: bool,
-}
-
-impl BinnedShares {
-    fn new(distribution: &Distribution, frame: &PlotFrame) -> BinnedShares {
-        let count = (frame.plot.h / BIN_HEIGHT_PX).floor().max(1.0);
-        let total: f64 = distribution.buckets.iter().map(|(_, count)| *count as f64).sum();
-        let mut shares = BinnedShares {
-            bins: vec![0.0; count as usize],
-            has_higher_values: false,
-            has_lower_values: false,
-        };
-        let [lowest, highest] = frame.y.domain();
-        let position = |value: f64| count * (frame.y.to_px(value) - frame.plot.y) / frame.plot.h;
-        for ([low, high], samples) in &distribution.buckets {
-            shares.has_higher_values |= *low > highest;
-            shares.has_lower_values |= *high < lowest;
-            if *low > highest || *high < lowest {
-                continue;
-            }
-            // A bucket that is higher than a bin is spread over the bins that it covers.
-            let [first, last] =
-                [*high, *low].map(|value| position(value).clamp(0.0, count - 1.0) as usize);
-            let share = *samples as f64 / total / (last + 1 - first) as f64;
-            shares.bins[first..=last].iter_mut().for_each(|bin| *bin += share);
-        }
-        shares
-    }
-}
-
-fn draw_distributions(
-    list: &[Distribution],
-    frame: &PlotFrame,
-    measure: MeasureText<'_>,
-    items: &mut Vec<SceneItem>,
-) {
-    let plot = frame.plot;
-    let binned =
-        Vec::from_iter(list.iter().map(|distribution| BinnedShares::new(distribution, frame)));
-    let largest =
-        binned.iter().flat_map(|shares| &shares.bins).fold(f64::MIN_POSITIVE, |a, b| a.max(*b));
-    let pitch = plot.w / list.len().max(1) as f64;
-    let width = (pitch - COLUMN_GAP_PX).max(2.0);
-    for (index, (distribution, shares)) in list.iter().zip(binned).enumerate() {
-        let left = plot.x + pitch * index as f64;
-        let ends = vec![[PixelPoint::new(left, plot.y), PixelPoint::new(left, plot.bottom())]];
-        items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColorName::Axis) });
-        let bin_height = plot.h / shares.bins.len() as f64;
-        let bars = shares.bins.iter().enumerate().filter(|(_, share)| **share > 0.0).map(
-            |(bin, share)| {
-                let length = (width * share / largest).max(2.0);
-                Rect::new(left, plot.y + bin_height * bin as f64, length, bin_height - 1.0)
-            },
-        );
-        let fill = Fill::translucent(distribution.color, 0.85);
-        items.push(SceneItem::Rects { rects: bars.collect(), fill });
-        let arrows = [
-            (shares.has_higher_values, plot.y, MarkerShape::TriangleUp),
-            (shares.has_lower_values, plot.bottom(), MarkerShape::TriangleDown),
-        ];
-        for (_, y, shape) in arrows.into_iter().filter(|(is_shown, ..)| *is_shown) {
-            let points = vec![PixelPoint::new(left + 8.0, y)];
-            items.push(SceneItem::Markers { points, shape, radius: 3.0, fill, hollow: false });
-        }
-        let label = truncation::truncate_middle(
-            &distribution.label,
-            TextSize::Strong,
-            pitch - 4.0,
-            measure,
-        );
-        items.push(text(left, plot.bottom() + 8.0, label, TextSize::Strong, distribution.color));
-    }
-}
-
-fn draw_change_bars(
-    bars: &[ChangeBar],
-    frame: &PlotFrame,
-    measure: MeasureText<'_>,
-    items: &mut Vec<SceneItem>,
-) {
-    let plot = frame.plot;
-    let pitch = plot.w / bars.len().max(1) as f64;
-    for (index, ChangeBar { label, change, color }) in bars.iter().enumerate() {
-        let middle = plot.x + pitch * (index as f64 + 0.5);
-        let end_y = frame.y.to_px(*change).clamp(plot.y, plot.bottom());
-        let half_width = CHANGE_BAR_WIDTH_PX / 2.0;
-        let bar =
-            Rect::from_corners(middle - half_width, frame.y.to_px(0.0), middle + half_width, end_y);
-        let fill = Fill::translucent(*color, 0.85);
-        items.push(SceneItem::Rects { rects: vec![bar], fill });
-        if *change > frame.y.domain()[1] {
-            let points = vec![PixelPoint::new(middle, plot.y)];
-            let shape = MarkerShape::TriangleUp;
-            items.push(SceneItem::Markers { points, shape, radius: 5.0, fill, hollow: false });
-        }
-        let label = truncation::truncate_to_width(label, TextSize::Small, pitch, measure);
-        let at = PixelPoint::new(middle, plot.bottom() + 8.0);
-        items.push(axis::text_item(
-            at,
-            label,
-            TextAnchor::Middle,
-            TextBaseline::Top,
-            ColorName::Muted,
-        ));
     }
 }

@@ -1,28 +1,6 @@
-//! What a chart shows beside its plot: the legend, and the values at the cursor.
+//! The values at the cursor.
 
-use super::color::ColorName;
-use super::scene::{DashPattern, MarkerShape};
-
-/// The symbol of a series in a legend.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum LegendSymbol {
-    Line(DashPattern),
-    LineWithMarker(DashPattern, MarkerShape),
-    Marker(MarkerShape),
-    /// A patch of colour.
-    Patch,
-    /// Slanted lines.
-    Hatch,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub struct LegendEntry {
-    pub label: String,
-    pub color: ColorName,
-    pub symbol: LegendSymbol,
-    /// The series that this entry toggles; `None` if the entry is only explanatory.
-    pub series: Option<usize>,
-}
+pub use crate::legend::{LegendEntry, LegendSymbol};
 
 /// A value at the cursor.
 #[derive(Clone, Debug, PartialEq)]
@@ -58,5 +36,26 @@ impl CursorReadout {
     #[cfg(test)]
     pub(crate) fn value_for_series(&self, series: usize) -> Option<&str> {
         self.values.iter().find(|v| v.series == Some(series)).map(|v| v.value.as_str())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn formats_readout_for_screen_readers() {
+        let reading = |series, label: &str, value: &str| ReadoutValue {
+            series: Some(series),
+            label: label.into(),
+            value: value.into(),
+        };
+        let r = CursorReadout {
+            position_label: "12 s".into(),
+            values: vec![reading(0, "get", "3 ms"), reading(4, "set", "5 ms")],
+        };
+        assert_eq!(r.screen_reader_text(), "12 s: get 3 ms, set 5 ms");
+        assert_eq!((r.value_for_series(4), r.value_for_series(1)), (Some("5 ms"), None));
+        assert_eq!(CursorReadout::default().screen_reader_text(), "");
     }
 }

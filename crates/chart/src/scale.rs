@@ -1,7 +1,7 @@
 //! Converts values to pixels and back, on linear and logarithmic axes, and on the percentile axis
 //! of HdrHistogram.
 
-use super::scene::{PixelPoint, Rect};
+use crate::scene::{PixelPoint, Rect};
 
 /// The type of a scale.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,6 +13,13 @@ pub enum ScaleKind {
     /// Ranks `p` in 0..1, at log10(1/(1-p)): each additional nine takes the same length (Tene's
     /// HdrHistogram plots).
     Percentile,
+}
+
+impl ScaleKind {
+    /// Whether the value has a position on such a scale.
+    pub(crate) fn can_show(self, value: f64) -> bool {
+        value.is_finite() && (self != ScaleKind::Log || value > 0.0)
+    }
 }
 
 /// The highest rank that the percentile axis shows.
@@ -46,7 +53,7 @@ fn inverse_transform(kind: ScaleKind, t: f64) -> f64 {
 }
 
 /// The domain, changed as little as necessary so that it can be drawn.
-fn sanitize_domain(kind: ScaleKind, [a, b]: [f64; 2]) -> [f64; 2] {
+pub(crate) fn sanitize_domain(kind: ScaleKind, [a, b]: [f64; 2]) -> [f64; 2] {
     let (mut lo, mut hi) = if a <= b { (a, b) } else { (b, a) };
     if !lo.is_finite() || !hi.is_finite() {
         lo = 0.0;

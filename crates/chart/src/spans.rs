@@ -1,19 +1,24 @@
 //! Rows of spans on a time axis, for example the operations of each client.
 
-use super::axis::{self, ChartAxis};
-use super::color::{ColorName, Fill};
-use super::figure::{Chart, ChartError, ChartTable, DrawnChart};
-use super::number::format_run_time;
-use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
-use super::scale::PlotFrame;
-use super::scene::{
+use crate::axis::{self, ChartAxis, RowDataArea};
+use crate::color::{ColorName, Fill};
+use crate::figure::{Chart, ChartError, ChartTable, DrawnChart};
+use crate::legend::LegendEntry;
+use crate::number::format_run_time;
+use crate::readout::{CursorReadout, ReadoutValue};
+use crate::scale::PlotFrame;
+use crate::scene::{
     ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor,
-    TextBaseline, TextSize,
+    TextBaseline, TextSize, text_item,
 };
-use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
-use crate::truncation;
+use crate::truncation::truncate_to_width;
+use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 const SPAN_HEIGHT_PX: f64 = 22.0;
+/// In a low row, a span takes this share of the height for data.
+const MAX_SPAN_HEIGHT_SHARE: f64 = 0.8;
+/// The time before and after the spans, as a share of their whole extent.
+const DOMAIN_PADDING_SHARE: f64 = 0.06;
 /// Keeps the shortest spans visible.
 const MIN_SPAN_WIDTH_PX: f64 = 3.0;
 /// A span without an end extends this far beyond the plot, so that it looks open.
@@ -75,9 +80,9 @@ impl SpanChartBar {
         if !(plot.x..=plot.right()).contains(&x) {
             return None;
         }
-        let text = truncation::truncate_to_width(&self.text, TextSize::Small, plot.w, measure);
+        let text = truncate_to_width(&self.text, TextSize::Small, plot.w, measure);
         let at = PixelPoint::new(x, y);
-        Some(axis::text_item(at, text, anchor, TextBaseline::Middle, ColorName::Text))
+        Some(text_item(at, text, anchor, TextBaseline::Middle, ColorName::Text))
     }
 }
 
@@ -89,7 +94,7 @@ pub struct TimelineChart {
     axis: ChartAxis,
     rows: Vec<String>,
     spans: Vec<SpanChartBar>,
-    legend: Vec<(String, ColorName)>,
+    legend: Vec<LegendEntry>,
 }
 
 impl TimelineChart {
@@ -99,11 +104,12 @@ impl TimelineChart {
     /// # Errors
     /// A span is not finite, ends before it begins, or has no row.
     pub fn new(
-        (title, summary): (&str, &str),
+        title: &str,
+        summary: &str,
         axis: ChartAxis,
         rows: Vec<String>,
         spans: Vec<SpanChartBar>,
-        legend: Vec<(String, ColorName)>,
+        legend: Vec<LegendEntry>,
     ) -> Result<Self, ChartError> {
         for span in &spans {
             let end = span.to.unwrap_or(span.from);
@@ -159,7 +165,7 @@ impl CursorNavigation for TimelineChart {
         if lo > hi {
             return [0.0, 1.0];
         }
-        let padding = ((hi - lo) * 0.06).max(1e-6);
+        let padding = ((hi - lo) * DOMAIN_PADDING_SHARE).max(1e-6);
         [lo - padding, hi + padding]
     }
 
@@ -177,7 +183,7 @@ impl CursorNavigation for TimelineChart {
             (CursorStep::Next | CursorStep::Down, Some(i)) => (i + 1).min(last),
         };
         let span = &self.spans[i];
-        let (middle, _) = axis::row_data_center_and_height(frame);
+        let middle = RowDataArea::from_frame(frame).middle;
         Some(ChartCursor { x: span.from, y: Some(span.row as f64 + middle) })
     }
 }
@@ -192,13 +198,7 @@ impl Chart for TimelineChart {
     }
 
     fn legend(&self) -> Vec<LegendEntry> {
-        let entry = |(label, color): &(String, ColorName)| LegendEntry {
-            label: label.clone(),
-            color: *color,
-            symbol: LegendSymbol::Patch,
-            series: None,
-        };
-        self.legend.iter().map(entry).collect()
+        self.legend.clone()
     }
 
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
@@ -207,11 +207,11 @@ impl Chart for TimelineChart {
         let beside = size.width >= MIN_WIDTH_FOR_NAMES_BESIDE_PX;
         let rows = axis::layout_rows(size, &self.axis, domain, &names, 0.0, beside, measure);
         let (frame, plot) = (rows.frame, rows.frame.plot);
-        let span_height = SPAN_HEIGHT_PX.min(rows.data_height * 0.8);
+        let span_height = SPAN_HEIGHT_PX.min(rows.data.height_px * MAX_SPAN_HEIGHT_SHARE);
         let mut data = Vec::new();
         let mut texts = Vec::new();
         for span in &self.spans {
-            let y = frame.y.to_px(span.row as f64 + rows.middle);
+            let y = frame.y.to_px(span.row as f64 + rows.data.middle);
             let from = frame.x.to_px(span.from);
             let to = span.to.map_or(plot.right() + OPEN_END_OVERHANG_PX, |to| frame.x.to_px(to));
             let to = to.max(from + MIN_SPAN_WIDTH_PX);
@@ -250,9 +250,9 @@ impl Chart for TimelineChart {
 
 #[cfg(test)]
 mod tests {
-    use super::super::number::AxisQuantity;
-    use super::super::scene::estimate_text_width;
     use super::*;
+    use crate::number::AxisQuantity;
+    use crate::scene::estimate_text_width;
 
     fn sample_bar(row: usize, from: f64, to: Option<f64>, text: &str) -> SpanChartBar {
         SpanChartBar { row, from, to, text: text.into(), color: ColorName::for_series(row) }
@@ -263,9 +263,8 @@ mod tests {
         let spans =
             vec![sample_bar(0, 3.1, None, "writes B"), sample_bar(1, 3.3, Some(3.4), "reads A")];
         let axis = ChartAxis::linear("time", AxisQuantity::Elapsed);
-        let legend = vec![("A".into(), ColorName::for_series(0))];
-        TimelineChart::new(("One key", "It contradicts itself."), axis, rows, spans, legend)
-            .unwrap()
+        let legend = vec![LegendEntry::patch("A".into(), ColorName::for_series(0))];
+        TimelineChart::new("One key", "It contradicts itself.", axis, rows, spans, legend).unwrap()
     }
 
     #[test]
@@ -305,9 +304,7 @@ mod tests {
             sample_bar(0, f64::NAN, None, ""),
         ] {
             let axis = ChartAxis::linear("", AxisQuantity::Elapsed);
-            assert!(
-                TimelineChart::new(("", ""), axis, vec!["a".into()], vec![bad], vec![]).is_err()
-            );
+            assert!(TimelineChart::new("", "", axis, vec!["a".into()], vec![bad], vec![]).is_err());
         }
     }
 }

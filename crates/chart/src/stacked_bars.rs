@@ -1,21 +1,30 @@
 //! Bars on one scale that are divided into named parts. The largest part has its name inside, and
 //! the others below.
 
-use super::axis::text_item;
-use super::color::{ColorName, Fill};
-use super::figure::{Chart, ChartTable, DrawnChart};
-use super::scene::{
+use crate::color::{ColorName, Fill};
+use crate::figure::{Chart, ChartTable, DrawnChart};
+use crate::scene::{
     ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor, TextBaseline,
-    TextLabel, TextSize,
+    TextLabel, TextSize, text_item,
 };
-use super::truncation::{truncate_middle, truncate_to_width};
-use super::viewport::{CursorNavigation, Viewport};
+use crate::truncation::{truncate_middle, truncate_to_width};
+use crate::viewport::{CursorNavigation, Viewport};
 
 const BAR_HEIGHT_PX: f64 = 22.0;
 const LABEL_ROW_HEIGHT_PX: f64 = 15.0;
 /// Parts beyond these rows have no label. The data table has them.
 const LABEL_ROWS: usize = 3;
 const GAP_PX: f64 = 8.0;
+/// Names that need more of the chart's width are truncated.
+const MAX_NAME_WIDTH_SHARE: f64 = 0.25;
+const TOP_MARGIN_PX: f64 = 2.0;
+/// Separates neighbouring parts.
+const PART_GAP_PX: f64 = 1.0;
+const SMALLER_PART_ALPHA: f64 = 0.4;
+/// Between a label and its leader line, and between the bar and the first row of labels.
+const LABEL_OFFSET_PX: f64 = 4.0;
+/// How far a leader line extends beyond the top of its label.
+const LEADER_OVERLAP_PX: f64 = 10.0;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct BarPart {
@@ -74,13 +83,13 @@ impl Chart for StackedBarChart {
         let widest = |text_of: fn(&StackedBar) -> &str| {
             self.bars.iter().map(|bar| measure(text_of(bar), TextSize::Strong)).fold(0.0, f64::max)
         };
-        let name_width = widest(|bar| &bar.name).min(0.25 * size.width);
+        let name_width = widest(|bar| &bar.name).min(MAX_NAME_WIDTH_SHARE * size.width);
         let left = if name_width > 0.0 { name_width + GAP_PX } else { 1.0 };
         let full_length = (size.width - left - GAP_PX - widest(|bar| &bar.total_text)).max(1.0);
         let largest = self.bars.iter().map(StackedBar::total).fold(f64::MIN_POSITIVE, f64::max);
         let mut scene = Scene::new(size);
         for (index, bar) in self.bars.iter().enumerate() {
-            let top = Self::PITCH_PX * index as f64 + 2.0;
+            let top = Self::PITCH_PX * index as f64 + TOP_MARGIN_PX;
             let area = Rect::new(left, top, full_length * bar.total() / largest, BAR_HEIGHT_PX);
             let name = truncate_middle(&bar.name, TextSize::Strong, name_width, measure);
             scene.items.push(strong_text(0.0, area, name, bar.color));
@@ -104,19 +113,12 @@ impl Chart for StackedBarChart {
     }
 }
 
+/// A text at the height of the bar's middle.
 fn strong_text(x: f64, bar: Rect, text: String, color: ColorName) -> SceneItem {
-    SceneItem::Text(TextLabel {
-        position: PixelPoint::new(x, bar.y + bar.h / 2.0),
-        text,
-        anchor: TextAnchor::Start,
-        baseline: TextBaseline::Middle,
-        size: TextSize::Strong,
-        color,
-    })
+    let position = PixelPoint::new(x, bar.y + bar.h / 2.0);
+    SceneItem::Text(TextLabel::starting_at(position, text, TextSize::Strong, color))
 }
 
-/// Labels below the bar are placed from right to left, each in the first row in which it touches
-/// neither a label nor the line to a lower one.
 fn draw_parts(
     bar: &StackedBar,
     area: Rect,
@@ -127,14 +129,13 @@ fn draw_parts(
     let largest = bar.parts.iter().map(|part| part.value).fold(0.0, f64::max);
     let total = bar.total().max(f64::MIN_POSITIVE);
     let mut right = area.right();
-    // The left end of what each row has so far.
-    let mut taken_from = [chart_width + GAP_PX; LABEL_ROWS];
+    let mut labels_below = LabelRows::new(area.bottom(), chart_width);
     for part in bar.parts.iter().rev() {
         let length = area.w * part.value / total;
         right -= length;
-        let rect = Rect::new(right, area.y, (length - 1.0).max(1.0), area.h);
+        let rect = Rect::new(right, area.y, (length - PART_GAP_PX).max(1.0), area.h);
         let is_largest = part.value == largest;
-        let fill = Fill::translucent(bar.color, if is_largest { 1.0 } else { 0.4 });
+        let fill = Fill::translucent(bar.color, if is_largest { 1.0 } else { SMALLER_PART_ALPHA });
         items.push(SceneItem::Rects { rects: vec![rect], fill });
         let label = format!("{} {}", part.name, part.text);
         let inner_width = measure(&label, TextSize::Strong);
@@ -145,22 +146,46 @@ fn draw_parts(
                 label,
                 ColorName::Surface,
             ));
-            continue;
+        } else {
+            items.extend(labels_below.place(&label, rect.x + rect.w / 2.0, measure));
         }
-        let label = truncate_to_width(&label, TextSize::Small, chart_width - GAP_PX, measure);
+    }
+}
+
+/// The rows of labels below a bar. Labels must be placed from right to left.
+struct LabelRows {
+    bar_bottom: f64,
+    chart_width: f64,
+    /// The left end of what each row has so far.
+    taken_from: [f64; LABEL_ROWS],
+}
+
+impl LabelRows {
+    fn new(bar_bottom: f64, chart_width: f64) -> Self {
+        Self { bar_bottom, chart_width, taken_from: [chart_width + GAP_PX; LABEL_ROWS] }
+    }
+
+    /// The label and its leader line at `line_x`, in the first row in which it touches neither a
+    /// label nor the line to a lower one. Empty if there is no such row.
+    fn place(&mut self, label: &str, line_x: f64, measure: MeasureText<'_>) -> Vec<SceneItem> {
+        let label = truncate_to_width(label, TextSize::Small, self.chart_width - GAP_PX, measure);
         let width = measure(&label, TextSize::Small);
-        let line_x = rect.x + rect.w / 2.0;
-        let fits_right = line_x + 4.0 + width <= chart_width;
-        let left = if fits_right { line_x + 4.0 } else { (line_x - 4.0 - width).max(0.0) };
-        let Some(row) = taken_from.iter().position(|start| left + width + GAP_PX <= *start) else {
-            continue;
+        let left = if line_x + LABEL_OFFSET_PX + width <= self.chart_width {
+            line_x + LABEL_OFFSET_PX
+        } else {
+            (line_x - LABEL_OFFSET_PX - width).max(0.0)
         };
-        taken_from[..row].iter_mut().for_each(|start| *start = start.min(line_x));
-        taken_from[row] = left.min(line_x);
-        let top = area.bottom() + 4.0 + LABEL_ROW_HEIGHT_PX * row as f64;
-        let ends = vec![[area.bottom(), top + 10.0].map(|y| PixelPoint::new(line_x, y))];
-        items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColorName::Axis) });
+        let is_free = |start: &f64| left + width + GAP_PX <= *start;
+        let Some(row) = self.taken_from.iter().position(is_free) else { return Vec::new() };
+        self.taken_from[..row].iter_mut().for_each(|start| *start = start.min(line_x));
+        self.taken_from[row] = left.min(line_x);
+
+        let top = self.bar_bottom + LABEL_OFFSET_PX + LABEL_ROW_HEIGHT_PX * row as f64;
+        let ends = [self.bar_bottom, top + LEADER_OVERLAP_PX].map(|y| PixelPoint::new(line_x, y));
         let at = PixelPoint::new(left, top);
-        items.push(text_item(at, label, TextAnchor::Start, TextBaseline::Top, ColorName::Muted));
+        vec![
+            SceneItem::Segments { ends: vec![ends], stroke: Stroke::hairline(ColorName::Axis) },
+            text_item(at, label, TextAnchor::Start, TextBaseline::Top, ColorName::Muted),
+        ]
     }
 }

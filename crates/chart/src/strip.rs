@@ -1,14 +1,17 @@
 //! A strip plot with one row per operation: each client is a dot at its mean latency, in the colour
 //! of its group.
 
-use super::axis::{self, ChartAxis};
-use super::color::{ColorName, Fill};
-use super::figure::{Chart, ChartError, ChartTable, DrawnChart, check_length};
-use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
-use super::scale::{AxisScale, PlotFrame, ScaleKind};
-use super::scene::{ChartSize, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem};
-use super::swarm;
-use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+mod highlight;
+
+use crate::axis::{self, ChartAxis, RowDataArea};
+use crate::color::{ColorName, Fill};
+use crate::figure::{Chart, ChartError, ChartTable, DrawnChart, check_length};
+use crate::legend::{LegendEntry, LegendSymbol};
+use crate::readout::{CursorReadout, ReadoutValue};
+use crate::scale::{PlotFrame, sanitize_domain};
+use crate::scene::{ChartSize, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem};
+use crate::swarm;
+use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 /// A group of clients, for example those of one node. Groups are the chart's series.
 #[derive(Clone, Debug, PartialEq)]
@@ -52,6 +55,12 @@ pub struct StripChart {
     strips: Vec<StripRow>,
 }
 
+struct RowDots {
+    /// The centre of each client's dot. A break if the client has no value or is hidden.
+    dots: Vec<PixelPoint>,
+    radius: f64,
+}
+
 /// A client's mean in one row.
 #[derive(Clone, Copy)]
 struct ClientValue {
@@ -64,6 +73,10 @@ struct ClientValue {
 const NOMINAL_AXIS_LENGTH_PX: f64 = 300.0;
 /// Largest distance between the pointer and the centre of a dot that selects it, pixels.
 const HIT_RADIUS_PX: f64 = 14.0;
+/// Between the outermost dots and the edges of their row.
+const ROW_PADDING_PX: f64 = 2.0;
+/// Dots are drawn smaller than they are laid out, so that neighbours don't touch.
+const DRAWN_RADIUS_SHARE: f64 = 0.88;
 
 impl StripChart {
     /// A chart of these strips. `axis` may be linear or logarithmic.
@@ -92,27 +105,15 @@ impl StripChart {
         Ok(Self { title, x_axis: axis, groups, clients, strips })
     }
 
-    /// Whether a value can be shown on the axis.
-    fn is_plottable(&self, v: f64) -> bool {
-        v.is_finite() && (self.x_axis.kind != ScaleKind::Log || v > 0.0)
-    }
-
-    /// The centres of a row's dots, with a break for clients without a value or in a hidden group,
-    /// and the radius.
-    fn layout_dots(
-        &self,
-        row: usize,
-        view: &Viewport,
-        frame: &PlotFrame,
-    ) -> (Vec<PixelPoint>, f64) {
-        let (middle, height) = axis::row_data_center_and_height(frame);
+    fn layout_dots(&self, row: usize, view: &Viewport, frame: &PlotFrame) -> RowDots {
+        let RowDataArea { middle, height_px: height } = RowDataArea::from_frame(frame);
         let radius = swarm::dot_radius(self.clients.len(), frame.plot.w, height);
         let xs: Vec<f64> = self.strips[row]
             .means
             .iter()
             .zip(&self.clients)
             .map(|(v, e)| {
-                if self.is_plottable(*v) && view.is_series_visible(e.group) {
+                if self.x_axis.kind.can_show(*v) && view.is_series_visible(e.group) {
                     frame.x.to_px(*v)
                 } else {
                     f64::NAN
@@ -120,8 +121,9 @@ impl StripChart {
             })
             .collect();
         let y = frame.y.to_px(row as f64 + middle);
-        let offsets = swarm::beeswarm_offsets(&xs, radius, height / 2.0 - 2.0);
-        (xs.iter().zip(offsets).map(|(x, o)| PixelPoint::new(*x, y + o)).collect(), radius)
+        let offsets = swarm::beeswarm_offsets(&xs, radius, height / 2.0 - ROW_PADDING_PX);
+        let dots = xs.iter().zip(offsets).map(|(x, offset)| PixelPoint::new(*x, y + offset));
+        RowDots { dots: dots.collect(), radius }
     }
 
     /// The dot nearest to the cursor, if it is near enough.
@@ -130,7 +132,7 @@ impl StripChart {
         let row = (c.y?.floor() as usize).min(self.strips.len().checked_sub(1)?);
         let at = frame.to_pixel_point(c.x, c.y?);
         let distance = |p: &PixelPoint| (p.x - at.x).hypot(p.y - at.y);
-        let (dots, _) = self.layout_dots(row, view, frame);
+        let RowDots { dots, .. } = self.layout_dots(row, view, frame);
         let (client, p) = dots
             .iter()
             .enumerate()
@@ -144,49 +146,14 @@ impl StripChart {
         let Some(strip) = self.strips.get(row) else { return Vec::new() };
         let mut visible = Vec::new();
         for (client, &value) in strip.means.iter().enumerate() {
-            if self.is_plottable(value) && view.is_series_visible(self.clients[client].group) {
+            if self.x_axis.kind.can_show(value)
+                && view.is_series_visible(self.clients[client].group)
+            {
                 visible.push(ClientValue { client, value });
             }
         }
         visible.sort_by(|a, b| a.value.total_cmp(&b.value));
         visible
-    }
-
-    /// Draws a ring around the client's dot in every row, and labels the dot under the cursor.
-    fn highlight_client(
-        &self,
-        hit: DotAtCursor,
-        view: &Viewport,
-        frame: &PlotFrame,
-        size: ChartSize,
-        measure: MeasureText<'_>,
-    ) -> Vec<SceneItem> {
-        let client = &self.clients[hit.client];
-        let mut items = Vec::new();
-        for (row, strip) in self.strips.iter().enumerate() {
-            let (dots, radius) = self.layout_dots(row, view, frame);
-            let Some(&dot) = dots.get(hit.client) else { continue };
-            if !(dot.is_drawable() && frame.plot.contains(dot)) {
-                continue;
-            }
-            let color = if row == hit.strip { ColorName::Text } else { ColorName::Muted };
-            items.push(SceneItem::Markers {
-                points: vec![dot],
-                shape: MarkerShape::for_series(client.group),
-                radius: radius + 2.5,
-                fill: Fill::solid(color),
-                hollow: true,
-            });
-            if row == hit.strip {
-                let value = self.x_axis.quantity.format_value(strip.means[hit.client]);
-                let text = format!("{} {value}", client.label);
-                let is_near_bottom = dot.y + 30.0 > size.height;
-                let top = if is_near_bottom { dot.y - radius - 22.0 } else { dot.y + radius + 5.0 };
-                let position = PixelPoint::new(dot.x, top);
-                axis::draw_label_badge(position, &text, size, measure, &mut items);
-            }
-        }
-        items
     }
 }
 
@@ -196,15 +163,13 @@ impl CursorNavigation for StripChart {
             .strips
             .iter()
             .flat_map(|s| s.means.iter().copied())
-            .filter(|v| self.is_plottable(*v));
+            .filter(|v| self.x_axis.kind.can_show(*v));
         let (lo, hi) =
             all.fold((f64::INFINITY, f64::NEG_INFINITY), |(a, b), v| (a.min(v), b.max(v)));
         let d = if lo <= hi { [lo, hi] } else { [1.0, 10.0] };
-        let d = self.x_axis.nice_domain(
-            AxisScale::new(self.x_axis.kind, d, [0.0, 1.0]).domain(),
-            NOMINAL_AXIS_LENGTH_PX,
-        );
-        AxisScale::new(self.x_axis.kind, d, [0.0, 1.0]).domain()
+        let d =
+            self.x_axis.nice_domain(sanitize_domain(self.x_axis.kind, d), NOMINAL_AXIS_LENGTH_PX);
+        sanitize_domain(self.x_axis.kind, d)
     }
 
     fn step_cursor(
@@ -238,7 +203,7 @@ impl CursorNavigation for StripChart {
             }
         };
         let ClientValue { client, value: x } = sorted[i];
-        let (dots, _) = self.layout_dots(row, view, frame);
+        let RowDots { dots, .. } = self.layout_dots(row, view, frame);
         let p = dots.get(client)?;
         Some(ChartCursor { x, y: Some(frame.y.to_value(p.y)) })
     }
@@ -289,7 +254,7 @@ impl Chart for StripChart {
         let frame = rows.frame;
         let mut data = Vec::new();
         for row in 0..self.strips.len() {
-            let (dots, radius) = self.layout_dots(row, view, &frame);
+            let RowDots { dots, radius } = self.layout_dots(row, view, &frame);
             for (g, group) in self.groups.iter().enumerate() {
                 let points: Vec<PixelPoint> = (dots.iter().zip(&self.clients))
                     .filter(|(dot, client)| client.group == g && dot.is_drawable())
@@ -301,7 +266,7 @@ impl Chart for StripChart {
                 data.push(SceneItem::Markers {
                     points,
                     shape: MarkerShape::for_series(g),
-                    radius: radius * 0.88,
+                    radius: radius * DRAWN_RADIUS_SHARE,
                     fill: Fill::translucent(group.color, 0.85),
                     hollow: false,
                 });
@@ -367,9 +332,9 @@ impl Chart for StripChart {
 
 #[cfg(test)]
 mod tests {
-    use super::super::number::AxisQuantity;
-    use super::super::scene::estimate_text_width;
     use super::*;
+    use crate::number::AxisQuantity;
+    use crate::scene::estimate_text_width;
 
     fn sample_chart() -> StripChart {
         let groups = ["n1", "n2"]
@@ -399,7 +364,7 @@ mod tests {
         let mut view = Viewport::default();
         let frame = drawn_frame(&c, &view);
         for row in 0..2 {
-            let (dots, radius) = c.layout_dots(row, &view, &frame);
+            let RowDots { dots, radius } = c.layout_dots(row, &view, &frame);
             assert!(radius >= 2.0);
             for (client, p) in dots.iter().enumerate() {
                 view.cursor =
@@ -438,7 +403,7 @@ mod tests {
         let c = sample_chart();
         let view = Viewport { hidden_series: [0].into(), ..Viewport::default() };
         let frame = drawn_frame(&c, &view);
-        let (dots, _) = c.layout_dots(0, &view, &frame);
+        let RowDots { dots, .. } = c.layout_dots(0, &view, &frame);
         assert_eq!(dots.iter().filter(|p| p.is_drawable()).count(), 17);
     }
 

@@ -1,16 +1,16 @@
 //! Renders a scene as SVG: either a standalone document with its own colours, or an inline SVG that
 //! uses the CSS of its HTML page. All text is escaped, and no external resource is loaded.
 
-use std::fmt::Write as _;
+mod escape;
+mod path_data;
+mod writer;
 
-use base64::Engine as _;
+pub use escape::escape_xml;
 
-use super::bitmap::encode_bmp;
-use super::color::{ColorName, ColorPalette, Fill};
-use super::scene::{
-    MarkerShape, PixelPoint, Raster, Rect, Scene, SceneItem, Stroke, StrokeWidth, TextAnchor,
-    TextBaseline, TextLabel, TextSize,
-};
+use self::path_data::format_coord;
+use self::writer::{ColorSource, SvgWriter};
+use crate::color::{ColorName, ColorPalette, Fill};
+use crate::scene::{Rect, Scene};
 
 /// The scene as an SVG document with a background. `title` and `description` are for screen
 /// readers.
@@ -20,29 +20,24 @@ pub fn render_document(
     title: &str,
     description: &str,
 ) -> String {
-    let mut w = SvgWriter {
-        out: String::new(),
-        color_source: ColorSource::Palette(palette),
-        clip_count: 0,
-        id: format!("{:x}", document_hash(title, description, scene)),
-    };
     let width = format_coord(scene.width);
     let height = format_coord(scene.height);
-    w.push_str(&format!(
+    let mut opening = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" \
          viewBox=\"0 0 {width} {height}\" role=\"img\" font-family=\"system-ui, sans-serif\">\n"
-    ));
-    w.push_str(&format!(
+    );
+    opening += &format!(
         "<title>{}</title>\n<desc>{}</desc>\n",
         escape_xml(title),
         escape_xml(description)
-    ));
+    );
+    let id = format!("{:x}", document_hash(title, description, scene));
+    let mut w = SvgWriter::new(opening, ColorSource::Palette(palette), id);
     w.write_hatch_pattern(&scene.items);
     let background = Rect::new(0.0, 0.0, scene.width, scene.height);
     w.write_rects(&[background], Fill::solid(ColorName::Surface));
     w.write_items(&scene.items);
-    w.push_str("</svg>\n");
-    w.out
+    w.finish()
 }
 
 /// Renders the scene as an inline SVG for an HTML page. Its colours are the page's CSS properties
@@ -51,52 +46,16 @@ pub fn render_document(
 /// A raster can't use CSS properties, so it is included twice, with the classes `on-light` and
 /// `on-dark`.
 pub fn render_inline(scene: &Scene, id: &str, label: &str) -> String {
-    let mut w = SvgWriter {
-        out: String::new(),
-        color_source: ColorSource::CssProperties,
-        clip_count: 0,
-        id: escape_xml(id),
-    };
     let width = format_coord(scene.width);
     let height = format_coord(scene.height);
-    w.push_str(&format!(
+    let opening = format!(
         "<svg viewBox=\"0 0 {width} {height}\" role=\"img\" aria-label=\"{}\">\n",
         escape_xml(label)
-    ));
+    );
+    let mut w = SvgWriter::new(opening, ColorSource::CssProperties, escape_xml(id));
     w.write_hatch_pattern(&scene.items);
     w.write_items(&scene.items);
-    w.push_str("</svg>\n");
-    w.out
-}
-
-/// Escapes text for XML. Characters that XML forbids are removed, as are characters that change the
-/// text's direction.
-pub fn escape_xml(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
-        match c {
-            '&' => out.push_str("&amp;"),
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            '"' => out.push_str("&quot;"),
-            '\'' => out.push_str("&#39;"),
-            '\t' | '\n' | '\r' => out.push(' '),
-            c if c < ' ' || matches!(c, '\u{fffe}' | '\u{ffff}') => {}
-            '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {}
-            c => out.push(c),
-        }
-    }
-    out
-}
-
-/// A coordinate with at most two decimals. Numbers that are not finite become 0.
-fn format_coord(v: f64) -> String {
-    if !v.is_finite() {
-        return "0".to_owned();
-    }
-    let text = format!("{v:.2}");
-    let text = text.trim_end_matches('0').trim_end_matches('.');
-    if text == "-0" { "0".to_owned() } else { text.to_owned() }
+    w.finish()
 }
 
 /// A hash that identifies a document (FNV-1a). The IDs of clip paths and patterns must be unique if
@@ -107,302 +66,13 @@ fn document_hash(title: &str, description: &str, scene: &Scene) -> u32 {
     bytes.fold(0x811c_9dc5, |hash, b| (hash ^ u32::from(b)).wrapping_mul(0x0100_0193))
 }
 
-/// Where colours come from.
-enum ColorSource<'a> {
-    /// Written as values.
-    Palette(&'a ColorPalette),
-    /// The page's CSS properties.
-    CssProperties,
-}
-
-struct SvgWriter<'a> {
-    out: String,
-    color_source: ColorSource<'a>,
-    clip_count: usize,
-    /// Makes the names of clips and patterns unique.
-    id: String,
-}
-
-impl SvgWriter<'_> {
-    fn push_str(&mut self, text: &str) {
-        self.out.push_str(text);
-    }
-
-    fn css_color(&self, color: ColorName) -> String {
-        match self.color_source {
-            ColorSource::Palette(palette) => palette.color(color).to_css_hex(),
-            ColorSource::CssProperties => format!("var({})", color.css_property()),
-        }
-    }
-
-    fn write_items(&mut self, items: &[SceneItem]) {
-        for item in items {
-            self.write_item(item);
-        }
-    }
-
-    fn write_item(&mut self, item: &SceneItem) {
-        match item {
-            SceneItem::Path { points, stroke } => {
-                let d = path_data(points, false);
-                self.write_stroked_path(&d, *stroke, false);
-            }
-            SceneItem::Segments { ends, stroke } => {
-                let d = segments_path_data(ends);
-                let axis_aligned = ends.iter().all(|[a, b]| a.x == b.x || a.y == b.y);
-                self.write_stroked_path(&d, *stroke, axis_aligned);
-            }
-            SceneItem::Area { points, fill } => {
-                let d = path_data(points, true);
-                self.write_filled_path(&d, *fill);
-            }
-            SceneItem::Rects { rects, fill } => self.write_rects(rects, *fill),
-            SceneItem::Hatch { rects, .. } => {
-                for r in rects {
-                    self.write_rect(*r, &format!("url(#hatch-{})", self.id), 1.0);
-                }
-            }
-            SceneItem::Image { rect, raster } => self.write_raster(*rect, raster),
-            SceneItem::Text(label) => self.write_text(label),
-            SceneItem::Markers { points, shape, radius, fill, hollow } => {
-                self.write_markers(points, *shape, *radius, *fill, *hollow);
-            }
-            SceneItem::Clip { rect, items } => self.write_clipped(*rect, items),
-        }
-    }
-
-    fn write_clipped(&mut self, rect: Rect, items: &[SceneItem]) {
-        self.clip_count += 1;
-        let id = format!("clip-{}-{}", self.id, self.clip_count);
-        let bounds = bounds_attributes(rect);
-        self.push_str(&format!("<clipPath id=\"{id}\"><rect {bounds}/></clipPath>\n"));
-        self.push_str(&format!("<g clip-path=\"url(#{id})\">\n"));
-        self.write_items(items);
-        self.push_str("</g>\n");
-    }
-
-    fn write_stroked_path(&mut self, d: &str, stroke: Stroke, crisp: bool) {
-        if d.is_empty() {
-            return;
-        }
-        let width = match stroke.width {
-            StrokeWidth::Hairline => 1.0,
-            StrokeWidth::Px(w) => w,
-        };
-        let color = self.css_color(stroke.color);
-        let mut line = format!(
-            "<path d=\"{d}\" fill=\"none\" stroke=\"{color}\" stroke-width=\"{}\"",
-            format_coord(width)
-        );
-        if !crisp {
-            line += " stroke-linejoin=\"round\"";
-        } else if stroke.width == StrokeWidth::Hairline {
-            line += " shape-rendering=\"crispEdges\"";
-        }
-        let dash: Vec<String> = stroke.dash.dash_array().iter().map(|v| format_coord(*v)).collect();
-        if !dash.is_empty() {
-            let _ = write!(line, " stroke-dasharray=\"{}\"", dash.join(" "));
-        }
-        if stroke.alpha < 1.0 {
-            let _ = write!(line, " stroke-opacity=\"{}\"", format_coord(stroke.alpha));
-        }
-        self.push_str(&(line + "/>\n"));
-    }
-
-    fn write_filled_path(&mut self, d: &str, fill: Fill) {
-        if d.is_empty() {
-            return;
-        }
-        let color = self.css_color(fill.color);
-        let opacity = opacity_attribute(fill.alpha);
-        self.push_str(&format!("<path d=\"{d}\" fill=\"{color}\"{opacity}/>\n"));
-    }
-
-    fn write_rects(&mut self, rects: &[Rect], fill: Fill) {
-        let color = self.css_color(fill.color);
-        for r in rects {
-            self.write_rect(*r, &color, fill.alpha);
-        }
-    }
-
-    fn write_rect(&mut self, rect: Rect, fill: &str, alpha: f64) {
-        let bounds = bounds_attributes(rect);
-        let opacity = opacity_attribute(alpha);
-        self.push_str(&format!("<rect {bounds} fill=\"{fill}\"{opacity}/>\n"));
-    }
-
-    fn write_text(&mut self, l: &TextLabel) {
-        let anchor = match l.anchor {
-            TextAnchor::Start => "start",
-            TextAnchor::Middle => "middle",
-            TextAnchor::End => "end",
-        };
-        // `dominant-baseline` is not used, because some programs do not support it.
-        let baseline_offset = match l.baseline {
-            TextBaseline::Top => l.size.font_size_px() * 0.86,
-            TextBaseline::Middle => l.size.font_size_px() * 0.36,
-        };
-        let x = format_coord(l.position.x);
-        let y = format_coord(l.position.y + baseline_offset);
-        let size = format_coord(TextSize::font_size_px(l.size));
-        let weight = if l.size.font_weight() > 400 { " font-weight=\"600\"" } else { "" };
-        let color = self.css_color(l.color);
-        let text = escape_xml(&l.text);
-        self.push_str(&format!(
-            "<text x=\"{x}\" y=\"{y}\" font-size=\"{size}\"{weight} text-anchor=\"{anchor}\" \
-             fill=\"{color}\">{text}</text>\n"
-        ));
-    }
-
-    fn write_markers(
-        &mut self,
-        points: &[PixelPoint],
-        shape: MarkerShape,
-        radius: f64,
-        fill: Fill,
-        hollow: bool,
-    ) {
-        let mut d = String::new();
-        for p in points.iter().filter(|p| p.is_drawable()) {
-            append_marker_path(&mut d, *p, shape, radius);
-        }
-        if d.is_empty() {
-            return;
-        }
-        let color = self.css_color(fill.color);
-        let o = opacity_attribute(fill.alpha);
-        let attributes = if shape.is_stroked() {
-            format!("fill=\"none\" stroke=\"{color}\" stroke-width=\"1.8\"")
-        } else if hollow {
-            let background = self.css_color(ColorName::Surface);
-            format!(
-                "fill=\"{background}\" fill-opacity=\"0.6\" stroke=\"{color}\" stroke-width=\"1.6\""
-            )
-        } else {
-            format!("fill=\"{color}\"")
-        };
-        self.push_str(&format!("<path d=\"{d}\" {attributes}{o}/>\n"));
-    }
-
-    /// Adds the raster as an embedded bitmap, with one pixel per cell.
-    fn write_raster(&mut self, rect: Rect, raster: &Raster) {
-        match self.color_source {
-            ColorSource::Palette(palette) => self.write_bmp_image(rect, raster, palette, ""),
-            ColorSource::CssProperties => {
-                self.write_bmp_image(rect, raster, &ColorPalette::light(), " class=\"on-light\"");
-                self.write_bmp_image(rect, raster, &ColorPalette::dark(), " class=\"on-dark\"");
-            }
-        }
-    }
-
-    fn write_bmp_image(
-        &mut self,
-        rect: Rect,
-        raster: &Raster,
-        palette: &ColorPalette,
-        class: &str,
-    ) {
-        let Some(bytes) = encode_bmp(raster, palette) else { return };
-        let data = base64::engine::general_purpose::STANDARD.encode(bytes);
-        let bounds = bounds_attributes(rect);
-        self.push_str(&format!(
-            "<image{class} {bounds} \
-             preserveAspectRatio=\"none\" style=\"image-rendering:pixelated\" \
-             href=\"data:image/bmp;base64,{data}\"/>\n"
-        ));
-    }
-
-    fn write_hatch_pattern(&mut self, items: &[SceneItem]) {
-        fn find_hatch_color(items: &[SceneItem]) -> Option<ColorName> {
-            items.iter().find_map(|i| match i {
-                SceneItem::Hatch { color, .. } => Some(*color),
-                SceneItem::Clip { items, .. } => find_hatch_color(items),
-                _ => None,
-            })
-        }
-        if let Some(color) = find_hatch_color(items) {
-            let color = self.css_color(color);
-            let id = self.id.clone();
-            self.push_str(&format!(
-                "<defs><pattern id=\"hatch-{id}\" width=\"8\" height=\"8\" \
-                 patternUnits=\"userSpaceOnUse\">\
-                 <path d=\"M-2 2L2 -2M0 8L8 0M6 10L10 6\" stroke=\"{color}\" \
-                 stroke-opacity=\"0.55\"/></pattern></defs>\n"
-            ));
-        }
-    }
-}
-
-fn bounds_attributes(rect: Rect) -> String {
-    let [x, y, width, height] = [rect.x, rect.y, rect.w, rect.h].map(format_coord);
-    format!("x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{height}\"")
-}
-
-fn opacity_attribute(alpha: f64) -> String {
-    if alpha < 1.0 {
-        format!(" opacity=\"{}\"", format_coord(alpha.max(0.0)))
-    } else {
-        String::new()
-    }
-}
-
-fn path_data(points: &[PixelPoint], close: bool) -> String {
-    let mut d = String::with_capacity(points.len() * 12);
-    for segment in points.split(|p| !p.is_drawable()).filter(|s| s.len() > 1) {
-        for (i, p) in segment.iter().enumerate() {
-            let _ = write!(
-                d,
-                "{}{} {}",
-                if i == 0 { 'M' } else { 'L' },
-                format_coord(p.x),
-                format_coord(p.y)
-            );
-        }
-        if close {
-            d.push('Z');
-        }
-    }
-    d
-}
-
-fn segments_path_data(ends: &[[PixelPoint; 2]]) -> String {
-    let mut d = String::new();
-    for [from, to] in ends.iter().filter(|[from, to]| from.is_drawable() && to.is_drawable()) {
-        let _ = write!(d, "M{} {}", format_coord(from.x), format_coord(from.y));
-        let _ = write!(d, "L{} {}", format_coord(to.x), format_coord(to.y));
-    }
-    d
-}
-
-fn append_marker_path(d: &mut String, p: PixelPoint, shape: MarkerShape, r: f64) {
-    let (corners, n) = shape.outline_vertices(r);
-    if shape == MarkerShape::Circle {
-        let x = format_coord(p.x - r);
-        let y = format_coord(p.y);
-        let r2 = format_coord(2.0 * r);
-        let r = format_coord(r);
-        let _ = write!(d, "M{x} {y}a{r} {r} 0 1 0 {r2} 0a{r} {r} 0 1 0 -{r2} 0Z");
-        return;
-    }
-    for (i, (dx, dy)) in corners[..n].iter().enumerate() {
-        let start = i == 0 || (shape.is_stroked() && i % 2 == 0);
-        let _ = write!(
-            d,
-            "{}{} {}",
-            if start { 'M' } else { 'L' },
-            format_coord(p.x + dx),
-            format_coord(p.y + dy)
-        );
-    }
-    if !shape.is_stroked() {
-        d.push('Z');
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use super::super::scene::{ChartSize, DashPattern};
     use super::*;
+    use crate::scene::{
+        ChartSize, DashPattern, MarkerShape, PixelPoint, Raster, SceneItem, Stroke, TextAnchor,
+        TextBaseline, TextLabel, TextSize,
+    };
 
     fn render_items(items: Vec<SceneItem>) -> String {
         let mut scene = Scene::new(ChartSize::new(100.0, 50.0));
@@ -511,36 +181,6 @@ mod tests {
         let doc = render_items(vec![text_item("</text><script>\u{0}\u{b}alert('x')</script>")]);
         assert!(!doc.contains("<script") && doc.contains("&lt;script&gt;alert(&#39;x&#39;)"));
         assert!(doc.contains("<title>A &lt;title&gt; &amp; &quot;more&quot;</title>"));
-    }
-
-    #[test]
-    fn a_path_breaks_where_its_points_do() {
-        let p = |x| PixelPoint::new(x, 0.0);
-        assert_eq!(
-            path_data(&[p(0.0), p(1.0), PixelPoint::BREAK, p(2.0), p(3.0)], false),
-            "M0 0L1 0M2 0L3 0"
-        );
-        assert_eq!(path_data(&[p(0.0), p(1.25)], true), "M0 0L1.25 0Z");
-    }
-
-    #[test]
-    fn coordinates_have_at_most_two_decimals() {
-        assert_eq!(
-            [format_coord(1.0), format_coord(0.126), format_coord(-0.001), format_coord(f64::NAN)],
-            ["1", "0.13", "0", "0"]
-        );
-    }
-
-    #[test]
-    fn bmp_has_expected_size_and_bottom_up_rows() {
-        let raster = Raster { width: 1, height: 2, levels: vec![255, 0] };
-        let b = encode_bmp(&raster, &ColorPalette::light()).unwrap();
-        assert_eq!((b.len(), &b[..2]), (122 + 8, &b"BM"[..]));
-        assert_eq!((b[125], b[129]), (0, 255), "the lower row comes first, and is empty");
-        assert_eq!(
-            encode_bmp(&Raster { width: 2, height: 2, levels: vec![1] }, &ColorPalette::light()),
-            None
-        );
     }
 
     #[test]

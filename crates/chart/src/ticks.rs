@@ -1,9 +1,16 @@
-//! Chooses the ticks of an axis: steps of 1, 2 and 5, round time steps, decades, or nines. Their
-//! number depends on the available space.
+//! Chooses the finest ticks whose labels fit on an axis.
 
-use super::number::{AxisQuantity, TickFormat};
-use super::scale::{AxisScale, ScaleKind};
-use super::scene::{MeasureText, TextSize};
+mod candidates;
+mod named;
+mod round;
+
+pub use named::fit_named_ticks;
+pub use round::{nice_linear_domain, nice_log_domain, nice_step};
+
+use self::candidates::{TickSet, candidate_tick_sets};
+use crate::number::{AxisQuantity, TickFormat};
+use crate::scale::{AxisScale, ScaleKind};
+use crate::scene::{MeasureText, TextSize};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Tick {
@@ -42,164 +49,10 @@ const TEXT_HEIGHT_PX: f64 = 12.0;
 const MIN_HORIZONTAL_STEP_PX: f64 = 48.0;
 /// The relative difference below which two values are equal, apart from rounding errors.
 const TOLERANCE: f64 = 1e-9;
-const TIME_STEPS_S: [f64; 20] = [
-    1.0, 2.0, 5.0, 10.0, 15.0, 30.0, 60.0, 120.0, 300.0, 600.0, 900.0, 1800.0, 3600.0, 7200.0,
-    10_800.0, 21_600.0, 43_200.0, 86_400.0, 172_800.0, 604_800.0,
-];
-
-/// The smallest round step that is at least `raw`: 1, 2 or 5 times a power of ten. For times of a
-/// second and more: 1, 2, 5, 10, 15 or 30 s, then the same in minutes, then hours and days.
-pub fn nice_step(quantity: AxisQuantity, raw: f64) -> f64 {
-    if !raw.is_finite() || raw <= 0.0 {
-        return 1.0;
-    }
-    if matches!(quantity, AxisQuantity::Elapsed | AxisQuantity::Date)
-        && raw > 0.5
-        && let Some(s) = TIME_STEPS_S.into_iter().find(|s| *s >= raw * (1.0 - TOLERANCE))
-    {
-        return s;
-    }
-    let whole = quantity == AxisQuantity::Count && raw <= 1.0;
-    if whole {
-        return 1.0;
-    }
-    let p = 10f64.powf(raw.log10().floor());
-    [1.0, 2.0, 5.0, 10.0]
-        .map(|m| m * p)
-        .into_iter()
-        .find(|s| *s >= raw * (1.0 - TOLERANCE))
-        .unwrap_or(10.0 * p)
-}
-
-/// Multiples of `step` in the domain; at most 1,000.
-fn multiples_in_domain([lo, hi]: [f64; 2], step: f64) -> Vec<f64> {
-    let slack = step * 1e-6;
-    let first = ((lo - slack) / step).ceil();
-    let last = ((hi + slack) / step).floor();
-    let n = ((last - first).max(-1.0) + 1.0).min(1000.0) as usize;
-    (0..n)
-        .map(|i| (first + i as f64) * step)
-        .map(|v| if v.abs() < slack { 0.0 } else { v })
-        .collect()
-}
 
 /// The most steps of a vertical axis of this height, px.
 pub fn vertical_step_count(height: f64) -> f64 {
     (height / 20.0).floor().clamp(2.0, 8.0)
-}
-
-/// Widens the domain to whole steps, about `step_count` of them, for a linear axis.
-pub fn nice_linear_domain(quantity: AxisQuantity, [lo, hi]: [f64; 2], step_count: f64) -> [f64; 2] {
-    let widened = |[lo, hi]: [f64; 2]| {
-        let step = nice_step(quantity, (hi - lo) / step_count.max(1.0));
-        [(lo / step + TOLERANCE).floor() * step, (hi / step - TOLERANCE).ceil() * step]
-    };
-    // Widening both ends may add a step, so that the ticks need the next larger one.
-    widened(widened([lo, hi]))
-}
-
-/// Widens the domain to 1, 2 or 5 times a power of ten at both ends, for a log axis.
-pub fn nice_log_domain([lo, hi]: [f64; 2]) -> [f64; 2] {
-    if lo.is_nan() || lo <= 0.0 || !hi.is_finite() {
-        return [lo, hi];
-    }
-    let near = |v: f64, up: bool| {
-        let p = 10f64.powf(v.log10().floor());
-        let steps = [1.0, 2.0, 5.0, 10.0].map(|m| m * p);
-        if up {
-            steps.into_iter().find(|s| *s >= v * (1.0 - TOLERANCE)).unwrap_or(v)
-        } else {
-            steps.into_iter().rev().find(|s| *s <= v * (1.0 + TOLERANCE)).unwrap_or(v)
-        }
-    };
-    [near(lo, false), near(hi, true)]
-}
-
-/// Powers of ten times the factors, within the domain. Only every `decade_stride`-th decade is
-/// used.
-fn log_tick_values([lo, hi]: [f64; 2], factors: &[f64], decade_stride: i32) -> Vec<f64> {
-    let a = lo.log10().floor() as i32;
-    let b = hi.log10().ceil() as i32;
-    (a..=b)
-        .filter(|k| k.rem_euclid(decade_stride) == 0)
-        .flat_map(|k| factors.iter().map(move |f| f * 10f64.powi(k)))
-        .filter(|v| *v >= lo * (1.0 - TOLERANCE) && *v <= hi * (1.0 + TOLERANCE))
-        .collect()
-}
-
-/// Common percentiles in the domain: 0, 50, 75, 90, 95, 99, 99.5 … A higher `coarse` gives fewer.
-fn percentile_tick_values([lo, hi]: [f64; 2], coarse: i32) -> Vec<f64> {
-    let mut all = Vec::new();
-    // If there is room for only one of them, the median is more useful than the minimum.
-    if coarse <= 1 {
-        all.push(0.0);
-    }
-    all.push(0.5);
-    if coarse == 0 {
-        all.push(0.75);
-    }
-    for nines in 1..=9i32 {
-        if coarse <= 2 || nines % (coarse - 1) == 0 {
-            all.push(1.0 - 10f64.powi(-nines));
-        }
-        if coarse == 0 {
-            all.push(1.0 - 5.0 * 10f64.powi(-nines - 1));
-        }
-    }
-    all.retain(|p| *p >= lo - 1e-12 && *p <= hi + 1e-12);
-    all
-}
-
-/// The values of a possible set of ticks.
-struct TickSet {
-    values: Vec<f64>,
-    /// The distance between neighbours; 0 if it varies.
-    step: f64,
-}
-
-/// The sets to try, finest first.
-fn candidate_tick_sets(
-    scale: &AxisScale,
-    quantity: AxisQuantity,
-    max_ticks: usize,
-) -> Vec<TickSet> {
-    let mut sets = uneven_tick_sets(scale);
-    // For less than a decade, or less than a nine, the steps of a linear axis are better.
-    if sets.first().is_none_or(|finest| finest.values.len() < 3) {
-        sets = even_tick_sets(scale.domain(), quantity, max_ticks);
-    }
-    sets.retain(|set| !set.values.is_empty());
-    sets
-}
-
-/// Decades or nines, finest first. A linear scale has none.
-fn uneven_tick_sets(scale: &AxisScale) -> Vec<TickSet> {
-    let domain = scale.domain();
-    let mut lists = Vec::new();
-    match scale.kind() {
-        ScaleKind::Log => {
-            lists.push(log_tick_values(domain, &[1.0, 2.0, 5.0], 1));
-            lists.push(log_tick_values(domain, &[1.0, 3.0], 1));
-            lists.extend([1, 2, 3, 4, 6].map(|stride| log_tick_values(domain, &[1.0], stride)));
-        }
-        ScaleKind::Percentile => {
-            lists.extend((0..5).map(|coarse| percentile_tick_values(domain, coarse)));
-        }
-        ScaleKind::Linear => {}
-    }
-    lists.into_iter().map(|values| TickSet { values, step: 0.0 }).collect()
-}
-
-/// Multiples of round steps, finest first.
-fn even_tick_sets([low, high]: [f64; 2], quantity: AxisQuantity, max_ticks: usize) -> Vec<TickSet> {
-    let mut sets: Vec<TickSet> = Vec::new();
-    for step_count in (1..=max_ticks.max(1)).rev() {
-        let step = nice_step(quantity, (high - low) / step_count as f64);
-        if sets.last().is_none_or(|last| (last.step - step).abs() > step * TOLERANCE) {
-            sets.push(TickSet { values: multiples_in_domain([low, high], step), step });
-        }
-    }
-    sets
 }
 
 struct TickLayout {
@@ -268,8 +121,9 @@ pub fn fit_ticks(
             layout_ticks(scale, orientation, values, &notation, measure);
         let is_vertical = matches!(orientation, AxisOrientation::Vertical(_));
         let too_many = major.len() > if is_vertical { max_ticks + 2 } else { 2 * max_ticks + 2 };
-        let last = i + 1 == found.len();
-        if (fits && !too_many) || last {
+        let is_acceptable = fits && !too_many;
+        let is_coarsest = i + 1 == found.len();
+        if is_acceptable || is_coarsest {
             ticks.unit = notation.unit();
             ticks.major = if fits {
                 major
@@ -293,62 +147,14 @@ pub fn fit_given_ticks(
     measure: MeasureText<'_>,
 ) -> Option<AxisTicks> {
     let [low, high] = scale.domain();
-    if values.len() < 2 || values.iter().any(|v| v.fract() != 0.0 || !(low..=high).contains(v)) {
+    let is_usable = |value: &f64| value.fract() == 0.0 && (low..=high).contains(value);
+    if values.len() < 2 || !values.iter().all(is_usable) {
         return None;
     }
     let notation = TickFormat::new(quantity, ScaleKind::Linear, scale.domain(), 1.0);
     let TickLayout { ticks: major, fits } =
         layout_ticks(scale, orientation, values, &notation, measure);
     fits.then(|| AxisTicks { major, unit: notation.unit() })
-}
-
-struct MeasuredTick {
-    tick: Tick,
-    /// Half the width of its label, px.
-    half_width: f64,
-}
-
-impl MeasuredTick {
-    fn has_room_before(&self, next: &MeasuredTick) -> bool {
-        let distance = next.tick.label_px - self.tick.label_px;
-        distance >= self.half_width + next.half_width + HORIZONTAL_LABEL_GAP_PX
-    }
-}
-
-/// Every n-th of these named values, counted from the last, so that their labels don't touch.
-pub fn fit_named_ticks(
-    scale: &AxisScale,
-    values: &[f64],
-    names: &[String],
-    chart_width: f64,
-    measure: MeasureText<'_>,
-) -> Vec<Tick> {
-    const MAX_NAME_WIDTH_PX: f64 = 90.0;
-    let outermost = || names.first().into_iter().chain(names.last()).map(String::as_str);
-    let tick = |(value, name): (&f64, &String)| {
-        let max_width = MAX_NAME_WIDTH_PX.min(chart_width / 2.0);
-        let label = crate::truncation::truncate_distinctly(
-            name,
-            outermost(),
-            (TextSize::Small, max_width),
-            measure,
-        );
-        let half_width = measure(&label, TextSize::Small) / 2.0;
-        let px = scale.to_px(*value);
-        let label_px = px.min(chart_width - half_width).max(half_width);
-        MeasuredTick { tick: Tick { value: *value, px, label, label_px }, half_width }
-    };
-    let visible =
-        Vec::from_iter(values.iter().zip(names).filter(|(value, _)| scale.contains(**value)));
-    let least_stride = (visible.len() as f64 * 20.0 / scale.length_px().max(1.0)) as usize;
-    for stride in least_stride.max(1)..=visible.len() {
-        let mut ticks = Vec::from_iter(visible.iter().copied().rev().step_by(stride).map(tick));
-        ticks.reverse();
-        if ticks.windows(2).all(|pair| pair[0].has_room_before(&pair[1])) {
-            return ticks.into_iter().map(|measured| measured.tick).collect();
-        }
-    }
-    Vec::new()
 }
 
 /// Removes every second tick until the labels fit. Empty if not even one fits.
@@ -377,8 +183,8 @@ fn thin_until_labels_fit(
 mod tests {
     use proptest::prelude::*;
 
-    use super::super::scene::estimate_text_width;
     use super::*;
+    use crate::scene::estimate_text_width;
 
     fn tick_labels(t: &AxisTicks) -> Vec<&str> {
         t.major.iter().map(|t| t.label.as_str()).collect()
@@ -419,13 +225,6 @@ mod tests {
     fn count_axis_has_only_integer_ticks() {
         let t = horizontal_ticks(ScaleKind::Linear, AxisQuantity::Count, [0.0, 3.0], 900.0);
         assert_eq!(tick_labels(&t), ["0", "1", "2", "3"]);
-    }
-
-    #[test]
-    fn a_domain_is_widened_to_whole_steps() {
-        assert_eq!(nice_linear_domain(AxisQuantity::Micros, [130.0, 940.0], 5.0), [0.0, 1000.0]);
-        assert_eq!(nice_log_domain([130.0, 9_400.0]), [100.0, 10_000.0]);
-        assert_eq!(nice_log_domain([0.0, 5.0]), [0.0, 5.0]);
     }
 
     fn any_scale() -> impl Strategy<Value = (ScaleKind, AxisQuantity, [f64; 2])> {

@@ -1,7 +1,8 @@
 //! The table that is shown beside the cursor.
 
-use super::color::ColorName;
-use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
+use crate::color::ColorName;
+use crate::legend::{LegendEntry, LegendSymbol};
+use crate::readout::{CursorReadout, ReadoutValue};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Tooltip {
@@ -15,17 +16,37 @@ pub struct Tooltip {
 #[derive(Clone, Debug, PartialEq)]
 pub struct TooltipRow {
     /// Of the series that the row is about.
-    pub key: Option<(LegendSymbol, ColorName)>,
+    pub key: Option<SeriesKey>,
     pub label: String,
-    pub cells: Vec<(String, ColorName)>,
+    pub cells: Vec<TooltipCell>,
+}
+
+/// The symbol by which the legend identifies a series.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct SeriesKey {
+    pub symbol: LegendSymbol,
+    pub color: ColorName,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct TooltipCell {
+    pub text: String,
+    pub color: ColorName,
+}
+
+impl TooltipCell {
+    /// A cell in the colour of ordinary text.
+    pub fn plain(text: String) -> Self {
+        Self { text, color: ColorName::Text }
+    }
 }
 
 impl Tooltip {
     pub fn from_readout(readout: CursorReadout, legend: &[LegendEntry]) -> Tooltip {
         let row = |ReadoutValue { series, label, value }| {
             let entry = legend.iter().find(|entry| series.is_some() && entry.series == series);
-            let key = entry.map(|entry| (entry.symbol, entry.color));
-            TooltipRow { key, label, cells: vec![(value, ColorName::Text)] }
+            let key = entry.map(|entry| SeriesKey { symbol: entry.symbol, color: entry.color });
+            TooltipRow { key, label, cells: vec![TooltipCell::plain(value)] }
         };
         let rows = readout.values.into_iter().map(row).collect();
         Tooltip { heading: readout.position_label, columns: Vec::new(), rows }
@@ -45,7 +66,7 @@ impl Tooltip {
     fn join_cells(&self, row: &TooltipRow) -> String {
         let has_all_columns = row.cells.len() == self.columns.len();
         let mut texts = Vec::new();
-        for (column, (text, _)) in row.cells.iter().enumerate() {
+        for (column, TooltipCell { text, .. }) in row.cells.iter().enumerate() {
             if has_all_columns {
                 texts.push(format!("{} {text}", self.columns[column]));
             } else {

@@ -1,29 +1,23 @@
 //! A flow diagram: clients on the left, the nodes that they contact first in the middle, and the
 //! nodes that serve them on the right. A band is as wide as its rate, and grey if it is redirected.
 
-use super::color::{ColorName, Fill};
-use super::figure::{Chart, ChartTable, DrawnChart};
-use super::number::AxisQuantity;
-use super::scene::{
-    ChartSize, MarkerShape, MeasureText, PixelPoint, Rect, Scene, SceneItem, TextAnchor,
-    TextBaseline, TextLabel, TextSize,
-};
-use super::truncation::truncate_to_width;
-use super::viewport::{CursorNavigation, Viewport};
+mod drawing;
+
+use self::drawing::{BandKind, Drawing, RATE_INSET_PX};
+use crate::color::{ColorName, Fill};
+use crate::figure::{Chart, ChartTable, DrawnChart};
+use crate::number::AxisQuantity;
+use crate::scene::{ChartSize, MeasureText, PixelPoint, Rect, SceneItem, TextAnchor, TextSize};
+use crate::viewport::{CursorNavigation, Viewport};
 
 const HEADER_PX: f64 = 24.0;
 /// A row has room for two lines of text.
 const MIN_ROW_PX: f64 = 36.0;
 const ROW_GAP_PX: f64 = 10.0;
 const MAX_BANDS_PX: f64 = 136.0;
-/// Narrower diagrams have no dots for the clients, and no rates in the bands.
-const MIN_DETAILED_WIDTH_PX: f64 = 640.0;
-const MAX_CLIENT_DOTS: usize = 18;
-const DOTS_PER_ROW: usize = 6;
-const DOT_PITCH_PX: f64 = 11.0;
-/// The number of straight segments that approximate a band's curved edge.
-const BAND_SEGMENTS: i32 = 24;
-const NODE_RADIUS_PX: f64 = 14.0;
+/// Of a node's bar in the middle column, and in the right one.
+const FIRST_BAR_WIDTH_PX: f64 = 3.0;
+const LAST_BAR_WIDTH_PX: f64 = 7.0;
 
 /// Rates are per second.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -86,159 +80,6 @@ struct BandTops {
     last: Vec<f64>,
 }
 
-/// The items of a diagram, and where its columns are.
-struct Drawing<'a> {
-    scene: Scene,
-    measure: MeasureText<'a>,
-    is_detailed: bool,
-    /// Where the bands begin, fork and end.
-    left: f64,
-    fork: f64,
-    right: f64,
-}
-
-impl<'a> Drawing<'a> {
-    fn new(size: ChartSize, measure: MeasureText<'a>) -> Self {
-        let is_detailed = size.width >= MIN_DETAILED_WIDTH_PX;
-        // The margins hold the labels of the clients and of the servers.
-        let (left, right_margin) = if is_detailed { (160.0, 240.0) } else { (68.0, 170.0) };
-        let right = size.width - right_margin;
-        let fork = f64::midpoint(left, right);
-        Drawing { scene: Scene::new(size), measure, is_detailed, left, fork, right }
-    }
-
-    fn add_headings(&mut self, last_heading: &str) {
-        let (size, color) = (TextSize::Normal, ColorName::Muted);
-        self.add_text([self.fork, 8.0], TextAnchor::Middle, "Contacted first", size, color);
-        self.add_text([self.right + 16.0, 8.0], TextAnchor::Start, last_heading, size, color);
-    }
-
-    /// From one upper corner to the other, in a smooth step.
-    fn add_band(&mut self, from: PixelPoint, to: PixelPoint, width: f64, color: ColorName) {
-        let edge = |offset: f64| {
-            (0..=BAND_SEGMENTS).map(move |step| {
-                let t = f64::from(step) / f64::from(BAND_SEGMENTS);
-                let eased = t * t * (3.0 - 2.0 * t);
-                PixelPoint::new(
-                    from.x + t * (to.x - from.x),
-                    from.y + eased * (to.y - from.y) + offset,
-                )
-            })
-        };
-        if width > 0.0 {
-            let points = edge(0.0).chain(edge(width.max(1.0)).rev()).collect();
-            let opacity = if to.x > self.fork && color != ColorName::Muted { 0.38 } else { 0.24 };
-            self.scene
-                .items
-                .push(SceneItem::Area { points, fill: Fill::translucent(color, opacity) });
-        }
-    }
-
-    fn add_text(
-        &mut self,
-        [x, y]: [f64; 2],
-        anchor: TextAnchor,
-        text: &str,
-        size: TextSize,
-        color: ColorName,
-    ) {
-        let room =
-            if anchor == TextAnchor::Start { self.scene.width - x } else { self.scene.width };
-        let text = truncate_to_width(text, size, room, self.measure);
-        let position = PixelPoint::new(x, y);
-        let baseline = TextBaseline::Middle;
-        self.scene.items.push(SceneItem::Text(TextLabel {
-            position,
-            text,
-            anchor,
-            baseline,
-            size,
-            color,
-        }));
-    }
-
-    /// At the right end of a band that is wide enough.
-    fn add_rate(&mut self, top: f64, width: f64, text: &str) {
-        if self.is_detailed && width >= TextSize::Normal.font_size_px() + 3.0 {
-            let at = [self.right - 10.0, top + width / 2.0];
-            self.add_text(at, TextAnchor::End, text, TextSize::Normal, ColorName::Text);
-        }
-    }
-
-    fn add_clients(&mut self, count: usize, y: f64, color: ColorName) {
-        if count == 0 {
-            return;
-        }
-        let dots = if self.is_detailed { count.min(MAX_CLIENT_DOTS) } else { 0 };
-        let dot = |index: usize| {
-            let row =
-                (index / DOTS_PER_ROW) as f64 - (dots.div_ceil(DOTS_PER_ROW) - 1) as f64 / 2.0;
-            let column = (index % DOTS_PER_ROW) as f64;
-            PixelPoint::new(self.left - 12.0 - DOT_PITCH_PX * column, y + DOT_PITCH_PX * row)
-        };
-        let points = (0..dots).map(dot).collect();
-        let shape = MarkerShape::Circle;
-        let fill = Fill::solid(color);
-        self.scene.items.push(SceneItem::Markers {
-            points,
-            shape,
-            radius: 3.3,
-            fill,
-            hollow: false,
-        });
-        let text = format!("{count} {}", if count == 1 { "client" } else { "clients" });
-        self.add_text([0.0, y], TextAnchor::Start, &text, TextSize::Normal, ColorName::Text);
-    }
-
-    /// The name of the node that is contacted first, in a circle or on a plate.
-    fn add_name_plate(&mut self, name: &str, y: f64, color: ColorName) {
-        let name = truncate_to_width(name, TextSize::Strong, self.fork - self.left, self.measure);
-        let width = (self.measure)(&name, TextSize::Strong) + 12.0;
-        let rects = vec![Rect::new(self.fork - width / 2.0, y - 10.0, width, 20.0)];
-        let points = vec![PixelPoint::new(self.fork, y)];
-        let shape = MarkerShape::Circle;
-        let circle = |(color, hollow)| SceneItem::Markers {
-            points: points.clone(),
-            shape,
-            radius: NODE_RADIUS_PX,
-            fill: Fill::solid(color),
-            hollow,
-        };
-        if width <= 2.0 * NODE_RADIUS_PX + 4.0 {
-            self.scene.items.extend([(ColorName::Surface, false), (color, true)].map(circle));
-        } else {
-            self.scene
-                .items
-                .push(SceneItem::Rects { rects, fill: Fill::solid(ColorName::Surface) });
-        }
-        self.add_text([self.fork, y], TextAnchor::Middle, &name, TextSize::Strong, ColorName::Text);
-    }
-
-    fn add_server(&mut self, node: &TrafficNode, share: &str, y: f64) {
-        let (size, share_width) =
-            if self.is_detailed { (TextSize::Large, 74.0) } else { (TextSize::Strong, 44.0) };
-        let x = self.right + 16.0;
-        self.add_text([x, y], TextAnchor::Start, share, size, ColorName::Text);
-        let name = format!("{} {}", node.name, node.role);
-        let shift = if node.detail.is_empty() { 0.0 } else { 8.0 };
-        self.add_text(
-            [x + share_width, y - shift],
-            TextAnchor::Start,
-            &name,
-            TextSize::Normal,
-            ColorName::Text,
-        );
-        let color = if node.has_problem { ColorName::Bad } else { ColorName::Muted };
-        self.add_text(
-            [x + share_width, y + shift],
-            TextAnchor::Start,
-            &node.detail,
-            TextSize::Small,
-            color,
-        );
-    }
-}
-
 impl TrafficChart {
     /// In CSS pixels.
     pub fn height(&self) -> f64 {
@@ -265,17 +106,22 @@ impl TrafficChart {
         for (row, node) in self.nodes.iter().enumerate() {
             let mut departure = PixelPoint::new(drawing.fork, tops.first[row]);
             let clients = PixelPoint::new(drawing.left, departure.y);
-            drawing.add_band(clients, departure, self.band_width(node.first_rate), self.color);
+            drawing.add_band(
+                clients,
+                departure,
+                self.band_width(node.first_rate),
+                BandKind::Sent.fill(self.color),
+            );
 
             for (target_row, target) in self.nodes.iter().enumerate() {
-                let (rate, color, prefix) = if target_row == row {
-                    (node.first_rate.min(node.last_rate), self.color, "")
+                let (rate, kind, prefix) = if target_row == row {
+                    (node.first_rate.min(node.last_rate), BandKind::Kept, "")
                 } else {
-                    (redirected(node, target), ColorName::Muted, "redirected ")
+                    (redirected(node, target), BandKind::Redirected, "redirected ")
                 };
                 let width = self.band_width(rate);
                 let arrival = PixelPoint::new(drawing.right, arrivals[target_row]);
-                drawing.add_band(departure, arrival, width, color);
+                drawing.add_band(departure, arrival, width, kind.fill(self.color));
                 drawing.add_rate(arrival.y, width, &format!("{prefix}{}", format_rate(rate)));
                 departure.y += width;
                 arrivals[target_row] += width;
@@ -288,15 +134,20 @@ impl TrafficChart {
         for (row, node) in self.nodes.iter().enumerate() {
             let first_height = self.band_width(node.first_rate);
             let last_height = self.band_width(node.last_rate).max(1.0);
-            let first = Rect::new(drawing.fork - 1.5, tops.first[row], 3.0, first_height);
-            let last = Rect::new(drawing.right, tops.last[row], 7.0, last_height);
+            let first = Rect::new(
+                drawing.fork - FIRST_BAR_WIDTH_PX / 2.0,
+                tops.first[row],
+                FIRST_BAR_WIDTH_PX,
+                first_height,
+            );
+            let last = Rect::new(drawing.right, tops.last[row], LAST_BAR_WIDTH_PX, last_height);
             let fill = Fill::solid(self.color);
             drawing.scene.items.push(SceneItem::Rects { rects: vec![first, last], fill });
 
             let middle = first.y + first.h / 2.0;
             drawing.add_clients(node.clients, middle, self.color);
             if drawing.is_detailed && node.first_rate > 0.0 {
-                let at = [drawing.left + 10.0, middle];
+                let at = [drawing.left + RATE_INSET_PX, middle];
                 let rate = format_rate(node.first_rate);
                 drawing.add_text(at, TextAnchor::Start, &rate, TextSize::Normal, ColorName::Text);
             }

@@ -1,6 +1,6 @@
 //! Shortens labels to a width.
 
-use super::scene::{MeasureText, TextSize};
+use crate::scene::{MeasureText, TextSize};
 
 /// Truncates the text with an ellipsis if it is wider than `max_width` pixels.
 pub fn truncate_to_width(
@@ -51,7 +51,8 @@ pub fn truncate_middle(
 pub fn truncate_distinctly<'a>(
     text: &str,
     others: impl IntoIterator<Item = &'a str>,
-    (size, max_width): (TextSize, f64),
+    size: TextSize,
+    max_width: f64,
     measure: MeasureText<'_>,
 ) -> String {
     let truncate = |text: &str| truncate_middle(text, size, max_width, measure);
@@ -77,4 +78,34 @@ fn first_differing_word(text: &str, other: &str) -> Option<usize> {
         }
     }
     word_start
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scene::estimate_text_width;
+
+    #[test]
+    fn truncates_text_to_max_width() {
+        let cut =
+            truncate_to_width("latency of a request", TextSize::Small, 60.0, &estimate_text_width);
+        assert!(cut.ends_with('…') && estimate_text_width(&cut, TextSize::Small) <= 60.0);
+        assert_eq!(truncate_to_width("latency", TextSize::Small, 1.0, &estimate_text_width), "");
+        let measured = std::cell::Cell::new(0);
+        let counting = |text: &str, size| {
+            measured.set(measured.get() + text.len());
+            estimate_text_width(text, size)
+        };
+        let long = truncate_to_width(&"i".repeat(100_000), TextSize::Small, 60.0, &counting);
+        assert!(long.ends_with('…') && measured.get() < 110_000, "{}", measured.get());
+    }
+
+    #[test]
+    fn truncated_names_stay_distinct() {
+        let names = ["release 10 with the new pool", "release 40 with the new pool"];
+        let measure = |text: &str, _| text.chars().count() as f64 * 6.0;
+        let short = |name| truncate_distinctly(name, names, TextSize::Small, 60.0, &measure);
+        assert!(short(names[0]).starts_with("…10 with") && short(names[1]).starts_with("…40 with"));
+        assert_eq!(short("another long name"), "anot… name");
+    }
 }

@@ -1,10 +1,10 @@
 //! Draws the cursor and the selection over a plot.
 
-use super::text_item;
 use crate::color::{ColorName, Fill};
 use crate::scale::PlotFrame;
 use crate::scene::{
-    ChartSize, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline, TextSize,
+    ChartSize, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline,
+    TextSize, text_item,
 };
 use crate::truncation::truncate_to_width;
 use crate::viewport::Viewport;

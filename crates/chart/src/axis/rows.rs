@@ -1,6 +1,8 @@
 //! Lays out charts that have named rows above one value axis.
 
-use super::{ChartAxis, RIGHT_MARGIN_PX, TOP_MARGIN_PX, draw_grid_lines, draw_x_axis};
+use super::grid::draw_grid_lines;
+use super::x_axis::draw_x_axis;
+use super::{ChartAxis, RIGHT_MARGIN_PX, TOP_MARGIN_PX};
 use crate::color::ColorName;
 use crate::scale::{AxisScale, PlotFrame, ScaleKind};
 use crate::scene::{
@@ -26,23 +28,30 @@ pub struct RowLayout {
     pub frame: PlotFrame,
     /// The scene items for the axis, the grid and the row names.
     pub items: Vec<SceneItem>,
-    /// Position of the data within a row: 0.5, or lower if the name is above it.
-    pub middle: f64,
-    /// Height available for the data of a row, in pixels.
-    pub data_height: f64,
-    /// Whether names are above their rows.
-    pub stacked: bool,
+    pub data: RowDataArea,
 }
 
-/// For a frame from [`layout_rows`]: the position of the data within a row (0 is the top, 1 the
-/// bottom), and the height available for it, in pixels.
-pub fn row_data_center_and_height(frame: &PlotFrame) -> (f64, f64) {
-    let [_, row_count] = frame.y.domain();
-    let pitch = (frame.plot.h / row_count.max(1.0)).max(1.0);
-    let is_stacked = frame.plot.x <= STACKED_LEFT_MARGIN_PX;
-    let name_height =
-        if is_stacked { STACKED_NAME_HEIGHT_PX.min(pitch * MAX_NAME_HEIGHT_SHARE) } else { 0.0 };
-    (0.5 + name_height / pitch / 2.0, (pitch - name_height).max(1.0))
+/// The part of each row that is left for its data.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct RowDataArea {
+    /// Its position within the row, from 0 at the top to 1: 0.5, or lower if the name is above it.
+    pub middle: f64,
+    pub height_px: f64,
+}
+
+impl RowDataArea {
+    /// `frame` must come from [`layout_rows`].
+    pub fn from_frame(frame: &PlotFrame) -> Self {
+        let [_, row_count] = frame.y.domain();
+        let pitch = (frame.plot.h / row_count.max(1.0)).max(1.0);
+        let is_stacked = frame.plot.x <= STACKED_LEFT_MARGIN_PX;
+        let name_height = if is_stacked {
+            STACKED_NAME_HEIGHT_PX.min(pitch * MAX_NAME_HEIGHT_SHARE)
+        } else {
+            0.0
+        };
+        Self { middle: 0.5 + name_height / pitch / 2.0, height_px: (pitch - name_height).max(1.0) }
+    }
 }
 
 /// Lays out named rows. The names are beside the plot if they fit and `allow_names_beside` is set,
@@ -90,8 +99,7 @@ pub fn layout_rows(
         items.push(SceneItem::Text(label));
     }
 
-    let (middle, data_height) = row_data_center_and_height(&frame);
-    RowLayout { frame, items, middle, data_height, stacked }
+    RowLayout { frame, items, data: RowDataArea::from_frame(&frame) }
 }
 
 fn name_above_row(name: &str, plot: Rect, row_top: f64, measure: MeasureText<'_>) -> TextLabel {
@@ -113,5 +121,37 @@ fn name_beside_row(name: &str, plot: Rect, row_middle: f64, measure: MeasureText
         baseline: TextBaseline::Middle,
         size: TextSize::Normal,
         color: ColorName::Text,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::number::AxisQuantity;
+    use crate::scene::estimate_text_width;
+
+    #[test]
+    fn a_narrow_screen_puts_names_above_their_rows() {
+        let x = ChartAxis::log("latency", AxisQuantity::Micros);
+        let names = ["get", "blob delete of a long name"];
+        let wide = layout_rows(
+            ChartSize::new(900.0, 300.0),
+            &x,
+            [1.0, 10.0],
+            &names,
+            0.0,
+            true,
+            &estimate_text_width,
+        );
+        let narrow = layout_rows(
+            ChartSize::new(300.0, 300.0),
+            &x,
+            [1.0, 10.0],
+            &names,
+            0.0,
+            true,
+            &estimate_text_width,
+        );
+        assert!(wide.data.middle == 0.5 && narrow.data.middle > 0.5 && narrow.frame.plot.x < 20.0);
     }
 }

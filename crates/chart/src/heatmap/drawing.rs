@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-use super::{GridCell, Heatmap, LINE_COLOR};
+use super::grid::GridCell;
+use super::{Heatmap, LINE_COLOR};
 use crate::axis::{self, PlotMargins};
 use crate::color::{ColorName, Fill};
 use crate::event_track::EventTrack;
@@ -11,7 +12,7 @@ use crate::number::AxisQuantity;
 use crate::scale::PlotFrame;
 use crate::scene::{
     ChartSize, MeasureText, PixelPoint, Raster, Rect, Scene, SceneItem, Stroke, TextAnchor,
-    TextBaseline, TextSize,
+    TextBaseline, TextSize, text_item,
 };
 use crate::viewport::{ChartCursor, CursorNavigation, Viewport};
 
@@ -151,7 +152,7 @@ impl Heatmap {
         }
         let label_ending_at = |x: f64, text: String| {
             let at = PixelPoint::new(x, 3.0);
-            axis::text_item(at, text, TextAnchor::End, TextBaseline::Top, ColorName::Muted)
+            text_item(at, text, TextAnchor::End, TextBaseline::Top, ColorName::Muted)
         };
 
         let max_label = AxisQuantity::Count.format_value(f64::from(self.max_count));

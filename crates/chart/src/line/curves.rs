@@ -1,6 +1,7 @@
 //! Builds a line chart from curves that each have their own positions on the x axis.
 
-use super::{LineChart, LineSeries};
+use super::LineChart;
+use super::series::{LineKind, LineSeries, PlottedSeries, SeriesStyle};
 use crate::axis::ChartAxis;
 use crate::color::ColorName;
 use crate::figure::ChartError;
@@ -67,12 +68,12 @@ impl LineChart {
             path.push(index);
         }
 
-        if is_dashed {
-            self.secondary_series.push(self.series.len());
-        }
         let has_ranges = low.iter().any(|value| value.is_finite());
         let band = if has_ranges { Some([low.into(), high.into()]) } else { None };
-        self.series.push(LineSeries { label, color, y: y.into(), band });
-        self.paths.push(path);
+        let data = LineSeries { label, color, y: y.into(), band };
+        let kind = if is_dashed { LineKind::Dashed } else { LineKind::Solid };
+        let series =
+            PlottedSeries::new(data, SeriesStyle { kind, marker: None }, self.series.len());
+        self.series.push(PlottedSeries { path: Some(path), ..series });
     }
 }

@@ -1,8 +1,9 @@
-//! Draws a line chart: its axes, lines and bands, and the labels around its plot.
+//! Draws a line chart.
 
-use super::{Level, LineChart, LineSeries};
+use super::LineChart;
+use super::series::{LineKind, LineSeries, PlottedSeries};
 use crate::axis::{self, CAPTION_HEIGHT_PX, PlotMargins};
-use crate::color::{ColorName, Fill};
+use crate::color::Fill;
 use crate::decimate;
 use crate::event_track::EventTrack;
 use crate::figure::{Chart, DrawnChart};
@@ -10,12 +11,10 @@ use crate::line_decorations::{
     band_outline, error_bar_segments, isolated_points, spaced_marker_positions,
 };
 use crate::line_labels::{DrawnLine, draw_line_names, margin_for_names};
-use crate::scale::{PlotFrame, ScaleKind};
+use crate::scale::PlotFrame;
 use crate::scene::{
-    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, StrokeWidth,
-    TextAnchor, TextBaseline, TextSize,
+    ChartSize, DashPattern, MeasureText, PixelPoint, Scene, SceneItem, Stroke, StrokeWidth,
 };
-use crate::truncation;
 use crate::viewport::{CursorNavigation, Viewport};
 
 /// With at most this many points that stand for separate runs, each gets a marker.
@@ -34,14 +33,14 @@ impl LineChart {
     ) -> DrawnChart {
         let track = EventTrack::new(&self.annotations);
         let has_names = self.has_direct_labels() && self.named_series().count() > 1;
-        let names = self.named_series().map(|(_, series)| series.label.as_str());
+        let names = self.named_series().map(|series| series.label.as_str());
         let margins = PlotMargins {
             min_left: track.name_width(measure).max(least.min_left),
             right: if has_names { margin_for_names(names, size.width, measure) } else { 0.0 },
             caption: least.caption.max(self.level.as_ref().map_or(0.0, |_| CAPTION_HEIGHT_PX)),
             track: track.height(),
         };
-        let (x_axis, y_axis) = self.axes();
+        let LineChart { x_axis, y_axis, .. } = self;
         let x_domain = view.visible_domain(self.x_domain());
         let y_domain =
             self.y_domain(view, x_domain, axis::plot_height(size, x_axis, y_axis, margins));
@@ -51,19 +50,17 @@ impl LineChart {
 
         let mut data = self.annotations.draw_highlights(&frame, false);
         if let Some(level) = &self.level {
-            let y = frame.y.to_px(level.value).clamp(frame.plot.y, frame.plot.bottom());
-            let area = Rect::from_corners(frame.plot.x, y, frame.plot.right(), frame.plot.bottom());
-            data.push(level_item(level, area));
-            scene.items.extend(self.level_caption(level, size, measure));
+            data.push(level.draw(&frame));
+            scene.items.extend(level.draw_caption(y_axis.kind, size, measure));
         }
         data.extend(self.neutral_band.iter().flat_map(|band| band.draw_background(&frame)));
         data.extend(
-            self.visible_series(view).flat_map(|(_, series)| self.band_items(series, &frame)),
+            self.visible_series(view).flat_map(|(_, series)| self.band_items(&series.data, &frame)),
         );
-        let lines = Vec::from_iter(self.visible_series(view).map(|(index, series)| DrawnLine {
-            label: series.label.clone(),
-            color: series.color,
-            points: self.line_points(index, &frame),
+        let lines = Vec::from_iter(self.visible_series(view).map(|(_, series)| DrawnLine {
+            label: series.data.label.clone(),
+            color: series.data.color,
+            points: self.line_points(series, &frame),
         }));
         if has_names {
             scene.items.extend(draw_line_names(&lines, frame.plot, margins.right, measure));
@@ -72,27 +69,6 @@ impl LineChart {
         scene.items.push(SceneItem::Clip { rect: axis::data_clip_rect(&frame, view), items: data });
         scene.items.extend(track.draw(&frame, measure));
         DrawnChart { scene, frame }
-    }
-
-    /// A sample of the level and its name, above the plot at the right.
-    fn level_caption(
-        &self,
-        level: &Level,
-        size: ChartSize,
-        measure: MeasureText<'_>,
-    ) -> [SceneItem; 2] {
-        const SAMPLE_WIDTH_PX: f64 = 20.0;
-        const LOG_CAPTION_WIDTH_PX: f64 = 60.0;
-        let taken = if self.y_axis.kind == ScaleKind::Log { LOG_CAPTION_WIDTH_PX } else { 0.0 };
-        let room = size.width - taken - SAMPLE_WIDTH_PX - 8.0;
-        let label = truncation::truncate_to_width(&level.label, TextSize::Small, room, measure);
-        let left = size.width - measure(&label, TextSize::Small) - 2.0;
-        let top = if level.is_band { 2.0 } else { 7.0 };
-        let sample = Rect::new(left - SAMPLE_WIDTH_PX - 6.0, top, SAMPLE_WIDTH_PX, 10.0);
-        let at = PixelPoint::new(left, 1.0);
-        let text =
-            axis::text_item(at, label, TextAnchor::Start, TextBaseline::Top, ColorName::Muted);
-        [level_item(level, sample), text]
     }
 
     fn band_items(&self, series: &LineSeries, frame: &PlotFrame) -> Option<SceneItem> {
@@ -108,13 +84,12 @@ impl LineChart {
         Some(SceneItem::Area { points, fill: Fill::translucent(series.color, 0.12) })
     }
 
-    fn line_points(&self, index: usize, frame: &PlotFrame) -> Vec<PixelPoint> {
-        let series = &self.series[index];
-        match self.paths.get(index) {
+    fn line_points(&self, series: &PlottedSeries, frame: &PlotFrame) -> Vec<PixelPoint> {
+        match &series.path {
             Some(path) => {
-                path.iter().map(|n| frame.to_pixel_point(self.x[*n], series.y[*n])).collect()
+                path.iter().map(|n| frame.to_pixel_point(self.x[*n], series.data.y[*n])).collect()
             }
-            None => self.series_points(series, frame),
+            None => self.series_points(&series.data, frame),
         }
     }
 
@@ -126,10 +101,10 @@ impl LineChart {
     ) -> Vec<PixelPoint> {
         let mut drawable = points.iter().copied().filter(|point| point.is_drawable());
         let is_of_runs = !self.x_labels.is_empty() && points.len() <= MAX_POINTS_WITH_MARKERS;
-        if self.series[series].label.is_empty() {
+        if !self.series[series].is_named() {
             return Vec::new();
         }
-        if is_of_runs || self.scattered_series.contains(&series) {
+        if is_of_runs || self.series[series].kind == LineKind::Scattered {
             return drawable.collect();
         }
         let mut marked = isolated_points(points);
@@ -172,14 +147,14 @@ impl LineChart {
             return Vec::new();
         }
         let mut items = Vec::new();
-        for (index, series) in self.visible_series(view) {
-            let point = frame.to_pixel_point(x, series.y[position]);
+        for (_, series) in self.visible_series(view) {
+            let point = frame.to_pixel_point(x, series.data.y[position]);
             if point.is_drawable() && frame.plot.contains(point) {
                 items.push(SceneItem::Markers {
                     points: vec![point],
-                    shape: self.marker_shape(index),
+                    shape: series.marker,
                     radius: 4.5,
-                    fill: Fill::solid(series.color),
+                    fill: Fill::solid(series.data.color),
                     hollow: false,
                 });
             }
@@ -198,18 +173,19 @@ impl LineChart {
         let mut lines =
             Vec::from_iter(self.visible_series(view).map(|(index, _)| index).zip(lines));
         // A dashed line stays visible on top of a solid one.
-        lines.sort_by_key(|(index, _)| self.secondary_series.contains(index));
+        lines.sort_by_key(|(index, _)| self.series[*index].kind == LineKind::Dashed);
         let mut items = Vec::new();
         for (index, DrawnLine { color, points, .. }) in lines {
             let marked = self.marker_positions(index, &points, frame);
-            let dash = self.dash_pattern(index);
+            let series = &self.series[index];
+            let dash = series.dash_pattern();
             let width = match dash {
                 _ if point_count > HAIRLINE_POINT_THRESHOLD => StrokeWidth::Hairline,
                 DashPattern::Solid => StrokeWidth::Px(2.0),
                 _ => StrokeWidth::Px(1.5),
             };
             let stroke = Stroke { width, ..Stroke::hairline(color) }.with_dash(dash);
-            if !self.scattered_series.contains(&index) {
+            if series.kind != LineKind::Scattered {
                 let bands = self.neutral_band.iter();
                 let beyond = bands.flat_map(|band| band.draw_beyond(index, &points, stroke, frame));
                 let beyond = Vec::from_iter(beyond);
@@ -218,7 +194,7 @@ impl LineChart {
             }
             items.push(SceneItem::Markers {
                 points: marked,
-                shape: self.marker_shape(index),
+                shape: series.marker,
                 radius: 3.3,
                 fill: Fill::solid(color),
                 hollow: false,
@@ -226,17 +202,4 @@ impl LineChart {
         }
         items
     }
-}
-
-/// A band that fills `area`, or a line along its top.
-fn level_item(level: &Level, area: Rect) -> SceneItem {
-    if level.is_band {
-        return SceneItem::Rects {
-            rects: vec![area],
-            fill: Fill::translucent(ColorName::Muted, 0.12),
-        };
-    }
-    let ends = vec![[PixelPoint::new(area.x, area.y), PixelPoint::new(area.right(), area.y)]];
-    let stroke = Stroke::solid(ColorName::Text, 1.0).with_dash(DashPattern::Dashed);
-    SceneItem::Segments { ends, stroke }
 }

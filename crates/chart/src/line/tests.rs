@@ -1,8 +1,10 @@
 //! Tests of the line chart.
 
 use super::*;
+use crate::figure::Chart;
 use crate::number::AxisQuantity;
-use crate::scene::{SceneItem, StrokeWidth, estimate_text_width};
+use crate::readout::CursorReadout;
+use crate::scene::{ChartSize, SceneItem, StrokeWidth, estimate_text_width};
 
 fn three_series_chart(n: usize) -> LineChart {
     let x: Arc<[f64]> = (0..n).map(|i| i as f64).collect();

@@ -1,0 +1,123 @@
+//! Presents a line chart through the interface of all charts.
+
+use super::LineChart;
+use super::series::PlottedSeries;
+use crate::axis::{self, PlotMargins};
+use crate::cursor::nearest_index;
+use crate::event_track::EventTrack;
+use crate::figure::{Chart, ChartTable, DrawnChart};
+use crate::legend::{LegendEntry, LegendSymbol};
+use crate::number::format_change;
+use crate::readout::{CursorReadout, ReadoutValue};
+use crate::scale::PlotFrame;
+use crate::scene::{ChartSize, DashPattern, MeasureText, Scene};
+use crate::viewport::Viewport;
+
+/// More lines get a legend.
+const MAX_LABELLED_LINES: usize = 4;
+
+impl Chart for LineChart {
+    fn title(&self) -> &str {
+        &self.title
+    }
+
+    fn summary_text(&self) -> String {
+        let ends = [self.x.first(), self.x.last()].map(|x| x.copied().unwrap_or_default());
+        let [from, to] = ends.map(|x| self.x_axis.format_value(x));
+        let series = String::from_iter(
+            self.named_series().map(|series| series.describe(self.y_axis.quantity)),
+        );
+        let annotations = self.annotations.describe(&self.x_axis);
+        format!("{}, from {from} to {to}.{series}{annotations}", self.title)
+    }
+
+    fn legend(&self) -> Vec<LegendEntry> {
+        let entry = |(index, series): (usize, &PlottedSeries)| LegendEntry {
+            label: series.data.label.clone(),
+            color: series.data.color,
+            symbol: if self.series.len() > 1 {
+                LegendSymbol::LineWithMarker(series.dash_pattern(), series.marker)
+            } else {
+                LegendSymbol::Line(DashPattern::Solid)
+            },
+            series: Some(index),
+        };
+        self.series.iter().enumerate().filter(|(_, series)| series.is_named()).map(entry).collect()
+    }
+
+    fn has_direct_labels(&self) -> bool {
+        self.named_series().count() <= MAX_LABELLED_LINES
+    }
+
+    /// The index of the position on the x axis.
+    fn item_index_at_cursor(&self, view: &Viewport, _: &PlotFrame) -> Option<usize> {
+        nearest_index(&self.x, view.cursor?.x)
+    }
+
+    fn extra_height(&self) -> f64 {
+        EventTrack::new(&self.annotations).extra_height()
+    }
+
+    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
+        self.draw_within(view, size, PlotMargins::default(), measure)
+    }
+
+    fn draw_overlay(
+        &self,
+        view: &Viewport,
+        frame: &PlotFrame,
+        size: ChartSize,
+        _: MeasureText<'_>,
+    ) -> Scene {
+        let mut scene = Scene::new(size);
+        axis::draw_selection(view, frame, &mut scene.items);
+        let Some(i) = view.cursor.and_then(|c| nearest_index(&self.x, c.x)) else {
+            return scene;
+        };
+        scene.items.extend(axis::cursor_line(frame, self.x[i]));
+        scene.items.extend(self.cursor_markers(view, i, frame));
+        scene
+    }
+
+    fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
+        let Some(i) = view.cursor.and_then(|c| nearest_index(&self.x, c.x)) else {
+            return CursorReadout::default();
+        };
+        let mut values: Vec<ReadoutValue> = self
+            .visible_series(view)
+            .filter(|(_, s)| s.is_named() && s.has_position(i))
+            .map(|(n, s)| ReadoutValue {
+                series: Some(n),
+                label: s.data.label.clone(),
+                value: s.data.format_with_interval(i, self.y_axis.quantity),
+            })
+            .collect();
+        if self.shows_change
+            && let [before, after] = &self.series[..]
+        {
+            let value = format_change(before.data.y[i], after.data.y[i]);
+            values.push(ReadoutValue { series: None, label: "change".into(), value });
+        }
+        values.extend(self.events_between([self.x[i], self.period_end(i)]));
+        CursorReadout { position_label: self.x_label(i), values }
+    }
+
+    fn data_table(&self) -> ChartTable<'_> {
+        let mut headers = vec![self.x_axis.column_header().to_owned()];
+        for s in self.named_series() {
+            headers.push(s.label.clone());
+            if s.band.is_some() {
+                headers.extend([format!("{}, low", s.label), format!("{}, high", s.label)]);
+            }
+        }
+        let q = self.y_axis.quantity;
+        ChartTable::new(headers, self.x.len(), move |i| {
+            let mut row = vec![self.x_label(i)];
+            for s in self.named_series() {
+                row.push(q.format_value(s.y[i]));
+                row.extend(s.band.iter().flatten().map(|edge| q.format_value(edge[i])));
+            }
+            row
+        })
+    }
+}
