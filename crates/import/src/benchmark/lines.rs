@@ -1,12 +1,12 @@
 //! Parses `name: value unit` lines in the output of an unknown tool.
 
-use std::collections::BTreeMap;
-
 use fwit_analysis::experiment::format::BenchmarkMetricKind;
 use fwit_analysis::experiment::view::MetricUnit;
 use regex_lite::Regex;
 
 use super::metric::MetricValue;
+use super::occurrences::{Occurrence, SectionHeadings, last_values_with_distinct_names};
+use super::terms::{is_failure_term, is_throughput_term};
 use super::units::{
     parse_clock_duration_us, parse_duration_us, parse_number, per_second_factor, split_first_word,
     time_unit_us, unit_prefix_factor,
@@ -19,23 +19,6 @@ const MAX_HEADING_CHARS: usize = 60;
 const COUNT_WORDS: [&str; 10] =
     ["", "of", "out", "total", "times", "ops", "operations", "requests", "errors", "failures"];
 
-/// The headings above a line; empty if there is none.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-struct SectionHeadings<'a> {
-    /// The last banner, such as `== SET ==`.
-    banner: &'a str,
-    /// The last plain heading after it.
-    heading: &'a str,
-}
-
-/// A metric's value, and where it was found.
-struct Occurrence<'a> {
-    /// Among all values of the text.
-    position: usize,
-    section: SectionHeadings<'a>,
-    value: MetricValue,
-}
-
 /// The numbers of lines such as `p99: 4.2 ms`.
 #[derive(Debug, Default)]
 pub struct ParsedLines {
@@ -43,42 +26,6 @@ pub struct ParsedLines {
     /// Lines that contain a digit but are not compared.
     pub ignored_lines: Vec<String>,
     pub warnings: Vec<String>,
-}
-
-/// Whether a word of a name, or two adjacent words, match in lower case. A word may also end at an
-/// underscore or a capital letter.
-fn has_word(text: &str, is_match: impl Fn(&str) -> bool) -> bool {
-    let mut spaced = String::new();
-    let mut before = ' ';
-    for c in text.chars() {
-        if c.is_uppercase() && before.is_lowercase() {
-            spaced.push(' ');
-        }
-        spaced.extend(c.to_lowercase());
-        before = c;
-    }
-    let words = Vec::from_iter(spaced.split(|c: char| !c.is_alphanumeric()));
-    words.iter().any(|word| is_match(word)) || words.windows(2).any(|pair| is_match(&pair.concat()))
-}
-
-/// Whether a name or a unit is about requests that went wrong.
-pub(super) fn is_failure_term(text: &str) -> bool {
-    const TERMS: &str = "err errs error errors errored fail fails failed failure failures timeout timeouts timedout \
-        non2xx 4xx 5xx drop drops dropped reject rejects rejected rejections retry retries retried abort aborts \
-        aborted refused denied lost skipped throttled deadlock deadlocks exception exceptions unsuccessful";
-    let is_status = |word: &str| {
-        word.strip_prefix("http")
-            .or(word.strip_prefix("status"))
-            .is_some_and(|code| code.len() == 3 && code.starts_with(['4', '5']))
-    };
-    has_word(text, |word| is_status(word) || TERMS.split(' ').any(|term| term == word))
-}
-
-/// Whether a rate's name or unit says that it counts work that was done.
-pub(super) fn is_throughput_term(text: &str) -> bool {
-    const TERMS: &str = "throughput rps qps tps iops op ops operations req reqs requests transactions tx txn txns \
-        queries iterations reads writes gets puts sets inserts updates commits rows msgs messages successful bandwidth";
-    has_word(text, |word| TERMS.split(' ').any(|term| term == word))
 }
 
 #[derive(Debug)]
@@ -169,13 +116,7 @@ impl MetricLineParser {
 
     /// Adds each name once per section and unit, with its last value.
     fn add_last_value_per_metric(&self, found: Vec<Occurrence<'_>>, output: &mut ParsedLines) {
-        let mut kept = Vec::new();
-        for mut same_name in group_last_values_by_name(found, &mut output.warnings).into_values() {
-            make_names_distinct(&mut same_name);
-            kept.append(&mut same_name);
-        }
-        kept.sort_by_key(|occurrence| occurrence.position);
-        for Occurrence { mut value, .. } in kept {
+        for mut value in last_values_with_distinct_names(found, &mut output.warnings) {
             self.apply_better_direction(&mut value);
             output.values.push(value);
         }
@@ -231,58 +172,6 @@ impl MetricLineParser {
         }
         self.apply_better_direction(&mut found);
         Ok(MetricValue { comma, ..found })
-    }
-}
-
-/// A metric that is repeated within a section keeps its first position, and gets its last value.
-fn group_last_values_by_name<'a>(
-    found: Vec<Occurrence<'a>>,
-    warnings: &mut Vec<String>,
-) -> BTreeMap<String, Vec<Occurrence<'a>>> {
-    let mut by_name: BTreeMap<String, Vec<Occurrence<'a>>> = BTreeMap::new();
-    for new in found {
-        let name = &new.value.number.name;
-        let list = by_name.entry(name.clone()).or_default();
-        let same = list.iter().rposition(|known| {
-            known.section == new.section && known.value.number == new.value.number
-        });
-        let Some(index) = same else {
-            list.push(new);
-            continue;
-        };
-        let warning = format!("“{name}” appears several times. Only its last value is compared.");
-        if !warnings.contains(&warning) {
-            warnings.push(warning);
-        }
-        list[index].value = new.value;
-    }
-    by_name
-}
-
-/// Adds the headings that differ between metrics of one name, and the units that differ from the
-/// last one's.
-fn make_names_distinct(same_name: &mut [Occurrence<'_>]) {
-    let Some(last) = same_name.last() else { return };
-    let last_unit = last.value.number.unit;
-    let banners_differ = same_name.iter().any(|other| other.section.banner != last.section.banner);
-    let headings_differ =
-        same_name.iter().any(|other| other.section.heading != last.section.heading);
-    for Occurrence { section, value, .. } in same_name {
-        let mut prefix = String::new();
-        for (title, differs) in
-            [(section.banner, banners_differ), (section.heading, headings_differ)]
-        {
-            if differs && !title.is_empty() {
-                prefix.extend([title, ": "]);
-            }
-        }
-        let suffix = match value.number.unit {
-            unit if unit == last_unit => "",
-            MetricUnit::Micros => " (time)",
-            MetricUnit::PerSecond => " (rate)",
-            MetricUnit::Plain => " (count)",
-        };
-        value.number.name = format!("{prefix}{}{suffix}", value.number.name);
     }
 }
 

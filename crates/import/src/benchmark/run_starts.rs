@@ -87,9 +87,7 @@ impl StartFinder<'_> {
     }
 
     fn record_field(&mut self, scanner: usize, field: &str, index: usize) {
-        let key = String::from_iter(
-            field.chars().filter(char::is_ascii_lowercase).take(FIELD_KEY_LETTERS),
-        );
+        let key = field_key(field);
         let is_repeated = !self.is_in_section && self.seen_fields.contains(&key);
         let is_other_program = self.current != Some(scanner);
         if self.scanners[scanner].pending.is_some() || is_other_program || is_repeated {
@@ -107,6 +105,11 @@ impl StartFinder<'_> {
         self.seen_fields.clear();
         self.scanners.iter_mut().for_each(|scanner| scanner.pending = None);
     }
+}
+
+/// Identifies a field of a signature, whatever its value.
+fn field_key(field: &str) -> String {
+    field.chars().filter(char::is_ascii_lowercase).take(FIELD_KEY_LETTERS).collect()
 }
 
 /// `lines` are those of `text`. Marks the lines of signatures as read.

@@ -7,51 +7,20 @@ use super::line::split_lines;
 use super::list_markup::without_list_markup;
 use super::split::split_runs;
 use super::terminal_codes::strip_terminal_codes;
-use super::tools::{
-    APACHE_BENCH, HEY, K6, OHA, PGBENCH, REDIS_BENCHMARK, SYSBENCH, Tool, WRK, is_wrk_output,
-};
+use super::tools::Tool;
 use crate::draft::RunDraft;
 use crate::error::ImportError;
-use crate::importer::{Importer, MAX_RUNS_PER_FILE, RecordLayout};
+use crate::importer::MAX_RUNS_PER_FILE;
 use crate::input::ImportInput;
 use crate::truncation::truncate_to_line;
 
 /// Hours of progress lines are much shorter.
 const MAX_OUTPUT_BYTES: usize = 32 * 1024 * 1024;
 
-macro_rules! importer {
-    ($tool:expr) => {
-        Importer {
-            tool: $tool.name,
-            format: "output",
-            layout: RecordLayout::Whole,
-            recognizes: |head| has_marker(&$tool, head),
-            read: |input| read_runs(&$tool, input),
-        }
-    };
-}
-
-pub(crate) static TEXT_IMPORTERS: [Importer; 7] = [
-    importer!(K6),
-    importer!(OHA),
-    importer!(HEY),
-    importer!(APACHE_BENCH),
-    importer!(PGBENCH),
-    importer!(SYSBENCH),
-    importer!(REDIS_BENCHMARK),
-];
-
-/// Scripts of wrk may print JSON, so its output is recognized before other formats.
-pub(crate) const WRK_IMPORTER: Importer = Importer { recognizes: is_wrk_output, ..importer!(WRK) };
-
-/// A result in JSON has more detail than the text around it.
-fn has_marker(tool: &Tool, head: &[u8]) -> bool {
-    let text = String::from_utf8_lossy(head);
-    tool.has_marker_in(&text)
-        && !text.lines().any(|line| line.starts_with("{\"") || line.trim_end() == "{")
-}
-
-fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+pub(super) fn read_runs(
+    tool: &Tool,
+    input: &mut ImportInput<'_>,
+) -> Result<Vec<RunDraft>, ImportError> {
     let format = format!("{} output", tool.name);
     let text = input.read_remaining_text()?;
     if text.len() > MAX_OUTPUT_BYTES {
@@ -61,8 +30,7 @@ fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
         )));
     }
     let text = strip_terminal_codes(&text);
-    // pgbench prints list items itself.
-    let text = if tool.name == APACHE_BENCH.name { without_list_markup(&text) } else { text };
+    let text = if tool.may_be_list_items { without_list_markup(&text) } else { text };
     let lines = split_lines(&text);
     let runs = split_runs(&text, &lines, MAX_RUNS_PER_FILE + 1);
     let results = runs.iter().map(|run| (run.tool.read)(&run.lines));
@@ -81,10 +49,10 @@ fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
         }
         let has_heading = runs.len() > 1 && !heading.is_empty();
         let name = if has_heading { heading } else { file_stem(input.name()) };
+        let test = result.test.map(|test| format!(" ({test})")).unwrap_or_default();
         for mut draft in result.drafts {
             if draft.name.is_empty() {
-                draft.name =
-                    truncate_to_line(&format!("{}: {name}{}", run.tool.name, test_suffix(&draft)));
+                draft.name = truncate_to_line(&format!("{}: {name}{test}", run.tool.name));
             }
             if run.inherits_settings {
                 draft
@@ -110,11 +78,4 @@ fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
         without_results.iter().for_each(|loss| draft.warn_of_loss(loss));
     }
     Ok(drafts)
-}
-
-/// One output of redis-benchmark has several tests.
-fn test_suffix(draft: &RunDraft) -> String {
-    let test = draft.environment.iter().find(|(name, _)| name == "test");
-    let test = test.filter(|_| draft.source_info.tool == REDIS_BENCHMARK.name);
-    test.map(|(_, test)| format!(" ({test})")).unwrap_or_default()
 }

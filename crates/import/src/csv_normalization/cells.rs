@@ -1,13 +1,12 @@
-//! Rewrites the numbers and booleans of single cells as the tools write them.
+//! Rewrites a single cell as the tools write it.
 
 use std::borrow::Cow;
 
+use super::booleans::normalize_boolean;
 use crate::csv_cells::{THOUSANDS_SEPARATORS, strip_thousands_separators};
 
 /// From this size on, a number may be a timestamp.
 const MIN_TIMESTAMP: f64 = 1e9;
-/// No spelling of a boolean is longer.
-const MAX_BOOLEAN_BYTES: usize = 20;
 
 /// How numbers are written.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -91,96 +90,5 @@ impl NumberFormat {
             (None, Some(number)) => number.into(),
             (None, None) => text.into(),
         }
-    }
-}
-
-pub(super) enum DecimalSeparator {
-    Point,
-    Comma,
-    /// `1,234` or `1.234`.
-    Ambiguous,
-}
-
-pub(super) fn decimal_separator_of_cell(text: &str) -> Option<DecimalSeparator> {
-    let mantissa = text.split(['e', 'E']).next().unwrap_or_default().trim_start_matches('-');
-    let known = |c: char| c.is_ascii_digit() || THOUSANDS_SEPARATORS.contains(&c);
-    if !mantissa.starts_with(|c: char| c.is_ascii_digit()) || !mantissa.chars().all(known) {
-        return None;
-    }
-    let count = |c: char| mantissa.matches(c).count();
-    let sign_of =
-        |c: char| if c == ',' { DecimalSeparator::Comma } else { DecimalSeparator::Point };
-    match (count(','), count('.')) {
-        (0, 0) => None,
-        // If both separators occur, the last one is the decimal separator.
-        (1.., 1..) => {
-            mantissa.rfind([',', '.']).and_then(|at| mantissa[at..].chars().next()).map(sign_of)
-        }
-        (0, 2..) | (2.., 0) => {
-            let separator = if count(',') > 0 { ',' } else { '.' };
-            // The groups of an IP address have other lengths.
-            let groups = mantissa.split(separator).skip(1).all(|part| part.len() == 3);
-            groups.then(|| sign_of(if separator == ',' { '.' } else { ',' }))
-        }
-        (commas, _) => {
-            let separator = if commas > 0 { ',' } else { '.' };
-            let (whole, fraction) = mantissa.split_once(separator)?;
-            let group = fraction.len() == 3 && whole.len() <= 3 && whole != "0";
-            Some(if group { DecimalSeparator::Ambiguous } else { sign_of(separator) })
-        }
-    }
-}
-
-/// Converts a boolean from Python or a localized spreadsheet to `true` or `false`.
-pub(super) fn normalize_boolean(text: &str) -> Option<&'static str> {
-    const TRUE_SPELLINGS: [&str; 18] = [
-        "TRUE",
-        "WAHR",
-        "VRAI",
-        "VERO",
-        "VERDADERO",
-        "VERDADEIRO",
-        "WAAR",
-        "PRAWDA",
-        "PRAVDA",
-        "ИСТИНА",
-        "ІСТИНА",
-        "IGAZ",
-        "DOĞRU",
-        "SANT",
-        "SANN",
-        "SAND",
-        "TOSI",
-        "ADEVĂRAT",
-    ];
-    const FALSE_SPELLINGS: [&str; 16] = [
-        "FALSE",
-        "FALSCH",
-        "FAUX",
-        "FALSO",
-        "ONWAAR",
-        "FAŁSZ",
-        "NEPRAVDA",
-        "ЛОЖЬ",
-        "ХИБНІСТЬ",
-        "HAMIS",
-        "YANLIŞ",
-        "FALSKT",
-        "USANN",
-        "FALSK",
-        "EPÄTOSI",
-        "FALS",
-    ];
-    let is_word = text.len() <= MAX_BOOLEAN_BYTES && text.starts_with(char::is_alphabetic);
-    if !is_word || matches!(text, "true" | "false") {
-        return None;
-    }
-    let text = text.to_uppercase();
-    if TRUE_SPELLINGS.contains(&text.as_str()) {
-        Some("true")
-    } else if FALSE_SPELLINGS.contains(&text.as_str()) {
-        Some("false")
-    } else {
-        None
     }
 }

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use super::cells::{DecimalSeparator, NumberFormat, decimal_separator_of_cell, normalize_boolean};
+use super::booleans::normalize_boolean;
+use super::cells::NumberFormat;
 use super::columns::{ColumnKind, ColumnKinds};
 use super::csv_reader;
+use super::separator::{DecimalSeparator, decimal_separator_of_cell};
 use crate::csv_cells::{THOUSANDS_SEPARATORS, strip_thousands_separators};
 
 /// Rows that are examined, including the header.

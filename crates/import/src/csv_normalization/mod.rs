@@ -4,24 +4,22 @@
 //!
 //! Invariant: a cell changes only if it is a number or a boolean in another notation.
 
+mod assumptions;
+mod booleans;
 mod cells;
 mod columns;
 mod inference;
+mod normalizer;
+mod separator;
 
-use std::borrow::Cow;
-use std::io::{BufRead, Read};
+use std::io::Read;
 
 use self::cells::NumberFormat;
-use self::columns::{ColumnKind, ColumnKinds};
 use self::inference::NumberEvidence;
-use crate::chunk_reader::{ChunkReader, ChunkSource};
-use crate::csv_cells::strip_thousands_separators;
 use crate::detection::detect_importer;
-use crate::draft::RunDraft;
 use crate::importer::Importer;
 use crate::input::HEAD_BYTES;
-use crate::overrides::{ImportOverrides, ValueInterpretation};
-use crate::record_limit::{RecordBudgetHandle, RecordLimitedReader};
+use crate::overrides::ImportOverrides;
 
 const MAX_LINES_BEFORE_HEADER: usize = 12;
 /// The delimiters that are tried, in this order.
@@ -85,109 +83,11 @@ impl CsvStyle {
         let _ = self.normalizing_reader(table).take(HEAD_BYTES as u64).read_to_end(&mut normalized);
         detect_importer(&normalized).is_some_and(Importer::is_table)
     }
-
-    /// Tells the user what was assumed about the table, and offers the alternatives.
-    pub(crate) fn add_assumptions_to_draft(&self, draft: &mut RunDraft) {
-        for warning in self.warnings() {
-            draft.warn(warning);
-        }
-        if let Some(separator) = self.assumed_decimal_separator() {
-            draft.alternatives.extend(separator.alternatives());
-        }
-    }
-
-    /// Warnings about the table.
-    fn warnings(&self) -> Vec<String> {
-        let mut all = Vec::new();
-        if self.has_title {
-            all.push(format!("Lines above the table were left out: {}.", self.lines_before_header));
-        }
-        if let Some(number) = &self.number_format.ambiguous_number {
-            let whole = strip_thousands_separators(number)
-                .filter(|_| !self.number_format.integer_columns_have_fractions);
-            let read =
-                whole.or_else(|| self.number_format.normalize_number(number)).unwrap_or_default();
-            all.push(format!(
-                "“{number}” was read as {read}: no other number of the file shows what its \
-                 separator means."
-            ));
-        }
-        all
-    }
-
-    /// The decimal separator that was assumed for an ambiguous number.
-    fn assumed_decimal_separator(&self) -> Option<ValueInterpretation> {
-        let comma = ValueInterpretation::DecimalComma(self.number_format.decimal_comma);
-        self.number_format.ambiguous_number.as_ref().map(|_| comma)
-    }
-
-    /// Wraps a reader so that it yields the table in the tool's own format, starting with the
-    /// header.
-    pub(crate) fn normalizing_reader<R: BufRead>(&self, from: R) -> ChunkReader<CsvNormalizer<R>> {
-        let (from, budget) = RecordLimitedReader::new(from);
-        ChunkReader::new(CsvNormalizer {
-            rows: csv_reader(from, self.delimiter),
-            budget,
-            style: self.clone(),
-            columns: None,
-            row: csv::StringRecord::new(),
-        })
-    }
 }
 
 fn csv_reader<R: Read>(from: R, delimiter: u8) -> csv::Reader<R> {
     let mut builder = csv::ReaderBuilder::new();
     builder.flexible(true).has_headers(false).delimiter(delimiter).from_reader(from)
-}
-
-/// Converts a table, row by row, to the format that its tool writes.
-pub(crate) struct CsvNormalizer<R: BufRead> {
-    rows: csv::Reader<RecordLimitedReader<R>>,
-    budget: RecordBudgetHandle,
-    style: CsvStyle,
-    /// `None` until the header is read.
-    columns: Option<ColumnKinds>,
-    row: csv::StringRecord,
-}
-
-impl<R: BufRead> ChunkSource for CsvNormalizer<R> {
-    fn next_chunk(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
-        self.budget.reset();
-        let more =
-            self.rows.read_record(&mut self.row).map_err(|error| match error.into_kind() {
-                csv::ErrorKind::Io(error) => error,
-                other => std::io::Error::other(format!("{other:?}")),
-            })?;
-        if !more {
-            return Ok(false);
-        }
-        if self.row.iter().all(|cell| cell.trim().is_empty()) {
-            return Ok(true);
-        }
-        let is_header = self.columns.is_none();
-        let columns = self.columns.get_or_insert_with(|| ColumnKinds::from_header(&self.row));
-        let numbers = &self.style.number_format;
-        let cells = self.row.iter().enumerate().map(|(index, cell)| {
-            let kind = if is_header { ColumnKind::Other } else { columns.kind_at(index) };
-            normalize_by_kind(numbers, kind, cell)
-        });
-        let mut writer = csv::Writer::from_writer(out);
-        let written = writer.write_record(cells.map(|cell| cell.into_owned()));
-        written.and_then(|()| writer.flush().map_err(Into::into)).map_err(std::io::Error::other)?;
-        Ok(true)
-    }
-}
-
-fn normalize_by_kind<'c>(numbers: &NumberFormat, kind: ColumnKind, cell: &'c str) -> Cow<'c, str> {
-    match kind {
-        ColumnKind::Text => Cow::Borrowed(cell),
-        ColumnKind::Integer => numbers.normalize_integer_cell(cell),
-        // Also `99,9%` in a header.
-        ColumnKind::Other => match cell.trim().strip_suffix('%') {
-            Some(number) => Cow::Owned(format!("{}%", numbers.normalize_cell(number))),
-            None => numbers.normalize_cell(cell),
-        },
-    }
 }
 
 #[cfg(test)]

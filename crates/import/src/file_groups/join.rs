@@ -21,13 +21,23 @@ pub(crate) struct JoinedRun {
     pub draft: Result<RunDraft, ImportError>,
 }
 
-/// Locust writes its CSV files once per second, so the last requests may be missing there.
-fn has_all_requests(part: &RunDraft, fullest: &RunDraft) -> bool {
+struct CheckedPart {
+    part: RunPart,
+    /// Whether it has all requests of the run.
+    is_complete: bool,
+}
+
+fn check_completeness(parts: Vec<RunPart>) -> Vec<CheckedPart> {
+    let fullest = parts.iter().map(|part| &part.draft).max_by_key(|draft| draft.request_count());
+    let Some(fullest) = fullest else { return Vec::new() };
     let all = fullest.request_count() as f64;
     let seconds = fullest.duration_s.unwrap_or(1.0).max(1.0);
-    let tolerance =
-        if part.source_info.tool == LOCUST_TOOL_NAME { 2.0 / seconds + 0.05 } else { 0.0 };
-    part.request_count() as f64 >= all * (1.0 - tolerance)
+    let check = |part: RunPart| {
+        let tolerance = locust_files::tolerated_missing_share(&part.draft, seconds);
+        let is_complete = part.draft.request_count() as f64 >= all * (1.0 - tolerance);
+        CheckedPart { part, is_complete }
+    };
+    parts.into_iter().map(check).collect()
 }
 
 /// The most detailed of the files that have all requests is the run. The other ones add what they
@@ -43,13 +53,8 @@ pub(super) fn join_parts(run: &str, parts: Vec<RunPart>) -> JoinedRun {
             std::cmp::Reverse(draft.reported_summaries.len()),
         )
     });
-    let fullest = parts.iter().map(|part| &part.draft).max_by_key(|draft| draft.request_count());
-    let is_complete = Vec::from_iter(
-        parts
-            .iter()
-            .map(|part| fullest.is_some_and(|fullest| has_all_requests(&part.draft, fullest))),
-    );
-    let Some(main) = is_complete.iter().position(|is_complete| *is_complete) else {
+    let mut parts = check_completeness(parts);
+    let Some(main) = parts.iter().position(|part| part.is_complete) else {
         let file = failures.into_iter().next().map(|part| part.file).unwrap_or_default();
         return JoinedRun {
             main_file: file.clone(),
@@ -57,10 +62,9 @@ pub(super) fn join_parts(run: &str, parts: Vec<RunPart>) -> JoinedRun {
             draft: Err(locust_files::missing_main_file_error()),
         };
     };
-    let RunPart { file: main_file, mut draft } = parts.remove(main);
-    let others_complete = is_complete.iter().enumerate().filter(|(index, _)| *index != main);
+    let RunPart { file: main_file, mut draft } = parts.remove(main).part;
     let mut files = vec![main_file.clone()];
-    for (other, (_, is_complete)) in parts.into_iter().zip(others_complete) {
+    for CheckedPart { part: other, is_complete } in parts {
         if !is_complete {
             draft.warn_of_loss(format!(
                 "“{}” was left out: it counts {} requests, and “{main_file}” {}.",

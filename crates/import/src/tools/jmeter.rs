@@ -52,8 +52,7 @@ fn jtl_has_header_row(head: &[u8]) -> Option<bool> {
     let is_time = if number(0) {
         began.len() == 13
     } else {
-        began.contains([':', 'E'])
-            && timestamps::parse_timestamp_to_epoch_us(&began, None).is_some()
+        began.contains([':', 'E']) && timestamps::parse_timestamp(&began, None).is_some()
     };
     let success = rows.cell_text(Some(7));
     let plain = is_time && number(1) && (success == "true" || success == "false");

@@ -11,6 +11,7 @@ use super::jmeter_transactions::transaction_sample_count;
 use super::skipped_rows::SkippedRows;
 use super::timestamp_quality::TimestampQuality;
 use super::timestamp_unwrapper::TimestampUnwrapper;
+use super::timestamps::ParsedTimestamp;
 use crate::draft::{LatencyDefinition, RequestSample, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::request_classification::kind_from_op_name;
@@ -96,7 +97,11 @@ impl JmeterRun {
             self.unclassified += 1;
         }
         let success = parse_success(row);
-        let (Some((began, kind)), Some(latency), Some(success)) = (time, latency_us, success)
+        let (
+            Some(ParsedTimestamp { epoch_us: began, quality: kind }),
+            Some(latency),
+            Some(success),
+        ) = (time, latency_us, success)
         else {
             self.invalid_samples.record_skipped_line(line);
             return;

@@ -7,21 +7,9 @@
 
 use std::collections::HashSet;
 
-const MAX_LABELS: usize = 10_000;
+use super::jmeter_head::FileHeadSample;
 
-/// A sample at the beginning of the file.
-pub(super) struct FileHeadSample {
-    pub(super) thread: String,
-    pub(super) label: String,
-    /// `timeStamp`, µs; `None` if it is not exact.
-    pub(super) at_us: Option<i64>,
-    pub(super) took_us: i64,
-    /// Pauses within it, which `took_us` does not include.
-    pub(super) idle_us: i64,
-    pub(super) is_transaction: bool,
-    /// Number of samples of a transaction; 0 if unknown.
-    pub(super) samples: usize,
-}
+const MAX_LABELS: usize = 10_000;
 
 /// Whether a sample is a sub-sample of another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

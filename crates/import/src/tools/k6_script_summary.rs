@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::k6_metric::{K6MetricMap, trend_to_summary};
-use super::k6_script::{apply_plan, finish_script_run};
+use super::k6_script_run::{apply_plan, finish_script_run};
 use crate::draft::RunDraft;
 use crate::request_classification::kind_from_op_name;
 

@@ -13,18 +13,17 @@
 use std::collections::BTreeMap;
 
 use fwit_plan::protocol::OperationKind;
-use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
+use fwit_run_file::import_source::LatencyDetail;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::locust_warnings::NO_FAILURE_REASONS_WARNING;
+use super::locust_entries::{MAX_COUNT, add_ok_and_failed_counts, new_locust_draft, op_name};
 use super::{Importer, RecordLayout};
-use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft, SourceInfo};
+use crate::draft::{OpNodeIndex, RunDraft};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::request_classification::{classify_failure, kind_from_method};
-use crate::truncation::truncate_to_line;
+use crate::request_classification::kind_from_method;
+use crate::time_span::TimeSpan;
 use crate::units::{MAX_LATENCY_US, epoch_secs_to_micros, millis_to_micros};
 
 pub const JSON_IMPORTER: Importer = Importer {
@@ -34,15 +33,6 @@ pub const JSON_IMPORTER: Importer = Importer {
     recognizes: is_locust_json,
     read: parse_locust_json,
 };
-
-/// What Locust measures as latency.
-pub(super) const LATENCY_DEFINITION: LatencyDefinition = LatencyDefinition::new(
-    "from the start of a request to the end of its response, ms rounded to two \
-                  digits from 100 ms on",
-    "failed requests too",
-);
-pub(super) const UNEXPLAINED_FAILURE_MESSAGE: &str = "failed, says Locust";
-pub(super) const MAX_COUNT: u64 = 1 << 39;
 
 const FORMAT_NAME: &str = "Locust JSON";
 /// Further entries are ignored.
@@ -87,29 +77,14 @@ fn parse_count(value: &Value) -> Option<u64> {
     value.as_u64().filter(|n| *n <= MAX_COUNT)
 }
 
-/// The name of a request as in Locust's tables: `GET /kv`.
-pub(super) fn op_name(method: &str, name: &str) -> String {
-    truncate_to_line(format!("{} {}", method.trim(), name.trim()).trim())
+/// The statistics of a text's first run.
+struct FirstList {
+    entries: Vec<LocustStatsEntry>,
+    /// Whether another run follows.
+    has_successor: bool,
 }
 
-/// Counts `requests` requests, of which `failures` failed.
-pub(super) fn add_ok_and_failed_counts(
-    draft: &mut RunDraft,
-    op_node: OpNodeIndex,
-    requests: u64,
-    failures: u64,
-) {
-    draft.add_requests(op_node, RequestOutcome::Ok, requests.saturating_sub(failures));
-    if failures > 0 {
-        let outcome = classify_failure(0, "");
-        draft.add_requests(op_node, outcome, failures);
-        draft.add_error_details(op_node, outcome, UNEXPLAINED_FAILURE_MESSAGE, failures, None);
-        draft.warn_routinely(NO_FAILURE_REASONS_WARNING);
-    }
-}
-
-fn parse_locust_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    let text = input.read_remaining_text()?;
+fn parse_first_list(text: &str) -> Result<FirstList, ImportError> {
     // Locust prints its log around the list.
     let list = text.match_indices('[').find(|(at, _)| {
         text.get(at + 1..).is_some_and(|rest| rest.trim_start().starts_with(['{', ']']))
@@ -117,21 +92,27 @@ fn parse_locust_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
     let (before, text) = text.split_at(list.map_or(0, |(at, _)| at));
     let mut lists = serde_json::Deserializer::from_str(text).into_iter::<Vec<LocustStatsEntry>>();
     let entries = lists.next().unwrap_or_else(|| Ok(Vec::new())).map_err(|error| {
+        // serde_json's message ends with a position, which does not count the log's lines.
         let reason = error.to_string();
         let reason = reason.split(" at line ").next().unwrap_or(&reason).to_string();
         let line = before.matches('\n').count() + error.line();
         let location = format!("line {line}, column {}", error.column());
         ImportError::malformed(FORMAT_NAME, location, reason)
     })?;
-    let mut draft = RunDraft::new(SourceInfo {
-        tool: "Locust",
-        format: "JSON",
-        unit: "ms, two digits from 100 ms on",
-        carries: LatencyDetail::Histogram,
-        corrected: OmissionCorrection::Uncorrected,
-        latency: LATENCY_DEFINITION,
-    });
-    if matches!(lists.next(), Some(Ok(_))) {
+    Ok(FirstList { entries, has_successor: matches!(lists.next(), Some(Ok(_))) })
+}
+
+/// Not derived from the rounded response times.
+struct ExactLatency {
+    mean_us: f64,
+    max_us: u64,
+}
+
+fn parse_locust_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let text = input.read_remaining_text()?;
+    let FirstList { entries, has_successor } = parse_first_list(&text)?;
+    let mut draft = new_locust_draft(JSON_IMPORTER.format, LatencyDetail::Histogram);
+    if has_successor {
         draft.warn_of_loss(
             "The file has another run, which was left out: save each run in a file of its own.",
         );
@@ -144,18 +125,21 @@ fn parse_locust_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
         |value: &Value| value.as_f64().and_then(epoch_secs_to_micros).filter(|us| *us > 0);
     let began = entries.iter().filter_map(|e| parse_time(&e.start_time)).min();
     let ended = entries.iter().filter_map(|e| parse_time(&e.last_request_timestamp)).max();
-    let span = began.zip(ended).filter(|(began, ended)| began <= ended);
-    if let Some((began, ended)) = span {
+    let span = began
+        .zip(ended)
+        .filter(|(began, ended)| began <= ended)
+        .map(|(first_us, last_us)| TimeSpan { first_us, last_us });
+    if let Some(TimeSpan { first_us: began, last_us: ended }) = span {
         // Locust counts in whole wall-clock seconds.
         draft.extend_time_range(began - began.rem_euclid(1_000_000), ended);
         draft.started_us = Some(began);
         draft.duration_s = Some((ended - began) as f64 / 1e6);
     }
-    let mut means = BTreeMap::<OpNodeIndex, (f64, u64)>::new();
+    let mut means = BTreeMap::<OpNodeIndex, ExactLatency>::new();
     for entry in entries {
         add_stats_entry(&mut draft, entry, span, &mut means);
     }
-    for (op_node, (mean_us, max_us)) in means {
+    for (op_node, ExactLatency { mean_us, max_us }) in means {
         draft.set_exact_mean_and_max(op_node, Some(mean_us), Some(max_us));
     }
     Ok(vec![draft])
@@ -164,8 +148,8 @@ fn parse_locust_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
 fn add_stats_entry(
     draft: &mut RunDraft,
     entry: &LocustStatsEntry,
-    span: Option<(i64, i64)>,
-    means: &mut BTreeMap<OpNodeIndex, (f64, u64)>,
+    span: Option<TimeSpan>,
+    means: &mut BTreeMap<OpNodeIndex, ExactLatency>,
 ) {
     let method = entry.method.as_deref().unwrap_or_default();
     let name = op_name(method, &entry.name);
@@ -200,7 +184,9 @@ fn add_stats_entry(
     // If several names are one operation, the mean and the maximum come from the rounded times.
     let alone = draft.latency_count_for(op_node) == latency_count;
     match (mean_us, max_us) {
-        (Some(mean), Some(max)) if alone => drop(means.insert(op_node, (mean, max))),
+        (Some(mean_us), Some(max_us)) if alone => {
+            drop(means.insert(op_node, ExactLatency { mean_us, max_us }))
+        }
         _ => drop(means.remove(&op_node)),
     }
     add_per_second_counts(draft, (&name, kind), entry, span);
@@ -211,9 +197,10 @@ fn add_per_second_counts(
     draft: &mut RunDraft,
     op: (&str, OperationKind),
     entry: &LocustStatsEntry,
-    span: Option<(i64, i64)>,
+    span: Option<TimeSpan>,
 ) {
-    let within = |at: &i64| span.is_none_or(|(from, to)| from - 1_000_000 < *at && *at <= to);
+    let within =
+        |at: &i64| span.is_none_or(|run| run.first_us - 1_000_000 < *at && *at <= run.last_us);
     let at = |second: &str| second.parse().ok().and_then(epoch_secs_to_micros).filter(within);
     for (second, n) in &entry.num_reqs_per_sec {
         let failed = entry.num_fail_per_sec.get(second).and_then(parse_count).unwrap_or_default();

@@ -5,7 +5,7 @@
 //! Imported: method, name, error, occurrences, and first and last timestamp (RFC 3339, since 2.43).
 
 use super::csv_header::{find_column, header_has_columns};
-use super::locust::{MAX_COUNT, op_name};
+use super::locust_entries::{MAX_COUNT, op_name};
 use super::skipped_rows::SkippedRows;
 use super::{Importer, RecordLayout, locust_csv};
 use crate::csv_rows::csv_error;

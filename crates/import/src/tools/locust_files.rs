@@ -1,7 +1,7 @@
 //! Merges the files that Locust writes for one run: `--json-file` has the latencies, the history
 //! has users and percentiles by second, and the failures have reasons.
 
-use super::locust::UNEXPLAINED_FAILURE_MESSAGE;
+use super::locust_entries::UNEXPLAINED_FAILURE_MESSAGE;
 use super::locust_failures::FAILURES_IMPORTER;
 pub(crate) use super::locust_failures::missing_main_file_error;
 use super::locust_warnings::{
@@ -19,6 +19,14 @@ pub(crate) fn has_only_failures(draft: &RunDraft) -> bool {
 
 pub(crate) fn is_history(draft: &RunDraft) -> bool {
     draft.source_info.format == locust_csv::HISTORY_IMPORTER.format
+}
+
+/// The share of a run's requests that a file may lack and still count as complete. Locust writes
+/// its CSV files once per second, so the last requests may be missing there.
+pub(crate) fn tolerated_missing_share(draft: &RunDraft, duration_s: f64) -> f64 {
+    const UNWRITTEN_S: f64 = 2.0;
+    const SLACK: f64 = 0.05;
+    if draft.source_info.tool == LOCUST_TOOL_NAME { UNWRITTEN_S / duration_s + SLACK } else { 0.0 }
 }
 
 /// Adds another file of the same run. Returns `false` if it has nothing to add.

@@ -5,39 +5,10 @@
 use std::collections::BTreeMap;
 
 use fwit_plan::protocol::OperationKind;
-use fwit_run_file::import_source::ReportedSummary;
 
+use super::even_share::even_share;
+use super::locust_row_stats::{AGGREGATE_NAME, LocustRowStats};
 use crate::draft::{MAX_SERIES_SECONDS, MAX_USERS, RunDraft};
-
-/// The name in the row that sums up all names.
-pub(super) const AGGREGATE_NAME: &str = "Aggregated";
-
-/// The counts and latencies in one row.
-#[derive(Clone, Default)]
-pub(super) struct LocustRowStats {
-    pub(super) requests: u64,
-    pub(super) failures: u64,
-    pub(super) mean_us: Option<f64>,
-    pub(super) max_us: Option<u64>,
-    pub(super) median_us: Option<u64>,
-    pub(super) percentiles: Vec<(f64, u64)>,
-}
-
-impl LocustRowStats {
-    pub(super) fn into_summary(mut self, op: Option<String>) -> ReportedSummary {
-        if let (true, Some(median)) = (self.percentiles.is_empty(), self.median_us) {
-            self.percentiles.push((0.5, median));
-        }
-        ReportedSummary {
-            op,
-            node: None,
-            count: self.requests,
-            mean_us: self.mean_us,
-            max_us: self.max_us,
-            percentiles: self.percentiles,
-        }
-    }
-}
 
 /// The requests that ended in one second.
 struct SecondCounts {
@@ -46,11 +17,23 @@ struct SecondCounts {
     failures: u64,
 }
 
+#[derive(Default)]
+struct RequestSums {
+    requests: u64,
+    failures: u64,
+}
+
+struct WindowPercentiles {
+    p50_us: u64,
+    p99_us: u64,
+}
+
 /// Seconds of a history. The difference between a row and the one before is spread evenly over the
 /// seconds between them.
 #[derive(Default)]
 pub(super) struct HistorySeries {
-    pub(super) is_full_history: bool,
+    /// Whether the file has rows for single names.
+    is_full_history: bool,
     /// Whether a row's 100th percentile is below the maximum of the run so far, which shows that
     /// percentiles cover a sliding window.
     has_windowed_max: bool,
@@ -60,10 +43,10 @@ pub(super) struct HistorySeries {
     previous_us: Option<i64>,
     /// Requests and failures of all names per second, used if the file has no rows for single
     /// names.
-    aggregate_counts: BTreeMap<i64, (u64, u64)>,
+    aggregate_counts: BTreeMap<i64, RequestSums>,
     users: BTreeMap<i64, f64>,
     peak_users: f64,
-    percentiles: BTreeMap<i64, (u64, u64)>,
+    percentiles: BTreeMap<i64, WindowPercentiles>,
 }
 
 impl HistorySeries {
@@ -72,7 +55,8 @@ impl HistorySeries {
         draft: &mut RunDraft,
         at: i64,
         users: Option<f64>,
-        (before, now): (&LocustRowStats, &LocustRowStats),
+        before: &LocustRowStats,
+        now: &LocustRowStats,
     ) {
         let longest = now.percentiles.iter().find(|(p, _)| *p >= 1.0).map(|(_, us)| *us);
         // Latencies from 100 ms on are rounded to two significant digits.
@@ -91,7 +75,8 @@ impl HistorySeries {
         for SecondCounts { start_us: second, successes, failures } in
             self.spread_increase(second, before, now)
         {
-            let (request_sum, failure_sum) = self.aggregate_counts.entry(second).or_default();
+            let RequestSums { requests: request_sum, failures: failure_sum } =
+                self.aggregate_counts.entry(second).or_default();
             *request_sum = request_sum.saturating_add(successes + failures);
             *failure_sum = failure_sum.saturating_add(failures);
             if let Some(users) = users.filter(|users| *users <= MAX_USERS) {
@@ -102,7 +87,7 @@ impl HistorySeries {
             if let (Some((_, p50)), Some((_, p99))) = (at(0.5), at(0.99))
                 && *p99 > 0
             {
-                self.percentiles.insert(second, (*p50, *p99));
+                self.percentiles.insert(second, WindowPercentiles { p50_us: *p50, p99_us: *p99 });
             }
         }
     }
@@ -112,8 +97,10 @@ impl HistorySeries {
         draft: &mut RunDraft,
         row_time_us: i64,
         op: (&str, OperationKind),
-        (before, now): (&LocustRowStats, &LocustRowStats),
+        before: &LocustRowStats,
+        now: &LocustRowStats,
     ) {
+        self.is_full_history = true;
         let second = self.extend_range_and_get_second(row_time_us, now.requests > 0);
         for counts in self.spread_increase(second, before, now) {
             draft.add_counts_to_second(
@@ -140,10 +127,7 @@ impl HistorySeries {
         let failures = counter_increase(before.failures, now.failures);
         let successes = counter_increase(before.requests, now.requests).saturating_sub(failures);
         (0..seconds).map(move |index| {
-            let until = |sum: u64, index: i64| {
-                (i128::from(sum) * i128::from(index) / i128::from(seconds)) as u64
-            };
-            let part = |sum| until(sum, index + 1) - until(sum, index);
+            let part = |sum| even_share(sum, index, seconds);
             SecondCounts {
                 start_us: last_us - (seconds - 1 - index) * 1_000_000,
                 successes: part(successes),
@@ -166,6 +150,10 @@ impl HistorySeries {
         second.max(*known)
     }
 
+    pub(super) fn is_full_history(&self) -> bool {
+        self.is_full_history
+    }
+
     /// Whether percentiles are those of the last ten seconds, not of the run so far. In a short
     /// history, that depends on Locust's version.
     pub(super) fn has_windowed_percentiles(&self) -> bool {
@@ -175,7 +163,7 @@ impl HistorySeries {
     pub(super) fn write_to_draft(self, draft: &mut RunDraft) {
         let is_recent = self.has_windowed_percentiles();
         let Some(from) = self.from_us else { return };
-        for (second, (requests, failures)) in &self.aggregate_counts {
+        for (second, RequestSums { requests, failures }) in &self.aggregate_counts {
             let successes = requests.saturating_sub(*failures);
             let users = self.users.get(second).copied();
             match self.is_full_history {
@@ -190,8 +178,8 @@ impl HistorySeries {
             }
         }
         if is_recent {
-            for (second, (p50, p99)) in &self.percentiles {
-                draft.set_percentiles_for_second(*second, *p50, *p99);
+            for (second, WindowPercentiles { p50_us, p99_us }) in &self.percentiles {
+                draft.set_percentiles_for_second(*second, *p50_us, *p99_us);
             }
         }
         draft.clients_planned = (self.peak_users > 0.0).then_some(self.peak_users as u32);

@@ -25,7 +25,7 @@ pub(super) fn is_newest_first(head: &[u8]) -> bool {
 
 /// A row's time, µs since 1970.
 pub(super) fn parse_row_timestamp(text: &str) -> Option<i64> {
-    let date = || timestamps::parse_timestamp_to_epoch_us(text, None).and_then(|(at, _)| at);
+    let date = || timestamps::parse_timestamp(text, None)?.epoch_us;
     text.parse().ok().and_then(epoch_secs_to_micros).or_else(date)
 }
 

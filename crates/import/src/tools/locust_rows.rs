@@ -2,8 +2,8 @@
 
 use fwit_plan::protocol::OperationKind;
 
-use super::locust::{MAX_COUNT, op_name};
-use super::locust_history::LocustRowStats;
+use super::locust_entries::{MAX_COUNT, op_name};
+use super::locust_row_stats::LocustRowStats;
 use super::skipped_rows::SkippedRows;
 use crate::csv_cells::is_same_column_name;
 use crate::csv_rows::csv_error;

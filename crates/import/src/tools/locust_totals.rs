@@ -5,8 +5,8 @@
 
 use fwit_plan::protocol::OperationKind;
 
-use super::locust::op_name;
-use super::locust_history::{AGGREGATE_NAME, LocustRowStats};
+use super::locust_entries::op_name;
+use super::locust_row_stats::{AGGREGATE_NAME, LocustRowStats};
 use crate::csv_cells::is_same_column_name;
 use crate::draft::RunDraft;
 use crate::request_classification::kind_from_method;

@@ -25,6 +25,7 @@ pub(in crate::benchmark) const APACHE_BENCH: Tool = Tool {
     settings: r"This is ApacheBench|Copyright |Benchmarking |(Completed|Finished) \d+ requests|Server |SSL/TLS|TLS Server|Document |Concurrency Level:|Time taken for tests:",
     details: r"(Keep-Alive requests|Total transferred|Total body sent|HTML transferred|Time per request|Transfer rate|Connect|Processing|Waiting|Total): |\d+% \d|[\d.]+ kb/s ",
     has_several_tests: false,
+    may_be_list_items: true,
     read: read_apache_bench,
 };
 
@@ -162,7 +163,7 @@ fn add_latencies(
         note_coarse_latencies(draft, US_PER_MS);
     }
     if !coarse.is_empty() {
-        draft.warn("Percentiles below 5 ms were left out, because ApacheBench rounds them to whole milliseconds.");
+        draft.warn(format!("Percentiles below {MIN_PRECISE_MS} ms were left out, because ApacheBench rounds them to whole milliseconds."));
     }
     let reported = ReportedLatency {
         count: total,

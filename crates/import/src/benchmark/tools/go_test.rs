@@ -4,9 +4,9 @@ use fwit_analysis::experiment::view::MetricUnit;
 
 use super::{Tool, ToolRun};
 use crate::benchmark::field_values::parse_decimal;
-use crate::benchmark::lines::{is_failure_term, is_throughput_term};
 use crate::benchmark::metric::MetricValue;
 use crate::benchmark::pattern::Pattern;
+use crate::benchmark::terms::{is_failure_term, is_throughput_term};
 use crate::benchmark::text::Lines;
 use crate::benchmark::units::{per_second_factor, time_unit_us};
 
@@ -20,6 +20,7 @@ pub(super) const GO_TEST: Tool = Tool {
     settings: r"(goos|goarch|pkg|cpu): |ok \S+ [\d.]+s|Benchmark\S*$|--- BENCH: ",
     details: "Benchmark",
     has_several_tests: false,
+    may_be_list_items: false,
     read: read_go_test,
 };
 

@@ -26,6 +26,7 @@ pub(in crate::benchmark) const HEY: Tool = Tool {
     settings: "Total: ",
     details: r"(Slowest|Fastest|Total data|Size/request|Size/sec|Success rate|DNS\+dialup|DNS-lookup|req write|resp wait|resp read): |[\d.]+ ([\w ]+ )?\[\d+\]|NaN |[\d.]+%+ in ",
     has_several_tests: false,
+    may_be_list_items: false,
     read: |lines| Ok(read_summary("hey", lines)),
 };
 

@@ -17,6 +17,7 @@ pub(super) const LOCUST: Tool = Tool {
     settings: r"Type Name |\[\d{4}-\d\d-\d\d ",
     details: r".* \d+ \d+\([\d.]+%\) \||.*( \d+){12}$",
     has_several_tests: false,
+    may_be_list_items: false,
     read: |lines| Ok(read_locust(lines)),
 };
 

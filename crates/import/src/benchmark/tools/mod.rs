@@ -40,6 +40,8 @@ pub(super) struct Tool {
     pub details: &'static str,
     /// Whether its runs are different tests, which are all compared.
     has_several_tests: bool,
+    /// Whether list markup is removed before reading. Some programs print list items themselves.
+    pub may_be_list_items: bool,
     pub read: fn(&Lines<'_>) -> Result<ToolRun, String>,
 }
 
@@ -71,6 +73,8 @@ pub(super) struct ToolRun {
     failed_share: Option<f64>,
     /// Empty if its results are not those of requests.
     pub drafts: Vec<RunDraft>,
+    /// Tells its drafts from those of the other tests in the same output.
+    pub test: Option<String>,
 }
 
 impl Tool {

@@ -23,6 +23,7 @@ pub(in crate::benchmark) const PGBENCH: Tool = Tool {
     settings: r"tps = |pgbench \(|starting vacuum|progress: |transaction type:|scaling factor:|partition|query mode:|number of (clients|threads|transactions per client):|maximum number of tries:|duration: \d+ s$|SQL script \d|- weight",
     details: r"number of (transactions (above|retried)|serialization|deadlock)|total number of retries|latency stddev|rate limit schedule lag|(initial|average) connection time|- |[\d.,]+ ",
     has_several_tests: false,
+    may_be_list_items: false,
     read: read_pgbench,
 };
 

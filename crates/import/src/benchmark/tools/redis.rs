@@ -30,6 +30,7 @@ pub(in crate::benchmark) const REDIS_BENCHMARK: Tool = Tool {
     settings: r#"\d+ (parallel clients|bytes payload|requests completed)|keep alive:|host configuration|multi-thread:|threads:|cluster mode:|node \[|.*: rps=|"test","rps"|avg min p50|====== "#,
     details: r"[\d.]+% <=",
     has_several_tests: true,
+    may_be_list_items: false,
     read: read_redis_benchmark,
 };
 
@@ -156,6 +157,7 @@ fn read_redis_benchmark(lines: &Lines<'_>) -> Result<ToolRun, String> {
     Ok(ToolRun {
         values: vec![Some(MetricValue::rate(*test, *rate)), median],
         drafts: Vec::from_iter(build_draft(lines, &summary)),
+        test: Some(short_test_name(test)),
         ..ToolRun::default()
     })
 }

@@ -23,6 +23,7 @@ pub(in crate::benchmark) const SYSBENCH: Tool = Tool {
     settings: r"sysbench \d|Number of (threads|IO requests):|Report (intermediate|checkpoint)|Target transaction rate:|Warmup time:|Warming up|Prime numbers limit:|(block|total) size:|\d+ files, |\S+ total file size|Block size |Read/Write ratio|Periodic FSYNC|\[ \d+s \]",
     details: r"(read|write|other|total|reconnects|min|max|sum|events per second|events/s \(eps\)|Total operations):|(read|written), MiB/s:|\S+ MiB transferred|(events|execution time) \(avg/stddev\):|[\d.]+ \|",
     has_several_tests: false,
+    may_be_list_items: false,
     read: read_sysbench,
 };
 

@@ -30,6 +30,7 @@ pub(in crate::benchmark) const WRK: Tool = Tool {
     settings: r"Running \S+ test @ |\d+ threads and |Thread calibration|Latency |[\d.]+% |\d+ requests in |Requests/sec:|Socket errors:|Non-2xx or 3xx|[\d. ]+(inf)?$|#\[",
     details: "Req/Sec |Transfer/sec:",
     has_several_tests: true,
+    may_be_list_items: false,
     read: |lines| Ok(ToolRun { drafts: read_test(lines).to_drafts(), ..ToolRun::default() }),
 };
 

@@ -1,7 +1,8 @@
 //! Classifies the lines of fwit-t's output.
 
+use super::command_line::find_command_line;
+use super::log_line::parse_log_time_epoch_us;
 use crate::units::{parse_go_duration_us, parse_rfc3339_to_epoch_us};
-use crate::url::url_host;
 
 /// A longer line is no prompt of a shell.
 const MAX_PROMPT_BYTES: usize = 200;
@@ -26,11 +27,22 @@ pub enum OutputLine<'a> {
     SubscribersTitle,
     ErrorsTitle,
     /// A subscriber's number, its client, and the number of events that it received.
-    EventsReceived(u32, &'a str, u64),
+    EventsReceived {
+        id: u32,
+        client: &'a str,
+        events: u64,
+    },
     /// A subscriber ended: its number and the reason.
-    SubscriberExited(u32, &'a str),
+    SubscriberExited {
+        id: u32,
+        reason: &'a str,
+    },
     /// A failure: its time, its client and its text.
-    Failed(Option<i64>, &'a str, &'a str),
+    Failed {
+        at_us: Option<i64>,
+        client: &'a str,
+        text: &'a str,
+    },
     /// A log line, with its timestamp in µs.
     Log(i64),
     Heading(&'a str),
@@ -98,11 +110,11 @@ fn parse_subscriber_line(rest: &str) -> Option<OutputLine<'_>> {
     }
     let number = number.parse().ok()?;
     if let Some(reason) = rest.strip_prefix("exited with error:") {
-        return Some(OutputLine::SubscriberExited(number, reason.trim()));
+        return Some(OutputLine::SubscriberExited { id: number, reason: reason.trim() });
     }
     let (client, events) = rest.strip_prefix("(listening to ")?.split_once(") received ")?;
     let events = events.strip_suffix(" events")?.trim().parse().ok()?;
-    Some(OutputLine::EventsReceived(number, client.trim(), events))
+    Some(OutputLine::EventsReceived { id: number, client: client.trim(), events })
 }
 
 /// Parses the rest of the start line: `Duration: 10m0s, Entities: 50 (Chaos Monkey Disabled)`.
@@ -119,77 +131,22 @@ fn parse_start_line(rest: &str) -> OutputLine<'_> {
     }
 }
 
-/// A command line that runs the tool, from its name on: the part before may contain secrets.
-fn find_command_line(line: &str) -> Option<&str> {
-    let mut rest = line;
-    while let Some(at) = rest.find("fwit-t") {
-        let before = rest.get(..at)?;
-        let here = rest.get(at..)?;
-        let after = here.get("fwit-t".len()..)?;
-        let flag = |text: &str| {
-            let letters = text.trim_start_matches('-');
-            text.starts_with('-') && letters.starts_with(|c: char| c.is_ascii_lowercase())
-        };
-        let called = before.ends_with('/');
-        let alone = before.is_empty() || before.ends_with([' ', '/']);
-        let flags = after.starts_with(' ') && flag(after.trim_start());
-        if alone && (flags || (called && after.trim().is_empty())) {
-            return Some(here.trim_end_matches(['`', ' ']));
-        }
-        rest = after;
-    }
-    None
-}
-
-/// The value of a flag of a command line: `--name value`, `-name=value`.
-pub fn flag_value<'a>(command: &'a str, name: &str) -> Option<&'a str> {
-    let mut args = command.split_whitespace();
-    while let Some(word) = args.next() {
-        let Some(bare) = word.strip_prefix('-').map(|w| w.strip_prefix('-').unwrap_or(w)) else {
-            continue;
-        };
-        match bare.split_once('=') {
-            Some((key, value)) if key == name => return Some(value),
-            None if bare == name => return args.next(),
-            _ => {}
-        }
-    }
-    None
-}
-
 fn is_shell_prompt(line: &str) -> bool {
     let shell = ["➜", "❯", "$ ", "% "].iter().any(|p| line.starts_with(p));
     let is_bare_prompt = line.ends_with(['$', '%', '✗']) && line.len() < MAX_PROMPT_BYTES;
     shell || is_bare_prompt
 }
 
-fn parse_log_time_epoch_us(line: &str) -> Option<i64> {
-    const TIME_KEY: &str = "\"time\":\"";
-    let json = line.starts_with(['{', '"']);
-    let at = line.find(TIME_KEY).filter(|at| json && *at < 3)?;
-    parse_rfc3339_to_epoch_us(line.get(at + TIME_KEY.len()..)?.split_once('"')?.0)
-}
-
-/// The client that a log line belongs to, and the host that it connects to.
-pub fn parse_client_and_host(line: &str) -> Option<(&str, &str)> {
-    // The JSON string that follows `before`, and begins with `start`.
-    let quoted = |before: &str, start: &str| {
-        let at = line.find(&format!("{before}\"{start}"))? + before.len() + 1;
-        line.get(at..)?.split_once('"').map(|(value, _)| value)
-    };
-    let url = quoted("\"url\":", "ws")?;
-    Some((quoted("", "entity-")?, url_host(url)))
-}
-
 /// `[2026-01-31T12:00:00+01:00] Entity 'entity-6': what went wrong`.
 fn parse_failure_line(line: &str) -> Option<OutputLine<'_>> {
     let (at, rest) = line.strip_prefix('[')?.split_once("] Entity '")?;
     let (client, text) = rest.split_once("':")?;
-    Some(OutputLine::Failed(parse_rfc3339_to_epoch_us(at), client, text.trim()))
+    Some(OutputLine::Failed { at_us: parse_rfc3339_to_epoch_us(at), client, text: text.trim() })
 }
 
 #[cfg(test)]
 mod tests {
+    use super::super::command_line::flag_value;
     use super::*;
 
     #[test]

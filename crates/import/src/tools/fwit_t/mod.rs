@@ -12,10 +12,13 @@
 //!   seconds.
 //! - Not in the file: values over time, and the latency distribution. The text has only means.
 
+mod ansi_codes;
 mod cells;
+mod command_line;
 mod error_text;
 mod failures;
 mod lines;
+mod log_line;
 mod operations;
 mod parser;
 mod redaction;
@@ -24,10 +27,9 @@ mod subscribers;
 mod table;
 mod timing;
 
-use std::borrow::Cow;
-
 use fwit_run_file::import_source::file_stem;
 
+use self::ansi_codes::strip_ansi_codes;
 use self::parser::OutputParser;
 use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};
 use crate::draft::RunDraft;
@@ -77,25 +79,4 @@ fn parse_fwit_t_output(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
         return Err(ImportError::no_requests(FORMAT_NAME, "there is no table of clients in it"));
     }
     Ok(runs)
-}
-
-/// Removes terminal colour codes from a line.
-pub fn strip_ansi_codes(line: &str) -> Cow<'_, str> {
-    if !line.contains(['\u{1b}', '\r']) {
-        return Cow::Borrowed(line);
-    }
-    let mut out = String::with_capacity(line.len());
-    let mut chars = line.chars();
-    while let Some(c) = chars.next() {
-        match c {
-            '\u{1b}' => match chars.next() {
-                Some('[') => drop(chars.find(|c| ('@'..='~').contains(c))),
-                Some(']') => drop(chars.find(|c| matches!(c, '\u{7}' | '\u{1b}'))),
-                _ => {}
-            },
-            '\r' => {}
-            c => out.push(c),
-        }
-    }
-    Cow::Owned(out)
 }

@@ -3,7 +3,8 @@
 use super::cells::{
     TableColumn, default_columns, is_row_without_table, parse_cells, parse_table_header,
 };
-use super::lines::{OutputLine, classify_line, parse_client_and_host};
+use super::lines::{OutputLine, classify_line};
+use super::log_line::parse_client_and_host;
 use super::run::FwitTRun;
 use crate::draft::RunDraft;
 
@@ -95,16 +96,16 @@ impl OutputParser {
                 self.enter_section_or_start_run(OutputSection::Subscribers);
             }
             OutputLine::ErrorsTitle => self.enter_section_or_start_run(OutputSection::Errors),
-            OutputLine::EventsReceived(id, client, events) => {
+            OutputLine::EventsReceived { id, client, events } => {
                 if self.stage < OutputSection::Subscribers {
                     self.enter_section_or_start_run(OutputSection::Subscribers);
                 }
                 self.run.subscribers.record_events(id, client, events);
             }
-            OutputLine::SubscriberExited(id, reason) => {
+            OutputLine::SubscriberExited { id, reason } => {
                 self.run.subscribers.record_exit(id, reason);
             }
-            OutputLine::Failed(at_us, client, text) => {
+            OutputLine::Failed { at_us, client, text } => {
                 if self.stage < OutputSection::Errors {
                     self.enter_section_or_start_run(OutputSection::Errors);
                 }

@@ -3,8 +3,8 @@
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::cells::RowTotals;
+use super::command_line::flag_value;
 use super::failures::FailureLog;
-use super::lines::flag_value;
 use super::redaction::redact_urls;
 use super::subscribers::Subscribers;
 use super::table::ClientTable;

@@ -2,13 +2,14 @@
 
 use fwit_run_file::import_source::LatencyDetail;
 
-use super::request::{RequestPoint, add_request_to_draft};
+use super::request::{ExpectedResponse, RequestPoint, add_request_to_draft};
 use crate::draft::{MAX_USERS, RunDraft};
 use crate::error::ImportError;
 use crate::time_span::TimeSpan;
+use crate::tools::MAX_RUNS_TO_PARSE;
+use crate::tools::k6_script_run::finish_script_run;
 use crate::tools::k6_source::{k6_source_info, warn_about_dropped_iterations};
 use crate::tools::k6_thresholds::K6Thresholds;
-use crate::tools::{MAX_RUNS_TO_PARSE, k6_script};
 use crate::truncation::truncate_name;
 use crate::units::millis_to_micros;
 
@@ -67,7 +68,7 @@ impl K6RunCollector {
         if point.has_outcome_tag() {
             return add_request_to_draft(&mut self.current, point);
         }
-        self.resolve_pending_request("");
+        self.resolve_pending_request(ExpectedResponse::Missing);
         if millis_to_micros(point.ms).is_none() || point.ended_us.is_none() {
             return false;
         }
@@ -87,9 +88,7 @@ impl K6RunCollector {
         self.last_us = self.last_us.max(at_us);
     }
 
-    /// Adds the pending request. `expected_response` is `true` or `false`, like k6's tag
-    /// `expected_response`, or empty if unknown.
-    fn resolve_pending_request(&mut self, expected_response: &str) {
+    fn resolve_pending_request(&mut self, expected: ExpectedResponse) {
         let Some(pending) = self.pending.take() else { return };
         let point = RequestPoint {
             method: &pending.method,
@@ -98,7 +97,7 @@ impl K6RunCollector {
             vu: &pending.vu,
             ended_us: pending.ended_us,
             ms: pending.ms,
-            expected: expected_response,
+            expected,
             ..RequestPoint::default()
         };
         add_request_to_draft(&mut self.current, &point);
@@ -108,7 +107,11 @@ impl K6RunCollector {
     pub(super) fn add_other_point(&mut self, metric: &str, ended_us: Option<i64>, value: f64) {
         match metric {
             "http_req_failed" => {
-                self.resolve_pending_request(if value > 0.0 { "false" } else { "true" })
+                self.resolve_pending_request(if value > 0.0 {
+                    ExpectedResponse::No
+                } else {
+                    ExpectedResponse::Yes
+                });
             }
             "vus" => {
                 if let Some(at_us) = ended_us {
@@ -147,12 +150,12 @@ impl K6RunCollector {
     }
 
     fn finish_current_run(&mut self) {
-        self.resolve_pending_request("");
+        self.resolve_pending_request(ExpectedResponse::Missing);
         warn_about_dropped_iterations(&mut self.current, self.dropped_iterations);
         self.dropped_iterations = 0.0;
         self.current.thresholds.extend(self.thresholds.take_results());
         self.include_final_pause();
-        k6_script::finish_script_run(&mut self.current, self.last_us.take());
+        finish_script_run(&mut self.current, self.last_us.take());
         let finished = std::mem::replace(&mut self.current, new_k6_draft(self.format));
         if !finished.is_empty() {
             self.finished.push(finished);

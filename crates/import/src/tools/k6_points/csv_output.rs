@@ -3,7 +3,7 @@
 use std::io::BufRead;
 
 use super::collector::K6RunCollector;
-use super::request::RequestPoint;
+use super::request::{ExpectedResponse, RequestPoint};
 use crate::csv_cells::is_same_column_name;
 use crate::csv_rows::CsvRowReader;
 use crate::draft::RunDraft;
@@ -81,7 +81,7 @@ fn add_request<R: BufRead>(
         url: &rows.cell_text(columns.url),
         status: &rows.cell_text(columns.status),
         error: &rows.cell_text(columns.error),
-        expected: &rows.cell_text(columns.expected_response),
+        expected: ExpectedResponse::from_tag(&rows.cell_text(columns.expected_response)),
         vu,
         ended_us,
         ms,
@@ -130,7 +130,7 @@ impl CsvColumnIndexes {
 /// is in seconds, milli-, micro- or nanoseconds since 1970, or RFC 3339.
 pub(super) fn parse_epoch_us_and_coarseness(text: &str) -> (Option<i64>, bool) {
     let Ok(number) = text.parse::<i64>() else {
-        let local = || timestamps::parse_timestamp_to_epoch_us(text, None).and_then(|(at, _)| at);
+        let local = || timestamps::parse_timestamp(text, None)?.epoch_us;
         return (parse_rfc3339_to_epoch_us(text).or_else(local), false);
     };
     match number {

@@ -6,11 +6,12 @@ use std::collections::HashSet;
 use serde::Deserialize;
 
 use super::collector::K6RunCollector;
-use super::request::RequestPoint;
+use super::request::{ExpectedResponse, RequestPoint};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::tools::k6_script;
+use crate::tools::k6_script_run::start_script_run;
 use crate::tools::skipped_rows::SkippedRows;
 use crate::units::parse_rfc3339_to_epoch_us;
 
@@ -185,7 +186,7 @@ fn add_point(runs: &mut K6RunCollector, line: JsonLine<'_>) -> bool {
     runs.thresholds.add_point(metric, value);
 
     match metric {
-        "fwit_run" => k6_script::start_script_run(&mut runs.current, &metadata.plan, ended_us),
+        "fwit_run" => start_script_run(&mut runs.current, &metadata.plan, ended_us),
         _ if k6_script::is_script_metric(metric) => {
             let point = k6_script::ScriptPoint { metric, value, ended_us, vu: &metadata.vu };
             return k6_script::add_script_point_if_valid(
@@ -204,7 +205,7 @@ fn add_point(runs: &mut K6RunCollector, line: JsonLine<'_>) -> bool {
                 url: &tags.url,
                 status: &tags.status,
                 error: &tags.error,
-                expected: &tags.expected_response,
+                expected: ExpectedResponse::from_tag(&tags.expected_response),
                 vu: if metadata.vu.is_empty() { &*tags.vu } else { &*metadata.vu },
                 ended_us,
                 ms: value,

@@ -5,7 +5,9 @@ use std::borrow::Cow;
 use fwit_quantities::sample::RequestOutcome;
 
 use crate::draft::{RequestSample, RunDraft};
-use crate::request_classification::{classify_failure, kind_from_method, outcome_from_status};
+use crate::request_classification::{
+    classify_failure, classify_success, kind_from_method, outcome_from_status,
+};
 use crate::truncation::truncate_name;
 use crate::units::millis_to_micros;
 use crate::url::url_path;
@@ -14,7 +16,28 @@ use crate::url::url_path;
 const NO_STATUS_WARNING: &str = "It does not say which requests failed: all count as successful. Keep k6's tags \
                         “status” and “expected_response”.";
 
-/// A point of the metric that has one point per request.
+/// The tag `expected_response`: whether the script takes the response for a success.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum ExpectedResponse {
+    #[default]
+    Missing,
+    Yes,
+    No,
+    Unreadable,
+}
+
+impl ExpectedResponse {
+    pub(super) fn from_tag(tag: &str) -> ExpectedResponse {
+        match tag {
+            "" => ExpectedResponse::Missing,
+            "true" => ExpectedResponse::Yes,
+            "false" => ExpectedResponse::No,
+            _ => ExpectedResponse::Unreadable,
+        }
+    }
+}
+
+/// A point of the metric that has one point per request. A text is empty if its tag is missing.
 #[derive(Debug, Default)]
 pub(super) struct RequestPoint<'a> {
     pub method: &'a str,
@@ -22,7 +45,7 @@ pub(super) struct RequestPoint<'a> {
     pub url: &'a str,
     pub status: &'a str,
     pub error: &'a str,
-    pub expected: &'a str,
+    pub expected: ExpectedResponse,
     pub vu: &'a str,
     pub ended_us: Option<i64>,
     pub ms: f64,
@@ -31,7 +54,24 @@ pub(super) struct RequestPoint<'a> {
 impl RequestPoint<'_> {
     /// Whether a tag says if the request failed.
     pub(super) fn has_outcome_tag(&self) -> bool {
-        [self.status, self.expected, self.error].iter().any(|tag| !tag.is_empty())
+        self.expected != ExpectedResponse::Missing
+            || !self.status.is_empty()
+            || !self.error.is_empty()
+    }
+
+    /// `status` is 0 without a response.
+    fn outcome(&self, status: u16) -> RequestOutcome {
+        match (self.expected, outcome_from_status(status)) {
+            _ if !self.has_outcome_tag() => RequestOutcome::Ok,
+            (ExpectedResponse::Yes, _) => classify_success(status),
+            // Only `http_req_failed` says so.
+            (ExpectedResponse::No, _) if status == 0 && self.error.is_empty() => {
+                RequestOutcome::Rejected
+            }
+            (ExpectedResponse::No, _) => classify_failure(status, self.error),
+            (_, RequestOutcome::Network) => classify_failure(status, self.error),
+            (_, other) => other,
+        }
     }
 }
 
@@ -42,15 +82,7 @@ pub(super) fn add_request_to_draft(draft: &mut RunDraft, point: &RequestPoint<'_
     };
     let status = point.status.parse().unwrap_or_default();
     let redirected = (300..400).contains(&status);
-    let outcome = match (point.expected, outcome_from_status(status)) {
-        _ if !point.has_outcome_tag() => RequestOutcome::Ok,
-        ("true", _) => crate::request_classification::classify_success(status),
-        // Only `http_req_failed` says so.
-        ("false", _) if status == 0 && point.error.is_empty() => RequestOutcome::Rejected,
-        ("false", _) => classify_failure(status, point.error),
-        (_, RequestOutcome::Network) => classify_failure(status, point.error),
-        (_, other) => other,
-    };
+    let outcome = point.outcome(status);
     let name = truncate_name(if point.name.is_empty() { point.url } else { point.name });
     let vu = (!point.vu.is_empty() && point.vu != "0")
         .then(|| format!("VU {}", truncate_name(point.vu)));

@@ -1,6 +1,8 @@
 //! Tests of the importers for Locust's CSV files.
 
 use super::*;
+use crate::input::ImportInput;
+use crate::tools::locust_row_stats::AGGREGATE_NAME;
 
 const HEADER: &str = "\"Timestamp\",\"User Count\",\"Type\",\"Name\",\"Requests/s\",\"Failures/s\",\
     \"50%\",\"99%\",\"100%\",\"Total Request Count\",\"Total Failure Count\",\

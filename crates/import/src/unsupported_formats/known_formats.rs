@@ -1,22 +1,23 @@
-//! Recognizes files that can't be imported, and tells the user which file to open or to generate
-//! instead.
-
-use crate::detection::all_importers;
-use crate::error::ImportError;
-use crate::truncation::truncate_to_line;
+//! The kinds of files that are recognized but can't be imported, each with advice for the user.
 
 const FWIT_EXPORT_ADVICE: &str =
     "This is a table that fwit exported. Open the run's own file, which “Save JSON” writes.";
 
 const K6_SCRIPT_ADVICE: &str = "This is a k6 script, and fwit runs no scripts. To load one URL: `fwit run URL`. To see k6's results: `k6 run --out json=k6.json SCRIPT`, then `fwit show k6.json`. To compare two builds with the script: `fwit ab --load 'k6 run SCRIPT'`.";
 
+const VEGETA_ADVICE: &str =
+    "This is what vegeta prints. Save it as JSON: vegeta report -type=json.";
+const JMETER_REPORT_ADVICE: &str =
+    "This is a report of JMeter, with sums only. Open the .jtl file that it was made of.";
+const ARTILLERY_ADVICE: &str = "This is what Artillery prints. Run it with --output FILE.";
+const WEB_PAGE_ADVICE: &str = "This is a web page. Open the file of results that it was made of.";
 const SIEGE_ADVICE: &str = "This is a result of siege, which fwit does not read. Files of oha and hey are \
                         read.";
 const H2LOAD_ADVICE: &str = "This is what h2load prints, which fwit does not read. Files of oha are read; it \
                          has --http2.";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum FileRole {
+pub(super) enum FileRole {
     /// A tool's result, in a format that fwit does not read.
     Result,
     /// A report or a web page that was made from results.
@@ -26,11 +27,11 @@ enum FileRole {
 }
 
 /// A kind of file that can't be imported.
-struct KnownFormat {
+pub(super) struct KnownFormat {
     /// Strings that must all occur at the start of such a file, in any case.
     signature: &'static [&'static str],
-    role: FileRole,
-    advice: &'static str,
+    pub role: FileRole,
+    pub advice: &'static str,
 }
 
 const fn result(signature: &'static [&'static str], advice: &'static str) -> KnownFormat {
@@ -53,19 +54,10 @@ const KNOWN_FORMATS: &[KnownFormat] = &[
         "This is the summary that `fwit run --json` prints. Open the saved run that its field `file` \
          names. -o FILE chooses that name.",
     ),
-    result(
-        &["Requests      [total"],
-        "This is what vegeta prints. Save it as JSON: vegeta report -type=json.",
-    ),
+    result(&["Requests      [total"], VEGETA_ADVICE),
     result(&["Running ", " test @ ", "│"], "This is what autocannon prints. Run it with -j."),
-    report(
-        &["# Samples", "Error %", "Throughput"],
-        "This is a report of JMeter, with sums only. Open the .jtl file that it was made of.",
-    ),
-    report(
-        &["\"sampleCount\"", "\"transaction\"", "\"errorPct\""],
-        "This is a report of JMeter, with sums only. Open the .jtl file that it was made of.",
-    ),
+    report(&["# Samples", "Error %", "Throughput"], JMETER_REPORT_ADVICE),
+    report(&["\"sampleCount\"", "\"transaction\"", "\"errorPct\""], JMETER_REPORT_ADVICE),
     result(
         &["Percentage served,Time in ms"],
         "This is what ab -e writes, which fwit does not read. Open what ab prints instead.",
@@ -128,18 +120,12 @@ const KNOWN_FORMATS: &[KnownFormat] = &[
         &["Type     Name", "# reqs", "# fails"],
         "This is what Locust prints. Run it with --csv NAME or --json-file NAME.",
     ),
-    result(
-        &["All VUs finished", "http.response_time"],
-        "This is what Artillery prints. Run it with --output FILE.",
-    ),
+    result(&["All VUs finished", "http.response_time"], ARTILLERY_ADVICE),
     result(
         &["---- Global Information ----", "> request count"],
         "This is what Gatling prints. Open js/stats.json of its HTML report.",
     ),
-    result(
-        &["http.response_time", "vusers.created"],
-        "This is what Artillery prints. Run it with --output FILE.",
-    ),
+    result(&["http.response_time", "vusers.created"], ARTILLERY_ADVICE),
     result(
         &["\"aggregate\"", "\"scenariosCreated\""],
         "This is a report of Artillery 1. fwit reads those of Artillery 2.",
@@ -160,17 +146,11 @@ const KNOWN_FORMATS: &[KnownFormat] = &[
         &["Nighthawk", "benchmark_http_client"],
         "This is what Nighthawk prints. Run it with --output-format fortio.",
     ),
-    result(
-        &["Bucket", "#", "%", "Histogram"],
-        "This is what vegeta prints. Save it as JSON: vegeta report -type=json.",
-    ),
+    result(&["Bucket", "#", "%", "Histogram"], VEGETA_ADVICE),
     companion(&["# TYPE fwit_"], FWIT_EXPORT_ADVICE),
     companion(&["run_id,started_at,scope,operation"], FWIT_EXPORT_ADVICE),
     companion(&["second,time_utc,phase,scope,operation"], FWIT_EXPORT_ADVICE),
-    report(
-        &["Label,# Proben"],
-        "This is a report of JMeter, with sums only. Open the .jtl file that it was made of.",
-    ),
+    report(&["Label,# Proben"], JMETER_REPORT_ADVICE),
     result(
         &["Phase,Metric,Start,End,Requests,Responses"],
         "Open the file all.json of Hyperfoil's report.",
@@ -200,17 +180,11 @@ const KNOWN_FORMATS: &[KnownFormat] = &[
         &["<!doctype html", "Gatling"],
         "This is a report of Gatling. Open the simulation.log that it was made of.",
     ),
-    report(
-        &["<!doctype html"],
-        "This is a web page. Open the file of results that it was made of.",
-    ),
-    report(&["<html"], "This is a web page. Open the file of results that it was made of."),
+    report(&["<!doctype html"], WEB_PAGE_ADVICE),
+    report(&["<html"], WEB_PAGE_ADVICE),
 ];
 
-/// How much of an unknown file the error quotes.
-const MAX_QUOTED_CHARS: usize = 60;
-
-fn find_known_format(text: &str) -> Option<&'static KnownFormat> {
+pub(super) fn find_known_format(text: &str) -> Option<&'static KnownFormat> {
     let lower = text.to_lowercase();
     // A page quotes its tool's output, so it must not be mistaken for that.
     let is_page =
@@ -219,51 +193,4 @@ fn find_known_format(text: &str) -> Option<&'static KnownFormat> {
         .iter()
         .filter(|format| !is_page || format.role == FileRole::Report)
         .find(|format| format.signature.iter().all(|part| lower.contains(&part.to_lowercase())))
-}
-
-/// The error for a file that no importer reads.
-pub fn unsupported_format_error(head: &[u8]) -> ImportError {
-    let text = String::from_utf8_lossy(head);
-    if let Some(format) = find_known_format(&text) {
-        return match format.role {
-            FileRole::Result => ImportError::Unsupported(format.advice.into()),
-            FileRole::Report | FileRole::Companion => ImportError::Unrelated(format.advice.into()),
-        };
-    }
-    // A time in ns since 1970, as a spreadsheet saves it.
-    if text.split([',', ';', '\t']).next().is_some_and(|cell| cell.trim().ends_with("E+18")) {
-        return ImportError::Unsupported(
-            "A spreadsheet has rounded its times. Open the file that the tool wrote.".into(),
-        );
-    }
-    let mut tools: Vec<&str> = all_importers().map(|i| i.tool).collect();
-    tools.sort_unstable_by_key(|tool| tool.to_lowercase());
-    tools.dedup();
-    let start: String = text.chars().take(MAX_QUOTED_CHARS).collect();
-    ImportError::UnknownFormat {
-        reason: format!("it begins with “{}”", truncate_to_line(&start)),
-        advice: format!(
-            " Supported files are runs, experiments and plans of fwit, and files of {}.",
-            tools.join(", ")
-        ),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn terminal_output_error_suggests_export_option() {
-        for (text, advice) in [
-            ("Requests      [total, rate, throughput]         200, 20.10, 18.02", "-type=json"),
-            ("\nSummary:\n  Total:\t2.0312 secs\n  Slowest:\t0.0412 secs", "Copy all of it"),
-            ("Label,# Samples,Average,Median,90% Line,Error %,Throughput", ".jtl"),
-            ("second,time_utc,phase,scope,operation,answers", "Save JSON"),
-        ] {
-            let message = unsupported_format_error(text.as_bytes()).to_string();
-            assert!(message.contains(advice), "{text}: {message}");
-        }
-        assert!(unsupported_format_error(b"hello").to_string().contains("“hello”"));
-    }
 }

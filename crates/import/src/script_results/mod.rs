@@ -5,6 +5,8 @@
 //!
 //! Covered by the importers' tests.
 
+mod node_names;
+
 use std::collections::BTreeMap;
 
 use fwit_analysis::run::{summary, threshold};
@@ -13,6 +15,7 @@ use fwit_plan::plan::{Plan, validate_plan};
 use fwit_plan::protocol::OperationKind;
 use fwit_run_file::format::RunFile;
 
+use self::node_names::{positional_name, restore_node_names};
 use crate::url::url_host;
 
 /// Maximum number of nodes that are counted here. It is higher than a draft's limit.
@@ -21,9 +24,15 @@ const MAX_TRACKED_NODES: usize = 100;
 /// The plan and hop counts from the results of a script exported by fwit.
 #[derive(Clone, Debug, Default)]
 pub struct ScriptPlanAndHopCounts {
-    plan: Option<(PlanFile, Box<Plan>)>,
+    plan: Option<ValidPlan>,
     /// By the node's name in the draft.
     nodes: BTreeMap<String, NodeCounts>,
+}
+
+#[derive(Clone, Debug)]
+struct ValidPlan {
+    file: PlanFile,
+    plan: Plan,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -38,13 +47,13 @@ impl ScriptPlanAndHopCounts {
     pub fn new(plan: Option<PlanFile>) -> ScriptPlanAndHopCounts {
         let plan = plan.and_then(|file| {
             let plan = validate_plan(&file).ok()?;
-            Some((file, Box::new(plan)))
+            Some(ValidPlan { file, plan })
         });
         ScriptPlanAndHopCounts { plan, ..ScriptPlanAndHopCounts::default() }
     }
 
     pub fn plan(&self) -> Option<&Plan> {
-        Some(&self.plan.as_ref()?.1)
+        Some(&self.plan.as_ref()?.plan)
     }
 
     /// Whether an operation reads or writes, if the plan's protocol has it.
@@ -58,7 +67,7 @@ impl ScriptPlanAndHopCounts {
     pub fn draft_node_name(&self, node: &str) -> String {
         let nodes = self.plan().map(|plan| plan.cluster.nodes.as_slice()).unwrap_or_default();
         let index = nodes.iter().position(|n| n.name == node);
-        index.map_or_else(|| url_host(node).to_string(), |index| format!("node {index}"))
+        index.map_or_else(|| url_host(node).to_string(), positional_name)
     }
 
     /// Counts a hop that reached a node in the measured window.
@@ -81,7 +90,7 @@ impl ScriptPlanAndHopCounts {
             node.hops = counts.hops;
             node.status_requests = counts.status_requests;
         }
-        let Some((file, plan)) = self.plan else { return };
+        let Some(ValidPlan { file, plan }) = self.plan else { return };
         run.plan = file;
         restore_node_names(run, &plan);
         // A k6 summary already has threshold results.
@@ -91,30 +100,6 @@ impl ScriptPlanAndHopCounts {
             run.thresholds = plan.thresholds.iter().map(evaluate).collect();
         }
     }
-}
-
-/// Gives nodes the names and addresses that they have in the plan.
-fn restore_node_names(run: &mut RunFile, plan: &Plan) {
-    let nodes = plan.cluster.nodes.iter().enumerate();
-    let names: BTreeMap<String, (String, String)> = nodes
-        .map(|(index, n)| (format!("node {index}"), (n.name.clone(), n.url.to_string())))
-        .collect();
-    let name = |node: &mut String| {
-        if let Some((name, _)) = names.get(node) {
-            node.clone_from(name);
-        }
-    };
-    for node in &mut run.nodes {
-        if let Some((name, url)) = names.get(&node.name) {
-            node.name = name.clone();
-            node.url = url.clone();
-        }
-    }
-    run.counts.iter_mut().for_each(|c| name(&mut c.node));
-    run.latency.iter_mut().for_each(|l| name(&mut l.node));
-    run.errors.iter_mut().for_each(|e| name(&mut e.node));
-    run.slowest.iter_mut().for_each(|s| name(&mut s.node));
-    run.clients.iter_mut().for_each(|e| name(&mut e.home));
 }
 
 fn entry_within_node_limit<'a, T: Default>(

@@ -6,11 +6,17 @@
 //!
 //! Also tested with HdrHistogram's own fixtures.
 
+mod buckets;
+mod counts;
+
 use std::io::Read;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use flate2::read::ZlibDecoder;
+
+use self::buckets::BucketCollector;
+use self::counts::{read_fixed_size_counts, read_varint_counts};
 
 /// All cookies have these three high bytes.
 const COOKIE_BASE: u32 = 0x1c84_9300;
@@ -23,9 +29,6 @@ const INDEX_OFFSET_AT: usize = 8;
 const CONVERSION_RATIO_AT: usize = 32;
 /// A full-range histogram with four significant digits and eight-byte counts takes 8 MB.
 const MAX_DECOMPRESSED_BYTES: u64 = 16 * 1024 * 1024;
-/// A full-range histogram with three significant digits has about 50,000 buckets.
-const MAX_BUCKETS: usize = 1_000_000;
-const MAX_COUNT: u64 = 1 << 53;
 
 /// One bucket: the values that the histogram can't distinguish, and their count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -123,7 +126,7 @@ pub(super) fn decode_histogram(text: &str) -> Result<Vec<HdrBucket>, String> {
         let bytes_per_count = (inner_cookie >> 4 & 0x0e) as usize;
         read_fixed_size_counts(counts, bytes_per_count, &mut collector)?;
     }
-    Ok(collector.buckets)
+    Ok(collector.into_buckets())
 }
 
 fn inflate(compressed: &[u8]) -> Result<Vec<u8>, String> {
@@ -133,7 +136,7 @@ fn inflate(compressed: &[u8]) -> Result<Vec<u8>, String> {
         .read_to_end(&mut plain)
         .map_err(|e| format!("it can't be inflated ({e})"))?;
     if plain.len() as u64 > MAX_DECOMPRESSED_BYTES {
-        return Err("it decompresses to more than 16 MB".into());
+        return Err(format!("it decompresses to more than {} MB", MAX_DECOMPRESSED_BYTES >> 20));
     }
     Ok(plain)
 }
@@ -152,97 +155,6 @@ fn be_u32_at(bytes: &[u8], at: usize) -> Option<u32> {
 
 fn be_u64_at(bytes: &[u8], at: usize) -> Option<u64> {
     bytes.get(at..at + 8)?.try_into().ok().map(u64::from_be_bytes)
-}
-
-/// Reads the counts of V0 and V1: signed, with a fixed size.
-fn read_fixed_size_counts(
-    bytes: &[u8],
-    bytes_per_count: usize,
-    collector: &mut BucketCollector,
-) -> Result<(), String> {
-    if !matches!(bytes_per_count, 2 | 4 | 8) {
-        return Err(format!("its counts have {bytes_per_count} bytes"));
-    }
-    for word in bytes.chunks_exact(bytes_per_count) {
-        if word.first().is_some_and(|b| *b >= 0x80) {
-            return Err("it has a negative count".into());
-        }
-        collector.push_count(word.iter().fold(0, |n, b| n << 8 | u64::from(*b)))?;
-    }
-    Ok(())
-}
-
-/// Reads the counts of V2: LEB128 with ZigZag, at most nine bytes, of which the last has eight
-/// bits. A negative number is a number of empty buckets.
-fn read_varint_counts(bytes: &[u8], collector: &mut BucketCollector) -> Result<(), String> {
-    let mut bytes = bytes.iter();
-    while let Some(first) = bytes.next() {
-        let mut n = u64::from(first & 0x7f);
-        let mut more = first & 0x80 != 0;
-        let mut shift = 7;
-        while more {
-            let byte = *bytes.next().ok_or("its last count is cut off")?;
-            let last = shift == 56;
-            n |= u64::from(if last { byte } else { byte & 0x7f }) << shift;
-            more = !last && byte & 0x80 != 0;
-            shift += 7;
-        }
-        let n = (n >> 1) as i64 ^ -((n & 1) as i64);
-        match u64::try_from(n) {
-            Ok(count) => collector.push_count(count)?,
-            Err(_) => collector.skip_empty_buckets(n.unsigned_abs()),
-        }
-    }
-    Ok(())
-}
-
-/// Converts a sequence of counts to buckets with their value ranges.
-struct BucketCollector {
-    /// The position of the next count.
-    index: u64,
-    /// The number of buckets after which their width doubles.
-    half: u64,
-    /// The narrowest buckets are 2 to the power of this wide.
-    unit: u32,
-    /// Of all counts so far.
-    sum: u64,
-    buckets: Vec<HdrBucket>,
-}
-
-impl BucketCollector {
-    fn new(digits: u32, lowest: u64) -> BucketCollector {
-        let half = (2 * 10_u64.pow(digits)).next_power_of_two() / 2;
-        BucketCollector { index: 0, half, unit: lowest.ilog2(), sum: 0, buckets: Vec::new() }
-    }
-
-    fn skip_empty_buckets(&mut self, n: u64) {
-        self.index = self.index.saturating_add(n);
-    }
-
-    fn push_count(&mut self, count: u64) -> Result<(), String> {
-        let group = self.index / self.half;
-        let within = self.index % self.half;
-        self.index = self.index.saturating_add(1);
-        if count == 0 {
-            return Ok(());
-        }
-        // The first two groups have buckets of the same width.
-        let first = if group == 0 { within } else { within + self.half };
-        let shift = group.saturating_sub(1).saturating_add(u64::from(self.unit));
-        if shift + 1 > u64::from(first.leading_zeros()) {
-            return Err("it has a value that is too large".into());
-        }
-        self.sum = self.sum.saturating_add(count);
-        if self.sum > MAX_COUNT {
-            return Err("its count is implausibly large".into());
-        }
-        if self.buckets.len() >= MAX_BUCKETS {
-            return Err(format!("it has more than {MAX_BUCKETS} values"));
-        }
-        let low = first << shift;
-        self.buckets.push(HdrBucket { low, high: low + ((1 << shift) - 1), count });
-        Ok(())
-    }
 }
 
 #[cfg(test)]

@@ -3,18 +3,18 @@
 //! Invariant: the archive is built file by file and returned in chunks, so only one file and its
 //! compressed form are in memory. Entry names are unique, and safe on every operating system.
 
+mod entry_names;
+
 use std::cell::RefCell;
-use std::collections::BTreeSet;
 use std::io::Write;
 use std::rc::Rc;
 
 use zip::write::{SimpleFileOptions, StreamWriter, ZipWriter};
 
+use self::entry_names::EntryNames;
 use crate::error::MAX_RESULT_FILES;
 use crate::truncation::truncate_to_line;
 
-/// Maximum length of an entry's name without its extension.
-const MAX_NAME_CHARS: usize = 150;
 /// A fast level: the histograms in a run are compressed already.
 const COMPRESSION_LEVEL: i64 = 3;
 
@@ -33,12 +33,12 @@ pub enum ZipExportError {
 pub struct ZipPacker {
     zip: ZipWriter<StreamWriter<SharedOutputBuffer>>,
     out: SharedOutputBuffer,
-    names: BTreeSet<String>,
+    names: EntryNames,
 }
 
 impl std::fmt::Debug for ZipPacker {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("ZipPacker").field("files", &self.names.len()).finish_non_exhaustive()
+        f.debug_struct("ZipPacker").field("files", &self.names.count()).finish_non_exhaustive()
     }
 }
 
@@ -51,7 +51,7 @@ impl Default for ZipPacker {
 impl ZipPacker {
     pub fn new() -> ZipPacker {
         let out = SharedOutputBuffer::default();
-        ZipPacker { zip: ZipWriter::new_stream(out.clone()), out, names: BTreeSet::new() }
+        ZipPacker { zip: ZipWriter::new_stream(out.clone()), out, names: EntryNames::default() }
     }
 
     /// Adds a file. Returns the archive's next bytes.
@@ -63,10 +63,10 @@ impl ZipPacker {
         name: &str,
         text: &[u8],
     ) -> Result<Vec<u8>, ZipExportError> {
-        if self.names.len() >= MAX_RESULT_FILES {
+        if self.names.count() >= MAX_RESULT_FILES {
             return Err(ZipExportError::TooManyFiles);
         }
-        let name = self.reserve_unique_name(name);
+        let name = self.names.reserve_unique_name(name);
         let options = SimpleFileOptions::default().compression_level(Some(COMPRESSION_LEVEL));
         self.zip.start_file(name, options).map_err(|e| to_export_error(&e))?;
         self.zip.write_all(text).map_err(|e| to_export_error(&e))?;
@@ -77,24 +77,6 @@ impl ZipPacker {
     pub fn finish(self) -> Result<Vec<u8>, ZipExportError> {
         self.zip.finish().map_err(|e| to_export_error(&e))?;
         Ok(self.out.take_bytes())
-    }
-
-    /// Returns a safe name that no other entry has, ignoring case.
-    fn reserve_unique_name(&mut self, name: &str) -> String {
-        let safe = |c: char| if c.is_alphanumeric() || "-_.".contains(c) { c } else { '-' };
-        // Files whose names begin with a dot are hidden.
-        let name: String = name.trim_start_matches('.').chars().map(safe).collect();
-        let (stem, extension) = name.split_once('.').unwrap_or((&name, "json"));
-        let stem: String = stem.chars().take(MAX_NAME_CHARS).collect();
-        let stem = if stem.is_empty() { "run" } else { &stem };
-        let mut candidate = format!("{stem}.{extension}");
-        for n in 2.. {
-            if self.names.insert(candidate.to_lowercase()) {
-                break;
-            }
-            candidate = format!("{stem}-{n}.{extension}");
-        }
-        candidate
     }
 }
 
@@ -166,19 +148,6 @@ mod tests {
         assert_eq!(found[0], ("run.fwit.json".into(), plain));
         assert_eq!(found[1], ("run-2.fwit.json".into(), labelled));
         assert_eq!(found.len(), 2);
-    }
-
-    #[test]
-    fn entry_names_are_safe_and_unique() {
-        let mut packer = ZipPacker::new();
-        let mut name = |name: &str| packer.reserve_unique_name(name);
-        assert_eq!(name("a/b\\c:d é.json"), "a-b-c-d-é.json");
-        assert_eq!(name("a/../b"), "a-..-b");
-        assert_eq!(name("...x.fwit.json"), "x.fwit.json");
-        assert_eq!(name("X.fwit.json"), "X-2.fwit.json");
-        assert_eq!(name("x.FWIT.json"), "x-3.FWIT.json");
-        assert_eq!(name("..."), "run.json");
-        assert!(name(&"é".repeat(900)).chars().count() <= MAX_NAME_CHARS + 5);
     }
 
     #[test]

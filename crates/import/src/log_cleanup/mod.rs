@@ -1,0 +1,199 @@
+//! Strips line prefixes and ANSI escape codes from text that was captured from a container log, a
+//! CI job or a terminal.
+//!
+//! Invariant: text without such prefixes and codes passes through unchanged.
+
+mod ansi;
+mod prefix_detection;
+mod prefixes;
+
+use std::io::Read;
+
+use self::ansi::{AnsiScanState, ESCAPE};
+use self::prefix_detection::has_line_prefixes;
+use self::prefixes::{MAX_PREFIX_BYTES, strip_log_prefixes};
+use crate::chunk_reader::{ChunkReader, ChunkSource};
+
+const CHUNK_BYTES: usize = 64 * 1024;
+/// This much of a text is searched for escape codes.
+const DETECTION_BYTES: usize = 4096;
+/// Only binary files have bytes below this one.
+const BACKSPACE: u8 = 0x08;
+
+/// Describes a text that has escape codes, line prefixes, or both.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct LogDecoration {
+    has_prefixes: bool,
+}
+
+impl LogDecoration {
+    /// Inspects the start of a text. Returns `None` if it has neither prefixes nor escape codes.
+    pub(crate) fn detect(head: &[u8]) -> Option<LogDecoration> {
+        let start = head.get(..head.len().min(DETECTION_BYTES)).unwrap_or_default();
+        if start.iter().any(|b| *b < BACKSPACE) {
+            return None;
+        }
+        if !start.windows(2).any(|two| two == [ESCAPE, b'[']) {
+            return has_line_prefixes(head).then_some(LogDecoration { has_prefixes: true });
+        }
+        let mut plain = Vec::new();
+        let codes = LogDecoration { has_prefixes: false };
+        // Reading from memory does not fail.
+        let _ = ChunkReader::new(codes.stripping_reader(head)).read_to_end(&mut plain);
+        Some(LogDecoration { has_prefixes: has_line_prefixes(&plain) })
+    }
+
+    /// Wraps a reader so that prefixes and escape codes are removed.
+    pub(crate) fn stripping_reader<R: Read>(self, inner: R) -> LogStripper<R> {
+        let start = self.has_prefixes.then(Vec::new);
+        LogStripper {
+            inner,
+            log: self,
+            state: AnsiScanState::Text,
+            line_start: start,
+            buffer: vec![0; CHUNK_BYTES],
+        }
+    }
+}
+
+/// Removes prefixes and escape codes from a stream.
+pub(crate) struct LogStripper<R> {
+    inner: R,
+    log: LogDecoration,
+    state: AnsiScanState,
+    /// The beginning of a line, in which the prefix may not have ended yet. `None` after it.
+    line_start: Option<Vec<u8>>,
+    buffer: Vec<u8>,
+}
+
+impl<R: Read> LogStripper<R> {
+    fn feed_byte(&mut self, byte: u8, out: &mut Vec<u8>) {
+        if !self.state.advance(byte) {
+            return;
+        }
+        let Some(start) = &mut self.line_start else {
+            out.push(byte);
+            if byte == b'\n' && self.log.has_prefixes {
+                self.line_start = Some(Vec::new());
+            }
+            return;
+        };
+        start.push(byte);
+        if byte == b'\n' {
+            out.extend_from_slice(strip_log_prefixes(start));
+            start.clear();
+        } else if start.len() >= MAX_PREFIX_BYTES {
+            out.extend_from_slice(strip_log_prefixes(start));
+            self.line_start = None;
+        }
+    }
+}
+
+impl<R: Read> ChunkSource for LogStripper<R> {
+    fn next_chunk(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
+        let read = self.inner.read(&mut self.buffer)?;
+        let buffer = std::mem::take(&mut self.buffer);
+        buffer.iter().take(read).for_each(|byte| self.feed_byte(*byte, out));
+        self.buffer = buffer;
+        if read == 0 {
+            let start = self.line_start.take().unwrap_or_default();
+            out.extend_from_slice(strip_log_prefixes(&start));
+        }
+        Ok(read > 0 || !out.is_empty())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn strip_log_decoration(text: &str) -> String {
+        let mut all = String::new();
+        let log = LogDecoration { has_prefixes: true };
+        ChunkReader::new(log.stripping_reader(text.as_bytes())).read_to_string(&mut all).unwrap();
+        all
+    }
+
+    #[test]
+    fn strips_prefixes_of_known_log_formats() {
+        let text = "{\n  \"a\": [1, 2]\n}\n";
+        for prefix in [
+            "2026-11-27T21:27:08.3712345Z ",
+            "2026-11-27T21:27:08.371234Z 01O ",
+            "[2026-11-27T21:27:08.371Z] ",
+            "21:27:08  ",
+            "k6-1  | ",
+            "run-benchmark: ",
+            "    run-benchmark:\t",
+            "\u{1b}[36mk6-1  | \u{1b}[0m",
+            "[pod/k6-abc/k6] ",
+            "[pod/k6-abc/k6] 2026-11-27T21:27:08.37Z ",
+            "Nov 27 21:27:08 host k6[123]: ",
+            "test\tRun k6\t2026-11-27T21:27:08.3712345Z ",
+            "> ",
+        ] {
+            let logged: String = text.lines().map(|line| format!("{prefix}{line}\n")).collect();
+            assert!(LogDecoration::detect(logged.as_bytes()).is_some(), "{prefix:?}");
+            let lines: Vec<_> =
+                strip_log_decoration(&logged).lines().map(|line| line.trim().to_string()).collect();
+            assert_eq!(lines, ["{", "\"a\": [1, 2]", "}"], "{prefix:?}");
+        }
+    }
+
+    #[test]
+    fn strips_ansi_escape_codes() {
+        for text in
+            ["a\u{1b}[1;32mb\u{1b}[0mc", "\u{1b}]0;me@host: ~\u{7}abc", "\u{1b}]0;x\u{1b}\\abc"]
+        {
+            assert_eq!(strip_log_decoration(text), "abc", "{text:?}");
+        }
+    }
+
+    #[test]
+    fn keeps_columns_of_colored_tables() {
+        let table = "\u{1b}[36mfirst\u{1b}[0m line\na | 1 | 2\nb | 3 | 4\n";
+        assert_eq!(
+            LogDecoration::detect(table.as_bytes()),
+            Some(LogDecoration { has_prefixes: false })
+        );
+    }
+
+    #[test]
+    fn a_single_line_may_have_a_prefix() {
+        assert!(LogDecoration::detect(b"2026-11-27T21:27:08.37Z {\"a\": 1}\n").is_some());
+        assert_eq!(LogDecoration::detect(b"2026-11-27T21:27:08.37Z started\n"), None);
+        assert_eq!(LogDecoration::detect(b"{\"a\": 1}"), None);
+    }
+
+    #[test]
+    fn detects_no_prefixes_in_plain_result_files() {
+        for text in [
+            "2026-11-27 21:27:08,20,a\n2026-11-27 21:27:09,20,b\n",
+            "21:27:08,20,a\n21:27:09,20,b\n",
+            "{\"a\": 1}\n{\"a\": 2}\n",
+            "[\n  {\"a\": 1},\n  {\"a\": 2}\n]\n",
+            "[1, 2]\n[3, 4]\n",
+            "a|b|c\n1|2|3\n",
+            "a | b | c\n1 | 2 | 3\n",
+            "Monday\n\na | b | c\nd | 2 | 3\ne | 2 | 3\nf | 2 | 3\n",
+            "Requests/sec: 5\nTransfer/sec: 6\n",
+        ] {
+            assert!(LogDecoration::detect(text.as_bytes()).is_none(), "{text}");
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn leaves_unprefixed_lines_of_any_length_unchanged(lines in proptest::collection::vec("[a-z,. é]{0,700}", 0..5)) {
+            let text = lines.join("\n");
+            prop_assert_eq!(strip_log_decoration(&text), text);
+        }
+
+        #[test]
+        fn output_is_never_longer_than_input(text in "\\PC{0,200}") {
+            prop_assert!(strip_log_decoration(&text).len() <= text.len());
+        }
+    }
+}
