@@ -112,6 +112,12 @@ pub struct Plan {
 }
 
 impl Plan {
+    /// Whether `send_to_leader` must be on for its stickiness to work on any cluster. Nodes that
+    /// forward requests never make a client move, so it must start at the leader.
+    pub fn needs_sending_to_leader(&self) -> bool {
+        !self.disable_leader_stickiness && self.cluster.protocol.supports_leader_discovery()
+    }
+
     /// Whether requests follow the load and its verification.
     pub fn has_cleanup_or_teardown(&self) -> bool {
         let protocol = &self.cluster.protocol;

@@ -1,9 +1,11 @@
 //! The unparsed contents of the plan form. All fields are validated together, so that every invalid
 //! one can be marked at once.
 
+mod from_plan;
 mod protocol_change;
 mod stored;
 mod to_file;
+mod to_plan;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,10 +15,7 @@ use serde_json::Value;
 
 use self::stored::StoredDraft;
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, PlanField, scalar_fields};
-use super::file::{NodeEntry, PlanFile};
-use super::{
-    DataFileEntry, Plan, SimCluster, ValidationProblem, serialization, stages, validate_plan,
-};
+use super::{DataFileEntry, SimCluster};
 use crate::json::to_pretty_string;
 use crate::protocol::{CUSTOM_PROTOCOL, Protocol, SIMULATED_PROTOCOL, built_in_protocol};
 
@@ -73,44 +72,7 @@ pub struct NodeDraft {
     pub admin: Option<String>,
 }
 
-impl NodeDraft {
-    fn from_entry(entry: NodeEntry) -> NodeDraft {
-        let NodeEntry { name, url, extra_addresses, raft, admin } = entry;
-        NodeDraft { name, url, extra_addresses: extra_addresses.join("\n"), raft, admin }
-    }
-}
-
 impl PlanDraft {
-    /// The form for a plan.
-    pub fn from_plan(plan: &Plan) -> PlanDraft {
-        let file = serialization::to_plan_file(plan);
-        let texts = scalar_field_texts(&file);
-        // A simulated cluster determines its nodes. They are only listed if the plan uses some of
-        // them.
-        let nodes_are_implied =
-            plan.cluster.sim.as_ref().is_some_and(|sim| sim.to_plan_nodes() == plan.cluster.nodes);
-        let nodes = if nodes_are_implied { Vec::new() } else { file.cluster.nodes };
-        let mut draft = PlanDraft {
-            name: file.name,
-            protocol: file.cluster.protocol,
-            nodes: nodes.into_iter().map(NodeDraft::from_entry).collect(),
-            trusted_origins: file.cluster.trusted_origins.join("\n"),
-            sim: file.cluster.sim.as_ref().map(sim_cluster_to_json).unwrap_or_default(),
-            custom: file.cluster.custom.as_ref().map(to_pretty_string).unwrap_or_default(),
-            mix: plan.mix.iter().map(|(op, weight)| (op.clone(), weight.to_string())).collect(),
-            stages: stages::format_stages(&plan.load.stages),
-            thresholds: file.thresholds.join("\n"),
-            data: file.data,
-            native: None,
-            chaos: file.chaos.as_deref().unwrap_or_default().join("\n"),
-            texts,
-        };
-        if plan.send_to_leader && plan.needs_sending_to_leader() {
-            draft.send_sticky_clients_to_leader();
-        }
-        draft
-    }
-
     /// From now on, sticky clients use the leader even if no node redirects them. Without this, the
     /// draft keeps the meaning of the plan that it came from.
     pub fn send_sticky_clients_to_leader(&mut self) {
@@ -119,34 +81,6 @@ impl PlanDraft {
 
     pub fn sends_sticky_clients_to_leader(&self) -> bool {
         self.texts.get(SEND_TO_LEADER_FIELD).is_some_and(|text| text == FOLLOWS_STICKINESS)
-    }
-
-    /// Parses and validates the form's contents.
-    pub fn to_plan(&self) -> Result<Plan, Vec<ValidationProblem>> {
-        let mut problems = Vec::new();
-        let file = self.to_plan_file(&mut problems);
-        let unparsed_fields: Vec<String> =
-            problems.iter().map(|p: &ValidationProblem| p.field.clone()).collect();
-        match validate_plan(&file) {
-            Ok(mut plan) => {
-                if self.sends_sticky_clients_to_leader() {
-                    plan.send_to_leader = plan.needs_sending_to_leader();
-                }
-                let commands = self.native.as_ref().filter(|_| !self.is_simulated());
-                problems
-                    .extend(plan.unsupported_fault_problems(|name| commands?.get(name).copied()));
-                if self.native.is_none() {
-                    problems.extend(plan.browser_problems());
-                }
-                if problems.is_empty() { Ok(plan) } else { Err(problems) }
-            }
-            Err(more) => {
-                // A field that could not be parsed has a replacement value in the file. Problems of
-                // that value are not reported.
-                problems.extend(more.into_iter().filter(|p| !unparsed_fields.contains(&p.field)));
-                Err(problems)
-            }
-        }
     }
 
     /// The text of a field, as shown in the form.
@@ -211,18 +145,6 @@ impl PlanDraft {
 /// The fields whose texts are in [`PlanDraft::texts`].
 fn scalar_fields_except_name() -> impl Iterator<Item = &'static PlanField> {
     scalar_fields().filter(|field| field.path != "name")
-}
-
-/// The contents of [`PlanDraft::texts`] for a plan file.
-fn scalar_field_texts(file: &PlanFile) -> BTreeMap<String, String> {
-    let json = serde_json::to_value(file).unwrap_or_default();
-    let mut texts = BTreeMap::new();
-    for field in scalar_fields_except_name() {
-        let value = json.pointer(&format!("/{}", field.path.replace('.', "/")));
-        let text = value.map_or_else(|| field.default.into(), value_to_form_text);
-        texts.insert(field.path.to_string(), text);
-    }
-    texts
 }
 
 /// A value of a plan file as text.

@@ -1,15 +1,15 @@
-//! Changes fields of a plan by their paths or short names, for flags, `--set`, `--vary` and the
-//! form's sweeps.
+//! A setting names a field of a plan and its new value, for flags, `--set`, `--vary` and the form's
+//! sweeps.
 
+mod apply;
+mod change;
 mod json_path;
 
-use serde_json::{Map, Value};
+use serde_json::Value;
 
+pub use self::change::{apply_settings, change_plan};
 pub use self::json_path::set_value_at_path;
-use super::name::GeneratedNameParts;
-use super::serialization::{parse_plan, to_plan_file};
-use super::spellings::{implied_load_fields, saved_path, written_path};
-use super::{OPEN_MODEL, Plan, PlanFieldKind, ValidationProblem, find_plan_field};
+use super::spellings::saved_path;
 use crate::json;
 use crate::secret::redact_setting;
 
@@ -84,172 +84,8 @@ impl Setting {
     pub fn is_for(&self, short_name: &str) -> bool {
         saved_path(&self.name) == saved_path(short_name)
     }
-
-    fn parse_value(&self) -> Result<Value, String> {
-        let text = self.value.as_str();
-        match find_plan_field(&saved_path(&self.name)).filter(|_| !text.starts_with('[')) {
-            Some(_) if self.name == STICKY => parse_switch(text).map(|is_on| (!is_on).into()),
-            Some(field) if field.kind == PlanFieldKind::Switch => {
-                parse_switch(text).map(Value::from)
-            }
-            Some(field) => field.parse_value(text),
-            None => Ok(json::parse_json(text.as_bytes()).unwrap_or_else(|_| text.into())),
-        }
-    }
-
-    fn apply_to(&self, plan: &mut Value) -> Result<(), String> {
-        let path = &*saved_path(&self.name);
-        let value = self.parse_value()?;
-        if !path.contains('.') && plan.get(path).is_none() && find_plan_field(path).is_none() {
-            return Err(format!(
-                "a plan has no such field. Use a path such as keys.space, or one of: {}",
-                SHORT_NAMES.join(", ")
-            ));
-        }
-        if ["clients", "rate", "duration"].contains(&short_name_of_path(path))
-            && plan["load"]["stages"].as_array().is_some_and(|stages| !stages.is_empty())
-        {
-            return Err("the plan's stages decide this. Remove them".into());
-        }
-        if let Some(load) = plan["load"].as_object_mut() {
-            self.adjust_related_load_fields(load, path, &value)?;
-        }
-        set_value_at_path(plan, path, &value)
-    }
-
-    /// Changes the other fields of `load`, so that they fit the new `value` at `path`.
-    fn adjust_related_load_fields(
-        &self,
-        load: &mut Map<String, Value>,
-        path: &str,
-        value: &Value,
-    ) -> Result<(), String> {
-        if path == "load.rate_per_s" {
-            load.retain(|field, _| !field.starts_with("think"));
-        }
-
-        let removes_request_limit = path == "load.requests" && *value == 0;
-        if !removes_request_limit {
-            let shorthand = if self.name == "think" { "think" } else { path };
-            for (field, implied) in implied_load_fields(shorthand) {
-                load.insert(field.into(), implied);
-            }
-        }
-
-        let is_open = load.get("model").is_some_and(|model| model == OPEN_MODEL);
-        if is_open && path.starts_with("load.think") {
-            return Err("a fixed rate has no think time".into());
-        }
-        Ok(())
-    }
-}
-
-fn parse_switch(text: &str) -> Result<bool, String> {
-    match text {
-        "true" | "yes" | "on" => Ok(true),
-        "false" | "no" | "off" => Ok(false),
-        _ => Err("write true or false".into()),
-    }
 }
 
 pub fn describe_settings(settings: &[Setting]) -> String {
     Vec::from_iter(settings.iter().map(Setting::to_string)).join(", ")
-}
-
-/// Like [`change_plan`], with the settings in the error.
-pub fn apply_settings(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
-    change_plan(plan, settings)
-        .map_err(|problem| format!("{}: {problem}", describe_settings(settings)))
-}
-
-/// A generated name follows the new settings.
-pub fn change_plan(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
-    if settings.is_empty() {
-        return Ok(plan.clone());
-    }
-    let mut file = serde_json::to_value(to_plan_file(plan)).map_err(|error| error.to_string())?;
-    // A number of requests resets the duration, which another setting may give.
-    let (first, others): (Vec<_>, Vec<_>) =
-        settings.iter().partition(|setting| setting.is_for("requests"));
-    first.into_iter().chain(others).try_for_each(|setting| setting.apply_to(&mut file))?;
-    let describe = |problem: ValidationProblem| {
-        ValidationProblem { field: written_path(&problem.field), ..problem }.to_string()
-    };
-    let mut changed = parse_plan(&json::to_compact_string(&file))
-        .map_err(|problems| Vec::from_iter(problems.into_iter().map(describe)).join("; "))?;
-
-    let is_set = |name: &str| settings.iter().any(|setting| setting.name == name);
-    if is_set(STICKY) && !is_set("send_to_leader") {
-        changed.send_to_leader = changed.needs_sending_to_leader();
-    }
-
-    let generated_name = |plan: &Plan| GeneratedNameParts::from_plan(plan).name_with_stickiness();
-    let old_name = generated_name(plan);
-    let is_generated = |part: &str| old_name.split(", ").any(|known| known == part);
-    if changed.name.split(", ").all(is_generated) {
-        changed.name = generated_name(&changed);
-    }
-    Ok(changed)
-}
-
-impl Plan {
-    /// Whether `send_to_leader` must be on for its stickiness to work on any cluster. Nodes that
-    /// forward requests never make a client move, so it must start at the leader.
-    pub fn needs_sending_to_leader(&self) -> bool {
-        !self.disable_leader_stickiness && self.cluster.protocol.supports_leader_discovery()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::super::{PlanDraft, preset_plan};
-    use super::*;
-
-    #[test]
-    fn sticky_means_sticky() {
-        for (value, is_sticky) in [("true", true), ("off", false)] {
-            let plan =
-                apply_settings(&preset_plan("quick").unwrap(), &[Setting::new("sticky", value)])
-                    .unwrap();
-            assert_eq!(
-                (!plan.disable_leader_stickiness, plan.send_to_leader),
-                (is_sticky, is_sticky)
-            );
-        }
-    }
-
-    #[test]
-    fn files_settings_and_the_form_read_durations_and_rates_alike() {
-        let durations =
-            [("90s", 90.0), ("1m30s", 90.0), ("1.5m", 90.0), ("2min", 120.0), ("2500ms", 2.5)];
-        let rates = [("120", 120.0), ("120/s", 120.0), ("120/m", 2.0), ("90/30s", 3.0)];
-        let file = |load: Value| json!({ "cluster": { "protocol": "etcd", "nodes": ["http://a:1"] }, "load": load });
-        for (name, values) in [
-            ("duration", &durations[..]),
-            ("warmup", &durations),
-            ("timeout", &durations),
-            ("think", &durations),
-            ("think_jitter", &durations),
-            ("rate", &rates),
-        ] {
-            let path = saved_path(name);
-            let base = parse_plan(&file(json!({ name: values[1].0 })).to_string()).unwrap();
-            for (text, number) in values {
-                let mut draft = PlanDraft::from_plan(&base);
-                draft.set_field_text(&path, *text);
-                for plan in [
-                    parse_plan(&file(json!({ name: text })).to_string()).unwrap(),
-                    change_plan(&base, &[Setting::new(name, text)]).unwrap(),
-                    change_plan(&base, &[Setting::new(&path, text)]).unwrap(),
-                    draft.to_plan().unwrap(),
-                ] {
-                    let saved = json!(to_plan_file(&plan));
-                    let expected = if path.ends_with("_ms") { 1e3 * number } else { *number };
-                    assert_eq!(saved["load"][&path["load.".len()..]], expected, "{name}={text}");
-                }
-            }
-        }
-    }
 }

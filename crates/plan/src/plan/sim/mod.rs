@@ -4,6 +4,7 @@
 //! in its name, and is used unchanged after validation. Times are milliseconds, unless a name says
 //! seconds.
 
+mod addresses;
 mod presets;
 mod validation;
 
@@ -12,6 +13,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{BaseUrl, NodeConfig};
+pub use addresses::{sim_node_index, sim_node_url};
 pub(super) use presets::LOSES_VALUES_PRESET;
 pub use presets::{SIM_PRESETS, SimPreset, preset_sim_cluster};
 pub(super) use validation::validate_sim_cluster;
@@ -270,23 +272,6 @@ impl Default for ServiceTimeDrift {
     fn default() -> Self {
         ServiceTimeDrift { per_minute: 1.0, sigma: 0.0, persistence: 0.0 }
     }
-}
-
-/// The address of the simulated node with this index: `http://n1.sim` for 0.
-pub fn sim_node_url(index: usize) -> String {
-    format!("http://n{}.sim", index + 1)
-}
-
-/// The index of the simulated node with this address.
-pub fn sim_node_index(url: &str) -> Option<usize> {
-    // Compares bytes, because this is called for every simulated request.
-    let scheme =
-        url.bytes().position(|b| b == b':').and_then(|at| url.get(at..)?.strip_prefix("://"));
-    let host = scheme.unwrap_or(url).strip_prefix('n')?;
-    let dot = host.bytes().position(|b| b == b'.')?;
-    let end = host.get(dot..)?.strip_prefix(".sim")?.bytes().next();
-    let number = host.get(..dot).filter(|_| end.is_none_or(|b| b"/?:".contains(&b)))?;
-    number.parse::<usize>().ok()?.checked_sub(1)
 }
 
 impl SimCluster {

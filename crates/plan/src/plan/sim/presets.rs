@@ -19,22 +19,22 @@ pub struct SimPreset {
 /// All presets. New visitors get the first one.
 pub const SIM_PRESETS: [SimPreset; 5] = [
     SimPreset {
-        name: "three regions",
+        name: THREE_REGIONS_PRESET,
         description: "Two followers near the clients, the leader far away: local reads are fast, \
              writes need a round trip to the leader.",
     },
     SimPreset {
-        name: "busy leader",
+        name: BUSY_LEADER_PRESET,
         description: "Three nodes side by side whose leader is nearly saturated: sticky reads queue \
                 behind writes.",
     },
     SimPreset {
-        name: "drifting",
+        name: DRIFTING_PRESET,
         description: "Three nodes whose latency fluctuates and rises over time, which makes \
              consecutive runs misleading to compare.",
     },
     SimPreset {
-        name: "no difference",
+        name: NO_DIFFERENCE_PRESET,
         description: "One node without followers: stickiness changes nothing, and nothing should be \
                 found.",
     },
@@ -45,19 +45,23 @@ pub const SIM_PRESETS: [SimPreset; 5] = [
     },
 ];
 
+const THREE_REGIONS_PRESET: &str = "three regions";
+const BUSY_LEADER_PRESET: &str = "busy leader";
+const DRIFTING_PRESET: &str = "drifting";
+const NO_DIFFERENCE_PRESET: &str = "no difference";
 /// The cluster that is not linearizable.
 pub(in crate::plan) const LOSES_VALUES_PRESET: &str = "loses values";
 
 /// The simulated cluster with this name.
 pub fn preset_sim_cluster(name: &str) -> Option<SimCluster> {
     let cluster = match name {
-        "three regions" => three_regions(),
-        "busy leader" => busy_leader(),
-        "drifting" => SimCluster {
+        THREE_REGIONS_PRESET => three_regions(),
+        BUSY_LEADER_PRESET => busy_leader(),
+        DRIFTING_PRESET => SimCluster {
             drift: ServiceTimeDrift { per_minute: 1.02, sigma: 0.01, persistence: 0.98 },
             ..busy_leader()
         },
-        "no difference" => SimCluster {
+        NO_DIFFERENCE_PRESET => SimCluster {
             nodes: vec![node("n1", round_trip(5.0, 1.0))],
             fsync: lognormal(2.0, 0.5),
             ..shared_parameters()
@@ -132,13 +136,7 @@ fn three_nearby_nodes() -> Vec<SimNode> {
 }
 
 fn node(name: &str, distance: SimRoundTrip) -> SimNode {
-    SimNode {
-        name: name.into(),
-        distance,
-        read: ServiceTime::exponential(0.4),
-        write: ServiceTime::exponential(2.0),
-        redirect: ServiceTime::exponential(0.15),
-    }
+    SimNode { name: name.into(), distance, ..SimNode::default() }
 }
 
 fn round_trip(mean_ms: f64, jitter_ms: f64) -> SimRoundTrip {

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::ValueExtractorSpec;
+use super::{ValueExtractorSpec, is_false};
 use crate::protocol::EventStreamKind;
 
 /// How to subscribe to events.

@@ -1,6 +1,11 @@
 //! Splits an event stream, which arrives in chunks, into messages: consecutive JSON values,
 //! server-sent events, or one long-poll response.
 
+mod json_values;
+mod server_sent_events;
+
+use self::json_values::JsonValueScanner;
+use self::server_sent_events::take_server_sent_events;
 use super::subscription::EventStreamKind;
 
 const MAX_MESSAGE_BYTES: usize = 1 << 20;
@@ -22,11 +27,7 @@ pub struct StreamSplitter {
     buffer: String,
     /// A long-poll response was too long.
     too_long: bool,
-    /// JSON: bytes of `buffer` that were already scanned.
-    scanned_bytes: usize,
-    depth: u32,
-    in_string: bool,
-    escaped: bool,
+    json: JsonValueScanner,
 }
 
 impl StreamSplitter {
@@ -35,10 +36,7 @@ impl StreamSplitter {
             kind,
             buffer: String::new(),
             too_long: false,
-            scanned_bytes: 0,
-            depth: 0,
-            in_string: false,
-            escaped: false,
+            json: JsonValueScanner::default(),
         }
     }
 
@@ -47,10 +45,13 @@ impl StreamSplitter {
     pub fn push_chunk(&mut self, chunk: &str) -> Vec<MessageOrResumePosition> {
         self.buffer.push_str(chunk);
         let messages = match self.kind {
-            EventStreamKind::Json => {
-                self.take_json_values().into_iter().map(MessageOrResumePosition::Message).collect()
-            }
-            EventStreamKind::Sse => self.take_server_sent_events(),
+            EventStreamKind::Json => self
+                .json
+                .take_values(&mut self.buffer)
+                .into_iter()
+                .map(MessageOrResumePosition::Message)
+                .collect(),
+            EventStreamKind::Sse => take_server_sent_events(&mut self.buffer),
             EventStreamKind::Websocket => {
                 vec![MessageOrResumePosition::Message(std::mem::take(&mut self.buffer))]
             }
@@ -74,86 +75,6 @@ impl StreamSplitter {
         }
         let whole = self.kind == EventStreamKind::Poll && !self.buffer.is_empty();
         Ok(whole.then(|| std::mem::take(&mut self.buffer)))
-    }
-
-    /// Takes complete JSON objects and lists. Text between them is ignored.
-    fn take_json_values(&mut self) -> Vec<String> {
-        let mut messages = Vec::new();
-        let mut start = 0;
-        for (at, byte) in self.buffer.bytes().enumerate().skip(self.scanned_bytes) {
-            if self.in_string {
-                match byte {
-                    _ if self.escaped => self.escaped = false,
-                    b'\\' => self.escaped = true,
-                    b'"' => self.in_string = false,
-                    _ => {}
-                }
-                continue;
-            }
-            match byte {
-                b'"' if self.depth > 0 => self.in_string = true,
-                b'{' | b'[' => {
-                    if self.depth == 0 {
-                        start = at;
-                    }
-                    self.depth += 1;
-                }
-                b'}' | b']' if self.depth > 0 => {
-                    self.depth -= 1;
-                    if self.depth == 0 {
-                        messages.extend(self.buffer.get(start..=at).map(ToString::to_string));
-                        start = at + 1;
-                    }
-                }
-                _ if self.depth == 0 => start = at + 1,
-                _ => {}
-            }
-        }
-        // Between values, `start` may be within a character.
-        while !self.buffer.is_char_boundary(start) {
-            start += 1;
-        }
-        self.buffer.drain(..start);
-        self.scanned_bytes = self.buffer.len();
-        messages
-    }
-
-    /// Events end with an empty line; the `data` lines are the message (HTML standard, 9.2).
-    fn take_server_sent_events(&mut self) -> Vec<MessageOrResumePosition> {
-        let mut messages = Vec::new();
-        let mut data = Vec::new();
-        let mut id = None;
-        // Start of the current event, and of the current line.
-        let (mut start, mut line) = (0, 0);
-        while let Some(length) = self.buffer[line..].find(['\n', '\r']) {
-            let end = line + length;
-            let next = match self.buffer.as_bytes().get(end..) {
-                Some([b'\r', b'\n', ..]) => end + 2,
-                // A line feed may follow in the next chunk.
-                Some([b'\r']) => break,
-                _ => end + 1,
-            };
-            let text = &self.buffer[line..end];
-            if let Some(more) = text.strip_prefix("data:") {
-                data.push(more.strip_prefix(' ').unwrap_or(more));
-            }
-            if let Some(more) = text.strip_prefix("id:") {
-                id = Some(more.strip_prefix(' ').unwrap_or(more));
-            }
-            if text.is_empty() {
-                if !data.is_empty() {
-                    messages.push(MessageOrResumePosition::Message(data.join("\n")));
-                    data.clear();
-                }
-                messages
-                    .extend(id.take().map(|id| MessageOrResumePosition::Position(id.to_string())));
-                start = next;
-            }
-            line = next;
-        }
-        drop(data);
-        self.buffer.drain(..start);
-        messages
     }
 }
 

@@ -1,10 +1,11 @@
 //! Visits the named values of a request's body or query: JSON, forms, multipart, XML, GraphQL and
 //! `name: value` lines. Bodies may have placeholders, so they need not be valid in their format.
 
-use std::ops::Range;
+mod syntax;
 
 use serde_json::Value;
 
+use self::syntax::{FoundField, find_field};
 use crate::protocol::{encode_query_value, percent_decode};
 
 /// Receives a field's name, and may change its value.
@@ -12,8 +13,6 @@ pub type FieldEditor<'a> = &'a mut dyn FnMut(&str, &mut String);
 
 /// Maximum depth of documents within the values of others.
 const MAX_NESTING: u32 = 3;
-/// Bounds the search for a tag's or a header's end, bytes.
-const MAX_MARKUP_BYTES: usize = 512;
 
 pub(crate) fn edit_body_fields(body: &mut Value, edit: FieldEditor) {
     edit_json("", body, edit);
@@ -64,13 +63,6 @@ fn edit_value(name: &str, text: &mut String, depth: u32, edit: FieldEditor) {
             *text = crate::json::to_compact_string(&json);
         }
     }
-    let is_name = |name: &str| {
-        !name.is_empty() && name.chars().all(|c| is_name_char(c) || "%[]+&".contains(c))
-    };
-    let is_form = |text: &str| {
-        !text.trim_end().contains('\n')
-            && text.split_once('=').is_some_and(|(name, _)| is_name(name))
-    };
     *text = match text.split_once('?') {
         _ if is_form(text) => edit_form(text, depth, edit),
         Some((url, query)) if !url.contains([' ', '"', '<', '\n']) && is_form(query) => {
@@ -78,6 +70,14 @@ fn edit_value(name: &str, text: &mut String, depth: u32, edit: FieldEditor) {
         }
         _ => edit_document(text, name.is_empty(), depth, edit),
     };
+}
+
+/// Whether a text is one line that begins with `name=`.
+fn is_form(text: &str) -> bool {
+    let is_name = |name: &str| {
+        !name.is_empty() && name.chars().all(|c| is_name_char(c) || "%[]+&".contains(c))
+    };
+    !text.trim_end().contains('\n') && text.split_once('=').is_some_and(|(name, _)| is_name(name))
 }
 
 /// Edits the password in `postgres://user:password@host`.
@@ -99,6 +99,7 @@ fn edit_form(form: &str, depth: u32, edit: FieldEditor) -> String {
         edit_value(&percent_decode(name), &mut edited, depth, edit);
         match edited {
             _ if edited == decoded => field.into(),
+            // Percent-encoding would turn a placeholder into plain text.
             _ if edited.contains("${") => format!("{name}={edited}"),
             _ => format!("{name}={}", encode_query_value(&edited)),
         }
@@ -119,7 +120,7 @@ fn edit_document(text: &str, is_whole_body: bool, depth: u32, edit: FieldEditor)
         at = text[start..].find(|c| !is_name_char(c)).map_or(text.len(), |length| start + length);
         let rest = &text[at..];
         let field = find_field(&text[..start], &text[start..at], rest, is_whole_body);
-        let Some((name, range)) = field else { continue };
+        let Some(FoundField { name, value: range }) = field else { continue };
 
         // A value in double quotes may have the escapes of JSON.
         let literal = rest
@@ -139,86 +140,6 @@ fn edit_document(text: &str, is_whole_body: bool, depth: u32, edit: FieldEditor)
         }
     }
     out + &text[copied..]
-}
-
-/// The name of the field that `word` introduces, and the range of its value in `rest`.
-fn find_field<'a>(
-    before: &str,
-    word: &'a str,
-    rest: &'a str,
-    is_whole_body: bool,
-) -> Option<(&'a str, Range<usize>)> {
-    if let Some(field) = multipart_field(before, rest).or_else(|| element_text(before, word, rest))
-    {
-        return Some(field);
-    }
-    if let Some(range) = quoted_value(rest)
-        && !is_in_part_header(before)
-    {
-        return Some((word, range));
-    }
-    if !is_whole_body || word.eq_ignore_ascii_case("content-disposition") {
-        return None;
-    }
-    Some((word, line_value(before, rest)?))
-}
-
-fn markup_prefix(text: &str) -> &str {
-    &text[..text.floor_char_boundary(MAX_MARKUP_BYTES)]
-}
-
-fn is_in_part_header(before: &str) -> bool {
-    before.trim_end().ends_with("form-data;")
-}
-
-/// The name and the content of a part, if `rest` follows the word `name` in its header.
-fn multipart_field<'a>(before: &str, rest: &'a str) -> Option<(&'a str, Range<usize>)> {
-    let header = markup_prefix(rest).strip_prefix('=').filter(|_| is_in_part_header(before))?;
-    let name = header.trim_start_matches('"').split(['"', ';', '\r', '\n']).next()?;
-    let start = 1 + ["\r\n\r\n", "\n\n"]
-        .iter()
-        .find_map(|blank| Some(header.find(blank)? + blank.len()))?;
-    let content = rest[start..].split("\n--").next()?.trim_end_matches('\r');
-    Some((name, start..start + content.len()))
-}
-
-/// The name and the text of an XML element without children.
-fn element_text<'a>(before: &str, word: &'a str, rest: &'a str) -> Option<(&'a str, Range<usize>)> {
-    before.strip_suffix('<')?;
-    let (tag, _) = markup_prefix(rest).split_once('>').filter(|(tag, _)| !tag.ends_with('/'))?;
-    let name =
-        tag.strip_prefix(':').and_then(|local| local.split_whitespace().next()).unwrap_or(word);
-    let content = rest[tag.len() + 1..].trim_start();
-    let (content, end) =
-        content.strip_prefix("<![CDATA[").map_or((content, "<"), |data| (data, "]]>"));
-    let start = rest.len() - content.len();
-    Some((name, start..start + content.split(end).next()?.trim_end().len()))
-}
-
-/// The text in quotes after `name:`, `"name":` or `name=`, also as the first item of a list.
-fn quoted_value(rest: &str) -> Option<Range<usize>> {
-    let value =
-        rest.strip_prefix(['"', '\'']).unwrap_or(rest).trim_start().strip_prefix([':', '='])?;
-    let value = value.trim_start().trim_start_matches('[').trim_start();
-    let quote = value.chars().next().filter(|c| ['"', '\''].contains(c))?;
-    let start = rest.len() - value.len() + 1;
-    let mut is_escaped = false;
-    let length = rest[start..].find(|c| {
-        let is_end = c == quote && !is_escaped;
-        is_escaped = c == '\\' && !is_escaped;
-        is_end
-    })?;
-    Some(start..start + length)
-}
-
-/// The rest of a line that begins with `name:` or `name =`, unless it is a variable or a block.
-fn line_value(before: &str, rest: &str) -> Option<Range<usize>> {
-    let before = before.trim_end_matches([' ', '\t', '-']);
-    let value = rest.trim_start_matches(' ').strip_prefix([':', '='])?.trim_start_matches(' ');
-    let is_field =
-        (before.is_empty() || before.ends_with('\n')) && !value.starts_with(['$', '{', '[']);
-    let start = rest.len() - value.len();
-    is_field.then(|| start..start + value.lines().next().unwrap_or_default().len())
 }
 
 #[cfg(test)]
