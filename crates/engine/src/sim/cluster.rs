@@ -14,8 +14,8 @@ use fwit_stats::random::RandomStream;
 use super::drift::DriftProcess;
 use super::event_streams::SimEventStreams;
 use super::network_delay::sample_one_way_delay;
+use super::operation::SimOperation;
 use super::outage_timeline::OutageTimeline;
-use super::request_parser;
 use super::service_time::ServiceTimeDistribution;
 use super::store::{SimKeyValueStore, StoredValue};
 
@@ -27,7 +27,7 @@ pub struct SimClusterState {
     /// Round trips between nodes, at index `from * n + to`.
     links: Vec<SimRoundTrip>,
     link_random: RandomStream,
-    factors: [f64; request_parser::OPERATION_COUNT],
+    factors: [f64; SimOperation::ALL.len()],
     fsync: ServiceTimeDistribution,
     drift: DriftProcess,
     /// Which nodes are up, and which one leads.
@@ -125,9 +125,7 @@ impl SimClusterState {
             nodes: nodes.collect(),
             links,
             link_random: stream("sim link", 0),
-            factors: std::array::from_fn(|op| {
-                sim.factors.get(request_parser::operation_name(op)).copied().unwrap_or(1.0)
-            }),
+            factors: SimOperation::ALL.map(|op| sim.factors.get(op.name()).copied().unwrap_or(1.0)),
             fsync: ServiceTimeDistribution::new(&sim.fsync),
             drift: DriftProcess::new(sim.drift, seed),
             timeline: OutageTimeline::new(sim, seed),
@@ -202,10 +200,11 @@ impl SimClusterState {
 
     /// Sends a committed event to every subscriber, through the subscriber's node.
     fn publish_event(&mut self, leader: usize, text: &str, at: Micros) {
-        for (index, node) in self.event_streams.subscribed_stream_indices_and_nodes(text) {
+        for subscriber in self.event_streams.subscribers_of(text) {
+            let node = subscriber.node;
             let delay =
                 self.sample_link_delay(leader, node) + self.sample_client_network_delay(node);
-            self.event_streams.schedule_event_delivery(index, text, at + delay);
+            self.event_streams.schedule_event_delivery(subscriber, text, at + delay);
         }
     }
 

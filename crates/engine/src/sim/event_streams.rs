@@ -1,17 +1,14 @@
-//! Event streams of the simulated cluster: open streams, events in transit, and lost events.
+//! Delivers the events of the simulated cluster to its open streams.
 
-use std::cell::RefCell;
-use std::cmp::Reverse;
-use std::collections::BinaryHeap;
 use std::rc::Rc;
-use std::task::Waker;
 
 use fwit_plan::plan::SimEventDelivery;
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
 use super::network_delay::sample_full_delay;
-use super::request_parser::substring_between;
+use super::request_parser::published_topic;
+use super::subscriber_inbox::{EventInTransit, SubscriberInbox};
 
 /// All open streams.
 #[derive(Debug)]
@@ -19,50 +16,15 @@ pub struct SimEventStreams {
     events: SimEventDelivery,
     random: RandomStream,
     streams: Vec<Rc<SubscriberInbox>>,
+    /// The number of the last event that was sent.
     order: u64,
 }
 
-/// An event in transit: its arrival time, its number and its text. Events with the same time arrive
-/// in the order of their numbers.
-type EventInTransit = (Micros, u64, Rc<str>);
-
-/// The events of one stream that are in transit or have arrived.
-#[derive(Debug)]
-pub struct SubscriberInbox {
-    /// The node of the stream.
-    node: usize,
-    topic: String,
-    events: RefCell<BinaryHeap<Reverse<EventInTransit>>>,
-    waker: RefCell<Option<Waker>>,
-}
-
-impl SubscriberInbox {
-    /// The inbox of a subscriber at a node.
-    pub fn new(node: usize, topic: &str) -> SubscriberInbox {
-        SubscriberInbox {
-            node,
-            topic: topic.into(),
-            events: RefCell::default(),
-            waker: RefCell::default(),
-        }
-    }
-
-    /// The next event, if it has arrived. Otherwise, the error is the time at which the next one
-    /// will.
-    pub fn pop_arrived_event(&self, now: Micros) -> Result<(Micros, Rc<str>), Option<Micros>> {
-        let mut events = self.events.borrow_mut();
-        match events.peek().map(|Reverse((at, ..))| *at) {
-            Some(at) if at <= now => {
-                events.pop().map(|Reverse((at, _, text))| (at, text)).ok_or(None)
-            }
-            next => Err(next),
-        }
-    }
-
-    /// Sets the task that is woken when another event is sent.
-    pub fn set_waker(&self, waker: &Waker) {
-        self.waker.replace(Some(waker.clone()));
-    }
+/// An open stream. It is valid until a stream is removed.
+#[derive(Clone, Copy, Debug)]
+pub struct Subscriber {
+    stream_index: usize,
+    pub node: usize,
 }
 
 impl SimEventStreams {
@@ -83,17 +45,19 @@ impl SimEventStreams {
         self.streams.retain(|s| !Rc::ptr_eq(s, inbox));
     }
 
-    /// The streams with the topic of an event: their indices and nodes.
-    pub fn subscribed_stream_indices_and_nodes(&self, text: &str) -> Vec<(usize, usize)> {
-        let topic = substring_between(text, "{\"topic\":\"", b'"');
-        let matching = self.streams.iter().enumerate().filter(|(_, s)| s.topic == topic);
-        matching.map(|(i, s)| (i, s.node)).collect()
+    /// The streams with the topic of an event.
+    pub fn subscribers_of(&self, text: &str) -> Vec<Subscriber> {
+        let topic = published_topic(text);
+        let matching = self.streams.iter().enumerate().filter(|(_, inbox)| inbox.topic() == topic);
+        matching
+            .map(|(stream_index, inbox)| Subscriber { stream_index, node: inbox.node() })
+            .collect()
     }
 
-    /// Sends an event to the stream at `stream_index`. It arrives at `at`, plus the simulated
-    /// delay, and can be lost or duplicated.
-    pub fn schedule_event_delivery(&mut self, stream_index: usize, text: &str, at: Micros) {
-        let Some(stream) = self.streams.get(stream_index) else { return };
+    /// Sends an event to a stream. It arrives at `at`, plus the simulated delay, and can be lost or
+    /// duplicated.
+    pub fn schedule_event_delivery(&mut self, subscriber: Subscriber, text: &str, at: Micros) {
+        let Some(stream) = self.streams.get(subscriber.stream_index) else { return };
         let SimEventDelivery { delay, loss, duplication } = self.events;
         if loss > 0.0 && self.random.bernoulli(loss) {
             return;
@@ -102,10 +66,8 @@ impl SimEventStreams {
         for _ in 0..copies {
             let at = at + sample_full_delay(delay, &mut self.random);
             self.order += 1;
-            stream.events.borrow_mut().push(Reverse((at, self.order, text.into())));
+            stream.push(EventInTransit { at, number: self.order, text: text.into() });
         }
-        if let Some(waker) = stream.waker.take() {
-            waker.wake();
-        }
+        stream.wake_reader();
     }
 }

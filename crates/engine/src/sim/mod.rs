@@ -13,8 +13,10 @@ pub mod transport;
 
 mod cluster;
 mod event_streams;
+mod operation;
 mod outage_timeline;
 mod request_parser;
 mod service_time;
 mod store;
+mod subscriber_inbox;
 pub mod variants;

@@ -2,6 +2,7 @@
 
 use fwit_plan::protocol::ProtocolRequest;
 
+use super::operation::SimOperation;
 use super::store::{self, StoredValue};
 
 /// A parsed request to the simulated cluster.
@@ -31,33 +32,14 @@ pub enum SimWrite {
     Publish,
 }
 
-/// In the order of [`OPERATION_NAMES`].
-#[derive(Clone, Copy)]
-enum SimOperation {
-    Set,
-    Get,
-    Delete,
-    CacheSet,
-    Publish,
-    Bump,
-    BlobSet,
-    BlobGet,
-    BlobDelete,
+#[derive(Clone, Copy, Debug)]
+pub struct ParsedRequest {
+    pub request: SimRequest,
+    /// `None` for a ping or an unknown route, which take no service time.
+    pub operation: Option<SimOperation>,
 }
 
-/// The names of the operations in plans. [`parse_request_and_op_index`] returns their indices.
-const OPERATION_NAMES: [&str; 9] =
-    ["set", "get", "delete", "cache_set", "publish", "bump", "blob_set", "blob_get", "blob_delete"];
-
-pub const OPERATION_COUNT: usize = OPERATION_NAMES.len();
-
-/// The name in plans of an operation index from [`parse_request_and_op_index`].
-pub fn operation_name(index: usize) -> &'static str {
-    OPERATION_NAMES.get(index).copied().unwrap_or_default()
-}
-
-/// Parses a request. Also returns the index of its operation.
-pub fn parse_request_and_op_index(request: &ProtocolRequest) -> (SimRequest, usize) {
+pub fn parse_request(request: &ProtocolRequest) -> ParsedRequest {
     let path = request.path.strip_prefix("/db/api/v1/").unwrap_or_default();
     let (path, query) = path.split_at(path.bytes().position(|b| b == b'?').unwrap_or(path.len()));
     let body = &*request.body;
@@ -80,26 +62,34 @@ pub fn parse_request_and_op_index(request: &ProtocolRequest) -> (SimRequest, usi
     let blob_key = || substring_between(body, "name=\"key\"\r\n\r\n", b'\r');
     let read = |kind, key: &str| SimRequest::Read(store::hash_key(kind, key));
     let delete = |kind| SimRequest::Write(SimWrite::Delete(store::hash_key(kind, json_key())));
-    let (request, operation) = match path {
-        "set" => (SimRequest::Write(set("value", json_key(), false)), SimOperation::Set),
-        "get" => (read("value", query_key()), SimOperation::Get),
-        "delete" => (delete("value"), SimOperation::Delete),
-        "cache/set" | "cache/delete" => {
-            (SimRequest::Write(SimWrite::Nothing), SimOperation::CacheSet)
-        }
-        "events" => (SimRequest::Write(SimWrite::Publish), SimOperation::Publish),
+    let write = SimRequest::Write;
+    let of = |operation, request| ParsedRequest { request, operation: Some(operation) };
+    match path {
+        "set" => of(SimOperation::Set, write(set("value", json_key(), false))),
+        "get" => of(SimOperation::Get, read("value", query_key())),
+        "delete" => of(SimOperation::Delete, delete("value")),
+        "cache/set" | "cache/delete" => of(SimOperation::CacheSet, write(SimWrite::Nothing)),
+        "events" => of(SimOperation::Publish, write(SimWrite::Publish)),
         "bump" => {
             let counter = store::hash_key("value", json_key());
-            (SimRequest::Write(SimWrite::Count(counter)), SimOperation::Bump)
+            of(SimOperation::Bump, write(SimWrite::Count(counter)))
         }
-        "blob/set" => (SimRequest::Write(set("blob", blob_key(), true)), SimOperation::BlobSet),
-        "blob/get" => (read("blob", query_key()), SimOperation::BlobGet),
-        "blob/delete" => (delete("blob"), SimOperation::BlobDelete),
-        // These take no service time, so their index has no effect.
-        "ping" => return (SimRequest::Ping, 0),
-        _ => return (SimRequest::Unknown, 0),
-    };
-    (request, operation as usize)
+        "blob/set" => of(SimOperation::BlobSet, write(set("blob", blob_key(), true))),
+        "blob/get" => of(SimOperation::BlobGet, read("blob", query_key())),
+        "blob/delete" => of(SimOperation::BlobDelete, delete("blob")),
+        "ping" => ParsedRequest { request: SimRequest::Ping, operation: None },
+        _ => ParsedRequest { request: SimRequest::Unknown, operation: None },
+    }
+}
+
+/// The topic in the body of a request that publishes an event.
+pub fn published_topic(body: &str) -> &str {
+    substring_between(body, "{\"topic\":\"", b'"')
+}
+
+/// The topic in the path of a request that opens an event stream.
+pub fn subscribed_topic(path: &str) -> &str {
+    substring_between(path, "topic=", b'&')
 }
 
 /// The file in a multipart body: the text of its last part.
@@ -109,7 +99,7 @@ fn multipart_file_text(body: &str) -> &str {
 }
 
 /// The text after `start` and before the ASCII character `end` (or to the end of the text).
-pub fn substring_between<'a>(text: &'a str, start: &str, end: u8) -> &'a str {
+fn substring_between<'a>(text: &'a str, start: &str, end: u8) -> &'a str {
     // `start` is nearly always at the beginning of the text, which is faster to check.
     let rest = text.strip_prefix(start).or_else(|| text.split_once(start).map(|(_, rest)| rest));
     let rest = rest.unwrap_or_default();
@@ -130,8 +120,11 @@ mod tests {
         let protocol = built_in_protocol(SIMULATED_PROTOCOL).unwrap();
         let choice = OperationArgs { key: "stress-key-7", value: "\"some value\"", version: "" };
         for (op, operation) in protocol.operations().iter().enumerate() {
-            let (parsed, number) = parse_request_and_op_index(&protocol.build_request(op, &choice));
-            assert_eq!((number, super::operation_name(number)), (op, operation.name.as_str()));
+            let ParsedRequest { request: parsed, operation: found } =
+                parse_request(&protocol.build_request(op, &choice));
+            let found = found.unwrap();
+            assert_eq!((found.index(), found.name()), (op, operation.name.as_str()));
+            assert_eq!(SimOperation::ALL[op], found);
             assert_eq!(
                 matches!(parsed, SimRequest::Read(_)),
                 operation.kind == OperationKind::Read
@@ -141,21 +134,18 @@ mod tests {
                 operation.kind == OperationKind::Publish
             );
         }
-        assert_eq!(parse_request_and_op_index(&protocol.status_request()).0, SimRequest::Ping);
-        assert_eq!(
-            parse_request_and_op_index(&ProtocolRequest::get("/elsewhere")).0,
-            SimRequest::Unknown
-        );
+        assert_eq!(parse_request(&protocol.status_request()).request, SimRequest::Ping);
+        assert_eq!(parse_request(&ProtocolRequest::get("/elsewhere")).request, SimRequest::Unknown);
     }
 
     #[test]
     fn set_get_and_delete_address_the_same_key() {
         let protocol = built_in_protocol(SIMULATED_PROTOCOL).unwrap();
         let parse = |op| {
-            parse_request_and_op_index(
+            parse_request(
                 &protocol.build_request(op, &OperationArgs { key: "k-1", value: "v", version: "" }),
             )
-            .0
+            .request
         };
         for (set, get, delete) in [(0, 1, 2), (6, 7, 8)] {
             let (SimRequest::Write(SimWrite::Set { name, fresh, .. }), SimRequest::Read(read)) =

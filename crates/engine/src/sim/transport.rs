@@ -18,8 +18,8 @@ use fwit_quantities::units::Micros;
 pub use self::event_stream::SimEventStream;
 use super::clock::VirtualClock;
 use super::cluster::{NO_LEADER_MESSAGE, RequestDisposition, SimClusterState, SimResponseBody};
-use super::event_streams::SubscriberInbox;
-use super::request_parser::{self, SimRequest, substring_between};
+use super::request_parser::{self, ParsedRequest};
+use super::subscriber_inbox::SubscriberInbox;
 use crate::environment::{
     Clock as _, ConcurrencyLimits, TimingAvailability, Transport, TransportError, TransportRequest,
     TransportResponse,
@@ -135,15 +135,13 @@ impl SimTransport {
     fn deliver_request(
         &self,
         node: usize,
-        request: SimRequest,
-        operation: usize,
+        request: ParsedRequest,
         text: &str,
         is_forwarded: bool,
     ) -> RequestDisposition {
         self.inner.borrow_mut().cluster.handle_request(
             node,
             request,
-            operation,
             text,
             self.clock.now(),
             is_forwarded,
@@ -155,14 +153,13 @@ impl SimTransport {
         &self,
         node: usize,
         leader: usize,
-        request: SimRequest,
-        operation: usize,
+        request: ParsedRequest,
         text: &str,
     ) -> RequestDisposition {
         let outbound_delay = self.inner.borrow_mut().cluster.sample_link_delay(node, leader);
         self.sleep_until(self.clock.now() + outbound_delay).await;
         let disposition = if self.is_node_up(leader) {
-            self.deliver_request(leader, request, operation, text, true)
+            self.deliver_request(leader, request, text, true)
         } else {
             RequestDisposition::Crash { at: self.clock.now() }
         };
@@ -196,7 +193,7 @@ impl Transport for SimTransport {
         let Some(first) = first else {
             return Err(TransportError::Network("there is no such simulated node".into()));
         };
-        let (sim_request, operation) = request_parser::parse_request_and_op_index(call.request);
+        let sim_request = request_parser::parse_request(call.request);
         let text = &*call.request.body;
         let mut node = first;
         for _ in 0..MAX_HOPS {
@@ -207,10 +204,10 @@ impl Transport for SimTransport {
             if !self.is_node_up(node) {
                 return Err(self.refuse_connection(node).await);
             }
-            let mut disposition = self.deliver_request(node, sim_request, operation, text, false);
+            let mut disposition = self.deliver_request(node, sim_request, text, false);
             if let RequestDisposition::Forward { at, to } = disposition {
                 self.sleep_until(at).await;
-                disposition = self.forward_to_leader(node, to, sim_request, operation, text).await;
+                disposition = self.forward_to_leader(node, to, sim_request, text).await;
             }
             let return_delay = self.sample_client_network_delay(node);
             match disposition {
@@ -257,7 +254,7 @@ impl Transport for SimTransport {
     fn subscribe(&self, base: &BaseUrl, stream: &EventSubscription) -> SimEventStream {
         let node = sim_node_index(&base.to_string()).unwrap_or(usize::MAX);
         let inbox =
-            Rc::new(SubscriberInbox::new(node, substring_between(&stream.path, "topic=", b'&')));
+            Rc::new(SubscriberInbox::new(node, request_parser::subscribed_topic(&stream.path)));
         SimEventStream::new(self.clone(), node, inbox)
     }
 

@@ -4,7 +4,7 @@ use fwit_plan::plan::{FollowerReadMode, FollowerWriteMode};
 use fwit_quantities::units::Micros;
 
 use super::{NO_LEADER_MESSAGE, RequestDisposition, ServerWork, SimClusterState, SimResponseBody};
-use crate::sim::request_parser::{SimRequest, SimWrite};
+use crate::sim::request_parser::{ParsedRequest, SimRequest, SimWrite};
 
 const NOT_FOUND_BODY: SimResponseBody = SimResponseBody::Text("404 page not found");
 
@@ -14,14 +14,12 @@ impl SimClusterState {
     pub fn handle_request(
         &mut self,
         node: usize,
-        request: SimRequest,
-        operation: usize,
+        ParsedRequest { request, operation }: ParsedRequest,
         text: &str,
         now: Micros,
         is_forwarded: bool,
     ) -> RequestDisposition {
-        let is_operation = matches!(request, SimRequest::Read(_) | SimRequest::Write(_));
-        if is_operation
+        if operation.is_some()
             && !is_forwarded
             && let Some(wait) = self.rate_limit_wait(node, now)
         {
@@ -29,7 +27,7 @@ impl SimClusterState {
         }
 
         let is_leader = self.timeline.leader_at(now) == Some(node);
-        let factor = self.factors.get(operation).copied().unwrap_or(1.0);
+        let factor = operation.map_or(1.0, |operation| self.factors[operation.index()]);
         match request {
             SimRequest::Ping => respond(now, 200, SimResponseBody::Role),
             SimRequest::Unknown => respond(now, 404, NOT_FOUND_BODY),

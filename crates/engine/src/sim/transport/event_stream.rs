@@ -9,7 +9,7 @@ use fwit_quantities::units::Micros;
 
 use super::SimTransport;
 use crate::environment::{Clock as _, EventStream, EventStreamItem, TransportError};
-use crate::sim::event_streams::SubscriberInbox;
+use crate::sim::subscriber_inbox::{NextEvent, SubscriberInbox};
 
 /// An event stream of a simulated node.
 #[derive(Debug)]
@@ -53,11 +53,13 @@ impl EventStream for SimEventStream {
             self.transport.inner.borrow().cluster.timeline.next_outage_after(self.node, since);
         loop {
             let next = match self.inbox.pop_arrived_event(clock.now()) {
-                Ok((at, text)) => return Ok(EventStreamItem::Message(text.to_string(), at)),
-                Err(_) if clock.now() >= crashes_at => {
+                NextEvent::Arrived(event) => {
+                    return Ok(EventStreamItem::Message(event.text.to_string(), event.at));
+                }
+                NextEvent::Pending { .. } if clock.now() >= crashes_at => {
                     return Err(TransportError::Network("the event stream broke off".into()));
                 }
-                Err(next) => next,
+                NextEvent::Pending { arrives_at } => arrives_at,
             };
             // Wait until the next event arrives, the node crashes, or another event is sent that
             // arrives earlier.
