@@ -9,6 +9,7 @@ mod clocks;
 mod connections;
 mod details;
 mod finding;
+mod limits;
 mod timing;
 mod unsent_load;
 mod wording;
@@ -30,11 +31,9 @@ use fwit_run_file::measurements::{RequestCounts, RunPhase};
 use fwit_run_file::warning::WarningLevel;
 
 use self::finding::Finding;
+use self::limits::MIN_EVALUATION_TIME;
 use self::wording::describe_finding;
 use crate::connection_limit::ConnectionLimit;
-
-/// Rates and fractions are not evaluated until this much time has been measured.
-const MIN_EVALUATION_TIME: Micros = Micros(3_000_000);
 
 /// The data from which a run's health is evaluated.
 #[derive(Clone, Copy, Debug)]

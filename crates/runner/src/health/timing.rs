@@ -8,6 +8,7 @@ use hdrhistogram::Histogram;
 
 use super::HealthInput;
 use super::finding::{DelayPercentiles, Finding};
+use super::limits::{MAX_FRACTION_OF_BROWSER_RATE, MAX_PROXY_CONNECTIONS};
 
 /// A client-side delay is significant if its p50 exceeds this fraction of the service p50.
 const MAX_DELAY_FRACTION_OF_P50: f64 = 0.1;
@@ -28,15 +29,11 @@ const MAX_CPU_PRESSURE_FRACTION: f64 = 0.25;
 /// The limit that applies if the page's timers were on time. A local cluster and the page alone
 /// cause pressure half of the time.
 const MAX_CPU_PRESSURE_FRACTION_IF_ON_TIME: f64 = 0.75;
-/// Warn above this fraction of the browser's calibrated maximum rate.
-const MAX_FRACTION_OF_BROWSER_RATE: f64 = 0.5;
 /// Number of timer samples needed to estimate the client-side delay.
 const MIN_DELAY_SAMPLES: u64 = 20;
 /// With fewer samples, the p99 of a delay is not evaluated.
 const MIN_HEARTBEATS: u64 = 100;
 const MIN_SEND_DELAY_SAMPLES: u64 = 300;
-/// Chromium's limit on connections through a proxy, across all nodes.
-const MAX_PROXY_CONNECTIONS: usize = 32;
 
 impl HealthInput<'_> {
     /// The p50 above which a client-side delay is significant for these service times.
@@ -107,7 +104,7 @@ pub(super) fn find_browser_overhead(input: &HealthInput) -> Option<Finding<'stat
     let rate = (input.measured_counts().successes() + input.measured_counts().errors()) as f64
         / input.measured_duration().as_secs();
     let overhead = calibration.overhead_p50_us;
-    if rate > MAX_FRACTION_OF_BROWSER_RATE * calibration.requests_per_s {
+    if rate > MAX_FRACTION_OF_BROWSER_RATE.value * calibration.requests_per_s {
         Some(Finding::NearBrowserRate {
             rate_per_s: rate,
             browser_per_s: calibration.requests_per_s,

@@ -5,6 +5,7 @@ use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::count_format::format_integer;
 
 use super::finding::{DelayPercentiles, Finding};
+use super::limits::{MAX_FRACTION_OF_BROWSER_RATE, MAX_PROXY_CONNECTIONS, MIN_EVALUATION_TIME};
 use crate::littles_law::INTERVAL_S;
 
 /// A mean number of clients that is this close to a whole number is shown as one. It differs more
@@ -90,10 +91,12 @@ pub(super) fn describe_finding(finding: Finding<'_>) -> String {
         ),
         Finding::BrowserSendDelay { delay: DelayPercentiles { p50, p99 }, exceeds_proxy_limit } => {
             let proxy = if exceeds_proxy_limit {
-                " Through a proxy, the browser opens only 32 connections: let it reach the nodes \
-                 directly."
+                format!(
+                    " Through a proxy, the browser opens only {MAX_PROXY_CONNECTIONS} connections: \
+                     let it reach the nodes directly."
+                )
             } else {
-                ""
+                String::new()
             };
             format!(
                 "Requests waited inside the browser before they were sent: p50 {p50}, p99 {p99}. \
@@ -111,9 +114,10 @@ pub(super) fn describe_finding(finding: Finding<'_>) -> String {
              key the browser may cache responses. Send “Cache-Control: no-store”."
         ),
         Finding::NearBrowserRate { rate_per_s, browser_per_s } => format!(
-            "{}/s is more than half of what this browser reaches against a no-op server ({}/s): \
+            "{}/s is more than {} of what this browser reaches against a no-op server ({}/s): \
              the browser itself may be the bottleneck.",
             digits(rate_per_s),
+            MAX_FRACTION_OF_BROWSER_RATE.name,
             digits(browser_per_s)
         ),
         Finding::BrowserOverhead { overhead, service_p50 } => format!(
@@ -155,7 +159,8 @@ pub(super) fn describe_finding(finding: Finding<'_>) -> String {
              Those of the whole run are complete."
         ),
         Finding::TooShort => {
-            "Less than 3 s were measured: too short to check timing accuracy.".into()
+            let seconds = MIN_EVALUATION_TIME.as_secs();
+            format!("Less than {seconds} s were measured: too short to check timing accuracy.")
         }
     }
 }
