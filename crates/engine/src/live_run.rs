@@ -2,6 +2,7 @@
 
 mod after_load;
 mod background;
+mod current_phase;
 mod node_checks;
 mod open_load;
 mod options;
@@ -11,7 +12,7 @@ mod session;
 mod stop_handle;
 mod waiting;
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::future::Future;
 use std::pin::Pin;
 use std::rc::Rc;
@@ -23,6 +24,7 @@ pub use fwit_run_file::timeline::LiveRunPhase;
 use fwit_run_file::timeline::RunEndReason;
 use fwit_run_file::workload::CleanupResult;
 
+pub use self::current_phase::CurrentPhase;
 use self::options::RunOptions;
 pub use self::stop_handle::StopHandle;
 use crate::consistency::results::ReadBackResult;
@@ -54,14 +56,12 @@ pub struct LiveRun<T, C> {
     /// The state that all clients share.
     pub shared: Rc<SharedRunState<T, C>>,
     pub clients: Vec<Rc<VirtualClient<T, C>>>,
-    pub phase: Cell<LiveRunPhase>,
-    /// The result of the check after the load.
-    pub read_back: RefCell<Option<ReadBackResult>>,
+    pub phase: CurrentPhase,
+    read_back: RefCell<Option<ReadBackResult>>,
     stopped_by: RefCell<Option<ViolatedThreshold>>,
     options: RunOptions,
-    pub cleanup: RefCell<Option<CleanupResult>>,
-    /// What is already known to go wrong before the load begins.
-    pub start_warning: RefCell<Option<String>>,
+    cleanup: RefCell<Option<CleanupResult>>,
+    start_warning: RefCell<Option<String>>,
     stop: StopHandle,
 }
 
@@ -95,7 +95,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         LiveRun {
             shared,
             clients,
-            phase: Cell::new(LiveRunPhase::Starting),
+            phase: CurrentPhase::starting(),
             stopped_by: RefCell::default(),
             read_back: RefCell::default(),
             options: RunOptions::default(),
@@ -118,6 +118,21 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
 
     pub fn stopping_threshold(&self) -> Option<ViolatedThreshold> {
         self.stopped_by.borrow().clone()
+    }
+
+    /// What is already known to go wrong before the load begins.
+    pub fn start_warning(&self) -> Option<String> {
+        self.start_warning.borrow().clone()
+    }
+
+    /// The result of the check after the load. `None` until that has ended.
+    pub fn read_back_result(&self) -> Option<ReadBackResult> {
+        self.read_back.borrow().clone()
+    }
+
+    /// `None` until a cleanup has ended.
+    pub fn cleanup_result(&self) -> Option<CleanupResult> {
+        self.cleanup.borrow().clone()
     }
 
     /// Executes the run. `on_snapshot` is called after the first tick, then once per second, and at

@@ -27,7 +27,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
 ) -> Option<VerificationResult> {
     let shared = &*run.shared;
     let history = shared.recording.history.borrow();
-    let found = match run.read_back.borrow().clone() {
+    let found = match run.read_back_result() {
         Some(found) => found,
         None if ended == RunEndReason::Recovered && history.is_enabled() => {
             interrupted_read_back(&history)

@@ -1,16 +1,14 @@
 //! Tracks which node was the leader when, according to the nodes' statuses.
 
-mod write_gaps;
+mod write_routing;
 
 use fwit_quantities::units::Micros;
 
-use crate::run_windows::TimeWindow;
+pub use self::write_routing::WriteRoutingCounts;
+use super::responsiveness::RESPONSIVENESS_WINDOW;
 
 /// Maximum number of stored leader changes.
 const MAX_LEADER_SPANS: usize = 4_000;
-/// A node is not considered unresponsive until this time after its last response, plus the time
-/// that its responses take.
-const RESPONSIVENESS_WINDOW: Micros = Micros(1_000_000);
 /// A new leader may need this long to apply the writes of the previous one.
 const NEW_LEADER_GRACE: Micros = Micros(4_000_000);
 
@@ -32,24 +30,9 @@ struct NodeLeaderReport {
     term: Option<u64>,
     /// Since when it reports this leader.
     since: Micros,
-    /// When it last responded to any request.
-    last_response_at: Option<Micros>,
-    /// The recent maximum of its response times. It decreases by an eighth with each response.
-    recent_max_latency: Micros,
 }
 
-/// Writes, by whether they were sent to the leader.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct WriteRoutingCounts {
-    /// Issued while a leader was known.
-    pub known: u64,
-    /// Of these, writes that were issued to the leader.
-    pub to_leader: u64,
-    /// Issued while no leader was known.
-    pub unknown: u64,
-}
-
-/// The history of leader changes and of gaps between acknowledged writes.
+/// The history of leader changes.
 #[derive(Clone, Debug, Default)]
 pub struct LeadershipTracker {
     reports: Vec<NodeLeaderReport>,
@@ -58,18 +41,10 @@ pub struct LeadershipTracker {
     spans: Vec<ObservedLeaderSpan>,
     /// How many nodes must name a new leader, if statuses have neither a role nor a term. Otherwise
     /// 0.
-    pub required_votes: usize,
-    /// Changes that were not stored.
-    pub forgotten: u64,
-    /// How often the nodes were polled.
-    pub polls: u64,
-    /// Writes of the measured window.
-    pub writes: WriteRoutingCounts,
-    last_write: Option<Micros>,
-    gaps: Vec<TimeWindow>,
-    acknowledged: u64,
-    /// How long all acknowledged writes took together.
-    total_write_latency: Micros,
+    required_votes: usize,
+    forgotten: u64,
+    polls: u64,
+    writes: WriteRoutingCounts,
 }
 
 impl LeadershipTracker {
@@ -84,7 +59,6 @@ impl LeadershipTracker {
             ..LeadershipTracker::default()
         };
         self.spans.extend(last.map(|span| ObservedLeaderSpan { from: now, ..span }));
-        self.last_write = Some(now);
     }
 
     /// Records the leader that a node reports. `None` if it names no leader, or does not respond.
@@ -160,21 +134,6 @@ impl LeadershipTracker {
         &mut self.reports[index]
     }
 
-    /// Records a response of a node, and how long it took.
-    pub fn record_response(&mut self, node: u16, latency: Micros, now: Micros) {
-        let report = self.node_report_mut(node);
-        report.last_response_at = Some(now);
-        report.recent_max_latency =
-            latency.max(report.recent_max_latency - Micros(report.recent_max_latency.0 / 8));
-    }
-
-    /// Whether a node responded recently: within the time of its slow responses plus a second.
-    pub fn has_responded_recently(&self, node: u16, now: Micros) -> bool {
-        let Some(report) = self.reports.get(usize::from(node)) else { return false };
-        let window = report.recent_max_latency + RESPONSIVENESS_WINDOW;
-        report.last_response_at.is_some_and(|at| now.since(at) <= window)
-    }
-
     /// The last known leader.
     pub fn current_leader(&self) -> Option<u16> {
         self.current_leader
@@ -200,20 +159,38 @@ impl LeadershipTracker {
 
     /// Records a write that is issued to a node in the measured window.
     pub fn record_write_issued(&mut self, node: u16) {
-        match self.current_leader() {
-            Some(leader) => {
-                self.writes.known += 1;
-                self.writes.to_leader += u64::from(leader == node);
-            }
-            None => self.writes.unknown += 1,
-        }
+        self.writes.record(node, self.current_leader);
+    }
+
+    /// Writes of the measured window.
+    pub fn write_routing(&self) -> WriteRoutingCounts {
+        self.writes
+    }
+
+    /// From now on, half of the nodes must name a new leader. That is for statuses that have
+    /// neither a role nor a term.
+    pub(crate) fn require_votes(&mut self, node_count: usize) {
+        self.required_votes = node_count.div_ceil(2);
+    }
+
+    pub(crate) fn count_poll(&mut self) {
+        self.polls += 1;
+    }
+
+    /// How often the nodes were polled since the load began.
+    pub fn polls(&self) -> u64 {
+        self.polls
+    }
+
+    /// The number of leader changes that were not stored.
+    pub fn forgotten_changes(&self) -> u64 {
+        self.forgotten
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::leadership::write_gaps::MAX_WRITE_GAPS;
 
     fn seconds_to_micros(s: f64) -> Micros {
         Micros::from_secs(s)
@@ -257,33 +234,6 @@ mod tests {
     }
 
     #[test]
-    fn node_that_responds_to_load_is_responsive() {
-        let mut roles = LeadershipTracker::default();
-        roles.record_leader_report(1, Some(1), Some(4), seconds_to_micros(0.0));
-        assert!(
-            !roles.has_responded_recently(1, seconds_to_micros(0.1))
-                && !roles.has_responded_recently(7, seconds_to_micros(0.1))
-        );
-        roles.record_response(1, seconds_to_micros(0.01), seconds_to_micros(2.5));
-        assert!(
-            roles.has_responded_recently(1, seconds_to_micros(3.5))
-                && !roles.has_responded_recently(1, seconds_to_micros(3.6))
-        );
-        // A node that needs four seconds for a response is not unresponsive after two.
-        roles.record_response(1, seconds_to_micros(4.0), seconds_to_micros(4.0));
-        assert!(
-            roles.has_responded_recently(1, seconds_to_micros(9.0))
-                && !roles.has_responded_recently(1, seconds_to_micros(9.1))
-        );
-        // Its slow response is forgotten after a while.
-        (0..100).for_each(|_| {
-            roles.record_response(1, seconds_to_micros(0.01), seconds_to_micros(10.0));
-        });
-        assert!(!roles.has_responded_recently(1, seconds_to_micros(11.1)));
-        assert_eq!(roles.current_leader(), Some(1));
-    }
-
-    #[test]
     fn accepts_leader_reported_by_a_follower() {
         let mut roles = LeadershipTracker::default();
         roles.record_leader_report(1, Some(0), None, seconds_to_micros(0.0));
@@ -296,55 +246,14 @@ mod tests {
     }
 
     #[test]
-    fn random_pauses_are_not_write_gaps() {
-        let mut roles = LeadershipTracker::default();
-        roles.reset_at_load_start(seconds_to_micros(0.0));
-        // 100 writes per second, and none between 10 and 12.5 s.
-        for i in 0..3_000 {
-            let t = 0.01 * f64::from(i);
-            if !(10.0..12.5).contains(&t) {
-                roles.record_write_acknowledged(seconds_to_micros(t), seconds_to_micros(0.01));
-            }
-        }
-        roles.record_load_end(seconds_to_micros(31.0));
-        let gaps = roles.significant_write_gaps(seconds_to_micros(31.0));
-        let seconds: Vec<f64> = gaps.iter().map(|gap| gap.duration().as_secs()).collect();
-        assert!((seconds[0] - 2.51).abs() < 1e-6 && (seconds[1] - 1.01).abs() < 1e-6, "{gaps:?}");
-        assert_eq!(seconds.len(), 2);
-        // With one write per second, pauses of a second are normal.
-        let mut slow = LeadershipTracker::default();
-        slow.reset_at_load_start(seconds_to_micros(0.0));
-        (0..60).for_each(|i| {
-            slow.record_write_acknowledged(
-                seconds_to_micros(f64::from(i)),
-                seconds_to_micros(0.01),
-            );
-        });
-        slow.record_load_end(seconds_to_micros(60.0));
-        assert!(slow.significant_write_gaps(seconds_to_micros(60.0)).is_empty());
-        // Twenty clients whose writes take 0.6 s, and come in waves.
-        let mut waves = LeadershipTracker::default();
-        waves.reset_at_load_start(seconds_to_micros(0.0));
-        for i in 0..600 {
-            waves.record_write_acknowledged(
-                seconds_to_micros(0.6 * f64::from(i / 20 + 1)),
-                seconds_to_micros(0.6),
-            );
-        }
-        assert!(waves.significant_write_gaps(seconds_to_micros(20.0)).is_empty());
-    }
-
-    #[test]
-    fn stored_spans_and_gaps_are_bounded() {
+    fn stored_spans_are_bounded() {
         let mut roles = LeadershipTracker::default();
         roles.reset_at_load_start(seconds_to_micros(0.0));
         for i in 0..10_000_u32 {
             let now = seconds_to_micros(f64::from(i));
             roles.record_leader_report(0, Some((i % 2) as u16), None, now);
-            roles.record_write_acknowledged(now, seconds_to_micros(0.01));
         }
-        assert!(roles.leader_spans().len() == MAX_LEADER_SPANS && roles.forgotten > 0);
-        assert_eq!(roles.gaps.len(), MAX_WRITE_GAPS);
+        assert!(roles.leader_spans().len() == MAX_LEADER_SPANS && roles.forgotten_changes() > 0);
     }
 
     #[test]

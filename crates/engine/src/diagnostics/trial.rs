@@ -25,7 +25,6 @@ use crate::identity::client_setup::SetupStep;
 use crate::identity::state::Identity;
 use crate::run_state::SharedRunState;
 use crate::start_error::RunStartError;
-use crate::workload::journal::WriteJournal;
 use crate::workload::session::WorkloadSession;
 use crate::workload::steps::StepResult;
 
@@ -53,7 +52,7 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
         plan.load.clients = 1;
     }
     session.rate_limit.max_wait.set(MAX_RATE_LIMIT_WAIT);
-    session.journal.replace(Some(WriteJournal::default()));
+    session.start_journal();
     let shared = SharedRunState::new(plan, transport, clock, session.id.clone(), session);
     shared.auth().check_inputs()?;
     let mut trial = Trial {

@@ -63,8 +63,8 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         if let Some(key) = run_key.filter(|_| self.is_client_step) {
             return Some(Credential::RunKey(key));
         }
-        if let Some(key) = self.identity.key.borrow().as_ref().filter(|_| !self.is_client_step) {
-            return Some(Credential::ClientKey(key.clone()));
+        if let Some(key) = self.identity.own_key().filter(|_| !self.is_client_step) {
+            return Some(Credential::ClientKey(String::clone(&key)));
         }
         if self.login().is_some_and(|login| login.token_place().is_some()) {
             return Some(Credential::Token(self.identity.token.current()?.value.clone()));
@@ -77,7 +77,7 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         self,
         call: &'a TransportRequest<'a>,
     ) -> impl Future<Output = Result<TransportResponse, TransportError>> + 'a {
-        self.session.sent_requests.update(|count| count + 1);
+        self.session.count_sent_request();
         // Redirects that the transport follows may lead anywhere.
         match self.session.has_credentials(self.protocol) && !call.follows_any_redirect() {
             true => Either::Left(Box::pin(self.send_authorized(call))),
@@ -135,14 +135,9 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         Some(Rc::new(authorized))
     }
 
-    /// The run's key never changes, so each set of headers is built only once.
     fn with_run_key(&self, headers: &RequestHeaders, key: &str) -> Option<Rc<RequestHeaders>> {
-        let mut known = self.session.headers_with_key.borrow_mut();
-        if let Some(authorized) = headers.index.and_then(|index| known.get(&index)) {
-            return Some(authorized.clone());
-        }
-        let authorized = Rc::new(with_api_key(self.protocol, headers, key)?);
-        known.extend(headers.index.map(|index| (index, authorized.clone())));
-        Some(authorized)
+        self.session
+            .headers_with_key
+            .get_or_build(headers, || with_api_key(self.protocol, headers, key))
     }
 }

@@ -124,9 +124,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             if let Some(problem) = invalid_api_key_message(key) {
                 return Err(format!("“{CLIENT_KEY_NAME}” {problem}"));
             }
-            client.key.replace(Some(key.clone()));
+            client.set_own_key(key.clone());
         }
-        client.values.borrow_mut().extend_from_slice(values);
+        client.add_values(values);
         Ok(())
     }
 }

@@ -26,9 +26,7 @@ impl Identities {
     /// Adds identities up to this number, and replaces those that an earlier period has revoked.
     pub fn provide(&mut self, count: u32, has_own_login: bool) {
         let token = || if has_own_login { Rc::default() } else { self.run.token.clone() };
-        let new = |client| {
-            Rc::new(Identity { client: Some(client), token: token(), ..Identity::default() })
-        };
+        let new = |client| Rc::new(Identity::for_client(client, token()));
         for identity in self.clients.iter_mut().filter(|identity| identity.is_revoked()) {
             *identity = new(identity.index());
         }

@@ -5,6 +5,7 @@ pub mod authenticator;
 pub(crate) mod client_setup;
 mod client_teardown;
 mod cookies;
+pub(crate) mod header_cache;
 pub(crate) mod identities;
 mod input_check;
 pub(crate) mod login;

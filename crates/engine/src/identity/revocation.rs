@@ -10,7 +10,6 @@ use fwit_run_file::faults::FaultResult;
 use fwit_run_file::timeline::TimelineEventKind;
 use fwit_stats::random::RandomStream;
 
-use super::revocation_state::Revocation;
 use super::state::Identity;
 use crate::environment::{Clock, Transport};
 use crate::request::unmeasured::RetryPolicy;
@@ -21,7 +20,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub fn fault_results(&self) -> Vec<FaultResult> {
         let mut results = self.faults.results_so_far();
         for client in &self.identities.clients {
-            let Some(revocation) = &*client.revocation.borrow() else { continue };
+            let Some(revocation) = client.revocation() else { continue };
             if let Some(result) =
                 results.iter_mut().find(|result| result.text == revocation.rule_text())
             {
@@ -34,7 +33,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) async fn revoke_client(&self, rule_text: &str, random: &mut RandomStream) {
         let record_failure = |error: String| {
             self.add_timeline_event(TimelineEventKind::Fault, &format!("revoke a client: {error}"));
-            self.faults.record_result(
+            self.faults.results.record(
                 rule_text,
                 &FaultResult { failed: 1, error: Some(error), ..FaultResult::default() },
             );
@@ -46,18 +45,16 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             return;
         };
-        client.revocation.replace(Some(Revocation::new(rule_text)));
+        client.begin_revocation(rule_text);
         let node = self.node_for_steps(client, &self.find_step_nodes().await);
         if let Err(error) = self.tear_down_client(client, node, &Cell::default()).await {
-            client.revocation.take();
+            client.cancel_revocation();
             return record_failure(error);
         }
-        let now = self.clock.now();
-        if let Some(revocation) = client.revocation.borrow_mut().as_mut() {
-            revocation.confirm(now);
-        }
+        client.confirm_revocation(self.clock.now());
         self.faults
-            .record_result(rule_text, &FaultResult { injected: 1, ..FaultResult::default() });
+            .results
+            .record(rule_text, &FaultResult { injected: 1, ..FaultResult::default() });
         self.add_timeline_event(
             TimelineEventKind::Fault,
             &format!("client {} revoked", client.index()),
@@ -80,8 +77,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// After the load and the grace period, sends a read of each revoked client to every node. The
     /// load alone may not have shown whether all nodes refuse it.
     pub(crate) async fn probe_revoked_clients(&self) {
-        let grace_end =
-            |client: &Identity| client.revocation.borrow().as_ref()?.end_of_grace_period();
+        let grace_end = |client: &Identity| client.revocation()?.end_of_grace_period();
         let revoked =
             self.identities.clients.iter().filter_map(|client| Some((client, grace_end(client)?)));
         let operations = self.protocol.operations();

@@ -10,7 +10,7 @@ use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::timeline::RunEndReason;
 
-use super::{LiveRun, LiveRunPhase, RunStartError, STOP_DRAIN_TIMEOUT};
+use super::{LiveRun, RunStartError, STOP_DRAIN_TIMEOUT};
 use crate::cluster::faults::FaultController;
 use crate::environment::{Clock, Transport};
 use crate::load::arrivals::ArrivalSchedule;
@@ -72,7 +72,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
 
         let windows = shared.recording.windows.get();
         let has_warmup = windows.measured_from > shared.clock.now();
-        self.phase.set(if has_warmup { LiveRunPhase::Warmup } else { LiveRunPhase::Measuring });
+        self.phase.begin_load(has_warmup);
         windows
     }
 
@@ -82,7 +82,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let shared = &self.shared;
         let measuring = async {
             shared.clock.sleep_until(windows.measured_from).await;
-            self.phase.set(LiveRunPhase::Measuring);
+            self.phase.end_warmup();
             select(
                 pin!(shared.clock.sleep_until(windows.measured_to)),
                 pin!(shared.workload.request_limit.reached.wait()),
@@ -101,9 +101,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     fn end_measurement(&self) {
         let shared = &self.shared;
         shared.recording.recorder.borrow_mut().end_measured_window(shared.clock.now());
-        shared.recording.leadership.borrow_mut().record_load_end(shared.clock.now());
+        shared.recording.write_gaps.borrow_mut().record_load_end(shared.clock.now());
         shared.recording.write_outages.borrow_mut().end_at(shared.clock.now());
-        self.phase.set(LiveRunPhase::Draining);
+        self.phase.end_measurement();
     }
 
     /// Lets the requests in flight end. After a stop, only a run with cleanup waits for them.

@@ -5,7 +5,7 @@ use std::pin::pin;
 use futures_util::future::{Either, select};
 use fwit_run_file::timeline::RunEndReason;
 
-use super::{LiveRun, LiveRunPhase, RunStartError};
+use super::{LiveRun, RunStartError};
 use crate::cluster::faults::FaultController;
 use crate::environment::{Clock, Transport};
 
@@ -16,7 +16,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         on_snapshot: &dyn Fn(&Self),
     ) -> Result<RunEndReason, RunStartError> {
         let shared = &self.shared;
-        self.phase.set(LiveRunPhase::Starting);
+        self.phase.begin_run();
         if let Some(message) = FaultController::new(shared).unsupported_fault_message() {
             return Err(RunStartError::UnsupportedFault(message));
         }
@@ -24,7 +24,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let run = async {
             let ended = self.run_phases(on_snapshot).await;
             shared.keep_evidence_of_violations();
-            if self.cleans_up() && (ended.is_ok() || shared.session.is_set_up.get()) {
+            if self.cleans_up() && (ended.is_ok() || shared.session.setup.is_complete()) {
                 self.cleanup.replace(Box::pin(shared.clean_up()).await);
             }
             ended.map_err(|error| self.add_cleanup_errors(error))

@@ -51,7 +51,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
         };
         self.workload.load_override.set(Some(level));
-        self.faults.removed_clients.set(0);
+        self.faults.restore_all_clients();
         self.update_active_clients();
         self.add_timeline_event(TimelineEventKind::Level, &message);
     }
@@ -62,7 +62,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let target = self.target_load().round() as u32;
             self.workload
                 .parking
-                .set_active_count(target.saturating_sub(self.faults.removed_clients.get()));
+                .set_active_count(target.saturating_sub(self.faults.removed_clients()));
         }
     }
 }

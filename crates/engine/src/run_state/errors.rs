@@ -10,9 +10,7 @@ use crate::run_windows::RunWindows;
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Counts a request that failed because this machine ran out of a resource.
     pub(crate) fn record_local_resource_error(&self, message: String, issued: Micros) {
-        if self.recording.is_measured(issued) {
-            *self.recording.resource_errors.borrow_mut().entry(message).or_default() += 1;
-        }
+        self.recording.record_resource_error(message, issued);
     }
 
     /// Counts a failed request among the errors.

@@ -14,7 +14,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let windows = RunWindows { start, measured_from: from, measured_to: to };
         self.recording.reset_observations(windows);
         self.session.progress.clear();
-        self.session.items.borrow_mut().withheld.clear();
+        self.session.withheld.clear();
 
         self.update_active_clients();
         let nodes =

@@ -58,7 +58,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> SharedRunState<T, C> {
         session.salt_uuids_for_load(&plan, || clock.unix_time_ms());
         let protocol = plan.cluster.protocol.clone();
-        session.secrets.borrow_mut().add_literals(&protocol.literal_secrets());
+        session.add_literal_secrets(&protocol.literal_secrets());
         let restricts_origins = session.has_credentials(&protocol)
             || plan.has_identity_per_client()
             || transport.allows_only_plan_origins();

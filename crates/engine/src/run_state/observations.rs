@@ -38,7 +38,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
         };
         record(&mut self.recording.write_outages.borrow_mut());
-        if let Some(seen) = self.faults.rolling.borrow_mut().as_mut() {
+        self.faults.observe_rolling(|seen| {
             seen.record_request(sample.outcome, sample.done.since(sample.issued));
             record(&mut seen.outages);
             let operation = &self.protocol.operations()[usize::from(sample.op)];
@@ -47,6 +47,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             {
                 seen.record_served(node);
             }
-        }
+        });
     }
 }

@@ -30,7 +30,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub fn record_resource_timings(&self) {
         let mut recorder = self.recording.recorder.borrow_mut();
         for (ticket, timing) in self.transport.drain_resource_timings() {
-            match (self.recording.status_tickets.borrow_mut().remove(&ticket), &timing) {
+            match (self.recording.take_status_node(ticket), &timing) {
                 (Some(node), Some(timing)) if timing.is_detailed() => {
                     recorder.record_connection_info(node, timing);
                 }

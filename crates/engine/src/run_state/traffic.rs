@@ -17,7 +17,7 @@ pub(super) struct SentBeforeRun {
 impl SentBeforeRun {
     pub(super) fn read(session: &WorkloadSession, transport: &impl Transport) -> SentBeforeRun {
         SentBeforeRun {
-            by_session: session.sent_requests.get(),
+            by_session: session.sent_request_count(),
             by_transport: transport.own_requests(),
         }
     }
@@ -30,7 +30,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let SentBeforeRun { by_session: sends_before, by_transport: own_before } =
             self.sent_before_run;
         let own = self.transport.own_requests();
-        let sent = self.session.sent_requests.get() - sends_before + own.followed_redirects
+        let sent = self.session.sent_request_count() - sends_before + own.followed_redirects
             - own_before.followed_redirects;
         let mut traffic = TrafficCounts {
             retries: own.retries - own_before.retries,

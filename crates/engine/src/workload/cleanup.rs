@@ -10,19 +10,12 @@ use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_quantities::units::Micros;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
 
-use super::created_keys::CreatedKey;
+use super::created_keys::KeyToDelete;
 use crate::environment::{Clock, Transport, with_timeout};
 use crate::run_state::SharedRunState;
 
 /// Keys that are not deleted within this time remain.
 const CLEANUP_TIMEOUT: Micros = Micros(600_000_000);
-
-struct KeyToDelete {
-    /// Index of the operation that deletes it.
-    delete: usize,
-    key: String,
-    created: CreatedKey,
-}
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Prevents the cleanup if the verification has found a violation.
@@ -33,13 +26,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             && history.linearizability.violating_key_count() > 0;
         let has_lost_events =
             || self.plan.verify && self.recording.ledger.borrow().has_unexcused_missing_events();
-        let is_violated = has_finding || has_contradiction || has_lost_events();
-        self.session.keeps_evidence.set(self.session.keeps_evidence.get() || is_violated);
+        if has_finding || has_contradiction || has_lost_events() {
+            self.session.keep_evidence();
+        }
     }
 
     /// Cleans up after the periods of an experiment. `None` if the plan has nothing to clean up.
     pub async fn clean_up_session(&self) -> Option<CleanupResult> {
-        if !self.plan.has_cleanup_or_teardown() || !self.session.is_set_up.get() {
+        if !self.plan.has_cleanup_or_teardown() || !self.session.setup.is_complete() {
             return None;
         }
         self.while_logged_in(self.clean_up(), || ()).await
@@ -56,7 +50,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if steps.is_empty() || result.skipped.is_some() {
             return Some(result);
         }
-        if !self.session.is_set_up.get() {
+        if !self.session.setup.is_complete() {
             result
                 .errors
                 .push("no teardown request was sent, because the setup did not finish".into());
@@ -75,13 +69,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     pub(crate) async fn delete_created_keys(&self) -> CleanupResult {
-        if self.plan.cleanup && !self.session.keeps_evidence.get() {
+        if self.plan.cleanup && !self.session.keeps_evidence() {
             Box::pin(self.decide_about_created_items()).await;
         }
         let mut result = CleanupResult::default();
         let keys = self.take_deletable_keys(&mut result);
         let mut is_deleted = vec![false; keys.len()];
-        if self.session.keeps_evidence.get() {
+        if self.session.keeps_evidence() {
             result.skipped = Some(CleanupSkipReason::VerificationFailed);
         } else if !keys.is_empty() {
             let deletes = self.delete_keys(&keys, &mut is_deleted, &mut result);

@@ -69,7 +69,7 @@ impl ClientKeys {
         let Some(pool) = operation.named_pool().filter(|_| !operation.fills_pool) else {
             return ReservedOperation::new(op, None);
         };
-        let mut created = shared.session.items.borrow_mut();
+        let created = shared.session.items.borrow();
         let permission = match self
             .pools
             .lend_item(pool, |item| created.permission_in_load(operation, &item.borrow()))
@@ -79,7 +79,7 @@ impl ClientKeys {
         };
         let provider = shared.plan.key_provider(pool).unwrap_or(op);
         if permission == Some(Permission::Denied) {
-            created.count_withheld(op, provider);
+            shared.session.withheld.count(op, provider);
         }
         ReservedOperation { op: provider, item: None, sent_for: Some(op), permission }
     }

@@ -1,5 +1,4 @@
-//! The keys with fwit's own names that a run has written and not yet deleted, and the writes that
-//! cleanup can't undo.
+//! Tracks what the writes of a run leave for the cleanup, apart from items with a server's IDs.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -25,14 +24,29 @@ pub(crate) struct CreatedKey {
     pub must_exist: bool,
 }
 
+pub(super) struct KeyToDelete {
+    /// Index of the operation that deletes it.
+    pub delete: usize,
+    pub key: String,
+    pub created: CreatedKey,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct UndeletableWrite {
+    pub op: usize,
+    pub reason: RemainingReason,
+}
+
+/// A key with one of fwit's own names is kept from the start of its first write until the load
+/// deletes it, or all its writes were rejected.
 #[derive(Debug, Default)]
 pub(crate) struct CreatedKeys {
     /// By the operation that deletes them.
-    pub keys: BTreeMap<usize, HashMap<String, CreatedKey>>,
-    /// Writes whose data can't be deleted, by operation and reason.
-    pub other_writes: BTreeMap<(usize, RemainingReason), u64>,
+    keys: BTreeMap<usize, HashMap<String, CreatedKey>>,
+    /// The number of writes whose data can't be deleted.
+    other_writes: BTreeMap<UndeletableWrite, u64>,
     /// Whether each counter existed when it was first read.
-    pub counters_existed: HashMap<String, bool>,
+    counters_existed: HashMap<String, bool>,
 }
 
 impl CreatedKeys {
@@ -78,7 +92,7 @@ impl CreatedKeys {
             CleanupRule::DeleteWith(_) if may_have_taken_effect(outcome) => {}
             CleanupRule::DeleteWith(_) if operation.fills_pool => {
                 self.other_writes
-                    .entry((op, RemainingReason::NoResponse))
+                    .entry(UndeletableWrite { op, reason: RemainingReason::NoResponse })
                     .and_modify(|count| *count = count.saturating_sub(1));
             }
             CleanupRule::DeleteWith(delete) if !is_ok => {
@@ -132,6 +146,30 @@ impl CreatedKeys {
     }
 
     pub fn count_write(&mut self, op: usize, reason: RemainingReason) {
-        *self.other_writes.entry((op, reason)).or_default() += 1;
+        *self.other_writes.entry(UndeletableWrite { op, reason }).or_default() += 1;
+    }
+
+    /// Only the first read of a counter counts, because the run itself may have written it since.
+    pub fn record_counter_read(&mut self, key: &str, exists: bool) {
+        self.counters_existed.entry(key.into()).or_insert(exists);
+    }
+
+    /// Whether a counter existed when it was first read. `None` if it was never read.
+    pub fn counter_existed(&self, key: &str) -> Option<bool> {
+        self.counters_existed.get(key).copied()
+    }
+
+    /// Forgets the keys. Their order is arbitrary.
+    pub(super) fn take_keys(&mut self) -> Vec<KeyToDelete> {
+        let mut all = Vec::new();
+        for (delete, keys) in std::mem::take(&mut self.keys) {
+            all.extend(keys.into_iter().map(|(key, created)| KeyToDelete { delete, key, created }));
+        }
+        all
+    }
+
+    /// The number of writes of each kind.
+    pub(super) fn undeletable_writes(&self) -> &BTreeMap<UndeletableWrite, u64> {
+        &self.other_writes
     }
 }

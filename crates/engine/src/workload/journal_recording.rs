@@ -20,8 +20,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         new_items: &[SharedPoolItem],
     ) {
         let operation = request.operation;
-        let mut journal = self.session.journal.borrow_mut();
-        let Some(journal) = journal.as_mut().filter(|_| operation.kind == OperationKind::Write)
+        let Some(mut journal) =
+            self.session.journal_mut().filter(|_| operation.kind == OperationKind::Write)
         else {
             return;
         };

@@ -1,14 +1,12 @@
-//! What one pass through a flow owns: its values, its rows of data files, and its items.
-//!
-//! Invariant: a step addresses an item only while the pass still has the values that identify it.
+//! Advances a pass through the steps of its flow.
 
-use fwit_plan::protocol::{FlowStep, Operation, OperationKind};
+use fwit_plan::protocol::{FlowStep, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 use super::client_keys::ReservedOperation;
 use super::created_items::Permission;
-use super::pass_state::{Pass, PassItem};
+use super::pass_state::Pass;
 use super::pool_item::SharedPoolItem;
 use super::request_values::RequestValues;
 use crate::environment::{Clock, Transport};
@@ -27,25 +25,8 @@ impl Pass {
         values: &RequestValues<'_>,
     ) {
         let fixed = step.generate_values(values);
-        self.unsent_unique_values.borrow_mut().extend(values.unique_values.take());
+        self.add_unique_values(values.unique_values.take());
         self.add_values(shared.protocol.operations(), &fixed);
-    }
-
-    fn add_values(&self, operations: &[Operation], new: &[(String, String)]) {
-        let is_replaced = |name: &String| new.iter().any(|(other, _)| other == name);
-        let mut items = self.items.borrow_mut();
-        items.retain(|held| !operations[held.op].create.id_captures.iter().any(is_replaced));
-        let update = |values: &mut Vec<(String, String)>| {
-            values.retain(|(name, _)| !is_replaced(name));
-            values.extend_from_slice(new);
-        };
-        update(&mut self.values.borrow_mut());
-        // The cleanup may have to delete the items without the pass.
-        for held in items.iter() {
-            let item = &mut *held.item.borrow_mut();
-            update(&mut item.captured);
-            item.rows.clone_from(&self.rows.borrow());
-        }
     }
 
     /// The step's operation with its item. `None` if the item may be an existing record.
@@ -58,12 +39,7 @@ impl Pass {
             return Some(ReservedOperation::new(step.op, None));
         };
         let operations = shared.protocol.operations();
-        let item = self
-            .items
-            .borrow()
-            .iter()
-            .find(|held| held.op == creator && !held.is_additional)
-            .map(|held| held.item.clone());
+        let item = self.item_of(creator);
         let permission = || {
             let created = shared.session.items.borrow();
             Some(created.permission_in_load(&operations[step.op], &item.as_ref()?.borrow()))
@@ -82,7 +58,7 @@ impl Pass {
                 Some(ReservedOperation::new(step.op, item))
             }
             _ => {
-                shared.session.items.borrow_mut().count_withheld(step.op, creator);
+                shared.session.withheld.count(step.op, creator);
                 None
             }
         }
@@ -99,15 +75,10 @@ impl Pass {
     ) {
         let (operation, Some(values)) = (request.operation, &request.values) else { return };
         for (file, row) in values.rows.borrow().iter() {
-            let mut rows = self.rows.borrow_mut();
-            if rows.iter().all(|(known, _)| known != file) {
-                rows.push((file.clone(), *row));
-            }
+            self.keep_row(file, *row);
         }
         if operation.kind == OperationKind::Write {
-            self.unsent_unique_values
-                .borrow_mut()
-                .retain(|value| !values.unique_values.borrow().contains(value));
+            self.forget_unique_values(&values.unique_values.borrow());
         }
         let (RequestOutcome::Ok, Ok(captured)) = (exchange.outcome, &exchange.captured) else {
             return;
@@ -116,30 +87,16 @@ impl Pass {
         if !operation.fills_pool {
             return;
         }
-        let mut items = self.items.borrow_mut();
-        items.retain(|held| held.op != op);
         let index = values.random_number().checked_rem(new_items.len() as u64);
-        match (index, operation.key_source()) {
-            (Some(index), _) => items.push(PassItem {
-                op,
-                item: new_items[index as usize].clone(),
-                is_additional: false,
-            }),
-            (None, Some(place)) if operation.kind == OperationKind::Read => {
-                exchange.reject_response(format!(
-                    "the list at {place} is empty, and later steps need an ID from it"
-                ));
-            }
-            (None, _) => {}
+        self.replace_items(op, index.map(|index| new_items[index as usize].clone()));
+        if new_items.is_empty()
+            && operation.kind == OperationKind::Read
+            && let Some(place) = operation.key_source()
+        {
+            exchange.reject_response(format!(
+                "the list at {place} is empty, and later steps need an ID from it"
+            ));
         }
-    }
-
-    pub fn add_additional_items(&self, op: usize, items: Vec<SharedPoolItem>) {
-        self.items.borrow_mut().extend(items.into_iter().map(|item| PassItem {
-            op,
-            item,
-            is_additional: true,
-        }));
     }
 
     /// Call it after a step has succeeded. If that has deleted an item, the additional ones of the
@@ -155,11 +112,8 @@ impl Pass {
         else {
             return;
         };
-        let additional = Vec::from_iter(
-            self.items.borrow_mut().extract_if(.., |held| held.op == creator && held.is_additional),
-        );
-        for held in additional {
-            shared.delete_additional_item(step.op, held.item, node).await;
+        for item in self.take_additional_items(creator) {
+            shared.delete_additional_item(step.op, item, node).await;
         }
     }
 }

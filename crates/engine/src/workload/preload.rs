@@ -21,10 +21,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             return Ok(());
         };
         let keys = &self.plan.keys;
-        if self.session.preloaded.get().is_some_and(|done| {
-            (done.first, done.value_bytes) == (keys.first, keys.value_bytes)
-                && done.space >= keys.space
-        }) {
+        if self.session.preloaded.covers(keys) {
             return Ok(());
         }
         let node = self.find_node_for_writes().await;
@@ -40,7 +37,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             done += 1;
             self.session.progress.report(UnmeasuredTask::Preloading, done, space.into());
         }
-        self.session.preloaded.set(Some(*keys));
+        self.session.preloaded.record_complete(keys);
         Ok(())
     }
 
@@ -66,7 +63,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             .protocol
             .extract_version(op, result.reply().and_then(|reply| reply.text.as_deref()));
         if let Some(version) = version.filter(|_| pool == KeyPool::Blobs) {
-            self.session.blob_versions.borrow_mut().insert(chosen.key, version);
+            self.session.preloaded.record_blob_version(chosen.key, version);
         }
         Ok(())
     }

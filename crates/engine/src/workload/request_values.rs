@@ -80,13 +80,13 @@ impl<'a> RequestValues<'a> {
 
     /// The values of a step of this pass.
     pub fn in_pass(self, pass: Option<&'a Pass>) -> RequestValues<'a> {
-        self.rows.borrow_mut().extend(pass.iter().flat_map(|pass| pass.rows.borrow().clone()));
+        self.rows.borrow_mut().extend(pass.iter().flat_map(|pass| pass.rows().to_vec()));
         RequestValues { pass, ..self }
     }
 
     /// Names and values. Empty outside a flow.
     pub fn pass_values(&self) -> Vec<(String, String)> {
-        self.pass.map(|pass| pass.values.borrow().clone()).unwrap_or_default()
+        self.pass.map(|pass| pass.values().to_vec()).unwrap_or_default()
     }
 
     pub fn is_in_pass(&self) -> bool {
@@ -100,7 +100,7 @@ impl<'a> RequestValues<'a> {
     /// The first write that sends a fixed UUID treats it like one of its own.
     fn adopt_unique_values(&self, pass: &Pass, text: &str) {
         let mut own = self.unique_values.borrow_mut();
-        for value in pass.unsent_unique_values.borrow().iter() {
+        for value in pass.unsent_unique_values().iter() {
             if text.contains(value.as_str()) && !own.contains(value) {
                 own.push(value.clone());
             }
@@ -186,7 +186,7 @@ impl DynamicValues for RequestValues<'_> {
         };
         let of_pass = || {
             let pass = self.pass?;
-            find(&pass.values.borrow()).inspect(|value| self.adopt_unique_values(pass, value))
+            find(&pass.values()).inspect(|value| self.adopt_unique_values(pass, value))
         };
         match name {
             RUN_PLACEHOLDER => Some(self.session.id.clone()),
@@ -195,8 +195,8 @@ impl DynamicValues for RequestValues<'_> {
                 .as_ref()
                 .and_then(|item| find(&item.borrow().captured))
                 .or_else(of_pass)
-                .or_else(|| find(&self.identity.values.borrow()))
-                .or_else(|| find(&self.session.setup_values.borrow()))
+                .or_else(|| self.identity.values().latest(name))
+                .or_else(|| self.session.setup.values().latest(name))
                 .or_else(|| {
                     let client = self.session.inputs.client_in_whole_run(self.identity.index());
                     (name == CLIENT_PLACEHOLDER).then(|| client.to_string())

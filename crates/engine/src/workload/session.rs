@@ -3,63 +3,61 @@
 
 mod credentials;
 mod loads;
+mod trial_journal;
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use fwit_plan::data::RunInputs;
-use fwit_plan::plan::KeyValueConfig;
-use fwit_plan::protocol::RequestHeaders;
 
 use super::created_items::CreatedItems;
 use super::created_keys::CreatedKeys;
 use super::data_usage::DataFileUsage;
 use super::journal::WriteJournal;
+use super::preloaded_keys::PreloadedKeys;
 use super::progress::TaskProgress;
+use super::setup_state::SetupState;
+use super::withheld_counts::WithheldCounts;
+use crate::identity::header_cache::AuthorizedHeaderCache;
 use crate::identity::identities::Identities;
 use crate::identity::secrets::SessionSecrets;
 use crate::request::followed_operations::FollowedOperations;
 use crate::request::rate_limit::RateLimitBackoff;
 use crate::request::recent_pages::RecentPages;
 
+/// The parts that other modules can reach keep their own invariants. Plain values change only
+/// through the methods of the session.
 pub struct WorkloadSession {
     /// The value of `${run}`.
     pub(crate) id: String,
     pub(crate) inputs: Arc<RunInputs>,
     pub(crate) api_key: Option<String>,
-    pub(crate) secrets: RefCell<SessionSecrets>,
+    secrets: RefCell<SessionSecrets>,
     identities: RefCell<Identities>,
     /// The most clients that any of its loads has. Keys keep their owners from one to the next.
     max_clients: Cell<u32>,
-    /// The protocol's sets of headers with the API key, by their indices.
-    pub(crate) headers_with_key: RefCell<BTreeMap<u16, Rc<RequestHeaders>>>,
+    pub(crate) headers_with_key: AuthorizedHeaderCache,
     pub(crate) rate_limit: RateLimitBackoff,
     /// All requests that were handed to the transport.
-    pub(crate) sent_requests: Cell<u64>,
-    /// Names and values that the setup has captured.
-    pub(crate) setup_values: RefCell<Vec<(String, String)>>,
+    sent_requests: Cell<u64>,
+    pub(crate) setup: SetupState,
     pub(crate) data_usage: DataFileUsage,
     /// Whether it has several loads, which may have the same seed.
     has_periods: Cell<bool>,
     /// Makes the UUIDs of the current load differ from those of others with its seed. 0 keeps them.
     salt: Cell<u64>,
-    pub(crate) is_set_up: Cell<bool>,
     pub(crate) followed_in_browser: FollowedOperations,
     /// A write that ends on one of them was not taken to its result.
     pub(crate) pages_of_reads: RefCell<RecentPages>,
     /// Set for a trial, which reports all its writes.
-    pub(crate) journal: RefCell<Option<WriteJournal>>,
-    /// The key space and value size that were last preloaded. Variants may differ in them.
-    pub(crate) preloaded: Cell<Option<KeyValueConfig>>,
-    /// The last known versions of preloaded blobs, which all clients share.
-    pub(crate) blob_versions: RefCell<HashMap<String, String>>,
+    journal: RefCell<Option<WriteJournal>>,
+    pub(crate) preloaded: PreloadedKeys,
     pub(crate) created: RefCell<CreatedKeys>,
     pub(crate) items: RefCell<CreatedItems>,
-    /// Whether a verification has failed, so nothing may be deleted.
-    pub(crate) keeps_evidence: Cell<bool>,
+    pub(crate) withheld: WithheldCounts,
+    keeps_evidence: Cell<bool>,
     pub(crate) progress: TaskProgress,
 }
 
@@ -79,21 +77,20 @@ impl WorkloadSession {
             api_key,
             identities: RefCell::default(),
             max_clients: Cell::default(),
-            headers_with_key: RefCell::default(),
+            headers_with_key: AuthorizedHeaderCache::default(),
             rate_limit: RateLimitBackoff::new(),
             sent_requests: Cell::default(),
-            setup_values: RefCell::default(),
+            setup: SetupState::default(),
             data_usage: DataFileUsage::default(),
             has_periods: Cell::default(),
             salt: Cell::default(),
-            is_set_up: Cell::default(),
             followed_in_browser: FollowedOperations::default(),
             pages_of_reads: RefCell::default(),
             journal: RefCell::default(),
-            preloaded: Cell::default(),
-            blob_versions: RefCell::default(),
+            preloaded: PreloadedKeys::default(),
             created: RefCell::default(),
             items: RefCell::default(),
+            withheld: WithheldCounts::default(),
             keeps_evidence: Cell::default(),
             progress: TaskProgress::default(),
         })
@@ -110,5 +107,24 @@ impl WorkloadSession {
 
     pub fn input_warnings(&self) -> Vec<String> {
         self.inputs.warnings()
+    }
+
+    /// Counts a request that is handed to the transport.
+    pub(crate) fn count_sent_request(&self) {
+        self.sent_requests.update(|count| count + 1);
+    }
+
+    pub(crate) fn sent_request_count(&self) -> u64 {
+        self.sent_requests.get()
+    }
+
+    /// Records that a verification has failed. No later period can take that back.
+    pub(crate) fn keep_evidence(&self) {
+        self.keeps_evidence.set(true);
+    }
+
+    /// Whether a verification has failed, so nothing may be deleted.
+    pub(crate) fn keeps_evidence(&self) -> bool {
+        self.keeps_evidence.get()
     }
 }

@@ -11,7 +11,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// data has the same name.
     pub(crate) async fn run_setup(&self) -> Result<(), String> {
         let steps = self.protocol.setup_requests();
-        if !self.session.is_set_up.get() && !steps.is_empty() {
+        if !self.session.setup.is_complete() && !steps.is_empty() {
             let node = self.find_node_for_writes().await;
             for (index, step) in steps.iter().enumerate() {
                 let Some(error) = self.send_step(step, self.run_identity(), node).await.error
@@ -29,7 +29,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 ));
             }
         }
-        self.session.is_set_up.set(true);
+        self.session.setup.mark_complete();
         Ok(())
     }
 }

@@ -88,7 +88,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 self.store_client_values(request.identity, &captured.values)
             }
             (RequestOutcome::Ok, Ok(captured)) => {
-                self.session.setup_values.borrow_mut().extend_from_slice(&captured.values);
+                self.session.setup.add_values(&captured.values);
                 Ok(())
             }
             (_, Err(error)) => Err(error.clone()),

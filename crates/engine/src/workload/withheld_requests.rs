@@ -2,6 +2,7 @@
 
 use fwit_run_file::count_format::format_count_with_noun;
 
+use super::withheld_counts::WithheldOperation;
 use crate::environment::{Clock, Transport};
 use crate::run_state::SharedRunState;
 
@@ -11,20 +12,20 @@ pub(crate) const EXISTING_RECORDS_ADVICE: &str = "Check where its ID comes from,
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// A warning for each operation whose requests the load has withheld.
     pub fn describe_withheld_requests(&self) -> Vec<String> {
-        let describe = |((op, provider), count): (&(usize, usize), &u64)| {
-            let is_step = !self.plan.has_weight(*op);
-            let [op, provider] = [op, provider].map(|op| &self.protocol.operations()[*op].name);
+        let describe = |WithheldOperation { op, provider }: WithheldOperation, count: u64| {
+            let is_step = !self.plan.has_weight(op);
+            let [op, provider] = [op, provider].map(|op| &self.protocol.operations()[op].name);
             if is_step {
                 return format!(
                     "“{provider}” may return the IDs of existing records, so fwit ended {} before “{op}”. {EXISTING_RECORDS_ADVICE}.",
-                    format_count_with_noun(*count, "pass")
+                    format_count_with_noun(count, "pass")
                 );
             }
             format!(
                 "“{provider}” may return the IDs of existing records, so it was sent in place of {} of “{op}”. {EXISTING_RECORDS_ADVICE}.",
-                format_count_with_noun(*count, "request")
+                format_count_with_noun(count, "request")
             )
         };
-        self.session.items.borrow().withheld.iter().map(describe).collect()
+        self.session.withheld.describe_each(describe)
     }
 }

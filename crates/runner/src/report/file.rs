@@ -110,7 +110,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let is_expected = self.run.cleans_up() && self.run.shared.plan.has_cleanup_or_teardown();
         let interrupted =
             || is_expected.then(|| CleanupResult::skipped(CleanupSkipReason::Interrupted));
-        self.run.cleanup.borrow().clone().or_else(interrupted)
+        self.run.cleanup_result().or_else(interrupted)
     }
 
     /// A capacity search overloads the cluster on purpose, so its limit replaces the default check

@@ -36,7 +36,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             in_browser: self.run.shared.transport.may_resend_writes(),
             includes_connect_time: self.run.shared.transport.includes_connect_time(),
             connections_needed: self.run.shared.routing.permits.sum_of_peak_connections(),
-            resource_shortages: &self.run.shared.recording.resource_errors.borrow(),
+            resource_shortages: &self.run.shared.recording.resource_errors(),
             paused: self.mean_client_pauses(recorder, now),
         })
     }

@@ -33,8 +33,11 @@ pub(crate) fn collect_leadership<T: Transport, C: Clock>(
     // If the load itself changes, a pause in writes does not mean an outage.
     let load_varies =
         !shared.plan.load.stages.is_empty() || shared.workload.load_override.get().is_some();
-    let gaps =
-        if load_varies { Vec::new() } else { roles.significant_write_gaps(end.since(start)) };
+    let gaps = if load_varies {
+        Vec::new()
+    } else {
+        shared.recording.write_gaps.borrow().significant_write_gaps(end.since(start))
+    };
     let gaps: Vec<WriteGap> = gaps
         .into_iter()
         .map(|TimeWindow { from, to }| {
@@ -45,13 +48,14 @@ pub(crate) fn collect_leadership<T: Transport, C: Clock>(
             }
         })
         .collect();
+    let writes = roles.write_routing();
     let finds_leader = shared.protocol.supports_leader_discovery();
     (finds_leader || !gaps.is_empty()).then(|| LeadershipHistory {
-        polls: if finds_leader { roles.polls } else { 0 },
+        polls: if finds_leader { roles.polls() } else { 0 },
         spans,
         gaps,
-        writes: roles.writes.known,
-        to_leader: roles.writes.to_leader,
-        unknown: roles.writes.unknown,
+        writes: writes.known,
+        to_leader: writes.to_leader,
+        unknown: writes.unknown,
     })
 }

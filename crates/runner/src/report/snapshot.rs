@@ -37,7 +37,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let recorder = shared.recording.recorder.borrow();
         view.file.errors.truncate(MAX_LIVE_ERROR_GROUPS);
         view.headlines = self.headline_warnings(&recorder, now, &view.total, &view.file.errors);
-        let start_warning = self.run.start_warning.borrow().clone();
+        let start_warning = self.run.start_warning();
         if let Some(warning) = &start_warning {
             view.headlines.insert(0, warning.clone());
         }
@@ -66,7 +66,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             events_received: shared.recording.ledger.borrow().total_received(),
             pending_user_actions: shared.faults.manual_actions.pending(),
             target_load: shared.target_load(),
-            lacks_faults: shared.faults.is_unsupported.get(),
+            lacks_faults: shared.faults.is_unsupported(),
             start_warning,
             progress: shared.session.describe_progress(),
         }

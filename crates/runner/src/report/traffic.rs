@@ -29,8 +29,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         }
         let waiting = recorder.mean_waiting(now);
         traffic.unsent_cause =
-            match shared.recording.resource_errors.borrow().iter().max_by_key(|(_, count)| **count)
-            {
+            match shared.recording.resource_errors().iter().max_by_key(|(_, count)| **count) {
                 Some((reason, _)) if without_resources >= never_issued => reason.clone(),
                 _ if waiting > 0.0 => {
                     let limit =

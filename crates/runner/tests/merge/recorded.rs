@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use fwit_analysis::run::merge::RunMerger;
-use fwit_engine::live_run::{LiveRunPhase, StopHandle};
+use fwit_engine::live_run::StopHandle;
 use fwit_engine::recorder::Recorder;
 use fwit_engine::run_windows::RunWindows;
 use fwit_engine::sim::clock::VirtualClock;
@@ -157,7 +157,7 @@ fn replay_into_run_file(
     }
     r.advance_gauges(Micros(WARMUP_AND_TOTAL_US.1 + 60 * SECOND_US));
     *run.shared.recording.recorder.borrow_mut() = r;
-    run.phase.set(LiveRunPhase::Draining);
+    run.phase.end_measurement();
     transport
         .clock()
         .block_on(fwit_engine::environment::Clock::sleep_until(transport.clock(), to))

@@ -12,9 +12,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let run = self.run;
         let message = format!("a client removed{}", duration_suffix(duration));
         let now = run.clock.now();
-        // No more clients can be removed than there are.
-        let max_removed = run.target_load().round() as u32;
-        self.state.removed_clients.update(|count| (count + 1).min(max_removed));
+        self.state.remove_client(run.target_load().round() as u32);
         run.update_active_clients();
         let Some(duration) = duration else {
             return run.add_timeline_event(TimelineEventKind::Fault, &message);
@@ -23,7 +21,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let timeline = &run.recording.timeline;
         let entry = timeline.borrow_mut().begin_entry(TimelineEventKind::Fault, &message, now);
         run.clock.sleep_until(now + duration).await;
-        self.state.removed_clients.update(|count| count.saturating_sub(1));
+        self.state.restore_client();
         run.update_active_clients();
         timeline.borrow_mut().end_entry(entry, run.clock.now(), None);
     }

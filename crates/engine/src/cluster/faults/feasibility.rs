@@ -31,7 +31,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                 _ if first >= self.run.plan.load.total_duration() => {
                     "The load ends before it.".into()
                 }
-                FaultId::Protocol(_) if self.state.is_unsupported.get() => {
+                FaultId::Protocol(_) if self.state.is_unsupported() => {
                     "The nodes offer no faults.".into()
                 }
                 _ if !lacks_leader => return None,

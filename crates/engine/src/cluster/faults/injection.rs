@@ -61,15 +61,15 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let needs_undo_request = can_undo && protocol_fault.is_some();
         let reserved_permit =
             if needs_undo_request { self.reserve_undo_connection(node).await } else { None };
-        let id = self.state.take_next_id();
+        let id = self.state.active.take_next_id();
         if can_undo {
             self.add_active_fault(id, &injection, reserved_permit);
         }
         if let Err(error) = self.send_injection(&injection, &second_node_id, can_undo).await {
-            self.state.remove_active(id);
+            self.state.active.remove(id);
             return self.fail_injection(&injection, &error.to_string());
         }
-        self.state.update_active(id, |active| active.is_injected = true);
+        self.state.active.update(id, |active| active.is_injected = true);
 
         if let Some(duration) = duration {
             self.undo_fault_after(id, duration).await;
@@ -117,7 +117,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         injection: &Injection<'_>,
         reserved_permit: Option<ConnectionPermit>,
     ) {
-        self.state.active.borrow_mut().push(ActiveFault {
+        self.state.active.add(ActiveFault {
             id,
             timeline_index: injection.timeline_index,
             fault: injection.fault.clone(),
@@ -143,9 +143,9 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             self.protocol_fault(fault).is_some_and(|known| known.expects_no_response);
         let injected = FaultResult { injected: 1, ..FaultResult::default() };
         match self.inject_or_undo_fault(fault, node, FaultChange::Inject { second_node_id }).await {
-            Ok(()) => self.state.record_result(rule_text, &injected),
+            Ok(()) => self.state.results.record(rule_text, &injected),
             Err(FaultError::NoResponse(_)) if expects_no_response => {
-                self.state.record_result(rule_text, &injected);
+                self.state.results.record(rule_text, &injected);
             }
             // Without a response, or if only a part of it failed, the fault may still have
             // happened. So it is undone too.
@@ -162,7 +162,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     /// Adds a fault to the timeline, and records if another node still has one.
     fn begin_fault_entry(&self, rule_text: &str, message: &str, node: u16) -> usize {
         if let Some(other) = self.state.other_faulted_node(node) {
-            self.state.record_result(
+            self.state.results.record(
                 rule_text,
                 &FaultResult {
                     overlapped: Some(self.run.node_name(other)),

@@ -45,8 +45,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     }
 
     fn has_served_load(&self, node: u16) -> bool {
-        let seen = self.state.rolling.borrow();
-        seen.as_ref().is_some_and(|seen| seen.nodes[usize::from(node)].has_served)
+        let seen = self.state.rolling_observations();
+        seen.is_some_and(|seen| seen.nodes[usize::from(node)].has_served)
     }
 
     /// Sends an operation to a node, which may have no clients. A write must be one of the mix.

@@ -107,7 +107,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
 
     pub(crate) fn record_failed_fault(&self, rule_text: &str, error: &str) {
         let failed = FaultResult { failed: 1, error: Some(error.into()), ..Default::default() };
-        self.state.record_result(rule_text, &failed);
+        self.state.results.record(rule_text, &failed);
     }
 
     /// `None` if there is no such fault.

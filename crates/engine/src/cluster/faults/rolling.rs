@@ -10,11 +10,10 @@ use std::pin::pin;
 use futures_util::future::{join_all, select};
 use fwit_plan::plan::chaos::{FaultId, FaultTarget};
 use fwit_quantities::units::Micros;
-use fwit_run_file::faults::{FaultResult, RollingOutcome, RollingResult, RollingStep};
+use fwit_run_file::faults::{FaultResult, RollingOutcome, RollingStep};
 
 use self::stability::Instability;
 use super::FaultController;
-use crate::cluster::rolling_state::RollingObservations;
 use crate::environment::{Clock, Transport, with_timeout};
 
 /// The resolution of the measured downtime.
@@ -41,15 +40,15 @@ struct StepEnd {
 impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     pub(super) async fn run_rolling_fault(&self, rolling: RollingFault<'_>) {
         // Two at once would take two nodes down.
-        while self.state.rolling.borrow().is_some() {
+        while self.state.is_rolling() {
             self.run.clock.sleep_until(self.run.clock.now() + PROBE_INTERVAL).await;
         }
         let nodes = self.run.plan.cluster.nodes.len();
-        self.state.rolling.replace(Some(Box::new(RollingObservations::new(nodes))));
-        self.state.record_result(rolling.rule_text, &FaultResult::default());
+        self.state.begin_rolling(nodes);
+        self.state.results.record(rolling.rule_text, &FaultResult::default());
         let probes = join_all((0..nodes as u16).map(|node| self.probe_continuously(node)));
         select(pin!(self.apply_to_each_node(&rolling)), pin!(probes)).await;
-        self.state.rolling.take();
+        self.state.end_rolling();
     }
 
     async fn apply_to_each_node(&self, rolling: &RollingFault<'_>) {
@@ -96,10 +95,12 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         leader: Option<u16>,
     ) -> StepEnd {
         let step = self.begin_step(node, leader);
-        self.update_rolling_result(rolling.rule_text, &|result| result.steps.push(step.clone()));
+        self.state
+            .results
+            .update_rolling(rolling.rule_text, &|result| result.steps.push(step.clone()));
         let save_step = |p50_after_us| {
             let step = RollingStep { p50_after_us, ..self.measure_step(node, step.clone()) };
-            self.update_rolling_result(rolling.rule_text, &|result| {
+            self.state.results.update_rolling(rolling.rule_text, &|result| {
                 if let Some(last) = result.steps.last_mut() {
                     last.clone_from(&step);
                 }
@@ -128,9 +129,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let mut random = self.manual_fault_rng();
         self.inject_fault(rule_text, fault, FaultTarget::Node(node), duration, &mut random).await;
 
-        let results = self.state.results.borrow();
-        let has_failed = results.iter().any(|result| result.text == rule_text && result.failed > 0);
-        !has_failed && self.state.active.borrow().iter().all(|active| active.line != rule_text)
+        let has_failed = self.state.results.has_failed(rule_text);
+        !has_failed && self.state.active.all().iter().all(|active| active.line != rule_text)
     }
 
     fn set_rolling_outcome(
@@ -139,22 +139,14 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         outcome: RollingOutcome,
         problem: Option<&Instability>,
     ) {
-        self.update_rolling_result(rolling.rule_text, &|result| {
+        self.state.results.update_rolling(rolling.rule_text, &|result| {
             result.outcome = outcome;
             result.problem = problem.map(|problem| problem.describe(rolling.timeout));
         });
     }
 
-    fn update_rolling_result(&self, rule_text: &str, change: &dyn Fn(&mut RollingResult)) {
-        if let Some(result) =
-            self.state.results.borrow_mut().iter_mut().find(|result| result.text == rule_text)
-        {
-            change(result.rolling.get_or_insert_default());
-        }
-    }
-
     fn healthy_median_us(&self) -> Option<u64> {
-        self.state.rolling.borrow().as_ref()?.median_latency_us()
+        self.state.rolling_observations()?.median_latency_us()
     }
 
     fn begin_step(&self, node: u16, leader: Option<u16>) -> RollingStep {
@@ -169,9 +161,9 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
 
     /// Adds what was observed since the step began.
     fn measure_step(&self, node: u16, step: RollingStep) -> RollingStep {
-        let seen = self.state.rolling.borrow();
+        let seen = self.state.rolling_observations();
         let now = self.run.clock.now();
-        let Some(seen) = seen.as_ref() else { return step };
+        let Some(seen) = seen.as_deref() else { return step };
         let downtimes = (0..).zip(&seen.nodes).map(|(index, state)| {
             (index, state.downtime + now.since(state.down_since.unwrap_or(now)))
         });

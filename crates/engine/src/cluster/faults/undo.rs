@@ -35,7 +35,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     async fn undo_fault(&self, id: u64) -> bool {
         let (fault, node, timeline_index);
         {
-            let all = self.state.active.borrow();
+            let all = self.state.active.all();
             let Some(active) = all.iter().find(|active| active.id == id) else { return true };
             fault = active.fault.clone();
             node = active.node;
@@ -48,23 +48,23 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let is_duplicate = |other: &ActiveFault| {
             other.is_injected && other.id != id && other.fault == fault && other.node == node
         };
-        let has_duplicate = self.state.active.borrow().iter().any(is_duplicate);
+        let has_duplicate = self.state.active.all().iter().any(is_duplicate);
         if !has_duplicate
             && let Err(error) = self.inject_or_undo_fault(&fault, node, FaultChange::Undo).await
         {
-            self.state.update_active(id, |active| active.undo_error = Some(error.to_string()));
+            self.state.active.update(id, |active| active.undo_error = Some(error.to_string()));
             return false;
         }
-        self.state.remove_active(id);
+        self.state.active.remove(id);
         self.end_fault_entry(timeline_index, None);
         true
     }
 
     /// Undoes all active faults at the end of the load.
     pub(crate) async fn undo_all_faults(&self) {
-        let ids: Vec<u64> = self.state.active.borrow().iter().map(|active| active.id).collect();
+        let ids: Vec<u64> = self.state.active.all().iter().map(|active| active.id).collect();
         let is_external = |active: &ActiveFault| matches!(active.fault, FaultId::External(_));
-        let has_external = self.state.active.borrow().iter().any(is_external);
+        let has_external = self.state.active.all().iter().any(is_external);
         // The injector limits the time of its commands.
         let timeout = if has_external { MAX_EXTERNAL_UNDO_TIME } else { UNDO_TIMEOUT };
         let mut undoing: FuturesUnordered<_> =
@@ -78,7 +78,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         if let Some(injector) = self.run.transport.fault_injector() {
             injector.wait_for_injections().await;
         }
-        for active in self.state.active.take() {
+        for active in self.state.active.take_all() {
             self.record_not_undone(&active);
         }
     }
@@ -90,7 +90,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             error: active.undo_error.clone(),
             ..FaultResult::default()
         };
-        self.state.record_result(&active.line, &result);
+        self.state.results.record(&active.line, &result);
 
         let detail = match &active.undo_error {
             Some(error) => format!("could not be undone: {error}"),

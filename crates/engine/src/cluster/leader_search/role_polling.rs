@@ -31,7 +31,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut requests = FuturesUnordered::new();
         let mut busy = BTreeSet::new();
         loop {
-            self.recording.leadership.borrow_mut().polls += 1;
+            self.recording.leadership.borrow_mut().count_poll();
             // An unresponsive node does not delay the others.
             let node_count = self.routing.topology.borrow().nodes.len() as u16;
             for node in 0..node_count {
@@ -62,7 +62,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             with_timeout(&self.clock, ROLE_POLL_TIMEOUT, self.fetch_node_status(node)).await;
         // The request may only have waited for a permit, because the node is busy.
         let responded_recently =
-            self.recording.leadership.borrow().has_responded_recently(node, self.clock.now());
+            self.recording.responsiveness.borrow().has_responded_recently(node, self.clock.now());
         if response.is_none() && !responded_recently {
             self.record_node_downtime(node, sent);
             self.record_missing_status(node);

@@ -70,7 +70,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
         match reply.network_timing {
             TimingAvailability::Pending(ticket) => {
-                self.recording.status_tickets.borrow_mut().insert(ticket, node);
+                self.recording.expect_status_timing(ticket, node);
             }
             TimingAvailability::Known(timing) => {
                 self.recording.recorder.borrow_mut().record_connection_info(node, &timing);
@@ -111,11 +111,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             && status.term.is_none()
             && (leader.is_some() || status.leader_host.is_some())
         {
-            leadership.required_votes = topology.nodes.len().div_ceil(2);
+            leadership.require_votes(topology.nodes.len());
             self.routing.node_reports.record_named_leader(leader);
         }
         self.routing.node_reports.record_membership(node, !status.is_non_member);
-        self.faults.is_unsupported.set(status.lacks_faults);
+        self.faults.set_unsupported(status.lacks_faults);
         leadership.record_leader_report(node, leader, status.term, self.clock.now());
     }
 }

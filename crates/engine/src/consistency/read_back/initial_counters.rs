@@ -37,7 +37,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let numbers = 0..self.key_owners().counter_count();
         let mut keys: Vec<_> = numbers.map(|n| counter_key(self.plan.keys.first + n)).collect();
         if !is_verified {
-            keys.retain(|key| !self.session.created.borrow().counters_existed.contains_key(key));
+            keys.retain(|key| self.session.created.borrow().counter_existed(key).is_none());
         }
         self.read_counters_with_retries(node.unwrap_or_default(), keys, is_verified).await;
     }
@@ -94,12 +94,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         key: &str,
     ) -> Result<Option<i64>, String> {
         let KeyReadResult { found, text, .. } = self.read_key(node, KeyPool::Values, key).await?;
-        self.session
-            .created
-            .borrow_mut()
-            .counters_existed
-            .entry(key.into())
-            .or_insert(found != ObservedValue::Absent);
+        self.session.created.borrow_mut().record_counter_read(key, found != ObservedValue::Absent);
         Ok(parse_counter_value(found, text.as_deref()))
     }
 }

@@ -12,8 +12,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             let steps = self.results.iter();
             steps.filter(|step| shows_request_of(step, op)).count() as u64
         };
-        let mut notes =
-            describe_writes(&self.shared.session.journal.take().unwrap_or_default(), shown);
+        let mut notes = describe_writes(&self.shared.session.finish_journal(), shown);
         if let [SuccessfulOperation { other_page: Some(page), .. }] = &self.successes[..] {
             notes.push(format!(
                 "The request was redirected to {page}, and the response is that page's."

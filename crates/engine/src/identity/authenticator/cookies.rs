@@ -27,13 +27,13 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         for (_, header) in
             reply.headers.iter().filter(|(name, _)| name.eq_ignore_ascii_case(SET_COOKIE))
         {
-            if let Some((name, value)) = self.identity.cookies.borrow_mut().store(&url, header) {
+            self.identity.store_cookie(&url, header, |name, value| {
                 self.session.add_secret(
                     self.identity,
                     &format!("cookie {name}"),
                     value.trim_matches('"'),
                 );
-            }
+            });
         }
         Ok(reply)
     }
@@ -60,7 +60,7 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         url: &str,
         headers: &RequestHeaders,
     ) -> Option<RequestHeaders> {
-        let cookies = self.identity.cookies.borrow().header_for(url)?;
+        let cookies = self.identity.cookies().header_for(url)?;
         let all = headers
             .get(COOKIE)
             .map_or_else(|| cookies.clone(), |fixed| format!("{fixed}; {cookies}"));

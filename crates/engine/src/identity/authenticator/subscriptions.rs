@@ -21,7 +21,7 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
     }
 
     pub(crate) fn stream_needs_http(&self) -> bool {
-        let has_key = self.session.api_key.is_some() || self.identity.key.borrow().is_some();
+        let has_key = self.session.api_key.is_some() || self.identity.own_key().is_some();
         has_key && self.protocol.stream_uses_http_with_key()
     }
 

@@ -112,7 +112,7 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
                 moved.as_ref().map_or((base_url, request), |moved| (origin, moved));
             let call =
                 TransportRequest::with_text(0, base, current).with_redirects(RedirectMode::Manual);
-            self.session.sent_requests.update(|count| count + 1);
+            self.session.count_sent_request();
             let mut reply = self.send_with_cookies(&call).await?;
             reply.headers.append(&mut earlier_headers);
             let is_decided = login.classify(&reply.as_protocol_response()).is_some();
@@ -167,7 +167,7 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             _ => return Err(LoginFailure::Rejected),
         }
         // A cookie may be from an earlier request.
-        let cookies = self.identity.cookies.borrow().list();
+        let cookies = self.identity.cookies().list();
         if login.token_place().is_none() && cookies.is_empty() {
             return Err(LoginFailure::NoCookie);
         }
@@ -178,7 +178,7 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             .map_err(LoginFailure::NoToken)?;
         match self.plan.logs_in_per_client(login) {
             true => self.session.add_secret(self.identity, "token", &token),
-            false => self.session.secrets.borrow_mut().add_token(&token),
+            false => self.session.add_shared_token(&token),
         }
         state.record_login(token, lifetime, sent, self.clock.now());
         Ok(())

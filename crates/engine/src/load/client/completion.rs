@@ -28,7 +28,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let now = shared.clock.now();
         if response.is_some() {
             let latency = now.since(pending.sample.issued);
-            shared.recording.leadership.borrow_mut().record_response(exchange.node, latency, now);
+            shared.recording.responsiveness.borrow_mut().record_response(
+                exchange.node,
+                latency,
+                now,
+            );
             shared.routing.topology.borrow_mut().mark_responded(exchange.node);
         } else if matches!(exchange.outcome, RequestOutcome::Network | RequestOutcome::Timeout) {
             shared.routing.topology.borrow_mut().mark_no_response(exchange.node);
@@ -70,7 +74,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             let latency = sample.done.since(sample.issued);
             shared
                 .recording
-                .leadership
+                .write_gaps
                 .borrow_mut()
                 .record_write_acknowledged(sample.done, latency);
         }
@@ -78,7 +82,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         if chosen.is_shared_blob
             && let Some(version) = &version
         {
-            shared.session.blob_versions.borrow_mut().insert(chosen.key.clone(), version.clone());
+            shared.session.preloaded.record_blob_version(chosen.key.clone(), version.clone());
         }
         self.generator.borrow_mut().remember_key_after_success(operations, chosen, version);
         if let Some(seq) = chosen.event {

@@ -111,9 +111,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             &mut chosen,
         );
         if chosen.is_shared_blob
-            && let Some(version) = shared.session.blob_versions.borrow().get(&chosen.key)
+            && let Some(version) = shared.session.preloaded.blob_version(&chosen.key)
         {
-            chosen.version.clone_from(version);
+            chosen.version.clone_from(&version);
         }
         chosen
     }

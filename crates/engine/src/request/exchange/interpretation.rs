@@ -28,7 +28,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if exchange.outcome == RequestOutcome::Ok && operation.has_captures() {
             // A cookie may be from an earlier response.
             if operation.captures_cookie() {
-                let cookies = identity.cookies.borrow().list().into_iter();
+                let cookies = identity.cookies().list().into_iter();
                 reply.headers.extend(cookies.map(|cookie| (SET_COOKIE.into(), cookie)));
             }
             let random = || request.values.as_ref().map_or(0, |values| values.random_number());
@@ -56,11 +56,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             self.interpret_response_after_write(request, exchange);
         }
         self.check_other_page(operation, exchange);
-        if !operation.is_client_step
-            && let Some(revocation) = request.identity.revocation.borrow_mut().as_mut()
-        {
+        if !operation.is_client_step && request.identity.is_revoked() {
             let reaction = credential_reaction(exchange);
-            revocation.record(operation, exchange.sent, reaction);
+            request.identity.record_reaction(operation, exchange.sent, reaction);
             exchange.is_expected_refusal = reaction == CredentialReaction::Refused;
         }
     }

@@ -98,7 +98,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let operation = self.protocol.delete_operation(*delete);
         let version = match &created.item {
             Some(item) => Some(item.borrow().version.clone()),
-            None => self.session.blob_versions.borrow().get(key).cloned(),
+            None => self.session.preloaded.blob_version(key).as_deref().cloned(),
         };
         let args = OperationArgs {
             key,

@@ -1,7 +1,5 @@
 //! Selects the created keys that may be deleted.
 
-use std::collections::HashMap;
-
 use fwit_plan::protocol::{CleanupRule, KeySelection};
 use fwit_run_file::workload::{CleanupResult, RemainingData, RemainingReason};
 
@@ -9,25 +7,17 @@ use super::KeyToDelete;
 use crate::environment::{Clock, Transport};
 use crate::run_state::SharedRunState;
 use crate::workload::created_items::{CreatedItem, Deletion, Permission};
-use crate::workload::created_keys::{CreatedKey, CreatedKeys};
+use crate::workload::created_keys::{CreatedKey, CreatedKeys, UndeletableWrite};
 use crate::workload::pool_item::{ItemOrigin, PoolItem};
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Adds everything else that the run has written to the result.
     pub(super) fn take_deletable_keys(&self, result: &mut CleanupResult) -> Vec<KeyToDelete> {
-        let CreatedKeys { keys: keys_by_delete, other_writes, counters_existed } =
-            self.session.created.take();
-        let mut keys: Vec<KeyToDelete> = Vec::new();
-        for (delete, of_delete) in keys_by_delete {
-            keys.extend(of_delete.into_iter().map(|(key, created)| KeyToDelete {
-                delete,
-                key,
-                created,
-            }));
-        }
-        let items = std::mem::take(&mut self.session.items.borrow_mut().items);
+        let mut written = self.session.created.take();
+        let mut keys = written.take_keys();
+        let items = self.session.items.borrow_mut().take_items();
         if self.plan.cleanup {
-            keys.extend(items.into_values().filter_map(|item| self.key_of_item(item)));
+            keys.extend(items.filter_map(|item| self.key_of_item(item)));
         }
         keys.sort_unstable_by(|a, b| (a.delete, &a.key).cmp(&(b.delete, &b.key)));
 
@@ -38,13 +28,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         let mut deletable = Vec::new();
         for key in keys {
-            match self.reason_to_keep(&key, &counters_existed) {
+            match self.reason_to_keep(&key, &written) {
                 Some(reason) => self.add_remaining_key(result, &key, reason),
                 None => deletable.push(key),
             }
         }
 
-        for ((op, reason), count) in other_writes {
+        for (&UndeletableWrite { op, reason }, &count) in written.undeletable_writes() {
             let op = self.protocol.operations()[op].name.clone();
             result.add_remaining(RemainingData { op, reason, count, examples: Vec::new() });
         }
@@ -68,7 +58,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     fn reason_to_keep(
         &self,
         KeyToDelete { key, created, .. }: &KeyToDelete,
-        counters_existed: &HashMap<String, bool>,
+        written: &CreatedKeys,
     ) -> Option<RemainingReason> {
         if let Some(item) = &created.item {
             return self.reason_to_keep_item(&item.borrow(), created.must_exist);
@@ -76,7 +66,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if self.protocol.operations()[created.op].key != KeySelection::Counter {
             return None;
         }
-        match counters_existed.get(key) {
+        match written.counter_existed(key) {
             Some(false) => None,
             Some(true) => Some(RemainingReason::ExistedBefore),
             None => Some(RemainingReason::NotProvenNew),

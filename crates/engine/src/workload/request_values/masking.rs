@@ -21,16 +21,16 @@ impl RequestValues<'_> {
     /// The request's cells, files and captured values. Any of them may be a secret.
     pub fn private_texts(&self) -> Vec<String> {
         let item = self.item.as_ref().map(|item| item.borrow());
-        let setup = self.session.setup_values.borrow();
-        let of_client = self.identity.values.borrow();
+        let setup = self.session.setup.values();
+        let of_client = self.identity.values();
         let of_pass = self.pass_values();
         let captured = item
             .iter()
             .flat_map(|item| &item.captured)
-            .chain(setup.iter())
-            .chain(of_client.iter())
-            .chain(&of_pass)
-            .map(|(_, value)| value.as_str());
+            .map(|(_, value)| value.as_str())
+            .chain(setup.all())
+            .chain(of_client.all())
+            .chain(of_pass.iter().map(|(_, value)| value.as_str()));
         let cells = self.cells.borrow();
         let files = self.files.borrow();
         let files = files.iter().filter_map(|bytes| {
@@ -46,6 +46,6 @@ impl RequestValues<'_> {
     /// Removes the session's secrets and the request's private texts from a text of the response.
     pub fn mask(&self, text: &str) -> String {
         let private = SecretMask::new(self.private_texts().iter().map(String::as_str));
-        self.session.secrets.borrow().apply(&private, text)
+        self.session.mask_with(&private, text)
     }
 }

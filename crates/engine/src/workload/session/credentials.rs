@@ -2,7 +2,7 @@
 
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::{LoginCredentials, Protocol};
-use fwit_plan::secret::SecretMask;
+use fwit_plan::secret::{LiteralSecret, SecretMask};
 use fwit_run_file::workload::LoginResult;
 
 use super::WorkloadSession;
@@ -32,6 +32,16 @@ impl WorkloadSession {
         sum
     }
 
+    /// Masks the secrets that are written in a protocol from now on.
+    pub(crate) fn add_literal_secrets(&self, literals: &[LiteralSecret]) {
+        self.secrets.borrow_mut().add_literals(literals);
+    }
+
+    /// Masks a token that all clients share from now on.
+    pub(crate) fn add_shared_token(&self, token: &str) {
+        self.secrets.borrow_mut().add_token(token);
+    }
+
     /// Masks the current value of one of an identity's secrets from now on.
     pub(crate) fn add_secret(&self, identity: &Identity, name: &str, value: &str) {
         self.secrets.borrow_mut().add_owned(identity.client, name, value);
@@ -40,6 +50,11 @@ impl WorkloadSession {
     /// Removes the credentials and tokens. All text from a server passes through here before it is
     /// shown or saved.
     pub fn mask(&self, text: &str) -> String {
-        self.secrets.borrow().apply(&SecretMask::default(), text)
+        self.mask_with(&SecretMask::default(), text)
+    }
+
+    /// Like [`WorkloadSession::mask`], but removes `others` too.
+    pub(crate) fn mask_with(&self, others: &SecretMask, text: &str) -> String {
+        self.secrets.borrow().apply(others, text)
     }
 }

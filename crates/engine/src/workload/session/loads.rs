@@ -42,7 +42,7 @@ impl WorkloadSession {
             let has_own_login = login.is_some_and(|login| plan.logs_in_per_client(login));
             identities.provide(plan.load.clients.max(self.max_clients.get()), has_own_login);
         }
-        self.items.borrow_mut().has_several_owners = identities.owner_count() > 1;
+        self.items.borrow_mut().set_owner_count(identities.owner_count());
         identities.clone()
     }
 }

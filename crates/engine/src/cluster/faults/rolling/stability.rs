@@ -85,7 +85,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     }
 
     fn healthy_since(&self) -> Option<Micros> {
-        self.state.rolling.borrow().as_ref()?.healthy_since
+        self.state.rolling_observations()?.healthy_since
     }
 
     /// Some clusters never name a leader, such as insi on one host.
@@ -95,7 +95,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     }
 
     fn names_of_down_nodes(&self) -> Vec<String> {
-        let seen = self.state.rolling.borrow();
+        let seen = self.state.rolling_observations();
         let nodes = seen.iter().flat_map(|seen| (0..).zip(&seen.nodes));
         let down = nodes.filter(|(_, state)| state.down_since.is_some());
         down.map(|(node, _)| self.run.node_name(node)).collect()

@@ -2,7 +2,6 @@
 
 use fwit_quantities::units::Micros;
 
-use super::LeadershipTracker;
 use crate::run_windows::TimeWindow;
 
 /// Shortest pause between two acknowledged writes that can count as a gap.
@@ -14,9 +13,24 @@ const MIN_SIGNIFICANT_GAP_US: f64 = 500_000.0;
 /// about `exp(-5)`, or one in 150.
 const GAP_MARGIN_IN_MEAN_PAUSES: f64 = 5.0;
 /// Maximum number of stored gaps. Beyond it, the longest ones are kept.
-pub(super) const MAX_WRITE_GAPS: usize = 500;
+const MAX_WRITE_GAPS: usize = 500;
 
-impl LeadershipTracker {
+#[derive(Clone, Debug, Default)]
+pub struct WriteGapTracker {
+    /// The last acknowledged write, or else the start of the load. `None` while none is expected.
+    last_write: Option<Micros>,
+    gaps: Vec<TimeWindow>,
+    acknowledged: u64,
+    /// How long all acknowledged writes took together.
+    total_write_latency: Micros,
+}
+
+impl WriteGapTracker {
+    /// Starts the load, so writes are expected from now on. Earlier ones are forgotten.
+    pub fn reset_at_load_start(&mut self, now: Micros) {
+        *self = WriteGapTracker { last_write: Some(now), ..WriteGapTracker::default() };
+    }
+
     /// Records an acknowledged write that took this long.
     pub fn record_write_acknowledged(&mut self, now: Micros, latency: Micros) {
         self.acknowledged += 1;
@@ -67,5 +81,66 @@ impl LeadershipTracker {
             }
             found = longer;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn seconds_to_micros(s: f64) -> Micros {
+        Micros::from_secs(s)
+    }
+
+    #[test]
+    fn random_pauses_are_not_write_gaps() {
+        let mut steady = WriteGapTracker::default();
+        steady.reset_at_load_start(seconds_to_micros(0.0));
+        // 100 writes per second, and none between 10 and 12.5 s.
+        for i in 0..3_000 {
+            let t = 0.01 * f64::from(i);
+            if !(10.0..12.5).contains(&t) {
+                steady.record_write_acknowledged(seconds_to_micros(t), seconds_to_micros(0.01));
+            }
+        }
+        steady.record_load_end(seconds_to_micros(31.0));
+        let gaps = steady.significant_write_gaps(seconds_to_micros(31.0));
+        let seconds: Vec<f64> = gaps.iter().map(|gap| gap.duration().as_secs()).collect();
+        assert!((seconds[0] - 2.51).abs() < 1e-6 && (seconds[1] - 1.01).abs() < 1e-6, "{gaps:?}");
+        assert_eq!(seconds.len(), 2);
+        // With one write per second, pauses of a second are normal.
+        let mut slow = WriteGapTracker::default();
+        slow.reset_at_load_start(seconds_to_micros(0.0));
+        (0..60).for_each(|i| {
+            slow.record_write_acknowledged(
+                seconds_to_micros(f64::from(i)),
+                seconds_to_micros(0.01),
+            );
+        });
+        slow.record_load_end(seconds_to_micros(60.0));
+        assert!(slow.significant_write_gaps(seconds_to_micros(60.0)).is_empty());
+        // Twenty clients whose writes take 0.6 s, and come in waves.
+        let mut waves = WriteGapTracker::default();
+        waves.reset_at_load_start(seconds_to_micros(0.0));
+        for i in 0..600 {
+            waves.record_write_acknowledged(
+                seconds_to_micros(0.6 * f64::from(i / 20 + 1)),
+                seconds_to_micros(0.6),
+            );
+        }
+        assert!(waves.significant_write_gaps(seconds_to_micros(20.0)).is_empty());
+    }
+
+    #[test]
+    fn stored_gaps_are_bounded() {
+        let mut tracker = WriteGapTracker::default();
+        tracker.reset_at_load_start(seconds_to_micros(0.0));
+        for i in 0..10_000_u32 {
+            tracker.record_write_acknowledged(
+                seconds_to_micros(f64::from(i)),
+                seconds_to_micros(0.01),
+            );
+        }
+        assert_eq!(tracker.gaps.len(), MAX_WRITE_GAPS);
     }
 }
