@@ -8,6 +8,9 @@ use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 
 use crate::number_format::format_ms;
 
+/// Precedes a value that is uncertain or approximate.
+pub(crate) const ROUGH_MARK: char = '≈';
+
 /// A cell of a table: its text, whether it is reliable, and the reason if not.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FormattedValue {
@@ -114,7 +117,7 @@ fn mark_if_approximate(summary: &LatencySummary, text: String) -> String {
 
 /// A lower bound already says that the value is not exact.
 pub fn mark_as_rough(value: String) -> String {
-    if value.starts_with('>') { value } else { format!("≈{value}") }
+    if value.starts_with('>') { value } else { format!("{ROUGH_MARK}{value}") }
 }
 
 /// Milliseconds, with `>` if only a lower bound is known.

@@ -14,6 +14,7 @@ pub mod experiment;
 mod filter_names;
 pub mod latency_format;
 pub mod library;
+mod name_parts;
 pub mod number_format;
 pub mod page;
 pub mod run;

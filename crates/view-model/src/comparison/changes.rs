@@ -1,13 +1,17 @@
 //! The line that says what was changed between two runs or groups: commits, tags and settings.
 
+mod setting;
+
 use std::collections::BTreeMap;
 
-use fwit_analysis::grouping::settings::DifferingSetting;
 use fwit_analysis::run::view::RunView;
 use fwit_quantities::sides::Sides;
 
+use self::setting::describe_changed_setting;
 use super::differences::listed_settings;
+use super::setting_labels::is_seed;
 use super::tags::{COMMIT, tags_by_key};
+use crate::name_parts::is_part_of_name;
 
 const MAX_NAMED_CHANGES: usize = 3;
 
@@ -29,11 +33,6 @@ fn values_by_side<'v>(sides: &Sides<ChangedSide>, values: &'v [String]) -> Optio
     (before != after).then_some(Sides::new(before, after))
 }
 
-fn lowercase_first(text: &str) -> String {
-    let mut chars = text.chars();
-    chars.next().into_iter().flat_map(char::to_lowercase).chain(chars).collect()
-}
-
 /// `Changed: commit 4143d3a → 9c01e2f, clients 20 → 5.` What the names say is left out.
 pub fn describe_changes(sides: &Sides<ChangedSide>) -> Option<String> {
     let runs = Vec::from_iter(sides.iter().flat_map(|side| side.runs.iter().copied()));
@@ -51,7 +50,7 @@ pub fn describe_changes(sides: &Sides<ChangedSide>) -> Option<String> {
 
 /// Whether each side's text is a part of its name.
 fn is_in_names(sides: &Sides<ChangedSide>, texts: Sides<&str>) -> bool {
-    sides.iter().zip(texts).all(|(side, text)| side.name.split(", ").any(|part| part == text))
+    sides.iter().zip(texts).all(|(side, text)| is_part_of_name(text, side.name))
 }
 
 /// The commit comes first. `runs` are those of both sides.
@@ -76,7 +75,7 @@ fn changed_tags(sides: &Sides<ChangedSide>, runs: &[&RunView]) -> Vec<String> {
 /// `runs` are those of both sides.
 fn changed_settings(sides: &Sides<ChangedSide>, runs: &[&RunView]) -> Vec<String> {
     let mut changes = Vec::new();
-    for setting in listed_settings(runs).filter(|setting| setting.label != "Seed") {
+    for setting in listed_settings(runs).filter(|setting| !is_seed(setting)) {
         let Some(values) = values_by_side(sides, &setting.values) else { continue };
         let phrases = values_by_side(sides, &setting.phrases);
         if !phrases.is_some_and(|phrases| is_in_names(sides, phrases)) {
@@ -84,27 +83,6 @@ fn changed_settings(sides: &Sides<ChangedSide>, runs: &[&RunView]) -> Vec<String
         }
     }
     changes
-}
-
-fn describe_changed_setting(setting: &DifferingSetting, values: Sides<&str>) -> String {
-    let Sides { baseline: before, candidate: after } = values;
-    let label = label_within_sentence(&setting.label);
-    // A plan omits operations that it lacks, and switches that are off.
-    match (label.strip_prefix("weight of "), before, after) {
-        (Some(operation), "–", _) => format!("“{operation}” added"),
-        (Some(operation), _, "–") => format!("“{operation}” removed"),
-        (_, "–", "yes") => format!("{label} no → yes"),
-        (_, "yes", "–") => format!("{label} yes → no"),
-        _ if setting.has_short_values() => format!("{label} {before} → {after}"),
-        _ => label,
-    }
-}
-
-/// An abbreviation such as `RTT` keeps its capital.
-fn label_within_sentence(label: &str) -> String {
-    let label = label.trim_start_matches("Simulated cluster, ").replace(", ", " ");
-    let is_word = label.chars().nth(1).is_some_and(char::is_lowercase);
-    if is_word { lowercase_first(&label) } else { label }
 }
 
 #[cfg(test)]

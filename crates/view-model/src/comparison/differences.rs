@@ -3,8 +3,9 @@
 use fwit_analysis::grouping::settings::{
     DifferingSetting, differing_settings, load_generator_name,
 };
-use fwit_analysis::grouping::{Dimension, Grouping};
 use fwit_analysis::run::view::RunView;
+
+use super::setting_labels::is_field_of_list_entry;
 
 /// With more runs, only the distinct values are listed.
 const MAX_RUNS_WITH_VALUES: usize = 2;
@@ -23,10 +24,9 @@ pub fn list_differences(runs: &[&RunView]) -> Vec<(String, String)> {
     generators.into_iter().chain(settings).collect()
 }
 
-/// Without the fields of list entries, whose labels are only paths, such as `outages.0.at_s`.
+/// Without the fields of list entries, which have no readable labels.
 pub(super) fn listed_settings(runs: &[&RunView]) -> impl Iterator<Item = DifferingSetting> + use<> {
-    let is_of_list_entry = |label: &str| label.split('.').any(|part| part.parse::<usize>().is_ok());
-    differing_settings(runs).into_iter().filter(move |setting| !is_of_list_entry(&setting.label))
+    differing_settings(runs).into_iter().filter(|setting| !is_field_of_list_entry(setting))
 }
 
 pub(super) fn join_if_different(values: &[String]) -> Option<String> {
@@ -40,28 +40,4 @@ pub fn join_values(values: &[String]) -> String {
     }
     let distinct = values.iter().enumerate().filter(|(i, value)| !values[..*i].contains(value));
     distinct.map(|(_, value)| value.as_str()).collect::<Vec<_>>().join(" / ")
-}
-
-/// The names and values of what else differs between the compared groups.
-pub(crate) fn side_effects(grouping: &Grouping) -> impl Iterator<Item = (&str, String)> {
-    /// Longer values would not leave room for a sentence on the headline's second line.
-    const MAX_VALUES_CHARS: usize = 70;
-    let dimensions = grouping.dimensions.iter().flat_map(Dimension::members);
-    dimensions.filter(|dimension| dimension.name != grouping.by).filter_map(|dimension| {
-        let text = join_values(&differing_values(grouping, dimension)?);
-        let text = if text.len() <= MAX_VALUES_CHARS { text } else { "differs".into() };
-        Some((dimension.name.as_str(), text))
-    })
-}
-
-/// The value of each group, in the first row in which they differ.
-fn differing_values(grouping: &Grouping, dimension: &Dimension) -> Option<Vec<String>> {
-    for row in &grouping.rows {
-        let first_runs = row.runs.iter().filter_map(|group| group.first());
-        let values = Vec::from_iter(first_runs.map(|run| dimension.values[*run].clone()));
-        if values.iter().any(|value| *value != values[0]) {
-            return Some(values);
-        }
-    }
-    None
 }

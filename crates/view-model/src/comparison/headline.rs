@@ -19,8 +19,8 @@ use self::steps::step_answer;
 use self::stickiness::describe_stickiness;
 use self::sweep::sweep_headline;
 use super::change::format_value;
-use super::differences::side_effects;
 use super::input::HeadlineInput;
+use super::side_effects::{SideEffect, side_effects};
 
 /// The index of the baseline among the groups.
 const BASELINE: usize = 0;
@@ -79,8 +79,8 @@ fn own_figures_answer(table: &GroupTable) -> Option<ComparisonAnswer> {
 }
 
 fn describe_other_load(grouping: &Grouping) -> Option<String> {
-    let (name, values) =
-        side_effects(grouping).find(|(name, _)| ["clients", "rate"].contains(name))?;
+    let SideEffect { name, values } =
+        side_effects(grouping).find(SideEffect::changes_load_level)?;
     Some(format!("Changed: {name} {values}."))
 }
 

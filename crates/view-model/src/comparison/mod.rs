@@ -11,6 +11,8 @@ pub mod input;
 pub mod json;
 pub(crate) mod leaders;
 mod run_style;
+mod setting_labels;
+mod side_effects;
 pub(crate) mod tags;
 #[cfg(test)]
 mod tests;

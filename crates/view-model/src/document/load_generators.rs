@@ -23,8 +23,16 @@ fn load_generator_blocks(run: &RunView, title: &str) -> Vec<Block> {
             b.status,
             if b.is_warning { ColorTone::Bad } else { ColorTone::Plain },
         );
-        let [p50, p99] = b.service;
-        table_row![name, b.rate, b.errors, b.in_flight, p50, p99, b.start_offset, notes]
+        table_row![
+            name,
+            b.rate,
+            b.errors,
+            b.in_flight,
+            b.service_p50,
+            b.service_p99,
+            b.start_offset,
+            notes
+        ]
     });
     let mut heads = vec![
         text_column(run.file.part_kind().noun()),

@@ -3,14 +3,12 @@
 use fwit_analysis::run::view::RunView;
 
 use super::{Block, ColumnHeader, DocumentTable, PageControl, RunFilters, TableCell, text_column};
-use crate::run::slowest_requests;
+use crate::run::slowest_requests::{SlowRequestColumn, slowest_requests};
 use crate::run::time_origin::time_origin_s;
 use crate::run::trace_links::{extract_trace_id, trace_viewer_url};
 
 const MAX_SLOWEST_ROWS: usize = 20;
 const MAX_SLOWEST_ROWS_IN_TEXT: usize = 5;
-/// One for each of [`slowest_requests::SLOWEST_REQUEST_COLUMNS`].
-const SLOWEST_HIDE_PRIORITIES: [u8; 7] = [0, 0, 0, 0, 1, 2, 3];
 
 pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
     let mut blocks = Vec::new();
@@ -31,23 +29,32 @@ fn slowest_requests_option(
     op: Option<&str>,
     trace_viewer: &str,
 ) -> (String, Vec<Block>) {
-    let mut headers = Vec::new();
-    let columns = slowest_requests::SLOWEST_REQUEST_COLUMNS;
-    for ((name, is_number), hide_priority) in columns.into_iter().zip(SLOWEST_HIDE_PRIORITIES) {
-        headers.push(ColumnHeader { is_number, hide_priority, ..text_column(name) });
-    }
-
+    let headers = SlowRequestColumn::ALL.map(column_header).into();
     let origin_s = time_origin_s(&[run]);
     let mut rows = Vec::new();
-    for slow in slowest_requests::slowest_requests(run, op, MAX_SLOWEST_ROWS) {
-        let mut cells = slowest_requests::slow_request_cells(slow, origin_s).map(TableCell::from);
-        let [.., id] = &mut cells;
-        id.link = trace_viewer_url(trace_viewer, &slow.id);
-        rows.push(Vec::from(cells));
+    for slow in slowest_requests(run, op, MAX_SLOWEST_ROWS) {
+        let cell = |column: SlowRequestColumn| {
+            let link = match column {
+                SlowRequestColumn::KeyAndId => trace_viewer_url(trace_viewer, &slow.id),
+                _ => None,
+            };
+            TableCell { link, ..column.text(slow, origin_s).into() }
+        };
+        rows.push(Vec::from(SlowRequestColumn::ALL.map(cell)));
     }
 
     let name = op.unwrap_or("all operations");
     let mut table = DocumentTable::new(format!("Slowest requests of {name}"), headers, rows);
     table.max_brief_rows = Some(MAX_SLOWEST_ROWS_IN_TEXT);
     (name.to_owned(), vec![table.into_block()])
+}
+
+fn column_header(column: SlowRequestColumn) -> ColumnHeader {
+    let hide_priority = match column {
+        SlowRequestColumn::Client => 1,
+        SlowRequestColumn::Cause => 2,
+        SlowRequestColumn::KeyAndId => 3,
+        _ => 0,
+    };
+    ColumnHeader { is_number: column.is_number(), hide_priority, ..text_column(column.heading()) }
 }

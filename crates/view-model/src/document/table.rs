@@ -7,6 +7,8 @@ mod text;
 pub use self::cell::{IntervalPlot, RowKind, TableCell};
 pub use self::column::{ColumnHeader, number_column, text_column};
 
+const HEADING_COLUMN: usize = 0;
+
 /// The first cell of each row is the row's heading.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DocumentTable {
@@ -54,14 +56,16 @@ impl DocumentTable {
     /// Without the columns of numbers in which no row has a value.
     #[must_use]
     pub fn without_empty_columns(self) -> DocumentTable {
-        let has_value = |column: usize| {
-            let mut cells = self.rows.iter().chain(&self.total).filter_map(|row| row.get(column));
-            column == 0
-                || cells.any(|cell| !["", "–"].contains(&cell.text.as_str()) || cell.plot.is_some())
-        };
-        self.with_columns(&Vec::from_iter(
-            (0..self.headers.len()).filter(|column| has_value(*column)),
-        ))
+        let is_kept = |column: &usize| *column == HEADING_COLUMN || self.has_value_in(*column);
+        self.with_columns(&Vec::from_iter((0..self.headers.len()).filter(is_kept)))
+    }
+
+    fn has_value_in(&self, column: usize) -> bool {
+        self.rows_with_total().filter_map(|row| row.get(column)).any(|cell| !cell.is_blank())
+    }
+
+    pub(super) fn rows_with_total(&self) -> impl Iterator<Item = &Vec<TableCell>> {
+        self.rows.iter().chain(&self.total)
     }
 
     fn with_columns(&self, columns: &[usize]) -> DocumentTable {

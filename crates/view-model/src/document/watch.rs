@@ -14,7 +14,7 @@ use crate::charts::timeline_marks::TimelineMarks;
 use crate::comparison::compared_runs::RunStyle;
 use crate::number_format::{format_count_with_noun, format_integer};
 use crate::page::view_state::ResultTab;
-use crate::page::watch::{WATCH_HEADINGS, progress_cells, progress_label, watched_browser_rows};
+use crate::page::watch::{ProgressFigure, progress_label, watched_browser_rows};
 use crate::tone::ColorTone;
 
 pub fn watch_document(
@@ -25,10 +25,10 @@ pub fn watch_document(
     let now = &watched.now;
     let sum = &watched.now.sum;
     let style = RunStyle { name: watched.name.clone(), ..RunStyle::default_for_index(0) };
-    let [_, rate, _, p50, p99, _] = progress_cells(sum);
+    let rate = ProgressFigure::Rate.format(sum);
     let latency = vec![
-        MetricTile::new("Latency", "p50", p50, "ms"),
-        MetricTile::new("Latency", "p99", p99, "ms"),
+        MetricTile::new("Latency", "p50", ProgressFigure::P50.format(sum), "ms"),
+        MetricTile::new("Latency", "p99", ProgressFigure::P99.format(sum), "ms"),
     ];
     let errors = MetricTile::from_failures(
         "Errors",
@@ -61,7 +61,7 @@ pub fn watch_document(
         let headers = ["Browser", "state"]
             .map(text_column)
             .into_iter()
-            .chain(WATCH_HEADINGS.map(number_column));
+            .chain(ProgressFigure::ALL.map(|figure| number_column(figure.heading())));
         let rows = watched_browser_rows(now).into_iter().map(|browser| {
             let tone = if browser.is_warning { ColorTone::Bad } else { ColorTone::Plain };
             let state = TableCell::with_tone(browser.status, tone);

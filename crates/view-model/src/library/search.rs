@@ -1,15 +1,15 @@
 //! Searches the library. A query consists of terms, which must all match, and filters, as in
 //! `sticky tag:"base line" is:experiment`. Case and accents are ignored.
 
-use fwit_analysis::run::view::RunEndReason;
+mod free_text;
+mod property;
+mod terms;
 
-use super::card::{LibraryCard, LibraryCardKind};
+use self::free_text::has_all_terms;
+use self::property::CardProperty;
+use self::terms::split_query_terms;
+use super::card::LibraryCard;
 use super::folding::fold_case_and_accents;
-use super::labels;
-
-/// Values accepted by the `is:` filter.
-pub const IS_FILTER_VALUES: [&str; 7] =
-    ["experiment", "run", "simulated", "imported", "doubtful", "stopped", "recovered"];
 
 /// A parsed search.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -20,8 +20,7 @@ pub struct LibraryQuery {
     tags: Vec<String>,
     /// Parts of the tool's name.
     tools: Vec<String>,
-    /// A subset of [`IS_FILTER_VALUES`].
-    kinds: Vec<String>,
+    properties: Vec<CardProperty>,
 }
 
 impl LibraryQuery {
@@ -31,13 +30,15 @@ impl LibraryQuery {
         let mut search = LibraryQuery::default();
         for term in split_query_terms(text) {
             let term = fold_case_and_accents(&term);
-            let (list, value) = match term.split_once(':') {
-                Some(("tag", tag)) if !tag.is_empty() => (&mut search.tags, tag),
-                Some(("tool", tool)) if !tool.is_empty() => (&mut search.tools, tool),
-                Some(("is", kind)) if IS_FILTER_VALUES.contains(&kind) => (&mut search.kinds, kind),
-                _ => (&mut search.terms, term.as_str()),
-            };
-            list.push(value.to_string());
+            match term.split_once(':') {
+                Some(("tag", tag)) if !tag.is_empty() => search.tags.push(tag.into()),
+                Some(("tool", tool)) if !tool.is_empty() => search.tools.push(tool.into()),
+                Some(("is", keyword)) => match CardProperty::from_keyword(keyword) {
+                    Some(property) => search.properties.push(property),
+                    None => search.terms.push(term),
+                },
+                _ => search.terms.push(term),
+            }
         }
         search
     }
@@ -53,11 +54,8 @@ impl LibraryQuery {
         let tool = fold_case_and_accents(card.imported_from().unwrap_or("fwit"));
         self.tags.iter().all(|required| tags().any(|tag| tag == *required))
             && self.tools.iter().all(|required| tool.contains(required))
-            && self.kinds.iter().all(|kind| card_has_kind(card, kind))
-            && (self.terms.is_empty() || {
-                let text = searchable_text(card) + "\n" + &fold_case_and_accents(folder);
-                self.terms.iter().all(|term| contains_term(&text, term))
-            })
+            && self.properties.iter().all(|property| property.applies_to(card))
+            && has_all_terms(card, folder, &self.terms)
     }
 }
 
@@ -71,75 +69,14 @@ pub fn add_tag_filter(search: &str, tag: &str) -> String {
     format!("{search} tag:{quoted}").trim().to_string()
 }
 
-/// A short number matches only as a word, because IDs, times and figures have every digit.
-fn contains_term(text: &str, term: &str) -> bool {
-    let is_short_number = term.len() <= 3 && term.bytes().all(|byte| byte.is_ascii_digit());
-    match is_short_number {
-        true => {
-            text.split(|c: char| c.is_whitespace() || ",/=_".contains(c)).any(|word| word == term)
-        }
-        false => text.contains(term),
-    }
-}
-
-fn card_has_kind(card: &LibraryCard, kind: &str) -> bool {
-    match kind {
-        "experiment" => card.kind == LibraryCardKind::Experiment,
-        "run" => card.kind == LibraryCardKind::Run,
-        "simulated" => card.simulated,
-        "imported" => card.imported_from().is_some(),
-        "doubtful" => card.warning_count > 0,
-        "stopped" => card.ended == RunEndReason::Stopped,
-        "recovered" => card.ended == RunEndReason::Recovered,
-        _ => false,
-    }
-}
-
-/// The text in which terms are searched. Its parts are separated by line breaks, so that no match
-/// spans two of them.
-fn searchable_text(card: &LibraryCard) -> String {
-    let parts = [
-        card.name.as_str(),
-        &card.labels.tags.join("\n"),
-        &card.labels.note,
-        &card.tool,
-        &card.search_text,
-        &labels::card_plan_summary(card),
-        &card.id,
-        &card.headline,
-        &card.started_at,
-        // The badges.
-        if card.kind == LibraryCardKind::Experiment { "experiment" } else { "" },
-        if card.simulated { "simulated" } else { "" },
-        if card.warning_count > 0 { "warnings" } else { "" },
-    ];
-    fold_case_and_accents(&parts.join("\n"))
-}
-
-/// Splits at spaces outside quotes, and removes the quotes.
-fn split_query_terms(text: &str) -> Vec<String> {
-    let mut terms = Vec::new();
-    let mut term = String::new();
-    let mut quoted = false;
-    for c in text.chars().chain([' ']) {
-        match c {
-            '"' => quoted = !quoted,
-            c if c.is_whitespace() && !quoted => terms.push(std::mem::take(&mut term)),
-            c => term.push(c),
-        }
-    }
-    // A quote that is not closed extends to the end.
-    terms.push(term.trim_end().to_string());
-    terms.retain(|term| !term.is_empty());
-    terms
-}
-
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::sample::sample_run_view;
+    use fwit_analysis::run::view::RunEndReason;
     use fwit_run_file::labels::UserLabels;
 
     use super::*;
+    use crate::library::card::LibraryCardKind;
 
     fn sample_card() -> LibraryCard {
         let labels =
@@ -206,7 +143,10 @@ mod tests {
             };
             LibraryQuery::parse(&format!("is:{kind}")).matches(&card)
         };
-        assert_eq!(IS_FILTER_VALUES.map(all), [true, false, false, false, false, true, false]);
+        assert_eq!(
+            CardProperty::ALL.map(CardProperty::keyword).map(all),
+            [true, false, false, false, false, true, false]
+        );
         // A URL is not a filter, and an incomplete filter is a plain term.
         assert!(
             matches_sample_card("http://127.0.0.1")
@@ -227,10 +167,5 @@ mod tests {
             ..sample_card()
         };
         assert!(LibraryQuery::parse(&add_tag_filter("", "a\"b")).matches(&quotes));
-    }
-
-    #[test]
-    fn short_numbers_match_only_whole_words() {
-        assert!(contains_term("a, 8 clients", "8") && !contains_term("18 clients, 4.8 ms", "8"));
     }
 }

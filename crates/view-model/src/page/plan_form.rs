@@ -2,6 +2,7 @@
 
 mod automatic_name;
 mod controls;
+mod leader;
 mod nodes;
 mod presets;
 mod problems;
@@ -10,10 +11,11 @@ mod scenario;
 
 pub use self::automatic_name::{automatic_plan_name, edit_draft_updating_name};
 pub use self::controls::{control_id, control_path_for_field, input_mode};
+pub use self::leader::has_leader;
 pub use self::nodes::{draft_with_nodes, next_unused_node_name, use_own_cluster};
 pub use self::presets::{apply_preset, matches_preset};
 pub use self::problems::{problem_messages_for_field, sort_problems_in_form_order};
-pub use self::protocol::{has_leader, select_protocol};
+pub use self::protocol::select_protocol;
 pub use self::scenario::simulated_cluster_preset_name;
 pub use super::host::is_loopback_host;
 

@@ -1,13 +1,14 @@
 //! Presents the progress of a run that other browsers are executing.
 
+mod figure;
+mod label;
+
 use fwit_analysis::run::remote_progress::{
     BrowserProgress, ProgressStats, RemoteBrowserState, RemoteProgressSnapshot,
 };
-use fwit_analysis::run::view::LiveRunPhase;
-use fwit_quantities::units::{Micros, format_three_significant_digits};
 
-use crate::number_format::{format_integer, format_ms, format_stopwatch_time};
-use crate::run::messages;
+pub use self::figure::ProgressFigure;
+pub use self::label::{period_prefix, progress_label};
 
 /// One browser's cells.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,14 +18,9 @@ pub struct WatchedBrowserRow {
     pub status: String,
     /// Whether that is a problem.
     pub is_warning: bool,
-    /// Successful requests, their rate per second, failed requests, p50 and p99 in ms, and requests
-    /// in flight.
+    /// One for each of [`ProgressFigure::ALL`].
     pub cells: [String; 6],
 }
-
-/// Headings of [`WatchedBrowserRow::cells`].
-pub const WATCH_HEADINGS: [&str; 6] =
-    ["successful", "per s", "errors", "p50, ms", "p99, ms", "in flight"];
 
 pub fn watched_browser_rows(progress: &RemoteProgressSnapshot) -> Vec<WatchedBrowserRow> {
     progress.browsers.iter().map(watched_browser_row).collect()
@@ -53,46 +49,16 @@ fn watched_browser_row(browser: &BrowserProgress) -> WatchedBrowserRow {
     }
 }
 
-/// The metrics of one browser, or of all together, in the order of [`WATCH_HEADINGS`].
+/// The figures of one browser, or of all together, in the order of [`ProgressFigure::ALL`].
 pub fn progress_cells(numbers: &ProgressStats) -> [String; 6] {
-    let time =
-        |time: Option<Micros>| time.map_or_else(|| "–".into(), |time| format_ms(time.0 as f64));
-    [
-        format_integer(numbers.successes),
-        format_three_significant_digits(numbers.rate_per_s),
-        format_integer(numbers.errors),
-        time(numbers.p50),
-        time(numbers.p99),
-        format_integer(numbers.in_flight.into()),
-    ]
-}
-
-/// The current period of an experiment, as a prefix: `pair 2 of 6, sticky: `. Empty for a plan.
-pub fn period_prefix(progress: &RemoteProgressSnapshot) -> String {
-    progress.period.as_ref().map_or_else(String::new, |period| {
-        format!("pair {} of {}, {}: ", period.pair, period.pairs, period.variant)
-    })
-}
-
-/// The progress: `measuring, 0:12 of 0:30`. For an experiment, the pair and the variant come first.
-pub fn progress_label(progress: &RemoteProgressSnapshot) -> String {
-    let period = period_prefix(progress);
-    let phase = messages::phase_label(progress.phase, false);
-    if progress.phase == LiveRunPhase::Starting {
-        return format!("{period}{phase}");
-    }
-    let elapsed = progress.elapsed.min(progress.total);
-    let total = progress.total;
-    format!(
-        "{period}{phase}, {} of {}",
-        format_stopwatch_time(elapsed.0),
-        format_stopwatch_time(total.0)
-    )
+    ProgressFigure::ALL.map(|figure| figure.format(numbers))
 }
 
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::remote_progress::PeriodProgress;
+    use fwit_analysis::run::view::LiveRunPhase;
+    use fwit_quantities::units::Micros;
 
     use super::*;
 

@@ -1,10 +1,14 @@
 //! The table of the browsers or parts that a run was merged from.
 
+mod notes;
+mod status;
+
 use fwit_analysis::run::view::{BrowserResult, HealthVerdict, Percentile, RunView};
 use fwit_plan::plan::split::PartKind;
 use fwit_quantities::units::format_three_significant_digits;
-use fwit_run_file::count_format::format_count_with_noun;
 
+pub use self::notes::browser_table_notes;
+use self::status::BrowserStatus;
 use crate::latency_format::{FormattedValue, percentile_cell};
 use crate::number_format::format_integer;
 
@@ -21,8 +25,9 @@ pub struct BrowserRow {
     pub errors: String,
     /// Requests in flight.
     pub in_flight: String,
-    /// Service time, p50 and p99, ms.
-    pub service: [FormattedValue; 2],
+    /// Service time, ms.
+    pub service_p50: FormattedValue,
+    pub service_p99: FormattedValue,
     /// Start time, in seconds after the first browser.
     pub start_offset: String,
     /// What the browser reported, or what went wrong.
@@ -31,32 +36,6 @@ pub struct BrowserRow {
     pub is_warning: bool,
     /// The machine and browser version, for a tooltip.
     pub environment: String,
-}
-
-/// Notes about all browsers. Empty if the run used only one browser.
-pub fn browser_table_notes(view: &RunView) -> Vec<String> {
-    let browsers = &view.file.browsers;
-    let Some(within) = browsers.iter().map(|b| b.clock_within_s).max_by(f64::total_cmp) else {
-        return Vec::new();
-    };
-    let noun = view.file.part_kind().noun();
-    let mut sentences = vec![format!(
-        "{} shared the load. All other counts and percentiles are of their requests together.",
-        format_count_with_noun(browsers.len() as u64, noun)
-    )];
-    if within > 0.0 {
-        let ms = format_three_significant_digits(within * 1e3);
-        sentences.push(format!("Their clocks were compared, to {ms} ms."));
-    }
-    if !view.file.subscribers.list.is_empty() {
-        sentences.push(format!("Each subscriber hears the events of its own {noun}."));
-    }
-    if browsers.len() > MAX_ROWS {
-        sentences.push(format!(
-            "{MAX_ROWS} are shown, those with trouble first; the run’s file has all."
-        ));
-    }
-    sentences
 }
 
 /// The table's rows. If there are too many, unfinished browsers come first, then those with
@@ -73,48 +52,23 @@ pub fn browser_rows(view: &RunView) -> Vec<BrowserRow> {
 }
 
 fn browser_row(b: &BrowserResult, kind: PartKind) -> BrowserRow {
-    let (details, is_warning) = status_text_and_is_warning(b);
-    let status = if kind == PartKind::Native { short_status(b).into() } else { details };
+    let status = BrowserStatus::of(b);
     let environment = b.environment.iter().map(|(label, text)| format!("{label}: {text}"));
     BrowserRow {
         name: b.name.clone(),
         rate: format_three_significant_digits(b.successes_per_s()),
         errors: format_integer(b.errors),
         in_flight: format_three_significant_digits(b.in_flight),
-        service: [Percentile::P50, Percentile::P99].map(|p| percentile_cell(&b.service, p)),
+        service_p50: percentile_cell(&b.service, Percentile::P50),
+        service_p99: percentile_cell(&b.service, Percentile::P99),
         start_offset: if b.ended.is_some() { format!("{:.2}", b.started_s) } else { "–".into() },
-        status,
-        is_warning,
+        status: if kind == PartKind::Native {
+            status.short_text(b).into()
+        } else {
+            status.full_text(b)
+        },
+        is_warning: status.is_warning(),
         environment: environment.collect::<Vec<_>>().join("\n"),
-    }
-}
-
-/// The run's warnings have the details.
-fn short_status(part: &BrowserResult) -> &'static str {
-    match part.health.verdict {
-        _ if part.ended.is_none() => "no result",
-        _ if !part.is_complete() => "unfinished",
-        HealthVerdict::ClientLimited => "overloaded",
-        verdict => verdict.name(),
-    }
-}
-
-fn status_text_and_is_warning(b: &BrowserResult) -> (String, bool) {
-    let with_error = |text: String| match &b.problem {
-        Some(problem) => format!("{text}: {problem}"),
-        None => text,
-    };
-    if b.ended.is_none() {
-        return (with_error("gave no result".into()), true);
-    }
-    if !b.is_complete() {
-        let after = format_three_significant_digits(b.measured_s);
-        return (with_error(format!("broke off after {after} s of measuring")), true);
-    }
-    let warning = b.health.limits.iter().chain(&b.health.timing_warnings).next();
-    match warning {
-        Some(warning) => (warning.clone(), true),
-        None => (b.health.verdict.name().into(), false),
     }
 }
 

@@ -1,7 +1,11 @@
-//! "Where the time goes": the components of the mean response time, as stacked bars and as text.
+//! "Where the time goes": the components of the mean response time, as stacked bars.
+
+mod component;
 
 use fwit_analysis::run::view::{LatencyBreakdown, RunView, StatsRow};
 use fwit_quantities::units::format_three_significant_digits;
+
+use self::component::Component;
 
 /// Explains why the bars are longer than the mean in the tables.
 pub const TOTAL_NOTE: &str = "Each bar is the mean response time, end to end. Unlike the cluster latency, it \
@@ -13,33 +17,10 @@ pub struct LatencySegment {
     pub name: &'static str,
     /// An explanation, as a sentence fragment.
     pub description: &'static str,
-    /// Its index in [`BROWSER_SEGMENTS`], which determines the colour.
+    /// Its position among all possible components, which determines the colour.
     pub index: usize,
     pub mean_us: f64,
 }
-
-/// Name and description of each component, in chronological order. If nodes report their processing
-/// time, "node" (server) and "way" (network) replace the service time.
-pub const BROWSER_SEGMENTS: [(&str, &str); 7] = [
-    ("wait", "waiting for a connection"),
-    ("redirect", "following redirects and finding the right node"),
-    ("browser", "in the browser before it was sent: its queue, a connection, a preflight"),
-    ("service", "request start to last byte"),
-    ("network", "service time minus the time that the node reports: network and sockets"),
-    ("node", "processing time reported by the node (Server-Timing)"),
-    ("page", "last byte to this page's code"),
-];
-
-/// Like [`BROWSER_SEGMENTS`], for native and simulated runs.
-const NON_BROWSER_SEGMENTS: [(&str, &str); 7] = [
-    ("wait", "waiting for a connection"),
-    ("redirect", "following redirects and finding the right node"),
-    ("connection", "setting up a connection"),
-    ("service", "request start to last byte"),
-    ("network", "round trip between client and node"),
-    ("node", "in the node: queue, work, replication"),
-    ("rest", "last byte to the end of the request"),
-];
 
 /// One stacked bar.
 #[derive(Clone, Debug, PartialEq)]
@@ -58,37 +39,17 @@ impl LatencyBreakdownBar {
         view: &LatencyBreakdown,
         has_browser: bool,
     ) -> LatencyBreakdownBar {
-        let (service, network, server) = match view.server_us {
-            // The node's clock may show more than the service time.
-            Some(server) => {
-                (0.0, view.service_us - server.min(view.service_us), server.min(view.service_us))
-            }
-            None => (view.service_us, 0.0, 0.0),
-        };
-        let values = [
-            view.wait_us,
-            view.redirect_us,
-            view.browser_us,
-            service,
-            network,
-            server,
-            view.page_us,
-        ];
-        let parts = if has_browser { &BROWSER_SEGMENTS } else { &NON_BROWSER_SEGMENTS }
-            .iter()
-            .zip(values)
-            .enumerate()
-            .filter(|(_, (_, us))| *us > 0.0)
-            .map(|(index, (&(name, description), us))| LatencySegment {
-                name,
-                description,
+        let segments =
+            Component::ALL.into_iter().enumerate().map(|(index, component)| LatencySegment {
+                name: component.name(has_browser),
+                description: component.description(has_browser),
                 index,
-                mean_us: us,
+                mean_us: component.mean_us(view),
             });
         LatencyBreakdownBar {
             label: label.into(),
             response_us: view.response_us(),
-            segments: parts.collect(),
+            segments: segments.filter(|segment| segment.mean_us > 0.0).collect(),
         }
     }
 
@@ -118,18 +79,15 @@ pub fn format_segment_ms(us: f64) -> String {
     format_three_significant_digits(us / 1e3)
 }
 
-/// One segment for each of the bars' colours, in order of time. If both real
-/// and simulated runs have a part, the name is that of the real run.
+/// One segment for each of the bars' colours, in order of time. If the runs name a component
+/// differently, the name is that of a browser's run.
 pub fn legend_entries(bars: &[LatencyBreakdownBar]) -> Vec<&LatencySegment> {
     let parts = || bars.iter().flat_map(|bar| &bar.segments);
-    (0..BROWSER_SEGMENTS.len())
-        .filter_map(|index| {
-            let here = || parts().filter(|part| part.index == index);
-            let real =
-                here().find(|part| BROWSER_SEGMENTS.get(index).is_some_and(|p| p.0 == part.name));
-            real.or_else(|| here().next())
-        })
-        .collect()
+    let entries = Component::ALL.into_iter().enumerate().filter_map(|(index, component)| {
+        let here = || parts().filter(|part| part.index == index);
+        here().find(|part| part.name == component.preferred_name()).or_else(|| here().next())
+    });
+    entries.collect()
 }
 
 /// The bars of a run: one for all operations, then one for each. Empty if no request has a
@@ -190,9 +148,9 @@ mod tests {
             let shares: f64 = bar.segments.iter().map(|p| bar.segment_fraction(p)).sum();
             assert!((shares - 1.0).abs() < 1e-12);
             let names: Vec<_> = bar.segments.iter().map(|p| p.name).collect();
-            assert!(
-                names.is_sorted_by_key(|name| BROWSER_SEGMENTS.iter().position(|p| p.0 == *name))
-            );
+            assert!(names.is_sorted_by_key(|name| {
+                Component::ALL.iter().position(|c| c.preferred_name() == *name)
+            }));
         }
         let bar = LatencyBreakdownBar::new("set", &sample_breakdown(), true);
         assert!(

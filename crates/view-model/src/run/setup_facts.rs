@@ -32,6 +32,11 @@ impl Fact {
     pub fn other(text: impl Into<String>) -> Fact {
         Fact::new(FactKind::Other, text)
     }
+
+    /// As a generated name spells it: `sticky` for `leader-sticky`.
+    pub fn text_in_names(&self) -> &str {
+        self.text.trim_start_matches("leader-")
+    }
 }
 
 /// What was run, in short: `50 clients · 3 nodes · 20 s · not sticky`.

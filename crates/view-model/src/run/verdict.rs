@@ -1,22 +1,15 @@
-//! Chooses the findings for the verdict at the top of a result, in the order of their importance.
+//! The verdict at the top of a run's result.
 
+mod problems;
 pub(crate) mod sentences;
+mod speed;
+mod unusual;
 
-use fwit_analysis::judgement::run_findings::{
-    FailingNodes, LatencyExplanation, LatencyShift, Medians,
-};
-use fwit_analysis::judgement::{failures, single_run};
 use fwit_analysis::run::view::RunView;
-use fwit_quantities::units::capitalize;
 
-use self::sentences::{
-    describe_added_delay, describe_error_share, describe_explanation, describe_failing_nodes,
-    describe_medians, describe_slow_node, describe_speed,
-};
-use super::fault_effects::describe_faults;
-use super::leadership::describe_election_outcome;
-use super::stickiness::{describe_cause, describe_client_groups, dividing_kind};
-use super::{capacity, rolling};
+pub(crate) use self::problems::problems_beside_verdict;
+use self::speed::verdict_on_speed;
+use self::unusual::unusual_findings;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunVerdict {
@@ -47,88 +40,7 @@ impl RunVerdict {
 
 /// Summarizes a run in a headline and its likely cause.
 pub fn run_verdict(run: &RunView) -> RunVerdict {
-    describe_unusual_run(run).map_or_else(|| verdict_on_speed(run), RunVerdict::from_sentences)
-}
-
-/// The sentences for a run whose latency is not its main result.
-fn describe_unusual_run(run: &RunView) -> Option<Vec<String>> {
-    if let Some(sentences) = rolling::describe_rolling_fault(run).and(describe_faults(run)) {
-        return Some(sentences);
-    }
-    if failures::has_mostly_failed(run) {
-        // The latency of the few successful requests is not representative.
-        let nodes = FailingNodes::find(run).map(describe_failing_nodes);
-        return Some([describe_error_share(run)].into_iter().chain(nodes).collect());
-    }
-    if let Some(redirects) = &run.common_page {
-        // The latencies are those of the redirects and of that page.
-        let medians = Medians::find(run).map(describe_medians);
-        return Some([capitalize(redirects) + "."].into_iter().chain(medians).collect());
-    }
-    if let Some(reason) = &run.inconclusive_reason {
-        return Some(vec![format!("Inconclusive: {reason}.")]);
-    }
-    if run.total.successes() == 0 {
-        return Some(Vec::new());
-    }
-    let found = run.file.capacity.as_ref()?;
-    Some(vec![capacity::capacity_headline(found), capacity::capacity_reason(found)])
-}
-
-fn verdict_on_speed(run: &RunView) -> RunVerdict {
-    let shift = LatencyShift::find(run);
-    let delay = describe_client_delay(run);
-    let speed = describe_speed(run, shift, delay.as_deref());
-    let failing_nodes = FailingNodes::find(run).map(describe_failing_nodes);
-    if let Some(mut sentences) = describe_faults(run) {
-        // A new leader explains why the medians before and after differ.
-        let elections = run.file.leadership.iter().flat_map(|leadership| leadership.elections());
-        sentences.extend(elections.last().map(|last| describe_election_outcome(&last) + "."));
-        return RunVerdict::from_sentences(
-            sentences.into_iter().chain(failing_nodes).chain([speed]),
-        );
-    }
-    let has_notable_errors = failures::are_notable(run.total.error_share());
-    let errors = failing_nodes.or_else(|| has_notable_errors.then(|| describe_error_share(run)));
-    let mut followers = run.file.nodes.iter().filter(|node| node.leads != Some(true));
-    let slow_node = followers.find_map(|node| describe_slow_node(run, node));
-    // The final leader does not explain the latency before an event.
-    let explanation =
-        LatencyExplanation::find(run).filter(|_| slow_node.is_none() && shift.is_none());
-    let cause = slow_node.or_else(|| Some(describe_explanation(run, explanation.as_ref()?)));
-    let states_only_medians = shift.is_none() && errors.is_none() && delay.is_none();
-
-    if let Some(kind) = dividing_kind(run).filter(|_| errors.is_none())
-        && let Some(groups) = describe_client_groups(run, kind)
-    {
-        let cause = describe_cause(run, kind).or(cause);
-        let sentences = [speed, format!("{groups} (means).")].into_iter().chain(cause);
-        return RunVerdict { states_only_medians, ..RunVerdict::from_sentences(sentences) };
-    }
-    let has_nearer_nodes = match &explanation {
-        Some(LatencyExplanation::DistantLeader(leader)) => !leader.nearer_nodes.is_empty(),
-        _ => false,
-    };
-    RunVerdict {
-        has_distant_leader: has_nearer_nodes && run.is_sticky(),
-        states_only_medians,
-        ..RunVerdict::from_sentences(errors.into_iter().chain([speed]).chain(cause))
-    }
-}
-
-/// `the browser added up to 90.0 ms`, if that is a large part of a median.
-fn describe_client_delay(run: &RunView) -> Option<String> {
-    let (generator, delay_us) = single_run::large_client_delay(run)?;
-    Some(describe_added_delay(generator, delay_us))
-}
-
-/// The run's main warnings, without the outages that the verdict on a fault already reports.
-pub(crate) fn problems_beside_verdict(run: &RunView) -> Vec<String> {
-    let mut problems = run.headlines.clone();
-    if describe_faults(run).is_some() {
-        problems.retain(|line| run.outages.iter().all(|outage| outage.to_warning() != *line));
-    }
-    problems
+    unusual_findings(run).map_or_else(|| verdict_on_speed(run), RunVerdict::from_sentences)
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! Decides when a latency line is split into one for fast clients and one for slow clients.
 
+use fwit_analysis::run::time_buckets::ClientGap;
 use fwit_analysis::run::view::OperationKind;
 
 use super::{ChartedRun, TimeCharts};
@@ -8,7 +9,7 @@ use crate::run::stickiness::{dividing_kind, mean_of_kind_us};
 /// The kind of operations whose requests the buckets split between the run's two groups of clients.
 fn group_cut(run: &ChartedRun) -> Option<OperationKind> {
     let buckets = &run.selected.buckets;
-    let (kind, cut_us) = buckets.client_gap?;
+    let ClientGap { kind, cut_us } = buckets.client_gap?;
     let [fast, slow] = &run.whole.latency_groups.groups[..] else { return None };
     let is_selected = buckets.list.iter().any(|bucket| bucket.group_medians_us != [None; 2]);
     // With stages, the clients ran at different times.

@@ -1,19 +1,19 @@
 //! The tab Details of a comparison.
 
-use fwit_analysis::run::compare::MetricAcrossRuns;
+mod single_runs;
 
+use self::single_runs::single_run_sections;
 use super::by_operation::operation_tables;
 use super::plan_differences::plan_difference_blocks;
 use super::run_list::run_metadata_table;
-use super::{Compared, ComparisonInput, Shape, tables};
+use super::{Compared, ComparisonInput, Shape};
 use crate::comparison::differences::list_differences;
 use crate::document::SectionLayout::{Folded, Titled};
 use crate::document::error_messages::error_messages_table;
 use crate::document::section::new_section;
-use crate::document::{Block, Section, TextStyle, hint_block, latency_groups, text_block};
+use crate::document::{Block, Section, TextStyle};
+use crate::run::checks;
 use crate::run::time_origin::time_origin_s;
-use crate::run::{checks, latency_breakdown};
-use crate::statistical_methods;
 
 pub(super) fn detail_sections(compared: &Compared) -> Vec<Section> {
     let input = compared.input;
@@ -48,51 +48,6 @@ pub(super) fn detail_sections(compared: &Compared) -> Vec<Section> {
             .ignoring_selection(),
     );
     sections
-}
-
-/// The details that have a column or a bar for each run.
-fn single_run_sections(input: ComparisonInput) -> Vec<Section> {
-    let ComparisonInput { comparison, runs, whole_runs, .. } = input;
-    let names = input.names();
-    let of_all = tables::metrics_table(comparison, "All operations", |metric| metric.op.is_none());
-    let of_each = tables::metrics_table(comparison, "Each operation", |metric| metric.op.is_some());
-    let named_runs = names.iter().cloned().zip(runs.iter().copied());
-    let bars = Block::LatencyBreakdown(latency_breakdown::run_breakdown_bars(named_runs));
-    let note = hint_block(if bars.is_empty() { "" } else { latency_breakdown::TOTAL_NOTE });
-    let mut groups = Vec::new();
-    for (name, run) in names.iter().zip(whole_runs) {
-        groups.extend(latency_groups::group_blocks_with_heading(name, run));
-    }
-    vec![
-        new_section(Folded, "says", "Confidence intervals", findings_blocks(input))
-            .with_method(statistical_methods::SECTIONS)
-            .in_text_if(true),
-        new_section(Folded, "numbers", "All metrics", vec![of_all])
-            .with_method(statistical_methods::PERCENTILES),
-        new_section(Folded, "operations", "All metrics by operation", vec![of_each]),
-        new_section(Folded, "parts", "Where the time goes", vec![bars, note]),
-        new_section(Folded, "camps", "Latency groups", groups)
-            .with_method(statistical_methods::GROUPS)
-            .ignoring_selection(),
-    ]
-}
-
-fn findings_blocks(
-    ComparisonInput { comparison: c, selection, .. }: ComparisonInput,
-) -> Vec<Block> {
-    if !selection.nodes.is_empty() {
-        return vec![text_block(
-            "There are none for single nodes, because files have no distribution by node and second.",
-        )];
-    }
-    let is_main = |metric: &MetricAcrossRuns| {
-        metric.op.is_none()
-            && ["throughput", "p50", "p99"].contains(&metric.id.as_str())
-            && metric.changes.iter().flatten().any(|change| change.interval.is_some())
-    };
-    let table = tables::metrics_table(c, "Changes with 95 % confidence intervals", is_main);
-    let lines = c.interval_problems.iter().chain(&c.control_findings).map(text_block);
-    [table].into_iter().chain(lines).collect()
 }
 
 /// A heading and a table for each run with errors.

@@ -11,6 +11,7 @@ use super::{BASELINE, Compared, ONLY_ROW, Shape, board};
 use crate::comparison::changes::{ChangedSide, describe_changes};
 use crate::comparison::compared_runs::MAX_NAMED_GROUPS;
 use crate::document::filter_label::name_filter;
+use crate::document::text_title::VERSUS;
 use crate::document::{BuiltTabs, Caveats, Document, Headline, Legend, hint_block, trend};
 use crate::library::trend::RunTrend;
 use crate::number_format::format_count_with_noun;
@@ -91,7 +92,7 @@ fn title_of(grouping: &Grouping) -> String {
             .across
             .as_ref()
             .map_or("Repeats".into(), |across| format!("Sweep across {across}")),
-        2..=MAX_NAMED_GROUPS => grouping.names.join(" vs. "),
+        2..=MAX_NAMED_GROUPS => grouping.names.join(VERSUS),
         count => format!("{count} groups"),
     }
 }

@@ -1,6 +1,6 @@
 //! Shows a run's figures before, during and after a fault.
 
-use fwit_analysis::run::fault_phases::{FaultPhases, Phase, PhaseChange, PhaseFigure};
+use fwit_analysis::run::fault_phases::{FaultPhases, FigureValue, Phase, PhaseChange, PhaseFigure};
 use fwit_chart::number::format_time_range;
 use fwit_quantities::ratio::format_ratio_short;
 use fwit_quantities::units::format_three_significant_digits;
@@ -38,10 +38,12 @@ fn named_phases(fault: &FaultPhases) -> Vec<(&'static str, &Phase)> {
 fn format_value(phase: &Phase, figure: PhaseFigure) -> String {
     match phase.total.value(figure) {
         None => "–".into(),
-        Some((per_s, _)) if figure == PhaseFigure::Throughput => {
+        Some(FigureValue { value: per_s, .. }) if figure == PhaseFigure::Throughput => {
             format_three_significant_digits(per_s)
         }
-        Some((us, is_rough)) => format!("{}{}", if is_rough { "≈" } else { "" }, format_ms(us)),
+        Some(FigureValue { value: us, is_rough }) => {
+            format!("{}{}", if is_rough { "≈" } else { "" }, format_ms(us))
+        }
     }
 }
 

@@ -6,10 +6,10 @@ use fwit_analysis::run::view::{
 
 use crate::document::error_messages::error_messages_table;
 use crate::document::flows::flow_blocks;
+use crate::document::rough_legend::add_rough_value_legend;
 use crate::document::run::node_strip::node_status_blocks;
 use crate::document::stats_table::{column_header, latency_table_with_columns};
 use crate::document::status_counts::describe_status_counts;
-use crate::document::text_layout::add_rough_value_legend;
 use crate::document::{Block, ColumnHeader, hint_block, text_block};
 use crate::run::error_advice::advice_for_errors;
 use crate::run::table_cells::StatColumn;

@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::view::PercentileVisibility;
 
-use crate::latency_format::{FormattedValue, mark_as_rough};
+use crate::latency_format::{FormattedValue, ROUGH_MARK, mark_as_rough};
 use crate::number_format;
 use crate::run::endpoints::EndpointLabels;
 use crate::tone::ColorTone;
@@ -84,6 +84,22 @@ impl TableCell {
             number_format::format_integer(n),
             if n > 0 { ColorTone::Bad } else { ColorTone::Plain },
         )
+    }
+
+    /// Whether it has the dash that formatters write for a missing value. Most cells are made from
+    /// formatted text, so the text is all that tells.
+    pub(in crate::document) fn is_dash(&self) -> bool {
+        self.text == "–"
+    }
+
+    /// Whether it has neither a value nor a plot.
+    pub(in crate::document) fn is_blank(&self) -> bool {
+        self.plot.is_none() && (self.text.is_empty() || self.is_dash())
+    }
+
+    /// Whether the reader sees the mark of a rough value.
+    pub(in crate::document) fn shows_rough_mark(&self) -> bool {
+        self.text.starts_with(ROUGH_MARK)
     }
 }
 

@@ -5,7 +5,7 @@ use fwit_plan::plan::{PlanDraft, name, stages};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 
 use super::DISABLE_STICKINESS_FIELD;
-use super::protocol::has_leader;
+use super::leader::has_leader;
 use super::scenario::simulated_cluster_preset_name;
 
 /// The automatic name of a draft, which is the name that its plan would get. It also works for

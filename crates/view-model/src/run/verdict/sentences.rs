@@ -5,12 +5,14 @@ use fwit_analysis::judgement::run_findings::{
     DistantLeader, FailingNodes, LatencyExplanation, LatencyShift, Medians, RoundTripShare,
 };
 use fwit_analysis::judgement::single_run::LatencyCause;
-use fwit_analysis::run::view::{NodeRecord, RunView};
-use fwit_quantities::units::Micros;
+use fwit_analysis::run::view::{NodeRecord, OperationKind, RunView};
+use fwit_quantities::units::{Micros, capitalize};
 
 use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
+use crate::run::leadership::describe_election_outcome;
 use crate::run::node_names::format_node_names;
 use crate::run::slow_nodes::{Slowness, find_slowness};
+use crate::run::stickiness::describe_client_groups;
 
 pub(super) fn describe_speed(
     run: &RunView,
@@ -31,6 +33,23 @@ pub(super) fn describe_speed(
 
 pub(super) fn describe_error_share(run: &RunView) -> String {
     format!("{} of the requests failed.", format_percent(run.total.error_share()))
+}
+
+pub(super) fn describe_common_page(redirects: &str) -> String {
+    capitalize(redirects) + "."
+}
+
+pub(super) fn describe_inconclusive(reason: &str) -> String {
+    format!("Inconclusive: {reason}.")
+}
+
+pub(super) fn describe_last_election(run: &RunView) -> Option<String> {
+    let elections = run.file.leadership.iter().flat_map(|leadership| leadership.elections());
+    elections.last().map(|last| describe_election_outcome(&last) + ".")
+}
+
+pub(super) fn describe_group_means(run: &RunView, kind: OperationKind) -> Option<String> {
+    describe_client_groups(run, kind).map(|groups| format!("{groups} (means)."))
 }
 
 pub(crate) fn describe_added_delay(generator: LoadGenerator, delay_us: f64) -> String {

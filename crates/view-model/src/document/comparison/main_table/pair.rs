@@ -1,23 +1,23 @@
 //! The main table of a pair: one row for each operation, with both values and their change.
 
-use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome, Scope, Statistic};
+mod severity;
+mod statistics;
+
+use fwit_analysis::judgement::{Metric, Scope};
 use fwit_analysis::run::view::OperationKind;
 
-use super::{side_by_side_cells, side_by_side_headers};
+use self::severity::Severity;
+use self::statistics::{ShownStatistics, names_statistic};
+use super::side_by_side::{side_by_side_cells, side_by_side_headers};
 use crate::comparison::figures::error_metric;
-use crate::document::comparison::metrics::{operations_of, tails_of};
-use crate::document::comparison::{BASELINE, Compared, ONLY_ROW};
+use crate::document::comparison::metrics::operations_of;
+use crate::document::comparison::{Compared, ONLY_ROW};
 use crate::document::flows::{flow_heading, step_heading};
 use crate::document::tile::kind_heading;
 use crate::document::{ColumnHeader, DocumentTable, RowKind, TableCell, text_column};
 use crate::filter_names::OPERATION_KINDS;
 use crate::run::api::is_api;
 use crate::tone::ColorTone;
-
-const P50: Statistic = Statistic::Percentile(0.5);
-const P90: Statistic = Statistic::Percentile(0.9);
-const P95: Statistic = Statistic::Percentile(0.95);
-const P99: Statistic = Statistic::Percentile(0.99);
 
 pub(super) fn operations_table(compared: &Compared) -> DocumentTable {
     let columns = PairColumns::new(compared);
@@ -40,84 +40,18 @@ fn is_of_api(compared: &Compared) -> bool {
     compared.input.whole_runs.iter().all(|run| is_api(run))
 }
 
-fn names_statistic(compared: &Compared, statistic: Statistic) -> bool {
-    compared.named_metrics().any(|metric| metric.statistic == statistic)
-}
-
 fn names_operation(compared: &Compared, operation: &str) -> bool {
     compared.named_metrics().any(|metric| metric.operation() == Some(operation))
 }
 
-/// A lower percentile in place of `tail`, if most endpoints have too few samples for that.
-fn tail_of_most_operations(compared: &Compared, tail: Statistic) -> Statistic {
-    if tail != P99 || names_statistic(compared, tail) || !is_of_api(compared) {
-        return tail;
-    }
-    let operations = operations_of(compared.input.runs);
-    let is_mostly_known = |statistic: &Statistic| {
-        let has_value = |(op, _): &&(String, OperationKind)| {
-            let metric = Metric::new(*statistic, Scope::Operation(op.clone()));
-            compared.figures.value(ONLY_ROW, BASELINE, &metric).typical.is_some()
-        };
-        2 * operations.iter().filter(has_value).count() >= operations.len()
-    };
-    [P99, P95, P90]
-        .into_iter()
-        .filter(|other| *other != compared.figures.table.displayed)
-        .find(is_mostly_known)
-        .unwrap_or(tail)
-}
-
-/// How bad the change of an operation is. Higher is worse, field by field.
-#[derive(PartialEq, PartialOrd)]
-struct Severity {
-    has_more_errors: bool,
-    latency: LatencyChange,
-}
-
-/// From the least to the most severe. The numbers are ratios to the baseline.
-#[derive(PartialEq, PartialOrd)]
-enum LatencyChange {
-    Unknown,
-    /// In the first column.
-    Faster(f64),
-    /// In the first column.
-    Unclear(f64),
-    /// The largest clear slowdown of all columns.
-    Slower(f64),
-}
-
 struct PairColumns<'a> {
     compared: &'a Compared<'a>,
-    statistics: Vec<Statistic>,
-    /// One of `statistics`, for which only a wide window has room.
-    wide_only: Option<Statistic>,
+    statistics: ShownStatistics,
 }
 
 impl<'a> PairColumns<'a> {
-    /// The chosen percentile, those that the headline or the board has, and a tail.
     fn new(compared: &'a Compared<'a>) -> PairColumns<'a> {
-        let table = compared.figures.table;
-        let mut statistics = vec![table.displayed];
-        for metric in compared.named_metrics().chain(&compared.board_metrics) {
-            if metric.is_latency() && !statistics.contains(&metric.statistic) {
-                statistics.push(metric.statistic);
-            }
-        }
-        if statistics.len() == 1 {
-            statistics.extend(tails_of(table).next_back().map(|tail| tail.statistic));
-        }
-        if let [_, tail] = &mut statistics[..] {
-            *tail = tail_of_most_operations(compared, *tail);
-        }
-        if statistics == [P50, P99] {
-            return PairColumns { compared, statistics: vec![P50, P95, P99], wide_only: Some(P95) };
-        }
-        PairColumns { compared, statistics, wide_only: None }
-    }
-
-    fn metrics(&self, scope: &Scope) -> impl Iterator<Item = Metric> {
-        self.statistics.iter().map(|statistic| Metric::new(*statistic, scope.clone()))
+        PairColumns { compared, statistics: ShownStatistics::choose(compared) }
     }
 
     /// One for each group, if the runs are of an API and any has errors.
@@ -129,9 +63,9 @@ impl<'a> PairColumns<'a> {
     fn headers(&self) -> Vec<ColumnHeader> {
         let figures = &self.compared.figures;
         let mut headers = Vec::new();
-        for (index, metric) in self.metrics(&Scope::All).enumerate() {
+        for (index, metric) in self.statistics.metrics(&Scope::All).enumerate() {
             let is_spare = index > 0 && !names_statistic(self.compared, metric.statistic);
-            let is_wide_only = self.wide_only == Some(metric.statistic);
+            let is_wide_only = self.statistics.is_wide_only(metric.statistic);
             for header in side_by_side_headers(figures, &metric.name, "ms", is_spare.into()) {
                 headers.push(ColumnHeader { is_wide_only, ..header });
             }
@@ -144,7 +78,7 @@ impl<'a> PairColumns<'a> {
     fn row(&self, heading: TableCell, scope: &Scope) -> Vec<TableCell> {
         let figures = &self.compared.figures;
         let mut cells = vec![heading];
-        for metric in self.metrics(scope) {
+        for metric in self.statistics.metrics(scope) {
             cells.extend(side_by_side_cells(figures, ONLY_ROW, &metric));
         }
         let errors = Metric::new(error_metric().statistic, scope.clone());
@@ -184,30 +118,6 @@ impl<'a> PairColumns<'a> {
         rows
     }
 
-    fn severity(&self, operation: &str) -> Severity {
-        let figures = &self.compared.figures;
-        let scope = Scope::Operation(operation.into());
-        let group = figures.styles.len() - 1;
-        let is_worse = |judged: &JudgedMetric| judged.verdict.outcome() == Outcome::Worse;
-        let errors = Metric::new(error_metric().statistic, scope.clone());
-        let has_more_errors = figures.judged(ONLY_ROW, group, &errors).is_some_and(is_worse);
-
-        let shown = self.metrics(&scope).filter(|metric| self.wide_only != Some(metric.statistic));
-        let changes =
-            Vec::from_iter(shown.filter_map(|metric| figures.judged(ONLY_ROW, group, &metric)));
-        let slowdowns = changes.iter().filter(|judged| is_worse(judged));
-        let largest_slowdown = slowdowns.map(|judged| judged.estimate.ratio).reduce(f64::max);
-        let latency = match (largest_slowdown, changes.first()) {
-            (Some(ratio), _) => LatencyChange::Slower(ratio),
-            (None, Some(first)) if first.verdict.outcome() == Outcome::Better => {
-                LatencyChange::Faster(first.estimate.ratio)
-            }
-            (None, Some(first)) => LatencyChange::Unclear(first.estimate.ratio),
-            (None, None) => LatencyChange::Unknown,
-        };
-        Severity { has_more_errors, latency }
-    }
-
     /// Endpoints and flows, the worst change first. Reads or writes follow if the headline names
     /// them.
     fn endpoint_rows(&self, operations: &[(String, OperationKind)]) -> Vec<Vec<TableCell>> {
@@ -225,7 +135,8 @@ impl<'a> PairColumns<'a> {
         };
         let lone = operations.iter().map(|(op, _)| op).filter(is_lone);
         let names = lone.chain(flows.iter().map(|flow| &flow.name));
-        let mut ranked = Vec::from_iter(names.map(|name| (self.severity(name), name)));
+        let severity = |name: &str| Severity::of(&self.compared.figures, &self.statistics, name);
+        let mut ranked = Vec::from_iter(names.map(|name| (severity(name), name)));
         ranked.sort_by(|(a, _), (b, _)| b.partial_cmp(a).unwrap_or(std::cmp::Ordering::Equal));
 
         let mut rows = Vec::new();

@@ -1,0 +1,52 @@
+//! Rates how bad the change of an operation is, so that the worst can be listed first.
+
+use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome, Scope};
+
+use super::statistics::ShownStatistics;
+use crate::comparison::figures::{Figures, error_metric};
+use crate::document::comparison::ONLY_ROW;
+
+/// How bad the change of an operation is. Higher is worse, field by field.
+#[derive(PartialEq, PartialOrd)]
+pub(super) struct Severity {
+    has_more_errors: bool,
+    latency: LatencyChange,
+}
+
+/// From the least to the most severe. The numbers are ratios to the baseline.
+#[derive(PartialEq, PartialOrd)]
+enum LatencyChange {
+    Unknown,
+    /// In the first column.
+    Faster(f64),
+    /// In the first column.
+    Unclear(f64),
+    /// The largest clear slowdown of all columns.
+    Slower(f64),
+}
+
+impl Severity {
+    pub fn of(figures: &Figures, statistics: &ShownStatistics, operation: &str) -> Severity {
+        let scope = Scope::Operation(operation.into());
+        let group = figures.styles.len() - 1;
+        let is_worse = |judged: &JudgedMetric| judged.verdict.outcome() == Outcome::Worse;
+        let errors = Metric::new(error_metric().statistic, scope.clone());
+        let has_more_errors = figures.judged(ONLY_ROW, group, &errors).is_some_and(is_worse);
+
+        let shown =
+            statistics.metrics(&scope).filter(|metric| !statistics.is_wide_only(metric.statistic));
+        let changes =
+            Vec::from_iter(shown.filter_map(|metric| figures.judged(ONLY_ROW, group, &metric)));
+        let slowdowns = changes.iter().filter(|judged| is_worse(judged));
+        let largest_slowdown = slowdowns.map(|judged| judged.estimate.ratio).reduce(f64::max);
+        let latency = match (largest_slowdown, changes.first()) {
+            (Some(ratio), _) => LatencyChange::Slower(ratio),
+            (None, Some(first)) if first.verdict.outcome() == Outcome::Better => {
+                LatencyChange::Faster(first.estimate.ratio)
+            }
+            (None, Some(first)) => LatencyChange::Unclear(first.estimate.ratio),
+            (None, None) => LatencyChange::Unknown,
+        };
+        Severity { has_more_errors, latency }
+    }
+}
