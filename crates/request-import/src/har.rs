@@ -40,7 +40,7 @@ pub(crate) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAn
             continue;
         };
         let page = if is_page(entry) { Some(url) } else { request_header(entry, "referer") };
-        pages.extend(page.and_then(split_origin_and_path).map(|(origin, _)| origin));
+        pages.extend(page.and_then(split_origin_and_path).map(|url| url.origin));
         if is_browser_traffic(entry, method, url, order) {
             continue;
         }

@@ -4,6 +4,7 @@ mod client_ids;
 mod collections;
 mod distinct;
 mod hard_coded_key;
+mod identity;
 mod missing_ids;
 mod off_notes;
 mod variable_links;

@@ -7,6 +7,7 @@ use crate::reference_markers::MARKER_START;
 pub(crate) const KEY_PLACEHOLDER: &str = "${key}";
 /// Also matches the key with an encoder: `${key|raw}`.
 pub(crate) const KEY_PLACEHOLDER_START: &str = "${key";
+pub(crate) const VERSION_PLACEHOLDER_START: &str = "${version";
 pub(crate) const VALUE_PLACEHOLDER: &str = "${value}";
 pub(crate) const UUID_PLACEHOLDER: &str = "${uuid}";
 

@@ -9,7 +9,7 @@ use self::similarity::{are_paths_in_same_folder, have_adjacent_ports, looks_like
 use crate::imported_request::ImportedRequest;
 use crate::notes::Notes;
 use crate::origins::{
-    is_local_or_private_origin, origin_host, registrable_domain, scheme_and_port,
+    SchemeAndPort, is_local_or_private_origin, origin_host, registrable_domain, scheme_and_port,
 };
 use crate::urls::last_path_segment;
 
@@ -132,11 +132,11 @@ fn keep_best_ranked_service(
 fn unify_origin_aliases(requests: &mut [ImportedRequest]) {
     let mut known: Vec<(String, String)> = Vec::new();
     for raw in requests.iter_mut().filter(|raw| !raw.origin.is_empty()) {
-        let (scheme, port) = scheme_and_port(&raw.origin);
+        let SchemeAndPort { scheme, port } = scheme_and_port(&raw.origin);
         let host = origin_host(&raw.origin).to_ascii_lowercase();
         let host =
             if ["localhost", "[::1]"].contains(&host.as_str()) { "127.0.0.1" } else { &host };
-        let server = format!("{scheme}://{host}:{port}");
+        let server = format!("{scheme}://{host}:{}", port.unwrap_or_default());
         match known.iter().find(|(name, _)| *name == server) {
             Some((_, first)) => raw.origin.clone_from(first),
             None => known.push((server, raw.origin.clone())),

@@ -4,7 +4,7 @@ use fwit_plan::protocol::percent_decode;
 
 use crate::escaping::escape_unknown_placeholders;
 use crate::path_encoding::percent_encode_url;
-use crate::urls::{split_before_path, split_origin_and_path};
+use crate::urls::{OriginAndPath, split_before_path, split_origin_and_path};
 
 /// The parts of a URL that a user has typed.
 #[derive(Clone, PartialEq, Eq)]
@@ -25,8 +25,8 @@ impl std::fmt::Debug for TypedUrl {
 impl TypedUrl {
     /// `None` unless it is an HTTP URL. The scheme may be left out.
     pub fn parse(url: &str) -> Option<TypedUrl> {
-        let (origin, path) = split_origin_and_path(url)?;
-        let authority = split_before_path(url).0.rsplit("://").next().unwrap_or_default();
+        let OriginAndPath { origin, path } = split_origin_and_path(url)?;
+        let authority = split_before_path(url).before_path.rsplit("://").next().unwrap_or_default();
         let credentials = authority.rsplit_once('@').map(|(credentials, _)| {
             percent_decode(credentials) + if credentials.contains(':') { "" } else { ":" }
         });
@@ -41,7 +41,7 @@ impl TypedUrl {
 /// Whether a word is certainly a URL and not a file's name: it has a scheme or a port, or its host
 /// is `localhost` or an IP address.
 pub fn is_url(word: &str) -> bool {
-    let host = split_before_path(word).0.rsplit('@').next().unwrap_or_default();
+    let host = split_before_path(word).before_path.rsplit('@').next().unwrap_or_default();
     word.contains("://")
         || host == "localhost"
         || host.parse::<std::net::Ipv4Addr>().is_ok()

@@ -40,7 +40,7 @@ impl ResponseVariables {
             {
                 // A whole path, such as `projects/1/items/2`, keeps its slashes.
                 let is_whole_path =
-                    out.ends_with('/') && split_before_path(&out).1 == "/" && rest.is_empty();
+                    out.ends_with('/') && split_before_path(&out).path == "/" && rest.is_empty();
                 let encoder = if is_whole_path && !is_id_or_key_name(name) { "|raw" } else { "" };
                 let collection = self.missing_collection(name, &out);
                 out += &format!("{collection}{marker}{encoder}}}{rest}");

@@ -30,7 +30,7 @@ pub(super) fn collect_curl_requests(
 ) -> Result<Option<RequestsAndNotes>, String> {
     let mut requests = Vec::new();
     let mut notes = Notes::default();
-    let mut variables = ShellVariables::new();
+    let mut variables = ShellVariables::default();
     let mut has_command = false;
     let mut outputs = ResponseVariables::default();
     let commands = shell::parse_shell_commands(text)?;
@@ -139,7 +139,7 @@ impl OutputAssignment {
 /// The names of the variables in the paths of URLs.
 pub(super) fn variables_in_urls(commands: &[ShellCommand]) -> BTreeSet<String> {
     let words = commands.iter().flat_map(|command| &command.args);
-    let paths = words.filter(|word| looks_like_url(word)).map(|url| split_before_path(url).1);
+    let paths = words.filter(|word| looks_like_url(word)).map(|url| split_before_path(url).path);
     let names = paths.flat_map(|path| path.split(VARIABLE_START).skip(1));
     names.filter_map(|rest| Some(rest.split_once(VARIABLE_END)?.0.into())).collect()
 }

@@ -1,89 +1,49 @@
 //! The values that a script assigns to its variables.
 
+mod assignments;
+mod substitution;
+
 use std::collections::BTreeMap;
 
-use fwit_plan::secret::is_secret_name;
+pub(super) use self::assignments::record_variable_assignments;
+pub(super) use self::substitution::{MAX_VARIABLE_DEPTH, substitute_non_secret_variables};
 
-use crate::shell;
-use crate::shell::curl_program::is_curl_program;
-use crate::shell::generators::is_generator;
-use crate::variable_markers::{VARIABLE_END, VARIABLE_MARKERS, VARIABLE_START, mark_variable};
+/// No variable's name can have this sign, so it gives the variables of loops keys of their own.
+const LOOP_KEY_PREFIX: char = '@';
 
-/// Variables that are set in the text, and their values.
-pub(super) type ShellVariables = BTreeMap<String, String>;
-
-/// Prefix for the names of loop variables. Their values are only substituted in hosts.
-pub(super) const LOOP_VARIABLE_PREFIX: char = '@';
-
-/// Records the variables that a command sets: `NAME=value`, or with a `$` in PowerShell.
-pub(super) fn record_variable_assignments(args: &[String], variables: &mut ShellVariables) {
-    let name = |text: &str| {
-        let name = text.trim_matches(VARIABLE_MARKERS).to_string();
-        let is_name = |c: char| c.is_alphanumeric() || "_:".contains(c);
-        Some(name).filter(|name| !name.is_empty() && name.chars().all(is_name))
-    };
-    if let [variable, sign, value] = args
-        && sign == "="
-    {
-        variables.extend(name(variable).map(|name| (name, value.clone())));
-        return;
-    }
-    // A loop's values are stored in list syntax: `{a,b}`.
-    if let [first, variable, within, values @ ..] = args
-        && (first.as_str(), within.as_str()) == ("for", "in")
-    {
-        let list = format!("{{{}}}", values.join(","));
-        // The values of an array are not known.
-        let known = name(variable).filter(|_| !list.contains(VARIABLE_START));
-        variables.extend(known.map(|name| (format!("{LOOP_VARIABLE_PREFIX}{name}"), list)));
-        return;
-    }
-    for word in args.iter().take_while(|word| !is_curl_program(word)) {
-        if let Some((variable, value)) = word.split_once('=') {
-            variables.extend(name(variable).map(|name| (name, value.to_string())));
-        }
-    }
+/// The variables that are set in a script. Those of loops are only substituted in hosts, so
+/// [`ShellVariables::get`] does not find them by their names.
+#[derive(Default)]
+pub(super) struct ShellVariables {
+    by_key: BTreeMap<String, String>,
 }
 
-/// Maximum length of a text after variable substitution.
-const MAX_EXPANDED_BYTES: usize = 1 << 20;
-/// A variable's value may contain another variable, up to this depth.
-pub(super) const MAX_VARIABLE_DEPTH: usize = 4;
-
-/// Whether a value consists of words such as `shelf/top`, so that it is no secret.
-fn is_plain_path(value: &str) -> bool {
-    let is_word = |word: &str| {
-        word.len() <= 16
-            && word.bytes().all(|byte| byte.is_ascii_lowercase() || b"-_".contains(&byte))
-    };
-    value.contains('/') && value.split('/').all(is_word)
-}
-
-/// Replaces the variables that are set in the text by their values, except secrets.
-pub(super) fn substitute_non_secret_variables(text: &str, variables: &ShellVariables) -> String {
-    let mut text = text.to_string();
-    for _ in 0..MAX_VARIABLE_DEPTH {
-        let mut out = String::new();
-        for (i, part) in text.split(VARIABLE_START).enumerate() {
-            match part.split_once(VARIABLE_END).filter(|_| i > 0) {
-                None => out.push_str(part),
-                Some((name, after)) => {
-                    let value = variables.get(name).filter(|value| {
-                        !is_secret_name(name) || is_generator(value) || is_plain_path(value)
-                    });
-                    // Without the output of a command, the value is not known.
-                    match value.filter(|value| !value.contains(shell::COMMAND_OUTPUT_NAME)) {
-                        Some(value) => out.push_str(value),
-                        None => out.push_str(&mark_variable(name)),
-                    }
-                    out.push_str(after);
-                }
-            }
-        }
-        if out == text || out.len() > MAX_EXPANDED_BYTES {
-            break;
-        }
-        text = out;
+impl ShellVariables {
+    fn set(&mut self, name: &str, value: &str) {
+        self.by_key.insert(name.into(), value.into());
     }
-    text
+
+    fn set_loop(&mut self, name: &str, values: &[String]) {
+        self.by_key.insert(format!("{LOOP_KEY_PREFIX}{name}"), format!("{{{}}}", values.join(",")));
+    }
+
+    pub fn get(&self, name: &str) -> Option<&String> {
+        self.by_key.get(name)
+    }
+
+    /// The name of each loop's variable, with its values in curl's list syntax: `{a,b}`.
+    pub fn loops(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.iter()
+            .filter_map(|(key, list)| Some((key.strip_prefix(LOOP_KEY_PREFIX)?, list.as_str())))
+    }
+
+    /// The keys and values of all variables. Except for a loop, the key is the name.
+    pub fn iter(&self) -> impl Iterator<Item = (&String, &String)> {
+        self.by_key.iter()
+    }
+
+    /// `keep` gets the same keys and values as [`ShellVariables::iter`] yields.
+    pub fn retain(&mut self, keep: impl Fn(&String, &String) -> bool) {
+        self.by_key.retain(|key, value| keep(key, value));
+    }
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::MAX_LATER_REQUESTS;
 use super::login::find_login;
-use super::response_values::ResponseValues;
+use super::response_values::{ResponseValue, ResponseValues};
 use crate::id_names::{is_id_or_key_name, is_path_of, referenced_noun};
 use crate::imported_request::ImportedRequest;
 use crate::lenient_json::parse_lenient_json;
@@ -42,10 +42,10 @@ fn link_references(
     later: &mut [ImportedRequest],
 ) {
     let is_id = |place: &CaptureSpec| matches!(place, CaptureSpec::Pointer(pointer) if pointer.ends_with("/id"));
-    let returned = values
-        .iter()
-        .find(|(place, _)| create.id_place.as_ref().map_or(is_id(place), |known| known == place));
-    let Some((place, id)) = returned else { return };
+    let returned = values.iter().find(|ResponseValue { place, .. }| {
+        create.id_place.as_ref().map_or(is_id(place), |known| known == place)
+    });
+    let Some(ResponseValue { place, text: id }) = returned else { return };
     for body in later
         .iter_mut()
         .filter_map(|request| request.body.as_mut())
@@ -86,10 +86,13 @@ fn link_items(
         // A name that the client has chosen is no returned ID.
         let is_own =
             create.body.as_ref().is_some_and(|body| body.contains(&format!("\"{decoded}\"")));
-        let places = values
-            .iter()
-            .filter(|(_, value)| !is_own && !id.is_empty() && (value == id || *value == decoded));
-        let Some((place, _)) = places.min_by_key(|(place, _)| !names_id(place)) else { continue };
+        let places = values.iter().filter(|value| {
+            !is_own && !id.is_empty() && (value.text == id || value.text == decoded)
+        });
+        let Some(ResponseValue { place, .. }) = places.min_by_key(|value| !names_id(&value.place))
+        else {
+            continue;
+        };
         found.get_or_insert(place.clone());
         if !is_literal_id(id) {
             request

@@ -35,7 +35,7 @@ fn find_token(values: &ResponseValues, later: &[ImportedRequest]) -> Option<Capt
         .find_map(|(name, value)| {
             let token = value.strip_prefix(&auth_spec_from_header(name, value).prefix)?;
             let found =
-                values.iter().find(|(_, value)| value == token && token.len() >= MIN_TOKEN_BYTES);
-            found.map(|(place, _)| place.clone())
+                values.iter().find(|value| value.text == token && token.len() >= MIN_TOKEN_BYTES);
+            found.map(|value| value.place.clone())
         })
 }

@@ -6,7 +6,7 @@ use fwit_plan::protocol::HttpMethod;
 
 use crate::imported_request::ImportedRequest;
 use crate::recorded_response::{RecordedResponse, TimeSpan};
-use crate::urls::split_origin_and_path;
+use crate::urls::{OriginAndPath, split_origin_and_path};
 
 /// A browser follows a redirect at once, so few other requests come in between.
 const MAX_REQUESTS_BEFORE_NEXT_HOP: usize = 20;
@@ -37,7 +37,7 @@ fn find_next_hop(request: &ImportedRequest, later: &[ImportedRequest]) -> Option
     let response = request.response.as_ref().filter(|response| response.is_redirect())?;
     let location = response.location()?;
     let path = match split_origin_and_path(location).filter(|_| location.contains("://")) {
-        Some((origin, path)) => (origin == request.origin).then_some(path)?,
+        Some(OriginAndPath { origin, path }) => (origin == request.origin).then_some(path)?,
         None if location.starts_with('/') => location.split('#').next()?.into(),
         None => format!("{}/{location}", request.path.split('?').next()?.rsplit_once('/')?.0),
     };

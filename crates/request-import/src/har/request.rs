@@ -5,13 +5,13 @@ use std::rc::Rc;
 use fwit_plan::protocol::HttpMethod;
 use serde_json::Value;
 
-use super::body::body_and_content_type;
+use super::body::{RecordedBody, restore_body};
 use super::entry::{is_page, response_body, response_headers, text_at};
 use crate::RequestOrder;
 use crate::escaping::escape_unintended_placeholders;
 use crate::imported_request::ImportedRequest;
 use crate::recorded_response::{RecordedResponse, TimeSpan};
-use crate::urls::split_origin_and_path;
+use crate::urls::{OriginAndPath, split_origin_and_path};
 
 /// # Errors
 /// fwit can't send the request. The error is a note.
@@ -24,7 +24,7 @@ pub(super) fn read_request(
     let Some(method) = HttpMethod::ALL.into_iter().find(|m| m.name() == method) else {
         return Err(format!("{method} {url} was left out: fwit does not send {method}."));
     };
-    let Some((origin, path)) = split_origin_and_path(url) else {
+    let Some(OriginAndPath { origin, path }) = split_origin_and_path(url) else {
         return Err(format!("“{url}” is not an HTTP URL: it was left out."));
     };
 
@@ -37,10 +37,10 @@ pub(super) fn read_request(
             text_at(entry, "/request/postData/mimeType").unwrap_or_default(),
         ),
     };
-    let (body, content_type) = if method.has_body() {
-        body_and_content_type(entry, recorded_type)
+    let RecordedBody { text: body, content_type } = if method.has_body() {
+        restore_body(entry, recorded_type)
     } else {
-        (None, String::new())
+        RecordedBody::default()
     };
     headers.push(("Content-Type".into(), content_type));
 

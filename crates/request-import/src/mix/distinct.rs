@@ -7,13 +7,13 @@ use fwit_plan::protocol::file::{
     CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, RequestSpec, VALUES_POOL,
 };
 use fwit_plan::protocol::{HttpMethod, MAX_OPERATIONS, OperationKind};
-use fwit_plan::secret::is_secret_name;
 
+use super::identity::RequestIdentity;
 use crate::auth::AuthHeaderCounts;
 use crate::imported_request::ImportedRequest;
 use crate::notes::Notes;
 use crate::path_encoding::encode_and_redact_path;
-use crate::placeholders::KEY_PLACEHOLDER_START;
+use crate::placeholders::{KEY_PLACEHOLDER_START, VERSION_PLACEHOLDER_START};
 use crate::references::CreatedReference;
 use crate::response_variables::ResponseVariable;
 use crate::search_endpoints::{is_read, method_to_send};
@@ -23,8 +23,8 @@ use crate::{graphql, request};
 #[derive(Default)]
 pub(super) struct Mix {
     pub operations: Vec<OperationSpec>,
-    /// For each operation, the variables that get values of its response.
-    pub outputs: Vec<Vec<ResponseVariable>>,
+    /// The variables that get values of a response, by the operation's name.
+    pub outputs: BTreeMap<String, Vec<ResponseVariable>>,
     names: BTreeSet<String>,
     pub auth_headers: AuthHeaderCounts,
     /// Where a create's response has the new ID, by the operation's name.
@@ -77,8 +77,9 @@ impl Mix {
         }
 
         let has_key = path_or_body_contains(&request, KEY_PLACEHOLDER_START);
-        let needs_known_key =
-            reads || method == HttpMethod::Delete || path_or_body_contains(&request, "${version");
+        let needs_known_key = reads
+            || method == HttpMethod::Delete
+            || path_or_body_contains(&request, VERSION_PLACEHOLDER_START);
         let kind = if reads { OperationKind::Read } else { OperationKind::Write };
         let pool = if has_key { VALUES_POOL } else { NO_POOL };
         let mut operation = OperationSpec::new(name, kind, KeySelectionSpec::Any, pool, request);
@@ -87,31 +88,8 @@ impl Mix {
         }
         operation.off_by_default = raw.risk.map(Into::into);
         graphql::adapt_operation(&mut operation, notes);
+        self.outputs.insert(operation.name.clone(), raw.outputs);
         self.operations.push(operation);
-        self.outputs.push(raw.outputs);
-    }
-}
-
-/// What makes two requests the same operation. Recordings often have a request several times.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct RequestIdentity<'a> {
-    method: &'static str,
-    path: &'a str,
-    body: Option<&'a str>,
-    /// Without secrets, and empty for a recording.
-    headers: Vec<&'a (String, String)>,
-}
-
-impl<'a> RequestIdentity<'a> {
-    fn new(method: HttpMethod, raw: &'a ImportedRequest) -> RequestIdentity<'a> {
-        let headers =
-            raw.headers.iter().filter(|(name, _)| !raw.is_recorded && !is_secret_name(name));
-        RequestIdentity {
-            method: method.name(),
-            path: &raw.path,
-            body: raw.body.as_deref(),
-            headers: headers.collect(),
-        }
     }
 }
 

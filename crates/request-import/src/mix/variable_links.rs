@@ -1,6 +1,6 @@
 //! Connects the operations of a mix through the variables that get values from responses.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::protocol::edit::{make_key_provider, removes_item, use_pool};
 use fwit_plan::protocol::file::{CaptureSpec, OperationSpec, ProtocolFile, StepSpec};
@@ -12,16 +12,19 @@ use crate::placeholders::Placeholders;
 use crate::reference_markers::replace_in_request;
 use crate::response_variables::ResponseVariable;
 
-/// Turns the variables into keys and captured values. `outputs` has the variables of each
-/// operation.
+/// Turns the variables into keys and captured values. `outputs_by_name` has the variables of
+/// each operation.
 ///
 /// A request whose value is needed to create other items, such as a project's ID, becomes a part of
 /// the setup.
 pub(super) fn connect_operations(
     file: &mut ProtocolFile,
-    mut outputs: Vec<Vec<ResponseVariable>>,
+    mut outputs_by_name: BTreeMap<String, Vec<ResponseVariable>>,
     notes: &mut Notes,
 ) {
+    let mut outputs = Vec::from_iter(
+        file.operations.iter().map(|spec| outputs_by_name.remove(&spec.name).unwrap_or_default()),
+    );
     for variables in &mut outputs {
         variables.retain(|variable| {
             file.operations.iter().any(|spec| spec.request.contains(&variable.marker))

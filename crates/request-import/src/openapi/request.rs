@@ -5,6 +5,7 @@ use fwit_plan::protocol::{HttpMethod, changes_selected_records};
 use fwit_plan::secret::is_secret_name;
 use serde_json::{Map, Value};
 
+use super::body::{GeneratedBody, generate_body};
 use super::collections::Collection;
 use super::operations::DocumentedOperation;
 use super::parameter::{self, has_location, is_required, parameter_name};
@@ -14,8 +15,8 @@ use super::refs::resolve_ref;
 use super::relations::{PathRelations, resolve_references};
 use super::response_fields::find_token_pointer;
 use super::schema::properties;
+use super::security;
 use super::server::{Server, first_server};
-use super::{body, security};
 use crate::escaping::escape_unintended_placeholders;
 use crate::imported_request::ImportedRequest;
 use crate::notes::Notes;
@@ -44,8 +45,8 @@ pub(super) fn build_request(
     let mut headers = Vec::new();
     let mut body = None;
     if method.has_body()
-        && let Some((text, content_type)) =
-            body::body_and_content_type(document, operation, &parameters, notes)
+        && let Some(GeneratedBody { text, content_type }) =
+            generate_body(document, operation, &parameters, notes)
     {
         headers.push(("Content-Type".to_string(), content_type));
         body = Some(resolve(&escape_unintended_placeholders(&text)));

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::notes::Notes;
-use crate::urls::split_origin_and_path;
+use crate::urls::{OriginAndPath, split_origin_and_path};
 
 /// A note names this many of the servers that are not used.
 const MAX_OTHER_SERVERS: usize = 5;
@@ -72,11 +72,13 @@ pub(super) fn first_server(
         ));
     }
     match split_origin_and_path(&url) {
-        Some((origin, path)) if origin.contains(['{', '}']) => {
+        Some(OriginAndPath { origin, path }) if origin.contains(['{', '}']) => {
             notes.push(format!("{origin} has a part to fill in: type the cluster's address."));
             Server { origin: String::new(), base_path: normalize_base_path(&path) }
         }
-        Some((origin, path)) => Server { origin, base_path: normalize_base_path(&path) },
+        Some(OriginAndPath { origin, path }) => {
+            Server { origin, base_path: normalize_base_path(&path) }
+        }
         None => Server::default(),
     }
 }

@@ -4,23 +4,22 @@ use fwit_plan::protocol::edit::strip_query;
 
 use crate::origins::{origin_host, scheme_and_port};
 
-/// Ports that many unrelated services use.
-const COMMON_WEB_PORTS: [&str; 7] = ["", "3000", "5000", "8000", "8080", "8443", "8888"];
+/// Ports that many unrelated services use, besides the scheme's default.
+const COMMON_WEB_PORTS: [&str; 6] = ["3000", "5000", "8000", "8080", "8443", "8888"];
 
 /// Whether two origins look like nodes of a cluster: they have the same port. If many services have
 /// that port, their names may differ in numbers and single letters only.
 pub(super) fn looks_like_same_cluster(a: &str, b: &str) -> bool {
-    let port_a = scheme_and_port(a);
-    let port_b = scheme_and_port(b);
-    port_a == port_b
-        && (!COMMON_WEB_PORTS.contains(&port_a.1)
-            || host_name_pattern(origin_host(a)) == host_name_pattern(origin_host(b)))
+    let of_a = scheme_and_port(a);
+    let has_rare_port = of_a.port.is_some_and(|port| !COMMON_WEB_PORTS.contains(&port));
+    of_a == scheme_and_port(b)
+        && (has_rare_port || host_name_pattern(origin_host(a)) == host_name_pattern(origin_host(b)))
 }
 
 /// Nodes on one machine usually count their ports up.
 pub(super) fn have_adjacent_ports(a: &str, b: &str) -> bool {
     const MAX_DISTANCE: u16 = 9;
-    let port = |origin| scheme_and_port(origin).1.parse::<u16>().ok();
+    let port = |origin| scheme_and_port(origin).port?.parse::<u16>().ok();
     origin_host(a) == origin_host(b)
         && port(a).zip(port(b)).is_some_and(|(a, b)| a.abs_diff(b) <= MAX_DISTANCE)
 }

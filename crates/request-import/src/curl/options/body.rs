@@ -123,7 +123,7 @@ impl CurlOptions {
     /// A variable becomes the key if it is named like one, or is also in a URL's path.
     pub(super) fn resolve_body_variables(&mut self, variables: &ShellVariables, notes: &mut Notes) {
         let Some(body) = self.raw.body.take() else { return };
-        let paths: String = self.urls.iter().map(|url| split_before_path(url).1).collect();
+        let paths: String = self.urls.iter().map(|url| split_before_path(url).path).collect();
         let placeholder = |name: &str| match name {
             "version" => "${version}",
             _ if is_id_or_key_name(name) || paths.contains(&mark_variable(name)) => KEY_PLACEHOLDER,

@@ -9,7 +9,7 @@ use crate::imported_request::ImportedRequest;
 use crate::notes::Notes;
 use crate::placeholders::{KEY_PLACEHOLDER, VALUE_PLACEHOLDER};
 use crate::typed_url::TypedUrl;
-use crate::urls::{remove_dot_segments, strip_credentials};
+use crate::urls::{OriginAndPath, remove_dot_segments, strip_credentials};
 use crate::variable_markers::restore_variable_syntax;
 
 impl CurlOptions {
@@ -21,9 +21,12 @@ impl CurlOptions {
         notes: &mut Notes,
     ) -> Option<ImportedRequest> {
         let credentials = TypedUrl::parse(url).and_then(|url| url.credentials).unwrap_or_default();
-        let (url, has_user) = strip_credentials(url);
-        let Some((origin, path)) = resolve_origin_and_path(&url, variables, notes) else {
-            let url = restore_variable_syntax(&url);
+        let stripped = strip_credentials(url);
+        let has_user = stripped.is_some();
+        let url = stripped.as_deref().unwrap_or(url);
+        let Some(OriginAndPath { origin, path }) = resolve_origin_and_path(url, variables, notes)
+        else {
+            let url = restore_variable_syntax(url);
             notes.push(format!("“{url}” is not an HTTP URL: it was left out."));
             return None;
         };
