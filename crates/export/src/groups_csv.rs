@@ -1,84 +1,84 @@
 //! Writes the table of a comparison as CSV: one line for each group and metric, with the group's
 //! dimensions.
 
-use fwit_analysis::grouping::Dimension;
+use fwit_analysis::grouping::{Dimension, Grouping};
 use fwit_analysis::judgement::Metric;
-use fwit_analysis::judgement::groups::{GroupChange, GroupTable, GroupValue};
+use fwit_analysis::judgement::groups::{GroupCell, GroupChange, GroupTable, GroupValue};
 
 use crate::control_characters::control_characters_to_symbols;
-use crate::csv_writer::{escape_formula, rows_to_csv_text};
+use crate::csv_columns::Columns;
+use crate::csv_writer::escape_formula;
 use crate::error::ExportError;
 
-const COLUMNS: [&str; 15] = [
-    "group",
-    "runs",
-    "failed_runs",
-    "error_share",
-    "metric",
-    "unit",
-    "typical",
-    "min",
-    "max",
-    "ratio",
-    "ratio_low",
-    "ratio_high",
-    "p",
-    "significant",
-    "is_lower_bound",
-];
+/// One metric of one group.
+struct Line<'a> {
+    name: &'a str,
+    /// The index of the run from which the dimensions are read.
+    first_run: usize,
+    run_count: usize,
+    cell: &'a GroupCell,
+    metric: &'a Metric,
+    value: &'a GroupValue,
+}
+
+impl Line<'_> {
+    fn unit(&self) -> &'static str {
+        if self.metric.is_latency() { "ms" } else { "1/s" }
+    }
+
+    fn cell_in_unit(&self, value: Option<&f64>) -> String {
+        const MS_PER_US: f64 = 1e-3;
+        let scale = if self.metric.is_latency() { MS_PER_US } else { 1.0 };
+        number_cell(value.map(|value| value * scale))
+    }
+
+    fn change(&self) -> Option<&GroupChange> {
+        self.value.change.as_ref().filter(|change| change.comparable)
+    }
+
+    fn interval(&self) -> Option<[f64; 2]> {
+        self.change()?.interval
+    }
+}
 
 pub fn render_groups_csv(table: &GroupTable) -> Result<String, ExportError> {
-    let dimensions = Vec::from_iter(table.grouping.dimensions.iter().flat_map(Dimension::members));
     let mut lines = Vec::new();
     for (row, cells) in table.grouping.rows.iter().zip(&table.cells) {
         for ((runs, cell), name) in row.runs.iter().zip(cells).zip(&table.grouping.names) {
-            let Some(run) = runs.first() else { continue };
-            let mut group_cells = Vec::from_iter(
-                dimensions.iter().map(|dimension| escape_formula(&dimension.values[*run])),
-            );
-            group_cells.extend([
-                escape_formula(name),
-                runs.len().to_string(),
-                cell.failed_runs.to_string(),
-                number_cell(cell.error_share),
-            ]);
+            let Some(&first_run) = runs.first() else { continue };
             for (metric, value) in table.metrics.iter().zip(&cell.metrics) {
-                lines.push([group_cells.clone(), metric_cells(metric, value)].concat());
+                lines.push(Line { name, first_run, run_count: runs.len(), cell, metric, value });
             }
         }
     }
-
-    let names = Vec::from_iter(dimensions.iter().map(|dimension| escape_formula(&dimension.name)));
-    let header = Vec::from_iter(names.iter().map(String::as_str).chain(COLUMNS));
-    Ok(control_characters_to_symbols(&rows_to_csv_text(&header, lines)?))
+    let text = columns(table.grouping).to_csv_text(&lines)?;
+    Ok(control_characters_to_symbols(&text))
 }
 
-/// The columns from `metric` on.
-fn metric_cells(metric: &Metric, value: &GroupValue) -> Vec<String> {
-    let (unit, scale) = if metric.is_latency() { ("ms", 1e-3) } else { ("1/s", 1.0) };
-    let in_unit = |value: Option<&f64>| number_cell(value.map(|value| value * scale));
-    let mut cells = vec![
-        escape_formula(&metric.name),
-        unit.into(),
-        in_unit(value.typical.as_ref()),
-        in_unit(value.values.first()),
-        in_unit(value.values.last()),
-    ];
-    let change = value.change.as_ref().filter(|change| change.comparable);
-    cells.extend(change.map(change_cells).unwrap_or_default());
-    cells.push(value.is_lower_bound.to_string());
-    cells
-}
-
-/// The columns from `ratio` to `significant`.
-fn change_cells(change: &GroupChange) -> [String; 5] {
-    [
-        number_cell(Some(change.ratio)),
-        number_cell(change.interval.map(|[low, _]| low)),
-        number_cell(change.interval.map(|[_, high]| high)),
-        number_cell(change.p),
-        change.significant.to_string(),
-    ]
+fn columns(grouping: &Grouping) -> Columns<'_, Line<'_>> {
+    let mut columns = Columns::<Line>::new();
+    for dimension in grouping.dimensions.iter().flat_map(Dimension::members) {
+        let name = escape_formula(&dimension.name);
+        columns.add(&name, move |line| escape_formula(&dimension.values[line.first_run]));
+    }
+    columns.add("group", |line| escape_formula(line.name));
+    columns.add("runs", |line| line.run_count.to_string());
+    columns.add("failed_runs", |line| line.cell.failed_runs.to_string());
+    columns.add("error_share", |line| number_cell(line.cell.error_share));
+    columns.add("metric", |line| escape_formula(&line.metric.name));
+    columns.add("unit", |line| line.unit().into());
+    columns.add("typical", |line| line.cell_in_unit(line.value.typical.as_ref()));
+    columns.add("min", |line| line.cell_in_unit(line.value.values.first()));
+    columns.add("max", |line| line.cell_in_unit(line.value.values.last()));
+    columns.add("ratio", |line| number_cell(line.change().map(|change| change.ratio)));
+    columns.add("ratio_low", |line| number_cell(line.interval().map(|[low, _]| low)));
+    columns.add("ratio_high", |line| number_cell(line.interval().map(|[_, high]| high)));
+    columns.add("p", |line| number_cell(line.change().and_then(|change| change.p)));
+    columns.add("significant", |line| {
+        line.change().map(|change| change.significant.to_string()).unwrap_or_default()
+    });
+    columns.add("is_lower_bound", |line| line.value.is_lower_bound.to_string());
+    columns
 }
 
 /// Rounded to six decimals.

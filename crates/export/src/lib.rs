@@ -14,6 +14,7 @@
 //! empty runs.
 
 mod control_characters;
+mod csv_columns;
 mod csv_writer;
 mod embedding;
 mod error;

@@ -1,20 +1,32 @@
 //! Exports a run's tables as CSV: one row per operation, node and measure, with counts, errors by
 //! kind and percentiles.
 
-use fwit_analysis::run::columns::percentile_name;
-use fwit_analysis::run::view::{
-    LatencySummary, PERCENTILES, Percentile, PercentileVisibility, RunView, StatsRow,
-    percentile_visibility,
-};
+mod latency;
+
+use fwit_analysis::run::view::{LatencySummary, RunView, StatsRow};
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_view_model::run::import_source::has_start_time;
 
-use crate::csv_writer::{escape_formula, format_csv_number, rows_to_csv_text};
+use self::latency::add_latency_columns;
+use crate::csv_columns::Columns;
+use crate::csv_writer::{escape_formula, format_csv_number};
 use crate::error::ExportError;
 
 /// Outcomes from this index on were added later. Their columns come last, so that the others keep
 /// their positions.
 const FIRST_APPENDED_OUTCOME: usize = 10;
+
+struct Line<'a> {
+    scope: &'static str,
+    row: &'a StatsRow,
+    measure: Measure,
+}
+
+impl Line<'_> {
+    fn latency(&self) -> &LatencySummary {
+        self.row.latency(self.measure)
+    }
+}
 
 pub(crate) fn export_summary_csv(run: &RunView) -> Result<String, ExportError> {
     let scopes = [
@@ -28,16 +40,15 @@ pub(crate) fn export_summary_csv(run: &RunView) -> Result<String, ExportError> {
     let mut lines = Vec::new();
     for (scope, rows) in scopes {
         for row in rows {
-            lines.extend(
-                measures.iter().map(|measure| summary_row_cells(run, scope, row, *measure)),
-            );
+            lines.extend(measures.iter().map(|&measure| Line { scope, row, measure }));
         }
     }
-    lines
-        .extend(run.flows.iter().map(|row| summary_row_cells(run, "flow", row, Measure::Response)));
-
-    let header = column_names();
-    rows_to_csv_text(&Vec::from_iter(header.iter().map(String::as_str)), lines)
+    lines.extend(run.flows.iter().map(|row| Line {
+        scope: "flow",
+        row,
+        measure: Measure::Response,
+    }));
+    columns(run).to_csv_text(&lines)
 }
 
 fn has_measure(run: &RunView, measure: Measure) -> bool {
@@ -50,96 +61,42 @@ fn has_measure(run: &RunView, measure: Measure) -> bool {
     }
 }
 
-/// In the order of [`summary_row_cells`].
-fn column_names() -> Vec<String> {
+fn columns(run: &RunView) -> Columns<'_, Line<'_>> {
     let (first_outcomes, appended_outcomes) = RequestOutcome::ALL.split_at(FIRST_APPENDED_OUTCOME);
-    let mut names: Vec<String> =
-        ["run_id", "started_at", "scope", "operation", "node", "measure"].map(String::from).into();
-    names.extend(["issued", "completed", "rate_per_s", "redirected"].map(String::from));
-    names.extend(first_outcomes.iter().map(|outcome| outcome.name().to_string()));
-    names.extend(["errors", "samples", "given_up", "mean_us"].map(String::from));
-    names.extend(PERCENTILES.map(|p| format!("{}_us", percentile_column_name(p))));
-    names.extend(["max_us", "lower_bounds", "uncertain"].map(String::from));
-    names.extend(appended_outcomes.iter().map(|outcome| outcome.name().to_string()));
-    names.extend(["events_delivered", "events_lost"].map(String::from));
-    names
-}
-
-/// The column name for a percentile: `p50`, `p99_9`.
-fn percentile_column_name(p: f64) -> String {
-    percentile_name(p).replace('.', "_")
-}
-
-fn summary_row_cells(run: &RunView, scope: &str, row: &StatsRow, measure: Measure) -> Vec<String> {
     let started =
         if has_start_time(&run.file.started_at) { run.file.started_at.as_str() } else { "" };
-    let mut cells = vec![
-        escape_formula(&run.file.id),
-        escape_formula(started),
-        scope.to_string(),
-        escape_formula(row.op.as_deref().unwrap_or_default()),
-        escape_formula(row.node.as_deref().unwrap_or_default()),
-        measure.name().into(),
-        row.issued.to_string(),
-        row.completed.to_string(),
-        format_csv_number(row.rate_per_s),
-        row.redirected.to_string(),
-    ];
 
-    let (first_outcomes, appended_outcomes) = RequestOutcome::ALL.split_at(FIRST_APPENDED_OUTCOME);
-    let count_of = |outcome: &RequestOutcome| row.outcome_count(*outcome).to_string();
-    cells.extend(first_outcomes.iter().map(count_of));
-    cells.push(row.errors().to_string());
-    cells.extend(latency_cells(row.latency(measure)));
-    cells.extend(appended_outcomes.iter().map(count_of));
+    let mut columns = Columns::<Line>::new();
+    columns.add("run_id", move |_| escape_formula(&run.file.id));
+    columns.add("started_at", move |_| escape_formula(started));
+    columns.add("scope", |line| line.scope.into());
+    columns.add("operation", |line| escape_formula(line.row.op.as_deref().unwrap_or_default()));
+    columns.add("node", |line| escape_formula(line.row.node.as_deref().unwrap_or_default()));
+    columns.add("measure", |line| line.measure.name().into());
+    columns.add("issued", |line| line.row.issued.to_string());
+    columns.add("completed", |line| line.row.completed.to_string());
+    columns.add("rate_per_s", |line| format_csv_number(line.row.rate_per_s));
+    columns.add("redirected", |line| line.row.redirected.to_string());
+    add_outcome_columns(&mut columns, first_outcomes);
+    columns.add("errors", |line| line.row.errors().to_string());
+    add_latency_columns(&mut columns);
+    add_outcome_columns(&mut columns, appended_outcomes);
 
     let events = &run.file.subscribers;
-    let has_events = row.op.is_none() && row.node.is_none() && !events.list.is_empty();
-    let event_cell = |count: u64| if has_events { count.to_string() } else { String::new() };
-    cells.extend([events.total_delivered(), events.total_lost()].map(event_cell));
-    cells
+    columns.add("events_delivered", move |line| event_cell(run, line, events.total_delivered()));
+    columns.add("events_lost", move |line| event_cell(run, line, events.total_lost()));
+    columns
 }
 
-/// The columns from `samples` to `uncertain`. The last two name the columns that they qualify.
-fn latency_cells(summary: &LatencySummary) -> Vec<String> {
-    let given_up = summary.censored.map_or(0, |censored| censored.count);
-    let has_mean = summary.count > 0 && summary.has_mean();
-    let mean = if has_mean { format_csv_number(summary.mean_us) } else { String::new() };
-    let mut cells = vec![summary.count.to_string(), given_up.to_string(), mean];
-
-    let samples = summary.count_including_censored();
-    let mut lower_bounds = Vec::new();
-    let mut uncertain = Vec::new();
-    for percentile in Percentile::ALL {
-        let Some(us) = summary.percentile_us_if_enough_samples(percentile) else {
-            cells.push(String::new());
-            continue;
-        };
-        cells.push(us.to_string());
-        let quantile = percentile.quantile();
-        if summary.is_percentile_lower_bound(percentile) {
-            lower_bounds.push(percentile_column_name(quantile));
-        }
-        if percentile_visibility(quantile, samples) == PercentileVisibility::Greyed {
-            uncertain.push(percentile_column_name(quantile));
-        }
+fn add_outcome_columns(columns: &mut Columns<Line>, outcomes: &[RequestOutcome]) {
+    for &outcome in outcomes {
+        columns.add(outcome.name(), move |line| line.row.outcome_count(outcome).to_string());
     }
-
-    let has_max = samples > 0 && summary.has_max();
-    cells.push(if has_max { summary.max_us.to_string() } else { String::new() });
-    if has_max && summary.is_max_lower_bound() {
-        lower_bounds.push("max".to_string());
-    }
-    cells.extend([lower_bounds.join(" "), uncertain.join(" ")]);
-    cells
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn percentile_columns_have_no_dots() {
-        assert_eq!(PERCENTILES.map(percentile_column_name), ["p50", "p90", "p95", "p99", "p99_9"]);
-    }
+/// Events are only counted for the whole run.
+fn event_cell(run: &RunView, line: &Line, count: u64) -> String {
+    let is_total = line.row.op.is_none() && line.row.node.is_none();
+    let has_subscribers = !run.file.subscribers.list.is_empty();
+    if is_total && has_subscribers { count.to_string() } else { String::new() }
 }
