@@ -2,8 +2,8 @@
 
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Percentile};
 use fwit_quantities::units::{Micros, format_three_significant_digits};
-use fwit_view_model::{latency_format, number_format};
 use fwit_view_model::run::{capacity, messages};
+use fwit_view_model::{latency_format, number_format};
 
 /// The current state of a run.
 #[derive(Clone, Debug, Default)]

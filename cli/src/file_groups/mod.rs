@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use fwit_analysis::run::merge::PartJoiner;
 use fwit_import::ImportError;
-use fwit_import::skipped_files::SkippedFile;
 use fwit_import::file_groups::{group_files_by_run, tar_header_and_padding};
+use fwit_import::skipped_files::SkippedFile;
 
 use self::folders::expand_folders;
 use crate::files::{self, OpenedItem};

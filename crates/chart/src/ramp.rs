@@ -46,7 +46,6 @@ impl ColorRamp {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use crate::color::ColorPalette;
 
     #[test]

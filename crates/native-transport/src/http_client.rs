@@ -30,7 +30,7 @@ use crate::connection::{HttpConnection, ResponseBody};
 use crate::headers::ResponseHeaders;
 use crate::origin::OriginEndpoint;
 use crate::settings::HttpClientSettings;
-use crate::{headers, trace};
+use crate::trace;
 
 /// The HTTP client of one thread, with its connections.
 #[derive(Debug)]

@@ -5,8 +5,8 @@
 
 use fwit_chart::color::{ColorName, Fill};
 use fwit_chart::scene::{
-    ChartSize, MarkerShape, PixelPoint, Raster, Rect, SceneItem, Stroke, StrokeWidth, TextAnchor,
-    TextBaseline, TextLabel,
+    ChartSize, MarkerShape, OutlineVertex, PixelPoint, Raster, Rect, SceneItem, Stroke,
+    StrokeWidth, TextAnchor, TextBaseline, TextLabel,
 };
 use wasm_bindgen::{Clamped, JsValue};
 use web_sys::{CanvasRenderingContext2d, ImageData};
@@ -194,7 +194,7 @@ impl DrawContext<'_> {
         fill: Fill,
         hollow: bool,
     ) {
-        let (corners, n) = shape.outline_vertices(radius);
+        let corners = shape.outline_vertices(radius);
         self.context.begin_path();
         for p in points.iter().filter(|p| p.is_drawable()) {
             if shape == MarkerShape::Circle {
@@ -202,8 +202,8 @@ impl DrawContext<'_> {
                 let _ = self.context.arc(p.x, p.y, radius, 0.0, std::f64::consts::TAU);
                 continue;
             }
-            for (i, (dx, dy)) in corners[..n].iter().enumerate() {
-                if i == 0 || (shape.is_stroked() && i % 2 == 0) {
+            for &OutlineVertex { dx, dy, starts_subpath } in &corners {
+                if starts_subpath {
                     self.context.move_to(p.x + dx, p.y + dy);
                 } else {
                     self.context.line_to(p.x + dx, p.y + dy);

@@ -98,7 +98,7 @@ impl PlotInput {
         {
             self.pick_item_at_cursor();
         }
-        self.state.apply(ChartInput::Key(key, event.shift_key()));
+        self.state.apply(ChartInput::Key { key, shift: event.shift_key() });
         self.announce_after_delay();
     }
 

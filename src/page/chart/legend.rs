@@ -34,7 +34,9 @@ pub fn ChartLegend(
                     title="Click: show or hide. Double click: show alone."
                     // The two clicks of a double click cancel each other out.
                     on:click=move |_| on_input.run(ChartInput::ToggleSeries(n))
-                    on:dblclick=move |_| on_input.run(ChartInput::SoloSeries(n, count()))
+                    on:dblclick=move |_| {
+                        on_input.run(ChartInput::SoloSeries { series: n, series_count: count() });
+                    }
                 >
                     <span inner_html=symbol></span>
                     <span class="chart-key-name">{entry.label}</span>

@@ -97,7 +97,7 @@ impl FigureState {
         {
             let is_selection = matches!(
                 input,
-                ChartInput::PointerUp(_) | ChartInput::Key(ChartKeyboardKey::Enter, _)
+                ChartInput::PointerUp(_) | ChartInput::Key { key: ChartKeyboardKey::Enter, .. }
             );
             time_range.set(if is_selection {
                 next.x_range.map(to_whole_seconds)

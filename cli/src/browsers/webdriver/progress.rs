@@ -1,6 +1,6 @@
 //! Shows the progress that the browsers report.
 
-use fwit_view_model::page::watch;
+use fwit_view_model::page::watch::{self, ProgressFigure};
 use fwit_webdriver::{RemoteBrowserState, RemoteProgressSnapshot};
 
 use super::watch::SharedWatchedRun;
@@ -43,15 +43,14 @@ fn progress_label(status: &RemoteProgressSnapshot) -> String {
 
 impl From<&RemoteProgressSnapshot> for StatusLine {
     fn from(status: &RemoteProgressSnapshot) -> StatusLine {
-        let [.., p50, p99, _] = watch::progress_cells(&status.sum);
         StatusLine {
             phase: status.phase,
             verify: false,
             elapsed: status.elapsed,
             total: status.total,
             rate_per_s: status.sum.rate_per_s,
-            p50_ms: p50,
-            p99_ms: p99,
+            p50_ms: ProgressFigure::P50.format(&status.sum),
+            p99_ms: ProgressFigure::P99.format(&status.sum),
             errors: status.sum.errors,
             search: None,
             progress: None,

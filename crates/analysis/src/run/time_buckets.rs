@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 pub use self::build::build_time_buckets;
 pub use self::client_gap::ClientGap;
 pub use self::spans::{MAX_TIME_BUCKETS, bucket_width_s};
-pub use super::measured_seconds::end_of_complete_seconds;
+pub use super::measured_seconds::{end_of_complete_seconds, first_measured_second};
 pub use super::second_histograms::LatencyHistograms;
 use super::second_histograms::{SPLIT_KINDS, split_kind_index};
 pub use super::time_axis::CommonTimeAxis;

@@ -80,7 +80,7 @@ impl RunDraft {
             .measurements_mut(op_node)
             .latencies_mut(false)
             .exact_sum_and_max_mut(Measure::Cluster)
-            .0
+            .sum_us
     }
 
     /// Sets the exact mean and maximum latency of an operation on a node, if the tool reports them.
@@ -92,12 +92,12 @@ impl RunDraft {
     ) {
         let times = self.measurements_mut(op_node).latencies_mut(false);
         let count = times.observed_histogram_mut(Measure::Cluster).len();
-        let (exact_sum_us, exact_max_us) = times.exact_sum_and_max_mut(Measure::Cluster);
+        let exact = times.exact_sum_and_max_mut(Measure::Cluster);
         if let Some(mean_us) = mean_us {
-            *exact_sum_us = mean_us * count as f64;
+            exact.sum_us = mean_us * count as f64;
         }
         if let Some(max_us) = max_us {
-            *exact_max_us = max_us;
+            exact.max_us = max_us;
         }
     }
 

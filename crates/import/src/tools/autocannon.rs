@@ -21,7 +21,7 @@ use super::json_numbers::{
     parse_count, parse_duration_s, parse_latency_us, parse_rounded_latency_us,
 };
 use super::reported_latency::ReportedLatency;
-use super::status_counts::{add_status_count, add_transport_failures};
+use super::status_counts::{add_status_count, add_status_counts, add_transport_failures};
 use super::{Importer, MAX_LIST_ENTRIES, RecordLayout};
 use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;
@@ -122,7 +122,7 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
         ""
     });
     let op_node = draft.op_node_index(op_name_from_url(url), OperationKind::Read, url);
-    let responses = add_status_counts(&mut draft, op_node, file);
+    let responses = add_response_counts(&mut draft, op_node, file);
     let timeouts = parse_count(&file.timeouts).unwrap_or_default();
     // Its errors are failed connections and timeouts.
     let errors = parse_count(&file.errors).unwrap_or_default();
@@ -179,7 +179,7 @@ struct ResponseCounts {
 }
 
 /// Counts responses by status, or by status class (2xx) in old files.
-fn add_status_counts(
+fn add_response_counts(
     draft: &mut RunDraft,
     op_node: OpNodeIndex,
     file: &AutocannonResult,

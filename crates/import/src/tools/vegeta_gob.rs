@@ -35,8 +35,6 @@ fn reject_gob(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError>
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-
     #[test]
     fn gob_error_suggests_conversion_command() {
         let mut gob = vec![0x7f, 0xff, 0x81, 0x03, 0x01, 0x01, 0x06];

@@ -117,7 +117,7 @@ mod tests {
 
     /// A run's file, imported from another tool.
     fn imported_run_json() -> String {
-        let text = include_bytes!("../tests/fixtures/oha/get.json");
+        let text = include_bytes!("../../tests/fixtures/oha/get.json");
         let mut found = None;
         import_file("a.json", Cursor::new(&text[..]), &mut |_| true, &mut |f| found = Some(f.item));
         let Some(Ok(ImportedItem::Run(run))) = found else { panic!("{found:?}") };

@@ -11,8 +11,9 @@
 //! `studies/src/bin/dip_table.rs` computes it with this function. It is interpolated in sqrt(n)
 //! times dip.
 
-use super::super::error::{StatsError, require_enough_finite_values, sorted_copy};
 use super::dip_table::{LEVELS, SIZES, TABLE};
+use crate::descriptive::sorted_copy;
+use crate::error::{StatsError, require_enough_finite_values};
 
 /// The dip of a sample.
 #[derive(Debug, Clone, Copy, PartialEq)]

@@ -5,8 +5,9 @@ use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
-use fwit_chart::line::{Level, LineChart, LineSeries};
+use fwit_chart::line::{Level, LineChart, LineSeries, SeriesStyle};
 use fwit_chart::number::AxisQuantity;
+use fwit_chart::scene::MarkerShape;
 use fwit_plan::plan::threshold::{Threshold, ThresholdMetric, parse_threshold};
 
 use super::value_axis::{extent_of, latency_axis};
@@ -59,15 +60,15 @@ pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart,
         latency_axis(extent_of(all_p99().flatten())),
         steps.iter().map(|step| step.rate_per_s).collect(),
     )?
-    .with_series(points("", ColorName::Axis, all_p99()))?
-    .with_series(points(&format!("{passed} passed"), ColorName::Good, p99_where(true)))?
-    .with_series(points(
-        &format!("{} failed", steps.len() - passed),
-        ColorName::Bad,
-        p99_where(false),
-    ))?
-    .with_scattered_series(vec![1, 2])
-    .with_style_indices(vec![0; 3])
+    .with_styled_series(points("", ColorName::Axis, all_p99()), SeriesStyle::line(0, false))?
+    .with_styled_series(
+        points(&format!("{passed} passed"), ColorName::Good, p99_where(true)),
+        SeriesStyle::scattered(MarkerShape::Circle),
+    )?
+    .with_styled_series(
+        points(&format!("{} failed", steps.len() - passed), ColorName::Bad, p99_where(false)),
+        SeriesStyle::scattered(MarkerShape::Cross),
+    )?
     .with_x_start(0.0)
     .with_x_end(X_AXIS_HEADROOM * highest_rate)
     .with_y_from_zero(true)

@@ -4,7 +4,7 @@ use fwit_analysis::run::view::PerSecondView;
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
-use fwit_chart::line::{LineChart, LineSeries};
+use fwit_chart::line::{LineChart, LineSeries, SeriesStyle};
 use fwit_chart::number::AxisQuantity;
 
 use super::time_series::new_time_series_chart;
@@ -40,12 +40,15 @@ impl LiveCharts<'_> {
         title: &str,
         axis: ChartAxis,
         series: Vec<LineSeries>,
+        dashed: Option<usize>,
     ) -> Result<LineChart, ChartError> {
         let chart = new_time_series_chart(title, axis, self.seconds, self.marks)?
             .with_x_start(0.0)
-            .with_x_end(self.total_s)
-            .with_style_indices(vec![self.style.line_style; series.len()]);
-        series.into_iter().try_fold(chart, LineChart::with_series)
+            .with_x_end(self.total_s);
+        series.into_iter().enumerate().try_fold(chart, |chart, (index, series)| {
+            let style = SeriesStyle::line(self.style.line_style, dashed == Some(index));
+            chart.with_styled_series(series, style)
+        })
     }
 
     /// The medians of reads and writes, or else p50 and p99.
@@ -62,8 +65,7 @@ impl LiveCharts<'_> {
         };
         let axis =
             latency_axis(extent_of(series.iter().flat_map(|series| series.y.iter().copied())));
-        let chart = self.chart("Latency over time", axis, series)?;
-        Ok(some_chart(chart.with_secondary_series(vec![DASHED_SERIES])))
+        self.chart("Latency over time", axis, series, Some(DASHED_SERIES)).map(some_chart)
     }
 
     pub fn throughput(&self) -> Result<OptionalChart, ChartError> {
@@ -74,7 +76,7 @@ impl LiveCharts<'_> {
                 ..self.series("errors", |second| Some(second.errors))
             });
         }
-        self.chart("Throughput", ChartAxis::linear("requests", AxisQuantity::PerSecond), series)
-            .map(some_chart)
+        let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
+        self.chart("Throughput", axis, series, None).map(some_chart)
     }
 }

@@ -16,7 +16,7 @@ use fwit_analysis::run::time_buckets::{
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
-use fwit_chart::line::{LineChart, LineSeries};
+use fwit_chart::line::{LineChart, LineSeries, SeriesStyle};
 
 use self::line::{Line, Point, Points, merge_repeats};
 use super::measure::time_series_measure;
@@ -182,8 +182,6 @@ impl<'a> TimeCharts<'a> {
                 self.is_pair() && quantity != ChartedQuantity::Errors && has_two_colors,
             )
             .with_y_from_zero(true)
-            .with_secondary_series((0..lines.len()).filter(|i| lines[*i].is_secondary).collect())
-            .with_style_indices(lines.iter().map(|line| line.line_style).collect())
             .with_annotations(self.annotations())
             .with_error_bars();
 
@@ -191,12 +189,14 @@ impl<'a> TimeCharts<'a> {
         let marks_idle_seconds = quantity == ChartedQuantity::Throughput
             && self.runs.iter().any(|run| !run.whole.outages.is_empty());
         for line in lines {
-            chart = chart.with_series(LineSeries {
+            let series = LineSeries {
                 label: line.label.clone(),
                 color: line.color,
                 y: line.values_at(&times, |point| Some(point.value)),
                 band: if marks_idle_seconds { line.idle_bars(&times) } else { None },
-            })?;
+            };
+            let style = SeriesStyle::line(line.line_style, line.is_secondary);
+            chart = chart.with_styled_series(series, style)?;
         }
         Ok(chart)
     }

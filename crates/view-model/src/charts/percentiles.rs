@@ -50,6 +50,7 @@ pub(super) fn percentile_curve(
         ranks,
         values,
         band: None,
+        style_index: None,
         max_reliable_rank: max_reliable_rank(measured.count, MIN_TAIL_SAMPLES),
     }
 }
@@ -126,7 +127,6 @@ pub fn comparison_percentile_chart(
     let intervals = intervals.filter(|c| c.measure == time_series_measure(measure));
     let spreads = intervals.and_then(|c| c.for_operation(None));
     let mut curves = Vec::new();
-    let mut line_styles = Vec::new();
     for (index, (run, style)) in runs.iter().zip(styles).enumerate() {
         let of_all =
             curves_for_measure(run, measure).iter().find(|c| c.node.is_none() && c.op.is_none());
@@ -134,8 +134,8 @@ pub fn comparison_percentile_chart(
         let mut curve = percentile_curve(&style.name, style.color(), measured);
         let spread = spreads.and_then(|s| s.runs.get(index)).and_then(Option::as_ref);
         curve.band = spread.map(|run| confidence_band(&curve.ranks, &curve.values, run));
+        curve.style_index = Some(style.line_style);
         curves.push(curve);
-        line_styles.push(style.line_style);
     }
     if curves.is_empty() {
         return Ok(None);
@@ -143,7 +143,7 @@ pub fn comparison_percentile_chart(
     let has_imported_run = runs.iter().any(|run| run.file.source.is_some());
     let title = title_with_measure("Latency by percentile", has_imported_run, measure);
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
-    Ok(some_chart(PercentileChart::new(&title, axis, curves)?.with_style_indices(line_styles)))
+    Ok(some_chart(PercentileChart::new(&title, axis, curves)?))
 }
 
 /// The colour of an operation, which is the same in all charts of a run. All operations together

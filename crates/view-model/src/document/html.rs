@@ -115,10 +115,10 @@ pub fn render_tooltip(tooltip: &Tooltip) -> Markup {
             @for row in tooltip.rows.iter().take(MAX_ROWS) {
                 tr {
                     th.muted[row.key.is_none()] {
-                        @if let Some((symbol, color)) = row.key { (PreEscaped(render_symbol_svg(symbol, color))) }
+                        @if let Some(key) = row.key { (PreEscaped(render_symbol_svg(key.symbol, key.color))) }
                         (UntrustedText(&row.label))
                     }
-                    @for (text, color) in &row.cells { td class=(color_css_class(*color)) { (UntrustedText(text)) } }
+                    @for cell in &row.cells { td class=(color_css_class(cell.color)) { (UntrustedText(&cell.text)) } }
                 }
             }
         }

@@ -55,6 +55,7 @@ pub use fwit_analysis::judgement::sentence::Headline;
 
 pub use self::block::{Block, PageControl, StatusNote, TextStyle, hint_block, text_block};
 pub use self::board::BoardColumn;
+pub use self::caveats_line::caveats_line;
 pub use self::chart_blocks::charts_block;
 pub use self::chart_panel::{ChartPanel, ChartSync};
 pub use self::filters::RunFilters;
@@ -63,7 +64,6 @@ pub use self::section::{Section, SectionLayout};
 pub use self::table::{
     ColumnHeader, DocumentTable, IntervalPlot, RowKind, TableCell, number_column, text_column,
 };
-pub use self::caveats_line::caveats_line;
 pub use self::tile::MetricTile;
 use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::ResultTab;

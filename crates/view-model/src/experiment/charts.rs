@@ -77,6 +77,7 @@ pub fn variant_percentile_chart(
             ranks,
             values,
             band: has_band.then_some([lows, highs]),
+            style_index: None,
             max_reliable_rank: max_reliable_rank(curve.count, MIN_TAIL_SAMPLES),
         });
     }

@@ -50,7 +50,7 @@ fn watched_browser_row(browser: &BrowserProgress) -> WatchedBrowserRow {
 }
 
 /// The figures of one browser, or of all together, in the order of [`ProgressFigure::ALL`].
-pub fn progress_cells(numbers: &ProgressStats) -> [String; 6] {
+fn progress_cells(numbers: &ProgressStats) -> [String; 6] {
     ProgressFigure::ALL.map(|figure| figure.format(numbers))
 }
 

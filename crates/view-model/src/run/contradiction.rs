@@ -5,6 +5,7 @@ use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::number::{AxisQuantity, format_run_time};
+use fwit_chart::readout::LegendEntry;
 use fwit_chart::spans::{SpanChartBar, TimelineChart};
 use fwit_run_file::leadership::LeaderElection;
 use fwit_run_file::verification::{HistoryOperation, NonLinearizableHistory};
@@ -91,13 +92,13 @@ pub fn operation_timeline_chart(
     }
 
     let legend = vec![
-        (format!("{FIRST_VALUE}: written first"), value_color(FIRST_VALUE)),
-        (format!("{SECOND_VALUE}: written after it"), value_color(SECOND_VALUE)),
+        LegendEntry::patch(format!("{FIRST_VALUE}: written first"), value_color(FIRST_VALUE)),
+        LegendEntry::patch(format!("{SECOND_VALUE}: written after it"), value_color(SECOND_VALUE)),
     ];
     let axis = ChartAxis::linear("time", AxisQuantity::Elapsed);
     let title = format!("Operations on the key {}", contradiction.key);
     let summary = describe_contradiction(contradiction);
-    TimelineChart::new((&title, &summary), axis, rows, bars, legend).map(some_chart)
+    TimelineChart::new(&title, &summary, axis, rows, bars, legend).map(some_chart)
 }
 
 fn value_color(value: &str) -> ColorName {

@@ -51,5 +51,5 @@ fn neighbouring_periods(compared: &VariantComparisons, variant: usize) -> Vec<Si
     let periods =
         Vec::from_iter(compared.pairs.iter().filter_map(|pair| pair.get(variant).copied()));
     let pairs = aa_control_pairs(periods.len()).into_iter();
-    pairs.filter_map(|(a, b)| Some(Sides::new(*periods.get(a)?, *periods.get(b)?))).collect()
+    pairs.filter_map(|pair| pair.map(|index| periods.get(index).copied()).transpose()).collect()
 }

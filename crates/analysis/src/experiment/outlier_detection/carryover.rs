@@ -1,7 +1,7 @@
 //! Detects that a period is worse because of the variant that ran before it.
 
 use fwit_quantities::sides::Sides;
-use fwit_stats::error::mean_and_variance;
+use fwit_stats::descriptive::{arithmetic_mean, sample_variance};
 
 use super::{PeriodBadness, list_badness};
 use crate::experiment::compare::VariantComparisons;
@@ -71,8 +71,8 @@ fn significant_carryover(residuals: &Sides<Vec<f64>>, log_margin: f64) -> Option
         return None;
     }
     let Sides { baseline: a, candidate: b } = residuals;
-    let (mean_a, variance_a) = mean_and_variance(a);
-    let (mean_b, variance_b) = mean_and_variance(b);
+    let (mean_a, variance_a) = (arithmetic_mean(a), sample_variance(a));
+    let (mean_b, variance_b) = (arithmetic_mean(b), sample_variance(b));
     let standard_error = (variance_a / a.len() as f64 + variance_b / b.len() as f64).sqrt();
     let effect = mean_b - mean_a;
     let is_beyond_noise =

@@ -126,7 +126,7 @@ impl PerSecondLatencies {
     }
 
     /// `None` if the run is too short.
-    pub(super) fn estimates(&self, scope: &Scope) -> Option<RunEstimates> {
+    pub(crate) fn estimates(&self, scope: &Scope) -> Option<RunEstimates> {
         if self.ops.is_empty() {
             let shared = self.shared.iter().find(|(known, _)| known == scope);
             return shared.map(|(_, found)| found.clone());
@@ -135,7 +135,7 @@ impl PerSecondLatencies {
     }
 
     /// All operations together, reads and writes if it has both, and each operation.
-    pub(super) fn scopes(&self) -> Vec<Scope> {
+    pub(crate) fn scopes(&self) -> Vec<Scope> {
         let kinds = [OperationKind::Read, OperationKind::Write].map(Scope::Kind);
         let has_both =
             kinds.iter().all(|kind| self.ops.iter().any(|(op, _)| self.includes(kind, op)));

@@ -24,7 +24,7 @@ use crate::judgement::{
     Estimate, EvidenceBuilder, Metric, Outcome, RuleEvidence, RunProfile, Scope, Statistic,
     judge_rule,
 };
-use crate::run::view::{Percentile, RunView};
+use crate::run::view::RunView;
 
 /// Of all rules together. Each gets an equal share of it.
 const FALSE_ALARM_RATE: f64 = 0.05;

@@ -1,7 +1,7 @@
 //! Converts the estimates of runs to confidence intervals, widened by the resolution of their
 //! histograms.
 
-use fwit_stats::sections::{RunEstimates, SectionEstimate};
+use fwit_stats::sections::{RatioWithInterval, RunEstimates, SectionEstimate};
 use fwit_stats::sparse::{bucket_index, bucket_start_and_width};
 
 use super::view::{
@@ -53,7 +53,7 @@ fn intervals_of_ratios(
     bucket_step: u16,
 ) -> RatioIntervalEstimates {
     let interval = |before: SectionEstimate, after: SectionEstimate, resolution: f64| {
-        let (ratio, ends) = after.ratio_to(&before, CONFIDENCE_LEVEL);
+        let RatioWithInterval { ratio, interval: ends } = after.ratio_to(&before, CONFIDENCE_LEVEL);
         widen(ratio, ends, resolution)
     };
     let of_latencies = |before: Option<SectionEstimate>, after: Option<SectionEstimate>| {

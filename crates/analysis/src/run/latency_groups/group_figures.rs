@@ -18,7 +18,7 @@ pub(super) fn groups_from_profile(
     for group in &profiles.latency_groups {
         groups.push(LatencyGroup {
             clients: group.members.clone(),
-            nodes: group.nodes.iter().map(|(node, count)| (node.clone(), *count as u32)).collect(),
+            nodes: group.nodes.iter().map(|on| (on.node.clone(), on.count as u32)).collect(),
             role: common_role(group, roles).map(String::from),
             ops: group.ops.iter().map(|pooled| pooled.map(to_mean)).collect(),
             read_us: mean_with_common_mix_us(profiles, group, DataAccessKind::Read),
@@ -33,9 +33,9 @@ pub(super) fn groups_from_profile(
 fn common_role(group: &GroupProfile, roles: &[(String, bool)]) -> Option<&'static str> {
     let leads =
         |node: &String| roles.iter().find(|(name, _)| name == node).map(|(_, leads)| *leads);
-    let (first_node, _) = group.nodes.first()?;
+    let first_node = &group.nodes.first()?.node;
     let first = leads(first_node)?;
-    let is_common = group.nodes.iter().all(|(node, _)| leads(node) == Some(first));
+    let is_common = group.nodes.iter().all(|on| leads(&on.node) == Some(first));
     is_common.then_some(if first { LEADER_ROLE } else { FOLLOWER_ROLE })
 }
 
@@ -52,7 +52,7 @@ fn mean_with_common_mix_us(
         let counts =
             profiles.latency_groups.iter().map(|other| Some((*other.ops.get(index)?)?.count));
         if let Some((pooled, weight)) = pooled.zip(counts.sum::<Option<u64>>())
-            && op.1 == kind
+            && op.kind == kind
         {
             weighted_sum_us += pooled.mean_us * weight as f64;
             total_weight += weight as f64;

@@ -86,7 +86,7 @@ pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
     if let Ok(profiles) = profile_latency_groups(&input.clients, &members) {
         view.correlation = profiles.pearson;
         view.rank_correlation = profiles.spearman;
-        view.ops = profiles.ops.iter().map(|op| op.0.clone()).collect();
+        view.ops = profiles.ops.iter().map(|op| op.name.clone()).collect();
         view.groups = groups_from_profile(&profiles, &input.roles);
     }
     assign_group_names(&mut view.groups);

@@ -18,7 +18,7 @@ pub(super) fn find_groups_within_operation(
         find_bimodal_split(&requests.sample, clock_resolution_us).map(|found| BimodalSplit {
             cut_us: found.valley.boundary,
             below: found.valley.fraction_below,
-            medians_us: [found.medians.0, found.medians.1],
+            medians_us: [found.fast_median, found.slow_median],
             dip_p: found.dip.map(|dip| dip.p),
         });
     let mut labels =

@@ -12,13 +12,13 @@ const MIN_OWN_WRITE_START: Micros = Micros(1);
 /// Writes without a clear result. The cluster may apply them at any later time.
 #[derive(Clone, Debug, Default)]
 pub struct UnresolvedWrites {
-    writes: Vec<UnresolvedWrite>,
+    pub(super) writes: Vec<UnresolvedWrite>,
     /// The number of increments of each counter.
     increments: Vec<(String, u64)>,
 }
 
 #[derive(Clone, Debug)]
-struct UnresolvedWrite {
+pub(super) struct UnresolvedWrite {
     pool: KeyPool,
     key: String,
     /// The hash of its value. `None` for a delete.

@@ -321,7 +321,7 @@ mod tests {
 
     #[test]
     fn refuses_what_browsers_would_have_to_coordinate() {
-        let text = include_str!("../../../../tests/fixtures/formats/plan-3.json");
+        let text = include_str!("../../../../../tests/fixtures/formats/plan-3.json");
         let needs = |text: &str| {
             feature_needing_coordination(&crate::plan::serialization::parse_plan(text).unwrap())
         };

@@ -8,10 +8,10 @@ use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartTable;
 use fwit_chart::number::{AxisQuantity, format_change};
 use fwit_chart::range_chart::PeriodDetails;
-use fwit_chart::range_panel::{ChangeBar, Distribution, RangePanel};
+use fwit_chart::range_panel::{ChangeBar, Distribution, DistributionBucket, RangePanel};
 use fwit_chart::readout::LegendSymbol;
 use fwit_chart::scene::MarkerShape;
-use fwit_chart::tooltip::{Tooltip, TooltipRow};
+use fwit_chart::tooltip::{SeriesKey, Tooltip, TooltipCell, TooltipRow};
 use fwit_quantities::sides::Sides;
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 
@@ -57,14 +57,10 @@ impl Details {
         Some((change, self.limits.color_of(change, limits)))
     }
 
-    fn change_cell(
-        &self,
-        readings: Sides<Option<Reading>>,
-        limits: Option<Limits>,
-    ) -> (String, ColorName) {
+    fn change_cell(&self, readings: Sides<Option<Reading>>, limits: Option<Limits>) -> TooltipCell {
         match self.change_of(readings, limits) {
-            Some((change, color)) => (format_change(1.0, 1.0 + change), color),
-            None => ("–".into(), ColorName::Muted),
+            Some((change, color)) => TooltipCell { text: format_change(1.0, 1.0 + change), color },
+            None => TooltipCell { text: "–".into(), color: ColorName::Muted },
         }
     }
 
@@ -99,12 +95,20 @@ impl Details {
             if !self.is_latency() {
                 let rates =
                     values_of(&side.typical[periods.clone()]).filter(|rate| rate.is_finite());
-                return Some(rates.map(|rate| ([rate; 2], 1)).collect());
+                return Some(
+                    rates
+                        .map(|rate| DistributionBucket { low: rate, high: rate, count: 1 })
+                        .collect(),
+                );
             }
             let histogram = side.histogram_of(periods.clone())?;
             let buckets = histogram.bucket_counts().iter().map(|(index, count)| {
                 let (start, width) = bucket_start_and_width(*index);
-                ([start, start + (width - 1)].map(|us| us as f64), u64::from(*count))
+                DistributionBucket {
+                    low: start as f64,
+                    high: (start + (width - 1)) as f64,
+                    count: u64::from(*count),
+                }
             });
             Some(buckets.collect())
         };
@@ -158,12 +162,12 @@ impl PeriodDetails for Details {
     fn tooltip(&self, period: usize) -> Tooltip {
         let mut rows = Vec::new();
         for (side, samples) in self.explorer.sides.iter().zip(&self.samples.sides) {
-            let cell = |reading| (self.format(reading), ColorName::Text);
+            let cell = |reading| TooltipCell::plain(self.format(reading));
             rows.push(TooltipRow {
-                key: Some((
-                    LegendSymbol::Marker(MarkerShape::for_series(side.line_style)),
-                    side.color,
-                )),
+                key: Some(SeriesKey {
+                    symbol: LegendSymbol::Marker(MarkerShape::for_series(side.line_style)),
+                    color: side.color,
+                }),
                 label: side.label.clone(),
                 cells: Details::readings_at(samples, period).map(cell).collect(),
             });

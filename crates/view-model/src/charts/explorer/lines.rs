@@ -5,7 +5,7 @@ use std::sync::Arc;
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::{Chart, ChartError};
-use fwit_chart::line::{LineChart, LineSeries};
+use fwit_chart::line::{LineChart, LineSeries, SeriesStyle};
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::range_chart::RangeChart;
 use fwit_chart::readout::{LegendEntry, LegendSymbol};
@@ -93,15 +93,10 @@ fn value_lines(
         _ => new_axis("requests", AxisQuantity::PerSecond),
     };
     let mut chart = empty_chart(explorer, explorer.title, y_axis)?;
-    let mut styles = Vec::new();
-    let mut dashed = Vec::new();
     for (side, values) in explorer.sides.iter().zip(&samples.sides) {
         for SideLine { series, is_dashed } in side_lines(side, values) {
-            if is_dashed {
-                dashed.push(styles.len());
-            }
-            styles.push(side.line_style);
-            chart = chart.with_series(series)?;
+            chart =
+                chart.with_styled_series(series, SeriesStyle::line(side.line_style, is_dashed))?;
         }
     }
     // A log axis would otherwise begin at the lowest median, and cut off half of a distribution.
@@ -109,8 +104,7 @@ fn value_lines(
         samples.sides.iter().filter_map(|side| side.histogram_of(0..explorer.periods.len()));
     let low_ends =
         whole.filter_map(|histogram| Some(histogram.value_at_quantile(0.01)?.max(1) as f64));
-    let chart = chart.with_y_extent(extent_of(low_ends)).with_y_from_zero(true);
-    Ok(chart.with_style_indices(styles).with_secondary_series(dashed))
+    Ok(chart.with_y_extent(extent_of(low_ends)).with_y_from_zero(true))
 }
 
 struct SideLine {
@@ -162,17 +156,14 @@ fn change_lines(
         LineSeries { label, color: ColorName::Muted, y, band: None }
     };
     let name = if explorer.quantity == ExploredQuantity::Throughput { "throughput" } else { "p50" };
-    chart = chart.with_series(series(name.into(), &baseline.typical, &candidate.typical))?;
+    let typical = series(name.into(), &baseline.typical, &candidate.typical);
+    chart = chart.with_styled_series(typical, SeriesStyle::line(0, false))?;
     if let Some(windows) = samples.tail {
-        chart = chart.with_series(series(
-            percentile_label(windows.percentile),
-            &baseline.tail,
-            &candidate.tail,
-        ))?;
+        let tail = series(percentile_label(windows.percentile), &baseline.tail, &candidate.tail);
+        chart = chart.with_styled_series(tail, SeriesStyle::line(0, true))?;
     }
     let extent = limits.typical.unwrap_or(DEFAULT_CHANGE_EXTENT);
-    let chart = chart.with_neutral_band(Some(limits.to_band())).with_y_extent(Some(extent));
-    Ok(chart.with_style_indices(vec![0, 0]).with_secondary_series(vec![1]))
+    Ok(chart.with_neutral_band(Some(limits.to_band())).with_y_extent(Some(extent)))
 }
 
 /// `limits` are those of a chart of changes.

@@ -7,7 +7,7 @@ use fwit_chart::figure::Chart;
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::scale::PlotFrame;
 use fwit_chart::scene::{ChartSize, PixelPoint, estimate_text_width};
-use fwit_chart::tooltip::Tooltip;
+use fwit_chart::tooltip::{Tooltip, TooltipCell};
 use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKeyboardKey, Viewport, apply_input};
 use fwit_stats::random::RandomStream;
 
@@ -138,10 +138,10 @@ fn a_tail_has_enough_samples_or_gives_way_to_a_lower_one() {
         assert_eq!(explored.keys.get(1).map(|key| key.label.as_str()), key);
         let tooltip = tooltip_at(&*explored.chart, &frame, 9.5);
         assert_eq!(tooltip.heading, "7–8 s");
-        assert_eq!(tooltip.rows[0].cells[0].0 == "–", per_s < 6, "{tooltip:?}");
+        assert_eq!(tooltip.rows[0].cells[0].text == "–", per_s < 6, "{tooltip:?}");
         if per_s == 50 {
             assert_eq!(tooltip.columns, ["p50", "p99 of 6–12 s"]);
-            assert!(tooltip.rows[0].cells[1].0.starts_with('≈'), "{tooltip:?}");
+            assert!(tooltip.rows[0].cells[1].text.starts_with('≈'), "{tooltip:?}");
         }
     }
 }
@@ -155,7 +155,7 @@ fn only_the_seconds_of_a_planted_regression_have_a_colour() {
         enlarged(&files, EnlargedView { shows_difference: true, ..EnlargedView::default() });
     for t_s in WARMUP_S..62 {
         let tooltip = tooltip_at(&*explored.chart, &frame, f64::from(t_s) + 0.5);
-        let (text, color) = &tooltip.rows[2].cells[0];
+        let TooltipCell { text, color } = &tooltip.rows[2].cells[0];
         assert_eq!(
             *color,
             if is_planted(t_s) { ColorName::Bad } else { ColorName::Muted },
@@ -174,7 +174,7 @@ fn a_change_has_no_colour_if_the_runs_are_not_comparable() {
     let color_of = |explorer: TimeExplorer| {
         tooltip_at(&*explore(&Arc::new(explorer), &view).unwrap().chart, &frame, 20.5).rows[2].cells
             [0]
-        .1
+        .color
     };
     let explorer = Arc::unwrap_or_clone(explorer);
     assert_eq!(color_of(explorer.clone()), ColorName::Good);
@@ -191,8 +191,8 @@ fn a_range_is_selected_resized_and_zoomed_by_keys_and_handles() {
     let files = [0, 1].map(|seed| run(seed, 20, 10, |_| 1));
     let (explored, frame) = enlarged(&files, EnlargedView { column: 2, ..EnlargedView::default() });
     let chart = &*explored.chart;
-    let key = |key| ChartInput::Key(key, false);
-    let extend = ChartInput::Key(Right, true);
+    let key = |key| ChartInput::Key { key, shift: false };
+    let extend = ChartInput::Key { key: Right, shift: true };
     let selected = after_inputs(
         chart,
         &frame,

@@ -187,10 +187,8 @@ mod tests {
     fn phases_are_never_blended_and_end_at_the_next_fault() {
         let view = build_run_view(&run_with_faults());
         let first = run_document(&view, RunFilters { fault: Some(0), ..RunFilters::default() });
-        assert_eq!(
-            first.faults,
-            (vec!["slow n1 and cut n2 at 0:12".into(), "pause n2 at 0:30".into()], 0)
-        );
+        assert_eq!(first.faults.names, ["slow n1 and cut n2 at 0:12", "pause n2 at 0:30"]);
+        assert_eq!(first.faults.shown, 0);
         assert_eq!(
             table_lines(&first),
             [
@@ -206,7 +204,7 @@ mod tests {
             ("Writes p50, before → after".into(), "20.1 → 40.2 ms".into())
         );
         let worst = run_document(&view, RunFilters::default());
-        assert_eq!(worst.faults.1, 1, "{}", worst.headline.text);
+        assert_eq!(worst.faults.shown, 1, "{}", worst.headline.text);
         assert_eq!(table_lines(&worst)[3], "Throughput, per second|40.0|20.0|40.0|0 %");
     }
 

@@ -2,7 +2,9 @@
 
 use fwit_quantities::sample::Measure;
 use fwit_quantities::sides::Sides;
-use fwit_stats::sections::{RunEstimates, SectionEstimate, section_percentiles_or_rates};
+use fwit_stats::sections::{
+    RatioWithInterval, RunEstimates, SectionEstimate, section_percentiles_or_rates,
+};
 
 use super::{BaselineRule, RuleMetric, RunWithView};
 use crate::judgement::Scope;
@@ -50,7 +52,7 @@ pub(super) fn change_from_baseline(
     let displayed = displayed_ratio(rule, baseline, run);
     let (ratio, interval) = match (first.estimate, second.estimate) {
         (Ok(first), Ok(second)) => {
-            let (ratio, interval) = second.ratio_to(&first, confidence_level);
+            let RatioWithInterval { ratio, interval } = second.ratio_to(&first, confidence_level);
             // The histograms of whole runs have a higher resolution than those of seconds, so the
             // interval is moved to the ratio that is shown.
             let displayed = displayed.unwrap_or(ratio);
