@@ -68,8 +68,8 @@ pub(crate) fn sanitize_domain(kind: ScaleKind, [a, b]: [f64; 2]) -> [f64; 2] {
                 lo = hi / 1000.0;
             }
             if hi / lo < 1.0 + 1e-9 {
-                lo = lo / 2.0;
-                hi = hi * 2.0;
+                lo /= 2.0;
+                hi *= 2.0;
             }
         }
         ScaleKind::Percentile => {
@@ -84,7 +84,7 @@ pub(crate) fn sanitize_domain(kind: ScaleKind, [a, b]: [f64; 2]) -> [f64; 2] {
                 let pad = if lo == 0.0 { 1.0 } else { lo.abs() * 0.5 };
                 // If all values are zero, the domain is 0 to 1, not -1 to 1.
                 lo = if lo == 0.0 { 0.0 } else { lo - pad };
-                hi = hi + pad;
+                hi += pad;
             }
         }
     }

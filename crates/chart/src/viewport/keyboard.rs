@@ -33,7 +33,7 @@ pub(super) fn handle_key<C: CursorNavigation + ?Sized>(
                     );
                 }
                 None if key == ChartKeyboardKey::Plus => {
-                    zoom_by(view, 1.0 / ZOOM_FACTOR, frame, chart)
+                    zoom_by(view, 1.0 / ZOOM_FACTOR, frame, chart);
                 }
                 None => {}
             }

@@ -80,7 +80,7 @@ impl FieldList<'_> {
                 self.add(CaptureSpec::Pointer(pointer), text, is_secret);
             }
             Value::Number(number) => {
-                self.add(CaptureSpec::Pointer(pointer), &number.to_string(), false)
+                self.add(CaptureSpec::Pointer(pointer), &number.to_string(), false);
             }
             Value::Null | Value::Bool(_) => {}
         }

@@ -185,9 +185,11 @@ fn add_stats_entry(
     let alone = draft.latency_count_for(op_node) == latency_count;
     match (mean_us, max_us) {
         (Some(mean_us), Some(max_us)) if alone => {
-            drop(means.insert(op_node, ExactLatency { mean_us, max_us }))
+            means.insert(op_node, ExactLatency { mean_us, max_us });
         }
-        _ => drop(means.remove(&op_node)),
+        _ => {
+            means.remove(&op_node);
+        }
     }
     add_per_second_counts(draft, (&name, kind), entry, span);
 }

@@ -64,7 +64,7 @@ mod tests {
 
     #[test]
     fn a_data_file_in_a_cleanup_request_counts_as_used() {
-        let json = r#"{"version": 3, "title": "t", "key": "k${n}", "operations": [{
+        let json = r#"{"version": 3, "title": "t", "operations": [{
             "name": "put", "kind": "write", "key": "any", "pool": "none",
             "request": {"method": "PUT", "path": "/${key}"},
             "cleanup": {"method": "DELETE", "path": "/${key}?by=${users.name}"}}]}"#;

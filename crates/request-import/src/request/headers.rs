@@ -98,7 +98,7 @@ pub(super) fn sort_headers(raw: &ImportedRequest, notes: &mut Notes) -> SortedHe
         let value = value.trim();
         match classify_header(name, value, raw, is_from_browser) {
             HeaderRole::ContentType => {
-                content_type = Some(value.to_string()).filter(|kind| !kind.is_empty())
+                content_type = Some(value.to_string()).filter(|kind| !kind.is_empty());
             }
             HeaderRole::Verbatim => {
                 headers.insert(name.into(), value.into());

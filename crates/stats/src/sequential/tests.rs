@@ -196,8 +196,8 @@ fn stops_only_when_rate_or_mean_is_past_limit() {
             let mut t = stream.exponential(1.0 / per_s);
             let mut n = 0.0;
             while t < 1.0 {
-                t = t + stream.exponential(1.0 / per_s);
-                n = n + 1.0;
+                t += stream.exponential(1.0 / per_s);
+                n += 1.0;
             }
             [n, 1.0]
         }

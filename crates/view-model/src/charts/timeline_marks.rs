@@ -60,7 +60,7 @@ impl<'a> TimelineMarks<'a> {
     }
 
     /// In the order of the event track's rows.
-    pub fn to_time_annotations(&self) -> annotations::TimeAnnotations {
+    pub fn to_time_annotations(self) -> annotations::TimeAnnotations {
         let mut highlights = Vec::new();
         let mut add = |row, [from, to]: [f64; 2], label: &str, kind| {
             let to = to.max(from + MIN_MARK_DURATION_S);

@@ -67,7 +67,6 @@ fn has_error_limit(run: &RunView, operation: &StatsRow) -> bool {
 }
 
 /// What a threshold on errors applies to.
-
 enum ErrorLimit {
     AllRequests,
     /// An operation or a flow.

@@ -32,8 +32,12 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let base = shared.admin_base_url(sent.operation, result.node).or_else(own_base);
         let base = base.map(|base| shared.session.mask(&base)).unwrap_or_default();
         let has_key = shared.session.has_credentials(&shared.protocol);
-        let reasons =
-            preflight_reasons(request, has_key, shared.protocol.token_header("")).into_iter();
+        let reasons = preflight_reasons(
+            request,
+            has_key,
+            shared.protocol.token_header("").map(|(name, _)| name),
+        )
+        .into_iter();
         let text = result.reply().and_then(|reply| reply.text.as_deref()).unwrap_or_default();
         let fields = match result.reply() {
             Some(reply) if result.outcome == RequestOutcome::Ok || lacks_captured_value(result) => {

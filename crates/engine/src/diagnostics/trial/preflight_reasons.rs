@@ -6,7 +6,7 @@ use fwit_plan::protocol::ProtocolRequest;
 pub(super) fn preflight_reasons(
     request: &ProtocolRequest,
     has_api_key: bool,
-    auth: Option<(&str, String)>,
+    key_header_name: Option<&str>,
 ) -> Vec<String> {
     let mut list = Vec::new();
     let plain = ProtocolRequest { headers: ProtocolRequest::get("/").headers, ..request.clone() };
@@ -17,7 +17,7 @@ pub(super) fn preflight_reasons(
         let headers = request.headers.list.iter();
         list.extend(headers.map(|(name, value)| format!("the header {name}: {value}")));
     }
-    if has_api_key && let Some((name, _)) = auth {
+    if has_api_key && let Some(name) = key_header_name {
         list.push(format!("the header {name}"));
     }
     list

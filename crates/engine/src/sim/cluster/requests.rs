@@ -130,7 +130,7 @@ impl SimClusterState {
 
         match change {
             SimWrite::Set { name, value, .. } => {
-                self.store.commit_write(name, Some(value), committed)
+                self.store.commit_write(name, Some(value), committed);
             }
             SimWrite::Delete(name) => self.store.commit_write(name, None, committed),
             SimWrite::Count(name) => self.store.increment_counter(name),

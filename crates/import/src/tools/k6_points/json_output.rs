@@ -206,7 +206,7 @@ fn add_point(runs: &mut K6RunCollector, line: JsonLine<'_>) -> bool {
                 status: &tags.status,
                 error: &tags.error,
                 expected: ExpectedResponse::from_tag(&tags.expected_response),
-                vu: if metadata.vu.is_empty() { &*tags.vu } else { &*metadata.vu },
+                vu: if metadata.vu.is_empty() { &tags.vu } else { &metadata.vu },
                 ended_us,
                 ms: value,
             });

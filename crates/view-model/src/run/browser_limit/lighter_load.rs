@@ -38,8 +38,8 @@ pub fn lighter_plans(runs: &[&RunView]) -> Option<Vec<Plan>> {
             LoadModel::Closed { think, jitter } => {
                 // The jitter keeps the clients from sending in bursts.
                 let pause = Micros::from_millis((1_000.0 * f64::from(clients) / target).ceil());
-                *think = *think + pause;
-                *jitter = *jitter + Micros(pause.0 / 2);
+                *think += pause;
+                *jitter += Micros(pause.0 / 2);
             }
             LoadModel::Open { .. } if !plan.load.stages.is_empty() => return None,
             LoadModel::Open { rate_per_s, .. } => {
