@@ -11,8 +11,8 @@ const PERCENTILES: [(&str, f64); 5] =
     [("p50", 0.5), ("p90", 0.9), ("p95", 0.95), ("p99", 0.99), ("p99.9", 0.999)];
 
 /// A name that begins with one of these is not reported as an unknown operation.
-const KEYWORDS: [&str; 8] =
-    ["all", "cluster", "service", "wait", "response", "errors", "rate", "health"];
+const KEYWORDS: [&str; 9] =
+    ["all", "cluster", "service", "wait", "response", "first_byte", "errors", "rate", "health"];
 
 /// `get.cluster.p95` for `get.p95`. k6's `p(95)`, `avg` and `med` are accepted too.
 pub(super) fn expand_latency_shorthand(text: &str, ops: &[&str]) -> Option<String> {
