@@ -10,7 +10,7 @@ use crate::run::messages;
 /// A card stores its description as one text. The second sentence is about the numbers in the list
 /// of runs, which the index does not have.
 pub(super) fn describe_experiment(card: &LibraryCard) -> String {
-    let first_sentence = card.about.split(". ").next().unwrap_or_default();
+    let first_sentence = card.about.split(". Numbers: ").next().unwrap_or_default();
     format!("Experiment, {first_sentence}")
 }
 
