@@ -108,7 +108,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
                     <load_fields::LoadFields form />
                 </div>
                 <div class="plan-foot">
-                    <StartBar starter />
+                    <StartBar sentence=starter.sentence />
                     <settings::MoreSettings form asks_for_key />
                 </div>
             </form>

@@ -31,10 +31,9 @@ pub(super) fn KeepLinkedRunItems(run: Arc<OpenedRun>) -> impl IntoView {
         library.cards.with(|cards| cards.iter().flatten().any(|card| card.id == id))
     });
     let library_address = Route::Result(run.view.file.id.clone());
-    let saved = run.clone();
     let filters = expect_context::<ResultFilters>();
     let save = move |_| {
-        let json = saved.json.clone().into_bytes();
+        let json = run.json.clone().into_bytes();
         leptos::task::spawn_local(async move {
             let Some(saved) = notices.ok_or_show_error(actions.open_fwit_file("link", json).await)
             else {
