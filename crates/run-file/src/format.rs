@@ -18,7 +18,9 @@ use serde::{Deserialize, Serialize};
 
 pub use self::clients::{ClientOperationStats, ClientRecord};
 pub use self::concurrency::ConcurrencyStats;
-pub use self::errors::ErrorGroup;
+pub use self::errors::{
+    ErrorGroup, UNEXPLAINED_GATLING_FAILURE, UNEXPLAINED_K6_FAILURE, UNEXPLAINED_LOCUST_FAILURE,
+};
 pub use self::nodes::NodeRecord;
 pub use self::series::{
     FlowSecondStats, NodeSecondStats, OperationSecondStats, PerSecondRecord, SeriesResolution,

@@ -9,6 +9,7 @@
 use std::collections::BTreeMap;
 
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::format::UNEXPLAINED_GATLING_FAILURE;
 use fwit_run_file::import_source::{LatencyDetail, ReportedSummary};
 use serde::Deserialize;
 use serde_json::Value;
@@ -211,7 +212,7 @@ fn add_request_stats(draft: &mut RunDraft, name: &str, stats: &RequestStats) {
     if ko > 0 {
         let outcome = classify_failure(0, "");
         draft.add_requests(op_node, outcome, ko);
-        draft.add_error_details(op_node, outcome, "KO; the file does not say why", ko, None);
+        draft.add_error_details(op_node, outcome, UNEXPLAINED_GATLING_FAILURE, ko, None);
     }
     if total > 0 && draft.reported_summaries.iter().all(|g| g.op.as_deref() != Some(name)) {
         draft.reported_summaries.push(stats.to_summary(Some(name), counts));

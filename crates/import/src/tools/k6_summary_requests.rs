@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fwit_run_file::format::UNEXPLAINED_K6_FAILURE;
 use fwit_run_file::import_source::ReportedSummary;
 
 use super::k6_metric::{K6Metric, K6MetricMap, MAX_COUNT, trend_to_summary};
@@ -134,13 +135,7 @@ fn add_ok_and_failed_counts(draft: &mut RunDraft, op: &str, count: u64, failed: 
     if failed > 0 {
         let outcome = classify_failure(0, "");
         draft.add_requests(op_node, outcome, failed);
-        draft.add_error_details(
-            op_node,
-            outcome,
-            "failed; k6's summary does not say why",
-            failed,
-            None,
-        );
+        draft.add_error_details(op_node, outcome, UNEXPLAINED_K6_FAILURE, failed, None);
     }
 }
 

@@ -1,6 +1,7 @@
 //! How Locust's statistics become a draft, whichever of its files they come from.
 
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::format::UNEXPLAINED_LOCUST_FAILURE;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::locust_warnings::NO_FAILURE_REASONS_WARNING;
@@ -14,7 +15,7 @@ const LATENCY_DEFINITION: LatencyDefinition = LatencyDefinition::new(
                   digits from 100 ms on",
     "failed requests too",
 );
-pub(super) const UNEXPLAINED_FAILURE_MESSAGE: &str = "failed, says Locust";
+pub(super) const UNEXPLAINED_FAILURE_MESSAGE: &str = UNEXPLAINED_LOCUST_FAILURE;
 pub(super) const MAX_COUNT: u64 = 1 << 39;
 
 pub(super) fn new_locust_draft(format: &'static str, carries: LatencyDetail) -> RunDraft {

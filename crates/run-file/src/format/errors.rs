@@ -4,6 +4,12 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_stats::error_groups::ErrorSample;
 use serde::{Deserialize, Serialize};
 
+/// The texts of failures for which another tool gives no reason. Files have no field for this, so
+/// these texts are part of the format, and must not be reworded.
+pub const UNEXPLAINED_GATLING_FAILURE: &str = "KO; the file does not say why";
+pub const UNEXPLAINED_K6_FAILURE: &str = "failed; k6's summary does not say why";
+pub const UNEXPLAINED_LOCUST_FAILURE: &str = "failed, says Locust";
+
 /// Errors with the same outcome, operation, node and text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ErrorGroup {
@@ -34,10 +40,10 @@ impl ErrorGroup {
         if self.is_unexplained() { "failed" } else { self.outcome.label() }
     }
 
-    /// Whether its text only says that another tool gave no reason. Files have no field for this,
-    /// so the texts that the importers store are the only evidence.
+    /// Whether its text only says that another tool gave no reason.
     pub fn is_unexplained(&self) -> bool {
-        self.text.ends_with("does not say why") || self.text == "failed, says Locust"
+        [UNEXPLAINED_GATLING_FAILURE, UNEXPLAINED_K6_FAILURE, UNEXPLAINED_LOCUST_FAILURE]
+            .contains(&self.text.as_str())
     }
 
     /// The node at which the requests failed.

@@ -19,8 +19,7 @@ impl SideEffect<'_> {
         matches!(self.name, "clients" | "rate")
     }
 
-    /// Whether the groups get more, fewer or other requests.
-    pub fn changes_work(&self) -> bool {
+    pub fn changes_load_or_path(&self) -> bool {
         self.changes_load_level() || self.name == "path"
     }
 }

@@ -4,9 +4,11 @@ use fwit_run_file::format::RunFile;
 use fwit_run_file::health::{DisturbanceKind, DisturbanceSpan};
 use fwit_run_file::leadership::WriteGap;
 
-/// The times in which fwit itself did not run. A longer span of late timers consists of several
-/// short delays.
-fn freezes_between(
+/// One late timer lasts at most this long. A longer span consists of several short delays.
+const MAX_SINGLE_DELAY_S: f64 = 1.0;
+
+/// The times in which fwit itself did not run: freezes, and single late timers.
+fn pauses_between(
     file: &RunFile,
     from_s: f64,
     until_s: f64,
@@ -16,40 +18,48 @@ fn freezes_between(
             && from_s < span.until_s
             && match span.kind {
                 DisturbanceKind::Frozen | DisturbanceKind::StoodStill => true,
-                DisturbanceKind::Late => span.until_s - span.at_s <= 1.0,
+                DisturbanceKind::Late => span.until_s - span.at_s <= MAX_SINGLE_DELAY_S,
                 _ => false,
             }
     })
 }
 
+/// A late timer does not count here, since it leaves a part of the second for requests.
 pub(in crate::run) fn was_frozen_in_second(file: &RunFile, t_s: u32) -> bool {
-    freezes_between(file, t_s.into(), f64::from(t_s) + 1.0)
+    pauses_between(file, t_s.into(), f64::from(t_s) + 1.0)
         .any(|span| span.kind != DisturbanceKind::Late)
 }
 
 /// The gaps between acknowledged writes, without fwit's own pauses.
 pub(in crate::run) fn write_gaps_of_cluster(file: &RunFile) -> Vec<WriteGap> {
+    let gaps = file.leadership.iter().flat_map(|leadership| &leadership.gaps);
+    gaps.filter_map(|gap| without_own_pauses(file, gap)).collect()
+}
+
+/// Two corrections apply to the whole gap, and the shorter result counts: its part beside the known
+/// pauses, and its length less the sum of the delays in it. They are not added, because the delays
+/// include those pauses.
+fn without_own_pauses(file: &RunFile, gap: &WriteGap) -> Option<WriteGap> {
     /// The recorder ignores shorter gaps too.
     const MIN_GAP_S: f64 = 0.5;
-    let without_pauses = |gap: &WriteGap| {
-        let length_s = gap.until_s - gap.from_s;
-        let paused_s = gap.paused_s.unwrap_or_else(|| assumed_pause_s(file, gap));
-        let rest = part_beside_freezes(file, *gap)?;
-        if paused_s <= 0.0 {
-            return Some(rest);
-        }
-        let remaining_s = length_s - paused_s;
-        let until_s = rest.until_s.min(rest.from_s + remaining_s);
-        (remaining_s >= MIN_GAP_S).then_some(WriteGap { until_s, paused_s: Some(0.0), ..rest })
-    };
-    let gaps = file.leadership.iter().flat_map(|leadership| &leadership.gaps);
-    gaps.filter_map(without_pauses).collect()
+    let rest = part_beside_freezes(file, *gap)?;
+    let paused_s = gap.paused_s.unwrap_or_else(|| assumed_pause_s(file, gap));
+    if paused_s <= 0.0 {
+        return Some(rest);
+    }
+    let remaining_s = gap.until_s - gap.from_s - paused_s;
+    if remaining_s < MIN_GAP_S {
+        return None;
+    }
+    let until_s = rest.until_s.min(rest.from_s + remaining_s);
+    // No pause is left to subtract.
+    Some(WriteGap { until_s, paused_s: Some(0.0), ..rest })
 }
 
 /// Older files have only the spans in which fwit was late repeatedly. One such delay lasts up to a
 /// second, so it may explain a shorter gap.
 fn assumed_pause_s(file: &RunFile, gap: &WriteGap) -> f64 {
-    if gap.until_s - gap.from_s > 1.0 {
+    if gap.until_s - gap.from_s > MAX_SINGLE_DELAY_S {
         return 0.0;
     }
     let late = file.health.annotations.iter().filter(|span| span.kind == DisturbanceKind::Late);
@@ -73,5 +83,5 @@ fn part_beside_freezes(file: &RunFile, gap: WriteGap) -> Option<WriteGap> {
         };
         (before_s.max(after_s) >= MIN_REMAINING_S).then_some(rest)
     };
-    freezes_between(file, gap.from_s, gap.until_s).try_fold(gap, shorten)
+    pauses_between(file, gap.from_s, gap.until_s).try_fold(gap, shorten)
 }

@@ -9,9 +9,13 @@ use crate::environment::{Clock, Transport};
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 
+/// For a read that was redirected to another page.
+const REDIRECT_ADVICE: &str = r#"If that means “not found”, add the rule {"status": "301-303", "class": "not_found"} to the read's answers"#;
+
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// The read for the keys of a pool. One that chooses any key might ignore it, or read other
-    /// data, so it must have returned a written value.
+    /// The operation that reads the keys of a pool. A read of written keys is preferred. A read of
+    /// arbitrary keys may address other data, so it is used only after it has returned a value that
+    /// this run wrote.
     pub fn read_back_operation(&self, pool: KeyPool) -> Option<usize> {
         let is_proven = |op: &usize| self.recording.history.borrow().proven_reads.contains(op);
         let known = self.protocol.read_back_operation_index(pool);
@@ -34,6 +38,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.read_key_with(op, node, pool, key).await
     }
 
+    /// Reads a key with the operation `op`. `key` is the one that was written; if the server gave
+    /// that record an ID of its own, the request has that ID instead.
     pub(in crate::consistency) async fn read_key_with(
         &self,
         op: usize,
@@ -48,10 +54,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         request.needs_text = self.needs_response_value(op);
         let exchange = self.send_unmeasured(&request, node, RetryPolicy::SameNode).await;
         if exchange.is_unproven {
-            return Err(format!(
-                r#"{}. If that means “not found”, add the rule {{"status": "301-303", "class": "not_found"}} to the read's answers"#,
-                self.error_message(&request, &exchange)
-            ));
+            return Err(format!("{}. {REDIRECT_ADVICE}", self.error_message(&request, &exchange)));
         }
         let value = exchange.success_text().and_then(|text| self.extract_value(op, key, text));
         match observed_value_from_outcome(exchange.outcome, value.as_deref()) {

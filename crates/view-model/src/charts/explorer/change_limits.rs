@@ -3,8 +3,9 @@
 use fwit_analysis::judgement::Statistic;
 use fwit_chart::color::ColorName;
 use fwit_chart::line_decorations::NeutralBand;
+use fwit_quantities::sides::Sides;
 
-use super::samples::{Reading, Samples, SideSamples, values_of};
+use super::samples::{Reading, Samples, values_of};
 use super::{ExploredQuantity, TimeExplorer};
 
 /// A chart has up to 200 periods, so a few would exceed two standard deviations by chance.
@@ -27,27 +28,22 @@ pub(super) struct ChangeLimits {
 
 impl ChangeLimits {
     pub fn new(explorer: &TimeExplorer, samples: &Samples) -> ChangeLimits {
-        let ([baseline, candidate], true) =
-            (&samples.sides[..], explorer.has_change() && explorer.is_comparable)
-        else {
+        let [baseline, candidate] = &samples.sides[..] else { return ChangeLimits::default() };
+        if !explorer.has_change() || !explorer.is_comparable {
             return ChangeLimits::default();
-        };
+        }
         let is_higher_better = explorer.quantity == ExploredQuantity::Throughput;
-        let limits =
-            |statistic: Statistic, stride, readings: fn(&SideSamples) -> &[Option<Reading>]| {
-                let noise = log_noise(readings(baseline), stride)?
-                    .hypot(log_noise(readings(candidate), stride)?);
-                let factor = (NOISE_MULTIPLE * noise).exp().max(1.0 + statistic.default_margin());
-                let delay_share = explorer.delay_us / median(values_of(readings(baseline)))?;
-                Some([(1.0 / factor - 1.0 - delay_share).max(-1.0), factor - 1.0 + delay_share])
-            };
-        let typical = limits(Statistic::Percentile(0.5), 1, |side| &side.typical);
-        let tail = samples.tail.zip(typical).and_then(|(windows, [typical_low, typical_high])| {
+        let medians = Sides::new(&baseline.typical[..], &candidate.typical[..]);
+        let typical = noise_limits(medians, Statistic::Percentile(0.5), 1, explorer.delay_us);
+
+        let mut tail = None;
+        if let (Some(windows), Some([typical_low, typical_high])) = (samples.tail, typical) {
             let statistic = Statistic::Percentile(windows.percentile.quantile());
-            let [low, high] = limits(statistic, windows.length, |side| &side.tail)?;
+            let tails = Sides::new(&baseline.tail[..], &candidate.tail[..]);
+            let limits = noise_limits(tails, statistic, windows.length, explorer.delay_us);
             // The chart shades only the limits of the median, so nothing within them has a colour.
-            Some([low.min(typical_low), high.max(typical_high)])
-        });
+            tail = limits.map(|[low, high]| [low.min(typical_low), high.max(typical_high)]);
+        }
         ChangeLimits { typical, tail, is_higher_better }
     }
 
@@ -77,6 +73,22 @@ impl ChangeLimits {
             color_above,
         }
     }
+}
+
+/// A change must exceed the noise of both runs and the statistic's margin, and then the client-side
+/// delay. Readings that are `stride` apart share no requests.
+fn noise_limits(
+    readings: Sides<&[Option<Reading>]>,
+    statistic: Statistic,
+    stride: usize,
+    delay_us: f64,
+) -> Option<Limits> {
+    let noise = log_noise(readings.baseline, stride)?.hypot(log_noise(readings.candidate, stride)?);
+    let factor = (NOISE_MULTIPLE * noise).exp().max(1.0 + statistic.default_margin());
+    let delay_share = delay_us / median(values_of(readings.baseline))?;
+    let largest_fall = (1.0 / factor - 1.0 - delay_share).max(-1.0);
+    let largest_rise = factor - 1.0 + delay_share;
+    Some([largest_fall, largest_rise])
 }
 
 fn median(values: impl Iterator<Item = f64>) -> Option<f64> {

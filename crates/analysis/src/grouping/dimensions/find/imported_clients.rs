@@ -4,17 +4,32 @@ use crate::grouping::dimensions::{Dimension, joint_levels};
 use crate::grouping::levels::levels_of;
 use crate::run::view::RunView;
 
+/// People choose any number of clients up to this one.
+const MAX_SMALL_COUNT: u32 = 10;
+
 /// At a fixed arrival rate, a file has the peak number of users, which is a result and no setting.
-/// It is then no round number. It varies slightly between repeats, or follows no single dimension.
+/// Either of two signs shows that: the number varies slightly between repeats; or it is one that
+/// nobody would choose, and depends on the other dimensions together but on none alone.
 pub(super) fn are_clients_measured(runs: &[&RunView], others: &[Dimension]) -> bool {
     let clients = Vec::from_iter(runs.iter().map(|run| run.file.concurrency.clients));
-    let levels = joint_levels(others, runs.len());
-    let follows = |levels: &[usize]| levels_of(levels.iter().zip(&clients)) == levels;
-    let is_round = |count: &u32| *count <= 10 || count.is_multiple_of(5) || count.is_multiple_of(4);
-    let follows_only_combination =
-        follows(&levels) && !others.iter().any(|other| follows(&other.levels));
-    let looks_like_result = !clients.iter().all(is_round) && follows_only_combination;
-    vary_slightly_within_level(&clients, &levels) || looks_like_result
+    let combinations = joint_levels(others, runs.len());
+    if vary_slightly_within_level(&clients, &combinations) {
+        return true;
+    }
+    let follows_one_dimension = others.iter().any(|other| determines(&other.levels, &clients));
+    !clients.iter().all(|count| looks_chosen(*count))
+        && determines(&combinations, &clients)
+        && !follows_one_dimension
+}
+
+/// Whether runs with the same level have the same number of clients.
+fn determines(levels: &[usize], clients: &[u32]) -> bool {
+    levels_of(levels.iter().zip(clients)) == levels_of(levels)
+}
+
+/// Sweeps use small numbers, decimal steps such as 25, or binary ones such as 12 and 64.
+fn looks_chosen(count: u32) -> bool {
+    count <= MAX_SMALL_COUNT || count.is_multiple_of(5) || count.is_multiple_of(4)
 }
 
 fn vary_slightly_within_level(clients: &[u32], levels: &[usize]) -> bool {
@@ -24,18 +39,19 @@ fn vary_slightly_within_level(clients: &[u32], levels: &[usize]) -> bool {
     counts.sort_unstable();
     counts.dedup();
     counts.array_windows().any(|&[(level, fewer), (next_level, more)]| {
-        let are_round = fewer.is_multiple_of(5) && more.is_multiple_of(5);
-        level == next_level && f64::from(more) < MAX_RATIO * f64::from(fewer) && !are_round
+        let are_steps_of_five = fewer.is_multiple_of(5) && more.is_multiple_of(5);
+        level == next_level && f64::from(more) < MAX_RATIO * f64::from(fewer) && !are_steps_of_five
     })
 }
 
 /// Whether only some files state their clients, and these tell no further runs apart.
 pub(super) fn are_clients_incomplete(runs: &[&RunView], others: &[Dimension]) -> bool {
     let levels = joint_levels(others, runs.len());
-    let clients =
-        levels.iter().zip(runs).map(|(level, run)| (*level, run.file.concurrency.clients));
-    let known = Vec::from_iter(clients.filter(|(_, count)| *count > 0));
+    let clients = runs.iter().map(|run| run.file.concurrency.clients);
+    // A file that does not state its clients has 0.
+    let (known_levels, known_clients): (Vec<_>, Vec<_>) =
+        levels.into_iter().zip(clients).filter(|(_, count)| *count > 0).unzip();
     !others.is_empty()
-        && known.len() < runs.len()
-        && levels_of(&known) == levels_of(known.iter().map(|(level, _)| level))
+        && known_clients.len() < runs.len()
+        && determines(&known_levels, &known_clients)
 }

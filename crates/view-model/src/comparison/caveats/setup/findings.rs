@@ -112,6 +112,6 @@ fn find_other_durations(runs: &[&RunView]) -> Option<SetupFinding> {
 }
 
 fn find_other_load(input: HeadlineInput) -> Option<SetupFinding> {
-    let effect = side_effects(input.table.grouping).find(SideEffect::changes_work)?;
+    let effect = side_effects(input.table.grouping).find(SideEffect::changes_load_or_path)?;
     Some(SetupFinding::OtherLoad { dimension: effect.name.into(), values: effect.values })
 }
