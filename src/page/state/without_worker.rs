@@ -19,7 +19,7 @@ const MAX_GZIP_RATIO: usize = 5;
 static WAS_USED: AtomicBool = AtomicBool::new(false);
 
 /// Opens the first run on the main thread if the workers' module has not loaded yet. Returns `None`
-/// for later files and on errors, which are left to a worker.
+/// for what is left to a worker: later files, errors, and parts that must be joined.
 pub fn open_first_run_without_worker(bytes: &[u8]) -> Option<OpenedItem> {
     let is_compressed = !bytes.starts_with(b"{");
     let size = if is_compressed { bytes.len() * MAX_GZIP_RATIO } else { bytes.len() };
@@ -30,6 +30,9 @@ pub fn open_first_run_without_worker(bytes: &[u8]) -> Option<OpenedItem> {
         return None;
     }
     let (file, view) = fwit_analysis::run::read_run_with_view(bytes).ok()?;
+    if file.part_of.is_some() {
+        return None;
+    }
     Some(OpenedItem::Run(Box::new(OpenedRun::new(fwit_plan::json::to_compact_string(&file), view))))
 }
 
