@@ -104,7 +104,7 @@ fn demo_measures_no_less_than_the_servers_delay_and_can_be_shared() {
     click_button(&browser, "Run again with stickiness off");
     let comparison =
         "location.hash.startsWith('#/compare/') && document.querySelector('.chart-plot')
-        && /Not sticky: .*read/.test(document.querySelector('main').innerText)";
+        && /Not sticky: .*(reads|“get”) .*faster/.test(document.querySelector('main').innerText)";
     let shown = browser.wait_for(comparison, RUN_TIMEOUT);
     assert!(
         shown.is_ok(),
