@@ -62,7 +62,7 @@ plan plan.json 9461 '"thresholds": ["errors < 1%"]'
 expect 0 'Saved as a.json' run plan.json --native -o a.json
 expect 0 '"status": *"passed"' run plan.json --native -o b.json --json
 expect 0 p99 show a.json
-expect 0 throughput compare a.json b.json
+expect 0 requests/s compare a.json b.json
 plan impossible.json 9461 '"thresholds": ["cluster.p50 < 1ms"]'
 expect 99 'cluster.p50' run impossible.json --native --no-save
 plan absent.json 9471 '"subscribers": 0'
