@@ -1,6 +1,7 @@
 //! Shows a run's figures before, during and after a fault.
 
 use fwit_analysis::run::fault_phases::{FaultPhases, FigureValue, Phase, PhaseChange, PhaseFigure};
+use fwit_analysis::run::view::Outage;
 use fwit_chart::number::format_time_range;
 use fwit_quantities::ratio::format_ratio_short;
 use fwit_quantities::units::format_three_significant_digits;
@@ -64,16 +65,21 @@ pub(super) fn phase_tiles(shown: &ShownRun) -> Option<(Vec<MetricTile>, Vec<Metr
     let latencies = latency_figures(shown)
         .into_iter()
         .map(|(name, figure)| tile(name, &percentile, figure, "ms"));
-    let outage = fault.outage.as_ref().map(|outage| {
-        let mark = if outage.is_exact { "" } else { "≥" };
-        let value =
-            format!("{mark}{}", format_three_significant_digits(outage.until_s - outage.from_s));
-        let qualifier = if outage.is_writes_only { "of writes" } else { "" };
-        MetricTile { tone: ColorTone::Bad, ..MetricTile::new("Outage", qualifier, value, "s") }
-    });
+    let outage = fault.outage.as_ref().map(outage_tile);
     let throughput = tile("Throughput", "", PhaseFigure::Throughput, "/s");
     let errors = MetricTile { qualifier: "whole run".into(), ..errors_tile(shown.selected) };
     Some((latencies.chain(outage).collect(), vec![throughput, errors]))
+}
+
+fn outage_tile(outage: &Outage) -> MetricTile {
+    let duration_s = outage.until_s - outage.from_s;
+    let tile = if outage.is_exact {
+        let qualifier = if outage.is_writes_only { "of writes" } else { "" };
+        MetricTile::new("Outage", qualifier, format_three_significant_digits(duration_s), "s")
+    } else {
+        MetricTile::new("Outage", "in whole seconds", format!("≥{duration_s:.0}"), "s")
+    };
+    MetricTile { tone: ColorTone::Bad, ..tile }
 }
 
 fn change_cell(fault: &FaultPhases, figure: PhaseFigure) -> TableCell {
@@ -225,5 +231,15 @@ mod tests {
             shown(RunSelection { seconds: Some((4, 9)), ..RunSelection::default() })[0]
                 .starts_with("Operation|")
         );
+    }
+
+    #[test]
+    fn an_outage_of_whole_seconds_has_no_decimals() {
+        let outage = Outage { from_s: 4.0, until_s: 6.0, is_writes_only: false, is_exact: false };
+        assert_eq!(
+            outage_tile(&outage).label_and_value(),
+            ("Outage in whole seconds".into(), "≥2 s".into())
+        );
+        assert_eq!(outage_tile(&Outage { is_exact: true, ..outage }).label_and_value().1, "2.00 s");
     }
 }
