@@ -35,6 +35,8 @@ pub struct ChartAxis {
     pub ticks: Vec<f64>,
     /// A text for each of `ticks`, in place of its number. As many are shown as fit.
     pub tick_names: Vec<String>,
+    /// The indexes of the `tick_names` that get their room before all others.
+    pub preferred_ticks: Vec<usize>,
     /// The value that a linear x axis labels as 0.
     pub origin: f64,
 }
@@ -48,6 +50,7 @@ impl ChartAxis {
             kind: ScaleKind::Linear,
             ticks: Vec::new(),
             tick_names: Vec::new(),
+            preferred_ticks: Vec::new(),
             origin: 0.0,
         }
     }

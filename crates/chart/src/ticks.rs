@@ -4,7 +4,7 @@ mod candidates;
 mod named;
 mod round;
 
-pub use named::fit_named_ticks;
+pub use named::{NamedTicks, fit_named_ticks};
 pub use round::{nice_linear_domain, nice_log_domain, nice_step};
 
 use self::candidates::{TickSet, candidate_tick_sets};

@@ -7,7 +7,7 @@ use crate::scene::{
     ChartSize, MeasureText, PixelPoint, SceneItem, Stroke, TextAnchor, TextBaseline, TextSize,
     text_item,
 };
-use crate::ticks::{self, AxisOrientation, Tick};
+use crate::ticks::{self, AxisOrientation, NamedTicks, Tick};
 use crate::truncation::truncate_to_width;
 
 /// The ticks of an x axis whose labels don't touch. The last number has the unit.
@@ -18,7 +18,12 @@ fn x_axis_ticks(
     measure: MeasureText<'_>,
 ) -> Vec<Tick> {
     if !axis.tick_names.is_empty() {
-        return ticks::fit_named_ticks(scale, &axis.ticks, &axis.tick_names, chart_width, measure);
+        let named = NamedTicks {
+            values: &axis.ticks,
+            names: &axis.tick_names,
+            preferred: &axis.preferred_ticks,
+        };
+        return ticks::fit_named_ticks(scale, named, chart_width, measure);
     }
     let labelled =
         AxisScale::new(scale.kind(), scale.domain().map(|end| end - axis.origin), scale.range());

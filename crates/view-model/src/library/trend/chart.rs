@@ -64,6 +64,7 @@ impl RunTrend {
             ChartAxis {
                 ticks: self.runs.iter().map(|run| run.x).collect(),
                 tick_names: self.axis_names(),
+                preferred_ticks: self.steps.iter().map(|step| step.run_after).collect(),
                 ..ChartAxis::linear("runs", AxisQuantity::Count)
             }
         };
