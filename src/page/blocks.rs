@@ -29,6 +29,8 @@ pub struct DocumentInteraction {
     pub range: Option<SelectedRange>,
     /// Called with the index of a run whose point was clicked.
     pub open_run: Option<Callback<usize>>,
+    /// Called after a click anywhere else in a plot.
+    pub enlarge: Option<Callback<()>>,
 }
 
 /// Blocks with the same key are rendered by the same elements.

@@ -26,7 +26,7 @@ pub(super) fn column_name(column: &BoardColumn) -> String {
     column.tiles.first().map(|tile| tile.label_and_value().0).unwrap_or_default()
 }
 
-/// `enlarge` is called with the index of a column whose tiles were clicked.
+/// `enlarge` is called with the index of a column whose tiles or plot were clicked.
 pub(super) fn render_board(
     document: Memo<Document>,
     interaction: DocumentInteraction,
@@ -35,6 +35,8 @@ pub(super) fn render_board(
     let column = move |index: usize| {
         let column = column_of(document, index);
         let panel = memo_without_eq(move || column.read().chart.clone());
+        let enlarge_column = Callback::new(move |()| enlarge.run(index));
+        let interaction = DocumentInteraction { enlarge: Some(enlarge_column), ..interaction };
         let button = view! {
                 <button
                     type="button"

@@ -38,7 +38,8 @@ pub fn render_chart_panel(
         let DocumentInteraction { cursor, time_range, range, .. } =
             if link == ChartSync::Time { interaction } else { DocumentInteraction::default() };
         let on_pick = interaction.open_run.filter(|_| link == ChartSync::Runs);
-        view! { <div><ChartFigure chart height cursor time_range range on_pick /> <p class="hint chart-note">{note}</p></div> }.into_any()
+        let on_click = interaction.enlarge;
+        view! { <div><ChartFigure chart height cursor time_range range on_pick on_click /> <p class="hint chart-note">{note}</p></div> }.into_any()
     };
     (move || shape.get().map(figure)).into_any()
 }

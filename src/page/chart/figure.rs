@@ -33,13 +33,16 @@ pub fn ChartFigure(
     /// Called with the index of the element that the user clicked or pressed Enter on.
     #[prop(optional_no_strip)]
     on_pick: Option<Callback<usize>>,
+    /// Called after a click that picks no element. A tap only shows the tooltip.
+    #[prop(optional_no_strip)]
+    on_click: Option<Callback<()>>,
 ) -> impl IntoView {
     let id = NEXT_ID.fetch_add(1, Ordering::Relaxed);
     let shared = SharedChartState { cursor, time_range, range, hidden: use_context() };
     let state = FigureState::new(chart, shared);
     let FigureState { signals, title, entries, .. } = state;
     let view = signals.view;
-    let input = PlotInput::new(state, on_pick);
+    let input = PlotInput::new(state, on_pick, on_click);
     let description = Memo::new(move |_| chart.with(|c| c.summary_text()));
     let canvases = PlotCanvases::new(signals);
     let failure = canvases.failure;
@@ -143,7 +146,7 @@ fn render_plot(
             on:pointerleave=move |event| input.on_pointer_leave(&event)
             on:blur=move |_| state.apply(ChartInput::PointerLeave)
             on:pointercancel=move |_| state.apply(ChartInput::PointerLeave)
-            on:dblclick=move |_| state.apply(ChartInput::DoubleClick)
+            on:dblclick=move |_| input.on_double_click()
         >
             <canvas class="chart-data-canvas" node_ref=data aria-hidden="true"></canvas>
             <canvas class="chart-overlay" node_ref=overlay aria-hidden="true"></canvas>

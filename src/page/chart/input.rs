@@ -15,6 +15,8 @@ use super::state::FigureState;
 const ANNOUNCE_DELAY_MS: u32 = 600;
 /// If the pointer moves less between press and release, that is a click.
 const MIN_DRAG_PX: f64 = 4.0;
+/// The usual longest gap between the two clicks of a double click.
+const DOUBLE_CLICK_MS: u32 = 400;
 const PRIMARY_BUTTON: i16 = 0;
 
 /// Returns the position of a pointer event, in CSS pixels from the plot's corner.
@@ -32,13 +34,19 @@ pub(super) struct PlotInput {
     pub announcement: RwSignal<String>,
     state: FigureState,
     on_pick: Option<Callback<usize>>,
+    on_click: Option<Callback<()>>,
+    click_timer: StoredValue<Option<Timeout>, LocalStorage>,
     pressed_at: StoredValue<Option<PixelPoint>>,
     readout: Signal<CursorReadout>,
     announce_timer: StoredValue<Option<Timeout>, LocalStorage>,
 }
 
 impl PlotInput {
-    pub fn new(state: FigureState, on_pick: Option<Callback<usize>>) -> PlotInput {
+    pub fn new(
+        state: FigureState,
+        on_pick: Option<Callback<usize>>,
+        on_click: Option<Callback<()>>,
+    ) -> PlotInput {
         let FigureSignals { chart, view, frame, .. } = state.signals;
         let readout = Signal::derive(move || match frame.get() {
             Some(frame) => chart.with(|chart| view.with(|view| chart.readout(view, &frame))),
@@ -48,6 +56,8 @@ impl PlotInput {
             announcement: RwSignal::new(String::new()),
             state,
             on_pick,
+            on_click,
+            click_timer: StoredValue::new_local(None),
             pressed_at: StoredValue::new(None),
             readout,
             announce_timer: StoredValue::new_local(None),
@@ -73,11 +83,32 @@ impl PlotInput {
 
     pub fn on_pointer_up(self, event: &PointerEvent) {
         let up = pointer_position(event);
-        let down = self.pressed_at.get_value();
+        let down = self.pressed_at.write_value().take();
         self.state.apply(ChartInput::PointerUp(up));
-        if down.is_some_and(|down| is_click(down, up)) {
-            self.pick_item_at_cursor();
+        if !down.is_some_and(|down| is_click(down, up)) {
+            return;
         }
+        let has_picked = self.pick_item_at_cursor();
+        if !has_picked && event.pointer_type() != "touch" {
+            self.report_click();
+        }
+    }
+
+    pub fn on_double_click(self) {
+        self.click_timer.set_value(None);
+        self.state.apply(ChartInput::DoubleClick);
+    }
+
+    /// In a zoomed chart, it waits for a second click, because a double click resets the zoom.
+    fn report_click(self) {
+        let Some(on_click) = self.on_click else { return };
+        if self.state.signals.view.with_untracked(|view| view.x_range.is_none()) {
+            return on_click.run(());
+        }
+        let timer = Timeout::new(DOUBLE_CLICK_MS, move || {
+            on_click.try_run(());
+        });
+        self.click_timer.set_value(Some(timer));
     }
 
     pub fn on_pointer_leave(self, event: &PointerEvent) {
@@ -102,15 +133,19 @@ impl PlotInput {
         self.announce_after_delay();
     }
 
-    fn pick_item_at_cursor(self) {
+    /// Returns whether there was one.
+    fn pick_item_at_cursor(self) -> bool {
         let FigureSignals { chart, view, frame, .. } = self.state.signals;
-        let (Some(on_pick), Some(frame)) = (self.on_pick, frame.get_untracked()) else { return };
+        let (Some(on_pick), Some(frame)) = (self.on_pick, frame.get_untracked()) else {
+            return false;
+        };
         let picked = chart.with_untracked(|chart| {
             view.with_untracked(|view| chart.item_index_at_cursor(view, &frame))
         });
         if let Some(picked) = picked {
             on_pick.run(picked);
         }
+        picked.is_some()
     }
 
     /// Cancels the announcement of an earlier key.

@@ -131,6 +131,30 @@ fn a_drag_over_an_enlarged_chart_finds_a_regression_and_a_link_keeps_the_view() 
 }
 
 #[test]
+fn a_click_on_a_plot_enlarges_it_but_a_drag_or_a_double_click_does_not() {
+    const SMALL_PLOT: &str = ".board .chart-plot";
+    let page = PageServer::serve().unwrap();
+    let browser = open_regression(&page, 1280);
+    let [from, to] = [0.3, 0.6].map(|share| point_in(&browser, SMALL_PLOT, share));
+    send_mouse(&browser, "mousePressed", from);
+    send_mouse(&browser, "mouseMoved", to);
+    send_mouse(&browser, "mouseReleased", to);
+    content_with(&browser, "at=");
+
+    // One script sends both clicks, so that a slow machine can't separate them.
+    let double_click = "const plot = document.querySelector(args[0]);
+        for (const type of ['pointerdown', 'pointerup', 'pointerdown', 'pointerup', 'dblclick'])
+            plot.dispatchEvent(new PointerEvent(type, { bubbles: true, pointerType: 'mouse' }));";
+    browser.eval(double_click, &[json!(SMALL_PLOT)]).unwrap();
+    wait(&browser, "!/at=|chart=/.test(location.hash)");
+    content_with(&browser, "compare");
+
+    click_with_mouse(&browser, SMALL_PLOT);
+    wait_until_drawn(&browser);
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
+}
+
+#[test]
 fn a_range_is_selected_by_touch_and_by_keyboard() {
     let page = PageServer::serve().unwrap();
     let browser = open_regression(&page, 400);
