@@ -1,7 +1,7 @@
 //! Names a part of a run: some seconds, operations or nodes.
 
 use fwit_plan::protocol::OperationKind;
-use fwit_run_file::format::RunFile;
+use fwit_run_file::format::{OperationRecord, RunFile};
 use serde::{Deserialize, Serialize};
 
 /// The selected part. The default is the whole measured window.
@@ -40,16 +40,14 @@ impl RunSelection {
             && (self.ops.is_empty() || self.ops.iter().any(|op| op == name))
     }
 
-    /// The same selection, with the names of those of `operations` that have the selected kind. For
-    /// data that has only the name of its operation.
-    #[must_use]
-    pub fn with_operations_named(&self, operations: &[(String, OperationKind)]) -> RunSelection {
-        if self.kind.is_none() {
-            return self.clone();
-        }
-        let selected =
-            operations.iter().filter(|(name, kind)| self.includes_operation(name, *kind));
-        RunSelection { ops: selected.map(|(name, _)| name.clone()).collect(), ..self.clone() }
+    /// An operation of an unknown kind is neither among the reads nor among the writes.
+    pub(super) fn includes_operation_of(
+        &self,
+        file: &RunFile,
+        operation: &OperationRecord,
+    ) -> bool {
+        self.includes_operation(&operation.name, operation.kind)
+            && (self.kind.is_none() || file.known_kind_of(operation).is_some())
     }
 
     pub fn includes_node(&self, node: &str) -> bool {
@@ -57,9 +55,8 @@ impl RunSelection {
     }
 
     /// The names of the file's selected operations; `None` if operations are not filtered.
-    pub(super) fn selected_operations(&self, file: &RunFile) -> Option<Vec<String>> {
-        let selected =
-            file.operations.iter().filter(|op| self.includes_operation(&op.name, op.kind));
+    pub fn selected_operations(&self, file: &RunFile) -> Option<Vec<String>> {
+        let selected = file.operations.iter().filter(|op| self.includes_operation_of(file, op));
         self.filters_operations().then(|| selected.map(|op| op.name.clone()).collect())
     }
 }

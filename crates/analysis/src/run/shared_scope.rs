@@ -11,7 +11,7 @@ pub(super) fn resolve_selection(file: &RunFile, selection: &RunSelection) -> Run
         .operations
         .iter()
         .enumerate()
-        .filter(|(_, op)| selection.includes_operation(&op.name, op.kind));
+        .filter(|(_, op)| selection.includes_operation_of(file, op));
     RunPart {
         seconds: selection.seconds,
         ops: selection.filters_operations().then(|| ops.map(|(index, _)| index).collect()),

@@ -101,11 +101,12 @@ fn build_overview(
         file.series.seconds.iter().zip(&sums).map(|(cell, sum)| build_second_view(cell, sum));
     let seconds = seconds.collect();
     let times: Vec<SparseHistogram> = sums.into_iter().map(|sum| sum.cluster).collect();
+    let has_kinds = file.are_all_kinds_known();
     let view = RunView {
         by_kind: [OperationKind::Read, OperationKind::Write]
             .map(|kind| (kind, summarize_operation_kind(measured, &used, kind)))
             .into_iter()
-            .filter(|(_, summary)| summary.count_including_censored() > 0)
+            .filter(|(_, summary)| has_kinds && summary.count_including_censored() > 0)
             .collect(),
         total,
         by_op: used.iter().map(|(op, _)| row(Some(op), None)).collect(),

@@ -18,10 +18,12 @@ pub(super) fn error_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
         return Vec::from_iter(describe_unlisted_errors(run).map(hint_block));
     }
     let selection = filters.selection.map(|part| part.selection.clone()).unwrap_or_default();
-    let selection = selection.with_operations_named(&run.ops);
-    let groups = error_groups_in_selection(&run.file.errors, &selection);
+    let ops = selection.selected_operations(&run.file);
+    let groups = error_groups_in_selection(&run.file, &selection);
     let is_timed = run.seconds.iter().any(|second| second.errors > 0);
-    let chart = is_timed.then(|| run_errors_chart(run, &selection.ops));
+    let has_operations = ops.as_ref().is_none_or(|ops| !ops.is_empty());
+    let chart =
+        (is_timed && has_operations).then(|| run_errors_chart(run, &ops.unwrap_or_default()));
     let mut blocks =
         vec![charts_block(ERRORS_CHART_HEIGHT, ChartSync::Time, Vec::from_iter(chart))];
     if groups.is_empty() {

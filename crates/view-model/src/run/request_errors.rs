@@ -1,22 +1,23 @@
 //! Selects the groups of failed requests that match a filter.
 
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::view::ErrorGroup;
+use fwit_analysis::run::view::{ErrorGroup, RunFile};
 
 /// The error groups of the selected operations and nodes whose span, from first to last failure,
 /// overlaps the selected time range.
 pub fn error_groups_in_selection<'a>(
-    groups: &'a [ErrorGroup],
+    file: &'a RunFile,
     selection: &RunSelection,
 ) -> Vec<&'a ErrorGroup> {
-    let includes = |list: &[String], name: &String| list.is_empty() || list.contains(name);
+    let ops = selection.selected_operations(file);
     let second = |us: u64| (us / 1_000_000) as u32;
     let overlaps = |g: &ErrorGroup| {
         let time_range = selection.seconds.filter(|_| has_timestamps(g));
         time_range.is_none_or(|(from, to)| second(g.first_us) < to && second(g.last_us) >= from)
     };
-    let all = groups.iter().filter(|g| {
-        includes(&selection.ops, &g.op) && includes(&selection.nodes, g.failing_node())
+    let all = file.errors.iter().filter(|g| {
+        ops.as_ref().is_none_or(|ops| ops.contains(&g.op))
+            && selection.includes_node(g.failing_node())
     });
     all.filter(|g| overlaps(g)).collect()
 }
@@ -60,7 +61,10 @@ mod tests {
             sample_error_group(RequestOutcome::Network, "n1", 1, 8, 9),
             sample_error_group(RequestOutcome::Timeout, "n2", 9, 1, 20),
         ];
-        let count = |selection: &RunSelection| error_groups_in_selection(&groups, selection).len();
+        let mut file = RunFile { errors: groups.into(), ..fwit_run_file::fixtures::sample_run() };
+        // The filter for writes then matches no operation.
+        file.operations.retain(|op| op.kind == OperationKind::Read);
+        let count = |selection: &RunSelection| error_groups_in_selection(&file, selection).len();
         let mut selection = RunSelection { seconds: Some((5, 8)), ..RunSelection::default() };
         assert_eq!(count(&selection), 1);
         selection.seconds = Some((4, 9));
@@ -69,11 +73,9 @@ mod tests {
         assert_eq!(count(&selection), 2);
         selection.ops = vec!["set".into()];
         assert_eq!(count(&selection), 0);
-        let operations =
-            [(groups[0].op.clone(), OperationKind::Read), ("other".into(), OperationKind::Write)];
         for (kind, expected) in [(OperationKind::Read, 3), (OperationKind::Write, 0)] {
             let selection = RunSelection { kind: Some(kind), ..RunSelection::default() };
-            assert_eq!(count(&selection.with_operations_named(&operations)), expected);
+            assert_eq!(count(&selection), expected);
         }
     }
 }

@@ -45,9 +45,8 @@ fn special_table(ShownRun { whole, selection, .. }: &ShownRun) -> Option<Block> 
 /// Bars of the errors, or else of the parts of the latency, or of the nodes' shares.
 fn aside_section(shown: &ShownRun) -> Section {
     let ShownRun { whole, selected, selection, style, .. } = shown;
-    let named = selection.with_operations_named(&whole.ops);
     // Errors are counted for the whole run, so a time range has no bars of them.
-    let errors = request_errors::error_groups_in_selection(&whole.file.errors, &named);
+    let errors = request_errors::error_groups_in_selection(&whole.file, selection);
     if selected.total.errors() > 0 && selection.seconds.is_none() && !errors.is_empty() {
         let bars = error_bars(&errors, whole.file.nodes.len() > 1);
         return new_section(SectionLayout::Aside, "error-bars", "Errors", vec![bars]);
