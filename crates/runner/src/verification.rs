@@ -136,6 +136,10 @@ fn to_file_finding<T: Transport, C: Clock>(
     finding: &ConsistencyFinding,
 ) -> VerificationFinding {
     let start = shared.recording.windows.get().start;
+    let mut message = finding.description.clone();
+    if let Some(owner) = shared.label_for_owner(&finding.key, finding.op) {
+        message += &format!("; it belongs to {owner}");
+    }
     VerificationFinding {
         kind: finding.violation,
         key: shared.label_for_key(&finding.key),
@@ -144,7 +148,7 @@ fn to_file_finding<T: Transport, C: Clock>(
         client: finding.client,
         at_us: finding.at_us,
         stale_us: finding.stale_us,
-        message: finding.description.clone(),
+        message,
         acknowledged: finding.acknowledged.map(|write| AcknowledgedWrite {
             op: operation_name(shared, write.op),
             node: node_name(shared, write.node),

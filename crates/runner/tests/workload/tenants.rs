@@ -124,7 +124,8 @@ fn a_store_that_loses_the_writes_of_one_tenant_fails() {
         let mut scenario = scenario(selector, order);
         scenario.plan["load"] = load;
         let file = scenario.run(&start_store(true, "cem")).unwrap();
-        assert_check(&file, CheckKind::WritesKept, CheckStatus::Failed, "");
+        let owner = if order == "per_client" { "client 2" } else { "row 3 of “users”" };
+        assert_check(&file, CheckKind::WritesKept, CheckStatus::Failed, owner);
     }
 }
 
