@@ -12,6 +12,9 @@ use crate::request::unmeasured::RetryPolicy;
 use crate::request::write_effect::may_have_taken_effect;
 use crate::run_state::SharedRunState;
 
+const UNAUTHORIZED: u16 = 401;
+const MISSING_KEY_ADVICE: &str = "No API key was given: enter one in the form, or use --key-env";
+
 /// A setup or teardown request, and its result.
 #[derive(Debug)]
 pub(crate) struct StepResult<'a> {
@@ -66,6 +69,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         StepResult { request, result, error }
     }
 
+    /// Whether the protocol has a place for a key, and the user has given none.
+    fn lacks_api_key(&self) -> bool {
+        let Some(auth) = &self.protocol.source_file().auth else { return false };
+        let mut supplied = self.session.inputs.secret_headers.names();
+        self.session.api_key.is_none()
+            && self.login().is_none()
+            && !supplied.any(|name| name.eq_ignore_ascii_case(&auth.header))
+    }
+
     /// Returns why the step has failed.
     fn store_step_result(
         &self,
@@ -96,6 +108,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             // the path may be wrong.
             (RequestOutcome::NotFound, _) if !step.is_client_step || result.has_pending_attempt => {
                 Ok(())
+            }
+            _ if result.status() == UNAUTHORIZED && self.lacks_api_key() => {
+                Err(format!("{}. {MISSING_KEY_ADVICE}", self.error_message(request, result)))
             }
             _ => Err(self.error_message(request, result)),
         }

@@ -214,3 +214,13 @@ fn a_teardown_that_finds_nothing_is_no_success() {
     let api = start_server(|request| (request.method == "DELETE").then_some((404, Value::Null)));
     assert_check(&scenario.run(&api).unwrap(), CheckKind::Cleanup, CheckStatus::NotChecked, "404");
 }
+
+#[test]
+fn a_refused_setup_asks_for_a_key_only_if_none_was_given() {
+    for key in [None, Some("wrong")] {
+        let scenario = Scenario { key, ..scenario(2) };
+        let error = scenario.run(&start_server(|_| None)).unwrap_err().to_string();
+        assert!(error.contains("HTTP 401"), "{error}");
+        assert_eq!(error.contains("--key-env"), key.is_none(), "{error}");
+    }
+}

@@ -6,7 +6,7 @@ use super::error_messages::error_messages_table;
 use super::{Block, ChartSync, RunFilters, charts_block, hint_block, text_block};
 use crate::charts::errors::run_errors_chart;
 use crate::number_format::format_integer;
-use crate::run::error_advice::advice_for_errors;
+use crate::run::error_advice::advice_for_run;
 use crate::run::request_errors::error_groups_in_selection;
 use crate::run::time_origin::time_origin_s;
 
@@ -33,7 +33,7 @@ pub(super) fn error_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
             "These errors occurred in the selected seconds. Counts are of the whole run.",
         ));
     }
-    blocks.extend(advice_for_errors(&run.file.errors).into_iter().map(text_block));
+    blocks.extend(advice_for_run(&run.file).into_iter().map(text_block));
     blocks.push(error_messages_table(&groups, time_origin_s(&[run])));
     blocks
 }

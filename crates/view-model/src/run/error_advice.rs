@@ -1,8 +1,8 @@
-//! Advice for known error messages of servers.
+//! Advice for known errors of servers.
 //!
 //! A run has only the text of a server's response, so messages are recognized by a substring.
 
-use fwit_analysis::run::view::ErrorGroup;
+use fwit_analysis::run::view::{ErrorGroup, RunFile};
 
 /// Substrings of known error messages, each with an explanation and a fix.
 const KNOWN_ERROR_ADVICE: [(&str, &str); 5] = [
@@ -31,8 +31,20 @@ const KNOWN_ERROR_ADVICE: [(&str, &str); 5] = [
     ),
 ];
 
+const UNAUTHORIZED: u16 = 401;
+const CREDENTIALS_ADVICE: &str = "Every response was a 401, so the credentials are missing or wrong. Pass an API key in the form, or with --key-env VARIABLE.";
+
+pub fn advice_for_run(file: &RunFile) -> Vec<&'static str> {
+    let mut advice = advice_for_errors(&file.errors);
+    // fwit's flags don't help with another tool's run.
+    if advice.is_empty() && file.source.is_none() && file.statuses.keys().eq([&UNAUTHORIZED]) {
+        advice.push(CREDENTIALS_ADVICE);
+    }
+    advice
+}
+
 /// Advice for the messages in these groups, without duplicates.
-pub fn advice_for_errors(groups: &[ErrorGroup]) -> Vec<&'static str> {
+fn advice_for_errors(groups: &[ErrorGroup]) -> Vec<&'static str> {
     let occurs = |(part, _): &&(&str, &str)| groups.iter().any(|group| group.text.contains(part));
     KNOWN_ERROR_ADVICE.iter().filter(occurs).map(|(_, advice)| *advice).collect()
 }
@@ -75,5 +87,14 @@ mod tests {
         assert_eq!(messages.len(), 2);
         assert!(messages[0].contains("defragment") && messages[1].contains("Redis Cluster"));
         assert!(advice_for_errors(&[with("HTTP 500")]).is_empty());
+    }
+
+    #[test]
+    fn credentials_are_blamed_only_if_no_request_was_authorized() {
+        let mut file = fwit_run_file::fixtures::sample_run();
+        file.statuses = [(401, 50)].into();
+        assert!(advice_for_run(&file).concat().contains("--key-env"));
+        file.statuses.insert(200, 1);
+        assert!(advice_for_run(&file).is_empty());
     }
 }

@@ -11,7 +11,7 @@ use crate::document::run::node_strip::node_status_blocks;
 use crate::document::stats_table::{column_header, latency_table_with_columns};
 use crate::document::status_counts::describe_status_counts;
 use crate::document::{Block, ColumnHeader, hint_block, text_block};
-use crate::run::error_advice::advice_for_errors;
+use crate::run::error_advice::advice_for_run;
 use crate::run::table_cells::StatColumn;
 
 const COLUMNS: [StatColumn; 8] = [
@@ -44,7 +44,7 @@ pub(super) fn figure_blocks(run: &RunView) -> Vec<Block> {
     blocks.extend(nodes.map(|(name, text)| text_block(format!("{name}: {text}"))));
     if !run.file.errors.is_empty() {
         blocks.push(error_messages_table(&Vec::from_iter(&run.file.errors), 0));
-        blocks.extend(advice_for_errors(&run.file.errors).into_iter().map(text_block));
+        blocks.extend(advice_for_run(&run.file).into_iter().map(text_block));
     }
     blocks
 }
