@@ -14,3 +14,18 @@ pub fn validation_error(subject: &str, problems: &[ValidationProblem]) -> anyhow
     }
     anyhow::anyhow!("{subject} has errors:{}", lines.concat())
 }
+
+/// The error for a plan's file. It keeps the JSON, because flags may supply what that lacks.
+#[derive(Debug)]
+pub struct InvalidPlan {
+    pub json: String,
+    pub problems: Vec<ValidationProblem>,
+}
+
+impl std::fmt::Display for InvalidPlan {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}", validation_error("the plan", &self.problems))
+    }
+}
+
+impl std::error::Error for InvalidPlan {}

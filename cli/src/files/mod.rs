@@ -25,7 +25,7 @@ pub use self::text::read_text;
 pub use self::write::{check_writable, write_output, write_result, write_to_file_or_stdout};
 use crate::flags::ImportFlags;
 use crate::skipped_files::{is_unrelated, report_skipped_files};
-use crate::validation::validation_error;
+use crate::validation::InvalidPlan;
 
 /// Opens a file of any supported tool, compressed or not. `-` is standard input.
 pub fn open_items(path: &Path) -> Result<Vec<OpenedItem>> {
@@ -124,9 +124,8 @@ fn open_imported_item(
             let (file, view) = fwit_analysis::experiment::read_and_analyze_experiment(&bytes)?;
             OpenedItem::Experiment(Box::new(LoadedExperiment { file, view }))
         }
-        ImportedItem::Plan(text) => OpenedItem::Plan(Box::new(
-            serialization::parse_plan(&text)
-                .map_err(|problems| validation_error("the plan", &problems))?,
+        ImportedItem::Plan(json) => OpenedItem::Plan(Box::new(
+            serialization::parse_plan(&json).map_err(|problems| InvalidPlan { json, problems })?,
         )),
     }))
 }

@@ -16,7 +16,7 @@ use fwit_plan::plan::Plan;
 pub use self::argument::{is_url, is_url_list, names_file};
 pub use self::plan_source::load_plan_or_preset;
 use self::plan_source::plan_from_file_or_preset;
-use self::settings::{apply_flag_settings, settings_from_flags};
+use self::settings::{apply_flag_settings, complete_with_flags, settings_from_flags};
 pub use self::url_file::is_url_file;
 use crate::flags::TargetFlags;
 
@@ -51,13 +51,11 @@ impl Target {
                 let plan = url_file::plan_for_url_file(path, flags, &mut inputs)?;
                 Target { plan, inputs }.with_flags(flags, sim, key_env)
             }
-            [name] => Target::from_plan(
-                name,
-                plan_from_file_or_preset(name, flags.protocol.as_deref())?,
-                flags,
-                sim,
-                key_env,
-            ),
+            [name] => {
+                let plan = plan_from_file_or_preset(name, flags.protocol.as_deref())
+                    .or_else(|error| complete_with_flags(error, flags))?;
+                Target::from_plan(name, plan, flags, sim, key_env)
+            }
             _ => {
                 let other = args.iter().rfind(|arg| !is_url(arg)).map_or("", String::as_str);
                 let advice = match other {
@@ -103,7 +101,7 @@ impl Target {
         }
         self.plan =
             headers::add_headers(&self.plan, &flags.header, key_env.is_some(), &mut self.inputs)?;
-        let settings = settings_from_flags(&self.plan, flags)?;
+        let settings = settings_from_flags(&self.plan.thresholds, flags)?;
         self.plan = apply_flag_settings(&self.plan, &settings)?;
         if self.plan.has_name_of_urls() {
             self.plan.name = self.plan.name_from_urls();

@@ -119,3 +119,16 @@ fn a_ramp_is_named_by_its_peak_and_a_begun_experiment_keeps_its_pairs() {
     let (code, _, log) = run_fwit(folder.path(), &["experiment", "e.json", "--pairs", "12"]);
     assert!(code == Some(1) && log.contains("began with 6 pairs"), "{log}");
 }
+
+#[test]
+fn a_plan_is_validated_together_with_its_flags() {
+    let folder = TempDir::new().unwrap();
+    let plan = "cluster: {protocol: insi, nodes: ['http://a:1']}\nchaos: ['at 5s: revoke a client']\nthresholds: [p95<1s]";
+    fs::write(folder.path().join("plan.yaml"), plan).unwrap();
+    let text = run(&folder, "plan plan.yaml --set key_per_client=true --threshold errors<1%");
+    let printed: Value = serde_json::from_str(&text).unwrap();
+    assert_eq!(printed["key_per_client"], true);
+    assert_eq!(printed["thresholds"], json!(["cluster.p95<1s", "errors<1%"]));
+    let (_, _, log) = run_fwit(folder.path(), &["plan", "plan.yaml", "--clients", "3"]);
+    assert!(log.contains("nothing to revoke") && log.contains("line 2"), "{log}");
+}

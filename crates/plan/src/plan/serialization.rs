@@ -19,11 +19,24 @@ use crate::protocol::CUSTOM_PROTOCOL;
 /// # Errors
 /// All problems, each with the field's path in the file.
 pub fn parse_plan(json: &str) -> Result<Plan, Vec<ValidationProblem>> {
+    parse_and_convert(json, |file| validate_plan(&file))
+}
+
+/// Checks only the names and types of the fields.
+pub(super) fn parse_unvalidated_plan(json: &str) -> Result<PlanFile, Vec<ValidationProblem>> {
+    parse_and_convert(json, Ok)
+}
+
+/// The problems that `convert` finds get their places in the text.
+fn parse_and_convert<T>(
+    json: &str,
+    convert: fn(PlanFile) -> Result<T, Vec<ValidationProblem>>,
+) -> Result<T, Vec<ValidationProblem>> {
     let json = &*crate::json::keep_digits_in_bodies(json);
     check_format_and_version(json).map_err(|problem| vec![problem])?;
     let mut written = WrittenFile::new(json.as_bytes());
     let file: PlanFile = written.read_plan()?;
-    validate_plan(&file).map_err(|problems| written.locate(problems))
+    convert(file).map_err(|problems| written.locate(problems))
 }
 
 /// Both fields may be left out. If they are wrong, the other problems of a file mean nothing.

@@ -3,7 +3,7 @@
 use super::{STICKY, Setting, describe_settings};
 use crate::json;
 use crate::plan::name::GeneratedNameParts;
-use crate::plan::serialization::{parse_plan, to_plan_file};
+use crate::plan::serialization::{PlanFile, parse_plan, parse_unvalidated_plan, to_plan_file};
 use crate::plan::spellings::written_path;
 use crate::plan::{Plan, ValidationProblem};
 
@@ -18,17 +18,7 @@ pub fn change_plan(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
     if settings.is_empty() {
         return Ok(plan.clone());
     }
-    let mut file = serde_json::to_value(to_plan_file(plan)).map_err(|error| error.to_string())?;
-    // A number of requests resets the duration, which another setting may give.
-    let (first, others): (Vec<_>, Vec<_>) =
-        settings.iter().partition(|setting| setting.is_for("requests"));
-    first.into_iter().chain(others).try_for_each(|setting| setting.apply_to(&mut file))?;
-    let describe = |problem: ValidationProblem| {
-        ValidationProblem { field: written_path(&problem.field), ..problem }.to_string()
-    };
-    let mut changed = parse_plan(&json::to_compact_string(&file))
-        .map_err(|problems| Vec::from_iter(problems.into_iter().map(describe)).join("; "))?;
-
+    let mut changed = change_and_validate(&to_plan_file(plan), settings)?;
     let is_set = |name: &str| settings.iter().any(|setting| setting.name == name);
     if is_set(STICKY) && !is_set("send_to_leader") {
         changed.send_to_leader = changed.needs_sending_to_leader();
@@ -36,6 +26,24 @@ pub fn change_plan(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
 
     update_generated_name(plan, &mut changed);
     Ok(changed)
+}
+
+/// Reads a plan that is valid only with these settings. `None` if they don't make it valid.
+pub fn complete_plan(json: &str, settings: &[Setting]) -> Option<Plan> {
+    change_and_validate(&parse_unvalidated_plan(json).ok()?, settings).ok()
+}
+
+fn change_and_validate(file: &PlanFile, settings: &[Setting]) -> Result<Plan, String> {
+    let mut file = serde_json::to_value(file).map_err(|error| error.to_string())?;
+    // A number of requests resets the duration, which another setting may give.
+    let (first, others): (Vec<_>, Vec<_>) =
+        settings.iter().partition(|setting| setting.is_for("requests"));
+    first.into_iter().chain(others).try_for_each(|setting| setting.apply_to(&mut file))?;
+    let describe = |problem: ValidationProblem| {
+        ValidationProblem { field: written_path(&problem.field), ..problem }.to_string()
+    };
+    parse_plan(&json::to_compact_string(&file))
+        .map_err(|problems| Vec::from_iter(problems.into_iter().map(describe)).join("; "))
 }
 
 /// A plan does not record whether its name was generated. It counts as generated if all of its

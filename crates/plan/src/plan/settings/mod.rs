@@ -7,7 +7,7 @@ mod json_path;
 
 use serde_json::Value;
 
-pub use self::change::{apply_settings, change_plan};
+pub use self::change::{apply_settings, change_plan, complete_plan};
 pub use self::json_path::set_value_at_path;
 use super::spellings::saved_path;
 use crate::json;
