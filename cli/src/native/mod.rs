@@ -16,7 +16,7 @@ use fwit_native_transport::clock::NativeClock;
 use fwit_native_transport::open_file_limit::raise_and_get_connection_limit;
 use fwit_native_transport::options::Proxy;
 use fwit_native_transport::transport::{CertificateAdvice, NativeTransport, NativeTransportConfig};
-use fwit_plan::data::{PROXY_AUTHORIZATION, RunInputs, SuppliedInputs};
+use fwit_plan::data::{PROXY_AUTHORIZATION, RunInputs, SuppliedCookies, SuppliedInputs};
 use fwit_plan::plan::{BaseUrl, ClusterConfig, Plan};
 use rustls::ClientConfig;
 
@@ -135,7 +135,18 @@ impl NativeClientConfig {
     /// # Errors
     /// When the cluster uses https, and there is no certificate to trust.
     pub fn transport_for(&self, cluster: &ClusterConfig) -> Result<NativeTransport> {
+        self.transport_with_cookies(cluster, None)
+    }
+
+    /// The transport sends the cookies only if they [are for](SuppliedCookies::are_for) this cluster.
+    pub fn transport_with_cookies(
+        &self,
+        cluster: &ClusterConfig,
+        cookies: Option<&SuppliedCookies>,
+    ) -> Result<NativeTransport> {
         let mut network = self.network.clone();
+        let cookies = cookies.filter(|cookies| cookies.are_for(cluster));
+        network.secret_headers.0.extend(cookies.map(SuppliedCookies::to_header));
         if cluster.allowed_api_key_origins().iter().any(BaseUrl::is_secure) {
             network.tls = Some(self.tls_config()?);
         }

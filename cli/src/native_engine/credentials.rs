@@ -7,6 +7,7 @@ use std::sync::Arc;
 use anyhow::{Result, anyhow, ensure};
 use fwit_native_transport::clock::NativeClock;
 use fwit_native_transport::transport::{CertificateAdvice, NativeTransport};
+use fwit_plan::data::{SuppliedCookies, SuppliedInputs};
 use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_worker_protocol::native::NativeStatus;
 
@@ -86,9 +87,11 @@ impl EngineCredentials {
         self.anonymous.describe_environment()
     }
 
-    /// The proxy's credentials, which no result may contain.
-    pub fn masked_headers(&self) -> Vec<(String, String)> {
-        self.anonymous.inputs.secret_headers.0.clone()
+    /// Adds the headers that no result may contain: the proxy's credentials, and pasted cookies.
+    pub fn add_masked_headers(&self, inputs: &mut SuppliedInputs) {
+        let masked = &mut inputs.secret_headers.0;
+        masked.extend_from_slice(&self.anonymous.inputs.secret_headers.0);
+        masked.extend(inputs.cookies.as_ref().map(SuppliedCookies::to_header));
     }
 
     pub fn named_origins(&self) -> Vec<String> {
@@ -109,6 +112,7 @@ impl EngineCredentials {
         &self,
         plans: &mut [&mut Plan],
         api_key: &mut Option<String>,
+        cookies: Option<&SuppliedCookies>,
     ) -> Result<Vec<NativeTransport>> {
         ensure!(
             plans.iter().all(|plan| plan.cluster.sim.is_none()),
@@ -134,7 +138,7 @@ impl EngineCredentials {
                 &self.anonymous
             }
         };
-        plans.iter().map(|plan| config.transport_for(&plan.cluster)).collect()
+        plans.iter().map(|plan| config.transport_with_cookies(&plan.cluster, cookies)).collect()
     }
 
     /// For plans that reach only the named origins. The key of the command line may go to all of

@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use anyhow::Result;
 use fwit_native_transport::transport::NativeTransport;
+use fwit_plan::data::SuppliedCookies;
 use fwit_plan::plan::Plan;
 use fwit_worker_protocol::FromWorker;
 
@@ -13,6 +14,7 @@ use crate::native_host::{Frontend, NativeHost};
 
 struct PageFrontend<S> {
     credentials: Rc<EngineCredentials>,
+    cookies: Option<SuppliedCookies>,
     send: S,
 }
 
@@ -26,7 +28,7 @@ impl<S: Fn(FromWorker)> Frontend for PageFrontend<S> {
         plans: &mut [&mut Plan],
         api_key: &mut Option<String>,
     ) -> Result<Vec<NativeTransport>> {
-        self.credentials.connect(plans, api_key)
+        self.credentials.connect(plans, api_key, self.cookies.as_ref())
     }
 
     fn receive(&self, message: FromWorker) {
@@ -36,8 +38,9 @@ impl<S: Fn(FromWorker)> Frontend for PageFrontend<S> {
 
 pub fn host_for_page(
     credentials: Rc<EngineCredentials>,
+    cookies: Option<SuppliedCookies>,
     checkpoint: CheckpointFile,
     send: impl Fn(FromWorker) + 'static,
 ) -> NativeHost<'static> {
-    NativeHost::new(credentials.clock(), checkpoint, PageFrontend { credentials, send })
+    NativeHost::new(credentials.clock(), checkpoint, PageFrontend { credentials, cookies, send })
 }

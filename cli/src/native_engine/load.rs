@@ -125,7 +125,7 @@ impl PageLoad {
     ) {
         start.environment = credentials.describe_environment();
         start.calibration = None;
-        start.inputs.secret_headers.0.extend(credentials.masked_headers());
+        credentials.add_masked_headers(&mut start.inputs);
         let mut sweep = SweepProgress::new(self.runs.len());
         while let Some(index) = sweep.next_run() {
             // The data files in a request can be large, so the last run takes them without a copy.
@@ -160,7 +160,8 @@ impl PageLoad {
             let checkpoint = checkpoint.clone();
             move |message| load.report_progress(message, &checkpoint)
         };
-        let host = host_for_page(credentials.clone(), checkpoint.clone(), on_message);
+        let cookies = request.inputs.cookies.clone();
+        let host = host_for_page(credentials.clone(), cookies, checkpoint.clone(), on_message);
         let work = execute_task(host, request, self.is_experiment, self.handle.borrow().clone());
         let last_message = isolate(work).await.unwrap_or_else(FromWorker::Failed);
 

@@ -103,7 +103,12 @@ impl Session {
     }
 
     fn handle_query(&self, page: PageConnection, number: u32, request: QueryRequest) {
-        let host = host_for_page(self.credentials.clone(), CheckpointFile::default(), drop);
+        let cookies = match &request {
+            QueryRequest::TryProtocol(trial) => trial.inputs.cookies.clone(),
+            _ => None,
+        };
+        let host =
+            host_for_page(self.credentials.clone(), cookies, CheckpointFile::default(), drop);
         match request {
             QueryRequest::CheckConnections(CheckConnections { plan_json, api_key }) => {
                 reply::<CheckConnections>(
@@ -123,7 +128,8 @@ impl Session {
             QueryRequest::TryProtocol(_) if self.load.is_running() => {
                 reply::<TryProtocol>(page, number, async { Err(RunHandle::BUSY_MESSAGE.into()) });
             }
-            QueryRequest::TryProtocol(request) => {
+            QueryRequest::TryProtocol(mut request) => {
+                self.credentials.add_masked_headers(&mut request.inputs);
                 reply::<TryProtocol>(page, number, trial::run_trial(host, request));
             }
             // The page's own worker responds to all others.

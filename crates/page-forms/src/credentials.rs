@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use fwit_plan::data::SuppliedCookies;
 use fwit_plan::plan::{BaseUrl, PlanDraft};
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, LoginCredentials};
 
@@ -46,6 +47,11 @@ impl Credentials {
             self.origins.extend(receiving_origins(after));
         }
     }
+}
+
+/// Restricts pasted cookies to the origins that would get this draft's key.
+pub fn cookies_for(draft: &PlanDraft, value: String) -> SuppliedCookies {
+    SuppliedCookies { value, origins: receiving_origins(draft).collect() }
 }
 
 /// Whether the user's own requests have a place for a key. Plain URLs can send one, but need none.

@@ -39,6 +39,8 @@ pub struct Target {
 pub struct AppliedText {
     pub masked_text: String,
     pub credentials: Option<String>,
+    /// Those that are sent in addition to the `credentials`.
+    pub cookies: Option<String>,
     /// What was changed or left out.
     pub notes: Vec<String>,
 }
@@ -48,6 +50,7 @@ impl AppliedText {
         AppliedText {
             masked_text: imported.mask_secrets(text),
             credentials: imported.credentials.map(|credentials| credentials.0),
+            cookies: imported.cookies.map(|cookies| cookies.0),
             notes: imported.notes_for_form,
         }
     }

@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use fwit_plan::data::COOKIE;
 use fwit_plan::protocol::file::AuthSpec;
 use fwit_plan::secret::AUTH_SCHEMES;
 
@@ -18,7 +19,7 @@ impl AuthHeaderCounts {
     pub(super) fn add_request_headers(&mut self, found: &[AuthSpec], notes: &mut Notes) {
         let is_first = |auth: &&AuthSpec| auth.header.eq_ignore_ascii_case("authorization");
         let Some(key) = found.iter().find(is_first).or(found.first()).cloned() else { return };
-        for other in found.iter().filter(|other| other.header != key.header) {
+        for other in found.iter().filter(|other| is_dropped(other, &key)) {
             notes.push(dropped_header_note(other, &key));
         }
         if found.iter().filter(|other| other.header == key.header).count() > 1 {
@@ -30,21 +31,31 @@ impl AuthHeaderCounts {
         }
     }
 
-    /// The header that most requests send.
+    /// The header that most requests send. Cookies are the key only if there is no other.
     pub(super) fn into_most_common(self, notes: &mut Notes) -> Option<AuthSpec> {
         let rank = |(auth, count): &(AuthSpec, usize)| {
-            (*count, auth.header.eq_ignore_ascii_case("authorization"))
+            (*auth != cookie_auth(), *count, auth.header.eq_ignore_ascii_case("authorization"))
         };
         let best_rank = self.0.iter().map(rank).max()?;
         let key = self.0.iter().find(|entry| rank(entry) == best_rank)?.0.clone();
         let hint = if key.basic { " (user:password)" } else { "" };
         let note = format!("Type the API key{hint}: it is sent in {}.", key.header);
         notes.push_front(NoteKind::AsksForCredentials, note);
-        for (other, _) in self.0.iter().filter(|(other, _)| other.header != key.header) {
+        for (other, _) in self.0.iter().filter(|(other, _)| is_dropped(other, &key)) {
             notes.push(dropped_header_note(other, &key));
         }
         Some(key)
     }
+}
+
+/// Pasted cookies as the API key.
+pub(crate) fn cookie_auth() -> AuthSpec {
+    AuthSpec { header: COOKIE.into(), prefix: String::new(), basic: false, sigv4: false }
+}
+
+/// Pasted cookies are sent beside any other key.
+fn is_dropped(secret: &AuthSpec, key: &AuthSpec) -> bool {
+    secret.header != key.header && *secret != cookie_auth()
 }
 
 fn dropped_header_note(dropped: &AuthSpec, retained: &AuthSpec) -> String {

@@ -1,11 +1,11 @@
 //! Pasted cookies. They are the credentials of a native run, so they never enter a protocol.
 
-use fwit_plan::protocol::file::AuthSpec;
+use fwit_plan::data::COOKIE;
+use fwit_plan::protocol::file::ProtocolFile;
 
 use crate::credentials::ImportedCredentials;
 use crate::imported_request::ImportedRequest;
-
-const COOKIE: &str = "Cookie";
+use crate::notes::Notes;
 
 /// Whether the imported requests may have cookies, which only the native engine can send.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -15,8 +15,20 @@ pub enum PastedCookies {
     Kept,
 }
 
-pub(crate) fn cookie_auth() -> AuthSpec {
-    AuthSpec { header: COOKIE.into(), prefix: String::new(), basic: false, sigv4: false }
+/// The pasted `cookies`, if the protocol sends its key in another header and has no cookie jars.
+pub(crate) fn cookies_beside_key(
+    file: &ProtocolFile,
+    cookies: Option<ImportedCredentials>,
+    notes: &mut Notes,
+) -> Option<ImportedCredentials> {
+    let key_header = &file.auth.as_ref()?.header;
+    if cookies.is_none() || file.cookies || key_header.eq_ignore_ascii_case(COOKIE) {
+        return None;
+    }
+    notes.push(format!(
+        "The native engine sends the cookies beside {key_header}. Paste them again after a reload."
+    ));
+    cookies
 }
 
 /// Replaces each request's cookies by [`ImportedRequest::has_cookies`]. Returns those of the last
@@ -74,5 +86,18 @@ mod tests {
             for_browser.file.auth.is_none()
                 && for_browser.notes.concat().contains("fwit serve --native")
         );
+    }
+
+    #[test]
+    fn cookies_are_kept_beside_another_key() {
+        let text = "curl a:1/a -b id=SECRET1\ncurl a:1/b -b id=SECRET1\ncurl a:1/c -b id=SECRET1 -H 'X-Api-Key: SECRET2'";
+        for order in [crate::RequestOrder::Ignored, crate::RequestOrder::Kept] {
+            let options = ImportOptions { cookies: PastedCookies::Kept, order, only: Vec::new() };
+            let imported = crate::import_requests(text, &options).unwrap();
+            assert_eq!(imported.credentials, ImportedCredentials::new("SECRET2"));
+            assert_eq!(imported.cookies, ImportedCredentials::new("id=SECRET1"));
+            let shown = format!("{imported:?}{}", imported.mask_secrets(text));
+            assert!(!shown.contains("SECRET") && !shown.contains("left out"), "{shown}");
+        }
     }
 }

@@ -19,6 +19,8 @@ pub struct ImportedProtocol {
     /// What was left out, and why: one sentence each.
     pub notes: Vec<String>,
     pub credentials: Option<ImportedCredentials>,
+    /// Pasted cookies that are sent in addition to the `credentials`.
+    pub cookies: Option<ImportedCredentials>,
     /// The notes without those about credentials and single operations, which the form shows itself.
     pub notes_for_form: Vec<String>,
 }
@@ -39,6 +41,7 @@ impl ImportedProtocol {
             notes: all_notes,
             notes_for_form: notes.texts(),
             credentials,
+            cookies: None,
         }
     }
 

@@ -22,6 +22,7 @@ use self::missing_ids::{
 };
 use self::off_notes::note_operations_that_are_off;
 use self::variable_links::connect_operations;
+use crate::auth::cookie_auth;
 use crate::cookies::{self, PastedCookies};
 use crate::credentials::ImportedCredentials;
 use crate::failed_requests::note_failed_requests;
@@ -64,7 +65,7 @@ pub(crate) fn build_protocol(
             login::add_login(&mut file, raw, token.clone(), &nodes, &mut notes);
             find_credentials(&file, raw)
         }
-        _ if file.auth == Some(cookies::cookie_auth()) => cookies,
+        _ if file.auth == Some(cookie_auth()) => cookies.clone(),
         _ => file.auth.as_ref().and_then(|auth| {
             let headers = Vec::from_iter(requests.iter().flat_map(|raw| raw.headers.clone()));
             ImportedCredentials::from_headers(&headers, auth)
@@ -89,7 +90,9 @@ pub(crate) fn build_protocol(
             &mut notes,
         );
     }
-    Ok(ImportedProtocol::new(file, nodes, notes, credentials.filter(|_| !is_generated)))
+    let credentials = credentials.filter(|_| !is_generated);
+    let cookies = cookies::cookies_beside_key(&file, cookies, &mut notes);
+    Ok(ImportedProtocol { cookies, ..ImportedProtocol::new(file, nodes, notes, credentials) })
 }
 
 /// Makes the requests for single items use the IDs of the run's own creates.

@@ -11,8 +11,7 @@ use fwit_plan::secret::{is_csrf_name, is_literal_secret};
 use serde_json::Value;
 
 use self::headers::{SortedHeaders, sort_headers};
-use crate::auth::AuthHeaderCounts;
-use crate::cookies::cookie_auth;
+use crate::auth::{AuthHeaderCounts, cookie_auth};
 use crate::imported_request::ImportedRequest;
 use crate::lenient_json::{parse_json_object_or_array, parse_lenient_json};
 use crate::notes::{NoteKind, Notes};

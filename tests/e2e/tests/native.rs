@@ -188,3 +188,18 @@ fn pasted_cookies_are_sent_but_never_stored() {
     let stored = setup.eval("return document.body.innerText + JSON.stringify(localStorage);");
     assert!(!stored.to_string().contains("Unsaved7"));
 }
+
+#[test]
+fn pasted_cookies_are_sent_beside_a_key() {
+    let setup = Setup::new();
+    setup.api.respond_instead(|request, _| Some((200, json!([request.headers.get("cookie")?]))));
+    let command = format!("curl {}/read -b shop=Unsaved7 -H 'X-Api-Key: Unsaved8'", setup.url);
+    fill_field(&setup.browser, "f-cluster-nodes", &command);
+    setup.wait_for_text("GET[^]*read");
+    click_button(&setup.browser, "Send one of each");
+    wait(&setup.browser, "document.querySelector('.trial-step')");
+    let headers = setup.api.state().requests_to("GET", "/read")[0].headers.clone();
+    assert_eq!([&headers["cookie"], &headers["x-api-key"]], ["shop=Unsaved7", "Unsaved8"]);
+    let stored = setup.eval("return document.body.textContent + JSON.stringify(localStorage);");
+    assert!(!stored.to_string().contains("Unsaved"));
+}

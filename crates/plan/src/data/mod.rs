@@ -1,6 +1,7 @@
 //! What the user supplies when a plan is run, and a plan never contains: the data files, and the
 //! consent to a login at another origin.
 
+mod cookies;
 mod csv_table;
 mod data_file;
 pub(crate) mod decimal_comma;
@@ -15,6 +16,7 @@ mod warnings;
 
 use std::collections::BTreeMap;
 
+pub use self::cookies::{COOKIE, SuppliedCookies};
 pub use self::data_file::{DataFile, MAX_DATA_FILE_BYTES};
 pub use self::secret_headers::{PROXY_AUTHORIZATION, SecretHeaders};
 pub use self::supplied::{SuppliedFile, SuppliedInputs};

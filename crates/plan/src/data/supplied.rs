@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::cookies::SuppliedCookies;
 use super::secret_headers::SecretHeaders;
 
 /// A file as the user supplies it.
@@ -34,4 +35,6 @@ pub struct SuppliedInputs {
     /// Those that also have placeholders. The running plan contains them, because the engine fills
     /// the placeholders, so files must be [redacted](SecretHeaders::redact_in).
     pub secret_templates: SecretHeaders,
+    /// From the page. Only the native engine sends them.
+    pub cookies: Option<SuppliedCookies>,
 }

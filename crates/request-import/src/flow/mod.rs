@@ -26,7 +26,7 @@ use self::common_headers::share_common_headers;
 use self::cookie_jar::needs_cookie_jar;
 use self::draft::{FlowDraft, Step};
 use self::operation::to_operation;
-use crate::auth::AuthHeaderCounts;
+use crate::auth::{AuthHeaderCounts, cookie_auth};
 use crate::cookies::{self, PastedCookies};
 use crate::credentials::ImportedCredentials;
 use crate::failed_requests::leave_out_failed_requests;
@@ -82,7 +82,7 @@ pub(crate) fn build_flow(
             add_login(&mut file, raw, token.clone(), &nodes, &mut notes);
             find_credentials(&file, raw)
         }
-        _ if file.auth == Some(cookies::cookie_auth()) => cookies,
+        _ if file.auth == Some(cookie_auth()) => cookies.clone(),
         _ => file.auth.as_ref().and_then(|auth| {
             requests.iter().find_map(|raw| ImportedCredentials::from_headers(&raw.headers, auth))
         }),
@@ -98,7 +98,8 @@ pub(crate) fn build_flow(
         }
         notes.push_front(NoteKind::Other, login.describe());
     }
-    Ok(ImportedProtocol::new(file, nodes, notes, credentials))
+    let cookies = cookies::cookies_beside_key(&file, cookies, &mut notes);
+    Ok(ImportedProtocol { cookies, ..ImportedProtocol::new(file, nodes, notes, credentials) })
 }
 
 /// `setup` has the indices of the requests that each client sends once. With a cookie jar, no

@@ -4,8 +4,7 @@ use fwit_plan::protocol::file::{AuthSpec, ProtocolFile};
 use fwit_plan::secret::{is_csrf_name, is_secret_name};
 
 use super::list;
-use crate::auth::auth_spec_from_header;
-use crate::cookies::cookie_auth;
+use crate::auth::{auth_spec_from_header, cookie_auth};
 use crate::imported_request::ImportedRequest;
 use crate::notes::Notes;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use fwit_plan::data::{MAX_DATA_FILE_BYTES, SuppliedFile, SuppliedInputs};
+use fwit_plan::data::{MAX_DATA_FILE_BYTES, SuppliedCookies, SuppliedFile, SuppliedInputs};
 use fwit_plan::plan::{DataFileEntry, Plan};
 use fwit_worker_protocol::DescribeDataFile;
 use leptos::prelude::*;
@@ -24,6 +24,7 @@ pub struct UserInputs {
     /// Files that a script has passed for its next start.
     from_script: Vec<SuppliedFile>,
     confirmed_origins: Vec<String>,
+    pasted_cookies: Option<SuppliedCookies>,
 }
 
 impl UserInputs {
@@ -86,6 +87,10 @@ impl EngineClient {
         self.inputs.update(|inputs| inputs.from_script = files);
     }
 
+    pub fn set_pasted_cookies(self, cookies: Option<SuppliedCookies>) {
+        self.inputs.update_untracked(|inputs| inputs.pasted_cookies = cookies);
+    }
+
     /// Records that the user allows logins at these origins.
     pub fn confirm_origins(self, origins: &[String]) {
         self.inputs.update(|inputs| inputs.confirmed_origins.extend_from_slice(origins));
@@ -105,6 +110,10 @@ impl EngineClient {
             SuppliedInputs {
                 files,
                 confirmed_origins: inputs.confirmed_origins.clone(),
+                cookies: inputs
+                    .pasted_cookies
+                    .clone()
+                    .filter(|cookies| cookies.are_for(&plan.cluster)),
                 ..SuppliedInputs::default()
             }
         };

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use fwit_page_forms::credentials::Credentials;
+use fwit_page_forms::credentials::{Credentials, cookies_for};
 use fwit_page_forms::node_list::format_node_list;
 use fwit_page_forms::target::{AppliedText, ProtocolChoice, Target, has_requests, is_document};
 use fwit_plan::json;
@@ -229,12 +229,17 @@ impl PlanFormState {
     }
 
     fn use_applied_text(self, source: &Source, target: Target, applied: AppliedText) {
+        // Masked text stands for the secrets that were pasted before.
+        let is_masked = source.text.contains(SECRET_MASK);
+        if applied.cookies.is_some() || !is_masked {
+            let cookies = applied.cookies.map(|value| cookies_for(&target.draft, value));
+            self.engine.get_value().set_pasted_cookies(cookies);
+        }
         if let Some(key) = applied.credentials {
             let mut credentials = Credentials::new(key, std::slice::from_ref(&target.draft));
             credentials.is_pasted = true;
             self.credentials.set(credentials);
-        } else if self.credentials.read_untracked().is_pasted && !source.text.contains(SECRET_MASK)
-        {
+        } else if self.credentials.read_untracked().is_pasted && !is_masked {
             self.credentials.set(Credentials::default());
         }
         self.replace_draft(target.draft);
