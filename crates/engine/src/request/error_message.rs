@@ -21,6 +21,17 @@ pub fn protocol_mismatch_message(reply: &TransportResponse, mask: MaskFn) -> Str
     format!("HTTP {}, but not a valid response for this protocol: {start}", reply.status)
 }
 
+/// The message for a response that is an error only because of this rule.
+pub fn failing_rule_message(reply: &TransportResponse, rule: &str, mask: MaskFn) -> String {
+    let subject =
+        if reply.redirect { "a redirect".into() } else { format!("HTTP {}", reply.status) };
+    let message = format!("{subject} matches the rule {}", mask(rule));
+    match extract_error_message(reply.text.as_deref().unwrap_or_default(), mask) {
+        detail if detail.is_empty() => message,
+        detail => format!("{message}: {detail}"),
+    }
+}
+
 /// The message for a failed request. `Ok(None)` is a timeout.
 pub fn failure_message(
     reply: &Result<Option<TransportResponse>, TransportError>,

@@ -6,6 +6,7 @@ use super::exchange::ProtocolResponse;
 use super::operation::Operation;
 use super::operation_kind::OperationKind;
 use super::response_body::ResponseBody;
+use super::response_rules::find_failing_rule;
 use super::{CUSTOM_PROTOCOL, Protocol};
 
 impl Protocol {
@@ -46,6 +47,18 @@ impl Protocol {
             }
             _ => outcome,
         }
+    }
+
+    /// The user's own rule that makes an error of a response whose status shows none, as JSON.
+    pub fn failing_rule<'a>(
+        &self,
+        operation: &'a Operation,
+        response: &ProtocolResponse,
+    ) -> Option<&'a str> {
+        if self.name != CUSTOM_PROTOCOL {
+            return None;
+        }
+        find_failing_rule(&operation.rules, response)
     }
 
     /// The class that a rule gives a redirect, in a protocol without a leader. The status 0 stands

@@ -15,7 +15,7 @@ use super::placeholder::{
 };
 use super::request::RequestTemplate;
 use super::response_body::ResponseBody;
-use super::response_rules::ResponseRule;
+use super::response_rules::{ResponseRule, find_failing_rule};
 use super::template::TemplateValues;
 
 /// Where OAuth 2, Vault and Nacos have a token's lifetime in seconds.
@@ -80,6 +80,11 @@ impl Login {
     pub fn classify(&self, response: &ProtocolResponse) -> Option<RequestOutcome> {
         let body = &mut ResponseBody::of_response(response);
         self.rules.iter().find_map(|rule| rule.classify_possible_redirect(response.status, body))
+    }
+
+    /// The rule that makes an error of a response whose status shows none, as JSON.
+    pub fn failing_rule(&self, response: &ProtocolResponse) -> Option<&str> {
+        find_failing_rule(&self.rules, response)
     }
 
     /// Whether its request differs between clients, if these data files have a row for each.

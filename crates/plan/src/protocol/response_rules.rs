@@ -3,6 +3,7 @@
 use fwit_quantities::sample::RequestOutcome;
 
 use super::body_condition::BodyCondition;
+use super::exchange::ProtocolResponse;
 use super::file::{CaptureSpec, ResponseRuleSpec};
 use super::response_body::ResponseBody;
 use super::status_ranges::HttpStatusRanges;
@@ -13,6 +14,8 @@ pub struct ResponseRule {
     statuses: HttpStatusRanges,
     when: Option<BodyCondition>,
     class: RequestOutcome,
+    /// The rule as JSON, for messages.
+    text: String,
 }
 
 /// The outcomes that a rule may assign.
@@ -42,7 +45,7 @@ impl ResponseRule {
                 let known: Vec<&str> = RULE_OUTCOMES.iter().map(|c| c.name()).collect();
                 ("class", format!("“{}” is not a class: choose {}", spec.class, known.join(", ")))
             })?;
-        Ok(ResponseRule { statuses, when, class })
+        Ok(ResponseRule { statuses, when, class, text: crate::json::to_compact_string(spec) })
     }
 
     /// Whether the rule needs the body text for responses with this status.
@@ -75,4 +78,19 @@ impl ResponseRule {
         let mut statuses = if status == 0 { 301..=303 } else { status..=status };
         statuses.find_map(|status| self.classify(status, body))
     }
+}
+
+/// The text of the rule that makes an error of a response whose status shows none.
+pub(super) fn find_failing_rule<'a>(
+    rules: &'a [ResponseRule],
+    response: &ProtocolResponse,
+) -> Option<&'a str> {
+    if response.status >= 400 {
+        return None;
+    }
+    let body = &mut ResponseBody::of_response(response);
+    let rule = rules
+        .iter()
+        .find(|rule| rule.classify_possible_redirect(response.status, body).is_some())?;
+    rule.class.is_error().then_some(&rule.text)
 }

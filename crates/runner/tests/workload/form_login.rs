@@ -108,6 +108,31 @@ fn a_rule_decides_about_a_login() {
 }
 
 #[test]
+fn a_login_that_is_redirected_to_a_refusal_names_its_rule() {
+    for has_login in [false, true] {
+        let mut scenario = scenario(has_login, "p&w");
+        let when = json!({ "header": "Location", "contains": "/home" });
+        let post =
+            scenario.protocol().pointer_mut(if has_login { "/login" } else { "/client_setup/1" });
+        post.unwrap()["answers"] = json!([{ "status": "302", "when": when, "class": "rejected" }]);
+        let error = scenario.run(&start_site(100.0)).unwrap_err().to_string();
+        assert!(error.contains("matches the rule") && error.contains("/home"), "{error}");
+    }
+}
+
+#[test]
+fn an_error_names_the_rule_that_has_matched() {
+    let mut scenario = scenario(true, "p&w");
+    scenario.protocol()["operations"][0]["answers"] = json!([
+        { "when": { "contains": "Sorry" }, "class": "rejected" },
+        { "when": { "smaller_than": 50 }, "class": "rejected" },
+    ]);
+    let file = scenario.run(&start_site(100.0)).unwrap();
+    let text = &file.errors[0].text;
+    assert!(text.starts_with(r#"HTTP 200 matches the rule {"when":{"smaller_than":50}"#), "{text}");
+}
+
+#[test]
 fn a_session_with_a_lifetime_is_renewed_in_time() {
     let api = start_site(5.0);
     let mut scenario = scenario(true, "p&w");

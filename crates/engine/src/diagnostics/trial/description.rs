@@ -48,6 +48,9 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             }
             _ => Vec::new(),
         };
+        let rule = shared
+            .failing_rule(sent, result)
+            .map(|rule| format!("it matches the rule {}", mask(rule)));
         TrialRequestResult {
             request: format!("{} {base}{}", request.method.name(), mask(&request.path)),
             headers: self.describe_headers(sent),
@@ -58,7 +61,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             status: result.reply().map_or(0, |reply| reply.status),
             redirects: result.redirect_chain(mask).map(|chain| chain.to_string()),
             response: self.excerpt(&mask_secret_fields(text)),
-            problem: result.problem.clone(),
+            problem: result.problem.clone().or(rule),
             took_us: shared.clock.now().since(result.sent).0,
             class: result.outcome.label().into(),
             is_error: result.outcome.is_error(),

@@ -13,7 +13,7 @@ use crate::environment::{
 };
 use crate::identity::authenticator::Authenticator;
 use crate::identity::login_form::{LOGIN_FORM_AGAIN, is_login_form_again};
-use crate::request::error_message::failure_message;
+use crate::request::error_message::{failing_rule_message, failure_message};
 use crate::request::exchange::MAX_REDIRECTS;
 use crate::request::redirect_rules::{
     method_after_redirect, redirected_request, split_origin_and_path,
@@ -64,7 +64,15 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         };
         let response = response.map(|last| last.map(|last| last.reply));
         let error = result.err().map(|failure| {
-            let reason = failure_message(&response, &|text| values.mask(text));
+            let mask = |text: &str| values.mask(text);
+            let reason = match &response {
+                Ok(Some(reply))
+                    if let Some(rule) = login.failing_rule(&reply.as_protocol_response()) =>
+                {
+                    failing_rule_message(reply, rule, &mask)
+                }
+                _ => failure_message(&response, &mask),
+            };
             failure.describe(&self.describe_login(login), &base_url, &reason)
         });
         if let Some(error) = &error {
