@@ -88,7 +88,7 @@ fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
     let trial_text =
         browser.eval("return document.getElementById('trial').innerText;", &[]).unwrap();
     let trial_text = trial_text.as_str().unwrap();
-    assert!(trial_text.contains("All 3 operations received"), "{trial_text}");
+    assert!(trial_text.contains("All 3 requests received"), "{trial_text}");
     fill_field(&browser, "f-load-duration_s", "4");
     fill_field(&browser, "f-load-entities", "6");
     store.lock().unwrap().counts.clear();
@@ -134,7 +134,7 @@ fn the_id_is_picked_in_a_response_and_the_run_logs_in_and_cleans_up() {
     fill_field(&browser, "f-api-key", CREDENTIALS);
     click_button(&browser, "Send one of each");
     click_containing(&browser, ".response-field", "/id");
-    let trial = "document.getElementById('trial')?.innerText.includes('All 4 operations received')";
+    let trial = "document.getElementById('trial')?.innerText.includes('All 4 requests received')";
     browser.wait_for(trial, RUN_TIMEOUT).unwrap();
     let shown = browser.eval("return document.body.textContent;", &[]).unwrap().to_string();
     assert!(!shown.contains(TOKEN_PREFIX));
