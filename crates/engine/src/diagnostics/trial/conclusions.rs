@@ -2,16 +2,13 @@
 
 use fwit_plan::protocol::OperationKind;
 
-use super::{SuccessfulOperation, Trial, TrialReport, TrialRequestResult};
+use super::{SuccessfulOperation, Trial, TrialReport, TrialRole};
 use crate::diagnostics::trial_notes::describe_writes;
 use crate::environment::{Clock, Transport};
 
 impl<T: Transport, C: Clock> Trial<'_, T, C> {
     pub(super) fn into_report(self) -> TrialReport {
-        let shown = |op: &str| {
-            let steps = self.results.iter();
-            steps.filter(|step| shows_request_of(step, op)).count() as u64
-        };
+        let shown = |op: &str| self.count_shown_requests(op);
         let mut notes = describe_writes(&self.shared.session.finish_journal(), shown);
         if let [SuccessfulOperation { other_page: Some(page), .. }] = &self.successes[..] {
             notes.push(format!(
@@ -23,6 +20,14 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         TrialReport { problems: problems.collect(), notes, steps: self.results }
     }
 
+    fn count_shown_requests(&self, op: &str) -> u64 {
+        let mut operations = self.shared.protocol.operations().iter();
+        let role = operations.position(|operation| operation.name == op).map(TrialRole::Operation);
+        // A step that was not sent has no request.
+        let sent = self.results.iter().filter(|step| !step.request.is_empty());
+        sent.filter(|step| Some(step.role) == role).count() as u64
+    }
+
     /// The rule of a run's check of redirects, for one request of each operation.
     fn describe_common_page(&self) -> Option<String> {
         let [first, _, ..] = &self.successes[..] else { return None };
@@ -32,10 +37,4 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         (has_read && is_common)
             .then(|| format!("All requests were redirected to {page}, reads included."))
     }
-}
-
-/// The report names the step of a flow by its operation and a suffix, as in `get (step 1 of buy)`.
-/// A step that was not sent has no request.
-fn shows_request_of(step: &TrialRequestResult, op: &str) -> bool {
-    step.op.split(' ').next() == Some(op) && !step.request.is_empty()
 }
