@@ -12,6 +12,7 @@ pub mod capacity;
 pub mod checks;
 pub mod connection_settings;
 pub mod count_format;
+mod eviction;
 pub mod faults;
 #[cfg(any(test, feature = "sample"))]
 pub mod fixtures;

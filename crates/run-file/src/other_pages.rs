@@ -2,7 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-const MAX_PAGES_PER_OPERATION: usize = 4;
+use crate::eviction::entry_to_evict;
+
+const MAX_PAGES_PER_OPERATION: usize = 16;
 const MAX_PAGE_CHARS: usize = 100;
 
 /// Only of the measured window.
@@ -31,22 +33,23 @@ impl OtherPages {
         self.counts.is_empty()
     }
 
-    /// A new page replaces its operation's rarest one, so that a page that first appears late in a
-    /// run is counted too.
+    /// A new page replaces a rare one of its operation.
     pub fn add(&mut self, mut added: OtherPageCount) {
         added.page.truncate(added.page.floor_char_boundary(MAX_PAGE_CHARS));
-        let mut of_operation =
-            Vec::from_iter(self.counts.iter_mut().filter(|known| known.op == added.op));
-        if let Some(known) = of_operation.iter_mut().find(|known| known.page == added.page) {
+        let is_same =
+            |known: &&mut OtherPageCount| known.op == added.op && known.page == added.page;
+        if let Some(known) = self.counts.iter_mut().find(is_same) {
             known.count = known.count.saturating_add(added.count);
             known.is_see_other &= added.is_see_other;
             return;
         }
-        let is_full = of_operation.len() >= MAX_PAGES_PER_OPERATION;
-        match of_operation.into_iter().filter(|_| is_full).min_by_key(|known| known.count) {
-            Some(rarest) => *rarest = added,
-            None => self.counts.push(added),
+        let of_operation = self.counts.iter().enumerate().filter(|(_, known)| known.op == added.op);
+        let (indexes, counts): (Vec<usize>, Vec<u64>) =
+            of_operation.map(|(index, known)| (index, known.count)).unzip();
+        if indexes.len() >= MAX_PAGES_PER_OPERATION {
+            self.counts.remove(indexes[entry_to_evict(&counts)]);
         }
+        self.counts.push(added);
     }
 
     pub fn merge(&mut self, other: OtherPages) {

@@ -5,10 +5,13 @@ mod redirect_chain;
 use serde::{Deserialize, Serialize};
 
 pub use self::redirect_chain::RedirectChain;
+use crate::eviction::entry_to_evict;
 use crate::other_pages::OtherPages;
 
-/// Maximum number of distinct targets of redirects in a run.
-const MAX_REDIRECT_TARGETS: usize = 8;
+/// A result names the targets of this many chains of redirects.
+const MAX_NAMED_CHAINS: usize = 8;
+/// More are counted during a run, because the most frequent ones are known only at its end.
+const MAX_COUNTED_CHAINS: usize = 128;
 const MAX_TARGET_CHARS: usize = 100;
 /// Stands for all further targets.
 const OTHER_TARGETS: &str = "…";
@@ -44,20 +47,46 @@ impl TrafficCounts {
     }
 
     pub fn add_redirect_chain(&mut self, mut chain: RedirectChain) {
-        let chains = &mut self.redirect_chains;
         chain.target = chain.target.chars().take(MAX_TARGET_CHARS).collect();
-        if chains.len() >= MAX_REDIRECT_TARGETS
-            && chains.iter().all(|known| known.target != chain.target)
-        {
-            chain.target = OTHER_TARGETS.into();
+        self.count_chain(chain);
+        if self.redirect_chains.len() > MAX_COUNTED_CHAINS {
+            let (indexes, counts): (Vec<usize>, Vec<u64>) = self.named_chains().unzip();
+            if let Some(index) = indexes.get(entry_to_evict(&counts)) {
+                self.move_to_other_targets(*index);
+            }
         }
+    }
+
+    /// Leaves only the most frequent chains their targets.
+    pub fn combine_rare_redirects(&mut self) {
+        while self.named_chains().count() > MAX_NAMED_CHAINS
+            && let Some((rarest, _)) = self.named_chains().min_by_key(|(_, count)| *count)
+        {
+            self.move_to_other_targets(rarest);
+        }
+    }
+
+    /// The index and the count of each chain that has a target of its own.
+    fn named_chains(&self) -> impl Iterator<Item = (usize, u64)> {
+        let chains = self.redirect_chains.iter().enumerate();
+        chains
+            .filter(|(_, chain)| chain.target != OTHER_TARGETS)
+            .map(|(index, chain)| (index, chain.count))
+    }
+
+    fn move_to_other_targets(&mut self, index: usize) {
+        let chain = self.redirect_chains.remove(index);
+        self.count_chain(RedirectChain { target: OTHER_TARGETS.into(), ..chain });
+    }
+
+    fn count_chain(&mut self, chain: RedirectChain) {
         let statuses = (chain.first_status, chain.last_status);
         let is_same = |known: &&mut RedirectChain| {
             (known.first_status, known.last_status) == statuses && known.target == chain.target
         };
-        match chains.iter_mut().find(is_same) {
+        match self.redirect_chains.iter_mut().find(is_same) {
             Some(known) => known.count = known.count.saturating_add(chain.count),
-            None => chains.push(chain),
+            None => self.redirect_chains.push(chain),
         }
     }
 
@@ -72,5 +101,41 @@ impl TrafficCounts {
         }
         self.other_pages.merge(other.other_pages);
         other.redirect_chains.into_iter().for_each(|chain| self.add_redirect_chain(chain));
+        self.combine_rare_redirects();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::other_pages::OtherPageCount;
+
+    #[test]
+    fn a_frequent_target_is_counted_even_if_it_first_appears_among_many_others() {
+        let mut traffic = TrafficCounts::default();
+        for index in 0..3_000 {
+            let is_expired = index >= 1_000 && index % 4 == 0;
+            let target = if is_expired { "/login".into() } else { format!("/orders/{index}") };
+            let page = target.clone();
+            traffic.other_pages.add(OtherPageCount {
+                op: "order".into(),
+                page,
+                is_see_other: false,
+                count: 1,
+            });
+            traffic.add_redirect_chain(RedirectChain {
+                first_status: 302,
+                target,
+                last_status: 200,
+                count: 1,
+            });
+        }
+        traffic.combine_rare_redirects();
+        let chains = &traffic.redirect_chains;
+        assert_eq!(chains.len(), MAX_NAMED_CHAINS + 1);
+        assert_eq!(chains.iter().map(|chain| chain.count).sum::<u64>(), 3_000);
+        assert_eq!(chains.iter().find(|chain| chain.target == "/login").unwrap().count, 500);
+        let mut pages = traffic.other_pages.counts.iter();
+        assert_eq!(pages.find(|entry| entry.page == "/login").unwrap().count, 500);
     }
 }

@@ -37,6 +37,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             unmeasured: sent.saturating_sub(recorder.issued_count() + recorder.traffic.redirects),
             ..recorder.traffic.clone()
         };
+        traffic.combine_rare_redirects();
         traffic.other_pages.has_credentials =
             !traffic.other_pages.is_empty() && self.load_sends_credentials();
         traffic
