@@ -2,7 +2,7 @@
 
 use super::Plan;
 use super::problem::{ProblemCollector, ValidationProblem};
-use crate::protocol::ExistingRecords;
+use crate::protocol::{ExistingRecords, FLOWS_VERSION};
 
 /// Protocols of earlier versions need no consent.
 const CONSENT_PROTOCOL_VERSION: u32 = 3;
@@ -22,8 +22,11 @@ pub(super) fn require_consent_for_listed_records(
         let has_listed_value = plan
             .steps_in_mix()
             .any(|step| step.op == index && step.records.existing == Some(ExistingRecords::Listed));
+        // Released protocols may do this, so they only get the warning.
+        let has_setup_value =
+            protocol.version >= FLOWS_VERSION && plan.changes_record_from_setup(index);
         let needs_consent = changing.contains(&(&spec.name, ExistingRecords::Listed))
-            && (spec.changes_pool_item() || has_listed_value);
+            && (spec.changes_pool_item() || has_listed_value || has_setup_value);
         if needs_consent && !spec.changes_listed_records {
             let text = format!(
                 "“{}” would update or delete existing records, whose IDs come from a list. Add \
@@ -34,4 +37,38 @@ pub(super) fn require_consent_for_listed_records(
         }
     }
     problems.finish().map(|()| plan)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::plan::serialization::parse_plan;
+
+    #[test]
+    fn a_lone_delete_of_an_id_that_the_setup_has_read_is_named_or_refused() {
+        let plan = |version: u32, setup_method: &str, is_allowed: bool| {
+            let setup = json!({
+                "request": { "method": setup_method, "path": "/items" },
+                "capture": { "item": { "pointer": "/0/id" } },
+            });
+            let delete = json!({
+                "name": "delete", "kind": "write", "key": "any", "changes_listed_records": is_allowed,
+                "request": { "method": "DELETE", "path": "/items/${item}" },
+            });
+            let custom = json!({ "version": version, "title": "API", "setup": [setup], "operations": [delete] });
+            let cluster =
+                json!({ "protocol": "custom", "custom": custom, "nodes": ["http://a:1"] });
+            parse_plan(&json!({ "cluster": cluster }).to_string())
+        };
+        for accepted in [plan(3, "GET", false), plan(4, "GET", true)] {
+            assert_eq!(
+                accepted.unwrap().operations_changing_existing_records(),
+                [("delete", ExistingRecords::Listed)]
+            );
+        }
+        assert!(plan(4, "GET", false).unwrap_err()[0].message.contains("changes_listed_records"));
+        assert_eq!(plan(4, "POST", false).unwrap().operations_changing_existing_records(), []);
+    }
 }

@@ -50,11 +50,19 @@ impl Plan {
             let steps = self.steps_in_mix().filter(|step| step.op == op);
             let in_flows = steps.filter_map(|step| step.records.existing);
             let by_itself = protocol.existing_records_changed_by(op, &sent);
-            if let Some(records) = in_flows.chain(by_itself).min() {
+            let from_setup = self.changes_record_from_setup(op).then_some(ExistingRecords::Listed);
+            if let Some(records) = in_flows.chain(by_itself).chain(from_setup).min() {
                 changing.push((operation.name.as_str(), records));
             }
         }
         changing
+    }
+
+    /// Whether the mix sends an operation on its own that changes a record which a setup has read.
+    pub(super) fn changes_record_from_setup(&self, op: usize) -> bool {
+        let file = self.cluster.protocol.source_file();
+        let spec = file.operations.get(op).filter(|_| self.has_weight(op));
+        spec.is_some_and(|spec| crate::protocol::changes_record_from_setup(file, spec))
     }
 
     /// Whether the load or the cleanup deletes the items that an operation creates.

@@ -17,7 +17,7 @@ pub(super) const INFERRED_JSON_VERSION: u32 = 3;
 /// The first version in which `typed` reads decimal commas.
 pub(super) const DECIMAL_COMMA_VERSION: u32 = 3;
 /// The first version with flows, and with state for each client.
-const FLOWS_VERSION: u32 = 4;
+pub(crate) const FLOWS_VERSION: u32 = 4;
 
 /// Version 1 allows this many operations.
 const MAX_VERSION_1_OPERATIONS: usize = 64;

@@ -1,7 +1,7 @@
 //! Decides whether a step of a flow may change records that existed before the run.
 
 use super::existing_records::{ExistingRecords, existing_records_addressed_by};
-use super::file::OperationSpec;
+use super::file::{OperationSpec, ProtocolFile};
 use super::pass_values::{KnownValues, Origin};
 use super::request_verbs::{is_changing_call, is_delete_request};
 use super::step_target::Target;
@@ -10,6 +10,15 @@ use crate::secret::is_csrf_name;
 
 /// Any placeholder that may be the ID of an existing record.
 const FOREIGN_ID: &str = "${int(1,9)}";
+
+/// Whether an operation outside a flow changes a record whose ID a read of the setup has captured.
+pub(crate) fn changes_record_from_setup(file: &ProtocolFile, spec: &OperationSpec) -> bool {
+    // Beside a key, such an ID is only that of a parent.
+    let has_own_key = spec.has_named_pool() || spec.request.mentions_key();
+    !has_own_key
+        && existing_records_of(spec, &KnownValues::read_in_setup(file))
+            == Some(ExistingRecords::Listed)
+}
 
 pub(super) fn existing_records_of(
     spec: &OperationSpec,
