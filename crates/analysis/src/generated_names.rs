@@ -3,7 +3,9 @@
 //! Plans and run files store a name only as text, and don't record which parts of it were
 //! generated. A user's name with the same words is therefore treated like a generated one.
 
+use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::short_name_of_path;
+use fwit_run_file::count_format::format_count_with_noun;
 
 pub(crate) const STICKY: &str = "sticky";
 pub(crate) const NOT_STICKY: &str = "not sticky";
@@ -18,14 +20,17 @@ pub(crate) fn states_stickiness(name: &str) -> bool {
     name.contains(STICKY)
 }
 
-/// Whether it states the setting with this path. Only the clients and the stickiness are
-/// recognized.
-pub(crate) fn states_setting(name: &str, path: &str) -> bool {
-    match short_name_of_path(path) {
-        "clients" => name.contains("client"),
-        "sticky" => states_stickiness(name),
-        _ => false,
-    }
+/// Whether a plan's name states the value of its setting with this path. Only the clients and the
+/// stickiness are recognized.
+pub(crate) fn states_setting(plan: &Plan, path: &str) -> bool {
+    let phrase = match short_name_of_path(path) {
+        "clients" => format_count_with_noun(plan.load.clients.into(), "client"),
+        "sticky" if plan.disable_leader_stickiness => NOT_STICKY.into(),
+        "sticky" => STICKY.into(),
+        _ => return false,
+    };
+    // The number may have no thousands separators.
+    plan.name.split(", ").any(|part| part.replace(',', "") == phrase.replace(',', ""))
 }
 
 /// `8 clients` for `8 clients, not sticky`.

@@ -47,7 +47,7 @@ pub fn plan_sweep(
     for (combination, settings) in combinations(varied)?.into_iter().enumerate() {
         let mut changed =
             apply_settings(plan, &Vec::from_iter(duration.into_iter().chain(&settings).cloned()))?;
-        changed.name = name_with_settings(&changed.name, &settings);
+        changed.name = name_with_settings(&changed, &settings);
         round.push(SweepRun { plan: changed, settings, combination });
     }
     if round.len().saturating_mul(repeats as usize) > MAX_SWEEP_RUNS {
@@ -64,4 +64,22 @@ pub fn plan_sweep(
 /// Without preloading, verification and cleanup.
 pub fn total_duration(runs: &[SweepRun]) -> Micros {
     Micros(runs.iter().map(|run| run.plan.load.total_duration().0).sum())
+}
+
+#[cfg(test)]
+mod tests {
+
+    use super::*;
+
+    #[test]
+    fn the_runs_have_different_names_whatever_the_plan_is_called() {
+        let varied = [Setting::new("clients", "2,4"), Setting::new("sticky", "true,false")];
+        for name in ["Mobile client", "sticky sessions", "Shop, 4 clients", &"x".repeat(100)] {
+            let plan = Plan { name: name.into(), ..fwit_plan::plan::preset_plan("quick").unwrap() };
+            let runs = plan_sweep(&plan, None, &varied, 1, 1).unwrap();
+            let names =
+                std::collections::BTreeSet::from_iter(runs.iter().map(|run| &run.plan.name));
+            assert_eq!(names.len(), 4, "{names:?}");
+        }
+    }
 }

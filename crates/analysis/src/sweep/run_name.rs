@@ -1,5 +1,6 @@
 //! Names a run of a sweep after its settings.
 
+use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::{Setting, describe_settings};
 
 use crate::generated_names::states_setting;
@@ -11,13 +12,16 @@ const CUSTOM_PROTOCOL_PATH: &str = "cluster.custom";
 const MAX_NAME_CHARS: usize = 100;
 
 /// Appends the short settings that the name does not state yet.
-pub(super) fn name_with_settings(name: &str, settings: &[Setting]) -> String {
-    let is_needed = |setting: &&Setting| is_short(setting) && !states_setting(name, &setting.name);
+pub(super) fn name_with_settings(plan: &Plan, settings: &[Setting]) -> String {
+    let is_needed = |setting: &&Setting| is_short(setting) && !states_setting(plan, &setting.name);
     let added = Vec::from_iter(settings.iter().filter(is_needed).cloned());
     if added.is_empty() {
-        return name.into();
+        return plan.name.clone();
     }
-    format!("{name}, {}", describe_settings(&added)).chars().take(MAX_NAME_CHARS).collect()
+    // The settings tell the runs apart, so a long name gives way to them.
+    let suffix = format!(", {}", describe_settings(&added));
+    let room = MAX_NAME_CHARS.saturating_sub(suffix.chars().count());
+    plan.name.chars().take(room).chain(suffix.chars()).take(MAX_NAME_CHARS).collect()
 }
 
 fn is_short(setting: &Setting) -> bool {
