@@ -25,11 +25,14 @@ impl Drop for ObjectUrl {
 
 /// Offers the blob as a download called `name`.
 pub fn download_blob(name: &str, blob: &Blob) -> Result<(), JsValue> {
+    download_url(name, ObjectUrl::new(blob)?.as_str())
+}
+
+fn download_url(name: &str, url: &str) -> Result<(), JsValue> {
     let document =
         web_sys::window().and_then(|w| w.document()).ok_or("this thread has no document")?;
-    let url = ObjectUrl::new(blob)?;
     let anchor: HtmlAnchorElement = document.create_element("a")?.unchecked_into();
-    anchor.set_href(url.as_str());
+    anchor.set_href(url);
     anchor.set_download(name);
     anchor.click();
     Ok(())
@@ -66,17 +69,16 @@ pub fn download_text(name: &str, text: &str, media_type: &str) -> Result<(), JsV
 /// Offers the canvas's content as a PNG download called `name`.
 ///
 /// # Errors
-/// If the browser cannot create the image. Later errors are not reported.
+/// If the browser cannot create the image.
 pub fn download_png(name: &str, canvas: &HtmlCanvasElement) -> Result<(), JsValue> {
-    let name = name.to_owned();
-    // The callback is called once. The browser keeps it until then.
-    let on_encoded = Closure::once_into_js(move |blob: Option<Blob>| {
-        if let Some(blob) = blob {
-            let _ = download_blob(&name, &blob);
-        }
-    });
-    canvas.to_blob(on_encoded.unchecked_ref())
+    let url = canvas.to_data_url()?;
+    // The result for a canvas that is empty or too large.
+    if url == "data:," {
+        return Err("the browser could not encode it".into());
+    }
+    download_url(name, &url)
 }
+
 /// Saves text as a file, as if the user had clicked a download link.
 pub fn download_text_file(name: &str, mime: &str, text: &str) -> Result<(), String> {
     download_text(name, text, mime).map_err(|error| {
