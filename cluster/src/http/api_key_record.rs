@@ -37,7 +37,9 @@ impl ApiKeyRecord {
 
     /// Counts a request. If it exceeds the key's limit, returns how long to wait.
     pub fn check_rate(&self, limiters: &RateLimiters, kind: DataRouteKind) -> Option<Duration> {
-        let rates = Rates { data: self.data_rate as u32, events: self.event_rate as u32 };
+        // Rounded up, because 0 would mean no limit.
+        let rates =
+            Rates { data: self.data_rate.ceil() as u32, events: self.event_rate.ceil() as u32 };
         limiters.check_key(&self.namespace, rates, kind)
     }
 }
@@ -74,4 +76,17 @@ pub async fn find_key(node: &ClusterNode, api_key: &str) -> Option<ApiKeyRecord>
     }
     node.wait_until_up_to_date().await;
     read_record(node, api_key).map(|stored| stored.record)
+}
+
+#[cfg(test)]
+mod tests {
+
+    use super::*;
+
+    #[test]
+    fn a_rate_below_one_is_still_a_limit() {
+        let record = ApiKeyRecord { namespace: "a".into(), data_rate: 0.5, event_rate: 0.5 };
+        let limiters = RateLimiters::new(Rates { data: 0, events: 0 });
+        assert!((0..100).any(|_| record.check_rate(&limiters, DataRouteKind::Event).is_some()));
+    }
 }
