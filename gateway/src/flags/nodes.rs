@@ -42,16 +42,14 @@ impl GatewayFlags {
         nodes: &[NodeConfig],
     ) -> anyhow::Result<Vec<NodeConfig>> {
         let mut admins: Vec<NodeConfig> = Vec::new();
+        let mut seen = std::collections::BTreeSet::new();
         for text in &self.admin {
             let NodeConfig { name, url, .. } = parse_named_address("--admin", text)?;
             let node = nodes.iter().find(|node| node.name == name);
             let node = node.with_context(|| format!("--admin {name}: no --node has this name"))?;
             let admin =
                 NodeConfig { name: format!("{name} admin"), url, admin_of: Some(name.clone()) };
-            ensure!(
-                admins.iter().all(|other| other.admin_of != admin.admin_of),
-                "--admin {name}: give it once"
-            );
+            ensure!(seen.insert(&node.name), "--admin {name}: give it once");
             if admin.url != node.url {
                 admins.push(admin);
             }

@@ -120,4 +120,6 @@ async fn with_an_admin_address_a_client_keeps_its_own_key() {
         startup_failure_output(&["--node=n1=http://a:1", "--admin=n2=http://a:2"])
             .contains("no --node")
     );
+    let twice = ["--node=n1=http://a:1", "--admin=n1=http://a:1", "--admin=n1=http://a:2"];
+    assert!(startup_failure_output(&twice).contains("give it once"));
 }
