@@ -172,7 +172,8 @@ impl Chart for Heatmap {
 
     fn summary_text(&self) -> String {
         let [a, b] = self.x_domain().map(|v| self.x_axis.format_value(v));
-        let Some([low, high]) = self.occupied_bins else {
+        // The plot may leave out early outliers, but this text is about all requests.
+        let Some([low, high]) = occupied_bin_range(&self.counts, self.grid.bins) else {
             return format!("{}: no requests.", self.title);
         };
         let total = total_count(&self.counts);
@@ -355,5 +356,12 @@ mod tests {
             assert!(m.summary_text().contains("no requests"));
             assert_eq!(m.data_table().rows(0, 99).count(), m.grid.columns);
         }
+    }
+
+    #[test]
+    fn the_summary_includes_outliers_that_the_plot_leaves_out() {
+        let heatmap = || heatmap_from_fn(2, 9, |column, bin| u32::from(column == 0 || bin == 1));
+        let cropped = heatmap().with_y_range_from_counts_after(1.0);
+        assert_eq!(cropped.summary_text(), heatmap().summary_text());
     }
 }
