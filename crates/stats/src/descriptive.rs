@@ -16,6 +16,12 @@ pub fn median_of_sorted(v: &[f64]) -> f64 {
     }
 }
 
+/// The median, or the upper middle value for an even count. So it is always one of the values.
+pub fn upper_median(values: impl IntoIterator<Item = f64>) -> Option<f64> {
+    let sorted = sorted_copy(&Vec::from_iter(values));
+    sorted.get(sorted.len() / 2).copied()
+}
+
 /// NaN when empty.
 pub fn arithmetic_mean(values: &[f64]) -> f64 {
     values.iter().sum::<f64>() / values.len() as f64

@@ -2,8 +2,8 @@
 
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::Micros;
+use fwit_stats::descriptive::upper_median;
 
-use super::median::median;
 use super::metrics::{ClientDelay, PeriodMetrics};
 
 /// A delay is reported if its mean or its p99 exceeds this, µs.
@@ -40,7 +40,9 @@ pub(super) fn generator_overload_warning(
 
 fn median_delay(periods: &[&PeriodMetrics]) -> ClientDelay {
     ClientDelay {
-        mean_us: median(periods.iter().map(|period| period.client_delay.mean_us).collect()),
-        p99_us: median(periods.iter().map(|period| period.client_delay.p99_us).collect()),
+        mean_us: upper_median(periods.iter().map(|period| period.client_delay.mean_us))
+            .unwrap_or_default(),
+        p99_us: upper_median(periods.iter().map(|period| period.client_delay.p99_us))
+            .unwrap_or_default(),
     }
 }

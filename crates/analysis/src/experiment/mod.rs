@@ -21,7 +21,6 @@ mod evidence;
 mod extend;
 pub mod format;
 mod from_runs;
-mod median;
 pub(crate) mod merge;
 mod metric_text;
 mod metrics;

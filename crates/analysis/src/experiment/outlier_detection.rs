@@ -6,11 +6,11 @@ mod carryover;
 use std::collections::BTreeMap;
 
 use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_stats::descriptive::upper_median;
 
 pub(super) use self::carryover::carryover_effect_note;
 use super::compare::VariantComparisons;
 use super::format::{ExperimentFile, MetricMargins};
-use super::median::median;
 use super::metrics::{PeriodMetricSelector, primary_metrics};
 
 /// A period is an outlier if its value is worse than the variant's median by more than this many
@@ -51,9 +51,9 @@ pub(super) struct OutlierLimit {
 
 impl OutlierLimit {
     pub fn of(values: &[f64]) -> OutlierLimit {
-        let center = median(values.to_vec());
+        let center = upper_median(values.iter().copied()).unwrap_or_default();
         let deviations = values.iter().map(|value| (value - center).abs());
-        let spread = MAD_TO_STANDARD_DEVIATION * median(deviations.collect());
+        let spread = MAD_TO_STANDARD_DEVIATION * upper_median(deviations).unwrap_or_default();
         let distance = (MIN_OUTLIER_DEVIATIONS * spread).max(libm::log(MIN_OUTLIER_FACTOR));
         OutlierLimit { median: center, limit: center + distance }
     }

@@ -1,5 +1,7 @@
 //! Finds the clients that fare much worse than the others, such as one whose key is throttled.
 
+use fwit_stats::descriptive::upper_median;
+
 use super::view::{RunView, VirtualClientView};
 
 /// With fewer clients, there are no “others”.
@@ -31,10 +33,10 @@ fn error_share(client: &VirtualClientView) -> f64 {
     client.errors as f64 / request_count(client).max(1) as f64
 }
 
-fn median(values: impl Iterator<Item = f64>) -> Option<f64> {
-    let mut values = Vec::from_iter(values);
-    values.sort_unstable_by(f64::total_cmp);
-    values.get(values.len() / 2).copied().filter(|_| values.len() >= MIN_PEERS)
+/// `None` if there are too few to say what is usual.
+fn median_of_peers(values: impl Iterator<Item = f64>) -> Option<f64> {
+    let values = Vec::from_iter(values);
+    if values.len() < MIN_PEERS { None } else { upper_median(values) }
 }
 
 #[derive(Clone, Copy)]
@@ -74,12 +76,13 @@ pub fn find_struggling_clients(run: &RunView) -> Vec<StrugglingClient<'_>> {
     clients.sort_by_key(|client| (&client.home, &client.sticky_node));
     let mut found = Vec::new();
     for peers in clients.chunk_by(|a, b| (&a.home, &a.sticky_node) == (&b.home, &b.sticky_node)) {
-        let Some(usual_errors) = median(peers.iter().map(|client| error_share(client))) else {
+        let Some(usual_errors) = median_of_peers(peers.iter().map(|client| error_share(client)))
+        else {
             continue;
         };
         let usual_mean = |op: usize| {
             let stats = peers.iter().filter_map(|client| client.ops.get(op));
-            median(stats.filter(|stats| stats.count > 0).map(|stats| stats.mean_us))
+            median_of_peers(stats.filter(|stats| stats.count > 0).map(|stats| stats.mean_us))
         };
         let usual = Vec::from_iter((0..run.ops.len()).map(usual_mean));
         for client in peers {

@@ -1,12 +1,12 @@
 //! Detects that a period is worse because of the variant that ran before it.
 
 use fwit_quantities::sides::Sides;
+use fwit_stats::descriptive::upper_median;
 use fwit_stats::descriptive::{arithmetic_mean, sample_variance};
 
 use super::{PeriodBadness, list_badness};
 use crate::experiment::compare::VariantComparisons;
 use crate::experiment::format::ExperimentFile;
-use crate::experiment::median::median;
 use crate::experiment::metrics::{PeriodMetricSelector, primary_metrics};
 
 /// Minimum number of periods that must follow each variant for a carryover test.
@@ -53,7 +53,7 @@ fn residuals_by_predecessor(
     let mut residuals = Sides::<Vec<f64>>::default();
     for follower in [0, variant] {
         let periods = list_badness(compared, selector, follower);
-        let center = median(periods.iter().map(|period| period.badness).collect());
+        let center = upper_median(periods.iter().map(|period| period.badness)).unwrap_or_default();
         for PeriodBadness { period, badness } in periods {
             match variant_before(period) {
                 Some(0) => residuals.baseline.push(badness - center),

@@ -4,6 +4,7 @@ use fwit_analysis::judgement::Statistic;
 use fwit_chart::color::ColorName;
 use fwit_chart::line_decorations::NeutralBand;
 use fwit_quantities::sides::Sides;
+use fwit_stats::descriptive::upper_median;
 
 use super::samples::{Reading, Samples, values_of};
 use super::{ExploredQuantity, TimeExplorer};
@@ -85,16 +86,14 @@ fn noise_limits(
 ) -> Option<Limits> {
     let noise = log_noise(readings.baseline, stride)?.hypot(log_noise(readings.candidate, stride)?);
     let factor = (NOISE_MULTIPLE * noise).exp().max(1.0 + statistic.default_margin());
-    let delay_share = delay_us / median(values_of(readings.baseline))?;
+    let delay_share = delay_us / median_of_finite(values_of(readings.baseline))?;
     let largest_fall = (1.0 / factor - 1.0 - delay_share).max(-1.0);
     let largest_rise = factor - 1.0 + delay_share;
     Some([largest_fall, largest_rise])
 }
 
-fn median(values: impl Iterator<Item = f64>) -> Option<f64> {
-    let mut values = Vec::from_iter(values.filter(|value| value.is_finite()));
-    values.sort_unstable_by(f64::total_cmp);
-    values.get(values.len() / 2).copied()
+fn median_of_finite(values: impl Iterator<Item = f64>) -> Option<f64> {
+    upper_median(values.filter(|value| value.is_finite()))
 }
 
 /// The standard deviation of the logarithms of every `stride`-th value. It comes from the steps
@@ -102,5 +101,8 @@ fn median(values: impl Iterator<Item = f64>) -> Option<f64> {
 fn log_noise(readings: &[Option<Reading>], stride: usize) -> Option<f64> {
     let values = Vec::from_iter(values_of(readings).step_by(stride).filter(|value| *value > 0.0));
     let steps = values.windows(2).map(|pair| (pair[1] / pair[0]).ln().abs());
-    Some(DEVIATION_PER_MEDIAN_STEP * median(steps).filter(|_| values.len() >= MIN_VALUES)?)
+    Some(
+        DEVIATION_PER_MEDIAN_STEP
+            * median_of_finite(steps).filter(|_| values.len() >= MIN_VALUES)?,
+    )
 }
