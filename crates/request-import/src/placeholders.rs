@@ -1,12 +1,11 @@
 //! Recognizes the placeholders of a protocol in requests, which are text until they are compiled.
 
+pub(crate) use fwit_plan::protocol::KEY_PLACEHOLDER_START;
 use fwit_plan::protocol::file::RequestSpec;
 
 use crate::reference_markers::MARKER_START;
 
 pub(crate) const KEY_PLACEHOLDER: &str = "${key}";
-/// Also matches the key with an encoder: `${key|raw}`.
-pub(crate) const KEY_PLACEHOLDER_START: &str = "${key";
 pub(crate) const VERSION_PLACEHOLDER_START: &str = "${version";
 pub(crate) const VALUE_PLACEHOLDER: &str = "${value}";
 pub(crate) const UUID_PLACEHOLDER: &str = "${uuid}";

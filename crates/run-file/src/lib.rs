@@ -37,6 +37,7 @@ pub mod percentiles;
 mod read;
 pub mod relabel;
 mod rounding;
+pub mod run_id;
 mod second_percentiles;
 pub mod server_metrics;
 pub mod shared_view;

@@ -138,6 +138,7 @@ pub use status_set::HttpStatusSet;
 pub(crate) use step_existing_records::changes_record_from_setup;
 pub use subscription::{EventStreamKind, EventSubscription};
 pub use template::is_request_placeholder;
+pub use template_text::KEY_PLACEHOLDER_START;
 pub use value_extractor::ValueExtractor;
 
 /// The protocol name in files for a plan that embeds its own protocol.

@@ -8,7 +8,7 @@ use super::file::RequestSpec;
 
 pub(super) const PLACEHOLDER_START: &str = "${";
 /// How a placeholder for the key begins, whatever its encoder is.
-pub(super) const KEY_PLACEHOLDER_START: &str = "${key";
+pub const KEY_PLACEHOLDER_START: &str = "${key";
 pub(super) const KEY_PLACEHOLDER: &str = "${key}";
 pub(super) const KEY_NUMBER_PLACEHOLDER: &str = "${key|number}";
 
