@@ -5,8 +5,8 @@ mod report;
 use std::path::PathBuf;
 
 use anyhow::{Result, anyhow};
+use fwit_analysis::sweep::progress::SweepProgress;
 use fwit_analysis::sweep::{SweepRun, plan_sweep};
-use fwit_analysis::sweep_progress::SweepProgress;
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::describe_settings;

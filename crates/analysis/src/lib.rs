@@ -18,4 +18,3 @@ pub mod judgement;
 pub mod live_summary;
 pub mod run;
 pub mod sweep;
-pub mod sweep_progress;

@@ -1,6 +1,7 @@
 //! Plans a sweep: one run for each combination of values, in several rounds.
 
 mod product;
+pub mod progress;
 mod run_name;
 
 use fwit_plan::plan::Plan;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use fwit_analysis::sweep::progress::SweepProgress;
 use fwit_analysis::sweep::{SweepRun, in_typed_order};
-use fwit_analysis::sweep_progress::SweepProgress;
 use fwit_plan::plan::serialization::plan_to_json;
 use fwit_view_model::library::groups::{RunGroup, add_group};
 use fwit_view_model::page::route::Route;
