@@ -92,14 +92,6 @@ pub fn label_effect(labelling: &LatenciesByLabel) -> Option<LabelEffect> {
     Some(LabelEffect { label: labelling.label.clone(), eta_squared, groups })
 }
 
-/// The label with the highest eta squared, even if that is less than [`MIN_ETA_SQUARED`].
-pub fn strongest_label_effect(labellings: &[LatenciesByLabel]) -> Option<LabelEffect> {
-    labellings
-        .iter()
-        .filter_map(label_effect)
-        .max_by(|a, b| a.eta_squared.total_cmp(&b.eta_squared))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -133,7 +125,7 @@ mod tests {
                 lognormal_group(&mut s, "reused", 1450, 30.0),
             ],
         };
-        let found = strongest_label_effect(&[connection.clone(), node]).unwrap();
+        let found = label_effect(&node).unwrap();
         // Groups with a third and two thirds of the values, ln 2 apart: SSB/n is 0.1068, the
         // variance within groups 0.01, so eta squared is 0.914.
         assert!(found.label == "node" && (found.eta_squared - 0.914).abs() < 0.02, "{found:?}");

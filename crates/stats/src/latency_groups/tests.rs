@@ -1,14 +1,14 @@
-//! Tests of latency groups: detectors, clusters and the whole pipeline.
+//! Tests of latency groups: detectors, clusters and profiles.
 
 use proptest::prelude::*;
 
+use super::bimodal::find_bimodal_split;
 use super::clients::{
     ClientMeanLatencies, DataAccessKind, OperationMeanLatency, PooledMeanLatency, cluster_clients,
 };
 use super::dip::{dip_p_value, dip_statistic_of_sorted, dip_test};
 use super::heterogeneity::heterogeneity_test;
-use super::labels::LatenciesByLabel;
-use super::pipeline::{find_bimodal_split, find_latency_groups};
+use super::labels::{LatenciesByLabel, label_effect};
 use super::profile::{NodeClients, profile_latency_groups};
 use super::valley::find_clearest_valley;
 use crate::buckets::BucketedSample;
@@ -231,7 +231,7 @@ fn clients_pinned_to_nodes() -> Vec<ClientMeanLatencies> {
 }
 
 #[test]
-fn the_pipeline_finds_names_and_explains_pinned_readers() {
+fn every_detector_finds_pinned_readers() {
     let clients = clients_pinned_to_nodes();
     let mut s = RandomStream::new(10, "requests", 0);
     let mut draw = |n: usize, median: f64| {
@@ -248,33 +248,21 @@ fn the_pipeline_finds_names_and_explains_pinned_readers() {
         label: "role".to_owned(),
         groups: vec![("leader".to_owned(), leader), ("follower".to_owned(), follower)],
     };
-    let report =
-        find_latency_groups(&both, 100.0, &[role], &clients, |o| o.kind == DataAccessKind::Read)
-            .unwrap();
-    assert_eq!(report.label.as_ref().unwrap().label, "role");
-    let requests = report.requests.as_ref().unwrap();
+    assert!(label_effect(&role).unwrap().eta_squared > 0.9);
+    let requests = find_bimodal_split(&both, 100.0).unwrap();
     assert!(
         requests.dip.is_some_and(|d| d.p < 0.01)
             && (requests.valley.fraction_below - 2.0 / 3.0).abs() < 0.01
     );
-    let found = report.clients.as_ref().unwrap();
+    let means = Vec::from_iter(
+        clients.iter().map(|client| client.pooled_mean(|op| op.kind == DataAccessKind::Read)),
+    );
+    let found = cluster_clients(&means).unwrap();
     assert_eq!(found.latency_groups.iter().map(Vec::len).collect::<Vec<_>>(), [32, 16]);
-    let p = report.profile.as_ref().unwrap();
+    let p = profile_latency_groups(&clients, &found.latency_groups).unwrap();
     assert_eq!(p.latency_groups[1].nodes, [NodeClients { node: "n1".to_owned(), count: 16 }]);
     assert!(p.pearson.unwrap() < -0.9 && p.spearman.unwrap() < -0.5);
     assert!((p.latency_groups[0].ops[1].unwrap().mean_us - 227_600.0).abs() < 2_000.0);
-    let text = report.findings.join("\n");
-    for part in [
-        "The groups are the roles: it explains 9",
-        "The requests fall into two groups: 67 % around 4",
-        "Latency group 1 (32 clients: 16 on n2, 16 on n3) against group 2 (16 clients, all on n1): faster \
-         at get (4",
-        ", but slower at set (22",
-        "Clients that read fast write slowly (rank correlation \u{2212}0.",
-    ] {
-        assert!(text.contains(part), "{part}\nis not in\n{text}");
-    }
-    assert!(!text.contains("publish"), "{text}");
 }
 
 #[test]
@@ -286,18 +274,7 @@ fn unimodal_sample_has_no_findings() {
     )
     .unwrap();
     assert!(find_bimodal_split(&sample, 0.1).is_none());
-    let report = find_latency_groups(&sample, 0.1, &[], &[], |_| true).unwrap();
-    assert!(report.findings.is_empty() && report.clients.is_none());
-    assert!(
-        find_latency_groups(
-            &BucketedSample::default(),
-            f64::NAN,
-            &[],
-            &clients_pinned_to_nodes()[..1],
-            |_| true
-        )
-        .is_ok()
-    );
+    assert!(find_bimodal_split(&BucketedSample::default(), f64::NAN).is_none());
     assert!(profile_latency_groups(&clients_pinned_to_nodes(), &[vec![48]]).is_err());
 }
 
@@ -313,7 +290,7 @@ proptest! {
     }
 
     #[test]
-    fn pipeline_accepts_arbitrary_client_means(
+    fn clustering_accepts_arbitrary_client_means(
         cells in prop::collection::vec((prop::num::f64::ANY, 0_u64..5, prop::option::of(prop::num::f64::ANY)), 0..12),
     ) {
         let clients: Vec<ClientMeanLatencies> = cells
@@ -324,6 +301,9 @@ proptest! {
                 ops: vec![OperationMeanLatency { op: "get".to_owned(), kind: DataAccessKind::Read, count, mean_us, sd_us }],
             })
             .collect();
-        prop_assert!(find_latency_groups(&BucketedSample::default(), 0.0, &[], &clients, |_| true).is_ok());
+        let means = Vec::from_iter(clients.iter().map(|client| client.pooled_mean(|_| true)));
+        if let Ok(found) = cluster_clients(&means) {
+            prop_assert!(profile_latency_groups(&clients, &found.latency_groups).is_ok());
+        }
     }
 }

@@ -1,7 +1,7 @@
 //! Finds groups among the requests of one operation.
 
+use fwit_stats::latency_groups::bimodal::find_bimodal_split;
 use fwit_stats::latency_groups::labels::{LabelEffect, label_effect};
-use fwit_stats::latency_groups::pipeline::find_bimodal_split;
 
 use super::OperationLatencies;
 use super::descriptions::describe_operation_grouping;

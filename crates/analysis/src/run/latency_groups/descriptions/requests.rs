@@ -1,6 +1,6 @@
 //! Describes how the requests of one operation fall into groups.
 
-use fwit_stats::latency_groups::pipeline::MIN_REQUESTS_FOR_MODES;
+use fwit_stats::latency_groups::bimodal::MIN_REQUESTS_FOR_MODES;
 
 use super::numbers::{format_ms_without_unit, format_percent};
 use crate::run::latency_groups::view::{
