@@ -7,7 +7,7 @@ mod status;
 use std::time::Duration;
 
 pub use self::inject::inject_fault;
-pub use self::ping::{PingResponse, ping_node};
+pub use self::ping::{PingError, PingResponse, ping_node};
 pub use self::status::print_cluster_status;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);

@@ -26,15 +26,25 @@ impl PingResponse {
     }
 }
 
-/// Sends a `ping` to a node. `None` without a valid response in time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PingError {
+    /// No valid response arrived in time.
+    Unreachable,
+    KeyRefused,
+}
+
 pub async fn ping_node(
     client: &reqwest::Client,
     url: String,
     api_key: Option<&str>,
-) -> Option<PingResponse> {
+) -> Result<PingResponse, PingError> {
     let mut request = client.get(format!("{url}/db/api/v1/ping")).timeout(PING_TIMEOUT);
     if let Some(key) = api_key {
         request = request.header("authorization", key);
     }
-    request.send().await.ok()?.json().await.ok()
+    let response = request.send().await.map_err(|_| PingError::Unreachable)?;
+    if response.status() == reqwest::StatusCode::UNAUTHORIZED {
+        return Err(PingError::KeyRefused);
+    }
+    response.json().await.map_err(|_| PingError::Unreachable)
 }

@@ -3,7 +3,7 @@
 use anyhow::Context;
 
 use super::build_http_client;
-use super::ping::ping_node;
+use super::ping::{PingError, ping_node};
 use crate::flags::StatusFlags;
 
 /// Prints one line per node.
@@ -17,7 +17,7 @@ pub async fn print_cluster_status(flags: &StatusFlags) -> anyhow::Result<()> {
             .with_context(|| format!("--port {} is too high", flags.port))?;
         let url = format!("http://127.0.0.1:{port}");
         match ping_node(&client, url.clone(), flags.api_key.as_deref()).await {
-            Some(ping) => {
+            Ok(ping) => {
                 responded += 1;
                 let leader = ping.leader_url().unwrap_or("none");
                 println!(
@@ -25,12 +25,15 @@ pub async fn print_cluster_status(flags: &StatusFlags) -> anyhow::Result<()> {
                     ping.node, ping.role, ping.term
                 );
             }
-            None => println!("node: n{} {url} unreachable", offset + 1),
+            Err(PingError::KeyRefused) => {
+                anyhow::bail!("{url} refuses the key: pass the cluster's key with --api-key")
+            }
+            Err(PingError::Unreachable) => println!("node: n{} {url} unreachable", offset + 1),
         }
     }
     anyhow::ensure!(
         responded > 0,
-        "no node responds on ports from {}; is the cluster up, is the key right?",
+        "no node responds on ports from {}; is the cluster up?",
         flags.port
     );
     Ok(())

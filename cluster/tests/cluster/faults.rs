@@ -81,3 +81,13 @@ async fn fault_routes_require_the_faults_flag() {
     assert!(!succeeded && error.contains("--faults"), "{error}");
     assert!(c.ping(0).await.is_some());
 }
+
+#[tokio::test]
+async fn status_tells_a_wrong_key_from_an_unreachable_node() {
+    let c = TestCluster::start(&["--nodes=1", "--api-key=s3cret"]);
+    let status =
+        |key| run_cluster_binary(&["status", "--port", &c.port.to_string(), "--nodes=1", key]);
+    assert!(status("--api-key=s3cret").0);
+    let (succeeded, _, error) = status("--api-key=wrong");
+    assert!(!succeeded && error.contains("refuses the key"), "{error}");
+}
