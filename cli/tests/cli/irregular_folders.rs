@@ -172,3 +172,13 @@ fn every_output_says_that_a_limit_left_runs_out() {
         assert!(printed.text.contains("first 200"), "{command}: {:?}", printed.text.get(..600));
     }
 }
+
+#[test]
+fn across_makes_rows_even_if_each_name_has_its_own_load() {
+    let folder =
+        k6_folder(&[("smoke", 1, 4), ("soak", 20, 100), ("night", 20, 90), ("spike", 200, 500)]);
+    let text = compare(&folder, "--across clients");
+    assert!(!text.contains("makes no rows") && !text.contains("best"), "{text}");
+    assert!(["smoke", "soak", "night", "spike"].iter().all(|name| text.contains(name)), "{text}");
+    assert!(compare(&folder, "--across clients --by name").contains("makes no rows"));
+}

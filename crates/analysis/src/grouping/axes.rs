@@ -76,12 +76,20 @@ impl<'a> AxisChooser<'a> {
     /// `pattern_names` are the names in the user's pattern. `paths` has one entry per run.
     pub fn choose(&self, pattern_names: &[String], paths: &[String]) -> Axes<'a> {
         let by = if self.choice.by.is_empty() {
-            self.infer_compared(pattern_names, paths)
+            let inferred = self.infer_compared(pattern_names, paths);
+            if self.prevents_chosen_rows(&inferred) { self.constant.clone() } else { inferred }
         } else {
             self.named_compared()
         };
         let across = self.across_for(&by);
         Axes { by, across }
+    }
+
+    /// Whether the user's rows follow from a guess at what is compared, so that it must give way. A
+    /// baseline needs its groups.
+    fn prevents_chosen_rows(&self, inferred: &Dimension) -> bool {
+        self.choice.baseline.is_empty()
+            && self.chosen_across.is_some_and(|across| across.is_determined_by(&inferred.levels))
     }
 
     fn named_compared(&self) -> Dimension {
