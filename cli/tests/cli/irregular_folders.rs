@@ -182,3 +182,10 @@ fn across_makes_rows_even_if_each_name_has_its_own_load() {
     assert!(["smoke", "soak", "night", "spike"].iter().all(|name| text.contains(name)), "{text}");
     assert!(compare(&folder, "--across clients --by name").contains("makes no rows"));
 }
+
+#[test]
+fn rows_that_form_no_curve_have_a_range_and_no_peak() {
+    let folder = k6_folder(&[("oak/r", 20, 40), ("elm/r", 20, 500), ("fir/r", 20, 100)]);
+    let text = compare(&folder, "--across folder");
+    assert!(text.contains("ranges from 40.0/s (oak) to 500/s (elm)"), "{text}");
+}

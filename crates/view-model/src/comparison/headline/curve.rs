@@ -31,6 +31,13 @@ fn last_row_of_curve(table: &GroupTable, peak: usize) -> Option<usize> {
     rows.iter().rposition(|row| row.position.is_some() && row.facet == rows[peak].facet)
 }
 
+/// Whether another row differs from this one only in a number. Otherwise there is no peak.
+fn is_on_curve(table: &GroupTable, row: usize) -> bool {
+    let rows = &table.grouping.rows;
+    rows.iter().filter(|other| other.position.is_some() && other.facet == rows[row].facet).count()
+        > 1
+}
+
 /// The row with the highest share of errors, and that share if it is notable.
 fn find_most_errors(table: &GroupTable) -> Option<(usize, f64)> {
     let rows = table.cells.iter().enumerate();
@@ -48,6 +55,13 @@ pub(super) fn curve_headline(table: &GroupTable) -> Headline {
     let Some(peak_value) = describe_value(table, peak, rate) else {
         return Headline::new(errors.unwrap_or("There are no values to compare.".into()));
     };
+
+    if table.grouping.rows.len() > 1
+        && !is_on_curve(table, peak)
+        && let Some(range) = describe_range(table, peak)
+    {
+        return Headline::new(range).below(errors);
+    }
 
     let last = last_row_of_curve(table, peak);
     let verb = if table.grouping.rows.len() == 1 {
@@ -74,6 +88,19 @@ pub(super) fn curve_headline(table: &GroupTable) -> Headline {
         headline.reason = format!("It is {value}{}.", at_row(table, last));
     }
     headline.below(errors)
+}
+
+/// `None` if only the row `highest` has a throughput or capacity.
+fn describe_range(table: &GroupTable, highest: usize) -> Option<String> {
+    let rate = rate_metric(table);
+    let rate_in = |row: usize| Some((row, table.cells[row][ONLY_GROUP].metrics[rate].typical?));
+    let others = (0..table.cells.len()).filter(|row| *row != highest).filter_map(rate_in);
+    let (lowest, _) = others.min_by(|(_, a), (_, b)| a.total_cmp(b))?;
+    let describe = |row: usize| {
+        Some(format!("{} ({})", describe_value(table, row, rate)?, table.grouping.rows[row].label))
+    };
+    let name = capitalize(&table.metrics[rate].name);
+    Some(format!("{name} ranges from {} to {}.", describe(lowest)?, describe(highest)?))
 }
 
 /// ` at 48 clients`. Empty for the only row.
