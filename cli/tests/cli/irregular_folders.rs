@@ -189,3 +189,13 @@ fn rows_that_form_no_curve_have_a_range_and_no_peak() {
     let text = compare(&folder, "--across folder");
     assert!(text.contains("ranges from 40.0/s (oak) to 500/s (elm)"), "{text}");
 }
+
+#[test]
+fn samples_without_a_method_are_not_called_reads() {
+    let folder = TempDir::new().unwrap();
+    for (label, is_split) in [("GET /cart", true), ("Checkout", false)] {
+        write(&folder, "run.jtl", &jmeter_samples(&["GET /items", "POST /orders", label]));
+        let text = run_line(folder.path(), "show out/run.jtl").text;
+        assert_eq!(text.contains("Reads"), is_split, "{text}");
+    }
+}
