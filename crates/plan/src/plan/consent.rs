@@ -71,4 +71,23 @@ mod tests {
         assert!(plan(4, "GET", false).unwrap_err()[0].message.contains("changes_listed_records"));
         assert_eq!(plan(4, "POST", false).unwrap().operations_changing_existing_records(), []);
     }
+
+    #[test]
+    fn an_id_from_the_list_that_a_write_returns_counts_as_listed() {
+        let is_accepted = |pointer: &str, always_creates: bool| {
+            let add = json!({
+                "name": "add", "kind": "write", "always_creates": always_creates,
+                "request": { "method": "POST", "path": "/cart" }, "capture": { "item": { "pointer": pointer } },
+            });
+            let request = json!({ "method": "DELETE", "path": "/cart/${item}" });
+            let operations =
+                [add, json!({ "name": "delete", "kind": "write", "request": request })];
+            let custom = json!({ "title": "API", "operations": operations, "flows": { "buy": ["add", "delete"] } });
+            let cluster =
+                json!({ "protocol": "custom", "custom": custom, "nodes": ["http://a:1"] });
+            parse_plan(&json!({ "cluster": cluster, "mix": { "buy": 1 } }).to_string()).is_ok()
+        };
+        assert!(!is_accepted("/items/*/id", false));
+        assert!(is_accepted("/items/*/id", true) && is_accepted("/id", false));
+    }
 }

@@ -1,6 +1,6 @@
 //! The values that a pass through a flow has at one of its steps, with where each comes from.
 
-use super::file::{OperationSpec, ProtocolFile};
+use super::file::{CaptureSpec, OperationSpec, ProtocolFile};
 use super::operation_kind::OperationKind;
 use super::request_verbs::is_delete_request;
 use super::template_text::placeholder_names;
@@ -61,8 +61,13 @@ impl KnownValues {
                 }
             }
         }
-        for name in spec.capture.keys() {
-            self.learn(name, if is_write { Origin::Write(op) } else { Origin::Read });
+        for (name, place) in &spec.capture {
+            // A write may return a list with older records. Two picks from it differ by chance, so
+            // they are no evidence for a new ID.
+            let is_from_list =
+                matches!(place, CaptureSpec::Pointer(pointer) if pointer.contains("/*"));
+            let may_be_new = is_write && (spec.always_creates || !is_from_list);
+            self.learn(name, if may_be_new { Origin::Write(op) } else { Origin::Read });
         }
     }
 }
