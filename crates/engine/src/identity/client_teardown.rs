@@ -20,8 +20,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The teardown requests that a client still has to send, with their indices.
     pub(crate) fn due_teardown_steps(&self, client: &Identity) -> Vec<(usize, &Operation)> {
         let steps = self.protocol.client_steps().teardown.iter().enumerate();
-        let due = steps
-            .filter(|(index, step)| client.setup.is_teardown_step_due(*index, step.required_steps));
+        let due = steps.filter(|(index, step)| client.setup.is_teardown_step_due(*index, step));
         due.map(|(index, step)| (index, &step.operation)).collect()
     }
 
@@ -45,21 +44,36 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         first_error.map_or(Ok(()), Err)
     }
 
+    /// What the setups may have created, but no teardown can safely delete.
+    fn describe_possible_remains(&self) -> Vec<String> {
+        let setups = || self.identities.clients.iter().map(|client| &client.setup);
+        let mut remains = Vec::new();
+        let unconfirmed = setups().filter(|setup| setup.has_unconfirmed_step()).count();
+        if unconfirmed > 0 {
+            remains.push(format!(
+                "a setup request of {} had no usable response, so what it created may remain",
+                count_clients(unconfirmed)
+            ));
+        }
+        for step in &self.protocol.client_steps().teardown {
+            let withheld = setups().filter(|setup| setup.may_leave_target_of(step)).count();
+            if withheld > 0 {
+                remains.push(format!(
+                    "{} was not sent for {}, because its record may have existed before. What the setup created may remain",
+                    step.operation.name, count_clients(withheld)
+                ));
+            }
+        }
+        remains
+    }
+
     /// Sends the teardown of all clients, unless the cleanup is skipped.
     pub(crate) async fn tear_down_clients(&self, result: &mut CleanupResult) {
         if self.protocol.client_steps().teardown.is_empty() {
             return;
         }
         let clients = &self.identities.clients;
-        let count_clients = |count: usize| format_count_with_noun(count as u64, "client");
-        let unconfirmed =
-            clients.iter().filter(|client| client.setup.has_unconfirmed_step()).count();
-        if unconfirmed > 0 {
-            result.errors.push(format!(
-                "a setup request of {} had no usable response, so what it created may remain",
-                count_clients(unconfirmed)
-            ));
-        }
+        result.errors.extend(self.describe_possible_remains());
         let due = Vec::from_iter(
             clients.iter().filter(|client| !self.due_teardown_steps(client).is_empty()),
         );
@@ -103,4 +117,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             format!("the teardown of {} failed, last with {error}", count_clients(due.len() - done))
         }));
     }
+}
+
+fn count_clients(count: usize) -> String {
+    format_count_with_noun(count as u64, "client")
 }

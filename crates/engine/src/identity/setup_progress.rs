@@ -1,11 +1,15 @@
 //! How far a client's setup has come, which determines what its teardown must undo.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+
+use fwit_plan::protocol::ClientTeardownStep;
 
 #[derive(Debug, Default)]
 pub(crate) struct SetupProgress {
     /// The requests of the setup that have succeeded.
     completed_steps: Cell<usize>,
+    /// The indexes of those of them that found their record already there.
+    conflicting_steps: RefCell<Vec<usize>>,
     has_unconfirmed_step: Cell<bool>,
     is_complete: Cell<bool>,
     /// The requests of the teardown that need not be sent any more.
@@ -22,7 +26,11 @@ impl SetupProgress {
         self.has_unconfirmed_step.set(is_unconfirmed);
     }
 
-    pub fn record_completed_step(&self) {
+    /// A rule may accept a conflict, as in “create it unless it exists”.
+    pub fn record_completed_step(&self, is_conflict: bool) {
+        if is_conflict {
+            self.conflicting_steps.borrow_mut().push(self.completed_steps.get());
+        }
         self.completed_steps.update(|count| count + 1);
     }
 
@@ -34,12 +42,25 @@ impl SetupProgress {
         self.is_complete.get()
     }
 
-    /// Whether the teardown request with this index is still to be sent. It undoes something only
-    /// after `required_steps` requests of the setup have succeeded.
-    pub fn is_teardown_step_due(&self, index: usize, required_steps: usize) -> bool {
+    /// Whether the teardown request with this index is still to be sent.
+    pub fn is_teardown_step_due(&self, index: usize, step: &ClientTeardownStep) -> bool {
+        self.has_created_target_of(step) && index >= self.finished_teardown_steps.get()
+    }
+
+    /// Whether a write may have created the target of a teardown request that is not safe to send.
+    pub fn may_leave_target_of(&self, step: &ClientTeardownStep) -> bool {
+        let conflicts = self.conflicting_steps.borrow();
+        let has_written =
+            |index: &usize| *index < self.completed_steps.get() && !conflicts.contains(index);
+        step.related_steps.iter().any(has_written) && !self.has_created_target_of(step)
+    }
+
+    fn has_created_target_of(&self, step: &ClientTeardownStep) -> bool {
         let completed = self.completed_steps.get();
         let has_begun = self.is_complete() || completed > 0;
-        has_begun && required_steps <= completed && index >= self.finished_teardown_steps.get()
+        let conflicts = self.conflicting_steps.borrow();
+        let existed_before = step.related_steps.iter().any(|index| conflicts.contains(index));
+        has_begun && step.required_steps <= completed && !existed_before
     }
 
     /// The teardown requests up to this index are not sent again.

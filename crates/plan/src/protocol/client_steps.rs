@@ -3,6 +3,7 @@
 use super::http_method::HttpMethod;
 use super::login::Login;
 use super::operation::Operation;
+use super::path_parts::strip_query;
 use super::placeholder::{Placeholder, RUN_PLACEHOLDER};
 use super::request::RequestTemplate;
 
@@ -20,6 +21,8 @@ pub struct ClientTeardownStep {
     /// It is sent only if this many requests of the client's setup have succeeded. Otherwise it
     /// could delete something that existed before.
     pub required_steps: usize,
+    /// The indexes of the setup's writes that mention its target, and so may have created it.
+    pub related_steps: Vec<usize>,
 }
 
 impl ClientSteps {
@@ -29,10 +32,8 @@ impl ClientSteps {
         login: Option<&Login>,
     ) -> ClientSteps {
         setup.iter_mut().chain(&mut teardown).for_each(|step| step.is_client_step = true);
-        let teardown = teardown.into_iter().map(|operation| ClientTeardownStep {
-            required_steps: count_required_steps(&setup, &operation.request),
-            operation,
-        });
+        let teardown =
+            teardown.into_iter().map(|operation| ClientTeardownStep::new(&setup, operation));
         ClientSteps {
             teardown: teardown.collect(),
             steps_before_login: login
@@ -56,31 +57,75 @@ fn count_capturing_steps(setup: &[Operation], request: &RequestTemplate) -> usiz
     request.placeholders().filter_map(first_capture).max().map_or(0, |index| index + 1)
 }
 
-/// The number of steps up to the one that creates what a teardown request addresses. If its
-/// placeholders don't show which that is, it is the last write.
-fn count_required_steps(setup: &[Operation], teardown: &RequestTemplate) -> usize {
-    let writes = || setup.iter().enumerate().filter(|(_, step)| is_write(step));
+impl ClientTeardownStep {
+    fn new(setup: &[Operation], operation: Operation) -> ClientTeardownStep {
+        let request = &operation.request;
+        let target =
+            [&request.path, &request.body].into_iter().flat_map(|template| template.placeholders());
+        let target = Vec::from_iter(target.map(|(found, _)| found));
+        let is_related = |step: &Operation| {
+            target.iter().any(|found| uses(step, found) || captures(step, found))
+        };
+        let related = writes(setup).filter(|(_, step)| is_related(step));
+        let mut related_steps = Vec::from_iter(related.map(|(index, _)| index));
+
+        let creating = find_create_by_path(setup, &operation, &target)
+            .or_else(|| find_create_by_values(setup, &target))
+            .or_else(|| writes(setup).next_back().map(|(index, _)| index));
+        related_steps.extend(creating);
+        let required_steps =
+            creating.map_or(0, |index| index + 1).max(count_capturing_steps(setup, request));
+        related_steps.retain(|index| *index < required_steps);
+        ClientTeardownStep { operation, required_steps, related_steps }
+    }
+}
+
+fn writes(setup: &[Operation]) -> impl DoubleEndedIterator<Item = (usize, &Operation)> {
+    setup.iter().enumerate().filter(|(_, step)| is_write(step))
+}
+
+fn uses(step: &Operation, placeholder: &Placeholder) -> bool {
+    step.request.placeholders().any(|(found, _)| found == placeholder)
+}
+
+/// The first write that sends all values of a DELETE to the same path, or to its collection.
+fn find_create_by_path(
+    setup: &[Operation],
+    teardown: &Operation,
+    target: &[&Placeholder],
+) -> Option<usize> {
+    /// A step's name is its method and its path.
+    fn path_of(step: &Operation) -> &str {
+        strip_query(step.name.split_once(' ').unwrap_or_default().1).trim_end_matches('/')
+    }
+    if teardown.request.method != HttpMethod::Delete || target.is_empty() {
+        return None;
+    }
+    let record = path_of(teardown);
+    let (collection, _) = record.rsplit_once('/')?;
+    let creates_it = |step: &Operation| {
+        let is_added = step.request.method == HttpMethod::Post && path_of(step) == collection;
+        (is_added || path_of(step) == record) && target.iter().all(|found| uses(step, found))
+    };
+    writes(setup).find(|(_, step)| creates_it(step)).map(|(index, _)| index)
+}
+
+/// The write after which all of these values are known to be the run's own.
+fn find_create_by_values(setup: &[Operation], target: &[&Placeholder]) -> Option<usize> {
     let is_run_id =
         |found: &Placeholder| matches!(found, Placeholder::Named(name) if name == RUN_PLACEHOLDER);
-    let target =
-        [&teardown.path, &teardown.body].into_iter().flat_map(|template| template.placeholders());
-    let target = Vec::from_iter(target.map(|(found, _)| found));
     // A name with the run's ID can't have existed before, whatever else it contains.
     let is_new_name = target.iter().any(|found| is_run_id(found));
     let creating_step = |placeholder: &&Placeholder| {
-        let mut users = writes().filter(|(_, step)| {
-            step.request.placeholders().any(|(found, _)| found == *placeholder)
-        });
-        let step = match writes().rfind(|(_, step)| captures(step, placeholder)) {
+        let mut users = writes(setup).filter(|(_, step)| uses(step, placeholder));
+        let step = match writes(setup).rfind(|(_, step)| captures(step, placeholder)) {
             Some(capturing) => Some(capturing),
             None if is_run_id(placeholder) => users.next(),
             None => users.next_back().filter(|_| !is_new_name),
         };
         step.map(|(index, _)| index)
     };
-    let last_write = writes().next_back().map(|(index, _)| index);
-    let creating = target.iter().filter_map(creating_step).max().or(last_write);
-    creating.map_or(0, |index| index + 1).max(count_capturing_steps(setup, teardown))
+    target.iter().filter_map(creating_step).max()
 }
 
 #[cfg(test)]
@@ -111,6 +156,7 @@ mod tests {
             ("DELETE /buckets/${run}-${client}", 4),
             ("DELETE /projects/${users.name}", 5),
             ("DELETE /projects/${users.name}?cart=${cart}", 5),
+            ("DELETE /login/${users.name}", 2),
             ("POST /logout?csrf=${csrf}", 6),
         ] {
             let get = json!({ "name": "get", "kind": "read", "key": "any", "request": { "method": "GET", "path": "/" } });

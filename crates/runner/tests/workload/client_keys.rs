@@ -224,3 +224,44 @@ fn a_refused_setup_asks_for_a_key_only_if_none_was_given() {
         assert_eq!(error.contains("--key-env"), key.is_none(), "{error}");
     }
 }
+
+/// Three clients create an account at this path, and give it a role. The account `old` exists.
+/// Returns the remaining accounts, and the run's error.
+fn create_accounts(path: &str, status_of_role: u16) -> (Vec<String>, String) {
+    let api = RestApi::default();
+    api.state().items.insert("old".into(), Value::Null);
+    api.respond_instead(move |request, accounts| {
+        let status = match request.method.as_str() {
+            "POST" => accounts
+                .insert(request.json()["name"].as_str()?.into(), Value::Null)
+                .map_or(201, |_| 409),
+            "DELETE" => accounts.remove(request.path.strip_prefix("/users/")?).map_or(404, |_| 200),
+            "PUT" => status_of_role,
+            _ => 200,
+        };
+        Some((status, json!({})))
+    });
+    let create = json!({ "body": { "name": "${users.name}" }, "answers": [{ "status": "409", "class": "ok" }] });
+    let mut scenario = scenario(3);
+    scenario.protocol()["client_setup"] = json!([
+        step(&format!("POST {path}"), &create),
+        step("PUT /roles/${users.name}", &json!({}))
+    ]);
+    scenario.protocol()["client_teardown"] =
+        json!([step("DELETE /users/${users.name}", &json!({}))]);
+    scenario.add_file("users", b"name\nann\nold\nbob\n");
+    scenario.plan["data"] = json!({ "users": { "order": "per_client" } });
+    let error = scenario.run(&api).err().map(|error| error.to_string()).unwrap_or_default();
+    let accounts = api.state().items.keys().cloned().collect();
+    (accounts, error)
+}
+
+#[test]
+fn a_teardown_deletes_the_new_accounts_or_says_that_they_may_remain() {
+    for (path, status_of_role) in [("/users", 200), ("/users", 403), ("/enrol", 200)] {
+        assert_eq!(create_accounts(path, status_of_role).0, ["old"], "{path} {status_of_role}");
+    }
+    let (accounts, error) = create_accounts("/enrol", 403);
+    assert_eq!(accounts, ["ann", "bob", "old"]);
+    assert!(error.contains("was not sent for 2 clients"), "{error}");
+}
