@@ -226,4 +226,14 @@ mod tests {
             assert_eq!(SecretMask::new([secret]).apply(text), expected);
         }
     }
+
+    #[test]
+    fn a_percent_encoded_secret_is_also_masked_decoded() {
+        let mut mask = SecretMask::new(["s%3Afixed.sig%2B1"]);
+        mask.insert("s%3Aof-a-client.sig");
+        assert_eq!(
+            mask.apply("no session s:fixed.sig+1 or s:of-a-client.sig"),
+            "no session … or …"
+        );
+    }
 }

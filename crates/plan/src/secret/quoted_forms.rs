@@ -3,6 +3,8 @@
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 
+use super::escapes::{DECODERS, unescape};
+
 /// A shorter secret would match by chance, so it is not searched for in Base64 or within words.
 pub(super) const MIN_DISTINCTIVE_BYTES: usize = 6;
 
@@ -27,6 +29,13 @@ pub(super) fn secret_forms(secret: &str) -> Vec<Vec<u8>> {
         secret.replace('\'', "''").into(),
         secret.replace('"', "\"\"").into(),
     ];
+    // Frameworks percent-encode a cookie's value, and applications quote it decoded.
+    for (marker, decode) in DECODERS.iter().filter(|(marker, _)| *marker == b'%') {
+        let (decoded, _) = unescape(secret.as_bytes(), *marker, *decode);
+        if (MIN_DISTINCTIVE_BYTES..secret.len()).contains(&decoded.len()) {
+            forms.push(decoded);
+        }
+    }
     if !secret.is_ascii() {
         // Headers have no defined encoding, so a server may confuse UTF-8 and Latin-1.
         let latin1: Vec<u8> = secret.chars().map(|c| c as u8).collect();
