@@ -11,10 +11,16 @@ const MAX_MASKED_TEXT_BYTES: usize = 65_536;
 const MAX_MASKED_TOKENS: usize = 4_096;
 pub(super) const MASK: &str = "••••••";
 
+/// Some servers leave out “token” in these names. With a short value, they are ordinary fields.
+const SHORT_TOKEN_NAMES: [&str; 2] = ["access", "refresh"];
+const MIN_CHARS_FOR_SHORT_NAME: usize = 16;
+
 /// A JSON Web Token begins with `eyJ`.
 pub(super) fn looks_like_token(name: &str, text: &str) -> bool {
+    let has_short_name =
+        SHORT_TOKEN_NAMES.contains(&name) && text.len() >= MIN_CHARS_FOR_SHORT_NAME;
     text.len() >= MIN_TOKEN_CHARS
-        && (is_secret_name(name) || text.starts_with("eyJ") && text.contains('.'))
+        && (has_short_name || is_secret_name(name) || text.starts_with("eyJ") && text.contains('.'))
 }
 
 /// The text of a JSON body without the values that look like tokens. A long text may be cut off.
@@ -72,5 +78,11 @@ mod tests {
             let masked = mask_secret_fields(&body);
             assert!(masked.contains(MASK) && !masked.contains("secret"), "{count} of {length}");
         }
+    }
+
+    #[test]
+    fn an_opaque_refresh_token_is_masked() {
+        let masked = mask_secret_fields(r#"{"access":"read-only","refresh":"0123456789abcdef"}"#);
+        assert_eq!(masked, format!(r#"{{"access":"read-only","refresh":"{MASK}"}}"#));
     }
 }
