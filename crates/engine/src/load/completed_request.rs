@@ -30,9 +30,7 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
         let CompletedRequest { shared, sample, exchange, .. } = *self;
         if shared.recording.is_measured(sample.issued) {
             shared.recording.recorder.borrow_mut().record_status(exchange.status());
-            if !exchange.is_expected_refusal {
-                self.record_redirects();
-            }
+            self.record_redirects();
             self.record_if_slow();
         }
         let error = (!sample.outcome.is_success()).then(|| self.record_failure());
@@ -59,8 +57,10 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
             return;
         };
         let traffic = &mut self.shared.recording.recorder.borrow_mut().traffic;
+        let is_other_page =
+            self.exchange.other_page().is_some() && !self.exchange.is_expected_refusal;
         // A page with the record's own key is about that record.
-        if self.exchange.other_page().is_some() && !chain.target.contains(KEY_PLACEHOLDER) {
+        if is_other_page && !chain.target.contains(KEY_PLACEHOLDER) {
             traffic.other_pages.add(OtherPageCount {
                 op: self.request.operation.name.clone(),
                 page: chain.target.clone(),

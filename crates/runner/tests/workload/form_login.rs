@@ -182,3 +182,32 @@ fn a_logout_that_only_clears_the_cookie_is_no_revocation() {
         "still had access",
     );
 }
+
+#[test]
+fn the_redirects_of_a_revoked_client_are_listed_but_fail_no_check() {
+    let api = RestApi::default();
+    let mut logged_out = None;
+    api.respond_instead(move |request, _| {
+        let (path, client) = request.path.rsplit_once('/')?;
+        if path == "/logout" {
+            logged_out = Some(client.to_owned());
+        }
+        let is_refused = path == "/page" && logged_out.as_deref() == Some(client);
+        Some(if is_refused { (302, json!({ "location": "/login" })) } else { (200, json!({})) })
+    });
+    let mut scenario = Scenario::with_operations(&json!([operation(
+        "page",
+        "any",
+        "GET /page/${client}",
+        &json!({})
+    )]));
+    scenario.protocol()["client_teardown"] = json!([step("POST /logout/${client}", &json!({}))]);
+    scenario.plan["chaos"] = json!(["at 1s: revoke a client"]);
+    let file = scenario.run(&api).unwrap();
+    assert_eq!(file.traffic.redirect_chains[0].target, "/login");
+    assert!(
+        file.checks.iter().all(|check| check.status != CheckStatus::Failed),
+        "{:?}",
+        file.checks
+    );
+}
