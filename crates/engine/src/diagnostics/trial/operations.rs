@@ -263,7 +263,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         step.op.clone_from(&request.operation.name);
         step.role = TrialRole::Operation(op);
         step.captured = self.describe_captures(request.operation, result, items);
-        if lacks_captured_value(result) {
+        if request.operation.has_captures() && lacks_captured_value(result) {
             step.class = "no ID".into();
         }
         step
