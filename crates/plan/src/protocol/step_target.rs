@@ -23,17 +23,15 @@ impl Target {
         let path = strip_query(&request.path);
         let in_path = placeholder_names(path)
             .filter(|name| *name == "key" || known.origin_of(name).is_some());
-        let rest = to_compact_string(&RequestSpec {
-            path: request.path[path.len()..].into(),
-            ..request.clone()
-        });
+        let in_path = Vec::from_iter(in_path.map(String::from));
+        let mut rest = RequestSpec { path: request.path[path.len()..].into(), ..request.clone() };
+        // Beside an ID in the path, credentials select no record, whatever their value is called.
+        rest.headers.retain(|name, _| in_path.is_empty() || !is_secret_name(name));
+        let rest = to_compact_string(&rest);
         let is_in_rest = |name: &&String| {
             !is_csrf_name(name) && placeholder_names(&rest).any(|used| used == *name)
         };
-        Target {
-            in_path: in_path.map(String::from).collect(),
-            elsewhere: known.names().filter(is_in_rest).cloned().collect(),
-        }
+        Target { in_path, elsewhere: known.names().filter(is_in_rest).cloned().collect() }
     }
 
     /// The last one is the record's ID.

@@ -362,3 +362,13 @@ proptest! {
         }
     }
 }
+
+const CREATE_AND_DELETE: &str = r#"T=$(curl a:1/login --json '{"username":"u","password":"p"}' | jq -r .access)
+ID=$(curl a:1/items -H "Authorization: Bearer $T" --json '{"a":1}' | jq -r .id)
+curl -X DELETE a:1/items/$ID -H "Authorization: Bearer $T""#;
+
+#[test]
+fn a_token_of_any_name_is_not_taken_for_a_listed_id() {
+    let lines = describe(&import(CREATE_AND_DELETE));
+    assert!(lines.last().unwrap().starts_with("DELETE /items/${id}"), "{lines:?}");
+}
