@@ -6,6 +6,7 @@ mod common_headers;
 mod cookie_jar;
 mod draft;
 mod fields;
+mod fixed_credentials;
 mod links;
 mod login;
 mod names;
@@ -64,6 +65,8 @@ pub(crate) fn build_flow(
     unique_values::make_names_unique(&mut requests, &setup);
     share_one_key(&mut requests);
     remove_header_secrets_elsewhere(&mut requests, &mut notes);
+    let steps = requests.iter_mut().enumerate().filter(|(index, _)| !setup.contains(index));
+    fixed_credentials::mark_conflicting_credentials(&mut Vec::from_iter(steps.map(|(_, raw)| raw)));
 
     let mut keys = AuthHeaderCounts::default();
     let mut draft = build_draft(&mut requests, &setup, has_jar, &mut keys, &mut notes);

@@ -372,3 +372,10 @@ fn a_token_of_any_name_is_not_taken_for_a_listed_id() {
     let lines = describe(&import(CREATE_AND_DELETE));
     assert!(lines.last().unwrap().starts_with("DELETE /items/${id}"), "{lines:?}");
 }
+
+#[test]
+fn fixed_credentials_do_not_replace_a_captured_token() {
+    let imported = import(&format!("{CREATE_AND_DELETE}\ncurl -u ops:secret a:1/stats"));
+    assert_eq!(imported.file, import(CREATE_AND_DELETE).file);
+    assert!(imported.notes.concat().contains("captured token: GET /stats"), "{:?}", imported.notes);
+}
