@@ -66,7 +66,6 @@ pub(super) fn collect_curl_requests(
         let note_group = notes.append_group(command_notes);
         if let Some(request) = found.last_mut() {
             request.note_group = Some(note_group);
-            request.fixed_values = std::mem::take(&mut fixed_values);
             requests.extend(found);
             outputs.record(assignment, &mut requests);
         }
@@ -77,9 +76,11 @@ pub(super) fn collect_curl_requests(
         notes.withdraw(NoteKind::CookieFile);
         notes.withdraw(NoteKind::NewPlaceholder(KEY_PLACEHOLDER));
     }
-    let requests =
-        login.into_iter().chain(service_filter::keep_main_service_requests(requests, &mut notes));
-    Ok(has_command.then(|| (requests.collect(), notes)))
+    let mut requests = service_filter::keep_main_service_requests(requests, &mut notes);
+    if let Some(first) = requests.first_mut() {
+        first.fixed_values = fixed_values;
+    }
+    Ok(has_command.then(|| (login.into_iter().chain(requests).collect(), notes)))
 }
 
 /// The requests of one command. `--next` begins a request with its own options.

@@ -379,3 +379,10 @@ fn fixed_credentials_do_not_replace_a_captured_token() {
     assert_eq!(imported.file, import(CREATE_AND_DELETE).file);
     assert!(imported.notes.concat().contains("captured token: GET /stats"), "{:?}", imported.notes);
 }
+
+#[test]
+fn a_generated_value_outlives_a_request_that_is_left_out() {
+    let steps = "curl -X PUT a:1/items/$ID -d x=1\ncurl a:1/items/$ID";
+    let with_other = import(&format!("ID=$(uuidgen)\ncurl https://other.test/ping\n{steps}"));
+    assert_eq!(with_other.file, import(&format!("ID=$(uuidgen)\n{steps}")).file);
+}
