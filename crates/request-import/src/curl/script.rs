@@ -57,6 +57,11 @@ pub(super) fn collect_curl_requests(
         // An ID that several requests share must not be generated anew for each.
         variables.retain(|name, value| !in_urls.contains(name) || !is_generator(value));
         let Some(options) = extract_curl_args(&words) else {
+            if order == RequestOrder::Kept && words.first().is_some_and(|word| word == "sleep") {
+                notes.push(
+                    "“sleep” was left out. For a pause, give the step before it a “think”.".into(),
+                );
+            }
             outputs.record(assignment, &mut requests);
             continue;
         };

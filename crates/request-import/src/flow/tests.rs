@@ -386,3 +386,10 @@ fn a_generated_value_outlives_a_request_that_is_left_out() {
     let with_other = import(&format!("ID=$(uuidgen)\ncurl https://other.test/ping\n{steps}"));
     assert_eq!(with_other.file, import(&format!("ID=$(uuidgen)\n{steps}")).file);
 }
+
+#[test]
+fn a_pause_of_a_script_gets_a_note() {
+    assert!(
+        import("curl a:1/a\nsleep 2\ncurl a:1/b").notes.concat().contains("“sleep” was left out")
+    );
+}
