@@ -1,6 +1,7 @@
 //! Bounds the error that the load generator itself adds to a figure. docs/reference/latency.md
 //! describes the rules for users, and `cargo xtask prove delays` checks them.
 
+mod native_delay;
 mod profile;
 
 use fwit_quantities::sides::Sides;
@@ -73,8 +74,9 @@ pub struct GeneratorError {
     /// connections.
     may_be_any_lower: bool,
     may_be_any_higher: bool,
-    /// A browser's delay is known only indirectly, so each side may have all of it or none. The
-    /// native engine times its own thread, so both sides have the same share of theirs.
+    /// Whether each side may have all of its delay or none, as in a browser or under throttling.
+    /// Otherwise the native engine has timed its own thread, and both have the same share of theirs.
+    are_delays_independent: bool,
     pub browser: Option<BrowserLimit>,
 }
 
@@ -124,6 +126,7 @@ impl GeneratorError {
             candidate_delay,
             may_be_any_lower,
             may_be_any_higher,
+            are_delays_independent: browser.is_some() || runs().any(|run| run.was_throttled),
             browser,
         }
     }
@@ -142,7 +145,7 @@ impl GeneratorError {
         if baseline_delay == 0.0 && candidate_delay == 0.0 {
             return [measured; 2];
         }
-        if self.browser.is_some() {
+        if self.are_delays_independent {
             return [
                 (measured - candidate_delay).max(0.0),
                 measured / (1.0 - baseline_delay).max(0.0),

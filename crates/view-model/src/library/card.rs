@@ -8,7 +8,7 @@ use fwit_run_file::labels::UserLabels;
 use serde::{Deserialize, Serialize};
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
-pub const CARD_VERSION: u32 = 11;
+pub const CARD_VERSION: u32 = 12;
 
 /// The [`LibraryCard::setting`] that matches no other, such as that of an experiment.
 pub(super) const UNKNOWN_SETTINGS: u64 = 0;

@@ -4,6 +4,7 @@ use fwit_run_file::format::RunFile;
 use fwit_run_file::warning::WarningKind;
 use serde::{Deserialize, Serialize};
 
+use super::native_delay::NativeDelay;
 use crate::judgement::metric::Metric;
 use crate::judgement::statistic::{Scope, Statistic};
 use crate::run::view::{LatencyBreakdown, Measure};
@@ -12,10 +13,6 @@ use crate::run::view::{LatencyBreakdown, Measure};
 /// multiple of the timers' mean lateness. A request passes between threads four times.
 const ASSUMED_BROWSER_DELAY_US: f64 = 2_000.0;
 const THREAD_HANDOVERS: f64 = 4.0;
-/// The mean and the p99 of a native timer's lateness on an idle machine, µs. They come from the
-/// timers' resolution, and delay no response.
-const IDLE_NATIVE_MEAN_US: f64 = 1_200.0;
-const IDLE_NATIVE_P99_US: f64 = 2_000.0;
 /// Redirects affect a percentile if they are more than this share of the requests above it.
 const MIN_REDIRECTED_SHARE: f64 = 0.2;
 
@@ -48,6 +45,7 @@ pub struct GeneratorProfile {
     connection_wait_us: f64,
     pub(super) in_flight: f64,
     pub(super) was_busy: bool,
+    pub(super) was_throttled: bool,
 }
 
 impl GeneratorProfile {
@@ -65,6 +63,9 @@ impl GeneratorProfile {
         let [mean_lateness_us, p99_lateness_us] =
             file.health.own_delay_us.unwrap_or_default().map(|us| us as f64);
         let uses_page_clock = file.time_sources.page_clock > file.time_sources.wire;
+        let is_closed = !file.plan.load.is_open() && rate_per_s > 0.0;
+        let cycle_us = is_closed.then(|| 1e6 * f64::from(file.plan.load.clients) / rate_per_s);
+        let native = NativeDelay::new([mean_lateness_us, p99_lateness_us], cycle_us);
         let (delay_us, stall_us) = match (kind, parts.filter(|_| !uses_page_clock)) {
             (LoadGenerator::Browser, Some(parts)) => {
                 (parts.browser_us + parts.page_us, p99_lateness_us)
@@ -72,26 +73,23 @@ impl GeneratorProfile {
             (LoadGenerator::Browser, None) => {
                 (ASSUMED_BROWSER_DELAY_US + THREAD_HANDOVERS * mean_lateness_us, p99_lateness_us)
             }
-            _ => {
-                let delay_us = (mean_lateness_us - IDLE_NATIVE_MEAN_US).max(0.0);
-                (delay_us, (p99_lateness_us - IDLE_NATIVE_P99_US - delay_us).max(0.0))
-            }
+            _ => (native.typical_us, native.tail_us - native.typical_us),
         };
         let has_waited_for_connections =
             file.health.warning(WarningKind::ConnectionLimit).is_some();
         let wait = parts.filter(|_| has_waited_for_connections);
-        let is_closed = !file.plan.load.is_open() && rate_per_s > 0.0;
         GeneratorProfile {
             kind,
             delay_us,
             stall_us,
             uses_page_clock,
-            cycle_us: is_closed.then(|| 1e6 * f64::from(file.plan.load.clients) / rate_per_s),
+            cycle_us,
             redirected_shares,
             has_waited_for_connections,
             connection_wait_us: wait.map_or(0.0, |parts| parts.wait_us),
             in_flight: file.concurrency.effective,
             was_busy: file.health.was_busy(),
+            was_throttled: kind == LoadGenerator::Native && native.is_throttled,
         }
     }
 

@@ -190,3 +190,34 @@ fn a_rule_fails_only_on_what_the_added_delay_does_not_explain() {
         Outcome::NotComparable(Reason::GeneratorDelay(LoadGenerator::Native))
     );
 }
+
+/// The lateness and the medians are those of runs that were stopped with SIGSTOP.
+#[test]
+fn throttling_may_delay_every_request_and_one_freeze_only_a_few() {
+    let run = |lateness_us: [u64; 2], rate_per_s| {
+        let mut run = native_run(0);
+        run.file.health.own_delay_us = Some(lateness_us);
+        run.file.plan.load.clients = 4;
+        run.total.rate_per_s = rate_per_s;
+        run
+    };
+    let idle = run([1_679, 10_449], 170.0);
+    let stopped_for_30_ms = run([15_121, 44_891], 77.0);
+    let stopped_for_80_ms = run([38_944, 81_567], 40.0);
+    let frozen_once = run([424_020, 2_436_787], 115.0);
+    let masked = Outcome::NotComparable(Reason::GeneratorDelay(LoadGenerator::Native));
+    for (baseline, candidate, medians_ms, expected) in [
+        (&idle, &stopped_for_30_ms, [22.0, 51.0], masked),
+        (&idle, &stopped_for_80_ms, [22.0, 101.0], masked),
+        (&stopped_for_30_ms, &stopped_for_80_ms, [51.0, 101.0], masked),
+        (&idle, &stopped_for_80_ms, [22.0, 300.0], Outcome::Worse),
+        (&idle, &frozen_once, [6.0, 22.4], Outcome::Worse),
+    ] {
+        let judgement = judge_pair(
+            Sides::new(baseline, candidate),
+            Measure::Cluster,
+            &[median(Scope::All, medians_ms)],
+        );
+        assert_eq!(judgement.metrics[0].verdict.outcome(), expected, "{medians_ms:?}");
+    }
+}
