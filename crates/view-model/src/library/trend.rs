@@ -144,7 +144,12 @@ impl RunTrend {
     pub fn describe_plan_change_at(&self, step: &JudgedStep) -> Option<String> {
         let [before, after] = [step.run_before, step.run_after].map(|run| &self.runs[run].card);
         let changes = summarize_changes(&describe_setup_changes(before, after));
-        (!changes.is_empty()).then(|| format!("The plan changed there ({changes})."))
+        // The runs between the levels lack the value that has stepped.
+        let between = &self.runs[step.run_before + 1..step.run_after];
+        let is_earlier =
+            between.iter().any(|run| describe_setup_changes(&run.card, after).is_empty());
+        let time = if is_earlier { "before that" } else { "there" };
+        (!changes.is_empty()).then(|| format!("The plan changed {time} ({changes})."))
     }
 
     /// A run's name. If another has the same, its commit, or else its name and start time.

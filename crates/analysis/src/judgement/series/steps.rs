@@ -74,7 +74,11 @@ struct Step {
 
 /// The step at which a change begins. `steps` are by the first run of their new level.
 fn step_of(steps: &mut BTreeMap<usize, Step>, levels: Sides<Vec<usize>>) -> &mut Step {
-    steps.entry(levels.candidate[0]).or_insert(Step {
+    let first_new = levels.candidate[0];
+    // If the runs between the levels lack this value, it may have changed at any of them.
+    let after_old = levels.baseline.last().map_or(first_new, |last| last + 1);
+    let known = steps.range(after_old..=first_new).next().map(|(run, _)| *run);
+    steps.entry(known.unwrap_or(first_new)).or_insert(Step {
         levels,
         metrics: Vec::new(),
         estimates: Vec::new(),
@@ -143,4 +147,21 @@ pub fn main_step(steps: &[JudgedStep]) -> Option<&JudgedStep> {
         conclusion.importance() * if conclusion.has_cost() { COST_WEIGHT } else { 1.0 }
     };
     steps.iter().max_by(|a, b| weight(a).total_cmp(&weight(b)))
+}
+
+#[cfg(test)]
+mod tests {
+
+    use super::*;
+
+    #[test]
+    fn a_value_that_some_runs_lack_steps_together_with_the_others() {
+        let runs = Vec::from_iter((0..16).map(|run| {
+            let p50_us = if run < 7 { 9_000.0 } else { 2_000.0 } + f64::from(run % 3);
+            let p95_us = (!(7..10).contains(&run)).then_some(2.0 * p50_us);
+            RunFigures { latency_us: [Some(p50_us), p95_us, None], ..RunFigures::default() }
+        }));
+        let steps = judge_steps(&Vec::from_iter(&runs), Measure::Cluster);
+        assert_eq!(Vec::from_iter(steps.iter().map(|step| step.run_after)), [7]);
+    }
 }
