@@ -199,3 +199,14 @@ fn samples_without_a_method_are_not_called_reads() {
         assert_eq!(text.contains("Reads"), is_split, "{text}");
     }
 }
+
+#[test]
+fn files_with_only_means_say_that_tails_are_not_compared() {
+    let folder = k6_folder(&[("old", 20, 100), ("new", 20, 101)]);
+    assert!(!compare(&folder, "").contains("Only mean"));
+    for (name, rate) in [("old.json", 100), ("new.json", 101)] {
+        write(&folder, name, &k6_summary(20, rate, false).replace("\"med\"", "\"min\""));
+    }
+    let text = compare(&folder, "");
+    assert!(text.contains("Only mean latencies are known"), "{text}");
+}

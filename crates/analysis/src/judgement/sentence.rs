@@ -130,6 +130,9 @@ pub fn describe_open_figures(conclusion: Conclusion, judgement: &Judgement) -> O
     let judgement = match conclusion {
         Conclusion::Masked(..) | Conclusion::NotComparable(..) => return None,
         Conclusion::PartlyEquivalent(judgement) => judgement,
+        Conclusion::Undecided if judgement.has_only_mean_latencies() => {
+            return Some("Only mean latencies are known, so tails are not compared.".into());
+        }
         _ => return describe_masked(judgement, ""),
     };
     if let Some(judged) = judgement.possible_regression() {
@@ -149,8 +152,8 @@ pub fn describe_open_figures(conclusion: Conclusion, judgement: &Judgement) -> O
         let more = names.split_off(MAX_NAMED - 1).len();
         names.push(format!("{more} more"));
     }
-    (!names.is_empty())
-        .then(|| format!("There is too little data for a verdict on {}.", join_with_and(&names)))
+    // A value is also missing if a tool has rounded it to zero on both sides.
+    (!names.is_empty()).then(|| format!("The data allows no verdict on {}.", join_with_and(&names)))
 }
 
 fn describe_second(first: &JudgedMetric, second: &JudgedMetric) -> String {

@@ -47,6 +47,12 @@ impl Judgement {
             || self.unmeasured.iter().any(|metric| metric.operation().is_none())
     }
 
+    pub fn has_only_mean_latencies(&self) -> bool {
+        let metrics = self.metrics.iter().map(|judged| &judged.estimate.metric);
+        let mut latencies = metrics.filter(|metric| metric.is_latency()).peekable();
+        latencies.peek().is_some() && latencies.all(|metric| metric.statistic == Statistic::Mean)
+    }
+
     fn is_wholly_equivalent(&self) -> bool {
         let mut judged = self.all().filter(|judged| judged.estimate.role != Role::Selected);
         !self.lacks_broad_figure()
