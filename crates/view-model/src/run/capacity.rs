@@ -33,7 +33,7 @@ pub fn capacity_headline(capacity: &CapacityResult) -> String {
 /// The line below the headline.
 pub fn capacity_reason(capacity: &CapacityResult) -> String {
     if capacity.found == CapacityFinding::Nothing {
-        return "If most requests failed at once, begin with a lower rate.".into();
+        return "If most requests failed at once, begin with a lower rate. Otherwise give the search more time.".into();
     }
     let failed = capacity
         .lowest_failed_per_s()
