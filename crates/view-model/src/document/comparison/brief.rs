@@ -40,6 +40,14 @@ fn metrics_of(compared: &Compared, further: impl IntoIterator<Item = Metric>) ->
             metrics.push(metric);
         }
     }
+    let tail_rank = |metric: &Metric| match metric.statistic {
+        Statistic::Percentile(p) if metric.is_tail() => p,
+        _ => 0.0,
+    };
+    if compared.shape == Shape::Pair {
+        metrics.sort_by(|a, b| tail_rank(a).total_cmp(&tail_rank(b)));
+        metrics.sort_by_key(|metric| metric.operation().is_some());
+    }
     metrics.sort_by_key(|metric| (!metric.is_latency(), metric.counts_failures()));
     metrics
 }
