@@ -210,3 +210,16 @@ fn files_with_only_means_say_that_tails_are_not_compared() {
     let text = compare(&folder, "");
     assert!(text.contains("Only mean latencies are known"), "{text}");
 }
+
+#[test]
+fn each_endpoint_with_more_errors_is_named() {
+    let folder = TempDir::new().unwrap();
+    let samples = jmeter_samples(&["home", "cart", "list", "pay", "help"]);
+    write(&folder, "old.jtl", &samples);
+    let fail = |text: String, label| {
+        text.replacen(&format!("{label},200,true"), &format!("{label},500,false"), 10)
+    };
+    write(&folder, "new.jtl", &["cart", "pay"].into_iter().fold(samples, fail));
+    let text = compare(&folder, "");
+    assert!(text.contains("Errors rose in “cart” and “pay”."), "{text}");
+}

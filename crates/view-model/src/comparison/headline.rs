@@ -1,6 +1,7 @@
 //! Chooses the headline of a comparison.
 
 mod curve;
+mod errors;
 pub(crate) mod list;
 mod problems;
 pub(crate) mod steps;
@@ -14,6 +15,7 @@ use fwit_analysis::judgement::sentence::{Headline, describe_open_figures, descri
 use fwit_analysis::judgement::{Conclusion, JudgedMetric, Ranking};
 
 use self::curve::{curve_headline, peak_row};
+use self::errors::describe_failing_operations;
 use self::problems::describe_worst_problem;
 use self::steps::step_answer;
 use self::stickiness::describe_stickiness;
@@ -131,7 +133,12 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
         headline.add_reason(other_load);
     }
     if groups.len() == 1 {
-        headline.add_reason(describe_open_figures(conclusion, &table.cells[row][group].judgement));
+        let judgement = &table.cells[row][group].judgement;
+        if !is_sweep {
+            let operations = input.runs.iter().map(|run| run.by_op.len()).min().unwrap_or_default();
+            headline.add_reason(describe_failing_operations(judgement, &findings, operations));
+        }
+        headline.add_reason(describe_open_figures(conclusion, judgement));
     }
     ComparisonAnswer { headline, findings, is_of_step: false, row, group }
 }
