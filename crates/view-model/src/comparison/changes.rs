@@ -8,7 +8,7 @@ use fwit_analysis::run::view::RunView;
 use fwit_quantities::sides::Sides;
 
 use self::setting::describe_changed_setting;
-use super::differences::listed_settings;
+use super::differences::{changed_requests, listed_settings};
 use super::setting_labels::is_seed;
 use super::tags::{COMMIT, tags_by_key};
 use crate::name_parts::is_part_of_name;
@@ -37,6 +37,7 @@ fn values_by_side<'v>(sides: &Sides<ChangedSide>, values: &'v [String]) -> Optio
 pub fn describe_changes(sides: &Sides<ChangedSide>) -> Option<String> {
     let runs = Vec::from_iter(sides.iter().flat_map(|side| side.runs.iter().copied()));
     let mut changes = changed_tags(sides, &runs);
+    changes.extend(changed_requests(&runs).iter().map(|op| format!("the request of “{op}”")));
     changes.extend(changed_settings(sides, &runs));
     if changes.is_empty() {
         return None;
@@ -121,5 +122,21 @@ mod tests {
         let before = [run("host=a", 500.0), run("host=b", 500.0)];
         let after = [run("host=c", 500.0), run("host=c", 500.0)];
         assert_eq!(changes(Sides::new("A", "B"), &before, &after), None);
+    }
+
+    #[test]
+    fn an_operation_with_another_request_is_named() {
+        let run_with = |path: &str| {
+            let request = serde_json::json!({ "method": "GET", "path": path });
+            let operation =
+                serde_json::json!({ "name": "list", "kind": "read", "request": request });
+            let protocol = serde_json::json!({ "title": "API", "operations": [operation] });
+            let mut run = run("", 500.0);
+            run.file.plan.cluster.custom = Some(serde_json::from_value(protocol).unwrap());
+            [run]
+        };
+        let line =
+            changes(Sides::new("A", "B"), &run_with("/items?n=5"), &run_with("/items?n=500"));
+        assert_eq!(line.unwrap(), "Changed: the request of “list”.");
     }
 }

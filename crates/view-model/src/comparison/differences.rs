@@ -1,5 +1,7 @@
 //! Lists the settings that differ between compared runs.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use fwit_analysis::grouping::settings::{
     DifferingSetting, differing_settings, load_generator_name,
 };
@@ -21,12 +23,27 @@ pub fn list_differences(runs: &[&RunView]) -> Vec<(String, String)> {
         let values = if fits { join_values(&setting.values) } else { "differs".into() };
         (setting.label, values)
     });
-    generators.into_iter().chain(settings).collect()
+    let requests =
+        changed_requests(runs).into_iter().map(|op| (format!("Request “{op}”"), "differs".into()));
+    generators.into_iter().chain(settings).chain(requests).collect()
 }
 
 /// Without the fields of list entries, which have no readable labels.
 pub(super) fn listed_settings(runs: &[&RunView]) -> impl Iterator<Item = DifferingSetting> + use<> {
     differing_settings(runs).into_iter().filter(|setting| !is_field_of_list_entry(setting))
+}
+
+/// The operations that have the same name in another run, but another request. Runs of plain URLs
+/// are left out, because their names show the requests.
+pub(super) fn changed_requests<'a>(runs: &[&'a RunView]) -> BTreeSet<&'a str> {
+    let protocols = runs.iter().flat_map(|run| &run.file.plan.cluster.custom);
+    let operations = protocols
+        .filter(|protocol| !protocol.no_status_requests)
+        .flat_map(|protocol| &protocol.operations);
+    let mut first_requests = BTreeMap::new();
+    let changed = operations
+        .filter(|spec| **first_requests.entry(&spec.name).or_insert(&spec.request) != spec.request);
+    changed.map(|spec| spec.name.as_str()).collect()
 }
 
 pub(super) fn join_if_different(values: &[String]) -> Option<String> {
