@@ -223,3 +223,25 @@ fn each_endpoint_with_more_errors_is_named() {
     let text = compare(&folder, "");
     assert!(text.contains("Errors rose in “cart” and “pay”."), "{text}");
 }
+
+/// Three servers at three loads. `oak` is the fastest, and `fir` the slowest.
+fn grid_of_servers() -> TempDir {
+    let folder = TempDir::new().unwrap();
+    for (server, rate) in [("elm", 20), ("fir", 3), ("oak", 70)] {
+        for clients in [2, 4, 8] {
+            write(
+                &folder,
+                &format!("{server}/c{clients}.json"),
+                &k6_summary(clients, rate * clients, false),
+            );
+        }
+    }
+    folder
+}
+
+#[test]
+fn a_baseline_leaves_the_runs_apart_that_fit_no_group() {
+    let folder = grid_of_servers();
+    write(&folder, "pilot/c50.json", &k6_summary(50, 7, false));
+    assert_eq!(compare(&folder, "--baseline elm"), compare(&folder, ""));
+}

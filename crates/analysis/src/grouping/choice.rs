@@ -120,6 +120,9 @@ impl GivenRuns<'_> {
 
     /// A dimension may exist only without the few runs in other folders.
     fn group_by_flags(&self, distinct: &[usize], choice: &GroupingChoice) -> Grouping {
+        if let Some(grid) = self.find_grid_with_baseline(distinct, choice) {
+            return grid;
+        }
         let selected = if choice.by == BY_RUN {
             distinct.to_vec()
         } else {
@@ -135,6 +138,19 @@ impl GivenRuns<'_> {
             }
         }
         grouping
+    }
+
+    /// A baseline alone changes the order of the groups, and not which runs stand apart.
+    fn find_grid_with_baseline(
+        &self,
+        distinct: &[usize],
+        choice: &GroupingChoice,
+    ) -> Option<Grouping> {
+        if [&choice.by, &choice.across, &choice.repeats].iter().any(|flag| !flag.is_empty()) {
+            return None;
+        }
+        let grouping = self.group(self.find_grid(distinct)?.selected, choice);
+        grouping.problem.is_none().then_some(grouping)
     }
 
     fn find_grid(&self, distinct: &[usize]) -> Option<Grouping> {

@@ -1,5 +1,6 @@
 //! The headline of a sweep: how one group differs from the baseline, and in which rows.
 
+use fwit_analysis::grouping::GroupRow;
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::sentence::{
     Headline, describe_conclusion, describe_variant, sentence_end,
@@ -19,8 +20,11 @@ enum Extent {
     FromRow(usize),
     /// Exactly the rows with the facet of this one.
     FacetOfRow(usize),
-    /// This many rows without a pattern.
-    Scattered(usize),
+    /// Some of the rows in which both groups have runs, without a pattern.
+    Scattered {
+        count: usize,
+        compared: usize,
+    },
 }
 
 impl Extent {
@@ -34,14 +38,17 @@ impl Extent {
 
         let first = found[0];
         let has_facet = |row: usize| rows[row].facet == rows[first].facet;
-        if found.len() == rows.len() {
+        let has_both =
+            |row: &&GroupRow| !row.runs[BASELINE].is_empty() && !row.runs[group].is_empty();
+        let compared = rows.iter().filter(has_both).count();
+        if found.len() == compared {
             Extent::AllRows
         } else if table.begins_at_first_row(group, metric, &found) {
             Extent::FromRow(first)
         } else if (0..rows.len()).all(|row| found.contains(&row) == has_facet(row)) {
             Extent::FacetOfRow(first)
         } else {
-            Extent::Scattered(found.len())
+            Extent::Scattered { count: found.len(), compared }
         }
     }
 
@@ -59,7 +66,7 @@ impl Extent {
             Extent::AllRows => " throughout".into(),
             Extent::FromRow(row) => format!(" from {} on", rows[row].label),
             Extent::FacetOfRow(row) => format!(" with {}", rows[row].facet),
-            Extent::Scattered(count) => format!(" in {count} of {} rows", rows.len()),
+            Extent::Scattered { count, compared } => format!(" in {count} of {compared} rows"),
         }
     }
 }
