@@ -130,6 +130,13 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
         headline.reason = explain_conclusion(input, conclusion, caveats).unwrap_or_default();
     }
     if is_sweep {
+        // The headline prefers a cost, which must not read as naming the winner.
+        if let Some(best) =
+            ranking.best.filter(|best| *best != ranking.most_important && other_load.is_none())
+        {
+            let gain = sweep_headline(table, groups[best], Conclusion::new(&judgements[best]));
+            headline.add_reason(Some(gain.text));
+        }
         headline.add_reason(other_load);
     }
     if groups.len() == 1 {

@@ -1,4 +1,4 @@
-//! The one table of a comparison in Markdown and the terminal. It fits 80 columns.
+//! The tables of a comparison in Markdown and the terminal. They fit 80 columns.
 
 use fwit_analysis::judgement::{Metric, Scope, Statistic};
 
@@ -109,6 +109,17 @@ fn sweep_table(compared: &Compared) -> DocumentTable {
     }
 }
 
+/// For a sweep of more than two groups, whose first table has room for only one metric.
+fn throughput_table(compared: &Compared) -> Option<DocumentTable> {
+    let throughput =
+        compared.board_metrics.iter().find(|metric| metric.statistic == Statistic::Throughput)?;
+    let first = compared.named_metrics().next().or(compared.board_metrics.first());
+    let is_missing = compared.shape == Shape::Sweep
+        && compared.figures.styles.len() > 2
+        && first != Some(throughput);
+    is_missing.then(|| groups_table(compared, throughput).without_empty_columns())
+}
+
 /// One column for each metric of the only group.
 fn curve_table(compared: &Compared, metrics: &[Metric]) -> DocumentTable {
     let mut headers = vec![text_column("")];
@@ -172,6 +183,7 @@ fn table_of_rows(
 pub(super) fn brief_blocks(compared: &Compared) -> Vec<Block> {
     let Some(table) = brief_table(compared) else { return Vec::new() };
     let mut blocks = vec![with_endpoint_labels(table, &compared.labels)];
+    blocks.extend(throughput_table(compared).map(DocumentTable::into_block));
     let grouping = compared.grouping();
     if grouping.apart.len() <= list::MAX_RUNS_APART_IN_TEXT {
         blocks.extend(list::runs_apart_blocks(grouping, compared.input.comparison.measure));
