@@ -61,7 +61,7 @@ fn versions_are_compared_instead_of_workloads_and_pooled_days_are_named() {
         "{text}"
     );
     let text = run(&folder, "compare out --pattern pg_{version}_reads_{repeat}");
-    assert!(text.contains("by version, 2 repeats") && text.contains("Left out: 4 runs"), "{text}");
+    assert!(text.contains("by version, 2 repeats") && text.contains("omits 4 runs"), "{text}");
 }
 
 #[test]

@@ -78,8 +78,9 @@ impl GivenRuns<'_> {
             Grouping::of_selected(self.runs, &self.paths, selected, Some(values), choice);
 
         let count = format_count_with_noun(unmatched.len() as u64, "run");
-        let left_out =
-            format!("Left out: {count} that the pattern does not match, such as “{example}”.");
+        let left_out = format!(
+            "The comparison omits {count} that the pattern does not match, such as “{example}”."
+        );
         Ok(Grouping {
             copies: grouping.copies + copies,
             left_out: (!unmatched.is_empty()).then_some(left_out),
@@ -249,7 +250,7 @@ impl GivenRuns<'_> {
         let apart =
             Vec::from_iter(labelled.map(|(run, label)| RunApart::new(label, self.runs[*run])));
         let left_out = format!(
-            "Left out: {} outside of the groups, such as “{}”.",
+            "The comparison omits {} outside of the groups, such as “{}”.",
             format_count_with_noun(apart.len() as u64, "run"),
             below_given_folder(&self.paths[*first])
         );

@@ -106,7 +106,7 @@ fn a_pattern_names_the_dimensions_and_leaves_out_other_files() {
     );
     assert_eq!(
         grouping.left_out.unwrap(),
-        "Left out: 1 run that the pattern does not match, such as “old/x.txt”."
+        "The comparison omits 1 run that the pattern does not match, such as “old/x.txt”."
     );
     // What `*` matches is never pooled unless the rules take it for repeats.
     assert_eq!(with("{stack}{users}users/*").rows.len(), 4);
