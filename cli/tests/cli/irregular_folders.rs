@@ -252,3 +252,19 @@ fn a_grid_shows_its_rates_and_names_its_largest_gain_beside_a_loss() {
     assert!(text.contains("fir is up to") && text.contains("oak is up to 3.5× faster"), "{text}");
     assert!(text.contains("8 clients 160 24.0 560"), "{text}");
 }
+
+#[test]
+fn the_slow_tail_of_one_endpoint_is_named_although_the_whole_run_hides_it() {
+    let folder = TempDir::new().unwrap();
+    for (name, slow_ms) in [("old.jtl", 20), ("new.jtl", 90)] {
+        let mut text = "timeStamp,elapsed,label,responseCode,success\n".to_string();
+        for index in 0..9_000_u64 {
+            let endpoint = index % 30;
+            let ms = if endpoint == 7 && index < 1_500 { slow_ms } else { 20 };
+            writeln!(text, "{},{ms},page{endpoint},200,true", 1_700_000_000_000 + index).unwrap();
+        }
+        write(&folder, name, &text);
+    }
+    let text = compare(&folder, "");
+    assert!(text.contains("“page7” p95 4.5× slower"), "{text}");
+}

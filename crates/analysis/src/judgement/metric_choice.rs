@@ -117,6 +117,11 @@ pub(super) fn for_groups(
         list.add_each(Role::Selected, displayed, &frequent);
         list.add_each(Role::Selected, displayed, &flows);
     }
+    for scope in frequent.iter().chain(&rare) {
+        if let Some(tail) = available.overlooked_tail(typical, scope) {
+            list.add(Role::Supplementary, tail, scope);
+        }
+    }
     list.0
 }
 

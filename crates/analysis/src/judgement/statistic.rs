@@ -3,6 +3,9 @@
 use fwit_plan::protocol::OperationKind;
 use serde::{Deserialize, Serialize};
 
+/// Tails are noisy, so only a change by this factor is worth stating without a confidence interval.
+pub(super) const LARGE_TAIL_FACTOR: f64 = 2.0;
+
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Statistic {
     Mean,

@@ -4,10 +4,10 @@ use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 
 use super::{Certainty, Outcome};
 use crate::judgement::evidence::{Basis, Estimate, Role};
+use crate::judgement::statistic::LARGE_TAIL_FACTOR;
 
-/// Without an interval, a value must change by this share, and a tail by this factor.
+/// Without an interval, a value other than a tail must change by this share.
 const MIN_UNCONFIRMED_CHANGE: f64 = 0.2;
-const MIN_UNCONFIRMED_TAIL_FACTOR: f64 = 2.0;
 /// A smaller change is within the precision of the histograms.
 const MIN_CHANGE: f64 = 0.01;
 
@@ -44,7 +44,7 @@ impl Estimate {
 
     pub(in crate::judgement) fn is_large_ratio(&self, ratio: f64) -> bool {
         if self.metric.is_tail() {
-            return ratio.max(1.0 / ratio) >= MIN_UNCONFIRMED_TAIL_FACTOR;
+            return ratio.max(1.0 / ratio) >= LARGE_TAIL_FACTOR;
         }
         (ratio - 1.0).abs() >= MIN_UNCONFIRMED_CHANGE - f64::EPSILON
     }

@@ -2,7 +2,7 @@
 
 use super::TAILS;
 use crate::judgement::metric::{Metric, RunValue};
-use crate::judgement::statistic::{Scope, Statistic};
+use crate::judgement::statistic::{LARGE_TAIL_FACTOR, Scope, Statistic};
 use crate::run::view::{Measure, OperationKind, RunView};
 
 const KINDS: [Scope; 2] = [Scope::Kind(OperationKind::Read), Scope::Kind(OperationKind::Write)];
@@ -47,6 +47,23 @@ impl AvailableValues<'_> {
             .map(Statistic::Percentile)
             .into_iter()
             .find(|tail| 2 * self.count(*tail, scope, is_usable) > known)
+    }
+
+    /// An operation's tail, if it differs widely between the runs although neither its `typical`
+    /// latency nor the tail of all operations does.
+    pub(super) fn overlooked_tail(&self, typical: Statistic, scope: &Scope) -> Option<Statistic> {
+        let tail = self.highest_tail(typical, scope, |value| value.has_enough_samples)?;
+        let is_covered =
+            self.differs_widely(typical, scope) || self.differs_widely(tail, &Scope::All);
+        (!is_covered && self.differs_widely(tail, scope)).then_some(tail)
+    }
+
+    fn differs_widely(&self, statistic: Statistic, scope: &Scope) -> bool {
+        let metric = Metric::new(statistic, scope.clone());
+        let values =
+            self.runs.iter().filter_map(|run| Some(metric.value_in(run, self.measure)?.value));
+        let lowest = values.clone().fold(f64::INFINITY, f64::min);
+        values.fold(0.0, f64::max) >= LARGE_TAIL_FACTOR * lowest
     }
 
     /// The most frequent comes first.
