@@ -35,7 +35,12 @@ impl ChangeLimits {
         }
         let is_higher_better = explorer.quantity == ExploredQuantity::Throughput;
         let medians = Sides::new(&baseline.typical[..], &candidate.typical[..]);
-        let typical = noise_limits(medians, Statistic::Percentile(0.5), 1, explorer.delay_us);
+        let typical = noise_limits(
+            medians,
+            Statistic::Percentile(0.5),
+            samples.median.length,
+            explorer.delay_us,
+        );
 
         let mut tail = None;
         if let (Some(windows), Some([typical_low, typical_high])) = (samples.tail, typical) {

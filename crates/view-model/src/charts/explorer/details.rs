@@ -189,9 +189,10 @@ impl PeriodDetails for Details {
             rows.push(TooltipRow { key: None, label: "change".into(), cells: cells.collect() });
         }
         let mut columns = self.column_names();
-        if let (Some(windows), Some(name)) =
-            (self.samples.tail.filter(|tail| tail.length > 1), columns.last_mut())
+        for (name, windows) in
+            columns.iter_mut().zip([Some(self.samples.median), self.samples.tail])
         {
+            let Some(windows) = windows.filter(|windows| windows.length > 1) else { continue };
             let periods = &self.explorer.periods;
             let window = windows.around(period, periods.len());
             let range = [periods[window.start][0], periods[window.end - 1][1]];

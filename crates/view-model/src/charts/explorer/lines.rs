@@ -14,7 +14,7 @@ use fwit_chart::scene::DashPattern;
 
 use super::change_limits::ChangeLimits;
 use super::details::Details;
-use super::samples::{Reading, Samples, SideSamples, values_of};
+use super::samples::{PercentileWindows, Reading, Samples, SideSamples, values_of};
 use super::{ExploredQuantity, ExploredSide, TimeExplorer};
 use crate::charts::value_axis::{extent_of, latency_axis};
 use crate::page::view_state::{EnlargedView, percentile_label};
@@ -166,6 +166,17 @@ fn change_lines(
     Ok(chart.with_neutral_band(Some(limits.to_band())).with_y_extent(Some(extent)))
 }
 
+/// `p99`, or `p99 per 6 s` if several periods share a value.
+fn label_of(windows: PercentileWindows, explorer: &TimeExplorer) -> String {
+    let name = percentile_label(windows.percentile);
+    if windows.length == 1 {
+        return name;
+    }
+    let [start, end] = explorer.periods[0];
+    let length_s = (end - start) * windows.length as f64;
+    format!("{name} per {}", AxisQuantity::Elapsed.format_value(length_s))
+}
+
 /// `limits` are those of a chart of changes.
 fn list_keys(
     explorer: &TimeExplorer,
@@ -177,18 +188,12 @@ fn list_keys(
         LegendEntry { label, color, symbol, series: None }
     };
     let is_latency = matches!(explorer.quantity, ExploredQuantity::Latency { .. });
-    let mut keys = Vec::from_iter(
-        is_latency.then(|| key("p50".into(), LegendSymbol::Line(DashPattern::Solid))),
-    );
+    let mut keys =
+        Vec::from_iter(is_latency.then(|| {
+            key(label_of(samples.median, explorer), LegendSymbol::Line(DashPattern::Solid))
+        }));
     if let Some(windows) = samples.tail {
-        let mut name = percentile_label(windows.percentile);
-        if windows.length > 1 {
-            let [start, end] = explorer.periods[0];
-            name += &format!(
-                " per {}",
-                AxisQuantity::Elapsed.format_value((end - start) * windows.length as f64)
-            );
-        }
+        let name = label_of(windows, explorer);
         keys.push(match limits {
             Some(_) => key(name, LegendSymbol::Line(DashPattern::Dashed)),
             None => key(format!("up to {name}"), LegendSymbol::Patch),

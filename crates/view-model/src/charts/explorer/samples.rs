@@ -1,5 +1,5 @@
-//! The values of each side by period. A percentile is shown only if it has enough samples, so a
-//! tail is computed over several periods if one has too few.
+//! The values of each side by period. A percentile is shown only if it has enough samples, so it
+//! is computed over several periods if one has too few.
 
 use std::ops::Range;
 
@@ -9,7 +9,10 @@ use fwit_stats::sparse::SparseHistogram;
 use super::{ExploredQuantity, SideData, TimeExplorer};
 
 /// With fewer windows than this, a lower percentile says more about the course of a tail.
-const MIN_TAIL_WINDOWS: usize = 4;
+const MIN_WINDOWS: usize = 5;
+/// A window is chosen so that it has enough samples even this many standard deviations below its
+/// expected count. Otherwise about half of the windows would be gaps.
+const SPARE_DEVIATIONS: f64 = 2.0;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Reading {
@@ -49,35 +52,42 @@ impl SideSamples {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) struct TailWindows {
+pub(super) struct PercentileWindows {
     pub percentile: Percentile,
     /// The number of periods that share a value.
     pub length: usize,
 }
 
-impl TailWindows {
-    /// The highest tail up to `highest` for which windows of typical periods have enough samples.
-    fn choose(histograms: &[Vec<SparseHistogram>], highest: Percentile) -> Option<TailWindows> {
-        let typical_count = |periods: &Vec<SparseHistogram>| {
-            let mut counts = Vec::from_iter(
-                periods.iter().map(SparseHistogram::count).filter(|count| *count > 0),
-            );
-            counts.sort_unstable();
-            counts.get(counts.len() / 4).copied()
-        };
-        let count = histograms.iter().filter_map(typical_count).min()?;
-        let max_length = (histograms.iter().map(Vec::len).max()? / MIN_TAIL_WINDOWS).max(1);
+impl PercentileWindows {
+    /// The highest tail up to `highest` that has enough samples.
+    fn for_tail(
+        histograms: &[Vec<SparseHistogram>],
+        highest: Percentile,
+    ) -> Option<PercentileWindows> {
         let tails = Percentile::ALL.into_iter().rev().filter(|tail| *tail != Percentile::P50);
-        tails.filter(|tail| tail.quantile() <= highest.quantile()).find_map(|percentile| {
-            let has_enough = |length: &usize| {
-                percentile_visibility(percentile.quantile(), count * *length as u64)
-                    != PercentileVisibility::Hidden
-            };
-            Some(TailWindows { percentile, length: (1..=max_length).find(has_enough)? })
-        })
+        tails
+            .filter(|tail| tail.quantile() <= highest.quantile())
+            .find_map(|tail| PercentileWindows::shortest(histograms, tail))
     }
 
-    /// The periods that share the tail of this one. The last window takes the remaining periods.
+    /// The shortest windows in which each side has enough samples for a percentile.
+    fn shortest(
+        histograms: &[Vec<SparseHistogram>],
+        percentile: Percentile,
+    ) -> Option<PercentileWindows> {
+        let count =
+            histograms.iter().filter_map(|side| low_count_per_period(side)).reduce(f64::min)?;
+        let max_length = (histograms.iter().map(Vec::len).max()? / MIN_WINDOWS).max(1);
+        let has_enough = |length: &usize| {
+            let expected = count * *length as f64;
+            let least = expected - SPARE_DEVIATIONS * expected.sqrt();
+            percentile_visibility(percentile.quantile(), least as u64)
+                != PercentileVisibility::Hidden
+        };
+        Some(PercentileWindows { percentile, length: (1..=max_length).find(has_enough)? })
+    }
+
+    /// The periods that share the value of this one. The last window takes the remaining periods.
     pub fn around(self, period: usize, period_count: usize) -> Range<usize> {
         let last_window = (period_count / self.length).max(1) - 1;
         let window = (period / self.length).min(last_window);
@@ -101,8 +111,9 @@ impl TailWindows {
 
 pub(super) struct Samples {
     pub sides: Vec<SideSamples>,
+    pub median: PercentileWindows,
     /// `None` if there is no tail to show.
-    pub tail: Option<TailWindows>,
+    pub tail: Option<PercentileWindows>,
 }
 
 impl Samples {
@@ -113,19 +124,19 @@ impl Samples {
             explorer.sides.iter().any(|side| matches!(side.data, SideData::Reported { .. }));
         let tail = match explorer.quantity {
             ExploredQuantity::Latency { .. } if has_reported => {
-                Some(TailWindows { percentile: Percentile::P99, length: 1 })
+                Some(PercentileWindows { percentile: Percentile::P99, length: 1 })
             }
-            ExploredQuantity::Latency { tail } => TailWindows::choose(&histograms, tail),
+            ExploredQuantity::Latency { tail } => PercentileWindows::for_tail(&histograms, tail),
             _ => None,
         };
+        let median = PercentileWindows::shortest(&histograms, Percentile::P50)
+            .filter(|_| !has_reported)
+            .unwrap_or(PercentileWindows { percentile: Percentile::P50, length: 1 });
         let exact = |values: &[f64]| values.iter().copied().map(Reading::exact).collect();
         let sides = explorer.sides.iter().zip(histograms).map(|(side, histograms)| {
             let (typical, tail) = match &side.data {
                 SideData::Histograms { .. } => (
-                    histograms
-                        .iter()
-                        .map(|histogram| Reading::of_histogram(histogram, 0.5))
-                        .collect(),
+                    median.readings(&histograms),
                     tail.map(|windows| windows.readings(&histograms)).unwrap_or_default(),
                 ),
                 SideData::Reported { medians, p99 } => (exact(medians), exact(p99)),
@@ -133,8 +144,20 @@ impl Samples {
             };
             SideSamples { histograms, typical, tail }
         });
-        Samples { sides: sides.collect(), tail }
+        Samples { sides: sides.collect(), median, tail }
     }
+}
+
+/// The requests in one of the quieter periods. `None` without any request.
+fn low_count_per_period(periods: &[SparseHistogram]) -> Option<f64> {
+    let last = periods.iter().rposition(|period| !period.is_empty())?;
+    let mut counts =
+        Vec::from_iter(periods.iter().map(SparseHistogram::count).filter(|count| *count > 0));
+    counts.sort_unstable();
+    let lower_quartile = counts[counts.len() / 4] as f64;
+    // It is lower if requests are so rare that many periods have none.
+    let mean = counts.iter().sum::<u64>() as f64 / (last + 1) as f64;
+    Some(lower_quartile.min(mean))
 }
 
 fn histograms_by_period(data: &SideData) -> Vec<SparseHistogram> {

@@ -129,8 +129,8 @@ fn the_figures_of_a_dragged_range_equal_a_recount() {
 fn a_tail_has_enough_samples_or_gives_way_to_a_lower_one() {
     for (per_s, length_s, key) in [
         (400, 20, Some("up to p99")),
-        (50, 40, Some("up to p99 per 6 s")),
-        (20, 20, Some("up to p95 per 3 s")),
+        (50, 40, Some("up to p99 per 7 s")),
+        (20, 20, Some("up to p95 per 4 s")),
         (2, 20, None),
     ] {
         let files = [0, 1].map(|seed| run(seed, length_s, per_s, |_| 1));
@@ -140,7 +140,7 @@ fn a_tail_has_enough_samples_or_gives_way_to_a_lower_one() {
         assert_eq!(tooltip.heading, "7–8 s");
         assert_eq!(tooltip.rows[0].cells[0].text == "–", per_s < 6, "{tooltip:?}");
         if per_s == 50 {
-            assert_eq!(tooltip.columns, ["p50", "p99 of 6–12 s"]);
+            assert_eq!(tooltip.columns, ["p50", "p99 of 7–14 s"]);
             assert!(tooltip.rows[0].cells[1].text.starts_with('≈'), "{tooltip:?}");
         }
     }
@@ -229,4 +229,24 @@ fn a_run_that_has_ended_is_not_called_idle() {
         partly.contains(", only 15–20") && partly.ends_with("50 successful requests"),
         "{partly}"
     );
+}
+
+#[test]
+fn the_median_and_the_band_have_no_gaps_at_a_low_or_uneven_rate() {
+    for per_s in [3, 20] {
+        let files = [1, 4].map(|factor| {
+            sample_run_file(&format!("run-{factor}"), 60, |t_s, op| {
+                let count = per_s - usize::from(t_s % 10 == 0);
+                latencies_ms(factor, t_s, op, count, if t_s < 32 { 1 } else { factor })
+            })
+        });
+        let (explored, frame) = enlarged(&files, EnlargedView::default());
+        for t_s in WARMUP_S..62 {
+            let tooltip = tooltip_at(&*explored.chart, &frame, f64::from(t_s) + 0.5);
+            let cells = &tooltip.rows[1].cells;
+            assert!(cells.iter().all(|cell| cell.text != "–"), "{per_s}/s: {tooltip:?}");
+            let median_ms = figure_ms(&cells[0].text, "").unwrap();
+            assert_eq!(median_ms > 300.0, t_s >= 32, "{per_s}/s: {tooltip:?}");
+        }
+    }
 }
