@@ -16,8 +16,22 @@ pub(crate) fn extent_of(values: impl Iterator<Item = f64>) -> Option<[f64; 2]> {
 
 /// A linear or logarithmic axis, whichever fits latencies with this extent.
 pub(crate) fn latency_axis(extent_us: Option<[f64; 2]>) -> ChartAxis {
+    // A log axis has no place for latencies that a tool has rounded to zero.
     let is_wide =
-        extent_us.is_some_and(|[low, high]| high > MAX_LINEAR_LATENCY_RATIO * low.max(1.0));
+        extent_us.is_some_and(|[low, high]| low > 0.0 && high > MAX_LINEAR_LATENCY_RATIO * low);
     let axis = if is_wide { ChartAxis::log } else { ChartAxis::linear };
     axis("latency", AxisQuantity::Micros)
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_chart::scale::ScaleKind;
+
+    use super::*;
+
+    #[test]
+    fn latencies_of_zero_get_a_linear_axis() {
+        assert_eq!(latency_axis(Some([100.0, 50_000.0])).kind, ScaleKind::Log);
+        assert_eq!(latency_axis(Some([0.0, 50_000.0])).kind, ScaleKind::Linear);
+    }
 }
