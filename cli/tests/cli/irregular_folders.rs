@@ -222,6 +222,8 @@ fn each_endpoint_with_more_errors_is_named() {
     write(&folder, "new.jtl", &["cart", "pay"].into_iter().fold(samples, fail));
     let text = compare(&folder, "");
     assert!(text.contains("Errors rose in “cart” and “pay”."), "{text}");
+    let details = compare(&folder, "--details");
+    assert!(details.contains("cart 0 83.3") && details.contains("home 0 0"), "{details}");
 }
 
 /// Three servers at three loads. `oak` is the fastest, and `fir` the slowest.

@@ -44,17 +44,17 @@ impl Figures<'_> {
         match self.find(metric) {
             Some((table, index)) => table.cells[row][group].metrics[index].clone(),
             None => {
-                let flow =
+                let name =
                     metric.operation().filter(|_| metric.statistic == error_metric().statistic);
-                let of_flow =
-                    flow.and_then(|name| self.table.cells[row][group].failed_pass_shares.get(name));
-                let typical = of_flow.copied().or_else(|| self.judged_share(row, group, metric));
+                let counted =
+                    name.and_then(|name| self.table.cells[row][group].failed_shares.get(name));
+                let typical = counted.copied().or_else(|| self.judged_share(row, group, metric));
                 GroupValue { typical, has_enough_samples: true, ..GroupValue::default() }
             }
         }
     }
 
-    /// A share of responses that only a judgement has, such as the errors of one operation.
+    /// A share of responses that only a judgement has, such as the conflicts of one operation.
     fn judged_share(&self, row: usize, group: usize, metric: &Metric) -> Option<f64> {
         let shares_of = |group: usize| {
             let mut judged = self.table.cells[row][group].judgement.responses.iter();

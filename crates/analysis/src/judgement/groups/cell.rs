@@ -16,9 +16,9 @@ pub struct GroupCell {
     pub metrics: Vec<GroupValue>,
     /// Of the requests of all repeats. `None` without requests.
     pub error_share: Option<f64>,
-    /// For each flow, the share of its ended passes that failed.
+    /// For each operation and flow, the share of its ended requests or passes that failed.
     #[serde(skip)]
-    pub failed_pass_shares: BTreeMap<String, f64>,
+    pub failed_shares: BTreeMap<String, f64>,
     /// The runs in which most requests failed. They count only in `error_share`.
     pub failed_runs: usize,
     /// Whether the repeats differ far more in the first metric than those of other cells.
@@ -38,8 +38,14 @@ fn has_load(runs: &[&RunView]) -> bool {
     runs.iter().any(|run| run.total.issued > 0 && run.file.capacity.is_none())
 }
 
-fn failed_pass_shares(runs: &[&RunView]) -> BTreeMap<String, f64> {
+fn failed_shares(runs: &[&RunView]) -> BTreeMap<String, f64> {
     let mut counts = BTreeMap::<&String, (f64, f64)>::new();
+    for row in runs.iter().flat_map(|run| &run.by_op) {
+        let Some(name) = &row.op else { continue };
+        let (failed, completed) = counts.entry(name).or_default();
+        *failed += row.errors() as f64;
+        *completed += row.successes() as f64;
+    }
     for flow in runs.iter().flat_map(|run| &run.file.flows) {
         let (failed, completed) = counts.entry(&flow.name).or_default();
         *failed += flow.failed() as f64;
@@ -56,7 +62,7 @@ impl GroupCell {
         GroupCell {
             metrics: metrics.iter().map(|metric| GroupValue::new(metric, runs, measure)).collect(),
             error_share: has_load(runs).then(|| errors / f64::max(errors + successes, 1.0)),
-            failed_pass_shares: failed_pass_shares(runs),
+            failed_shares: failed_shares(runs),
             failed_runs: runs.iter().filter(|run| has_mostly_failed(run)).count(),
             is_disturbed: false,
             judgement: Judgement::default(),

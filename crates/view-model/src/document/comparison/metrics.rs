@@ -95,7 +95,10 @@ pub(super) fn pair_latencies(
         return latencies_by_kind(runs, whole_runs, measure, displayed);
     }
     let mut metrics = vec![Metric::new(displayed, Scope::All)];
-    if let Some(other) = second_percentile(whole_runs, measure, displayed) {
+    // If a filter leaves too few samples for any tail, the column stays.
+    if let Some(other) =
+        [runs, whole_runs].into_iter().find_map(|runs| second_percentile(runs, measure, displayed))
+    {
         metrics.push(Metric::new(Statistic::Percentile(other.quantile()), Scope::All));
     }
     metrics.dedup();
