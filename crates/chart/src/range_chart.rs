@@ -169,7 +169,9 @@ impl Chart for RangeChart {
                 ColorName::Muted,
             ));
         }
-        if let Some(range) = view.range {
+        // A link may have wider periods than those in which its range was selected.
+        if let Some(selected) = view.range.and_then(|range| self.periods_in(range)) {
+            let range = self.extent_of(&selected);
             scene.items.extend(draw_range(range, self.format_range(range), &frame, measure));
         }
         let Some(periods) = self.shown_periods(view) else { return DrawnChart { scene, frame } };
