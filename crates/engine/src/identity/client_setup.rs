@@ -7,6 +7,7 @@ use futures_util::{StreamExt, stream};
 use fwit_plan::protocol::{CLIENT_KEY_NAME, Operation};
 use fwit_plan::secret::invalid_api_key_message;
 
+use super::setup_progress::SetupProgress;
 use super::state::Identity;
 use crate::cluster::home_node::home_node;
 use crate::environment::{Clock, Transport};
@@ -56,6 +57,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             done += 1;
             self.session.progress.report(UnmeasuredTask::ClientSetup, done, pending.len() as u64);
+        }
+        let all = Vec::from_iter(self.identities.clients.iter().map(|client| &client.setup));
+        for step in 0..self.protocol.client_steps().setup.len() {
+            SetupProgress::compare_effects(&all, step);
         }
         first_error.take().map_or(Ok(()), Err)
     }

@@ -2,14 +2,24 @@
 
 use std::cell::{Cell, RefCell};
 
-use fwit_plan::protocol::ClientTeardownStep;
+use fwit_plan::protocol::{ClientTeardownStep, outcome_for_http_status};
+use fwit_quantities::sample::RequestOutcome;
+
+const CREATED: u16 = 201;
+
+/// What the response to a successful request says about its record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum StepEffect {
+    Created,
+    FoundExisting,
+    /// It counts as created.
+    Unstated,
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct SetupProgress {
-    /// The requests of the setup that have succeeded.
-    completed_steps: Cell<usize>,
-    /// The indexes of those of them that found their record already there.
-    conflicting_steps: RefCell<Vec<usize>>,
+    /// One for each request of the setup that has succeeded.
+    completed_steps: RefCell<Vec<StepEffect>>,
     has_unconfirmed_step: Cell<bool>,
     is_complete: Cell<bool>,
     /// The requests of the teardown that need not be sent any more.
@@ -26,12 +36,34 @@ impl SetupProgress {
         self.has_unconfirmed_step.set(is_unconfirmed);
     }
 
-    /// A rule may accept a conflict, as in “create it unless it exists”.
-    pub fn record_completed_step(&self, is_conflict: bool) {
-        if is_conflict {
-            self.conflicting_steps.borrow_mut().push(self.completed_steps.get());
+    pub fn record_completed_step(&self, status: u16) {
+        let effect = match outcome_for_http_status(status) {
+            // A rule has accepted it, as in “create it unless it exists”.
+            RequestOutcome::Conflict => StepEffect::FoundExisting,
+            _ if status == CREATED => StepEffect::Created,
+            _ => StepEffect::Unstated,
+        };
+        self.completed_steps.borrow_mut().push(effect);
+    }
+
+    /// If the server responds to a step with 201 for some clients, the others have found their
+    /// records already there.
+    pub fn compare_effects(clients: &[&SetupProgress], step: usize) {
+        if clients.iter().all(|client| client.effect_of(step) != Some(StepEffect::Created)) {
+            return;
         }
-        self.completed_steps.update(|count| count + 1);
+        for client in clients {
+            if let Some(effect @ StepEffect::Unstated) =
+                client.completed_steps.borrow_mut().get_mut(step)
+            {
+                *effect = StepEffect::FoundExisting;
+            }
+        }
+    }
+
+    /// `None` unless it has succeeded.
+    fn effect_of(&self, step: usize) -> Option<StepEffect> {
+        self.completed_steps.borrow().get(step).copied()
     }
 
     pub fn mark_complete(&self) {
@@ -49,17 +81,16 @@ impl SetupProgress {
 
     /// Whether a write may have created the target of a teardown request that is not safe to send.
     pub fn may_leave_target_of(&self, step: &ClientTeardownStep) -> bool {
-        let conflicts = self.conflicting_steps.borrow();
-        let has_written =
-            |index: &usize| *index < self.completed_steps.get() && !conflicts.contains(index);
-        step.related_steps.iter().any(has_written) && !self.has_created_target_of(step)
+        let mut effects = step.related_steps.iter().filter_map(|index| self.effect_of(*index));
+        effects.any(|effect| effect != StepEffect::FoundExisting)
+            && !self.has_created_target_of(step)
     }
 
     fn has_created_target_of(&self, step: &ClientTeardownStep) -> bool {
-        let completed = self.completed_steps.get();
+        let completed = self.completed_steps.borrow().len();
         let has_begun = self.is_complete() || completed > 0;
-        let conflicts = self.conflicting_steps.borrow();
-        let existed_before = step.related_steps.iter().any(|index| conflicts.contains(index));
+        let mut effects = step.related_steps.iter().filter_map(|index| self.effect_of(*index));
+        let existed_before = effects.any(|effect| effect == StepEffect::FoundExisting);
         has_begun && step.required_steps <= completed && !existed_before
     }
 

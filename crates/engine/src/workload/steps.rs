@@ -1,6 +1,6 @@
 //! Sends one request of a setup or a teardown.
 
-use fwit_plan::protocol::{HttpMethod, Operation, outcome_for_http_status};
+use fwit_plan::protocol::{HttpMethod, Operation};
 use fwit_quantities::sample::RequestOutcome;
 
 use crate::environment::{Clock, Transport, TransportResponse};
@@ -63,9 +63,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let may_have_created = may_have_taken_effect(result.outcome) || has_lost_value;
             identity.setup.set_step_unconfirmed(may_have_created && !is_read);
             if error.is_none() {
-                let is_conflict =
-                    outcome_for_http_status(result.status()) == RequestOutcome::Conflict;
-                identity.setup.record_completed_step(is_conflict);
+                identity.setup.record_completed_step(result.status());
             }
         }
         StepResult { request, result, error }

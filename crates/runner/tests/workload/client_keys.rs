@@ -227,14 +227,14 @@ fn a_refused_setup_asks_for_a_key_only_if_none_was_given() {
 
 /// Three clients create an account at this path, and give it a role. The account `old` exists.
 /// Returns the remaining accounts, and the run's error.
-fn create_accounts(path: &str, status_of_role: u16) -> (Vec<String>, String) {
+fn create_accounts(path: &str, status_of_old: u16, status_of_role: u16) -> (Vec<String>, String) {
     let api = RestApi::default();
     api.state().items.insert("old".into(), Value::Null);
     api.respond_instead(move |request, accounts| {
         let status = match request.method.as_str() {
             "POST" => accounts
                 .insert(request.json()["name"].as_str()?.into(), Value::Null)
-                .map_or(201, |_| 409),
+                .map_or(201, |_| status_of_old),
             "DELETE" => accounts.remove(request.path.strip_prefix("/users/")?).map_or(404, |_| 200),
             "PUT" => status_of_role,
             _ => 200,
@@ -259,9 +259,12 @@ fn create_accounts(path: &str, status_of_role: u16) -> (Vec<String>, String) {
 #[test]
 fn a_teardown_deletes_the_new_accounts_or_says_that_they_may_remain() {
     for (path, status_of_role) in [("/users", 200), ("/users", 403), ("/enrol", 200)] {
-        assert_eq!(create_accounts(path, status_of_role).0, ["old"], "{path} {status_of_role}");
+        for status_of_old in [409, 200] {
+            let (accounts, _) = create_accounts(path, status_of_old, status_of_role);
+            assert_eq!(accounts, ["old"], "{path} {status_of_old} {status_of_role}");
+        }
     }
-    let (accounts, error) = create_accounts("/enrol", 403);
+    let (accounts, error) = create_accounts("/enrol", 409, 403);
     assert_eq!(accounts, ["ann", "bob", "old"]);
     assert!(error.contains("was not sent for 2 clients"), "{error}");
 }
