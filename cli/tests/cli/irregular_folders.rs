@@ -270,3 +270,14 @@ fn the_slow_tail_of_one_endpoint_is_named_although_the_whole_run_hides_it() {
     let text = compare(&folder, "");
     assert!(text.contains("“page7” p95 4.5× slower"), "{text}");
 }
+
+#[test]
+fn the_one_run_of_several_that_is_not_comparable_is_named() {
+    let folder = TempDir::new().unwrap();
+    let samples = jmeter_samples(&["home"]);
+    write(&folder, "elm.jtl", &samples);
+    write(&folder, "fir.jtl", &samples.replacen(",5,", ",6,", 1));
+    write(&folder, "oak.jtl", &samples.replacen("200,true", "404,true", 25));
+    let text = compare(&folder, "--by run");
+    assert!(text.contains("Not comparable for oak"), "{text}");
+}

@@ -6,8 +6,10 @@ use super::headline::Headline;
 use super::{describe_conclusion, describe_scope, sentence_end};
 use crate::grouping::run_names::capitalize_generated;
 use crate::judgement::conclusion::Conclusion;
+use crate::judgement::evidence::Reason;
 use crate::judgement::judge::Judgement;
 use crate::judgement::ranking::Ranking;
+use crate::judgement::statistic::ResponseClass;
 
 /// The headline of one or more variants against a baseline.
 pub fn describe_variants(baseline: &str, variants: &[(&str, &Judgement)]) -> Headline {
@@ -71,6 +73,17 @@ impl<'a> Variants<'a> {
                 _ => Headline::new(undecided),
             },
             Conclusion::Undecided => Headline::new(undecided),
+            // Its sentence has no name of its own.
+            conclusion @ Conclusion::NotComparable(reason, _)
+                if reason != Reason::Responses(ResponseClass::Errors) =>
+            {
+                let names = Sides::new(self.baseline, self.names[most_important]);
+                Headline::new(describe_conclusion(
+                    conclusion,
+                    names,
+                    &format!(" for {}", names.candidate),
+                ))
+            }
             _ => {
                 let mut headline = Headline::new(self.describe(most_important));
                 let worse =
