@@ -1,12 +1,11 @@
 //! Exchanges cookies between an identity's jar and its requests.
 
+use fwit_plan::data::COOKIE;
 use fwit_plan::protocol::{RequestHeaders, SET_COOKIE};
 
 use super::Authenticator;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
 use crate::request::redirect_rules::split_origin_and_path;
-
-const COOKIE: &str = "Cookie";
 
 impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
     pub(crate) async fn send_with_cookies(
