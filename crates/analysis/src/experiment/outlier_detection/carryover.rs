@@ -1,8 +1,7 @@
 //! Detects that a period is worse because of the variant that ran before it.
 
 use fwit_quantities::sides::Sides;
-use fwit_stats::descriptive::upper_median;
-use fwit_stats::descriptive::{arithmetic_mean, sample_variance};
+use fwit_stats::descriptive::{arithmetic_mean, sample_variance, upper_median};
 
 use super::{PeriodBadness, list_badness};
 use crate::experiment::compare::VariantComparisons;
