@@ -170,6 +170,8 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     click_button(&browser, "Start");
     let finish = || {
         wait_for_successes(&browser, 200);
+        // Longer than the range that is selected below, or that would be the whole run.
+        wait(&browser, "fwit.live().elapsed_s >= 8");
         let layout = layout_of(&browser);
         click_button(&browser, "Stop");
         layout
