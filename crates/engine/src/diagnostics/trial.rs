@@ -102,6 +102,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             }
         }
         let client = shared.identities.of_client(0);
+        client.setup.require_status_201();
         if self.set_up_client(client).await {
             self.send_operations().await;
             if self.node_problems.is_none() {

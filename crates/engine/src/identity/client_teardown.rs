@@ -45,7 +45,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// What the setups may have created, but no teardown can safely delete.
-    fn describe_possible_remains(&self) -> Vec<String> {
+    pub(crate) fn describe_possible_remains(&self) -> Vec<String> {
+        if self.protocol.client_steps().teardown.is_empty() {
+            return Vec::new();
+        }
         let setups = || self.identities.clients.iter().map(|client| &client.setup);
         let mut remains = Vec::new();
         let unconfirmed = setups().filter(|setup| setup.has_unconfirmed_step()).count();
@@ -69,9 +72,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Sends the teardown of all clients, unless the cleanup is skipped.
     pub(crate) async fn tear_down_clients(&self, result: &mut CleanupResult) {
-        if self.protocol.client_steps().teardown.is_empty() {
-            return;
-        }
         let clients = &self.identities.clients;
         result.errors.extend(self.describe_possible_remains());
         let due = Vec::from_iter(

@@ -12,7 +12,7 @@ const CREATED: u16 = 201;
 enum StepEffect {
     Created,
     FoundExisting,
-    /// It counts as created.
+    /// It counts as created, unless [`SetupProgress::require_status_201`] was called.
     Unstated,
 }
 
@@ -22,6 +22,7 @@ pub(crate) struct SetupProgress {
     completed_steps: RefCell<Vec<StepEffect>>,
     has_unconfirmed_step: Cell<bool>,
     is_complete: Cell<bool>,
+    requires_status_201: Cell<bool>,
     /// The requests of the teardown that need not be sent any more.
     finished_teardown_steps: Cell<usize>,
 }
@@ -61,6 +62,12 @@ impl SetupProgress {
         }
     }
 
+    /// For a client that can't be [compared](Self::compare_effects) with the others of its plan. A
+    /// record that may have existed then counts as new only after a 201.
+    pub fn require_status_201(&self) {
+        self.requires_status_201.set(true);
+    }
+
     /// `None` unless it has succeeded.
     fn effect_of(&self, step: usize) -> Option<StepEffect> {
         self.completed_steps.borrow().get(step).copied()
@@ -89,9 +96,12 @@ impl SetupProgress {
     fn has_created_target_of(&self, step: &ClientTeardownStep) -> bool {
         let completed = self.completed_steps.borrow().len();
         let has_begun = self.is_complete() || completed > 0;
-        let mut effects = step.related_steps.iter().filter_map(|index| self.effect_of(*index));
-        let existed_before = effects.any(|effect| effect == StepEffect::FoundExisting);
-        has_begun && step.required_steps <= completed && !existed_before
+        let effects =
+            Vec::from_iter(step.related_steps.iter().filter_map(|index| self.effect_of(*index)));
+        let needs_proof = self.requires_status_201.get() && step.may_change_existing_record;
+        let may_have_existed = effects.contains(&StepEffect::FoundExisting)
+            || needs_proof && effects.contains(&StepEffect::Unstated);
+        has_begun && step.required_steps <= completed && !may_have_existed
     }
 
     /// The teardown requests up to this index are not sent again.

@@ -38,7 +38,8 @@ impl Plan {
         self.flows_in_mix().flat_map(|(_, flow)| &flow.steps)
     }
 
-    /// The names of the load's operations that may update or delete existing records.
+    /// The names of the load's operations, and of the requests of a client's teardown, that may
+    /// update or delete existing records.
     pub fn operations_changing_existing_records(&self) -> Vec<(&str, ExistingRecords)> {
         let protocol = &self.cluster.protocol;
         let sent = Vec::from_iter(self.operations_in_mix());
@@ -53,6 +54,11 @@ impl Plan {
             let from_setup = self.changes_record_from_setup(op).then_some(ExistingRecords::Listed);
             if let Some(records) = in_flows.chain(by_itself).chain(from_setup).min() {
                 changing.push((operation.name.as_str(), records));
+            }
+        }
+        for step in &protocol.client_steps().teardown {
+            if step.may_change_existing_record {
+                changing.push((&step.operation.name, ExistingRecords::Supplied));
             }
         }
         changing

@@ -1,11 +1,15 @@
 //! The requests that each client sends once, before and after the load.
 
+use super::file::{RequestSpec, StepSpec};
 use super::http_method::HttpMethod;
 use super::login::Login;
 use super::operation::Operation;
 use super::path_parts::strip_query;
-use super::placeholder::{Placeholder, RUN_PLACEHOLDER};
+use super::placeholder::{CLIENT_KEY_NAME, CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
 use super::request::RequestTemplate;
+use super::request_verbs::names_update_or_delete;
+use super::value_source::is_supplied;
+use crate::secret::is_secret_name;
 
 #[derive(Debug, Default)]
 pub struct ClientSteps {
@@ -23,17 +27,22 @@ pub struct ClientTeardownStep {
     pub required_steps: usize,
     /// The indexes of the setup's writes that mention its target, and so may have created it.
     pub related_steps: Vec<usize>,
+    /// If its create is an upsert, it changes a record that may have existed before the run.
+    pub may_change_existing_record: bool,
 }
 
 impl ClientSteps {
     pub(super) fn new(
         mut setup: Vec<Operation>,
         mut teardown: Vec<Operation>,
+        teardown_specs: &[StepSpec],
         login: Option<&Login>,
     ) -> ClientSteps {
         setup.iter_mut().chain(&mut teardown).for_each(|step| step.is_client_step = true);
-        let teardown =
-            teardown.into_iter().map(|operation| ClientTeardownStep::new(&setup, operation));
+        let teardown = teardown
+            .into_iter()
+            .zip(teardown_specs)
+            .map(|(operation, spec)| ClientTeardownStep::new(&setup, operation, &spec.request));
         ClientSteps {
             teardown: teardown.collect(),
             steps_before_login: login
@@ -58,11 +67,9 @@ fn count_capturing_steps(setup: &[Operation], request: &RequestTemplate) -> usiz
 }
 
 impl ClientTeardownStep {
-    fn new(setup: &[Operation], operation: Operation) -> ClientTeardownStep {
+    fn new(setup: &[Operation], operation: Operation, spec: &RequestSpec) -> ClientTeardownStep {
         let request = &operation.request;
-        let target =
-            [&request.path, &request.body].into_iter().flat_map(|template| template.placeholders());
-        let target = Vec::from_iter(target.map(|(found, _)| found));
+        let target = Vec::from_iter(values_in_path_and_body(&operation));
         let is_related = |step: &Operation| {
             target.iter().any(|found| uses(step, found) || captures(step, found))
         };
@@ -76,8 +83,34 @@ impl ClientTeardownStep {
         let required_steps =
             creating.map_or(0, |index| index + 1).max(count_capturing_steps(setup, request));
         related_steps.retain(|index| *index < required_steps);
-        ClientTeardownStep { operation, required_steps, related_steps }
+
+        let sent = related_steps.iter().flat_map(|index| values_in_path_and_body(&setup[*index]));
+        let may_change_existing_record = names_update_or_delete(spec)
+            && may_name_existing_record(&target, &Vec::from_iter(sent));
+        ClientTeardownStep { operation, required_steps, related_steps, may_change_existing_record }
     }
+}
+
+fn values_in_path_and_body(step: &Operation) -> impl Iterator<Item = &Placeholder> {
+    let RequestTemplate { path, body, .. } = &step.request;
+    path.placeholders().into_iter().chain(body.placeholders()).map(|(found, _)| found)
+}
+
+/// Whether the user has chosen the name of a teardown's target. `sent` has the values of the writes
+/// that may have created it.
+fn may_name_existing_record(target: &[&Placeholder], sent: &[&Placeholder]) -> bool {
+    let has_run_id =
+        |values: &[&Placeholder]| values.iter().any(|found| found.has_name(RUN_PLACEHOLDER));
+    if has_run_id(target) {
+        return false;
+    }
+    if target.iter().any(|found| is_supplied(found) || found.has_name(CLIENT_PLACEHOLDER)) {
+        return true;
+    }
+    // The server has named it, and may have found it by one of the values.
+    let is_token = |found: &&Placeholder| matches!(found, Placeholder::Named(name) if name != CLIENT_KEY_NAME && is_secret_name(name));
+    let is_session = !target.is_empty() && target.iter().all(is_token);
+    !is_session && !has_run_id(sent) && sent.iter().any(|found| is_supplied(found))
 }
 
 fn writes(setup: &[Operation]) -> impl DoubleEndedIterator<Item = (usize, &Operation)> {
@@ -112,8 +145,7 @@ fn find_create_by_path(
 
 /// The write after which all of these values are known to be the run's own.
 fn find_create_by_values(setup: &[Operation], target: &[&Placeholder]) -> Option<usize> {
-    let is_run_id =
-        |found: &Placeholder| matches!(found, Placeholder::Named(name) if name == RUN_PLACEHOLDER);
+    let is_run_id = |found: &Placeholder| found.has_name(RUN_PLACEHOLDER);
     // A name with the run's ID can't have existed before, whatever else it contains.
     let is_new_name = target.iter().any(|found| is_run_id(found));
     let creating_step = |placeholder: &&Placeholder| {
@@ -168,6 +200,32 @@ mod tests {
                 "{request}"
             );
             assert_eq!(protocol.source_file().version, 4);
+        }
+    }
+
+    #[test]
+    fn only_a_name_that_the_user_has_chosen_may_belong_to_an_existing_record() {
+        for (create, teardown, expected) in [
+            ("PUT /users/${users.name}", "DELETE /users/${users.name}", true),
+            ("PUT /users/u${client}", "POST /users/u${client}/disable", true),
+            ("POST /users?name=${users.name}", "DELETE /users/${id}", true),
+            ("POST /users?name=${users.name}", "DELETE /me", true),
+            ("PUT /users/${run}-${users.name}", "DELETE /users/${run}-${users.name}", false),
+            ("POST /users?name=${run}-${users.name}", "DELETE /users/${id}", false),
+            ("POST /carts", "DELETE /carts/${id}", false),
+            ("POST /login/${users.name}", "POST /logout/${users.name}", false),
+            ("POST /login/${users.name}", "DELETE /sessions/${access_token}", false),
+        ] {
+            let get = json!({ "name": "get", "kind": "read", "key": "any", "request": { "method": "GET", "path": "/" } });
+            let file = json!({
+                "title": "T",
+                "operations": [get],
+                "client_setup": [step(create, &["id", "access_token"])],
+                "client_teardown": [step(teardown, &[])],
+            });
+            let protocol = parse_protocol("custom", &file.to_string()).unwrap();
+            let found = protocol.client_steps().teardown[0].may_change_existing_record;
+            assert_eq!(found, expected, "{create}, {teardown}");
         }
     }
 }

@@ -226,8 +226,7 @@ fn a_refused_setup_asks_for_a_key_only_if_none_was_given() {
 }
 
 /// Three clients create an account at this path, and give it a role. The account `old` exists.
-/// Returns the remaining accounts, and the run's error.
-fn create_accounts(path: &str, status_of_old: u16, status_of_role: u16) -> (Vec<String>, String) {
+fn accounts_scenario(path: &str, status_of_old: u16, status_of_role: u16) -> (Scenario, RestApi) {
     let api = RestApi::default();
     api.state().items.insert("old".into(), Value::Null);
     api.respond_instead(move |request, accounts| {
@@ -251,6 +250,12 @@ fn create_accounts(path: &str, status_of_old: u16, status_of_role: u16) -> (Vec<
         json!([step("DELETE /users/${users.name}", &json!({}))]);
     scenario.add_file("users", b"name\nann\nold\nbob\n");
     scenario.plan["data"] = json!({ "users": { "order": "per_client" } });
+    (scenario, api)
+}
+
+/// Returns the remaining accounts, and the run's error.
+fn create_accounts(path: &str, status_of_old: u16, status_of_role: u16) -> (Vec<String>, String) {
+    let (scenario, api) = accounts_scenario(path, status_of_old, status_of_role);
     let error = scenario.run(&api).err().map(|error| error.to_string()).unwrap_or_default();
     let accounts = api.state().items.keys().cloned().collect();
     (accounts, error)
@@ -267,4 +272,22 @@ fn a_teardown_deletes_the_new_accounts_or_says_that_they_may_remain() {
     let (accounts, error) = create_accounts("/enrol", 409, 403);
     assert_eq!(accounts, ["ann", "bob", "old"]);
     assert!(error.contains("was not sent for 2 clients"), "{error}");
+}
+
+#[test]
+fn a_trial_deletes_an_account_only_if_its_create_shows_that_it_is_new() {
+    for (name, status_of_old) in [("ann", 200), ("old", 200), ("old", 204), ("old", 409)] {
+        let (mut scenario, api) = accounts_scenario("/users", status_of_old, 200);
+        scenario.inputs.files[0].bytes = format!("name\n{name}\nbob\neve\n").as_bytes().into();
+        let notes = scenario.trial(&api).notes.join(" ");
+        assert_eq!(Vec::from_iter(api.state().items.keys()), ["old"], "{name} {status_of_old}");
+        let is_unknown = name == "old" && status_of_old != 409;
+        assert_eq!(notes.contains("may have existed before"), is_unknown, "{notes}");
+
+        let (plan, _) = scenario.prepare();
+        assert_eq!(plan.operations_changing_existing_records()[0].0, "DELETE /users/${users.name}");
+    }
+    let api = start_server(|_| None);
+    scenario(3).trial(&api);
+    assert_eq!(assert_all_keys_deleted(&api), 1);
 }

@@ -17,6 +17,7 @@ mod ycsb;
 
 use std::rc::Rc;
 
+use fwit_engine::diagnostics::trial::{TrialReport, send_trial_requests};
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::{RunStartError, StopHandle};
 use fwit_engine::workload::session::WorkloadSession;
@@ -79,6 +80,13 @@ impl Scenario {
         let inputs = RunInputs::load(&[&plan.cluster.protocol], self.inputs.clone()).unwrap();
         inputs.describe_files(&plan.cluster.protocol, &mut plan.data);
         (plan, WorkloadSession::new("r1", self.key.map(Into::into), inputs.into()))
+    }
+
+    fn trial(&self, api: &RestApi) -> TrialReport {
+        let (plan, session) = self.prepare();
+        let transport = AnyTransport::new(api.clone());
+        let trial = send_trial_requests(plan, session, transport, AnyClock::new(api.clock.clone()));
+        api.clock.block_on(trial).unwrap().unwrap()
     }
 
     /// The run, as it is read from its saved file.

@@ -10,6 +10,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     pub(super) fn into_report(self) -> TrialReport {
         let shown = |op: &str| self.count_shown_requests(op);
         let mut notes = describe_writes(&self.shared.session.finish_journal(), shown);
+        let remains = self.shared.describe_possible_remains();
+        notes.extend(remains.iter().map(|text| format!("Client teardown: {text}.")));
         if let [SuccessfulOperation { other_page: Some(page), .. }] = &self.successes[..] {
             notes.push(format!(
                 "The request was redirected to {page}, and the response is that page's."
