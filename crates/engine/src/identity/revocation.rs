@@ -41,7 +41,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let Some(client) = self.choose_client_to_revoke(random) else {
             // A repeated fault has simply run out of clients.
             if !self.identities.clients.iter().any(|client| client.is_revoked()) {
-                record_failure("the first client is never revoked, and there is no other".into());
+                record_failure("the first client is never revoked, and no other has created all that its teardown deletes".into());
             }
             return;
         };
@@ -61,14 +61,17 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         );
     }
 
-    /// One of the active clients. The first stays, because subscribers and the run use it.
+    /// One of the active clients. The first stays, because subscribers and the run use it. So does a
+    /// client with a withheld teardown request, because its credentials may rightly stay valid.
     fn choose_client_to_revoke(&self, random: &mut RandomStream) -> Option<&Identity> {
         let active = match self.plan.load.model {
             LoadModel::Closed { .. } => self.target_load().round() as usize,
             LoadModel::Open { .. } => usize::MAX,
         };
-        let candidates =
-            self.identities.clients.iter().take(active).skip(1).filter(|client| client.is_usable());
+        let teardown_steps = self.protocol.client_steps().teardown.len();
+        let candidates = self.identities.clients.iter().take(active).skip(1).filter(|client| {
+            client.is_usable() && self.due_teardown_steps(client).len() == teardown_steps
+        });
         let candidates = Vec::from_iter(candidates);
         let index = random.uniform_below(candidates.len().max(1) as u32) as usize;
         candidates.get(index).map(|client| &***client)

@@ -291,3 +291,16 @@ fn a_trial_deletes_an_account_only_if_its_create_shows_that_it_is_new() {
     scenario(3).trial(&api);
     assert_eq!(assert_all_keys_deleted(&api), 1);
 }
+
+#[test]
+fn a_client_whose_account_existed_is_never_counted_as_revoked() {
+    for (clients, expected) in [(2, vec![]), (3, vec![2])] {
+        let (mut scenario, api) = accounts_scenario("/users", 409, 200);
+        scenario.plan["load"]["entities"] = json!(clients);
+        scenario.plan["chaos"] = json!(["at 1s: revoke a client", "at 2s: revoke a client"]);
+        let file = scenario.run(&api).unwrap();
+        let revocations = file.faults.iter().flat_map(|fault| &fault.revocations);
+        assert_eq!(Vec::from_iter(revocations.map(|revoked| revoked.client)), expected);
+        assert_eq!(file.faults[0].error.is_some(), expected.is_empty());
+    }
+}
