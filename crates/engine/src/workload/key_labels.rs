@@ -15,9 +15,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// share their records. `op` is an operation that reads it.
     pub fn label_for_owner(&self, key: &str, op: u8) -> Option<String> {
         let item = self.find_written_item(key);
+        let inputs = &self.session.inputs;
         let owner = self.owner_of(key, item.as_ref());
         if self.key_owners().are_several() {
-            return Some(format!("client {}", owner.index()));
+            return Some(format!("client {}", inputs.client_in_whole_run(owner.index())));
         }
         let rows = match item {
             Some(item) => item.borrow().id.rows.clone(),
@@ -27,7 +28,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 values.rows.take()
             }
         };
-        rows.first().map(|(file, row)| format!("row {} of “{file}”", row + 1))
+        let (file, row) = rows.first()?;
+        let row = inputs.file(file)?.table.as_ref()?.row_in_file(*row);
+        Some(format!("row {} of “{file}”", row + 1))
     }
 
     fn find_written_item(&self, key: &str) -> Option<SharedPoolItem> {

@@ -108,6 +108,11 @@ impl DataTable {
         self.used_rows = Some(rows);
     }
 
+    /// The index of a used row among all rows of its file.
+    pub fn row_in_file(&self, row: usize) -> usize {
+        row + self.used_rows.as_ref().map_or(0, |rows| rows.start)
+    }
+
     pub fn row_count(&self) -> usize {
         if let Some(rows) = &self.used_rows {
             return rows.len();
@@ -125,8 +130,7 @@ impl DataTable {
 
     pub fn cell(&self, row: usize, column: &str) -> Option<DataCell<'_>> {
         let position = self.columns.iter().position(|other| other.name == column)?;
-        let row = row + self.used_rows.as_ref().map_or(0, |rows| rows.start);
-        let index = row * self.columns.len() + position;
+        let index = self.row_in_file(row) * self.columns.len() + position;
         let StoredCell { end, is_json } = *self.cells.get(index)?;
         let start = index.checked_sub(1).map_or(0, |before| self.cells[before].end);
         let notation = self.columns[position].notation.as_ref();

@@ -98,7 +98,10 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
 
     fn describe_login(&self, login: &Login) -> String {
         match self.identity.client.filter(|_| self.plan.logs_in_per_client(login)) {
-            Some(client) => format!("the login of client {client} ({})", login.label()),
+            Some(client) => {
+                let client = self.session.inputs.client_in_whole_run(client);
+                format!("the login of client {client} ({})", login.label())
+            }
             None => format!("the login ({})", login.label()),
         }
     }
