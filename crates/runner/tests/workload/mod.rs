@@ -22,6 +22,7 @@ use fwit_engine::environment::Clock;
 use fwit_engine::live_run::{RunStartError, StopHandle};
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::data::{RunInputs, SuppliedFile, SuppliedInputs};
+use fwit_plan::plan::split::PartIndex;
 use fwit_plan::plan::{Plan, serialization};
 use fwit_quantities::units::Micros;
 use fwit_request_import::import_selected_operations;
@@ -39,6 +40,8 @@ struct Scenario {
     key: Option<&'static str>,
     inputs: SuppliedInputs,
     stop_at: Option<Micros>,
+    /// The part whose clients and rows it has.
+    part: Option<PartIndex>,
 }
 
 impl Scenario {
@@ -60,7 +63,7 @@ impl Scenario {
             "load": { "entities": 6, "warmup_s": 0, "duration_s": 3, "think_ms": 50 },
             "cleanup": true,
         });
-        Scenario { plan, key: None, inputs: SuppliedInputs::default(), stop_at: None }
+        Scenario { plan, key: None, inputs: SuppliedInputs::default(), stop_at: None, part: None }
     }
 
     fn protocol(&mut self) -> &mut Value {
@@ -77,7 +80,11 @@ impl Scenario {
 
     fn prepare(&self) -> (Plan, Rc<WorkloadSession>) {
         let mut plan = serialization::parse_plan(&self.plan.to_string()).unwrap();
-        let inputs = RunInputs::load(&[&plan.cluster.protocol], self.inputs.clone()).unwrap();
+        let mut inputs = RunInputs::load(&[&plan.cluster.protocol], self.inputs.clone()).unwrap();
+        if let Some(part) = self.part {
+            inputs.restrict_to_part(&plan, part, &[]).unwrap();
+            plan.load.clients /= part.count;
+        }
         inputs.describe_files(&plan.cluster.protocol, &mut plan.data);
         (plan, WorkloadSession::new("r1", self.key.map(Into::into), inputs.into()))
     }

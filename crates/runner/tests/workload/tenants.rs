@@ -194,3 +194,14 @@ fn each_client_logs_in_and_renews_with_its_own_row() {
         file.health.warnings.iter().find(|warning| warning.kind == WarningKind::RowsRepeated);
     assert!(format!("{note:?}").contains("4 rows for 6 clients"), "{note:?}");
 }
+
+#[test]
+fn a_part_numbers_an_owner_as_the_whole_run_does() {
+    for (order, owner) in [("per_client", "client 3"), ("random", "row 4 of “users”")] {
+        let mut scenario = scenario(Selector::Header, order);
+        scenario.plan["load"]["entities"] = json!(4);
+        scenario.part = Some(PartIndex { index: 1, count: 2 });
+        let file = scenario.run(&start_store(true, "dee")).unwrap();
+        assert_check(&file, CheckKind::WritesKept, CheckStatus::Failed, owner);
+    }
+}
