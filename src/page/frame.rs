@@ -1,6 +1,7 @@
 //! The frame that arranges the document of every result in the same way.
 
 mod caveats;
+mod free_height;
 mod tabs;
 
 use fwit_view_model::document::{BuiltTabs, Document, frame_html};
@@ -8,6 +9,7 @@ use fwit_view_model::page::view_state::EnlargedView;
 use leptos::prelude::*;
 
 use self::caveats::render_caveats;
+use self::free_height::measure_needed_height;
 use self::tabs::render_tabs;
 use super::blocks::DocumentInteraction;
 use super::board::{pick_button_id, render_board};
@@ -53,10 +55,12 @@ pub fn render_frame(
         filters.enlarged.set(Some(EnlargedView { column, ..EnlargedView::default() }));
         focus_when_rendered(&pick_button_id(column));
     });
+    let actions = NodeRef::new();
+    measure_needed_height(actions, document, filters);
     view! {
         {parts.keys.unwrap_or_else(|| render_keys(document))}
         {render_headline(document)}
-        <div class="acts">{parts.actions}</div>
+        <div class="acts" node_ref=actions>{parts.actions}</div>
         <div class="filter-row">{parts.filters} {render_fault_menu(document, filters.fault)} {render_caveats(document, interaction)}</div>
         {move || match is_enlarged.get() {
             true => render_stage(document, filters.enlarged, interaction),

@@ -155,6 +155,31 @@ fn a_click_on_a_plot_enlarges_it_but_a_drag_or_a_double_click_does_not() {
 }
 
 #[test]
+fn plots_fill_the_window_and_keep_their_height_while_the_user_explores() {
+    let page = PageServer::serve().unwrap();
+    let browser = open_regression(&page, 1280);
+    for route in ["#/compare/old,new", "#/run/new"] {
+        browser.open("about:blank").unwrap();
+        browser.open(&page.url(route)).unwrap();
+        for height in [950, 800] {
+            browser.resize_viewport(1280, height).unwrap();
+            let is_filled = format!("Math.abs(document.body.offsetHeight - {height}) <= 1");
+            wait(&browser, &format!("document.querySelector('#summary table') && {is_filled}"));
+        }
+        let plot_height = "await new Promise(requestAnimationFrame);
+            return document.querySelector('.board .chart-plot').offsetHeight;";
+        let before = browser.eval(plot_height, &[]).unwrap();
+        click_with_mouse(&browser, "#summary .fold > summary");
+        choose(&browser, "p99");
+        wait(&browser, "document.querySelector('.tile').innerText.includes('p99')");
+        assert_eq!(browser.eval(plot_height, &[]).unwrap(), before);
+        click_button(&browser, "Distribution");
+        wait(&browser, "!document.querySelector('#summary')");
+        assert_eq!(browser.eval(plot_height, &[]).unwrap(), before);
+    }
+}
+
+#[test]
 fn a_range_is_selected_by_touch_and_by_keyboard() {
     let page = PageServer::serve().unwrap();
     let browser = open_regression(&page, 400);

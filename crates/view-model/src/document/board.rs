@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use fwit_analysis::run::view::RunView;
-
 use super::tile::MetricTile;
 use super::{ChartPanel, ChartSync};
 use crate::charts::ChartWithNote;
@@ -12,8 +10,6 @@ use crate::charts::explorer::{ExploredChart, TimeExplorer};
 /// With these heights in CSS pixels, a result fits into a window of 1280 × 800.
 pub(super) const BOARD_CHART_HEIGHT: f64 = 172.0;
 const ENLARGED_CHART_HEIGHT: f64 = 372.0;
-const HEIGHT_FREE_ABOVE_SHORT_SUMMARY: f64 = 64.0;
-const MAX_OPERATIONS_OF_SHORT_SUMMARY: usize = 2;
 /// Leaves room for the traffic diagram.
 pub(super) const LIVE_CHART_HEIGHT: f64 = 116.0;
 
@@ -71,23 +67,4 @@ impl BoardColumn {
         self.chart.iter_mut().for_each(|panel| panel.height += height - BOARD_CHART_HEIGHT);
         self
     }
-}
-
-/// Gives the plots the room that the short summary of a few operations at one node leaves free. It
-/// depends on the whole runs, so that a filter moves nothing.
-pub(super) fn fill_free_height(
-    mut board: Vec<BoardColumn>,
-    whole_runs: &[&RunView],
-) -> Vec<BoardColumn> {
-    let has_short_summary = |run: &&RunView| {
-        run.by_op.len() + run.flows.len() <= MAX_OPERATIONS_OF_SHORT_SUMMARY
-            && run.file.nodes.len() <= 1
-            && run.file.capacity.is_none()
-    };
-    if whole_runs.iter().all(has_short_summary) {
-        for panel in board.iter_mut().flat_map(|column| &mut column.chart) {
-            panel.height += HEIGHT_FREE_ABOVE_SHORT_SUMMARY;
-        }
-    }
-    board
 }

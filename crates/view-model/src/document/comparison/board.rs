@@ -10,7 +10,7 @@ use crate::charts::groups::ChartedGroups;
 use crate::charts::over_time::TimeCharts;
 use crate::charts::{ChartWithNote, some_chart};
 use crate::comparison::change::ChangeDescription;
-use crate::document::board::{BOARD_CHART_HEIGHT, fill_free_height};
+use crate::document::board::BOARD_CHART_HEIGHT;
 use crate::document::{BoardColumn, ChartSync, MetricTile};
 use crate::tone::ColorTone;
 
@@ -30,8 +30,7 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
     let runs = compared.runs_of_first_row();
     if compared.shape == Shape::Pair && runs.whole.iter().all(|run| !run.seconds.is_empty()) {
         let charts = compared.input.time_charts(&runs);
-        let columns = metrics.iter().map(|metric| time_column(compared, &charts, metric));
-        return fill_free_height(columns.collect(), compared.input.whole_runs);
+        return metrics.iter().map(|metric| time_column(compared, &charts, metric)).collect();
     }
     metrics.iter().map(|metric| groups_column(compared, &charted, metric)).collect()
 }

@@ -103,7 +103,7 @@ pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
         keys: vec![shown.style.clone()],
         headline: Headline { text, reason },
         caveats,
-        board: super::board::fill_free_height(board::run_board(&shown), &[shown.whole]),
+        board: board::run_board(&shown),
         faults: FaultChoice { names: faults::list_choices(&shown), shown: shown.fault },
         ..Document::new(&run.file.name, facts_beside_name(run), &run.file.started_at)
     }
