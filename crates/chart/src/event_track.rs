@@ -51,11 +51,6 @@ impl<'a> EventTrack<'a> {
         }
     }
 
-    /// What a chart needs beyond its usual height. The first row takes its room from the plot.
-    pub fn extra_height(&self) -> f64 {
-        LANE_PITCH_PX * self.lanes.len().saturating_sub(1) as f64
-    }
-
     /// The room that the names of the rows need left of the plot.
     pub fn name_width(&self, measure: MeasureText<'_>) -> f64 {
         let widths = self.lanes.iter().map(|lane| measure(lane.row, TextSize::Small) + NAME_GAP_PX);
@@ -157,13 +152,13 @@ fn label_place(bar: Rect, [free_from, free_to]: [f64; 2], width: f64) -> LabelPl
     let start = bar.x.max(free_from) + LABEL_PADDING_PX;
     let inside = between(start, bar.right().min(free_to));
     let after = between(bar.right().max(free_from) + LABEL_PADDING_PX, free_to);
-    let across = between(start, free_to);
     let room_before = bar.x - free_from - 2.0 * LABEL_PADDING_PX;
     let before =
         LabelPlace { left: bar.x - LABEL_PADDING_PX - width.min(room_before), room: room_before };
 
-    let fitting = [inside, after, across, before].into_iter().find(|place| place.room >= width);
-    fitting.unwrap_or(if before.room > across.room { before } else { across })
+    let places = [inside, after, before].into_iter();
+    let fitting = places.clone().find(|place| place.room >= width);
+    fitting.or_else(|| places.max_by(|a, b| a.room.total_cmp(&b.room))).unwrap_or(inside)
 }
 
 fn colors_of(event: &HighlightedRange) -> (Fill, ColorName) {
@@ -176,6 +171,23 @@ fn colors_of(event: &HighlightedRange) -> (Fill, ColorName) {
         HighlightKind::Event => (Fill::translucent(ColorName::Muted, 0.32), ColorName::Text),
         HighlightKind::State | HighlightKind::Shaded => {
             (Fill::translucent(ColorName::Muted, 0.18), ColorName::Text)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+
+    use super::*;
+
+    #[test]
+    fn a_label_never_crosses_an_end_of_its_bar() {
+        let bar = Rect::new(40.0, 0.0, 50.0, LANE_HEIGHT_PX);
+        for width in (10..200).map(f64::from) {
+            let LabelPlace { left, room } = label_place(bar, [0.0, 170.0], width);
+            let label = left..left + width.min(room);
+            assert!(!label.contains(&bar.x) && !label.contains(&bar.right()), "{label:?}");
+            assert!(label.end - label.start >= width.min(70.0), "{label:?}");
         }
     }
 }

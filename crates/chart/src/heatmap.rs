@@ -194,7 +194,7 @@ impl Chart for Heatmap {
     }
 
     fn extra_height(&self) -> f64 {
-        EventTrack::new(&self.annotations).extra_height()
+        EventTrack::new(&self.annotations).height()
     }
 
     fn legend(&self) -> Vec<LegendEntry> {

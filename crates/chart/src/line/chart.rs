@@ -55,7 +55,7 @@ impl Chart for LineChart {
     }
 
     fn extra_height(&self) -> f64 {
-        EventTrack::new(&self.annotations).extra_height()
+        EventTrack::new(&self.annotations).height()
     }
 
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
