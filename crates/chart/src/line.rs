@@ -16,7 +16,7 @@ use self::series::PlottedSeries;
 use crate::annotations::TimeAnnotations;
 use crate::axis::ChartAxis;
 use crate::color::ColorName;
-use crate::cursor::step_cursor_through;
+use crate::cursor::{nearest_index, step_cursor_through};
 use crate::figure::{ChartError, check_ascending, check_length};
 use crate::neutral_band::NeutralBand;
 use crate::readout::ReadoutValue;
@@ -31,12 +31,14 @@ pub struct LineChart {
     x_axis: ChartAxis,
     y_axis: ChartAxis,
     x: Arc<[f64]>,
+    /// The start and the end of the period around each value of `x`. Empty if they are points.
+    periods: Vec<[f64; 2]>,
     series: Vec<PlottedSeries>,
     annotations: TimeAnnotations,
     y_from_zero: bool,
     /// Start of the x axis, if it is before the first value.
     x_start: Option<f64>,
-    /// End of the period that the last value represents.
+    /// End of the x axis, if it is after the last value.
     x_end: Option<f64>,
     /// Ascending indices into `x` at which the lines are interrupted.
     breaks: Vec<usize>,
@@ -66,6 +68,7 @@ impl LineChart {
             x_axis,
             y_axis,
             x,
+            periods: Vec::new(),
             series: Vec::new(),
             annotations: TimeAnnotations::default(),
             y_from_zero: false,
@@ -79,6 +82,17 @@ impl LineChart {
             neutral_band: None,
             shows_change: false,
         })
+    }
+
+    /// A chart with a value in the middle of each period. These are ascending starts and ends.
+    pub fn over_periods(
+        title: &str,
+        x_axis: ChartAxis,
+        y_axis: ChartAxis,
+        periods: Vec<[f64; 2]>,
+    ) -> Result<Self, ChartError> {
+        let middles = periods.iter().map(|[start, end]| start.midpoint(*end)).collect();
+        Ok(Self { periods, ..Self::new(title, x_axis, y_axis, middles)? })
     }
 
     /// Adds a series with a solid line.
@@ -129,7 +143,7 @@ impl LineChart {
         self
     }
 
-    /// Each value represents the time until the next one, and the last value the time until `end`.
+    /// Lets the x axis end after the last value.
     pub fn with_x_end(mut self, end: f64) -> Self {
         self.x_end = Some(end);
         self
@@ -211,13 +225,22 @@ impl LineChart {
 
     /// The label of the n-th position on the x axis.
     fn x_label(&self, n: usize) -> String {
-        self.x_labels.get(n).cloned().unwrap_or_else(|| self.x_axis.format_value(self.x[n]))
+        match (self.x_labels.get(n), self.periods.get(n)) {
+            (Some(label), _) => label.clone(),
+            (None, Some(period)) => self.x_axis.format_range(*period),
+            (None, None) => self.x_axis.format_value(self.x[n]),
+        }
     }
 
-    /// The end of the time that the n-th value represents.
-    fn period_end(&self, n: usize) -> f64 {
-        let step = || n.checked_sub(1).map_or(1.0, |before| self.x[n] - self.x[before]);
-        self.x.get(n + 1).copied().unwrap_or_else(|| self.x[n] + step())
+    /// From the start of the first period or value to the end of the last.
+    fn x_extent(&self) -> Option<[f64; 2]> {
+        Some(self.extend_to_periods([*self.x.first()?, *self.x.last()?]))
+    }
+
+    /// The range whose events belong to the n-th value. That of a point reaches to the next one.
+    fn range_of_events(&self, n: usize) -> [f64; 2] {
+        let next = self.x.get(n + 1).copied().unwrap_or(f64::INFINITY);
+        self.periods.get(n).copied().unwrap_or([self.x[n], next])
     }
 
     fn visible_series<'a>(
@@ -241,11 +264,11 @@ impl LineChart {
 
 impl CursorNavigation for LineChart {
     fn x_domain(&self) -> [f64; 2] {
-        let domain = match (self.x.first(), self.x.last()) {
-            (Some(&first), Some(&last)) => {
+        let domain = match self.x_extent() {
+            Some([first, last]) => {
                 [self.x_start.unwrap_or(first).min(first), self.x_end.unwrap_or(last).max(last)]
             }
-            _ => [self.x_start.unwrap_or(0.0), self.x_end.unwrap_or(1.0)],
+            None => [self.x_start.unwrap_or(0.0), self.x_end.unwrap_or(1.0)],
         };
         sanitize_domain(self.x_axis.kind, domain)
     }
@@ -259,10 +282,10 @@ impl CursorNavigation for LineChart {
         step_cursor_through(&self.x, view, frame, step)
     }
 
-    fn extend_to_period_end(&self, [from, to]: [f64; 2]) -> [f64; 2] {
-        let last_included = self.x.partition_point(|x| *x <= to).checked_sub(1);
-        match (last_included, self.x_end) {
-            (Some(index), Some(end)) => [from, self.period_end(index).min(end)],
+    fn extend_to_periods(&self, [from, to]: [f64; 2]) -> [f64; 2] {
+        let period_at = |x| self.periods.get(nearest_index(&self.x, x)?);
+        match (period_at(from), period_at(to)) {
+            (Some([start, _]), Some([_, end])) => [*start, *end],
             _ => [from, to],
         }
     }

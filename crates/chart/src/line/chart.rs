@@ -22,8 +22,7 @@ impl Chart for LineChart {
     }
 
     fn summary_text(&self) -> String {
-        let ends = [self.x.first(), self.x.last()].map(|x| x.copied().unwrap_or_default());
-        let [from, to] = ends.map(|x| self.x_axis.format_value(x));
+        let [from, to] = self.x_extent().unwrap_or_default().map(|x| self.x_axis.format_value(x));
         let series = String::from_iter(
             self.named_series().map(|series| series.describe(self.y_axis.quantity)),
         );
@@ -98,7 +97,7 @@ impl Chart for LineChart {
             let value = format_change(before.data.y[i], after.data.y[i]);
             values.push(ReadoutValue { series: None, label: "change".into(), value });
         }
-        values.extend(self.events_between([self.x[i], self.period_end(i)]));
+        values.extend(self.events_between(self.range_of_events(i)));
         CursorReadout { position_label: self.x_label(i), values }
     }
 
@@ -119,5 +118,24 @@ impl Chart for LineChart {
             }
             row
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::axis::ChartAxis;
+    use crate::number::AxisQuantity;
+    use crate::viewport::CursorNavigation;
+
+    #[test]
+    fn a_period_has_its_value_in_the_middle_and_is_named_and_selected_whole() {
+        let y_axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
+        let periods = vec![[0.0, 10.0], [10.0, 20.0], [20.0, 24.0]];
+        let chart = LineChart::over_periods("Rate", ChartAxis::time(0.0), y_axis, periods).unwrap();
+        assert_eq!(chart.x[..], [5.0, 15.0, 22.0]);
+        assert_eq!(chart.x_domain(), [0.0, 24.0]);
+        assert_eq!(chart.extend_to_periods([15.0, 22.0]), [10.0, 24.0]);
+        assert!(chart.x_label(1).starts_with("10–20"), "{}", chart.x_label(1));
     }
 }

@@ -26,11 +26,8 @@ pub(super) fn handle_key<C: CursorNavigation + ?Sized>(
         ChartKeyboardKey::Plus | ChartKeyboardKey::Enter => {
             match view.selection.take() {
                 Some(s) => {
-                    view.x_range = clamp_zoom_range(
-                        chart,
-                        frame,
-                        chart.extend_to_period_end(s.sorted_range()),
-                    );
+                    view.x_range =
+                        clamp_zoom_range(chart, frame, chart.extend_to_periods(s.sorted_range()));
                 }
                 None if key == ChartKeyboardKey::Plus => {
                     zoom_by(view, 1.0 / ZOOM_FACTOR, frame, chart);

@@ -34,8 +34,8 @@ pub trait CursorNavigation {
         None
     }
 
-    /// Extends a range of x values to the end of the period that its last value represents.
-    fn extend_to_period_end(&self, range: [f64; 2]) -> [f64; 2] {
+    /// Extends a range of x values to the whole periods that they represent.
+    fn extend_to_periods(&self, range: [f64; 2]) -> [f64; 2] {
         range
     }
 

@@ -146,6 +146,17 @@ impl<'a> TimeCharts<'a> {
         times
     }
 
+    /// The start and the end of each bucket on the time axis, s.
+    fn periods(&self) -> Vec<[f64; 2]> {
+        let starts = self.bucket_starts_s();
+        let ends_of_runs = self.runs.iter().filter_map(|run| {
+            let last = run.selected.buckets.list.last()?;
+            (last.from_s + last.length_s).checked_sub(run.origin_s)
+        });
+        let ends = starts.iter().copied().skip(1).chain(ends_of_runs.max());
+        starts.iter().zip(ends).map(|(start, end)| [*start, end].map(f64::from)).collect()
+    }
+
     /// Of the longest run, on the time axis.
     fn end_s(&self) -> u32 {
         let ends = self
@@ -173,17 +184,17 @@ impl<'a> TimeCharts<'a> {
     ) -> Result<LineChart, ChartError> {
         let lines = &merge_repeats(lines);
         let times = self.bucket_starts_s();
-        let x = times.iter().map(|t| f64::from(*t)).collect();
         let has_two_colors = matches!(&lines[..], [first, second] if first.color != second.color);
-        let mut chart = LineChart::new(title, self.x_axis.clone(), y_axis, x)?
-            .with_x_start(self.from_s.into())
-            .with_x_end(self.end_s().into())
-            .with_change_in_readout(
-                self.is_pair() && quantity != ChartedQuantity::Errors && has_two_colors,
-            )
-            .with_y_from_zero(true)
-            .with_annotations(self.annotations())
-            .with_error_bars();
+        let mut chart =
+            LineChart::over_periods(title, self.x_axis.clone(), y_axis, self.periods())?
+                .with_x_start(self.from_s.into())
+                .with_x_end(self.end_s().into())
+                .with_change_in_readout(
+                    self.is_pair() && quantity != ChartedQuantity::Errors && has_two_colors,
+                )
+                .with_y_from_zero(true)
+                .with_annotations(self.annotations())
+                .with_error_bars();
 
         // An outage that is shorter than a bucket would be only a dip in its throughput.
         let marks_idle_seconds = quantity == ChartedQuantity::Throughput

@@ -1,7 +1,5 @@
 //! The frame that all charts with one point per second share.
 
-use std::sync::Arc;
-
 use fwit_analysis::run::view::{PerSecondView, RunView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
@@ -16,9 +14,9 @@ pub(crate) fn new_time_series_chart(
     seconds: &[PerSecondView],
     marks: TimelineMarks,
 ) -> Result<LineChart, ChartError> {
-    let x: Arc<[f64]> = seconds.iter().map(|s| f64::from(s.t_s)).collect();
-    let end = x.last().map_or(0.0, |last| last + 1.0);
-    let chart = LineChart::new(title, marks.time_axis(), y, x)?.with_x_end(end);
+    let periods =
+        seconds.iter().map(|second| [second.t_s, second.t_s + 1].map(f64::from)).collect();
+    let chart = LineChart::over_periods(title, marks.time_axis(), y, periods)?;
     Ok(chart.with_y_from_zero(true).with_annotations(marks.to_time_annotations()))
 }
 

@@ -76,9 +76,9 @@ fn empty_chart(
     title: &str,
     y_axis: ChartAxis,
 ) -> Result<LineChart, ChartError> {
-    let middles = explorer.periods.iter().map(|[start, end]| start.midpoint(*end)).collect();
     let [start, end] = explorer.x_domain;
-    let chart = LineChart::new(title, explorer.x_axis.clone(), y_axis, middles)?;
+    let chart =
+        LineChart::over_periods(title, explorer.x_axis.clone(), y_axis, explorer.periods.clone())?;
     Ok(chart.with_x_start(start).with_x_end(end).with_annotations(explorer.annotations.clone()))
 }
 

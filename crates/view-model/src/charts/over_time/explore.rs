@@ -1,4 +1,4 @@
-//! Divides the time axis into the periods of an enlarged chart.
+//! Collects what all enlarged charts have in common.
 
 use super::line::Points;
 use super::{ChartedRun, TimeCharts};
@@ -18,20 +18,12 @@ impl TimeCharts<'_> {
         quantity: ExploredQuantity,
         sides: Vec<ExploredSide>,
     ) -> Option<TimeExplorer> {
-        let starts = self.bucket_starts_s();
-        let ends = self.runs.iter().filter_map(|run| {
-            let last = run.selected.buckets.list.last()?;
-            (last.from_s + last.length_s).checked_sub(run.origin_s)
-        });
-        let last_end = ends.max().filter(|_| !starts.is_empty())?;
-        let period = |(index, start): (usize, &u32)| {
-            [*start, starts.get(index + 1).copied().unwrap_or(last_end)].map(f64::from)
-        };
+        let periods = Some(self.periods()).filter(|periods| !periods.is_empty())?;
         Some(TimeExplorer {
             title,
             quantity,
             sides,
-            periods: starts.iter().enumerate().map(period).collect(),
+            periods,
             x_axis: self.x_axis.clone(),
             x_domain: [self.from_s, self.end_s()].map(f64::from),
             annotations: self.annotations(),
