@@ -9,7 +9,7 @@ use fwit_analysis::run::fault_phases::list_fault_phases;
 use fwit_analysis::run::link::decode_run_link;
 use fwit_analysis::run::select::SelectionView;
 use fwit_analysis::run::summary::build_first_screen_view;
-use fwit_analysis::run::time_buckets::{CommonTimeAxis, bucket_width_s, build_time_buckets};
+use fwit_analysis::run::time_buckets::{BucketGrid, CommonTimeAxis, build_time_buckets};
 use fwit_analysis::run::view::{RunFile, RunView};
 use fwit_chart::viewport::Viewport;
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource};
@@ -57,13 +57,13 @@ pub fn show_link_preview() -> Option<()> {
 fn views_with_selected_buckets(files: &[RunFile], state: &ResultViewState) -> Vec<RunView> {
     let axis = CommonTimeAxis::new(files.iter());
     let selection = |file| state.selection.shifted_by(axis.origin_s(file));
-    let widths = files.iter().map(|file| bucket_width_s(file, selection(file).seconds));
-    let width_s = widths.max().unwrap_or(1);
+    let common_grid = BucketGrid::for_comparison(files.iter(), &axis, &state.selection);
     let mut views: Vec<RunView> =
         files.iter().map(|file| build_first_screen_view(file, state.measure)).collect();
     for (view, file) in views.iter_mut().zip(files) {
-        if !state.selection.is_whole_run() || view.buckets.width_s != width_s {
-            view.buckets = build_time_buckets(file, &selection(file), width_s);
+        let grid = common_grid.shifted_by(axis.origin_s(file));
+        if !state.selection.is_whole_run() || view.buckets.grid != grid {
+            view.buckets = build_time_buckets(file, &selection(file), grid);
             view.faults = list_fault_phases(file, &selection(file));
         }
     }

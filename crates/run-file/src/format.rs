@@ -305,7 +305,7 @@ impl RunFile {
             left_out: self.left_out.clone(),
             opened_from: self.opened_from.clone(),
             series: TimeSeriesRecord {
-                coarse: self.series.coarse,
+                coarse: self.series.coarse.clone(),
                 ..TimeSeriesRecord::new(Vec::new())
             },
             ..RunFile::new(self.plan.clone())

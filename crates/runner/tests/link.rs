@@ -4,7 +4,7 @@
 use fwit_analysis::run::link::{
     LinkError, LinkOptions, MAX_LINK_CHARS, decode_run_link, encode_run_link,
 };
-use fwit_analysis::run::select::{RunSelection, build_selection_view};
+use fwit_analysis::run::select::{ComparedPart, RunSelection, build_selection_view};
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, StatsRow};
 use fwit_run_file::read_run_file;
@@ -132,4 +132,38 @@ fn link_of_a_long_run_keeps_time_charts_and_their_filters() {
 
     let too_short = LinkOptions { max_chars: 4_000, ..options };
     assert_eq!(encode_run_link(&file, &too_short), Err(LinkError::TooLong));
+}
+
+#[test]
+fn link_keeps_the_ends_and_the_requests_of_a_range_in_a_chart() {
+    let file = fwit_test_support::simulated::sample_run_file(600.0);
+    let range = 107..333;
+    let options = LinkOptions {
+        chart_range_s: Some((range.start, range.end)),
+        is_for_comparison: true,
+        ..LinkOptions::default()
+    };
+    let back = decode_run_link(&encode_run_link(&file, &options).unwrap()).unwrap();
+    assert!(back.series.resolution().histogram_s > 2, "the run must be too long for full detail");
+    let recount = |from_s: u32, length_s: u32| -> u64 {
+        let seconds = file
+            .series
+            .seconds
+            .iter()
+            .filter(|second| (from_s..from_s + length_s).contains(&second.t_s));
+        seconds.flat_map(|second| second.ops.values()).map(|op| op.cluster.count()).sum()
+    };
+
+    // A complete run gets the same buckets as the link that it is compared with.
+    let compared =
+        ComparedPart::new([&file, &back].into_iter(), RunSelection::default(), Default::default());
+    for view in [build_run_view(&back), compared.extract_from(&file).1] {
+        let starts = Vec::from_iter(view.buckets.list.iter().map(|bucket| bucket.from_s));
+        assert!(starts.contains(&range.start) && starts.contains(&range.end), "{starts:?}");
+        for bucket in &view.buckets.list {
+            let histograms = bucket.histograms.parts(Measure::Cluster, None);
+            let count: u64 = histograms.iter().map(|histogram| histogram.count()).sum();
+            assert_eq!(count, recount(bucket.from_s, bucket.length_s), "{}", bucket.from_s);
+        }
+    }
 }

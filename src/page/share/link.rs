@@ -129,6 +129,12 @@ fn with_explicit_choices(
     compared
 }
 
+/// In the seconds of the run that has this origin on the time axis.
+fn chart_range_s(state: &ResultViewState, origin_s: u32) -> Option<(u32, u32)> {
+    let (from, to) = state.enlarged?.range?;
+    Some((from.saturating_add(origin_s), to.saturating_add(origin_s)))
+}
+
 async fn shareable_run(
     library: RunLibrary,
     run: &OpenedRun,
@@ -140,6 +146,7 @@ async fn shareable_run(
     let options = LinkOptions {
         selection: state.selection.clone(),
         measure: state.measure,
+        chart_range_s: chart_range_s(state, 0),
         ..LinkOptions::default()
     };
     library.analysis_client().encode_link(run, options).await.map(Route::Linked)
@@ -173,7 +180,8 @@ async fn shareable_comparison(
         sources.iter_mut().zip(runs.iter()).filter(|(source, _)| **source == RunSource::Library);
     let mut pending: Vec<_> = pending.collect();
     while let Some((source, run)) = pending.pop() {
-        let mut selection = state.selection.shifted_by(axis.origin_s(&run.view.file));
+        let origin_s = axis.origin_s(&run.view.file);
+        let mut selection = state.selection.shifted_by(origin_s);
         // The filter has the baseline's names of the operations.
         let aliases = applicable_aliases(&compared.pairs, &run.view.op_names());
         selection.ops.extend(
@@ -186,6 +194,7 @@ async fn shareable_comparison(
             max_chars: chars_left / (pending.len() + 1),
             selection,
             measure: state.measure,
+            chart_range_s: chart_range_s(state, origin_s),
             is_for_comparison: true,
             is_summary,
         };

@@ -13,7 +13,7 @@ use self::time_range::{node_rows_for_time_range, restrict_to_time_range};
 use super::measured_seconds::first_measured_second;
 pub use super::selection::RunSelection;
 use super::summary;
-use super::time_buckets::{bucket_width_s, build_time_buckets};
+use super::time_buckets::{BucketGrid, build_time_buckets};
 use super::view::RunView;
 
 /// A selection with its computed view.
@@ -30,18 +30,18 @@ pub fn build_selection_view(file: &RunFile, selection: &RunSelection) -> Selecti
     let (_, run) = extract_selection_with_view(
         file,
         selection,
-        bucket_width_s(file, selection.seconds),
+        BucketGrid::for_run(file, selection),
         summary::build_run_view,
     );
     SelectionView { selection: selection.clone(), run }
 }
 
-/// Returns a part of a run with its view. The view has no seconds. Its time buckets are this wide,
+/// Returns a part of a run with its view. The view has no seconds. Its time buckets are on `grid`,
 /// and count from the start of the whole run.
 fn extract_selection_with_view(
     file: &RunFile,
     selection: &RunSelection,
-    bucket_width_s: u32,
+    grid: BucketGrid,
     build_view: fn(&RunFile) -> RunView,
 ) -> (RunFile, RunView) {
     let mut part = extract_selection(file, selection);
@@ -53,7 +53,7 @@ fn extract_selection_with_view(
     if let Some((from, to)) = counted_seconds(file, selection) {
         view.by_node = node_rows_for_time_range(file, selection, from, to);
     }
-    view.buckets = build_time_buckets(file, selection, bucket_width_s);
+    view.buckets = build_time_buckets(file, selection, grid);
     view.faults = super::fault_phases::list_fault_phases(file, selection);
     (part, view)
 }

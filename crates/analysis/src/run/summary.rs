@@ -23,7 +23,7 @@ pub use self::seconds::{build_live_second_view, build_second_view};
 pub(super) use super::row_figures::rate_per_second;
 pub use super::row_figures::{summarize_histogram, summarize_with_censored};
 use super::selection::RunSelection;
-use super::time_buckets::{bucket_width_s, build_time_buckets};
+use super::time_buckets::{BucketGrid, build_time_buckets};
 use super::view::{ClientOpStats, Measure, RunView, VirtualClientView};
 use super::{headline_warnings, heat_map};
 
@@ -115,7 +115,11 @@ fn build_overview(
             file,
             nodes.iter().map(|node| row(None, Some(node))).collect(),
         ),
-        buckets: build_time_buckets(file, &RunSelection::default(), bucket_width_s(file, None)),
+        buckets: build_time_buckets(
+            file,
+            &RunSelection::default(),
+            BucketGrid::for_run(file, &RunSelection::default()),
+        ),
         outages: super::outages::find_outages(file),
         faults: super::fault_phases::list_fault_phases(file, &RunSelection::default()),
         seconds,

@@ -3,6 +3,7 @@
 
 mod build;
 mod client_gap;
+mod grid;
 mod spans;
 
 use std::sync::Arc;
@@ -15,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::build::build_time_buckets;
 pub use self::client_gap::ClientGap;
-pub use self::spans::{MAX_TIME_BUCKETS, bucket_width_s};
+pub use self::grid::{BucketGrid, MAX_TIME_BUCKETS};
 pub use super::measured_seconds::{end_of_complete_seconds, first_measured_second};
 pub use super::second_histograms::LatencyHistograms;
 use super::second_histograms::{SPLIT_KINDS, split_kind_index};
@@ -88,7 +89,7 @@ pub enum BucketLatency {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TimeBuckets {
-    pub width_s: u32,
+    pub grid: BucketGrid,
     pub list: Vec<TimeBucket>,
     pub latency: BucketLatency,
     /// Whether the file lacks the seconds of the selected operations. The buckets then cover all
@@ -111,6 +112,10 @@ mod tests {
     use super::*;
     use crate::run::selection::RunSelection;
 
+    fn grid(width_s: u32) -> BucketGrid {
+        BucketGrid { width_s, ..BucketGrid::default() }
+    }
+
     fn p(bucket: &TimeBucket, percentile: Percentile) -> u32 {
         bucket.percentile_us(Measure::Cluster, percentile).unwrap_or_default() / 1_000
     }
@@ -118,16 +123,18 @@ mod tests {
     #[test]
     fn long_run_has_at_most_200_buckets_that_refine_in_a_time_range() {
         let file = sample_run_file("a", 1_440, |_, _| vec![10]);
-        let whole =
-            build_time_buckets(&file, &RunSelection::default(), bucket_width_s(&file, None));
-        assert_eq!((whole.width_s, whole.list.len()), (10, 145));
+        let whole = build_time_buckets(
+            &file,
+            &RunSelection::default(),
+            BucketGrid::for_run(&file, &RunSelection::default()),
+        );
+        assert_eq!((whole.grid.width_s, whole.list.len()), (10, 145));
         // The warm-up has its own bucket.
         assert_eq!(whole.list.iter().take(3).map(|b| b.from_s).collect::<Vec<_>>(), [0, 2, 12]);
 
         let selection = RunSelection { seconds: Some((105, 165)), ..RunSelection::default() };
-        let zoomed =
-            build_time_buckets(&file, &selection, bucket_width_s(&file, selection.seconds));
-        assert_eq!((zoomed.width_s, zoomed.list.len(), zoomed.list[0].from_s), (1, 60, 105));
+        let zoomed = build_time_buckets(&file, &selection, BucketGrid::for_run(&file, &selection));
+        assert_eq!((zoomed.grid.width_s, zoomed.list.len(), zoomed.list[0].from_s), (1, 60, 105));
     }
 
     #[test]
@@ -138,7 +145,7 @@ mod tests {
             3 => vec![100],
             _ => Vec::new(),
         });
-        let bucket = &build_time_buckets(&file, &RunSelection::default(), 10).list[1];
+        let bucket = &build_time_buckets(&file, &RunSelection::default(), grid(10)).list[1];
         assert_eq!((p(bucket, Percentile::P50), p(bucket, Percentile::P999)), (1, 100));
         assert!(bucket.has_idle_second && (bucket.successes_per_s - 20.0).abs() < 1e-9);
     }
@@ -147,7 +154,7 @@ mod tests {
     fn buckets_follow_the_selection_or_report_missing_detail() {
         let file =
             sample_run_file("a", 10, |_, op| if op == "get" { vec![4; 3] } else { vec![40] });
-        let build = |selection: &RunSelection| build_time_buckets(&file, selection, 1);
+        let build = |selection: &RunSelection| build_time_buckets(&file, selection, grid(1));
         let writes = RunSelection { kind: Some(OperationKind::Write), ..RunSelection::default() };
         let bucket = &build(&writes).list[5];
         assert_eq!((p(bucket, Percentile::P50), bucket.successes_per_s as u32), (40, 1));

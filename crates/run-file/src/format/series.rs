@@ -2,7 +2,7 @@
 
 mod gap_encoding;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_quantities::sample::RequestOutcome;
 use fwit_stats::sparse::SparseHistogram;
@@ -25,22 +25,26 @@ impl TimeSeriesRecord {
         TimeSeriesRecord { interval_s: 1, coarse: None, seconds }
     }
 
-    pub fn resolution(&self) -> SeriesResolution {
-        self.coarse.unwrap_or(SeriesResolution::FULL)
+    pub fn resolution(&self) -> &SeriesResolution {
+        self.coarse.as_ref().unwrap_or(const { &SeriesResolution::FULL })
     }
 }
 
 /// The resolution of the seconds' histograms. Each second's total of requests is always exact.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeriesResolution {
     /// The histograms of up to this many seconds are merged into the first of them.
     pub histogram_s: u32,
     /// This many adjacent buckets are merged into the middle one.
     pub bucket_step: u16,
+    /// The ends of the range that the sender selected in a chart. Merging starts again at each.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub edges_s: BTreeSet<u32>,
 }
 
 impl SeriesResolution {
-    pub const FULL: SeriesResolution = SeriesResolution { histogram_s: 1, bucket_step: 1 };
+    pub const FULL: SeriesResolution =
+        SeriesResolution { histogram_s: 1, bucket_step: 1, edges_s: BTreeSet::new() };
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -1,38 +1,45 @@
 //! Makes the histograms of a run's seconds coarser, so that charts over time, and their filters,
 //! fit into a link.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile, SeriesResolution};
 use fwit_stats::sparse::SparseHistogram;
 
 use super::super::measured_seconds::first_measured_second;
 use super::super::select::RunSelection;
+use super::options::LinkOptions;
 
 /// Lower buckets are 1 µs wide, so merging them would change a latency by much more.
 const FIRST_MERGED_BUCKET: u16 = 128;
 
 /// Reduces the seconds to a [`SeriesResolution`], and returns whether they had a finer one. Merged
-/// seconds never span the end of the warm-up or an end of the selection, so that the selected
-/// seconds keep exactly their own requests.
+/// seconds never span the end of the warm-up or an end of the selection or of the chart's range, so
+/// that those keep exactly their own requests.
 pub(super) fn coarsen_seconds(
     run: &mut RunFile,
     histogram_s: u32,
     bucket_step: u16,
-    selection: &RunSelection,
+    options: &LinkOptions,
 ) -> bool {
     let before = run.series.resolution();
-    let resolution = SeriesResolution {
+    let mut resolution = SeriesResolution {
         histogram_s: before.histogram_s.max(histogram_s),
         bucket_step: before.bucket_step.max(bucket_step),
+        edges_s: before.edges_s.clone(),
     };
     let mut ops = run.series.seconds.iter().flat_map(|second| second.ops.values());
-    if resolution == before || ops.all(|op| op.cluster.is_empty() && op.response.is_empty()) {
+    if resolution == *before || ops.all(|op| op.cluster.is_empty() && op.response.is_empty()) {
         return false;
     }
-    let edges = edges_s(run, selection);
+    if resolution.histogram_s > 1
+        && let Some((from, to)) = options.chart_range_s
+    {
+        resolution.edges_s.extend([from, to]);
+    }
+    let edges = edges_s(run, &resolution, &options.selection);
     let group_start = |t_s: u32| {
-        let edge = edges.into_iter().filter(|edge| *edge <= t_s).max().unwrap_or_default();
+        let edge = edges.range(..=t_s).next_back().copied().unwrap_or_default();
         t_s - (t_s - edge) % resolution.histogram_s
     };
     let is_same_group =
@@ -54,14 +61,16 @@ pub(super) fn coarsen_seconds(
 }
 
 /// The seconds at which a group of merged seconds must begin.
-fn edges_s(run: &RunFile, selection: &RunSelection) -> [u32; 4] {
+fn edges_s(
+    run: &RunFile,
+    resolution: &SeriesResolution,
+    selection: &RunSelection,
+) -> BTreeSet<u32> {
     let (from, to) = selection.seconds.unwrap_or_default();
-    [
-        first_measured_second(run),
-        (run.window.warmup_s + run.window.measured_s - 1e-6).ceil() as u32,
-        from,
-        to,
-    ]
+    let end = (run.window.warmup_s + run.window.measured_s - 1e-6).ceil() as u32;
+    let mut edges = resolution.edges_s.clone();
+    edges.extend([first_measured_second(run), end, from, to]);
+    edges
 }
 
 fn merge_adjacent_buckets(histogram: &SparseHistogram, step: u16) -> SparseHistogram {
@@ -89,7 +98,7 @@ const COUNTERS: [Counter; 2] = [|op| &mut op.successes, |op| &mut op.errors];
 /// Moves the counts of merged seconds to the second that has their histograms, and replaces each
 /// `t_s` with its distance from the one before. `None` if the seconds are not coarse enough.
 pub(super) fn gather_counts(run: &mut RunFile, selection: &RunSelection) -> Option<SecondTotals> {
-    let edges = edges_s(run, selection);
+    let edges = edges_s(run, run.series.resolution(), selection);
     let is_coarse = run.series.resolution().histogram_s >= MIN_SECONDS_TO_MERGE_COUNTS;
     let seconds = &mut run.series.seconds;
     if !is_coarse || seconds.is_empty() {
@@ -98,7 +107,7 @@ pub(super) fn gather_counts(run: &mut RunFile, selection: &RunSelection) -> Opti
     let totals = COUNTERS
         .map(|counter| seconds.iter().map(|s| *counter(&mut s.sum_over_operations())).collect());
     let lacks_histograms = |before: &PerSecondRecord, next: &PerSecondRecord| {
-        !edges.iter().any(|edge| before.t_s < *edge && *edge <= next.t_s)
+        edges.range(before.t_s + 1..).next().is_none_or(|edge| *edge > next.t_s)
             && next.ops.values().all(|op| op.cluster.is_empty() && op.response.is_empty())
     };
     for group in seconds.chunk_by_mut(lacks_histograms) {

@@ -49,17 +49,17 @@ pub(super) const OMISSION_ORDER: [OmittableData; 19] = [
     omit("the parts of latencies over time", remove_per_second_breakdown),
     omit("the nodes’ metrics", |run, _| run.vitals.take().is_some()),
     omit("samples of errors", |run, _| remove_error_samples(run)),
-    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 1, MEDIUM_STEP, &options.selection)),
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 1, MEDIUM_STEP, options)),
     omit("service and waiting times", remove_secondary_latencies),
-    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 1, COARSE_STEP, &options.selection)),
-    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 2, COARSE_STEP, &options.selection)),
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 1, COARSE_STEP, options)),
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 2, COARSE_STEP, options)),
     omit("nodes and kinds of errors over time", remove_per_second_nodes_and_outcomes),
     omit("requests in flight over time", |run, _| remove_concurrency(run)),
     // Each number of seconds is a multiple of the one before.
-    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 10, COARSE_STEP, &options.selection)),
-    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 30, COARSE_STEP, &options.selection)),
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 10, COARSE_STEP, options)),
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 30, COARSE_STEP, options)),
     omit("individual clients", |run, _| clear_if_nonempty(&mut run.clients)),
-    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 60, COARSE_STEP, &options.selection)),
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 60, COARSE_STEP, options)),
     omit("all data over time", |run, options| {
         options.selection.seconds.is_none()
             && !options.is_for_comparison

@@ -18,6 +18,8 @@ pub struct LinkOptions {
     /// The data for this selection and this kind of latency is kept as long as possible.
     pub selection: RunSelection,
     pub measure: Measure,
+    /// The seconds that are selected in an enlarged chart, from the start of the run.
+    pub chart_range_s: Option<(u32, u32)>,
     /// A comparison needs the seconds and events, but not the details of single requests.
     pub is_for_comparison: bool,
     /// For one of many runs: omits all that the tables of groups don't need.
@@ -30,6 +32,7 @@ impl Default for LinkOptions {
             max_chars: MAX_LINK_CHARS,
             selection: RunSelection::default(),
             measure: Measure::Cluster,
+            chart_range_s: None,
             is_for_comparison: false,
             is_summary: false,
         }

@@ -10,7 +10,7 @@ use crate::run::operation_aliases::{OperationAliases, applicable_aliases, rename
 use crate::run::selection::RunSelection;
 use crate::run::summary;
 use crate::run::time_axis::CommonTimeAxis;
-use crate::run::time_buckets::bucket_width_s;
+use crate::run::time_buckets::BucketGrid;
 use crate::run::view::RunView;
 
 /// What a comparison shows of each run.
@@ -20,8 +20,8 @@ pub struct ComparedPart {
     pub selection: RunSelection,
     pub axis: CommonTimeAxis,
     pub aliases: OperationAliases,
-    /// The same for all runs.
-    pub bucket_width_s: u32,
+    /// Its seconds are on `axis`.
+    pub grid: BucketGrid,
 }
 
 impl ComparedPart {
@@ -31,15 +31,14 @@ impl ComparedPart {
         aliases: OperationAliases,
     ) -> ComparedPart {
         let axis = CommonTimeAxis::new(files.clone());
-        let widths = files
-            .map(|file| bucket_width_s(file, selection.shifted_by(axis.origin_s(file)).seconds));
-        ComparedPart { bucket_width_s: widths.max().unwrap_or(1), selection, axis, aliases }
+        let grid = BucketGrid::for_comparison(files, &axis, &selection);
+        ComparedPart { selection, axis, aliases, grid }
     }
 
     /// Whether the view of a whole run already is this part of it.
     pub fn is_whole(&self, run: &RunView) -> bool {
         self.selection.is_whole_run()
-            && run.buckets.width_s == self.bucket_width_s
+            && run.buckets.grid == self.grid.shifted_by(self.axis.origin_s(&run.file))
             && applicable_aliases(&self.aliases, &run.op_names()).is_empty()
     }
 
@@ -52,7 +51,7 @@ impl ComparedPart {
         extract_selection_with_view(
             &file,
             &self.selection.shifted_by(self.axis.origin_s(&file)),
-            self.bucket_width_s,
+            self.grid.shifted_by(self.axis.origin_s(&file)),
             summary::build_compared_view,
         )
     }

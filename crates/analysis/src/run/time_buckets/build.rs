@@ -4,6 +4,7 @@ use fwit_run_file::format::{NodeSecondStats, PerSecondRecord, RunFile};
 use fwit_run_file::percentiles::Percentile;
 
 use super::client_gap::ClientGap;
+use super::grid::BucketGrid;
 use super::spans::{BucketSpan, list_spans};
 use super::{BucketLatency, TimeBucket, TimeBuckets};
 use crate::run::second_histograms::LatencyHistograms;
@@ -11,9 +12,12 @@ use crate::run::selection::RunSelection;
 
 /// Sums the selected requests. Buckets are aligned with the start of the selected seconds, or else
 /// with the end of the warm-up, so that those of different runs line up.
-pub fn build_time_buckets(file: &RunFile, selection: &RunSelection, width_s: u32) -> TimeBuckets {
+pub fn build_time_buckets(
+    file: &RunFile,
+    selection: &RunSelection,
+    grid: BucketGrid,
+) -> TimeBuckets {
     let seconds = &file.series.seconds;
-    let width_s = width_s.max(1);
     let ops = selection.selected_operations(file);
     let ignores_operations = ops.as_deref().is_some_and(|ops| lacks_seconds_of(file, ops));
     let ops = ops.as_deref().filter(|_| !ignores_operations);
@@ -30,8 +34,7 @@ pub fn build_time_buckets(file: &RunFile, selection: &RunSelection, width_s: u32
     let client_gap = if may_split_clients { ClientGap::find(file) } else { None };
 
     let mut list = Vec::new();
-    for BucketSpan { from_s, length_s, duration_s, inside } in list_spans(file, selection, width_s)
-    {
+    for BucketSpan { from_s, length_s, duration_s, inside } in list_spans(file, selection, &grid) {
         let mut bucket = sum_seconds(inside, duration_s, latency, ops, &selection.nodes);
         if latency == BucketLatency::Histograms {
             bucket.set_histograms(LatencyHistograms::from_seconds(file, inside, ops));
@@ -42,7 +45,7 @@ pub fn build_time_buckets(file: &RunFile, selection: &RunSelection, width_s: u32
         list.push(TimeBucket { from_s, length_s, ..bucket });
     }
     let ignores_nodes = !selection.nodes.is_empty() && !has_nodes;
-    TimeBuckets { width_s, list, latency, ignores_operations, ignores_nodes, client_gap }
+    TimeBuckets { grid, list, latency, ignores_operations, ignores_nodes, client_gap }
 }
 
 /// Whether these operations have requests, but no second has them separately.

@@ -2,25 +2,14 @@
 
 use fwit_run_file::format::{PerSecondRecord, RunFile};
 
+use super::grid::BucketGrid;
 use crate::run::measured_seconds::{
     end_of_complete_seconds, first_measured_second, seconds_between,
 };
 use crate::run::selection::RunSelection;
 
-/// More points than this overlap in a chart that is half as wide as the page.
-pub const MAX_TIME_BUCKETS: u32 = 200;
 /// Files have no later seconds.
 const MAX_SERIES_S: u32 = 86_400;
-const BUCKET_WIDTHS_S: [u32; 10] = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600];
-
-/// The narrowest round width at which these seconds, or the whole run, fit into
-/// [`MAX_TIME_BUCKETS`].
-pub fn bucket_width_s(file: &RunFile, seconds: Option<(u32, u32)>) -> u32 {
-    let end = end_of_complete_seconds(file);
-    let length = seconds.map_or(end, |(from, to)| to.min(end).saturating_sub(from));
-    let needed = length.div_ceil(MAX_TIME_BUCKETS).max(file.series.resolution().histogram_s);
-    BUCKET_WIDTHS_S.into_iter().find(|width| *width >= needed).unwrap_or(needed)
-}
 
 /// The time of a [`super::TimeBucket`], with the seconds that the file has of it.
 pub(super) struct BucketSpan<'a> {
@@ -33,21 +22,21 @@ pub(super) struct BucketSpan<'a> {
 pub(super) fn list_spans<'a>(
     file: &'a RunFile,
     selection: &RunSelection,
-    width_s: u32,
+    grid: &BucketGrid,
 ) -> Vec<BucketSpan<'a>> {
     let seconds = &file.series.seconds;
     let run_end =
         if seconds.is_empty() { 0 } else { end_of_complete_seconds(file).min(MAX_SERIES_S) };
     let (mut from, end) =
         selection.seconds.map_or((0, run_end), |(from, to)| (from, to.min(run_end)));
-    let anchor = selection.seconds.map_or(first_measured_second(file), |(from, _)| from) % width_s;
+    let anchor = selection.seconds.map_or(first_measured_second(file), |(from, _)| from);
     // The window of an import ends with its last response, within a second.
     let includes_last_response =
         file.source.is_some() && selection.seconds.is_none_or(|(_, to)| to > end);
 
     let mut spans = Vec::new();
     while from < end {
-        let to = (from + width_s - (from + width_s - anchor) % width_s).min(end);
+        let to = grid.end_of_bucket_s(from, anchor).min(end);
         let (first_after, end_s) = if includes_last_response && to == end {
             (to + 1, file.window.measured_s.clamp(f64::from(to), f64::from(to) + 1.0))
         } else {

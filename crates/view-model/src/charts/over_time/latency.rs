@@ -147,7 +147,7 @@ impl TimeCharts<'_> {
         }
         for run in &self.runs {
             let buckets = &run.selected.buckets;
-            if buckets.latency == BucketLatency::HighestReported && buckets.width_s > 1 {
+            if buckets.latency == BucketLatency::HighestReported && buckets.grid.width_s > 1 {
                 notes.push(format!("Each point of “{}” is its slowest second.", run.style.name));
             }
         }

@@ -110,7 +110,7 @@ pub(super) fn reduce_to_summary(run: &mut RunFile, options: &LinkOptions) -> boo
     const GROUPING_LABELS: [&str; 4] = ["client", "threads", "pipelining", "workers"];
     let (from, to) = options.selection.seconds.unwrap_or_default();
     run.series.seconds.retain(|second| (from..to).contains(&second.t_s));
-    coarsen_seconds(run, 60, COARSE_STEP, &options.selection);
+    coarsen_seconds(run, 60, COARSE_STEP, options);
     remove_per_second_nodes_and_outcomes(run, options);
     remove_secondary_latencies(run, options);
     run.clients.clear();
