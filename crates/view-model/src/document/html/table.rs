@@ -50,6 +50,7 @@ fn group_css_class(first: &ColumnHeader) -> String {
 pub fn render_table_rows(table: &DocumentTable, rows: &[Vec<TableCell>]) -> Markup {
     let class = |row: &[TableCell]| match row.first()?.row {
         RowKind::Highlighted => Some("highlighted"),
+        RowKind::Child if row.first()?.is_pinned => Some("child pinned"),
         RowKind::Child => Some("child"),
         RowKind::Plain | RowKind::Parent { .. } => None,
     };

@@ -35,6 +35,8 @@ pub struct TableCell {
     pub tooltip: Option<String>,
     /// Only in the first cell of a row.
     pub row: RowKind,
+    /// Keeps a child row visible while its parent is closed.
+    pub is_pinned: bool,
     pub plot: Option<IntervalPlot>,
     /// Lines that the reader can expand.
     pub details: Vec<String>,

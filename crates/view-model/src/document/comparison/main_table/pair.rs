@@ -105,11 +105,13 @@ impl<'a> PairColumns<'a> {
             if of_kind.is_empty() {
                 continue;
             }
-            let is_open = of_kind.iter().any(|(op, _)| names_operation(self.compared, op));
-            let heading = TableCell::heading(kind_heading(kind), RowKind::Parent { is_open });
+            let heading =
+                TableCell::heading(kind_heading(kind), RowKind::Parent { is_open: false });
             rows.push(self.row(heading, &metric.scope));
             for (op, _) in &of_kind {
-                rows.push(self.operation_row(TableCell::heading(op, RowKind::Child), op));
+                let is_pinned = names_operation(self.compared, op);
+                let heading = TableCell { is_pinned, ..TableCell::heading(op, RowKind::Child) };
+                rows.push(self.operation_row(heading, op));
             }
         }
         for (op, _) in &operations {
