@@ -80,6 +80,10 @@ impl BarChart {
         self.rows.len() as f64 * (GAP_PX + BAR_PITCH_PX * self.bars_per_row())
     }
 
+    pub fn has_hatched_bar(&self) -> bool {
+        self.rows.iter().flat_map(|row| &row.bars).any(|bar| bar.style == BarStyle::Hatched)
+    }
+
     fn bars_per_row(&self) -> f64 {
         self.rows.iter().map(|row| row.bars.len()).max().unwrap_or(1) as f64
     }

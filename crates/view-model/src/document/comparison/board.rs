@@ -16,6 +16,7 @@ use crate::tone::ColorTone;
 
 /// The height that a row of bars gets if the board has room, CSS pixels.
 const BAR_ROW_HEIGHT: f64 = 36.0;
+const HATCHED_NOTE: &str = "Hatched: more failures or misses, so not ranked.";
 
 pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
     let metrics = &compared.board_metrics;
@@ -59,10 +60,15 @@ fn groups_column(compared: &Compared, charted: &ChartedGroups, metric: &Metric) 
         return BoardColumn::new(tiles, ChartSync::None, curves);
     }
     let bars = bar_chart(compared, charted, metric);
+    let note = if bars.has_hatched_bar() { HATCHED_NOTE } else { "" };
     let preferred_height = (BAR_ROW_HEIGHT * bars.rows.len() as f64).min(BOARD_CHART_HEIGHT);
     let height = bars.height().max(preferred_height);
-    BoardColumn::new(tiles, ChartSync::None, ChartWithNote::without_note(Ok(some_chart(bars))))
-        .with_height(height)
+    BoardColumn::new(
+        tiles,
+        ChartSync::None,
+        ChartWithNote::new(Ok(some_chart(bars)), note.to_owned()),
+    )
+    .with_height(height)
 }
 
 /// The baseline and the group that the headline is about. In a ranking, errors are those of the
