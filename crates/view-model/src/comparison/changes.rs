@@ -37,7 +37,10 @@ fn values_by_side<'v>(sides: &Sides<ChangedSide>, values: &'v [String]) -> Optio
 pub fn describe_changes(sides: &Sides<ChangedSide>) -> Option<String> {
     let runs = Vec::from_iter(sides.iter().flat_map(|side| side.runs.iter().copied()));
     let mut changes = changed_tags(sides, &runs);
-    changes.extend(changed_requests(&runs).iter().map(|op| format!("the request of “{op}”")));
+    let among_repeats =
+        &changed_requests(&sides.baseline.runs) | &changed_requests(&sides.candidate.runs);
+    let requests = &changed_requests(&runs) - &among_repeats;
+    changes.extend(requests.iter().map(|op| format!("the request of “{op}”")));
     changes.extend(changed_settings(sides, &runs));
     if changes.is_empty() {
         return None;
@@ -138,5 +141,7 @@ mod tests {
         let line =
             changes(Sides::new("A", "B"), &run_with("/items?n=5"), &run_with("/items?n=500"));
         assert_eq!(line.unwrap(), "Changed: the request of “list”.");
+        let mixed = [run_with("/a"), run_with("/b")].concat();
+        assert_eq!(changes(Sides::new("A", "B"), &mixed, &mixed), None);
     }
 }
