@@ -11,7 +11,7 @@ use crate::run::time_origin::time_origin_s;
 
 fn label_of_selection(selection: &RunSelection, whole_runs: &[&RunView]) -> String {
     let labels = EndpointLabels::new(whole_runs);
-    let ops = selection.ops.iter().map(|op| labels.of(op).into()).collect();
+    let ops = selection.ops.iter().map(|op| labels.short_label_of(op)).collect();
     selection_label(&RunSelection { ops, ..selection.clone() }, time_origin_s(whole_runs))
 }
 

@@ -8,12 +8,17 @@ use fwit_plan::protocol::file::OperationSpec;
 use fwit_plan::secret::redact_path;
 
 use super::api::is_api;
+use super::short_names::shorten_distinctly;
 
 const MAX_LABEL_CHARS: usize = 80;
 
 /// `GET /items/{id}` for each operation whose name fwit has generated. Users' own names stay.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct EndpointLabels(BTreeMap<String, String>);
+pub struct EndpointLabels {
+    labels: BTreeMap<String, String>,
+    /// The names of all operations.
+    operations: BTreeSet<String>,
+}
 
 impl EndpointLabels {
     /// An operation that is another request in another run keeps its name.
@@ -32,19 +37,31 @@ impl EndpointLabels {
             let is_shared = labels.iter().filter(|(_, other)| other == label).count() > 1;
             ((*name).clone(), if is_shared { format!("{label} ({name})") } else { label.clone() })
         });
-        EndpointLabels(distinct.collect())
+        let operations = runs.iter().flat_map(|run| &run.ops).map(|(name, _)| name);
+        let operations = operations.chain(labels.iter().map(|(name, _)| *name)).cloned().collect();
+        EndpointLabels { labels: distinct.collect(), operations }
     }
 
     pub fn of<'a>(&'a self, operation: &'a str) -> &'a str {
-        self.0.get(operation).map_or(operation, String::as_str)
+        self.labels.get(operation).map_or(operation, String::as_str)
     }
 
-    /// Replaces the quoted names of operations.
+    /// For a sentence. Tables have the whole label.
+    pub fn short_label_of(&self, operation: &str) -> String {
+        let all = Vec::from_iter(self.operations.iter().map(|other| self.of(other)));
+        shorten_distinctly(self.of(operation), &all)
+    }
+
+    /// Replaces the quoted names of operations with their short labels.
     pub fn apply_to(&self, text: &str) -> String {
-        let quoted = |name: &str| format!("“{name}”");
-        self.0
-            .iter()
-            .fold(text.into(), |text, (name, label)| text.replace(&quoted(name), &quoted(label)))
+        let mut text = text.to_owned();
+        for operation in &self.operations {
+            let quoted = format!("“{operation}”");
+            if text.contains(&quoted) {
+                text = text.replace(&quoted, &format!("“{}”", self.short_label_of(operation)));
+            }
+        }
+        text
     }
 }
 
@@ -121,5 +138,18 @@ mod tests {
     fn a_name_that_stands_for_different_requests_stays() {
         let runs = [api(&[("get_items", "/v1/items")]), api(&[("get_items", "/v2/items")])];
         assert_eq!(EndpointLabels::new(&[&runs[0], &runs[1]]).of("get_items"), "get_items");
+    }
+
+    #[test]
+    fn a_long_name_is_shortened_only_in_sentences() {
+        let name = format!("GET {}/sizes", "/segment".repeat(20));
+        let mut run = sample_run_view("a", 1.0);
+        run.ops = vec![(name.clone(), fwit_plan::protocol::OperationKind::Read)];
+        let labels = EndpointLabels::new(&[&run]);
+        assert_eq!(labels.of(&name), name);
+        assert_eq!(
+            labels.apply_to(&format!("“{name}” rose")),
+            "“GET /…/segment/segment/sizes” rose"
+        );
     }
 }

@@ -32,6 +32,7 @@ pub(crate) mod rolling;
 pub mod selection;
 pub mod server_metrics;
 pub(crate) mod setup_facts;
+mod short_names;
 pub mod simulated;
 mod slow_nodes;
 pub mod slowest_requests;

@@ -39,6 +39,7 @@ use self::nodes_tab::node_sections;
 use super::{Cause, Document, FaultChoice, Headline, RunFilters};
 use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::ResultTab;
+use crate::run::endpoints::EndpointLabels;
 use crate::run::selection::NODES_IGNORED_NOTE;
 
 /// A run as the filters show it.
@@ -91,8 +92,9 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
 pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     let shown = ShownRun::new(run, filters);
     let mut sentences = answer_sentences(&shown).into_iter();
-    let text = sentences.next().unwrap_or_default();
-    let reason = sentences.next().unwrap_or_default();
+    let labels = EndpointLabels::new(&[run]);
+    let text = labels.apply_to(&sentences.next().unwrap_or_default());
+    let reason = labels.apply_to(&sentences.next().unwrap_or_default());
     let mut caveats = list_caveats(run);
     let other_problems = sentences.filter(|sentence| run.headlines.contains(sentence));
     caveats.add(Cause::OtherProblems, other_problems.reduce(|line, next| line + " " + &next));
