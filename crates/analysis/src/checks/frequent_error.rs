@@ -2,9 +2,6 @@
 
 use fwit_run_file::format::RunFile;
 
-/// The node that an imported run stores if the other tool's file names none.
-const UNNAMED_NODE: &str = "unknown";
-
 /// `, most often “HTTP 500” at n1`, for the errors of these operations.
 pub(super) fn describe_most_frequent_error(
     file: &RunFile,
@@ -15,8 +12,5 @@ pub(super) fn describe_most_frequent_error(
     let Some(group) = most_frequent.filter(|group| !group.is_unexplained()) else {
         return String::new();
     };
-    match group.failing_node().as_str() {
-        UNNAMED_NODE => format!(", most often “{}”", group.text),
-        node => format!(", most often “{}” at {node}", group.text),
-    }
+    format!(", most often {}", group.text_and_node())
 }

@@ -3,6 +3,7 @@
 //! Invariant: an index never changes, and is the same in the draft and in its measurements.
 
 use fwit_plan::protocol::OperationKind;
+use fwit_run_file::errors::UNKNOWN_NODE_NAME;
 use fwit_run_file::format::OperationRecord;
 
 use super::RunDraft;
@@ -17,9 +18,6 @@ const MAX_NODES: usize = 16;
 /// Name of the operation or node that collects everything beyond [`MAX_OPERATIONS`] or
 /// [`MAX_NODES`].
 const OVERFLOW_NAME: &str = "(others)";
-
-/// The name that run files give to a node whose address is unknown.
-const UNKNOWN_NODE_NAME: &str = "unknown";
 
 /// Identifies an operation on a node. Counts and latencies are recorded per such pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

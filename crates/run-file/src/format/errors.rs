@@ -4,6 +4,9 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_stats::error_groups::ErrorSample;
 use serde::{Deserialize, Serialize};
 
+/// The node that an imported run stores if the other tool's file names none.
+pub const UNKNOWN_NODE_NAME: &str = "unknown";
+
 /// The texts of failures for which another tool gives no reason. Files have no field for this, so
 /// these texts are part of the format, and must not be reworded.
 pub const UNEXPLAINED_GATLING_FAILURE: &str = "KO; the file does not say why";
@@ -49,5 +52,13 @@ impl ErrorGroup {
     /// The node at which the requests failed.
     pub fn failing_node(&self) -> &String {
         self.last_node.as_ref().unwrap_or(&self.node)
+    }
+
+    /// `“HTTP 500” at n1`, or only the text if the node is not known.
+    pub fn text_and_node(&self) -> String {
+        match self.failing_node().as_str() {
+            UNKNOWN_NODE_NAME => format!("“{}”", self.text),
+            node => format!("“{}” at {node}", self.text),
+        }
     }
 }

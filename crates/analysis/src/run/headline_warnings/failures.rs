@@ -25,9 +25,8 @@ impl<'a> MostlyFailed<'a> {
             "Every request failed: ".into()
         };
         format!(
-            "{extent}most often “{}” at {} ({}).",
-            self.most_frequent.text,
-            self.most_frequent.failing_node(),
+            "{extent}most often {} ({}).",
+            self.most_frequent.text_and_node(),
             self.most_frequent.kind_label()
         )
     }
