@@ -6,10 +6,12 @@ use fwit_quantities::sample::RequestOutcome;
 /// The operation of requests that have neither a name nor a URL.
 pub const UNNAMED_OPERATION: &str = "request";
 
+const READ_METHODS: [&str; 3] = ["GET", "HEAD", "OPTIONS"];
+const WRITE_METHODS: [&str; 4] = ["POST", "PUT", "PATCH", "DELETE"];
+
 /// Classifies an HTTP method as a read or a write.
 pub fn kind_from_method(method: &str) -> OperationKind {
-    let reads = ["GET", "HEAD", "OPTIONS"].iter().any(|m| method.eq_ignore_ascii_case(m));
-    if reads { OperationKind::Read } else { OperationKind::Write }
+    if is_among(method, &READ_METHODS) { OperationKind::Read } else { OperationKind::Write }
 }
 
 /// The outcome of a request with this status, if the tool reports nothing else. Status 0 means that
@@ -46,10 +48,33 @@ pub fn classify_failure(status: u16, text: &str) -> RequestOutcome {
     }
 }
 
-/// The kind of an operation of which only the name is known: a read, unless its name begins with a
-/// method that writes.
-pub(crate) fn kind_from_op_name(name: &str) -> OperationKind {
-    let first = name.split(|c: char| !c.is_ascii_alphabetic()).next().unwrap_or_default();
-    let writes = ["POST", "PUT", "PATCH", "DELETE"].iter().any(|m| first.eq_ignore_ascii_case(m));
-    if writes { OperationKind::Write } else { OperationKind::Read }
+/// `None` unless the name begins with a method. Groups may come first, as in `Shop / GET items`.
+pub(crate) fn kind_from_op_name(name: &str) -> Option<OperationKind> {
+    let mut first_words =
+        name.rsplit(" / ").filter_map(|part| part.split(|c: char| !c.is_ascii_alphabetic()).next());
+    let method =
+        first_words.find(|word| is_among(word, &READ_METHODS) || is_among(word, &WRITE_METHODS))?;
+    Some(kind_from_method(method))
+}
+
+fn is_among(word: &str, methods: &[&str]) -> bool {
+    methods.iter().any(|method| word.eq_ignore_ascii_case(method))
+}
+
+#[cfg(test)]
+mod tests {
+
+    use super::*;
+
+    #[test]
+    fn only_a_method_tells_the_kind_of_a_name() {
+        for (name, kind) in [
+            ("GET /items", Some(OperationKind::Read)),
+            ("Shop / post_order", Some(OperationKind::Write)),
+            ("Checkout", None),
+            ("Posts", None),
+        ] {
+            assert_eq!(kind_from_op_name(name), kind, "{name}");
+        }
+    }
 }

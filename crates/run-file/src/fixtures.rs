@@ -54,8 +54,8 @@ pub fn sample_run_with_slowdown(id: &str, factor: f64) -> RunFile {
         name: "a".into(),
         window: WindowDurations { warmup_s: 1.0, measured_s: 10.0 },
         operations: vec![
-            OperationRecord { name: "get".into(), kind: OperationKind::Read },
-            OperationRecord { name: "set".into(), kind: OperationKind::Write },
+            OperationRecord::new("get".into(), OperationKind::Read),
+            OperationRecord::new("set".into(), OperationKind::Write),
         ],
         totals: [("get".to_string(), counts), ("set".to_string(), counts)].into(),
         counts: vec![counts_of("get"), counts_of("set")],

@@ -20,6 +20,7 @@ pub use self::clients::{ClientOperationStats, ClientRecord};
 pub use self::concurrency::ConcurrencyStats;
 pub use self::errors::{
     ErrorGroup, UNEXPLAINED_GATLING_FAILURE, UNEXPLAINED_K6_FAILURE, UNEXPLAINED_LOCUST_FAILURE,
+    UNKNOWN_NODE_NAME,
 };
 pub use self::nodes::NodeRecord;
 pub use self::series::{
@@ -322,7 +323,25 @@ pub struct WindowDurations {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OperationRecord {
     pub name: String,
+    /// A read if it is unknown, because readers of the format expect a kind.
     pub kind: OperationKind,
+    /// Another tool's file does not say whether it reads or writes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_kind_unknown: bool,
+}
+
+impl OperationRecord {
+    pub fn new(name: String, kind: OperationKind) -> OperationRecord {
+        OperationRecord { name, kind, is_kind_unknown: false }
+    }
+
+    pub fn with_unknown_kind(name: String) -> OperationRecord {
+        OperationRecord { name, kind: OperationKind::Read, is_kind_unknown: true }
+    }
+
+    pub fn known_kind(&self) -> Option<OperationKind> {
+        (!self.is_kind_unknown).then_some(self.kind)
+    }
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde asks so")]

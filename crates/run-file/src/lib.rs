@@ -30,7 +30,6 @@ pub mod leadership;
 mod lifecycle;
 mod list_format;
 pub mod measurements;
-mod operation_kinds;
 pub mod other_pages;
 pub mod parts;
 pub mod percentiles;

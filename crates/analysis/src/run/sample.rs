@@ -96,7 +96,7 @@ pub fn sample_run_file(
     }
     sums.write_to_run(&mut file);
     for (op, kind, node) in operations {
-        file.operations.push(OperationRecord { name: op.into(), kind });
+        file.operations.push(OperationRecord::new(op.into(), kind));
         file.nodes.push(NodeRecord { name: node.into(), ..NodeRecord::default() });
     }
     file

@@ -41,13 +41,9 @@ impl RunSelection {
     }
 
     /// An operation of an unknown kind is neither among the reads nor among the writes.
-    pub(super) fn includes_operation_of(
-        &self,
-        file: &RunFile,
-        operation: &OperationRecord,
-    ) -> bool {
+    pub(super) fn includes_record(&self, operation: &OperationRecord) -> bool {
         self.includes_operation(&operation.name, operation.kind)
-            && (self.kind.is_none() || file.known_kind_of(operation).is_some())
+            && (self.kind.is_none() || !operation.is_kind_unknown)
     }
 
     pub fn includes_node(&self, node: &str) -> bool {
@@ -56,7 +52,7 @@ impl RunSelection {
 
     /// The names of the file's selected operations; `None` if operations are not filtered.
     pub fn selected_operations(&self, file: &RunFile) -> Option<Vec<String>> {
-        let selected = file.operations.iter().filter(|op| self.includes_operation_of(file, op));
+        let selected = file.operations.iter().filter(|op| self.includes_record(op));
         self.filters_operations().then(|| selected.map(|op| op.name.clone()).collect())
     }
 }

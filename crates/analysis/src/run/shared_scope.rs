@@ -7,11 +7,7 @@ use super::selection::RunSelection;
 use super::view::{LatencySummary, Measure, RunView};
 
 pub(super) fn resolve_selection(file: &RunFile, selection: &RunSelection) -> RunPart {
-    let ops = file
-        .operations
-        .iter()
-        .enumerate()
-        .filter(|(_, op)| selection.includes_operation_of(file, op));
+    let ops = file.operations.iter().enumerate().filter(|(_, op)| selection.includes_record(op));
     RunPart {
         seconds: selection.seconds,
         ops: selection.filters_operations().then(|| ops.map(|(index, _)| index).collect()),

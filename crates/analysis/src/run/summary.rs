@@ -101,7 +101,9 @@ fn build_overview(
         file.series.seconds.iter().zip(&sums).map(|(cell, sum)| build_second_view(cell, sum));
     let seconds = seconds.collect();
     let times: Vec<SparseHistogram> = sums.into_iter().map(|sum| sum.cluster).collect();
-    let has_kinds = file.are_all_kinds_known();
+    // Otherwise the figures of reads and writes would be guesses.
+    let has_kinds =
+        !file.operations.iter().any(|op| op.is_kind_unknown && file.totals.contains_key(&op.name));
     let view = RunView {
         by_kind: [OperationKind::Read, OperationKind::Write]
             .map(|kind| (kind, summarize_operation_kind(measured, &used, kind)))

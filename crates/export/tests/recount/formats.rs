@@ -81,7 +81,7 @@ pub fn record(log: &Log) -> RunFile {
         .iter()
         .cloned()
         .zip([Read, Read, Write].into_iter().chain(std::iter::repeat(Read)))
-        .map(|(name, kind)| OperationRecord { name, kind })
+        .map(|(name, kind)| OperationRecord::new(name, kind))
         .collect();
     file.nodes =
         nodes.iter().cloned().map(|name| NodeRecord { name, ..Default::default() }).collect();

@@ -107,7 +107,7 @@ impl RunDraft {
     pub fn add_client_summary(
         &mut self,
         client_name: &str,
-        (op, kind): (&str, OperationKind),
+        (op, kind): (&str, Option<OperationKind>),
         count: u64,
         mean_us: f64,
     ) {

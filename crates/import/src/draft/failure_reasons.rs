@@ -22,7 +22,7 @@ impl RunDraft {
 
     fn explain_group(&mut self, placeholder: &str, reason: &TimedErrorGroup) {
         let TimedErrorGroup { group, span } = reason;
-        let kind = self.ops.iter().find(|op| op.name == group.op).map(|op| op.kind);
+        let kind = self.ops.iter().find(|op| op.name == group.op).map(|op| op.known_kind());
         let unexplained = self
             .errors
             .iter_mut()

@@ -3,8 +3,7 @@
 //! Invariant: an index never changes, and is the same in the draft and in its measurements.
 
 use fwit_plan::protocol::OperationKind;
-use fwit_run_file::errors::UNKNOWN_NODE_NAME;
-use fwit_run_file::format::OperationRecord;
+use fwit_run_file::format::{OperationRecord, UNKNOWN_NODE_NAME};
 
 use super::RunDraft;
 use crate::request_classification::UNNAMED_OPERATION;
@@ -28,13 +27,18 @@ pub struct OpNodeIndex {
 
 impl RunDraft {
     /// Returns the index of an operation on a node, registering both if they are new. Only the
-    /// origin of `url` is used; it is empty if unknown.
-    pub fn op_node_index(&mut self, op: &str, kind: OperationKind, url: &str) -> OpNodeIndex {
+    /// origin of `url` is used; it is empty if unknown. `kind` is `None` unless the file shows it.
+    pub fn op_node_index(
+        &mut self,
+        op: &str,
+        kind: Option<OperationKind>,
+        url: &str,
+    ) -> OpNodeIndex {
         let op = self.register_op(op, kind);
         OpNodeIndex { op, node: self.register_node(url) }
     }
 
-    pub(super) fn register_op(&mut self, name: &str, kind: OperationKind) -> usize {
+    pub(super) fn register_op(&mut self, name: &str, kind: Option<OperationKind>) -> usize {
         if let Some(index) = self.op_indexes.get(name) {
             return *index;
         }
@@ -43,7 +47,7 @@ impl RunDraft {
                 "It has more than {MAX_OPERATIONS} kinds of requests: the rest are one, “{OVERFLOW_NAME}”."
             ));
             // The number of names is limited, so further ones are not kept.
-            return self.register_op(OVERFLOW_NAME, kind);
+            return self.register_op(OVERFLOW_NAME, None);
         }
         let display_name =
             if name.is_empty() { UNNAMED_OPERATION.to_string() } else { truncate_to_line(name) };
@@ -51,7 +55,10 @@ impl RunDraft {
             self.ops.iter().position(|op| op.name == display_name).unwrap_or(self.ops.len());
         if index == self.ops.len() {
             self.measurements.operations.push(display_name.clone());
-            self.ops.push(OperationRecord { name: display_name, kind });
+            self.ops.push(match kind {
+                Some(kind) => OperationRecord::new(display_name, kind),
+                None => OperationRecord::with_unknown_kind(display_name),
+            });
         }
         self.op_indexes.insert(name.to_string(), index);
         index

@@ -11,8 +11,8 @@ use super::early_samples::TimeSeriesSample;
 pub struct RequestSample<'a> {
     /// Its operation, by the tool's name for the request.
     pub op: &'a str,
-    /// Whether it reads or writes.
-    pub kind: OperationKind,
+    /// Whether it reads or writes, if the file says so.
+    pub kind: Option<OperationKind>,
     /// Its address, of which only the origin is used. Empty if unknown.
     pub url: &'a str,
     /// When it began, µs since 1970 or since any other moment. `None` if unknown.

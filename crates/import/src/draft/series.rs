@@ -47,7 +47,7 @@ impl RunDraft {
     pub fn add_counts_to_second(
         &mut self,
         began_us: i64,
-        op: (&str, OperationKind),
+        op: (&str, Option<OperationKind>),
         successes: u64,
         errors: u64,
         in_flight: Option<f64>,
@@ -70,7 +70,7 @@ impl RunDraft {
     pub fn add_latencies_to_second(
         &mut self,
         began_us: i64,
-        op: (&str, OperationKind),
+        op: (&str, Option<OperationKind>),
         us: u64,
         n: u32,
     ) {
@@ -134,7 +134,7 @@ impl RunDraft {
             let began_us = base_us.saturating_add(at.saturating_mul(1_000_000));
             for (op, sums) in second.ops.iter().filter(|_| needs_counts) {
                 if let Some(op) = other.ops.get(*op) {
-                    let op = (op.name.as_str(), op.kind);
+                    let op = (op.name.as_str(), op.known_kind());
                     self.add_counts_to_second(
                         began_us,
                         op,

@@ -135,7 +135,7 @@ mod tests {
         });
         draft.add_sample(&RequestSample {
             op: "get",
-            kind: OperationKind::Read,
+            kind: None,
             url: &results.draft_node_name("far"),
             began_us: Some(1_795_814_721_000_000),
             latency_us: Some(5_000),

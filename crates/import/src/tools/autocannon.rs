@@ -10,7 +10,6 @@
 
 use std::collections::BTreeMap;
 
-use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
@@ -121,7 +120,7 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
             .warn("The requests went to several addresses, which autocannon does not distinguish.");
         ""
     });
-    let op_node = draft.op_node_index(op_name_from_url(url), OperationKind::Read, url);
+    let op_node = draft.op_node_index(op_name_from_url(url), None, url);
     let responses = add_response_counts(&mut draft, op_node, file);
     let timeouts = parse_count(&file.timeouts).unwrap_or_default();
     // Its errors are failed connections and timeouts.

@@ -13,7 +13,6 @@
 
 use std::collections::BTreeMap;
 
-use fwit_plan::protocol::OperationKind;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
@@ -138,7 +137,7 @@ fn parse_fortio_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
         draft.environment.extend(text(value).map(|text| (label.to_string(), text)));
     }
     let url = file.url.as_str().or_else(|| file.destination.as_str()).unwrap_or_default();
-    let op_node = draft.op_node_index(op_name_from_url(url), OperationKind::Read, url);
+    let op_node = draft.op_node_index(op_name_from_url(url), None, url);
     let latency_count = parse_count(&histogram.count).unwrap_or_default();
     let codes = file.ret_codes.unwrap_or_default();
     let counted = add_return_code_counts(&mut draft, op_node, &codes, latency_count);

@@ -1,11 +1,10 @@
 //! How Gatling's requests map to those of a run, whichever of its files they come from.
 
-use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use crate::draft::{LatencyDefinition, RequestSample, RunDraft, SourceInfo};
-use crate::request_classification::{UNNAMED_OPERATION, classify_failure, kind_from_method};
+use crate::request_classification::{UNNAMED_OPERATION, classify_failure, kind_from_op_name};
 use crate::units::millis_to_micros;
 
 pub(super) fn gatling_source_info(format: &'static str, carries: LatencyDetail) -> SourceInfo {
@@ -21,14 +20,6 @@ pub(super) fn gatling_source_info(format: &'static str, carries: LatencyDetail) 
             "failed requests too",
         ),
     }
-}
-
-/// The kind of an operation, from the method at the beginning of its name. Without a method, it
-/// counts as a read.
-pub(super) fn kind_from_request_name(request_name: &str) -> OperationKind {
-    let word = request_name.rsplit(" / ").next().unwrap_or(request_name).split_whitespace().next();
-    let known = ["GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE"];
-    word.filter(|w| known.contains(w)).map_or(OperationKind::Read, kind_from_method)
 }
 
 /// Converts ms since 1970 to µs. `None` before 2001 and after 2201.
@@ -60,7 +51,7 @@ impl LoggedRequest<'_> {
         let status = found.filter(|n| (100..600).contains(n)).unwrap_or_default();
         draft.add_sample(&RequestSample {
             op: self.op,
-            kind: kind_from_request_name(self.op),
+            kind: kind_from_op_name(self.op),
             url: "",
             began_us: Some(self.began_us),
             latency_us: millis_to_micros(f64::from(self.took_ms)),

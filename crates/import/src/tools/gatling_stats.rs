@@ -14,12 +14,13 @@ use fwit_run_file::import_source::{LatencyDetail, ReportedSummary};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::gatling::{gatling_source_info, kind_from_request_name};
+use super::gatling::gatling_source_info;
 use super::json_document::{is_json_object_containing, parse_json_with_raw_errors};
 use super::{Importer, RecordLayout};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::request_classification::kind_from_op_name;
 use crate::request_classification::{UNNAMED_OPERATION, classify_failure};
 use crate::units::millis_to_micros;
 
@@ -207,7 +208,7 @@ fn add_request_stats(draft: &mut RunDraft, name: &str, stats: &RequestStats) {
         draft.warn_of_loss("Requests whose counts are missing or do not add up were left out.");
         return;
     };
-    let op_node = draft.op_node_index(name, kind_from_request_name(name), "");
+    let op_node = draft.op_node_index(name, kind_from_op_name(name), "");
     draft.add_requests(op_node, RequestOutcome::Ok, ok);
     if ko > 0 {
         let outcome = classify_failure(0, "");

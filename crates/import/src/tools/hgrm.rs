@@ -10,7 +10,6 @@
 //! - Not in the file: the unit (see [`infer_unit`]), what the latencies measure, the values between
 //!   two rows (they are spread evenly), failures, timestamps and URLs.
 
-use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
@@ -132,7 +131,7 @@ fn build_draft(
             "whatever was recorded: the file does not say what",
         ),
     });
-    let op_node = draft.op_node_index(UNNAMED_OPERATION, OperationKind::Read, "");
+    let op_node = draft.op_node_index(UNNAMED_OPERATION, None, "");
     draft.add_requests(op_node, RequestOutcome::Ok, table.total_count());
     draft.warn(reason);
     if stated_unit.is_none() {

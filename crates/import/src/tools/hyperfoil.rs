@@ -11,7 +11,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_analysis::run::view::ThresholdResult;
-use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
@@ -246,7 +245,7 @@ fn add_phase_metric(
         draft.warn_of_loss("Metrics with invalid counts were left out.");
         return;
     };
-    let op_node = draft.op_node_index(op, OperationKind::Read, "");
+    let op_node = draft.op_node_index(op, None, "");
     draft.add_requests(op_node, RequestOutcome::Ok, counts.ok);
     draft.add_requests(op_node, RequestOutcome::Aborted, counts.aborted);
     for (outcome, text, n) in [
@@ -272,13 +271,7 @@ fn add_phase_metric(
             draft.warn_of_loss("Seconds without a time or with impossible counts were left out.");
             continue;
         };
-        draft.add_counts_to_second(
-            at,
-            (op, OperationKind::Read),
-            counts.ok,
-            counts.error_count(),
-            None,
-        );
+        draft.add_counts_to_second(at, (op, None), counts.ok, counts.error_count(), None);
         if let (true, Some(p50), Some(p99)) =
             (is_only_metric, second.percentile_us("50.0"), second.percentile_us("99.0"))
         {

@@ -72,7 +72,7 @@ pub(super) fn add_script_point_if_valid(
     };
     let results = draft.script_results.get_or_insert_default();
     let node = results.draft_node_name(tags.node);
-    let kind = results.operation_kind(tags.op).unwrap_or_else(|| kind_from_op_name(tags.op));
+    let kind = results.operation_kind(tags.op).or_else(|| kind_from_op_name(tags.op));
     let (latency_us, began_us) = match metric {
         "fwit_requests" if tags.is_warmup() => {
             let op_node = draft.op_node_index(tags.op, kind, &node);

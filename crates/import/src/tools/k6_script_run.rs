@@ -35,7 +35,7 @@ pub(super) fn apply_plan(draft: &mut RunDraft, file: Option<PlanFile>, has_node_
         let mix = plan.mix.iter().filter(|(_, weight)| *weight > 0);
         for (op, kind) in mix.filter_map(|(op, _)| Some((op, results.operation_kind(op)?))) {
             for node in plan.cluster.nodes.iter().filter(|_| has_node_tags) {
-                draft.op_node_index(op, kind, &results.draft_node_name(&node.name));
+                draft.op_node_index(op, Some(kind), &results.draft_node_name(&node.name));
             }
         }
     } else {

@@ -41,7 +41,7 @@ pub(super) fn add_script_summary(
     for op in ops {
         let tags = format!("{{phase:measured,op:{op}");
         let kind = draft.script_results.as_ref().and_then(|results| results.operation_kind(&op));
-        let op_node = draft.op_node_index(&op, kind.unwrap_or_else(|| kind_from_op_name(&op)), "");
+        let op_node = draft.op_node_index(&op, kind.or_else(|| kind_from_op_name(&op)), "");
         for outcome in RequestOutcome::ALL {
             let name = format!("fwit_requests{tags},outcome:{}}}", outcome.name());
             let count = metrics

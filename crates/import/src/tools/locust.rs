@@ -153,7 +153,7 @@ fn add_stats_entry(
 ) {
     let method = entry.method.as_deref().unwrap_or_default();
     let name = op_name(method, &entry.name);
-    let kind = kind_from_method(method);
+    let kind = Some(kind_from_method(method));
     let counts = parse_count(&entry.num_requests).zip(parse_count(&entry.num_failures));
     let Some((requests, failures)) = counts else {
         draft.warn_of_loss(format!("“{name}” was left out: its counts are invalid."));
@@ -197,7 +197,7 @@ fn add_stats_entry(
 /// Adds requests by second. Seconds outside the run's time are invalid and left out.
 fn add_per_second_counts(
     draft: &mut RunDraft,
-    op: (&str, OperationKind),
+    op: (&str, Option<OperationKind>),
     entry: &LocustStatsEntry,
     span: Option<TimeSpan>,
 ) {

@@ -74,7 +74,7 @@ fn parse_failures_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impo
         let [first, last] = times.map(|at| parse_rfc3339_to_epoch_us(cell(at?)));
         let op_node = draft.op_node_index(
             &op_name(cell(method), cell(name)),
-            kind_from_method(cell(method)),
+            Some(kind_from_method(cell(method))),
             "",
         );
         let outcome = classify_failure(http_status_from_error(cell(error)), cell(error));

@@ -96,7 +96,7 @@ impl HistorySeries {
         &mut self,
         draft: &mut RunDraft,
         row_time_us: i64,
-        op: (&str, OperationKind),
+        op: (&str, Option<OperationKind>),
         before: &LocustRowStats,
         now: &LocustRowStats,
     ) {
@@ -170,7 +170,7 @@ impl HistorySeries {
                 true => draft.set_users_for_second(*second, users),
                 false => draft.add_counts_to_second(
                     *second,
-                    (AGGREGATE_NAME, OperationKind::Read),
+                    (AGGREGATE_NAME, None),
                     successes,
                     *failures,
                     users,

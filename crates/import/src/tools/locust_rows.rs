@@ -75,9 +75,12 @@ impl LocustColumnIndexes {
     }
 
     /// Name and kind of a row. `None` for the row that sums up all names: it has no method.
-    pub(super) fn row_operation(&self, row: &csv::StringRecord) -> Option<(String, OperationKind)> {
+    pub(super) fn row_operation(
+        &self,
+        row: &csv::StringRecord,
+    ) -> Option<(String, Option<OperationKind>)> {
         let [method, name] = self.method_and_name(row);
-        (!method.is_empty()).then(|| (op_name(method, name), kind_from_method(method)))
+        (!method.is_empty()).then(|| (op_name(method, name), Some(kind_from_method(method))))
     }
 
     pub(super) fn method_and_name<'r>(&self, row: &'r csv::StringRecord) -> [&'r str; 2] {

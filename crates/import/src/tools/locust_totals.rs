@@ -20,7 +20,7 @@ pub(super) const MAX_NAMES: usize = 5_000;
 /// The totals of one request name.
 pub(super) struct OperationTotals {
     pub(super) name: String,
-    pub(super) kind: OperationKind,
+    pub(super) kind: Option<OperationKind>,
     pub(super) stats: LocustRowStats,
 }
 
@@ -67,7 +67,7 @@ impl StatsTable {
         }
         let operations = self.names.into_iter().map(|row| OperationTotals {
             name: op_name(&row.method, &row.name),
-            kind: kind_from_method(&row.method),
+            kind: Some(kind_from_method(&row.method)),
             stats: row.stats,
         });
         (operations.collect(), aggregate)

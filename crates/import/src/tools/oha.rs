@@ -12,7 +12,6 @@
 
 use std::collections::BTreeMap;
 
-use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
@@ -97,7 +96,7 @@ fn parse_oha_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportEr
     let file: OhaReport = parse_json_document("oha JSON", &input.read_remaining_text()?)?;
     let mut draft = RunDraft::new(oha_source_info("JSON", LatencyDetail::Percentiles));
     draft.duration_s = parse_duration_s(&file.summary.total, 1.0);
-    let op_node = draft.op_node_index(UNNAMED_OPERATION, OperationKind::Read, "");
+    let op_node = draft.op_node_index(UNNAMED_OPERATION, None, "");
     add_status_counts(&mut draft, op_node, &file.statuses);
     let responses = file.statuses.values().take(MAX_LIST_ENTRIES).filter_map(parse_count).sum();
     for (text, n) in file.errors.iter().take(MAX_LIST_ENTRIES) {

@@ -2,8 +2,6 @@
 //!
 //! Tested with the fixtures of both tools.
 
-use fwit_plan::protocol::OperationKind;
-
 use super::csv_header::find_column;
 use super::skipped_rows::warn_about_ignored_run;
 use crate::draft::{RequestSample, RunDraft};
@@ -72,7 +70,7 @@ pub(super) fn parse_response_rows(
         let began = start.and_then(number).filter(|s| (-1e6..1e6).contains(s));
         draft.add_sample(&RequestSample {
             op: UNNAMED_OPERATION,
-            kind: OperationKind::Read,
+            kind: None,
             url: "",
             began_us: began.map(|s| (s * 1e6) as i64),
             latency_us: Some(latency_us),

@@ -119,7 +119,7 @@ impl VegetaResultCollector {
         };
         self.draft.add_sample(&RequestSample {
             op: &self.op,
-            kind: kind_from_method(if line.method.is_empty() { "GET" } else { &line.method }),
+            kind: Some(kind_from_method(if line.method.is_empty() { "GET" } else { &line.method })),
             url: &line.url,
             began_us: began_us.filter(|us| *us > 0),
             latency_us: Some(latency_us),

@@ -10,7 +10,6 @@
 
 use std::collections::BTreeMap;
 
-use fwit_plan::protocol::OperationKind;
 use fwit_run_file::import_source::LatencyDetail;
 use serde::Deserialize;
 use serde_json::Value;
@@ -64,7 +63,7 @@ fn parse_vegeta_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
     draft.duration_s = attack_s.map(|s| s + wait_s).or((wait_s > 0.0).then_some(wait_s));
     draft.started_us =
         file.earliest.as_str().and_then(parse_rfc3339_to_epoch_us).filter(|us| *us > 0);
-    let op_node = draft.op_node_index(UNNAMED_OPERATION, OperationKind::Read, "");
+    let op_node = draft.op_node_index(UNNAMED_OPERATION, None, "");
     add_status_counts(&mut draft, op_node, &file.status_codes);
     let counted: u64 =
         file.status_codes.values().take(MAX_LIST_ENTRIES).filter_map(parse_count).sum();

@@ -54,7 +54,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             time_sources: measured.time_sources,
             operations: operations
                 .iter()
-                .map(|o| OperationRecord { name: o.name.clone(), kind: o.kind })
+                .map(|o| OperationRecord::new(o.name.clone(), o.kind))
                 .collect(),
             nodes: self.node_records(&recorder, to),
             errors: self.error_groups(&recorder),

@@ -105,7 +105,7 @@ fn add_settings(draft: &mut RunDraft, lines: &Lines<'_>) -> OpNodeIndex {
     let kind =
         if lines.has("Total body sent:") { OperationKind::Write } else { OperationKind::Read };
     let op = truncate_to_line(op_name_from_url(lines.text("Document Path:").unwrap_or_default()));
-    let op_node = draft.op_node_index(&op, kind, &origin);
+    let op_node = draft.op_node_index(&op, Some(kind), &origin);
     check_duration(draft, lines.number("Time taken for tests:"));
     draft.clients_planned = lines.number("Concurrency Level:").map(|n| n as u32);
     draft.environment.push((

@@ -1,6 +1,5 @@
 //! The output of hey, and that of oha, which imitates it.
 
-use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::OmissionCorrection;
 
@@ -138,7 +137,7 @@ fn read_summary(tool: &'static str, lines: &Lines<'_>) -> ToolRun {
         if tool == OHA.name {
             draft.source_info.corrected = OmissionCorrection::Unknown;
         }
-        let op_node = draft.op_node_index(UNNAMED_OPERATION, OperationKind::Read, "");
+        let op_node = draft.op_node_index(UNNAMED_OPERATION, None, "");
         outcomes.add_to_draft(draft, op_node);
         read_latency(&summary, responses as u64, mean).add_for_sole_operation(draft, op_node);
         if is_capped {

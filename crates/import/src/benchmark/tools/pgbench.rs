@@ -73,7 +73,7 @@ fn add_script(draft: &mut RunDraft, script: &str, transactions: &Transactions) -
     let Transactions { processed, failed, skipped, .. } = *transactions;
     let name = script_name(script);
     let kind = if name == "select only" { OperationKind::Read } else { OperationKind::Write };
-    let op_node = draft.op_node_index(&truncate_to_line(name), kind, "");
+    let op_node = draft.op_node_index(&truncate_to_line(name), Some(kind), "");
     draft.add_requests(op_node, RequestOutcome::Ok, processed as u64);
     for (count, text) in [
         (failed, "serialization or deadlock failure"),

@@ -184,7 +184,7 @@ fn build_draft(lines: &Lines<'_>, summary: &Summary<'_>) -> Option<RunDraft> {
     let test = short_test_name(summary.test);
     let is_read = READS.iter().any(|read| test.to_uppercase().starts_with(read));
     let kind = if is_read { OperationKind::Read } else { OperationKind::Write };
-    let op_node = draft.op_node_index(&test, kind, "");
+    let op_node = draft.op_node_index(&test, Some(kind), "");
     draft.add_requests(op_node, RequestOutcome::Ok, count as u64);
     draft.clients_planned = leading_number(lines, r"\S+ parallel clients").map(|n| n as u32);
     draft.environment.push(("test".into(), test));

@@ -122,7 +122,7 @@ fn add_settings(draft: &mut RunDraft, lines: &Lines<'_>) -> OpNodeIndex {
         .rfind(|test| lines.has(&format!("(Running )?{test} (statistics|speed|operations)")));
     let is_write = lines.has("(write|writes/s): [1-9]|operation: write");
     let kind = if is_write { OperationKind::Write } else { OperationKind::Read };
-    let op_node = draft.op_node_index("event", kind, "");
+    let op_node = draft.op_node_index("event", Some(kind), "");
     draft.version = lines
         .rows(r"sysbench \d[^ :]*", |banner, _| banner.rsplit(' ').next().map(String::from))
         .pop();

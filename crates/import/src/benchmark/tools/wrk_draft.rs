@@ -1,6 +1,5 @@
 //! Turns the figures of one test of wrk or wrk2 into drafts.
 
-use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 
@@ -100,7 +99,7 @@ impl WrkTestOutput {
             draft.environment.push(("threads".into(), threads.to_string()));
         }
         let op = truncate_to_line(url_path(&self.url));
-        let op_node = draft.op_node_index(&op, OperationKind::Read, &self.url);
+        let op_node = draft.op_node_index(&op, None, &self.url);
         let latency_count = self.add_outcome_counts(&mut draft, op_node, &block.spectrum);
         if carries == LatencyDetail::Histogram {
             block.spectrum_with_percentiles().add_to_draft(&mut draft, op_node, 1e3);

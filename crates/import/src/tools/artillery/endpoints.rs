@@ -1,7 +1,5 @@
 //! Assigns Artillery's overall counts to its endpoints, which become operations.
 
-use fwit_plan::protocol::OperationKind;
-
 use super::metrics::{OutcomeCounts, PeriodMetrics};
 use crate::draft::RunDraft;
 use crate::tools::MAX_LIST_ENTRIES;
@@ -22,7 +20,7 @@ pub(super) fn add_counts_by_endpoint(draft: &mut RunDraft, all: &PeriodMetrics) 
         all.outcomes_by_endpoint(ENDPOINT_PREFIX).iter().take(MAX_LIST_ENTRIES)
     {
         let name = endpoint.strip_suffix('.').unwrap_or(endpoint);
-        let op_node = draft.op_node_index(name, OperationKind::Read, "");
+        let op_node = draft.op_node_index(name, None, "");
         for (code, n) in &outcomes.codes {
             let left = rest.codes.entry(*code).or_default();
             let n = (*n).min(*left);
@@ -57,7 +55,7 @@ fn add_requests_without_endpoint(
     }
     let hops = unanswered == 0 && rest.codes.keys().all(|code| (300..400).contains(code));
     let name = if hops { "redirects" } else { "other requests" };
-    let op_node = draft.op_node_index(name, OperationKind::Read, "");
+    let op_node = draft.op_node_index(name, None, "");
     for (code, n) in &rest.codes {
         add_status_count(draft, op_node, *code, *n);
     }

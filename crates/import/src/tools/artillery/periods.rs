@@ -2,8 +2,6 @@
 
 use std::ops::RangeInclusive;
 
-use fwit_plan::protocol::OperationKind;
-
 use super::metrics::{PeriodMetrics, RequestCounts};
 use crate::draft::RunDraft;
 use crate::tools::even_share::even_share;
@@ -22,7 +20,7 @@ pub(super) fn spread_periods_over_seconds(
     if periods.is_empty() {
         return;
     }
-    let op = ("all requests", OperationKind::Read);
+    let op = ("all requests", None);
     for period in periods {
         let Some((first, last)) = period.time_range().map(RangeInclusive::into_inner) else {
             draft.warn_of_loss("Periods without a time were left out.");

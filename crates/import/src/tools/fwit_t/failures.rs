@@ -116,7 +116,7 @@ impl FailureLog {
         if unlisted == 0 {
             return;
         }
-        let op_node = draft.op_node_index(UNKNOWN_OPERATION, OperationKind::Write, "");
+        let op_node = draft.op_node_index(UNKNOWN_OPERATION, Some(OperationKind::Write), "");
         let text = "failed; the text does not say how";
         draft.add_requests(op_node, RequestOutcome::Network, unlisted);
         draft.add_error_details(op_node, RequestOutcome::Network, text, unlisted, None);
@@ -132,7 +132,7 @@ fn count_failure(draft: &mut RunDraft, at_us: Option<i64>, outcome: RequestOutco
         Some(operation) => (operation.name, operation.kind),
         None => (UNKNOWN_OPERATION, OperationKind::Write),
     };
-    let op_node = draft.op_node_index(op, kind, "");
+    let op_node = draft.op_node_index(op, Some(kind), "");
     draft.add_requests(op_node, outcome, 1);
     draft.add_error_details(op_node, outcome, text, 1, at_us.map(TimeSpan::instant));
 }

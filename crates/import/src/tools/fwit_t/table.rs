@@ -61,7 +61,7 @@ impl ClientTable {
             sum.add_calls((calls.count(), calls.mean_us()));
             if calls.count() > 0 {
                 let mean_us = calls.mean_us().unwrap_or_default();
-                draft.add_client_summary(client, (op.name, op.kind), calls.count(), mean_us);
+                draft.add_client_summary(client, (op.name, Some(op.kind)), calls.count(), mean_us);
             }
             if op.kind == OperationKind::Publish {
                 self.published.insert(client.to_string(), calls.count());
@@ -88,7 +88,7 @@ impl ClientTable {
         let sums = self.totals.as_ref().unwrap_or(&self.row_sums);
         let mut all = OperationCallTotals::default();
         for (calls, op) in sums.ops.iter().zip(OPERATIONS).filter(|(calls, _)| calls.count() > 0) {
-            let op_node = draft.op_node_index(op.name, op.kind, "");
+            let op_node = draft.op_node_index(op.name, Some(op.kind), "");
             draft.add_requests(op_node, RequestOutcome::Ok, calls.count());
             all.add_calls((calls.count(), calls.mean_us()));
             draft.reported_summaries.push(calls.to_summary(Some(op.name)));

@@ -91,7 +91,7 @@ impl HistogramLogRun {
         self.span = Some(TimeSpan { first_us: began_us, last_us: ended_us }.union(self.span));
         self.draft.extend_time_range(began_us, ended_us);
         let name = if tag.is_empty() { UNNAMED_OPERATION } else { tag };
-        let kind = operation_kind_from_tag(tag);
+        let kind = Some(operation_kind_from_tag(tag));
         let op = (name, kind);
         let op_node = self.draft.op_node_index(name, kind, "");
 

@@ -88,7 +88,7 @@ pub(super) fn add_request_to_draft(draft: &mut RunDraft, point: &RequestPoint<'_
         .then(|| format!("VU {}", truncate_name(point.vu)));
     draft.add_sample(&RequestSample {
         op: &operation_name(truncate_name(point.method), name),
-        kind: kind_from_method(point.method),
+        kind: Some(kind_from_method(point.method)),
         // The tag `url` repeats the name if the script set one.
         url: if point.url.contains("://") { point.url } else { "" },
         began_us: Some(ended_us.saturating_sub_unsigned(latency_us)),

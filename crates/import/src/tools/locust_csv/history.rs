@@ -23,7 +23,7 @@ use crate::tools::skipped_rows::SkippedRows;
 
 /// The latest statistics of one request name.
 struct LatestOperationStats {
-    kind: OperationKind,
+    kind: Option<OperationKind>,
     stats: LocustRowStats,
 }
 

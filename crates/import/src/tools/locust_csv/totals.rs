@@ -1,7 +1,5 @@
 //! Adds the totals of a Locust run to its draft.
 
-use fwit_plan::protocol::OperationKind;
-
 use crate::draft::{MAX_OPERATIONS, RunDraft};
 use crate::tools::locust_entries::add_ok_and_failed_counts;
 use crate::tools::locust_row_stats::{AGGREGATE_NAME, LocustRowStats};
@@ -23,7 +21,7 @@ pub(super) fn add_totals_to_draft(
         Some(_) => {}
     }
     if let (Some(all), true) = (&all, by_op.is_empty()) {
-        let op_node = draft.op_node_index(AGGREGATE_NAME, OperationKind::Read, "");
+        let op_node = draft.op_node_index(AGGREGATE_NAME, None, "");
         add_ok_and_failed_counts(draft, op_node, all.requests, all.failures);
         draft.reported_summaries.push(all.clone().into_summary(Some(AGGREGATE_NAME.into())));
     }

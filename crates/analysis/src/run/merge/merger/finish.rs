@@ -49,9 +49,7 @@ impl RunMerger {
             finished_at: timestamp::format_rfc3339(self.ended_us),
             ended: metadata::merged_end_reason(&browsers),
             environment: metadata::common_environment(&browsers, self.kind),
-            operations: operations
-                .map(|o| OperationRecord { name: o.name.clone(), kind: o.kind })
-                .collect(),
+            operations: operations.map(|o| OperationRecord::new(o.name.clone(), o.kind)).collect(),
             series: TimeSeriesRecord {
                 coarse: None,
                 interval_s: 1,
