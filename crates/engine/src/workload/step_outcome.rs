@@ -1,6 +1,6 @@
 //! Decides whether a step of a flow has succeeded.
 
-use fwit_plan::protocol::OperationKind;
+use fwit_plan::protocol::{OperationKind, is_login_or_logout_path};
 use fwit_quantities::sample::RequestOutcome;
 
 use crate::request::exchange::Exchange;
@@ -23,12 +23,4 @@ pub(crate) fn step_outcome(request: &OperationRequest<'_>, exchange: &Exchange) 
         }
         outcome => outcome,
     }
-}
-
-/// Whether a path has a word such as `login` or `sign_out`.
-fn is_login_or_logout_path(path: &str) -> bool {
-    let letters =
-        path.split('?').next().unwrap_or_default().to_ascii_lowercase().replace(['_', '-'], "");
-    let words = ["login", "logon", "signin", "logout", "logoff", "signout", "session", "sessions"];
-    letters.split(|c: char| !c.is_ascii_alphabetic()).any(|word| words.contains(&word))
 }

@@ -1,6 +1,6 @@
 //! Sends one request of a setup or a teardown.
 
-use fwit_plan::protocol::{HttpMethod, Operation};
+use fwit_plan::protocol::{HttpMethod, Operation, is_login_or_logout_path};
 use fwit_quantities::sample::RequestOutcome;
 
 use crate::environment::{Clock, Transport, TransportResponse};
@@ -46,9 +46,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             needs_text: true,
             repeats: None,
         };
-        let is_setup_of_client =
-            self.protocol.client_steps().setup.iter().any(|other| std::ptr::eq(other, step));
-        let is_read = matches!(request.http.method, HttpMethod::Get | HttpMethod::Head);
+        let is_setup_of_client = is_among(step, &self.protocol.client_steps().setup);
+        let is_read = is_read(&request);
         // Set before it is sent, because the wait for its response may be cancelled.
         if is_setup_of_client && !is_read {
             identity.setup.set_step_unconfirmed(true);
@@ -78,6 +77,19 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             && !supplied.any(|name| name.eq_ignore_ascii_case(&auth.header))
     }
 
+    /// Whether a write has ended on a page, such as a login form, that is no sign of its success.
+    fn is_write_turned_away(&self, request: &OperationRequest<'_>, result: &Exchange) -> bool {
+        let step = request.operation;
+        if is_read(request) || is_among(step, self.protocol.setup_requests()) {
+            return false;
+        }
+        // After a sign-up, a logout or a revocation, that page is also where a success leads.
+        let may_lead_to_login = is_among(step, &self.protocol.client_steps().setup)
+            || is_login_or_logout_path(&request.http.path)
+            || request.identity.is_revoked();
+        result.has_reached_interstitial() || result.is_unproven && !may_lead_to_login
+    }
+
     /// Returns why the step has failed.
     fn store_step_result(
         &self,
@@ -91,6 +103,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 && !step.has_rule_for(&reply.as_protocol_response())
         };
         match (result.outcome, &result.captured) {
+            (RequestOutcome::Ok, _) if self.is_write_turned_away(request, result) => {
+                Err(self.error_message(request, result))
+            }
             (RequestOutcome::Ok, _)
                 if step.is_client_step && result.reply().is_some_and(is_refused_login) =>
             {
@@ -115,4 +130,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             _ => Err(self.error_message(request, result)),
         }
     }
+}
+
+fn is_among(step: &Operation, steps: &[Operation]) -> bool {
+    steps.iter().any(|other| std::ptr::eq(other, step))
+}
+
+fn is_read(request: &OperationRequest<'_>) -> bool {
+    matches!(request.http.method, HttpMethod::Get | HttpMethod::Head)
 }

@@ -133,6 +133,7 @@ pub use placeholder::{
 };
 pub(crate) use request::MAX_RENDERED_MIB;
 pub use request_headers::RequestHeaders;
+pub use request_verbs::is_login_or_logout_path;
 pub use server_metrics::DEFAULT_SERVER_METRIC_NAMES;
 pub use status_set::HttpStatusSet;
 pub(crate) use step_existing_records::changes_record_from_setup;

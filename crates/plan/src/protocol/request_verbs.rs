@@ -20,6 +20,13 @@ const REMOVING_SQL_VERBS: [&str; 2] = ["drop", "truncate"];
 const CALL_FIELDS: [&str; 8] =
     ["action", "cmd", "command", "method", "op", "operation", "soapaction", "x-amz-target"];
 
+/// Whether a path has a word such as `login` or `sign_out`.
+pub fn is_login_or_logout_path(path: &str) -> bool {
+    let letters = strip_query(path).to_ascii_lowercase().replace(['_', '-'], "");
+    let words = ["login", "logon", "signin", "logout", "logoff", "signout", "session", "sessions"];
+    letters.split(|c: char| !c.is_ascii_alphabetic()).any(|word| words.contains(&word))
+}
+
 /// Whether a word of the path's last segment begins with one of these verbs.
 pub(super) fn ends_with_action(path: &str, verbs: &[&str]) -> bool {
     let last = strip_query(path).rsplit(['/', ':']).find(|segment| !segment.is_empty());

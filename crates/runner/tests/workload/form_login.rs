@@ -211,3 +211,17 @@ fn the_redirects_of_a_revoked_client_are_listed_but_fail_no_check() {
         file.checks
     );
 }
+
+#[test]
+fn a_teardown_that_ends_at_the_login_form_is_no_success_unless_it_logs_out() {
+    for (request, lifetime_s, status) in [
+        ("POST /account/delete", 100.0, CheckStatus::Passed),
+        ("POST /account/delete", 2.0, CheckStatus::NotChecked),
+        ("POST /logout", 2.0, CheckStatus::Passed),
+    ] {
+        let mut scenario = scenario(false, "p&w");
+        scenario.protocol()["client_teardown"] = json!([step(request, &json!({}))]);
+        let file = scenario.run(&start_site(lifetime_s)).unwrap();
+        assert_check(&file, CheckKind::Cleanup, status, "teardown");
+    }
+}
