@@ -64,7 +64,7 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
         successes: Vec::new(),
         private_texts: SecretMask::default(),
     };
-    let is_login_first = shared.protocol.client_steps().steps_before_login == 0;
+    let is_login_first = shared.plan.steps_before_login() == 0;
     if !is_login_first || trial.log_in(shared.run_identity()).await {
         shared.while_logged_in(Box::pin(trial.send_requests()), || ()).await;
     }

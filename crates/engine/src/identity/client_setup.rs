@@ -29,7 +29,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let client_steps = self.protocol.client_steps();
         let mut steps = Vec::from_iter(client_steps.setup.iter().map(SetupStep::Request));
         if self.login().is_some_and(|login| self.plan.logs_in_per_client(login)) {
-            steps.insert(client_steps.steps_before_login, SetupStep::Login);
+            steps.insert(self.plan.steps_before_login(), SetupStep::Login);
         }
         steps
     }

@@ -1,6 +1,7 @@
 //! Recognizes a form login that was refused. Web applications show the form again, with status 200.
 
 use fwit_plan::protocol::ProtocolRequest;
+use fwit_plan::secret::mentions_password;
 
 use crate::environment::TransportResponse;
 
@@ -17,9 +18,7 @@ pub(crate) fn is_login_form_again(
     let page_of =
         |path: &'_ str| path.split('?').next().unwrap_or_default().trim_end_matches('/').to_owned();
     let mut fields = request.body.split('&').filter_map(|field| field.split_once('='));
-    let sends_password = fields.any(|(name, _)| {
-        ["pass", "pwd"].iter().any(|part| name.to_ascii_lowercase().contains(part))
-    });
+    let sends_password = fields.any(|(name, _)| mentions_password(name));
     if !sends_password
         || !(200..300).contains(&reply.status)
         || page_of(last_path) != page_of(&request.path)

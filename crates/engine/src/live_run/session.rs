@@ -33,7 +33,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             return run.await;
         }
         // Otherwise the login is a part of each client's setup.
-        if shared.protocol.client_steps().steps_before_login == 0 {
+        if shared.plan.steps_before_login() == 0 {
             let auth = shared.auth();
             match select(Box::pin(auth.log_in()), pin!(self.stop.wait_for_stop_request())).await {
                 Either::Left((result, _)) => result.map_err(RunStartError::Preparation)?,

@@ -138,6 +138,13 @@ impl Plan {
             || login.depends_on_client(|file| self.row_order(file) == RowOrder::PerClient)
     }
 
+    /// How many requests of each client's setup precede the login. A shared login comes first.
+    pub fn steps_before_login(&self) -> usize {
+        let protocol = &self.cluster.protocol;
+        let is_per_client = protocol.login().is_some_and(|login| self.logs_in_per_client(login));
+        if is_per_client { protocol.client_steps().steps_before_login } else { 0 }
+    }
+
     /// What only a native run can send.
     pub fn browser_problems(&self) -> Vec<ValidationProblem> {
         let problems = self.cluster.protocol.browser_problems().iter();

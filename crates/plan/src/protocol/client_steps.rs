@@ -1,22 +1,23 @@
 //! The requests that each client sends once, before and after the load.
 
-use super::file::{RequestSpec, StepSpec};
+use super::file::{ProtocolFile, RequestSpec};
 use super::http_method::HttpMethod;
 use super::login::Login;
 use super::operation::Operation;
 use super::path_parts::strip_query;
 use super::placeholder::{CLIENT_KEY_NAME, CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
 use super::request::RequestTemplate;
+use super::request_fields::edit_body_fields;
 use super::request_verbs::names_update_or_delete;
 use super::value_source::is_supplied;
-use crate::secret::is_secret_name;
+use crate::secret::{is_secret_name, mentions_password};
 
 #[derive(Debug, Default)]
 pub struct ClientSteps {
     pub setup: Vec<Operation>,
     pub teardown: Vec<ClientTeardownStep>,
-    /// The login follows this many requests of the setup, whose captured values it needs.
-    pub steps_before_login: usize,
+    /// A client's own login follows this many requests of the setup.
+    pub(crate) steps_before_login: usize,
 }
 
 #[derive(Debug)]
@@ -35,18 +36,18 @@ impl ClientSteps {
     pub(super) fn new(
         mut setup: Vec<Operation>,
         mut teardown: Vec<Operation>,
-        teardown_specs: &[StepSpec],
+        file: &ProtocolFile,
         login: Option<&Login>,
     ) -> ClientSteps {
         setup.iter_mut().chain(&mut teardown).for_each(|step| step.is_client_step = true);
         let teardown = teardown
             .into_iter()
-            .zip(teardown_specs)
+            .zip(&file.client_teardown)
             .map(|(operation, spec)| ClientTeardownStep::new(&setup, operation, &spec.request));
         ClientSteps {
             teardown: teardown.collect(),
             steps_before_login: login
-                .map_or(0, |login| count_capturing_steps(&setup, &login.request)),
+                .map_or(0, |login| count_steps_before_login(&setup, file, login)),
             setup,
         }
     }
@@ -64,6 +65,29 @@ fn captures(step: &Operation, placeholder: &Placeholder) -> bool {
 fn count_capturing_steps(setup: &[Operation], request: &RequestTemplate) -> usize {
     let first_capture = |(found, _)| setup.iter().position(|step| captures(step, found));
     request.placeholders().filter_map(first_capture).max().map_or(0, |index| index + 1)
+}
+
+/// A login needs the values that it sends, and the sign-up that has sent its credentials.
+fn count_steps_before_login(setup: &[Operation], file: &ProtocolFile, login: &Login) -> usize {
+    let sent = login.request.placeholders().map(|(found, _)| found);
+    let credentials = Vec::from_iter(sent.filter(|found| is_chosen_by_user(found)));
+    let sign_up = setup.iter().zip(&file.client_setup).position(|(step, spec)| {
+        !credentials.is_empty()
+            && credentials.iter().all(|found| uses(step, found))
+            && has_password_field(&spec.request)
+    });
+    count_capturing_steps(setup, &login.request).max(sign_up.map_or(0, |index| index + 1))
+}
+
+fn has_password_field(request: &RequestSpec) -> bool {
+    let mut is_found = false;
+    edit_body_fields(&mut request.clone(), &mut |name, _| is_found |= mentions_password(name));
+    is_found
+}
+
+/// Such a value is the same in every run.
+fn is_chosen_by_user(placeholder: &Placeholder) -> bool {
+    is_supplied(placeholder) || placeholder.has_name(CLIENT_PLACEHOLDER)
 }
 
 impl ClientTeardownStep {
@@ -104,7 +128,7 @@ fn may_name_existing_record(target: &[&Placeholder], sent: &[&Placeholder]) -> b
     if has_run_id(target) {
         return false;
     }
-    if target.iter().any(|found| is_supplied(found) || found.has_name(CLIENT_PLACEHOLDER)) {
+    if target.iter().any(|found| is_chosen_by_user(found)) {
         return true;
     }
     // The server has named it, and may have found it by one of the values.

@@ -63,8 +63,7 @@ impl ProtocolCompiler {
 
         let client_teardown =
             self.compile_client_steps("client_teardown", &file.client_teardown, &shared);
-        let client_steps =
-            ClientSteps::new(client_setup, client_teardown, &file.client_teardown, login.as_ref());
+        let client_steps = ClientSteps::new(client_setup, client_teardown, &file, login.as_ref());
         // The run's teardown has no client's values.
         self.setup_values = values_of_run;
         let teardown = self.compile_steps("teardown", &file.teardown, &shared);

@@ -16,7 +16,7 @@ pub use literals::{LiteralSecret, redact_path, redact_plan_secrets, redact_secre
 pub use literals::{redact_header, redact_setting};
 pub use mask::SecretMask;
 pub(crate) use names::{is_credential_name, split_into_lowercase_words};
-pub use names::{is_csrf_name, is_secret_name};
+pub use names::{is_csrf_name, is_secret_name, mentions_password};
 pub use quoted_forms::quotable_parts;
 pub use template_literals::{AUTH_SCHEMES, has_placeholder};
 pub use values::{is_literal_secret, is_secret_parameter};

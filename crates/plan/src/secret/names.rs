@@ -91,6 +91,12 @@ pub fn is_csrf_name(name: &str) -> bool {
         .any(|part| name.contains(part))
 }
 
+/// Whether a form's field has a name such as `password2` or `user_pwd`.
+pub fn mentions_password(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    name.contains("pass") || name.contains("pwd")
+}
+
 /// The words of a name, in lower case: `api` and `key` of `X-Api-Key`, `api_key` and `apiKey`.
 pub(crate) fn split_into_lowercase_words(name: &str) -> Vec<String> {
     let mut words = vec![String::new()];

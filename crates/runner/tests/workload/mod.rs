@@ -11,6 +11,7 @@ mod login;
 mod outcomes;
 mod rolling;
 mod shared_system;
+mod sign_up;
 mod tenants;
 mod unmeasured;
 mod ycsb;

@@ -25,10 +25,16 @@ pub fn describe_unmeasured_requests(plan: &Plan) -> Vec<String> {
     let client_setup = protocol.client_steps().setup.iter().map(of_each_client);
     let client_teardown =
         protocol.client_steps().teardown.iter().map(|step| of_each_client(&step.operation));
-    let lists: [(&str, Vec<String>); 2] = [
-        ("Before", login.into_iter().chain(setup).chain(client_setup).chain(preload).collect()),
-        ("After", client_teardown.chain(teardown).collect()),
-    ];
+    let login_position = match plan.steps_before_login() {
+        0 => 0,
+        client_steps => setup.len() + client_steps,
+    };
+    let mut before = Vec::from_iter(setup.chain(client_setup).chain(preload));
+    if let Some(login) = login {
+        before.insert(login_position, login);
+    }
+    let lists: [(&str, Vec<String>); 2] =
+        [("Before", before), ("After", client_teardown.chain(teardown).collect())];
     lists
         .into_iter()
         .filter(|(_, list)| !list.is_empty())

@@ -1,0 +1,65 @@
+//! Clients that sign up, log in, and finally delete their own accounts.
+
+use super::*;
+
+/// Its items are the accounts, and a token is its account's name. The account `old` exists, and a
+/// sign-up with that name gets `status_of_old`.
+fn start_site(status_of_old: u16) -> RestApi {
+    let api = RestApi::default();
+    api.state().items.insert("old".into(), Value::Null);
+    api.respond_instead(move |request, accounts| {
+        let name = request.json()["name"].as_str().unwrap_or_default().to_owned();
+        let token = request.headers.get("x-token").cloned().unwrap_or_default();
+        let status = match (request.method.as_str(), request.path.as_str()) {
+            (_, "/register") => {
+                accounts.insert(name.clone(), Value::Null).map_or(201, |_| status_of_old)
+            }
+            (_, "/login") if accounts.contains_key(&name) => 200,
+            ("DELETE", _) => accounts.remove(&token).map_or(401, |_| 200),
+            _ if accounts.contains_key(&token) => 200,
+            _ => 401,
+        };
+        Some((status, json!({ "token": name })))
+    });
+    api
+}
+
+fn scenario(names: [&str; 3]) -> Scenario {
+    let body = json!({ "name": "${users.name}", "password": "open-sesame" });
+    let accepts_existing = json!([{ "status": "409", "class": "ok" }]);
+    let mut scenario = Scenario::with_protocol(&json!({
+        "title": "Site",
+        "auth": { "header": "X-Token" },
+        "client_setup": [
+            step("POST /register", &json!({ "body": body, "answers": accepts_existing })),
+            step("PUT /theme", &json!({})),
+        ],
+        "login": step("POST /login", &json!({ "body": body, "token": { "pointer": "/token" } })),
+        "client_teardown": [step("DELETE /me", &json!({}))],
+        "operations": [operation("page", "any", "GET /page", &json!({ "pool": "none" }))],
+    }));
+    scenario.add_file("users", format!("name\n{}\n", names.join("\n")).as_bytes());
+    scenario.plan["data"] = json!({ "users": { "order": "per_client" } });
+    scenario.plan["load"]["entities"] = json!(names.len());
+    scenario
+}
+
+#[track_caller]
+fn assert_only_old_account_remains(api: &RestApi) {
+    let server = api.state();
+    assert_eq!(Vec::from_iter(server.items.keys()), ["old"]);
+    assert!(server.requests_to("POST", "/register").iter().any(|request| request.status == 201));
+}
+
+#[test]
+fn the_login_follows_the_sign_up() {
+    let scenario = scenario(["ann", "bob", "eve"]);
+    let api = start_site(409);
+    assert_check(
+        &scenario.run(&api).unwrap(),
+        CheckKind::Cleanup,
+        CheckStatus::Passed,
+        "3 teardown",
+    );
+    assert_only_old_account_remains(&api);
+}
