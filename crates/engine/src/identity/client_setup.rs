@@ -34,8 +34,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         steps
     }
 
-    /// Sets up the clients that no earlier period has. After a failure or a stop, no further
-    /// request is sent, but those in flight end, so that the teardown knows what they have created.
+    /// Sets up the clients that no earlier period has. After a failure or a stop, requests in
+    /// flight end, so that the teardown knows what they have created. Only a client that has
+    /// something to tear down continues, because its teardown may need the login or a capture.
     pub(crate) async fn set_up_clients(&self, is_stopped: &dyn Fn() -> bool) -> Result<(), String> {
         let pending = Vec::from_iter(
             self.identities.clients.iter().filter(|client| !client.setup.is_complete()),
@@ -73,8 +74,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         is_cancelled: &dyn Fn() -> bool,
     ) -> Result<(), String> {
         let node = self.node_for_steps(client, nodes);
+        let teardown = &self.protocol.client_steps().teardown;
         for step in steps {
-            if is_cancelled() {
+            let may_need_teardown =
+                teardown.iter().any(|step| client.setup.may_have_created_target_of(step));
+            if is_cancelled() && !may_need_teardown {
                 return Ok(());
             }
             match step {

@@ -86,22 +86,28 @@ impl SetupProgress {
         self.has_created_target_of(step) && index >= self.finished_teardown_steps.get()
     }
 
+    pub fn may_have_created_target_of(&self, step: &ClientTeardownStep) -> bool {
+        self.related_effects(step).any(|effect| effect != StepEffect::FoundExisting)
+    }
+
     /// Whether a write may have created the target of a teardown request that is not safe to send.
     pub fn may_leave_target_of(&self, step: &ClientTeardownStep) -> bool {
-        let mut effects = step.related_steps.iter().filter_map(|index| self.effect_of(*index));
-        effects.any(|effect| effect != StepEffect::FoundExisting)
-            && !self.has_created_target_of(step)
+        self.may_have_created_target_of(step) && !self.has_created_target_of(step)
     }
 
     fn has_created_target_of(&self, step: &ClientTeardownStep) -> bool {
         let completed = self.completed_steps.borrow().len();
         let has_begun = self.is_complete() || completed > 0;
-        let effects =
-            Vec::from_iter(step.related_steps.iter().filter_map(|index| self.effect_of(*index)));
-        let needs_proof = self.requires_status_201.get() && step.may_change_existing_record;
-        let may_have_existed = effects.contains(&StepEffect::FoundExisting)
-            || needs_proof && effects.contains(&StepEffect::Unstated);
-        has_begun && step.required_steps <= completed && !may_have_existed
+        let existed_before =
+            self.related_effects(step).any(|effect| effect == StepEffect::FoundExisting);
+        let lacks_proof = self.requires_status_201.get()
+            && step.may_change_existing_record
+            && self.related_effects(step).next() == Some(StepEffect::Unstated);
+        has_begun && step.required_steps <= completed && !existed_before && !lacks_proof
+    }
+
+    fn related_effects(&self, step: &ClientTeardownStep) -> impl Iterator<Item = StepEffect> {
+        step.related_steps.iter().filter_map(|index| self.effect_of(*index))
     }
 
     /// The teardown requests up to this index are not sent again.

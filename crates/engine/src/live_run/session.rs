@@ -52,7 +52,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             (RunStartError::Preparation(message), Some(cleanup)) if !cleanup.errors.is_empty() => {
                 RunStartError::Preparation(format!(
                     "{message} In the cleanup, {}.",
-                    cleanup.errors.join("; ")
+                    cleanup.errors.join("; ").trim_end_matches('.')
                 ))
             }
             (error, _) => error,

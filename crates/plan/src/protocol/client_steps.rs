@@ -5,12 +5,12 @@ use super::http_method::HttpMethod;
 use super::login::Login;
 use super::operation::Operation;
 use super::path_parts::strip_query;
-use super::placeholder::{CLIENT_KEY_NAME, CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
+use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
 use super::request::RequestTemplate;
 use super::request_fields::edit_body_fields;
-use super::request_verbs::names_update_or_delete;
+use super::request_verbs::{is_login_or_logout_path, names_update_or_delete};
 use super::value_source::is_supplied;
-use crate::secret::{is_secret_name, mentions_password};
+use crate::secret::{is_csrf_name, mentions_password};
 
 #[derive(Debug, Default)]
 pub struct ClientSteps {
@@ -26,7 +26,7 @@ pub struct ClientTeardownStep {
     /// It is sent only if this many requests of the client's setup have succeeded. Otherwise it
     /// could delete something that existed before.
     pub required_steps: usize,
-    /// The indexes of the setup's writes that mention its target, and so may have created it.
+    /// The indexes of the setup's writes that may have created its target, the most likely first.
     pub related_steps: Vec<usize>,
     /// If its create is an upsert, it changes a record that may have existed before the run.
     pub may_change_existing_record: bool,
@@ -92,27 +92,44 @@ fn is_chosen_by_user(placeholder: &Placeholder) -> bool {
 
 impl ClientTeardownStep {
     fn new(setup: &[Operation], operation: Operation, spec: &RequestSpec) -> ClientTeardownStep {
-        let request = &operation.request;
-        let target = Vec::from_iter(values_in_path_and_body(&operation));
-        let is_related = |step: &Operation| {
-            target.iter().any(|found| uses(step, found) || captures(step, found))
+        let target = Vec::from_iter(
+            values_in_path_and_body(&operation).filter(|found| !is_csrf_token(found)),
+        );
+        let create_by_path = find_create_by_path(setup, &operation, &target);
+        let known_create = create_by_path.or_else(|| find_create_by_values(setup, &target));
+        let create = known_create.or_else(|| writes(setup).next_back().map(|(index, _)| index));
+        let required_steps = create
+            .map_or(0, |index| index + 1)
+            .max(count_capturing_steps(setup, &operation.request));
+
+        // A request such as `DELETE /me` may undo any write, but a logout undoes none.
+        let changes_record = names_update_or_delete(spec) && !is_login_or_logout_path(&spec.path);
+        let is_related = |(index, step): &(usize, &Operation)| {
+            Some(*index) == create
+                || known_create.is_none() && changes_record
+                || target.iter().any(|found| uses(step, found) || captures(step, found))
         };
-        let related = writes(setup).filter(|(_, step)| is_related(step));
+        let required_writes = || writes(&setup[..required_steps]);
+        let related = required_writes().filter(is_related);
+        let sent = Vec::from_iter(related.flat_map(|(_, step)| values_in_path_and_body(step)));
+        let may_change_existing_record = changes_record && may_name_existing_record(&target, &sent);
+
+        // A login may return the ID of the account that an earlier write has found by its name.
+        let sends_same_name = |step: &Operation| {
+            may_change_existing_record
+                && create_by_path.is_none()
+                && sent.iter().any(|found| is_chosen_by_user(found) && uses(step, found))
+        };
+        let related =
+            required_writes().filter(|write| is_related(write) || sends_same_name(write.1));
         let mut related_steps = Vec::from_iter(related.map(|(index, _)| index));
-
-        let creating = find_create_by_path(setup, &operation, &target)
-            .or_else(|| find_create_by_values(setup, &target))
-            .or_else(|| writes(setup).next_back().map(|(index, _)| index));
-        related_steps.extend(creating);
-        let required_steps =
-            creating.map_or(0, |index| index + 1).max(count_capturing_steps(setup, request));
-        related_steps.retain(|index| *index < required_steps);
-
-        let sent = related_steps.iter().flat_map(|index| values_in_path_and_body(&setup[*index]));
-        let may_change_existing_record = names_update_or_delete(spec)
-            && may_name_existing_record(&target, &Vec::from_iter(sent));
+        related_steps.sort_by_key(|index| Some(*index) != create_by_path);
         ClientTeardownStep { operation, required_steps, related_steps, may_change_existing_record }
     }
+}
+
+fn is_csrf_token(placeholder: &Placeholder) -> bool {
+    matches!(placeholder, Placeholder::Named(name) if is_csrf_name(name))
 }
 
 fn values_in_path_and_body(step: &Operation) -> impl Iterator<Item = &Placeholder> {
@@ -132,9 +149,7 @@ fn may_name_existing_record(target: &[&Placeholder], sent: &[&Placeholder]) -> b
         return true;
     }
     // The server has named it, and may have found it by one of the values.
-    let is_token = |found: &&Placeholder| matches!(found, Placeholder::Named(name) if name != CLIENT_KEY_NAME && is_secret_name(name));
-    let is_session = !target.is_empty() && target.iter().all(is_token);
-    !is_session && !has_run_id(sent) && sent.iter().any(|found| is_supplied(found))
+    !has_run_id(sent) && sent.iter().any(|found| is_supplied(found))
 }
 
 fn writes(setup: &[Operation]) -> impl DoubleEndedIterator<Item = (usize, &Operation)> {
@@ -145,7 +160,7 @@ fn uses(step: &Operation, placeholder: &Placeholder) -> bool {
     step.request.placeholders().any(|(found, _)| found == placeholder)
 }
 
-/// The first write that sends all values of a DELETE to the same path, or to its collection.
+/// The first write to the path of a DELETE, or to its collection, that sends or captures its values.
 fn find_create_by_path(
     setup: &[Operation],
     teardown: &Operation,
@@ -162,7 +177,8 @@ fn find_create_by_path(
     let (collection, _) = record.rsplit_once('/')?;
     let creates_it = |step: &Operation| {
         let is_added = step.request.method == HttpMethod::Post && path_of(step) == collection;
-        (is_added || path_of(step) == record) && target.iter().all(|found| uses(step, found))
+        (is_added || path_of(step) == record)
+            && target.iter().all(|found| uses(step, found) || captures(step, found))
     };
     writes(setup).find(|(_, step)| creates_it(step)).map(|(index, _)| index)
 }

@@ -25,7 +25,7 @@ fn start_site(status_of_old: u16) -> RestApi {
 }
 
 fn scenario(names: [&str; 3]) -> Scenario {
-    let body = json!({ "name": "${users.name}", "password": "open-sesame" });
+    let body = json!({ "name": "${users.name}", "password": "pw-${users.name}" });
     let accepts_existing = json!([{ "status": "409", "class": "ok" }]);
     let mut scenario = Scenario::with_protocol(&json!({
         "title": "Site",
@@ -62,4 +62,30 @@ fn the_login_follows_the_sign_up() {
         "3 teardown",
     );
     assert_only_old_account_remains(&api);
+}
+
+#[test]
+fn new_accounts_are_deleted_after_the_failure_of_another_client() {
+    let api = start_site(400);
+    let error = scenario(["old", "ann", "bob"]).run(&api).unwrap_err().to_string();
+    assert!(error.contains("HTTP 400") && !error.contains("cleanup"), "{error}");
+    assert_only_old_account_remains(&api);
+}
+
+#[test]
+fn an_existing_account_is_kept_also_if_the_teardown_does_not_name_it() {
+    let login = json!({ "body": { "name": "${users.name}" }, "capture": { "id": { "pointer": "/token" } } });
+    for (teardown, status_of_old) in
+        [("DELETE /me", 409), ("DELETE /me", 200), ("DELETE /users/${id}", 409)]
+    {
+        for names in [["old", "ann", "bob"], ["ann", "old", "bob"]] {
+            let mut scenario = scenario(names);
+            scenario.protocol()["client_setup"][1] = step("POST /login", &login);
+            scenario.protocol()["client_teardown"] = json!([step(teardown, &json!({}))]);
+            let api = start_site(status_of_old);
+            scenario.trial(&api);
+            scenario.run(&api).unwrap();
+            assert_only_old_account_remains(&api);
+        }
+    }
 }
