@@ -135,7 +135,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             client.set_own_key(key.clone());
         }
-        client.add_values(values);
+        client.set_values(values);
         Ok(())
     }
 }

@@ -58,8 +58,8 @@ impl Identity {
         self.values.borrow()
     }
 
-    pub(super) fn add_values(&self, names_and_values: &[(String, String)]) {
-        self.values.borrow_mut().add(names_and_values);
+    pub(super) fn set_values(&self, names_and_values: &[(String, String)]) {
+        self.values.borrow_mut().replace(names_and_values);
     }
 
     pub fn cookies(&self) -> Ref<'_, CookieJar> {

@@ -32,13 +32,17 @@ pub(crate) enum RetryPolicy {
 struct UnmeasuredHops<'a, T, C> {
     shared: &'a SharedRunState<T, C>,
     identity: &'a Identity,
+    /// A renewal's own requests must not wait for it.
+    waits_for_token: bool,
 }
 
 impl<T: Transport, C: Clock> HopObserver for UnmeasuredHops<'_, T, C> {
     async fn begin_next_hop(&mut self, node: u16) -> Option<Hop> {
         let address = self.shared.routing.topology.borrow_mut().assign_next_address(node)?;
         let permit = self.shared.routing.permits.acquire_for_next_hop(address).await?;
-        self.shared.auth_for(self.identity).wait_for_token().await;
+        if self.waits_for_token {
+            self.shared.auth_for(self.identity).wait_for_token().await;
+        }
         Some(Hop { node, permit, sent: self.shared.clock.now() })
     }
 }
@@ -125,7 +129,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 Some(format!("it was not sent, because no step had captured “{name}”"));
             return exchange;
         }
-        let mut hops = UnmeasuredHops { shared: self, identity: request.identity };
+        let is_of_renewal = request.operation.is_client_step
+            && self.protocol.client_steps().is_repeated_with_login(request.operation);
+        let mut hops = UnmeasuredHops {
+            shared: self,
+            identity: request.identity,
+            waits_for_token: !is_of_renewal,
+        };
         let attempt =
             async { self.exchange(request, hops.begin_next_hop(node).await?, &mut hops).await };
         Box::pin(attempt).await.unwrap_or_else(|| Exchange {

@@ -1,6 +1,5 @@
 //! The values that setup requests have captured from their responses.
 
-/// Values are only added, so that a replaced one is still known, and can be masked.
 #[derive(Default)]
 pub(crate) struct CapturedValues(Vec<CapturedValue>);
 
@@ -10,9 +9,16 @@ struct CapturedValue {
 }
 
 impl CapturedValues {
+    /// An earlier value of the same name stays known, so that it can be masked.
     pub fn add(&mut self, names_and_values: &[(String, String)]) {
         let new = names_and_values.iter().cloned();
         self.0.extend(new.map(|(name, value)| CapturedValue { name, value }));
+    }
+
+    /// Forgets the earlier values of these names.
+    pub fn replace(&mut self, names_and_values: &[(String, String)]) {
+        self.0.retain(|known| names_and_values.iter().all(|(name, _)| *name != known.name));
+        self.add(names_and_values);
     }
 
     /// The value that was captured last under this name.

@@ -31,21 +31,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         identity: &'a Identity,
         node: u16,
     ) -> StepResult<'a> {
-        let values = self.unmeasured_values(identity, None);
-        let http =
-            step.build_step_request(self.session.api_key.as_deref().unwrap_or_default(), &values);
-        if step.is_client_step {
-            values.keep_cells_secret();
-        }
-        let values = Some(Box::new(values));
-        let request = OperationRequest {
-            operation: step,
-            identity,
-            http,
-            values,
-            needs_text: true,
-            repeats: None,
-        };
+        let request = self.build_step(step, identity);
         let is_setup_of_client = is_among(step, &self.protocol.client_steps().setup);
         let is_read = is_read(&request);
         // Set before it is sent, because the wait for its response may be cancelled.
@@ -66,6 +52,28 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
         }
         StepResult { request, result, error }
+    }
+
+    pub(crate) fn build_step<'a>(
+        &'a self,
+        step: &'a Operation,
+        identity: &'a Identity,
+    ) -> OperationRequest<'a> {
+        let values = self.unmeasured_values(identity, None);
+        let http =
+            step.build_step_request(self.session.api_key.as_deref().unwrap_or_default(), &values);
+        if step.is_client_step {
+            values.keep_cells_secret();
+        }
+        let values = Some(Box::new(values));
+        OperationRequest {
+            operation: step,
+            identity,
+            http,
+            values,
+            needs_text: true,
+            repeats: None,
+        }
     }
 
     /// Whether the protocol has a place for a key, and the user has given none.

@@ -1,6 +1,6 @@
 //! The requests that each client sends once, before and after the load.
 
-use super::file::{ProtocolFile, RequestSpec};
+use super::file::{CaptureSpec, ProtocolFile, RequestSpec};
 use super::http_method::HttpMethod;
 use super::login::Login;
 use super::operation::Operation;
@@ -9,6 +9,7 @@ use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
 use super::request::RequestTemplate;
 use super::request_fields::edit_body_fields;
 use super::request_verbs::{is_login_or_logout_path, names_update_or_delete};
+use super::template_text::PLACEHOLDER_START;
 use super::value_source::is_supplied;
 use crate::secret::{is_csrf_name, mentions_password};
 
@@ -18,6 +19,8 @@ pub struct ClientSteps {
     pub teardown: Vec<ClientTeardownStep>,
     /// A client's own login follows this many requests of the setup.
     pub(crate) steps_before_login: usize,
+    /// The names of the values that a new session replaces: CSRF tokens, and those of the login.
+    session_values: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -48,8 +51,20 @@ impl ClientSteps {
             teardown: teardown.collect(),
             steps_before_login: login
                 .map_or(0, |login| count_steps_before_login(&setup, file, login)),
+            session_values: login
+                .map(|login| list_session_values(&setup, login))
+                .unwrap_or_default(),
             setup,
         }
+    }
+
+    pub fn is_session_value(&self, name: &str) -> bool {
+        self.session_values.iter().any(|known| known == name)
+    }
+
+    /// Whether a request of the setup is sent again with each renewal of the login.
+    pub fn is_repeated_with_login(&self, step: &Operation) -> bool {
+        !is_write(step) && step.captures.keys().any(|name| self.is_session_value(name))
     }
 }
 
@@ -79,6 +94,16 @@ fn count_steps_before_login(setup: &[Operation], file: &ProtocolFile, login: &Lo
     count_capturing_steps(setup, &login.request).max(sign_up.map_or(0, |index| index + 1))
 }
 
+fn list_session_values(setup: &[Operation], login: &Login) -> Vec<String> {
+    let is_of_session = |(name, place): &(&String, &CaptureSpec)| {
+        is_csrf_name(name)
+            || is_csrf_name(&place.to_string())
+            || login.request.placeholders().any(|(found, _)| found.has_name(name))
+    };
+    let captures = setup.iter().flat_map(|step| &step.captures);
+    captures.filter(is_of_session).map(|(name, _)| name.clone()).collect()
+}
+
 fn has_password_field(request: &RequestSpec) -> bool {
     let mut is_found = false;
     edit_body_fields(&mut request.clone(), &mut |name, _| is_found |= mentions_password(name));
@@ -103,7 +128,7 @@ impl ClientTeardownStep {
             .max(count_capturing_steps(setup, &operation.request));
 
         // A request such as `DELETE /me` may undo any write, but a logout undoes none.
-        let changes_record = names_update_or_delete(spec) && !is_login_or_logout_path(&spec.path);
+        let changes_record = names_update_or_delete(spec) && !is_logout(spec);
         let is_related = |(index, step): &(usize, &Operation)| {
             Some(*index) == create
                 || known_create.is_none() && changes_record
@@ -126,6 +151,11 @@ impl ClientTeardownStep {
         related_steps.sort_by_key(|index| Some(*index) != create_by_path);
         ClientTeardownStep { operation, required_steps, related_steps, may_change_existing_record }
     }
+}
+
+fn is_logout(request: &RequestSpec) -> bool {
+    let segments = strip_query(&request.path).split('/');
+    segments.filter(|segment| !segment.contains(PLACEHOLDER_START)).any(is_login_or_logout_path)
 }
 
 fn is_csrf_token(placeholder: &Placeholder) -> bool {
@@ -246,7 +276,7 @@ mod tests {
     #[test]
     fn only_a_name_that_the_user_has_chosen_may_belong_to_an_existing_record() {
         for (create, teardown, expected) in [
-            ("PUT /users/${users.name}", "DELETE /users/${users.name}", true),
+            ("PUT /users/${users.login}", "DELETE /users/${users.login}", true),
             ("PUT /users/u${client}", "POST /users/u${client}/disable", true),
             ("POST /users?name=${users.name}", "DELETE /users/${id}", true),
             ("POST /users?name=${users.name}", "DELETE /me", true),

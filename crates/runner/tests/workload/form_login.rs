@@ -225,3 +225,30 @@ fn a_teardown_that_ends_at_the_login_form_is_no_success_unless_it_logs_out() {
         assert_check(&file, CheckKind::Cleanup, status, "teardown");
     }
 }
+
+#[test]
+fn a_renewal_fetches_the_csrf_tokens_that_each_login_replaces() {
+    let api = RestApi::default();
+    let mut logins = 0;
+    api.respond_instead(move |request, _| {
+        let token = cookie(request, "csrf").unwrap_or("First").to_owned();
+        if request.method == "GET" {
+            return Some((200, json!({ "html": format!("<input name=csrf value={token}>") })));
+        }
+        if !request.body.ends_with(format!("csrf={token}").as_bytes()) {
+            return Some((403, json!("CSRF check failed")));
+        }
+        logins += 1;
+        Some((200, json!({ "cookies": [format!("csrf=Token{logins}x")] })))
+    });
+    let mut scenario = scenario(true, "p&w");
+    let home = step("GET /home", &json!({ "capture": { "later": { "cookie": "csrf" } } }));
+    scenario.protocol()["client_setup"].as_array_mut().unwrap().push(home);
+    scenario.protocol()["client_teardown"] =
+        json!([step("POST /logout", &json!({ "type": FORM, "body": "csrf=${later}" }))]);
+    scenario.protocol()["login"]["lifetime_s"] = json!(5);
+    scenario.plan["load"]["duration_s"] = json!(10);
+    let file = scenario.run(&api).unwrap();
+    assert_check(&file, CheckKind::Login, CheckStatus::Passed, "18 logins");
+    assert_check(&file, CheckKind::Cleanup, CheckStatus::Passed, "6 teardown");
+}

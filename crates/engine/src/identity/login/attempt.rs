@@ -82,7 +82,7 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         LoginAttempt { base_url, response, error }
     }
 
-    fn login_base_url(&self, login: &Login, hanging_attempts: usize) -> String {
+    pub(super) fn login_node(&self, login: &Login, hanging_attempts: usize) -> u16 {
         let nodes = &self.plan.cluster.nodes;
         let has_own_token = self.plan.logs_in_per_client(login);
         let first = self
@@ -91,7 +91,12 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             .filter(|_| has_own_token)
             .map_or(0, |client| home_node(self.plan, client));
         let failures = self.identity.token.result.borrow().retried as usize + hanging_attempts;
-        let node = nodes.get((usize::from(first) + failures) % nodes.len().max(1));
+        ((usize::from(first) + failures) % nodes.len().max(1)) as u16
+    }
+
+    fn login_base_url(&self, login: &Login, hanging_attempts: usize) -> String {
+        let node =
+            self.plan.cluster.nodes.get(usize::from(self.login_node(login, hanging_attempts)));
         let origin = login.origin().and_then(|origin| BaseUrl::parse(origin).ok());
         origin.as_ref().or(node.map(|node| &node.url)).map(ToString::to_string).unwrap_or_default()
     }

@@ -10,11 +10,12 @@ use std::task::Poll;
 use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
-use fwit_plan::protocol::Login;
+use fwit_plan::protocol::{Login, Operation};
 
 use super::{LoginAttempt, LoginError, TOKEN_POLL_INTERVAL};
 use crate::environment::{Clock, Transport, with_timeout};
 use crate::identity::authenticator::Authenticator;
+use crate::identity::state::Identity;
 use crate::run_state::SharedRunState;
 
 const MAX_CONCURRENT_RENEWALS: usize = 3;
@@ -32,7 +33,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         // In a list of their own, so that the steps of the work don't poll them.
         let identities = self.identities.with_own_token();
         let mut renewals: FuturesUnordered<_> =
-            identities.map(|identity| self.auth_for(identity).keep_logged_in()).collect();
+            identities.map(|identity| self.keep_logged_in(identity)).collect();
         match select(pin!(work), renewals.next()).await {
             Either::Left((output, _)) => output,
             Either::Right((_, work)) => {
@@ -45,21 +46,21 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
         }
     }
-}
 
-impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
     /// Renews the token whenever that is due. Returns only if the server rejects a login.
-    async fn keep_logged_in(self) {
-        let Some(login) = self.login() else { return std::future::pending().await };
-        let state = &self.identity.token;
+    async fn keep_logged_in(&self, identity: &Identity) {
+        let Some(login) = self.auth_for(identity).login() else {
+            return std::future::pending().await;
+        };
+        let state = &identity.token;
         loop {
             let due = state.next_renewal_at();
-            if self.identity.is_revoked() {
+            if identity.is_revoked() {
                 return std::future::pending().await;
             }
             if due.is_some_and(|due| due <= self.clock.now()) {
                 if let Some(LoginError { message, is_permanent: true }) =
-                    self.renew_token(login).await
+                    Box::pin(self.renew_session(identity, login)).await
                 {
                     state.result.borrow_mut().error = Some(message);
                     return;
@@ -79,6 +80,37 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         }
     }
 
+    /// Logs in between the reads of the client's setup that fetch the form's tokens.
+    async fn renew_session(&self, identity: &Identity, login: &Login) -> Option<LoginError> {
+        let auth = self.auth_for(identity);
+        // A shared login has no such reads, and an unfinished setup still sends them itself.
+        if !identity.setup.is_complete() {
+            return auth.renew_token(login).await;
+        }
+        let node = auth.login_node(login, 0);
+        let (before, after) =
+            self.protocol.client_steps().setup.split_at(self.plan.steps_before_login());
+        self.capture_session_values(identity, before, node).await;
+        let error = auth.renew_token(login).await;
+        if error.is_none() {
+            self.capture_session_values(identity, after, node).await;
+        }
+        error
+    }
+
+    /// After a failure the old values stay, because a site may hide its form from a valid session.
+    async fn capture_session_values(&self, client: &Identity, steps: &[Operation], node: u16) {
+        let client_steps = self.protocol.client_steps();
+        for step in steps.iter().filter(|step| client_steps.is_repeated_with_login(step)) {
+            let exchange = self.send_unmeasured_attempt(&self.build_step(step, client), node).await;
+            let mut values = exchange.captured.unwrap_or_default().values;
+            values.retain(|(name, _)| client_steps.is_session_value(name));
+            drop(self.store_client_values(client, &values));
+        }
+    }
+}
+
+impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
     /// Logs in again. If that hangs, further attempts go to the next nodes. The earlier ones are
     /// not cancelled, because the server may only be slow.
     async fn renew_token(&self, login: &Login) -> Option<LoginError> {
