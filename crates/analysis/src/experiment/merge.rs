@@ -35,6 +35,8 @@ pub(super) fn merge_periods(periods: &[&PeriodRecord], name: &str) -> Option<Run
         }
     }
     sums.write_to_run(&mut merged, 0, &[]);
+    // Periods share their session, and each has the logins so far.
+    merged.login.clone_from(&periods.last()?.run.login);
     Some(merged)
 }
 
@@ -86,6 +88,16 @@ pub(crate) mod tests {
         assert!((view.file.concurrency.effective - 1.5).abs() < 1e-9);
         assert!(view.warnings.is_empty(), "{:?}", view.warnings);
         assert!(merge_periods(&[], "none").is_none());
+    }
+
+    #[test]
+    fn logins_of_earlier_periods_are_not_counted_again() {
+        let periods = [4, 4, 8].map(|so_far| {
+            let mut period = sample_period(0, 0, 0, 1.0);
+            period.run.login.get_or_insert_default().succeeded = so_far;
+            period
+        });
+        assert_eq!(merge_periods(&periods.each_ref(), "a").unwrap().login.unwrap().succeeded, 8);
     }
 
     #[test]
