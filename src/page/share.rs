@@ -5,7 +5,9 @@ mod save_items;
 
 use fwit_plan::plan::BaseUrl;
 use fwit_view_model::document::{BuiltTabs, Document};
-use fwit_view_model::page::share_link_messages::{describe_link_contents, describe_link_length};
+use fwit_view_model::page::share_link_messages::{
+    describe_link_contents, describe_link_length, inexact_link_warning,
+};
 use fwit_view_model::page::view_state::ResultViewState;
 use leptos::prelude::*;
 
@@ -184,6 +186,8 @@ pub fn ShareButton(
 }
 
 fn render_url(url: String, is_summary: RwSignal<bool>, is_loopback: bool) -> AnyView {
+    // A summary has its own hint, and may have hundreds of runs.
+    let warning = if is_summary.get_untracked() { None } else { inexact_link_warning(&url) };
     view! {
         <div class="field">
             <textarea
@@ -197,6 +201,7 @@ fn render_url(url: String, is_summary: RwSignal<bool>, is_loopback: bool) -> Any
             {(!is_loopback).then(|| view! { <p class="hint">{describe_link_length(url.len())}</p> })}
             <p class="hint" hidden=move || !is_summary.get()>"The link leaves out the details per second."</p>
         </div>
+        {warning.map(|text| view! { <p class="note note-warn">{text}</p> })}
         {is_loopback.then(|| view! {
             <p class="note note-warn">
                 "This page runs on your computer, so the link works only here. Send others the file."

@@ -3,8 +3,11 @@
 
 use std::collections::BTreeSet;
 
+use fwit_analysis::run::link::{decode_run_link, lacks_exact_figures};
 use fwit_analysis::run::view::RunView;
 
+use super::route::Route;
+use crate::comparison::compared_runs::RunSource;
 use crate::number_format;
 
 /// Several chat applications truncate messages at this length.
@@ -32,8 +35,25 @@ pub fn describe_link_contents(runs: &[&RunView]) -> String {
     }
     format!(
         "Anyone with the link or file sees {}. It contains no API key, and nothing is uploaded. \
-         A link has the figures of this view. With other filters, approximate ones are marked ≈.",
+         In a link, approximate figures are marked ≈.",
         contents.join(", ")
+    )
+}
+
+/// `None` if the reader of this URL gets the sender's figures.
+pub fn inexact_link_warning(url: &str) -> Option<&'static str> {
+    let is_inexact = |link: &str| decode_run_link(link).is_ok_and(|run| lacks_exact_figures(&run));
+    let has_inexact_run = match Route::parse(&url[url.find('#')?..]) {
+        Route::Linked(link) => is_inexact(&link),
+        Route::Compare(compared) => compared
+            .runs()
+            .iter()
+            .any(|run| matches!(&run.source, RunSource::Embedded(link) if is_inexact(link))),
+        _ => false,
+    };
+    has_inexact_run.then_some(
+        "The link has no room for this view's exact figures and confidence intervals, so it may \
+         show another verdict. The file has them.",
     )
 }
 
@@ -56,7 +76,8 @@ pub fn describe_link_length(characters: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use fwit_analysis::run::sample::sample_run_view;
+    use fwit_analysis::run::link::{LinkOptions, encode_run_link};
+    use fwit_analysis::run::sample::{sample_run_file, sample_run_view};
     use fwit_analysis::run::view::NodeRecord;
 
     use super::*;
@@ -79,5 +100,22 @@ mod tests {
     fn warns_that_long_link_may_be_truncated() {
         assert_eq!(describe_link_length(900), "900 characters.");
         assert!(describe_link_length(9_000).contains("chat programs cut"));
+    }
+
+    #[test]
+    fn a_link_loses_its_exact_figures_last_and_with_a_warning() {
+        let file = sample_run_file("a", 1_000, |t_s, _| vec![u64::from(10 + t_s * t_s % 997); 5]);
+        let mut options = LinkOptions { is_for_comparison: true, ..LinkOptions::default() };
+        let mut warnings = Vec::new();
+        while let Ok(link) = encode_run_link(&file, &options) {
+            options.max_chars = link.len() - 1;
+            let linked = decode_run_link(&link).unwrap();
+            let is_warned =
+                inexact_link_warning(&format!("http://a/{}", Route::Linked(link))).is_some();
+            assert_eq!(is_warned, linked.shared_view.is_none());
+            assert!(!is_warned || linked.series.resolution().histogram_s == 240);
+            warnings.push(is_warned);
+        }
+        assert!(warnings.contains(&true) && warnings.contains(&false), "{warnings:?}");
     }
 }

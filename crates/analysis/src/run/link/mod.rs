@@ -25,4 +25,5 @@ mod undisplayed;
 pub use self::decode::decode_run_link;
 pub use self::error::LinkError;
 pub use self::fit::encode_run_link;
+pub use self::omissions::lacks_exact_figures;
 pub use self::options::{LinkOptions, MAX_COMPARISON_LINK_CHARS, MAX_LINK_CHARS};

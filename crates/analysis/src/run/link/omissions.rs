@@ -41,10 +41,16 @@ const MEDIUM_STEP: u16 = 4;
 const COARSE_STEP: u16 = 16;
 
 const FINE_STEPS: &str = "fine steps of latencies over time";
+const EXACT_FIGURES: &str = "exact figures and confidence intervals of the shared view";
 
-/// All data that can be omitted, in the order of removal. Tables, verdicts and percentile curves
-/// are never omitted.
-pub(super) const OMISSION_ORDER: [OmittableData; 19] = [
+/// Whether the reader of a link may get other figures than its sender, and so another verdict.
+pub fn lacks_exact_figures(linked: &RunFile) -> bool {
+    linked.left_out.iter().any(|label| label == EXACT_FIGURES)
+}
+
+/// All data that can be omitted, in the order of removal. Tables and percentile curves are never
+/// omitted.
+pub(super) const OMISSION_ORDER: [OmittableData; 21] = [
     omit("the slowest requests", |run, _| remove_slowest_requests(run)),
     omit("the parts of latencies over time", remove_per_second_breakdown),
     omit("the nodes’ metrics", |run, _| run.vitals.take().is_some()),
@@ -60,6 +66,8 @@ pub(super) const OMISSION_ORDER: [OmittableData; 19] = [
     omit(FINE_STEPS, |run, options| coarsen_seconds(run, 30, COARSE_STEP, options)),
     omit("individual clients", |run, _| clear_if_nonempty(&mut run.clients)),
     omit(FINE_STEPS, |run, options| coarsen_seconds(run, 60, COARSE_STEP, options)),
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 120, COARSE_STEP, options)),
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 240, COARSE_STEP, options)),
     omit("all data over time", |run, options| {
         options.selection.seconds.is_none()
             && !options.is_for_comparison
@@ -68,7 +76,5 @@ pub(super) const OMISSION_ORDER: [OmittableData; 19] = [
     omit("events", |run, options| !options.is_for_comparison && remove_events(run)),
     omit("browser and machine", |run, _| remove_environment(run)),
     omit("error messages", |run, _| remove_error_groups(run)),
-    omit("exact figures and confidence intervals of the shared view", |run, _| {
-        run.shared_view.take().is_some()
-    }),
+    omit(EXACT_FIGURES, |run, _| run.shared_view.take().is_some()),
 ];
