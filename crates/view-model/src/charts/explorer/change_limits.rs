@@ -35,18 +35,14 @@ impl ChangeLimits {
         }
         let is_higher_better = explorer.quantity == ExploredQuantity::Throughput;
         let medians = Sides::new(&baseline.typical[..], &candidate.typical[..]);
-        let typical = noise_limits(
-            medians,
-            Statistic::Percentile(0.5),
-            samples.median.length,
-            explorer.delay_us,
-        );
+        let typical =
+            noise_limits(medians, Statistic::Percentile(0.5), samples.median.length, explorer);
 
         let mut tail = None;
         if let (Some(windows), Some([typical_low, typical_high])) = (samples.tail, typical) {
             let statistic = Statistic::Percentile(windows.percentile.quantile());
             let tails = Sides::new(&baseline.tail[..], &candidate.tail[..]);
-            let limits = noise_limits(tails, statistic, windows.length, explorer.delay_us);
+            let limits = noise_limits(tails, statistic, windows.length, explorer);
             // The chart shades only the limits of the median, so nothing within them has a colour.
             tail = limits.map(|[low, high]| [low.min(typical_low), high.max(typical_high)]);
         }
@@ -81,17 +77,18 @@ impl ChangeLimits {
     }
 }
 
-/// A change must exceed the noise of both runs and the statistic's margin, and then the client-side
-/// delay. Readings that are `stride` apart share no requests.
+/// A change must exceed the noise of both runs and the statistic's margin, and then the rounding
+/// and the client-side delay. Readings that are `stride` apart share no requests.
 fn noise_limits(
     readings: Sides<&[Option<Reading>]>,
     statistic: Statistic,
     stride: usize,
-    delay_us: f64,
+    explorer: &TimeExplorer,
 ) -> Option<Limits> {
     let noise = log_noise(readings.baseline, stride)?.hypot(log_noise(readings.candidate, stride)?);
     let factor = (NOISE_MULTIPLE * noise).exp().max(1.0 + statistic.default_margin());
-    let delay_share = delay_us / median_of_finite(values_of(readings.baseline))?;
+    let factor = factor * (1.0 + explorer.rounding_error);
+    let delay_share = explorer.delay_us / median_of_finite(values_of(readings.baseline))?;
     let largest_fall = (1.0 / factor - 1.0 - delay_share).max(-1.0);
     let largest_rise = factor - 1.0 + delay_share;
     Some([largest_fall, largest_rise])

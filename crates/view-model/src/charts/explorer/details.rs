@@ -42,7 +42,7 @@ impl Details {
         if !self.is_latency() {
             return AxisQuantity::PerSecond.format_value(value);
         }
-        let mark = if is_rough || self.explorer.is_approximate { "≈" } else { "" };
+        let mark = if is_rough || self.explorer.rounding_error > 0.0 { "≈" } else { "" };
         format!("{mark}{}", AxisQuantity::Micros.format_value(value))
     }
 

@@ -75,8 +75,9 @@ pub struct TimeExplorer {
     pub(crate) is_comparable: bool,
     /// The most that the load generator has added to a median.
     pub(crate) delay_us: f64,
-    /// Whether the histograms are the coarse ones of a link.
-    pub(crate) is_approximate: bool,
+    /// By how much the coarse histograms of a link can separate two equal latencies, as a share.
+    /// 0 for other runs.
+    pub(crate) rounding_error: f64,
 }
 
 impl ExploredSide {

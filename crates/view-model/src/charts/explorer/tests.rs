@@ -9,6 +9,7 @@ use fwit_chart::scale::PlotFrame;
 use fwit_chart::scene::{ChartSize, PixelPoint, estimate_text_width};
 use fwit_chart::tooltip::{Tooltip, TooltipCell};
 use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKeyboardKey, Viewport, apply_input};
+use fwit_run_file::format::SeriesResolution;
 use fwit_stats::random::RandomStream;
 
 use super::*;
@@ -248,5 +249,20 @@ fn the_median_and_the_band_have_no_gaps_at_a_low_or_uneven_rate() {
             let median_ms = figure_ms(&cells[0].text, "").unwrap();
             assert_eq!(median_ms > 300.0, t_s >= 32, "{per_s}/s: {tooltip:?}");
         }
+    }
+}
+
+#[test]
+fn one_step_of_a_coarse_link_has_no_colour() {
+    for (bucket_step, color) in [(1, ColorName::Bad), (16, ColorName::Muted)] {
+        let files = [100, 111].map(|ms| {
+            let mut file = sample_run_file(&format!("run-{ms}"), 20, |t_s, _| {
+                vec![if t_s == 9 { ms } else { 100 }; 50]
+            });
+            file.series.coarse = Some(SeriesResolution { bucket_step, ..SeriesResolution::FULL });
+            file
+        });
+        let (explored, frame) = enlarged(&files, EnlargedView::default());
+        assert_eq!(tooltip_at(&*explored.chart, &frame, 9.5).rows[2].cells[0].color, color);
     }
 }

@@ -1,7 +1,7 @@
 //! Collects what all enlarged charts have in common.
 
+use super::TimeCharts;
 use super::line::Points;
-use super::{ChartedRun, TimeCharts};
 use crate::charts::explorer::{ExploredQuantity, ExploredSide, TimeExplorer};
 
 impl TimeCharts<'_> {
@@ -30,12 +30,7 @@ impl TimeCharts<'_> {
             is_pair: self.is_pair(),
             is_comparable: false,
             delay_us: 0.0,
-            is_approximate: self.runs.iter().any(has_coarse_histograms),
+            rounding_error: 0.0,
         })
     }
-}
-
-/// A link merges neighbouring buckets of its histograms to stay short.
-fn has_coarse_histograms(run: &ChartedRun) -> bool {
-    run.whole.file.series.resolution().bucket_step > 1
 }

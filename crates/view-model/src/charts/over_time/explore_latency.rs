@@ -118,8 +118,18 @@ impl TimeCharts<'_> {
         let delay_us = self.largest_client_delay_us();
         Some(TimeExplorer {
             delay_us,
+            rounding_error: self.runs.iter().map(rounding_error).fold(0.0, f64::max),
             ..self.explorer(title, ExploredQuantity::Latency { tail }, sides)?
         })
+    }
+}
+
+/// A link merges neighbouring buckets of its histograms to stay short.
+fn rounding_error(run: &ChartedRun) -> f64 {
+    const MAX_RELATIVE_BUCKET_WIDTH: f64 = 1.0 / 128.0;
+    match run.whole.file.series.resolution().bucket_step {
+        1 => 0.0,
+        step => f64::from(step) * MAX_RELATIVE_BUCKET_WIDTH,
     }
 }
 
