@@ -93,10 +93,11 @@ impl<'a> TimelineMarks<'a> {
 }
 
 const TIMELINE_ROWS: [(TimelineEventKind, &str); 3] = [
-    (TimelineEventKind::Fault, "Fault"),
+    (TimelineEventKind::Fault, FAULT_ROW),
     (TimelineEventKind::Level, "Load"),
     (TimelineEventKind::Note, "Note"),
 ];
+pub(super) const FAULT_ROW: &str = "Fault";
 pub(super) const WARMUP_ROW: &str = "Warm-up";
 
 /// Shorter events are widened to this duration so that they are visible.

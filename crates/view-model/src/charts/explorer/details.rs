@@ -194,7 +194,7 @@ impl PeriodDetails for Details {
         {
             let Some(windows) = windows.filter(|windows| windows.length > 1) else { continue };
             let periods = &self.explorer.periods;
-            let window = windows.around(period, periods.len());
+            let window = windows.around(period, &self.explorer);
             let range = [periods[window.start][0], periods[window.end - 1][1]];
             *name += &format!(" of {}", self.explorer.x_axis.format_range(range));
         }

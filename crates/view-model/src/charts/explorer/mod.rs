@@ -21,6 +21,7 @@ use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 
 pub use self::lines::{ExploredChart, explore};
+use super::timeline_marks::FAULT_ROW;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum ExploredQuantity {
@@ -108,6 +109,24 @@ impl TimeExplorer {
             self.delay_us = 0.0;
         }
         self
+    }
+
+    /// The periods around this one in which no fault begins or ends. A period that a fault touches
+    /// belongs to it.
+    fn phase_around(&self, period: usize) -> Range<usize> {
+        let mut phase = 0..self.periods.len();
+        for fault in self.annotations.highlights.iter().filter(|event| event.row == FAULT_ROW) {
+            let first = self.periods.partition_point(|[_, end]| *end <= fault.from);
+            let first_after = self.periods.partition_point(|[start, _]| *start < fault.to);
+            for edge in [first, first_after] {
+                if edge <= period {
+                    phase.start = phase.start.max(edge);
+                } else {
+                    phase.end = phase.end.min(edge);
+                }
+            }
+        }
+        phase
     }
 
     fn has_change(&self) -> bool {

@@ -87,18 +87,24 @@ impl PercentileWindows {
         Some(PercentileWindows { percentile, length: (1..=max_length).find(has_enough)? })
     }
 
-    /// The periods that share the value of this one. The last window takes the remaining periods.
-    pub fn around(self, period: usize, period_count: usize) -> Range<usize> {
-        let last_window = (period_count / self.length).max(1) - 1;
-        let window = (period / self.length).min(last_window);
-        let end = if window == last_window { period_count } else { (window + 1) * self.length };
-        window * self.length..end
+    /// The periods that share the value of this one. A window stays within one phase of a fault, and
+    /// the last of each phase takes its remaining periods.
+    pub fn around(self, period: usize, explorer: &TimeExplorer) -> Range<usize> {
+        let phase = explorer.phase_around(period);
+        let last_window = (phase.len() / self.length).max(1) - 1;
+        let window = ((period - phase.start) / self.length).min(last_window);
+        let start = phase.start + window * self.length;
+        start..if window == last_window { phase.end } else { start + self.length }
     }
 
-    fn readings(self, histograms: &[SparseHistogram]) -> Vec<Option<Reading>> {
+    fn readings(
+        self,
+        histograms: &[SparseHistogram],
+        explorer: &TimeExplorer,
+    ) -> Vec<Option<Reading>> {
         let mut readings = Vec::new();
         while readings.len() < histograms.len() {
-            let window = &histograms[self.around(readings.len(), histograms.len())];
+            let window = &histograms[self.around(readings.len(), explorer)];
             let reading = Reading::of_histogram(
                 &SparseHistogram::sum(window.iter()),
                 self.percentile.quantile(),
@@ -136,8 +142,8 @@ impl Samples {
         let sides = explorer.sides.iter().zip(histograms).map(|(side, histograms)| {
             let (typical, tail) = match &side.data {
                 SideData::Histograms { .. } => (
-                    median.readings(&histograms),
-                    tail.map(|windows| windows.readings(&histograms)).unwrap_or_default(),
+                    median.readings(&histograms, explorer),
+                    tail.map(|windows| windows.readings(&histograms, explorer)).unwrap_or_default(),
                 ),
                 SideData::Reported { medians, p99 } => (exact(medians), exact(p99)),
                 SideData::Rates(rates) => (exact(rates), Vec::new()),

@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::sample::sample_run_file;
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::view::RunFile;
+use fwit_analysis::run::view::{RunFile, TimelineEvent, TimelineEventKind};
 use fwit_chart::figure::Chart;
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::scale::PlotFrame;
@@ -264,5 +264,23 @@ fn one_step_of_a_coarse_link_has_no_colour() {
         });
         let (explored, frame) = enlarged(&files, EnlargedView::default());
         assert_eq!(tooltip_at(&*explored.chart, &frame, 9.5).rows[2].cells[0].color, color);
+    }
+}
+
+#[test]
+fn a_tail_never_blends_the_phases_of_a_fault() {
+    let during = 12..21;
+    let mut faulty = run(1, 40, 50, |t_s| if during.contains(&t_s) { 4 } else { 1 });
+    faulty.timeline = vec![TimelineEvent {
+        at_s: 12.0,
+        until_s: 21.0,
+        kind: TimelineEventKind::Fault,
+        description: "slow n1".into(),
+    }];
+    let (explored, frame) = enlarged(&[run(0, 40, 50, |_| 1), faulty], EnlargedView::default());
+    for t_s in WARMUP_S..42 {
+        let tooltip = tooltip_at(&*explored.chart, &frame, f64::from(t_s) + 0.5);
+        let tail_ms = figure_ms(&tooltip.rows[1].cells[1].text, "").unwrap();
+        assert_eq!(tail_ms > 300.0, during.contains(&t_s), "{tooltip:?}");
     }
 }
