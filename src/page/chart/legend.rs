@@ -24,6 +24,7 @@ pub fn ChartLegend(
             }
             .into_any();
         };
+        let title = format!("{}\nClick: show or hide. Double click: show alone.", entry.label);
         let is_visible = Memo::new(move |_| view.with(|v| v.is_series_visible(n)));
         view! {
             <li>
@@ -31,7 +32,7 @@ pub fn ChartLegend(
                     type="button"
                     class="chart-key"
                     aria-pressed=move || if is_visible.get() { "true" } else { "false" }
-                    title="Click: show or hide. Double click: show alone."
+                    title=title
                     // The two clicks of a double click cancel each other out.
                     on:click=move |_| on_input.run(ChartInput::ToggleSeries(n))
                     on:dblclick=move |_| {

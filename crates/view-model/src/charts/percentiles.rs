@@ -63,8 +63,11 @@ fn curves_for_measure(run: &RunView, measure: Measure) -> &[LatencyPercentileCur
 const MAX_NODE_CURVES: usize = 8;
 /// Above [`MAX_NODE_CURVES`] nodes, only this many of the slowest are shown.
 const SLOWEST_NODES_SHOWN: usize = 5;
+/// More curves would repeat their colours.
+const MAX_OPERATION_CURVES: usize = 12;
+const FREQUENT_OPERATIONS_SHOWN: usize = 5;
 
-/// Latency by percentile. If there are many nodes, only the slowest are shown.
+/// Latency by percentile. Of many nodes or operations, only a few are shown.
 pub fn run_percentile_chart(
     run: &RunView,
     measure: Measure,
@@ -73,13 +76,7 @@ pub fn run_percentile_chart(
     let all = curves_for_measure(run, measure).iter().filter(|c| c.count > 0);
     let title = title_with_measure("Latency by percentile", run.file.source.is_some(), measure);
     if grouping == CurveGrouping::Operation {
-        // The curve of the only operation is that of all.
-        let selected_curves =
-            all.filter(|c| c.node.is_none() && (c.op.is_none() || run.by_op.len() > 1));
-        return build_percentile_chart(
-            &title,
-            selected_curves.map(|c| (operation_color(run, c.op.as_deref()), c)),
-        );
+        return chart_by_operation(run, &title, all.filter(|c| c.node.is_none()).collect());
     }
     let mut nodes: Vec<&LatencyPercentileCurve> =
         all.filter(|c| c.op.is_none() && c.node.is_some()).collect();
@@ -92,6 +89,27 @@ pub fn run_percentile_chart(
     }
     let colored = nodes.into_iter().enumerate().map(|(i, c)| (ColorName::for_series(i), c));
     build_percentile_chart(&title, colored)
+}
+
+fn chart_by_operation(
+    run: &RunView,
+    title: &str,
+    mut curves: Vec<&LatencyPercentileCurve>,
+) -> Result<OptionalChart, ChartError> {
+    // The curve of the only operation is that of all.
+    curves.retain(|curve| curve.op.is_none() || run.by_op.len() > 1);
+    let count = curves.iter().filter(|curve| curve.op.is_some()).count();
+    if count <= MAX_OPERATION_CURVES {
+        let colored = curves.into_iter().map(|c| (operation_color(run, c.op.as_deref()), c));
+        return build_percentile_chart(title, colored);
+    }
+    let (mut single, of_all): (Vec<_>, Vec<_>) = curves.into_iter().partition(|c| c.op.is_some());
+    single.sort_by_key(|curve| std::cmp::Reverse(curve.count));
+    let frequent = (0..FREQUENT_OPERATIONS_SHOWN).map(ColorName::for_series).zip(single);
+    build_percentile_chart(
+        &format!("{title}, the {FREQUENT_OPERATIONS_SHOWN} most frequent of {count} operations"),
+        of_all.into_iter().map(|curve| (ColorName::Text, curve)).chain(frequent),
+    )
 }
 
 fn curve_median_us(curve: &LatencyPercentileCurve) -> u64 {
@@ -152,4 +170,34 @@ fn operation_color(run: &RunView, op: Option<&str>) -> ColorName {
     let index = op.and_then(|op| run.ops.iter().position(|(known_op, _)| known_op == op));
     let of_all = if run.by_op.len() > 1 { ColorName::Text } else { RunStyle::for_run(run).color() };
     index.map_or(of_all, ColorName::for_series)
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_analysis::run::sample::sample_run_file;
+    use fwit_analysis::run::summary::build_run_view;
+
+    use super::*;
+
+    #[test]
+    fn only_the_most_frequent_of_many_operations_have_curves() {
+        let mut run = build_run_view(&sample_run_file("a", 5, |_, _| vec![10; 50]));
+        run.cluster_curves.retain(|curve| curve.op.is_none() && curve.node.is_none());
+        let of_all = run.cluster_curves[0].clone();
+        let curve = |count: u64| LatencyPercentileCurve {
+            op: Some(count.to_string()),
+            count,
+            ..of_all.clone()
+        };
+        run.cluster_curves.extend((1..=30).map(curve));
+        let chart = run_percentile_chart(&run, Measure::Cluster, CurveGrouping::Operation)
+            .unwrap()
+            .unwrap();
+        let series = chart.legend().into_iter().filter(|entry| entry.series.is_some());
+        assert_eq!(
+            Vec::from_iter(series.map(|entry| entry.label)),
+            ["all", "30", "29", "28", "27", "26"]
+        );
+        assert!(chart.title().ends_with("5 most frequent of 30 operations"));
+    }
 }
