@@ -415,3 +415,24 @@ fn latency_groups_are_named_also_if_the_clocks_differ() {
     );
     assert!(document.caveats.line(Cause::Clocks).is_some());
 }
+
+/// A run against an API, with the same latencies in each second.
+fn api_run(id: &str, length_s: u32, latencies_ms: impl Fn(&str) -> Vec<u64>) -> RunFile {
+    let mut file = sample_run_file(id, length_s, |_, op| latencies_ms(op));
+    let protocol = serde_json::json!({ "title": "API", "operations": [] });
+    file.plan.cluster.custom = Some(serde_json::from_value(protocol).unwrap());
+    file
+}
+
+#[test]
+fn unclear_changes_are_ordered_by_the_worst_of_their_columns() {
+    let before = api_run("a", 20, |_| vec![100; 20]);
+    let after =
+        api_run(
+            "b",
+            20,
+            |op| if op == "get" { vec![101; 20] } else { [100, 100, 100, 104].repeat(5) },
+        );
+    let document = compare(&[before, after], &RunSelection::default());
+    assert_eq!(main_table(&document).rows[0][0].text, "set");
+}

@@ -19,7 +19,7 @@ enum LatencyChange {
     Unknown,
     /// In the first column.
     Faster(f64),
-    /// In the first column.
+    /// The largest of all columns.
     Unclear(f64),
     /// The largest clear slowdown of all columns.
     Slower(f64),
@@ -44,7 +44,10 @@ impl Severity {
             (None, Some(first)) if first.verdict.outcome() == Outcome::Better => {
                 LatencyChange::Faster(first.estimate.ratio)
             }
-            (None, Some(first)) => LatencyChange::Unclear(first.estimate.ratio),
+            (None, Some(first)) => {
+                let ratios = changes.iter().map(|judged| judged.estimate.ratio);
+                LatencyChange::Unclear(ratios.fold(first.estimate.ratio, f64::max))
+            }
             (None, None) => LatencyChange::Unknown,
         };
         Severity { has_more_errors, latency }
