@@ -436,3 +436,13 @@ fn unclear_changes_are_ordered_by_the_worst_of_their_columns() {
     let document = compare(&[before, after], &RunSelection::default());
     assert_eq!(main_table(&document).rows[0][0].text, "set");
 }
+
+#[test]
+fn an_endpoint_with_too_few_requests_for_a_median_shows_its_maximum() {
+    let files = [30, 90].map(|ms| {
+        api_run(&ms.to_string(), 4, |op| if op == "get" { vec![10; 50] } else { vec![ms] })
+    });
+    let document = compare(&files, &RunSelection::default());
+    let row = main_table(&document).rows.iter().find(|row| row[0].text == "set").unwrap();
+    assert_eq!([&row[1].text, &row[2].text], ["max 30.0", "max 90.0"]);
+}

@@ -13,7 +13,7 @@ use crate::filter_names::OPERATION_KINDS;
 use crate::page::filter_options::MAIN_PERCENTILES;
 use crate::run::api::is_api;
 use crate::run::endpoints::EndpointLabels;
-use crate::run::latency_choice::has_reads_and_writes;
+use crate::run::latency_choice::{best_tail, has_reads_and_writes};
 use crate::run::table_cells::StatColumn;
 
 pub(super) fn operations_table(shown: &ShownRun) -> DocumentTable {
@@ -50,7 +50,9 @@ pub(super) fn operations_table(shown: &ShownRun) -> DocumentTable {
     }
 
     let mut headers = vec![text_column(if is_api(whole) { "Endpoint" } else { "Operation" })];
-    headers.extend(columns.iter().map(|column| column_header(*column, percentile)));
+    let known_tail = best_tail(&[whole.total.latency(measure)]).map(StatColumn::Percentile);
+    let tail = known_tail.filter(|tail| columns.contains(tail)).unwrap_or(StatColumn::Max);
+    headers.extend(columns.iter().map(|column| column_header(*column, percentile, tail)));
     let total = (selected.by_op.len() != 1).then(|| line("All".into(), &selected.total));
     DocumentTable { total, ..DocumentTable::new("Operations", headers, rows) }
 }
@@ -105,10 +107,12 @@ fn latency_columns(latency: &LatencySummary, chosen: Percentile) -> Vec<StatColu
     columns
 }
 
-fn column_header(column: StatColumn, chosen: Percentile) -> ColumnHeader {
+/// A phone has room for one `tail` besides the median and the chosen percentile.
+fn column_header(column: StatColumn, chosen: Percentile, tail: StatColumn) -> ColumnHeader {
     let is_spare = match column {
+        _ if column == tail => false,
         StatColumn::Max => true,
-        StatColumn::Percentile(Percentile::P95) => chosen != Percentile::P95,
+        StatColumn::Percentile(percentile) => ![Percentile::P50, chosen].contains(&percentile),
         _ => false,
     };
     let name = if column == StatColumn::Rate { "per second".into() } else { column.heading() };

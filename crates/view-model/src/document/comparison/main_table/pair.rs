@@ -4,7 +4,7 @@ mod severity;
 mod statistics;
 
 use fwit_analysis::judgement::{Metric, Scope};
-use fwit_analysis::run::view::OperationKind;
+use fwit_analysis::run::view::{OperationKind, Percentile};
 
 use self::severity::Severity;
 use self::statistics::{ShownStatistics, names_statistic};
@@ -16,6 +16,7 @@ use crate::document::flows::{flow_heading, step_heading};
 use crate::document::tile::kind_heading;
 use crate::document::{ColumnHeader, DocumentTable, RowKind, TableCell, text_column};
 use crate::filter_names::OPERATION_KINDS;
+use crate::latency_format::format_max;
 use crate::run::api::is_api;
 use crate::tone::ColorTone;
 
@@ -92,7 +93,31 @@ impl<'a> PairColumns<'a> {
     }
 
     fn operation_row(&self, heading: TableCell, operation: &str) -> Vec<TableCell> {
-        self.row(heading, &Scope::Operation(operation.into()))
+        let mut cells = self.row(heading, &Scope::Operation(operation.into()));
+        // With another percentile selected, the median is one click away.
+        if self.compared.input.percentile != Percentile::P50 {
+            return cells;
+        }
+        let first_values = cells.iter_mut().skip(1).take(self.compared.figures.styles.len());
+        for (group, cell) in first_values.enumerate().filter(|(_, cell)| cell.is_dash()) {
+            if let Some(maximum) = self.maximum_cell(group, operation) {
+                *cell = maximum;
+            }
+        }
+        cells
+    }
+
+    /// Takes the place of a median that has too few samples. `None` without any latency.
+    fn maximum_cell(&self, group: usize, operation: &str) -> Option<TableCell> {
+        let input = self.compared.input;
+        let runs = &self.compared.grouping().rows[ONLY_ROW].runs[group];
+        let rows = runs.iter().flat_map(|run| &input.runs[*run].by_op);
+        let slowest = rows
+            .filter(|row| row.op.as_deref() == Some(operation))
+            .map(|row| row.latency(input.comparison.measure))
+            .filter(|latency| latency.count > 0 && latency.has_max())
+            .max_by_key(|latency| latency.max_us)?;
+        Some(TableCell::with_tone(format!("max {}", format_max(slowest)), ColorTone::Faint))
     }
 
     /// Reads and writes, with their single operations below them.
