@@ -208,6 +208,27 @@ fn a_range_is_selected_by_touch_and_by_keyboard() {
 }
 
 #[test]
+fn long_names_and_a_wide_table_fit_a_phone() {
+    let page = PageServer::serve().unwrap();
+    let browser = start_browser(&page, "#/runs", 400);
+    // Only the tail of one endpoint changes, so the table needs two statistics.
+    let script = "const ids = [];
+        for (const tail of [30, 300]) {
+            const rows = Array.from({ length: 4000 }, (_, n) =>
+                [1795814721000 + 5 * n, n % 20 ? 20 : tail, `GET ${'/segment'.repeat(20)}/${n % 2}`, 200, true]);
+            const file = new Blob([['timeStamp,elapsed,label,responseCode,success', ...rows].join('\\n')]);
+            ids.push(...await fwit.import(file, { name: `tail-${tail}.jtl` }));
+        }
+        location.hash = `#/compare/${ids}`;";
+    browser.eval(script, &[]).unwrap();
+    content_with(&browser, "compare");
+    let figures = "return [...document.querySelectorAll('#summary tbody:first-of-type td')]
+        .filter((cell) => cell.checkVisibility()).map((cell) => cell.getBoundingClientRect().right <= innerWidth);";
+    assert_eq!(browser.eval(figures, &[]).unwrap(), json!([true; 6].to_vec()));
+    assert_accessible(&browser);
+}
+
+#[test]
 fn the_selected_fault_has_its_figures() {
     let page = PageServer::serve().unwrap();
     let browser = start_browser(&page, "#/runs", 1280);

@@ -192,6 +192,11 @@ fn a_ranking_has_the_best_first_and_a_variant_with_more_errors_last() {
     let document = compare(&files, &RunSelection::default());
     let order = Vec::from_iter(main_table(&document).rows.iter().map(|row| row[0].text.as_str()));
     assert_eq!(order, ["cache", "main", "slow", "failing"]);
+    let is_explained = |text: &String| text.contains("Hatched");
+    assert_eq!(
+        Vec::from_iter(chart_texts(&document).iter().map(is_explained)),
+        [true, true, true, false]
+    );
     assert_eq!(tiles(&document)[3], "Errors (main → failing): 0 → 20.0 % (worse)");
 }
 
