@@ -2,10 +2,10 @@
 
 use std::cell::{Cell, RefCell};
 
-use fwit_plan::protocol::{ClientTeardownStep, outcome_for_http_status};
-use fwit_quantities::sample::RequestOutcome;
+use fwit_plan::protocol::ClientTeardownStep;
 
 const CREATED: u16 = 201;
+const NOT_FOUND: u16 = 404;
 
 /// What the response to a successful request says about its record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,10 +38,11 @@ impl SetupProgress {
     }
 
     pub fn record_completed_step(&self, status: u16) {
-        let effect = match outcome_for_http_status(status) {
-            // A rule has accepted it, as in “create it unless it exists”.
-            RequestOutcome::Conflict => StepEffect::FoundExisting,
-            _ if status == CREATED => StepEffect::Created,
+        let effect = match status {
+            CREATED => StepEffect::Created,
+            NOT_FOUND => StepEffect::Unstated,
+            // A rule has accepted this refusal, as in “create it unless it exists”.
+            400.. => StepEffect::FoundExisting,
             _ => StepEffect::Unstated,
         };
         self.completed_steps.borrow_mut().push(effect);
@@ -98,12 +99,20 @@ impl SetupProgress {
     fn has_created_target_of(&self, step: &ClientTeardownStep) -> bool {
         let completed = self.completed_steps.borrow().len();
         let has_begun = self.is_complete() || completed > 0;
-        let existed_before =
-            self.related_effects(step).any(|effect| effect == StepEffect::FoundExisting);
-        let lacks_proof = self.requires_status_201.get()
-            && step.may_change_existing_record
-            && self.related_effects(step).next() == Some(StepEffect::Unstated);
-        has_begun && step.required_steps <= completed && !existed_before && !lacks_proof
+        has_begun && step.required_steps <= completed && self.is_target_new(step)
+    }
+
+    fn is_target_new(&self, step: &ClientTeardownStep) -> bool {
+        let of_create = step.create_by_path.and_then(|index| self.effect_of(index));
+        if of_create == Some(StepEffect::Created) {
+            return true;
+        }
+        if self.related_effects(step).any(|effect| effect == StepEffect::FoundExisting) {
+            return false;
+        }
+        let needs_proof = self.requires_status_201.get() && step.may_change_existing_record;
+        !needs_proof
+            || of_create.or(self.related_effects(step).next()) != Some(StepEffect::Unstated)
     }
 
     fn related_effects(&self, step: &ClientTeardownStep) -> impl Iterator<Item = StepEffect> {

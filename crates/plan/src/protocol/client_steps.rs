@@ -8,7 +8,7 @@ use super::path_parts::strip_query;
 use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
 use super::request::RequestTemplate;
 use super::request_fields::edit_body_fields;
-use super::request_verbs::{is_login_or_logout_path, names_update_or_delete};
+use super::request_verbs::is_login_or_logout_path;
 use super::template_text::PLACEHOLDER_START;
 use super::value_source::is_supplied;
 use crate::secret::{is_csrf_name, mentions_password};
@@ -29,8 +29,10 @@ pub struct ClientTeardownStep {
     /// It is sent only if this many requests of the client's setup have succeeded. Otherwise it
     /// could delete something that existed before.
     pub required_steps: usize,
-    /// The indexes of the setup's writes that may have created its target, the most likely first.
+    /// The indexes of the setup's writes that may have created its target.
     pub related_steps: Vec<usize>,
+    /// The one of them that has the same path, or that of its collection.
+    pub create_by_path: Option<usize>,
     /// If its create is an upsert, it changes a record that may have existed before the run.
     pub may_change_existing_record: bool,
 }
@@ -128,7 +130,7 @@ impl ClientTeardownStep {
             .max(count_capturing_steps(setup, &operation.request));
 
         // A request such as `DELETE /me` may undo any write, but a logout undoes none.
-        let changes_record = names_update_or_delete(spec) && !is_logout(spec);
+        let changes_record = !is_logout(spec);
         let is_related = |(index, step): &(usize, &Operation)| {
             Some(*index) == create
                 || known_create.is_none() && changes_record
@@ -147,9 +149,14 @@ impl ClientTeardownStep {
         };
         let related =
             required_writes().filter(|write| is_related(write) || sends_same_name(write.1));
-        let mut related_steps = Vec::from_iter(related.map(|(index, _)| index));
-        related_steps.sort_by_key(|index| Some(*index) != create_by_path);
-        ClientTeardownStep { operation, required_steps, related_steps, may_change_existing_record }
+        let related_steps = Vec::from_iter(related.map(|(index, _)| index));
+        ClientTeardownStep {
+            operation,
+            required_steps,
+            related_steps,
+            create_by_path,
+            may_change_existing_record,
+        }
     }
 }
 
@@ -280,6 +287,7 @@ mod tests {
             ("PUT /users/u${client}", "POST /users/u${client}/disable", true),
             ("POST /users?name=${users.name}", "DELETE /users/${id}", true),
             ("POST /users?name=${users.name}", "DELETE /me", true),
+            ("POST /users?name=${users.name}", "POST /users?_method=delete", true),
             ("PUT /users/${run}-${users.name}", "DELETE /users/${run}-${users.name}", false),
             ("POST /users?name=${run}-${users.name}", "DELETE /users/${id}", false),
             ("POST /carts", "DELETE /carts/${id}", false),

@@ -57,14 +57,6 @@ pub fn removes_item(spec: &OperationSpec) -> bool {
     }
 }
 
-/// Whether a request's method, its path or its call says that it updates or deletes something.
-pub(super) fn names_update_or_delete(request: &RequestSpec) -> bool {
-    matches!(request.method, HttpMethod::Delete | HttpMethod::Put | HttpMethod::Patch)
-        || ends_with_action(&request.path, &REMOVING_ENDPOINTS)
-        || ends_with_action(&request.path, &UPDATING_ENDPOINTS)
-        || is_changing_call(request)
-}
-
 /// Whether a request names an update or a delete outside its path, as RPC, GraphQL and SQL do.
 pub(super) fn is_changing_call(request: &RequestSpec) -> bool {
     let mut is_changing = false;

@@ -26,7 +26,8 @@ fn start_site(status_of_old: u16) -> RestApi {
 
 fn scenario(names: [&str; 3]) -> Scenario {
     let body = json!({ "name": "${users.name}", "password": "pw-${users.name}" });
-    let accepts_existing = json!([{ "status": "409", "class": "ok" }]);
+    let accepts_existing =
+        json!([{ "status": "409", "class": "ok" }, { "status": "422", "class": "ok" }]);
     let mut scenario = Scenario::with_protocol(&json!({
         "title": "Site",
         "auth": { "header": "X-Token" },
@@ -88,4 +89,32 @@ fn an_existing_account_is_kept_also_if_the_teardown_does_not_name_it() {
             assert_only_old_account_remains(&api);
         }
     }
+}
+
+#[test]
+fn any_accepted_refusal_keeps_the_account() {
+    let api = start_site(422);
+    scenario(["old"; 3]).run(&api).unwrap();
+    assert!(api.state().requests_to("DELETE", "/me").is_empty());
+}
+
+#[test]
+fn a_new_record_of_an_existing_account_is_deleted() {
+    let api = RestApi::default();
+    api.respond_instead(|request, _| {
+        Some((if request.path == "/register" { 409 } else { 201 }, json!({ "token": "t-7" })))
+    });
+    let mut scenario = scenario(["old"; 3]);
+    scenario.protocol()["client_setup"][1] = step(
+        "POST /users/${users.name}/keys",
+        &json!({ "capture": { "id": { "pointer": "/token" } } }),
+    );
+    scenario.protocol()["client_teardown"] = json!(
+        ["DELETE /users/${users.name}/keys/${id}", "DELETE /me"]
+            .map(|request| step(request, &json!({})))
+    );
+    scenario.run(&api).unwrap();
+    let server = api.state();
+    let deleted = server.requests_to("DELETE", "/").into_iter().map(|request| &request.path);
+    assert_eq!(Vec::from_iter(deleted), ["/users/old/keys/t-7"; 3]);
 }
