@@ -7,7 +7,6 @@ use super::operation::Operation;
 use super::path_parts::strip_query;
 use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
 use super::request::RequestTemplate;
-use super::request_fields::edit_body_fields;
 use super::request_verbs::is_login_or_logout_path;
 use super::template_text::PLACEHOLDER_START;
 use super::value_source::is_supplied;
@@ -91,7 +90,7 @@ fn count_steps_before_login(setup: &[Operation], file: &ProtocolFile, login: &Lo
     let sign_up = setup.iter().zip(&file.client_setup).position(|(step, spec)| {
         !credentials.is_empty()
             && credentials.iter().all(|found| uses(step, found))
-            && has_password_field(&spec.request)
+            && spec.request.body.as_ref().is_some_and(|body| mentions_password(&body.to_string()))
     });
     count_capturing_steps(setup, &login.request).max(sign_up.map_or(0, |index| index + 1))
 }
@@ -104,12 +103,6 @@ fn list_session_values(setup: &[Operation], login: &Login) -> Vec<String> {
     };
     let captures = setup.iter().flat_map(|step| &step.captures);
     captures.filter(is_of_session).map(|(name, _)| name.clone()).collect()
-}
-
-fn has_password_field(request: &RequestSpec) -> bool {
-    let mut is_found = false;
-    edit_body_fields(&mut request.clone(), &mut |name, _| is_found |= mentions_password(name));
-    is_found
 }
 
 /// Such a value is the same in every run.

@@ -91,10 +91,10 @@ pub fn is_csrf_name(name: &str) -> bool {
         .any(|part| name.contains(part))
 }
 
-/// Whether a form's field has a name such as `password2` or `user_pwd`.
-pub fn mentions_password(name: &str) -> bool {
-    let name = name.to_ascii_lowercase();
-    name.contains("pass") || name.contains("pwd")
+/// Whether a text has a name such as `password2` or `user_pwd`.
+pub fn mentions_password(text: &str) -> bool {
+    let text = text.to_ascii_lowercase();
+    text.contains("pass") || text.contains("pwd")
 }
 
 /// The words of a name, in lower case: `api` and `key` of `X-Api-Key`, `api_key` and `apiKey`.

@@ -54,7 +54,8 @@ fn assert_only_old_account_remains(api: &RestApi) {
 
 #[test]
 fn the_login_follows_the_sign_up() {
-    let scenario = scenario(["ann", "bob", "eve"]);
+    let mut scenario = scenario(["ann", "bob", "eve"]);
+    scenario.protocol()["client_setup"][0]["request"]["body"] = json!({ "name": "${users.name}", "credentials": [{ "type": "password", "value": "pw-${users.name}" }] });
     let api = start_site(409);
     assert_check(
         &scenario.run(&api).unwrap(),
