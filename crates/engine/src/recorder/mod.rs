@@ -82,6 +82,8 @@ pub struct Recorder {
     pub errors: ErrorAggregator,
     /// The measured window's responses by HTTP status. There are only a few different ones.
     statuses: Vec<(u16, u64)>,
+    /// The measured requests of revoked clients that were refused. They count as aborted.
+    pub expected_refusals: u64,
     /// Redirects. As `unsent`, the requests that this machine had no resources to send.
     pub traffic: TrafficCounts,
     /// The slowest requests of the measured window.
@@ -129,6 +131,7 @@ impl Recorder {
             redirect: new_latency_histogram(),
             errors: ErrorAggregator::default(),
             statuses: Vec::new(),
+            expected_refusals: 0,
             traffic: TrafficCounts::default(),
             slowest: SlowestPerOperationTracker::default(),
         };

@@ -61,6 +61,7 @@ impl Recorder {
     fn record_unsuccessful(&mut self, sample: &RequestSample) {
         let is_issued_in_window = self.is_in_measured_window(sample.issued);
         let is_due_in_window = self.is_in_measured_window(sample.due);
+        self.expected_refusals += u64::from(sample.is_expected_refusal && is_issued_in_window);
         if sample.outcome.is_error() {
             if is_issued_in_window
                 && let Some(client) = self.clients.get_mut(sample.client as usize)

@@ -4,7 +4,7 @@ mod failure;
 mod hops;
 mod interpretation;
 
-use fwit_plan::protocol::{CapturedValues, ProtocolRequest};
+use fwit_plan::protocol::{CapturedValues, ProtocolRequest, is_login_or_logout_path};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::traffic::RedirectChain;
@@ -137,6 +137,12 @@ impl Exchange {
     /// Where its last redirect led, without the query. Not masked.
     pub fn redirect_target(&self) -> Option<&str> {
         Some(&self.followed.as_deref()?.target)
+    }
+
+    /// Whether a request for `path` has ended at a login page, although it is no login or logout.
+    pub fn is_sent_to_login(&self, path: &str) -> bool {
+        let is_login_page = self.other_page().is_some_and(is_login_or_logout_path);
+        self.has_reached_interstitial() || is_login_page && !is_login_or_logout_path(path)
     }
 
     /// Whether it was sent to a page that comes before the requested one, such as a login form.

@@ -59,7 +59,8 @@ pub(super) fn find_rate_not_sustained(input: &HealthInput) -> Option<Finding<'st
     {
         return None;
     }
-    let ended = input.measured_counts().completed + input.measured_counts().errors();
+    let counts = input.measured_counts();
+    let ended = counts.completed + counts.errors() + input.recorder.expected_refusals;
     let due = input.due as f64;
     let missing = input.due.saturating_sub(ended) as f64;
     // Allow for the number of requests that a healthy cluster would have in flight now. Requests

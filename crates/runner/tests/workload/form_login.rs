@@ -183,8 +183,8 @@ fn a_logout_that_only_clears_the_cookie_is_no_revocation() {
     );
 }
 
-#[test]
-fn the_redirects_of_a_revoked_client_are_listed_but_fail_no_check() {
+/// After its logout, the only operation of a client is redirected to the form.
+fn revocation_scenario(method: &str) -> (Scenario, RestApi) {
     let api = RestApi::default();
     let mut logged_out = None;
     api.respond_instead(move |request, _| {
@@ -198,11 +198,26 @@ fn the_redirects_of_a_revoked_client_are_listed_but_fail_no_check() {
     let mut scenario = Scenario::with_operations(&json!([operation(
         "page",
         "any",
-        "GET /page/${client}",
+        &format!("{method} /page/${{client}}"),
         &json!({})
     )]));
     scenario.protocol()["client_teardown"] = json!([step("POST /logout/${client}", &json!({}))]);
     scenario.plan["chaos"] = json!(["at 1s: revoke a client"]);
+    (scenario, api)
+}
+
+#[test]
+fn writes_that_end_at_the_form_are_refusals_and_do_not_lower_the_rate() {
+    let (mut scenario, api) = revocation_scenario("POST");
+    scenario.plan["load"] = json!({ "clients": 2, "rate": 50, "warmup": 0, "duration": 10 });
+    let file = scenario.run(&api).unwrap();
+    assert_check(&file, CheckKind::Revocation, CheckStatus::Passed, "");
+    assert!(!json!(file.health).to_string().contains("not sustained"));
+}
+
+#[test]
+fn the_redirects_of_a_revoked_client_are_listed_but_fail_no_check() {
+    let (scenario, api) = revocation_scenario("GET");
     let file = scenario.run(&api).unwrap();
     assert_eq!(file.traffic.redirect_chains[0].target, "/login");
     assert!(

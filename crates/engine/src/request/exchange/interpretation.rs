@@ -57,7 +57,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         self.check_other_page(operation, exchange);
         if !operation.is_client_step && request.identity.is_revoked() {
-            let reaction = credential_reaction(exchange);
+            let reaction = credential_reaction(request, exchange);
             request.identity.record_reaction(operation, exchange.sent, reaction);
             exchange.is_expected_refusal = reaction == CredentialReaction::Refused;
         }
@@ -87,9 +87,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 }
 
-fn credential_reaction(exchange: &Exchange) -> CredentialReaction {
+fn credential_reaction(request: &OperationRequest<'_>, exchange: &Exchange) -> CredentialReaction {
     // A web application redirects to its login page.
-    let is_sent_away = matches!(exchange.status(), 301..=303) && exchange.outcome.is_error();
+    let is_sent_away = matches!(exchange.status(), 301..=303) && exchange.outcome.is_error()
+        || exchange.is_sent_to_login(&request.http.path);
     let is_unauthorized = matches!(exchange.status(), 401 | 403) || exchange.is_token_rejected;
     if is_unauthorized || is_sent_away || exchange.is_unproven {
         CredentialReaction::Refused
