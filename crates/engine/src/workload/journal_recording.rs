@@ -28,7 +28,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         *journal.sent.entry(operation.name.clone()).or_default() += 1;
         let outcome = exchange.proven_outcome();
         let pool = operation.named_pool();
-        if operation.is_delete() {
+        if operation.is_delete() || self.protocol.is_cleanup_request(operation) {
             if matches!(outcome, RequestOutcome::Ok | RequestOutcome::NotFound) {
                 journal.records.retain(|record| !record.has_id(pool, key));
             }

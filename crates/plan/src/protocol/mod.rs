@@ -281,6 +281,11 @@ impl Protocol {
             .unwrap_or_else(|| &self.cleanup_requests[index - self.operations.len()])
     }
 
+    /// Whether it is the `cleanup` request of an operation.
+    pub fn is_cleanup_request(&self, operation: &Operation) -> bool {
+        self.cleanup_requests.contains(operation)
+    }
+
     /// All pools in which keys are remembered.
     pub fn key_pools(&self) -> impl Iterator<Item = KeyPool> + use<> {
         let named = self.named_pools.key_pools();

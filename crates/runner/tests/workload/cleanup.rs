@@ -306,3 +306,18 @@ fn keys_that_no_delete_finds_are_all_reported() {
     let expected = format!("may remain: {} keys", api.state().items.len());
     assert_check(&file, CheckKind::Cleanup, CheckStatus::Inconclusive, &expected);
 }
+
+#[test]
+fn a_trial_does_not_list_a_record_that_its_cleanup_request_has_deleted() {
+    let more = json!({ "pool": "none", "cleanup": { "method": "POST", "path": "/evict/${key}" } });
+    let scenario =
+        Scenario::with_operations(&json!([operation("put", "any", "PUT /cache/${key}", &more)]));
+    for status in [200, 403] {
+        let api = RestApi::default();
+        api.respond_instead(move |request, _| {
+            Some((if request.method == "POST" { status } else { 200 }, json!({})))
+        });
+        let notes = scenario.trial(&api).notes.join(" ");
+        assert_eq!(notes.contains("Left behind"), status == 403, "{notes}");
+    }
+}
