@@ -1,24 +1,40 @@
 //! Recognizes the runs of a sweep by the names of their files.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use fwit_run_file::timestamp::parse_rfc3339_to_epoch_us;
+
 use super::RunGroup;
 
-/// A file named like `07-name-ID.fwit.json`. Files sort in the order in which a sweep writes them.
+/// The runs of a sweep follow each other. A gap ends it if it exceeds the usual one by both of these.
+const PAUSE_FACTOR: i64 = 10;
+const MIN_PAUSE_US: i64 = 60_000_000;
+
+/// A file named like `07-name-ID.fwit.json`. The number is that of its combination of settings,
+/// which a sweep runs in a random order, and may repeat.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct NumberedFile {
-    /// The time with which its ID begins.
-    started: String,
-    number: u32,
+struct NumberedFile<'a> {
+    started_us: i64,
+    number: usize,
+    name: &'a str,
     id: String,
 }
 
-impl NumberedFile {
-    fn parse(id: String, file_name: &str) -> Option<NumberedFile> {
-        const ID_TIME_CHARS: usize = "20261230-203648".len();
+impl NumberedFile<'_> {
+    fn parse(id: String, file_name: &str) -> Option<NumberedFile<'_>> {
         const MIN_DIGITS: usize = 2;
-        let (digits, _) = file_name.strip_suffix(&format!("-{id}.fwit.json"))?.split_once('-')?;
-        let number = digits.parse::<u32>().ok().filter(|_| digits.len() >= MIN_DIGITS)?;
-        Some(NumberedFile { started: id.get(..ID_TIME_CHARS)?.to_owned(), number, id })
+        let (digits, name) =
+            file_name.strip_suffix(&format!("-{id}.fwit.json"))?.split_once('-')?;
+        let number = digits.parse().ok().filter(|_| digits.len() >= MIN_DIGITS)?;
+        Some(NumberedFile { started_us: time_of_id_us(&id)?, number, name, id })
     }
+}
+
+/// An ID begins like `20261230-203648`.
+fn time_of_id_us(id: &str) -> Option<i64> {
+    let date = [id.get(..4)?, id.get(4..6)?, id.get(6..8)?].join("-");
+    let time = [id.get(9..11)?, id.get(11..13)?, id.get(13..15)?].join(":");
+    parse_rfc3339_to_epoch_us(&format!("{date}T{time}Z"))
 }
 
 /// One group for each sweep whose files are among these. `runs` are IDs with the names of their
@@ -26,14 +42,44 @@ impl NumberedFile {
 pub fn group_sweep_files<'a>(runs: impl Iterator<Item = (String, &'a str)>) -> Vec<RunGroup> {
     let mut files =
         Vec::from_iter(runs.filter_map(|(id, file_name)| NumberedFile::parse(id, file_name)));
+    // A run's own name may begin with a number too, but hardly with 0 or with the next one.
+    let numbers = BTreeSet::from_iter(files.iter().map(|file| file.number));
+    files.retain(|file| file.number < 10 || numbers.contains(&(file.number - 1)));
     files.sort();
-    // A run's own name may begin with a number too, but hardly with the next one.
-    let sweeps = files.chunk_by(|earlier, later| later.number == earlier.number + 1);
-    let group = |files: &[NumberedFile]| RunGroup {
-        ids: files.iter().map(|file| file.id.clone()).collect(),
-        ..RunGroup::default()
-    };
-    sweeps.filter(|files| files.len() > 1).map(group).collect()
+
+    let mut groups = Vec::new();
+    let mut pending = vec![&mut files[..]];
+    while let Some(files) = pending.pop() {
+        if let Some(index) = start_of_another_sweep(files) {
+            let (earlier, later) = files.split_at_mut(index);
+            pending.extend([later, earlier]);
+        } else if files.len() > 1 {
+            files.sort_by_key(|file| file.number);
+            let ids = files.iter().map(|file| file.id.clone()).collect();
+            groups.push(RunGroup { ids, ..RunGroup::default() });
+        }
+    }
+    groups
+}
+
+/// `files` are in the order of time. `None` if they are all of one sweep.
+fn start_of_another_sweep(files: &[NumberedFile]) -> Option<usize> {
+    let gap_before = |index: &usize| files[*index].started_us - files[index - 1].started_us;
+    let mut by_gap = Vec::from_iter(1..files.len());
+    by_gap.sort_by_key(gap_before);
+    let longest = *by_gap.last()?;
+    let usual_gap_us = gap_before(&by_gap[(by_gap.len() - 1) / 2]);
+    if gap_before(&longest) > PAUSE_FACTOR * usual_gap_us + MIN_PAUSE_US {
+        return Some(longest);
+    }
+    // Within a sweep, a number always has the same name.
+    let mut latest = BTreeMap::new();
+    files.iter().enumerate().find_map(|(index, file)| {
+        let earlier = latest
+            .insert(file.number, index)
+            .filter(|earlier| files[*earlier].name != file.name)?;
+        (earlier + 1..=index).max_by_key(gap_before)
+    })
 }
 
 #[cfg(test)]
@@ -58,5 +104,27 @@ mod tests {
             String::from_iter(group.ids.iter().filter_map(|id| id.chars().last()))
         };
         assert_eq!(Vec::from_iter(groups.iter().map(ends)), ["zbc", "de"]);
+    }
+
+    #[test]
+    fn shuffled_and_repeated_runs_stay_together() {
+        let runs = [
+            (0, "03-a"),
+            (5, "01-a"),
+            (10, "02-a"),
+            (15, "02-a"),
+            (20, "03-a"),
+            (25, "01-a"),
+            (35, "04-b"),
+            (40, "02-b"),
+            (45, "01-b"),
+            (50, "03-b"),
+        ];
+        let files = runs.map(|(second, name)| {
+            let id = format!("20261230-1000{second:02}-x");
+            (format!("{name}-{id}.fwit.json"), id)
+        });
+        let groups = group_sweep_files(files.iter().map(|(name, id)| (id.clone(), name.as_str())));
+        assert_eq!(Vec::from_iter(groups.iter().map(|group| group.ids.len())), [6, 4]);
     }
 }
