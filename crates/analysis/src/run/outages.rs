@@ -132,4 +132,16 @@ mod tests {
         let found: Vec<String> = find_outages(&file).iter().map(describe).collect();
         assert_eq!(found, ["outage 4.50 s", "write outage 1.50 s"]);
     }
+
+    #[test]
+    fn errors_of_an_operation_that_always_fails_show_no_outage() {
+        for (failing, outages) in [("get", 1), ("broken", 0)] {
+            let mut file = run_with_idle_seconds(20);
+            for second in &mut file.series.seconds {
+                second.in_flight = 0.0;
+                second.ops.entry(failing.into()).or_default().errors = 6;
+            }
+            assert_eq!(find_outages(&file).len(), outages, "{failing}");
+        }
+    }
 }

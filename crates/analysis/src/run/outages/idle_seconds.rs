@@ -1,5 +1,7 @@
 //! Finds outages from the whole seconds without a successful request.
 
+use std::collections::BTreeSet;
+
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::{PerSecondRecord, RunFile};
 
@@ -21,8 +23,13 @@ pub(super) fn idle_periods(file: &RunFile) -> Vec<Outage> {
         seconds.partition(|second| count_successes(second) > 0);
 
     let max_scattered = max_scattered_timeouts(&active);
+    let operations = active.iter().flat_map(|second| &second.ops);
+    let working =
+        BTreeSet::from_iter(operations.filter(|(_, op)| op.successes > 0).map(|(name, _)| name));
     let mut periods = Vec::<Outage>::new();
-    for second in idle.into_iter().filter(|second| has_demand(file, second, max_scattered)) {
+    for second in
+        idle.into_iter().filter(|second| has_demand(file, second, max_scattered, &working))
+    {
         let from_s = f64::from(second.t_s);
         let until_s = from_s + 1.0;
         match periods.last_mut() {
@@ -38,10 +45,16 @@ pub(super) fn idle_periods(file: &RunFile) -> Vec<Outage> {
 }
 
 /// Whether requests were pending or failing in a second. Scattered timeouts don't count, because
-/// they still expire after the load has paused.
-fn has_demand(file: &RunFile, second: &PerSecondRecord, max_scattered_timeouts: u64) -> bool {
+/// they still expire after the load has paused. Nor do the errors of an operation that never works.
+fn has_demand(
+    file: &RunFile,
+    second: &PerSecondRecord,
+    max_scattered_timeouts: u64,
+    working: &BTreeSet<&String>,
+) -> bool {
     let has_pending = second.in_flight + second.waiting > 0.0;
-    let errors: u64 = second.ops.values().map(|op| u64::from(op.errors)).sum();
+    let operations = second.ops.iter().filter(|(name, _)| working.contains(name));
+    let errors: u64 = operations.map(|(_, op)| u64::from(op.errors)).sum();
     let was_waiting = has_pending && !was_frozen_in_second(file, second.t_s);
     let was_failing = errors > count_timeouts(second).min(max_scattered_timeouts);
     was_waiting || was_failing
