@@ -20,10 +20,8 @@ pub(super) fn flow_heading(name: &str, steps: usize, is_notable: bool) -> TableC
 }
 
 pub(super) fn step_heading(index: usize, op: &str, labels: &EndpointLabels) -> TableCell {
-    TableCell::heading(
-        format!("{}. {}", index + 1, TableCell::endpoint(op, labels).text),
-        RowKind::Child,
-    )
+    let endpoint = TableCell::endpoint(op, labels);
+    TableCell { text: format!("{}. {}", index + 1, endpoint.text), row: RowKind::Child, ..endpoint }
 }
 
 /// Empty if the run has no flows.

@@ -1,5 +1,7 @@
 //! Chooses the metrics that the board and the tables of a comparison show.
 
+use std::collections::BTreeSet;
+
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::{Metric, Scope, Statistic};
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
@@ -136,6 +138,8 @@ pub(super) fn detail_metrics(
     }
 
     scopes.extend(operations_of(input.runs).into_iter().map(|(op, _)| Scope::Operation(op)));
+    let flows = input.runs.iter().flat_map(|run| &run.file.flows).map(|flow| flow.name.clone());
+    scopes.extend(BTreeSet::from_iter(flows).into_iter().map(Scope::Operation));
     // The headline may name the typical latency, whichever percentile is selected.
     let typical = table.metrics[0].statistic;
     if typical != table.displayed {

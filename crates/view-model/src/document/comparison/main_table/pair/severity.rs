@@ -4,7 +4,10 @@ use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome, Scope};
 
 use super::statistics::ShownStatistics;
 use crate::comparison::figures::{Figures, error_metric};
-use crate::document::comparison::ONLY_ROW;
+use crate::document::comparison::{BASELINE, ONLY_ROW};
+
+/// Such a rise in the share of errors comes first also without a verdict, as for a new endpoint.
+const MIN_RISE_OF_ERRORS: f64 = 0.02;
 
 /// How bad the change of an operation is. Higher is worse, field by field.
 #[derive(PartialEq, PartialOrd)]
@@ -31,7 +34,9 @@ impl Severity {
         let group = figures.styles.len() - 1;
         let is_worse = |judged: &JudgedMetric| judged.verdict.outcome() == Outcome::Worse;
         let errors = Metric::new(error_metric().statistic, scope.clone());
-        let has_more_errors = figures.judged(ONLY_ROW, group, &errors).is_some_and(is_worse);
+        let share = |group| figures.value(ONLY_ROW, group, &errors).typical.unwrap_or_default();
+        let has_more_errors = figures.judged(ONLY_ROW, group, &errors).is_some_and(is_worse)
+            || share(group) - share(BASELINE) >= MIN_RISE_OF_ERRORS;
 
         let shown =
             statistics.metrics(&scope).filter(|metric| !statistics.is_wide_only(metric.statistic));
