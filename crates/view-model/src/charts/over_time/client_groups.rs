@@ -22,12 +22,15 @@ fn group_cut(run: &ChartedRun) -> Option<OperationKind> {
 }
 
 impl TimeCharts<'_> {
-    /// More than two runs would have too many lines.
+    /// More than two runs or groups would have too many lines. All repeats must agree.
     pub(super) fn shows_client_groups(
         &self,
         run: &ChartedRun,
         kind: Option<OperationKind>,
     ) -> bool {
-        self.runs.len() <= 2 && kind.is_some() && group_cut(run) == kind
+        let mut repeats = self.runs.iter().filter(|other| other.style == run.style);
+        self.groups().count() <= 2
+            && kind.is_some()
+            && repeats.all(|repeat| group_cut(repeat) == kind)
     }
 }

@@ -10,20 +10,28 @@ use crate::run::stickiness::{
     describe_cause, describe_client_groups, dividing_kind, nothing_redirects,
 };
 
-/// The groups of clients in one of two whole runs, or that stickiness had no effect.
+/// The groups of clients in one of two whole runs or groups of repeats, or that stickiness had no effect.
 pub(super) fn describe_stickiness(
-    HeadlineInput { runs, whole_runs, names, .. }: HeadlineInput,
+    HeadlineInput { runs, whole_runs, table, .. }: HeadlineInput,
 ) -> Option<String> {
-    let [a, b] = whole_runs else { return None };
+    let [row] = &table.grouping.rows[..] else { return None };
+    let [baseline, candidate] = &row.runs[..] else { return None };
+    let a = whole_runs[*baseline.first()?];
+    let b = whole_runs[*candidate.first()?];
     if runs.iter().zip(whole_runs).any(|(part, whole)| part.total.issued != whole.total.issued) {
         return None;
     }
-    if a.is_sticky() != b.is_sticky() && nothing_redirects(a) && nothing_redirects(b) {
+    if a.is_sticky() != b.is_sticky() && whole_runs.iter().all(|run| nothing_redirects(run)) {
         return Some("Nothing redirected, so stickiness had no effect.".into());
     }
-    names.iter().zip(whole_runs).rev().find_map(|(name, run)| {
+    table.grouping.names.iter().zip(&row.runs).rev().find_map(|(name, repeats)| {
+        let run = whole_runs[*repeats.first()?];
         let kind = dividing_kind(run)?;
-        let groups = format!("In “{name}”, {} (means).", describe_client_groups(run, kind)?);
+        if repeats.iter().any(|repeat| dividing_kind(whole_runs[*repeat]) != Some(kind)) {
+            return None;
+        }
+        let scope = if repeats.len() > 1 { "one run of " } else { "" };
+        let groups = format!("In {scope}“{name}”, {} (means).", describe_client_groups(run, kind)?);
         let cause =
             describe_saturated_leader(Sides::new(a, b)).or_else(|| describe_cause(run, kind));
         Some(cause.map_or(groups.clone(), |cause| format!("{groups} {cause}")))
