@@ -18,6 +18,9 @@ use crate::page::state::{CurrentRoute, ResultFilters, RunLibrary, file_path, pub
 
 /// Firefox opens no longer URL.
 const MAX_SWEEP_LINK_CHARS: usize = 1_000_000;
+/// Each repeat gets enough for its charts over time, up to a total that keeps the page responsive.
+const LINK_CHARS_PER_REPEAT: usize = 10_000;
+const MAX_REPEATS_LINK_CHARS: usize = 200_000;
 
 /// What a link shows.
 #[derive(Clone)]
@@ -101,7 +104,7 @@ impl LinkRequest {
         let encode = async |summarizes: bool| {
             is_summary.try_set(summarizes);
             let compared = self.compared.clone().unwrap_or_default();
-            shareable_comparison(library, compared, &self.runs, &self.state, summarizes).await
+            shareable_comparison(library, compared, self, summarizes).await
         };
         match encode(self.has_rows).await {
             Err(_) if self.is_grouped && !self.has_rows => encode(true).await,
@@ -157,13 +160,20 @@ async fn shareable_run(
 async fn shareable_comparison(
     library: RunLibrary,
     compared: ComparedRuns,
-    runs: &OpenedComparisonRuns,
-    state: &ResultViewState,
+    request: &LinkRequest,
     is_summary: bool,
 ) -> Result<Route, String> {
+    let LinkRequest { runs, state, .. } = request;
     let axis = CommonTimeAxis::new(runs.iter().map(|run| &run.view.file));
     let mut sources = Vec::new();
-    let mut chars_left = if is_summary { MAX_SWEEP_LINK_CHARS } else { MAX_COMPARISON_LINK_CHARS };
+    let mut chars_left = if is_summary {
+        MAX_SWEEP_LINK_CHARS
+    } else if request.is_grouped {
+        (runs.len() * LINK_CHARS_PER_REPEAT)
+            .clamp(MAX_COMPARISON_LINK_CHARS, MAX_REPEATS_LINK_CHARS)
+    } else {
+        MAX_COMPARISON_LINK_CHARS
+    };
     for (entry, run) in compared.runs().iter().zip(runs.iter()) {
         sources.push(match &entry.source {
             RunSource::Library => {

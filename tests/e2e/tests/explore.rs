@@ -229,6 +229,24 @@ fn long_names_and_a_wide_table_fit_a_phone() {
 }
 
 #[test]
+fn repeats_show_their_groups_of_clients_also_in_a_link() {
+    let page = PageServer::serve().unwrap();
+    let browser = start_browser(&page, "#/runs", 1280);
+    let script = "const plan = fwit.preset('three regions'), ids = [];
+        Object.assign(plan.load, { duration_s: 10, warmup_s: 2 });
+        for (const disable_leader_stickiness of [false, true]) for (const seed of [1, 2, 3])
+            ids.push((await fwit.start({ ...plan, disable_leader_stickiness, seed })).id);
+        location.hash = `#/compare/${ids}`;";
+    browser.eval(script, &[]).unwrap();
+    assert!(content_with(&browser, "compare")[1].contains("slow clients"));
+    assert!(text_of(&browser, ".outcome").contains("In one run of “not sticky”"));
+    let other = Browser::from_pool().unwrap();
+    other.open(&shared_link(&browser)).unwrap();
+    let content = content_with(&other, "compare");
+    assert!(content[1].contains("slow clients"), "{content:?}");
+}
+
+#[test]
 fn the_selected_fault_has_its_figures() {
     let page = PageServer::serve().unwrap();
     let browser = start_browser(&page, "#/runs", 1280);
