@@ -14,11 +14,11 @@ use self::tabs::render_tabs;
 use super::blocks::DocumentInteraction;
 use super::board::{pick_button_id, render_board};
 use super::memo::memo_without_eq;
+use super::printing::watch_printing;
 use super::select_menu::select_menu;
 use super::stage::render_stage;
 use super::state::ResultFilters;
 use crate::browser::focus::focus_when_rendered;
-use crate::browser::listener::EventListener;
 
 /// Builds a view's document, and tracks what it depends on.
 pub type DocumentSource = Callback<BuiltTabs, Document>;
@@ -40,11 +40,7 @@ pub fn render_frame(
     parts: FrameParts,
 ) -> AnyView {
     let tab = filters.tab;
-    let is_printing = RwSignal::new(false);
-    StoredValue::new_local(
-        [("beforeprint", true), ("afterprint", false)]
-            .map(|(event, value)| EventListener::on_window(event, move |_| is_printing.set(value))),
-    );
+    let is_printing = watch_printing();
     let document = memo_without_eq(move || {
         source.run(if is_printing.get() { BuiltTabs::All } else { BuiltTabs::Only(tab.get()) })
     });

@@ -40,6 +40,7 @@ mod notices;
 mod plan_form;
 #[cfg(feature = "split")]
 mod preview;
+mod printing;
 mod published;
 mod resource;
 mod result;

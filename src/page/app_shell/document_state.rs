@@ -4,6 +4,7 @@ use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 
 use crate::browser::{document, prefs};
+use crate::page::printing::watch_printing;
 use crate::page::state::{CurrentRoute, EngineClient, EngineStatus, RunLibrary, ThemeSetting};
 
 /// The title of the current view.
@@ -38,9 +39,14 @@ pub(super) fn sync_title_theme_and_status(view_title: Memo<String>) {
             Some(engine.status.with(EngineStatus::data_attribute_value)),
         );
     });
+    let is_printing = watch_printing();
     Effect::new(move |_| {
         let theme = theme.get().data_theme_value();
-        document::set_root_data_attribute("theme", theme);
+        // Paper is white, and a style for printing can't change the colours of a canvas.
+        document::set_root_data_attribute(
+            "theme",
+            if is_printing.get() { Some("light") } else { theme },
+        );
         prefs::set_preference("theme", theme);
     });
     let title = Memo::new(move |_| {

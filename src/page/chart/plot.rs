@@ -79,14 +79,17 @@ impl CanvasPlot {
         signals: FigureSignals,
         cell: MountedPlotHolder,
     ) -> Result<Self, JsValue> {
-        let scheduler = FrameScheduler::new(move || {
+        let draw = move || {
             cell.try_with_value(|plot| plot.iter().for_each(|plot| plot.draw(signals)));
-        });
+        };
+        let scheduler = FrameScheduler::new(draw);
         let resize = ResizeWatcher::new(host, move |width, height| {
             signals.size.try_set(Some(PlotSize { width, height }));
         })?;
         let watch = theme_watcher::ThemeWatcher::new(move || {
             signals.theme_version.try_update(|n| *n = n.wrapping_add(1));
+            // Printing changes the theme, and no frame follows.
+            draw();
         })?;
         let plot = Self {
             host: host.clone(),

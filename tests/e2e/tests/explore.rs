@@ -247,6 +247,21 @@ fn repeats_show_their_groups_of_clients_also_in_a_link() {
 }
 
 #[test]
+fn a_dark_page_prints_its_charts_in_the_light_colours() {
+    let page = PageServer::serve().unwrap();
+    let browser = open_regression(&page, 400);
+    let script = "window.picture = () => document.querySelector('.chart-data-canvas').toDataURL();
+        for (const frame of [1, 2, 3]) await new Promise(requestAnimationFrame);
+        window.light = picture();
+        addEventListener('beforeprint', () => (window.printed = picture()));
+        document.documentElement.dataset.theme = 'dark';";
+    browser.eval(script, &[]).unwrap();
+    wait(&browser, "picture() !== light");
+    browser.send_devtools_command("Page.printToPDF", &json!({})).unwrap();
+    assert_eq!(browser.eval("return printed === light;", &[]).unwrap(), true);
+}
+
+#[test]
 fn the_selected_fault_has_its_figures() {
     let page = PageServer::serve().unwrap();
     let browser = start_browser(&page, "#/runs", 1280);
