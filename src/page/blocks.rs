@@ -27,6 +27,8 @@ pub struct DocumentInteraction {
     pub time_range: Option<RwSignal<Option<[f64; 2]>>>,
     /// Of an enlarged chart.
     pub range: Option<SelectedRange>,
+    /// Of an enlarged chart whose x axis is not the run's time.
+    pub zoom: Option<SelectedRange>,
     /// Called with the index of a run whose point was clicked.
     pub open_run: Option<Callback<usize>>,
     /// Called after a click anywhere else in a plot.

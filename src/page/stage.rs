@@ -27,9 +27,12 @@ pub(super) fn render_stage(
     enlarged: EnlargedSignal,
     interaction: DocumentInteraction,
 ) -> AnyView {
-    // Without the range, so that dragging does not build the chart again.
-    let view =
-        Memo::new(move |_| EnlargedView { range: None, ..enlarged.get().unwrap_or_default() });
+    // Without the range and the zoom, so that dragging does not build the chart again.
+    let view = Memo::new(move |_| EnlargedView {
+        range: None,
+        zoom: None,
+        ..enlarged.get().unwrap_or_default()
+    });
     let column = memo_without_eq(move || {
         document.read().board.get(view.get().column).cloned().unwrap_or_default()
     });
@@ -46,7 +49,11 @@ pub(super) fn render_stage(
             change_view(enlarged, |view| view.range = range.map(round_out_to_seconds));
         }),
     };
-    let zoom = move |_| {
+    let zoom = SelectedRange {
+        value: Signal::derive(move || enlarged.get()?.zoom),
+        set: Callback::new(move |zoom| change_view(enlarged, |view| view.zoom = zoom)),
+    };
+    let zoom_to_range = move |_| {
         interaction.time_range.inspect(|time_range| time_range.set(range.value.get_untracked()));
         range.set.run(None);
         // This button is disabled now.
@@ -70,13 +77,13 @@ pub(super) fn render_stage(
                     title="Drag over the chart to select a range"
                     hidden=move || !can_explore.get()
                     disabled=move || range.value.read().is_none()
-                    on:click=zoom
+                    on:click=zoom_to_range
                 >
                     "Zoom to range"
                 </button>
                 <button type="button" class="button-quiet" on:click=close><Icon name=IconName::Shrink />"All charts"</button>
             </div>
-            {render_chart_panel(panel, DocumentInteraction { range: Some(range), ..interaction })}
+            {render_chart_panel(panel, DocumentInteraction { range: Some(range), zoom: Some(zoom), ..interaction })}
         </div>
     }
     .into_any()
@@ -94,7 +101,7 @@ fn render_pick(column: Memo<BoardColumn>, index: usize, enlarged: EnlargedSignal
                 aria-label=move || format!("Show {}", column.with(column_name))
                 aria-pressed=move || is_shown().to_string()
                 hidden=move || column.read().chart.is_none()
-                on:click=move |_| change_view(enlarged, |view| (view.column, view.is_log) = (index, None))
+                on:click=move |_| change_view(enlarged, |view| *view = EnlargedView { column: index, is_log: None, zoom: None, ..*view })
             ></button>
         </div>
     }

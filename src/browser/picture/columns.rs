@@ -16,6 +16,7 @@ pub(super) struct Column {
     /// Those of an enlarged chart.
     keys: Vec<LegendEntry>,
     range: Option<[f64; 2]>,
+    zoom: Option<[f64; 2]>,
 }
 
 /// All columns of the board, or the enlarged one.
@@ -23,14 +24,19 @@ pub(super) fn list_columns(document: &Document, enlarged: Option<EnlargedView>) 
     let Some((view, column)) =
         enlarged.and_then(|view| Some((view, document.board.get(view.column)?)))
     else {
-        let plain =
-            |board: &BoardColumn| Column { board: board.clone(), keys: Vec::new(), range: None };
+        let plain = |board: &BoardColumn| Column {
+            board: board.clone(),
+            keys: Vec::new(),
+            range: None,
+            zoom: None,
+        };
         return document.board.iter().map(plain).collect();
     };
     let explored = column.explorer.as_ref().and_then(|explorer| explore(explorer, &view).ok());
     vec![Column {
         board: BoardColumn { chart: column.enlarged_panel(explored.as_ref()), ..column.clone() },
         keys: explored.map(|explored| explored.keys).unwrap_or_default(),
+        zoom: view.zoom,
         range: view.range.map(|(from, to)| [from, to].map(f64::from)),
     }]
 }
@@ -44,7 +50,7 @@ pub(super) fn draw_chart(
     let panel = column.board.chart.as_ref()?;
     let chart = panel.chart.as_ref().ok()?.as_ref()?;
     let view = Viewport {
-        x_range: document.time_range.filter(|_| panel.link == ChartSync::Time),
+        x_range: if panel.link == ChartSync::Time { document.time_range } else { column.zoom },
         range: column.range,
         ..Viewport::default()
     };

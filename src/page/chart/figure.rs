@@ -30,6 +30,7 @@ pub fn ChartFigure(
     #[prop(optional_no_strip)]
     time_range: Option<RwSignal<Option<[f64; 2]>>>,
     #[prop(optional_no_strip)] range: Option<SelectedRange>,
+    #[prop(optional_no_strip)] zoom: Option<SelectedRange>,
     /// Called with the index of the element that the user clicked or pressed Enter on.
     #[prop(optional_no_strip)]
     on_pick: Option<Callback<usize>>,
@@ -38,7 +39,7 @@ pub fn ChartFigure(
     on_click: Option<Callback<()>>,
 ) -> impl IntoView {
     let id = NEXT_ID.fetch_add(1, Ordering::Relaxed);
-    let shared = SharedChartState { cursor, time_range, range, hidden: use_context() };
+    let shared = SharedChartState { cursor, time_range, range, zoom, hidden: use_context() };
     let state = FigureState::new(chart, shared);
     let FigureState { signals, title, entries, .. } = state;
     let view = signals.view;

@@ -25,6 +25,8 @@ pub(super) struct SharedChartState {
     pub cursor: Option<RwSignal<Option<f64>>>,
     pub time_range: Option<RwSignal<Option<[f64; 2]>>>,
     pub range: Option<SelectedRange>,
+    /// In place of `time_range`, for a chart with another x axis.
+    pub zoom: Option<SelectedRange>,
     pub hidden: Option<HiddenSeries>,
 }
 
@@ -53,6 +55,9 @@ impl FigureState {
             }
             if let Some(time_range) = shared.time_range {
                 view.x_range = time_range.get();
+            }
+            if let Some(zoom) = shared.zoom {
+                view.x_range = zoom.value.get();
             }
             view.range = shared.range.and_then(|range| range.value.get());
             view
@@ -85,7 +90,7 @@ impl FigureState {
     }
 
     fn update_shared_state(self, before: &Viewport, next: &Viewport, input: ChartInput) {
-        let SharedChartState { cursor, time_range, range, hidden } = self.shared;
+        let SharedChartState { cursor, time_range, range, zoom, hidden } = self.shared;
         let cursor_x = next.cursor.map(|cursor| cursor.x);
         if let Some(cursor) = cursor
             && cursor.get_untracked() != cursor_x
@@ -104,6 +109,11 @@ impl FigureState {
             } else {
                 next.x_range
             });
+        }
+        if let Some(zoom) = zoom
+            && next.x_range != before.x_range
+        {
+            zoom.set.run(next.x_range);
         }
         if let Some(hidden) = hidden
             && next.hidden_series != before.hidden_series

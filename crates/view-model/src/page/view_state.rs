@@ -33,7 +33,7 @@ const TAB_URL_NAMES: [(&str, ResultTab); 10] = [
     ("events", ResultTab::Details),
 ];
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct ResultViewState {
     /// `show=nodes`: the selected tab.
     pub tab: ResultTab,
@@ -51,7 +51,7 @@ pub struct ResultViewState {
 }
 
 /// The chart that takes the place of the whole board.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct EnlargedView {
     /// `chart=2`: the index of its column. URLs count from 1.
     pub column: usize,
@@ -61,6 +61,15 @@ pub struct EnlargedView {
     pub is_log: Option<bool>,
     /// `range=18-28`: seconds like those of the selection.
     pub range: Option<(u32, u32)>,
+    /// `zoom=6.5_17`: the visible part of an x axis that is not the run's time.
+    pub zoom: Option<[f64; 2]>,
+}
+
+fn parse_zoom(text: &str) -> Option<[f64; 2]> {
+    let (from, to) = text.split_once('_')?;
+    let from: f64 = from.parse().ok()?;
+    let to: f64 = to.parse().ok()?;
+    (from < to && (to - from).is_finite()).then_some([from, to])
 }
 
 fn parse_range(text: &str) -> Option<(u32, u32)> {
@@ -88,7 +97,7 @@ impl Default for ResultViewState {
 }
 
 /// The query parameters that hold the view state.
-const QUERY_PARAMETERS: [&str; 13] = [
+const QUERY_PARAMETERS: [&str; 14] = [
     "show",
     "measure",
     "percentile",
@@ -101,6 +110,7 @@ const QUERY_PARAMETERS: [&str; 13] = [
     "view",
     "scale",
     "range",
+    "zoom",
     "fault",
 ];
 
@@ -122,6 +132,7 @@ impl ResultViewState {
             shows_difference: first("view").is_some_and(|view| view == "difference"),
             is_log: first("scale").map(|scale| scale == "log"),
             range: first("range").and_then(|text| parse_range(&text)),
+            zoom: first("zoom").and_then(|text| parse_zoom(&text)),
         });
         let names = |name: &str| {
             query_values(query, name).into_iter().take(MAX_VALUES_PER_PARAMETER).collect()
@@ -183,7 +194,8 @@ impl ResultViewState {
         for (title, series) in &self.hidden {
             series.iter().for_each(|series| put("hide", &format!("{series}@{title}")));
         }
-        if let Some(EnlargedView { column, shows_difference, is_log, range }) = self.enlarged {
+        if let Some(EnlargedView { column, shows_difference, is_log, range, zoom }) = self.enlarged
+        {
             put("chart", &(column + 1).to_string());
             if shows_difference {
                 put("view", "difference");
@@ -193,6 +205,9 @@ impl ResultViewState {
             }
             if let Some((from, to)) = range {
                 put("range", &format!("{from}-{to}"));
+            }
+            if let Some([from, to]) = zoom {
+                put("zoom", &format!("{from}_{to}"));
             }
         }
         if let Some(fault) = self.fault {
@@ -221,6 +236,7 @@ mod tests {
                 shows_difference: true,
                 is_log: Some(false),
                 range: Some((18, 28)),
+                zoom: Some([-0.5, 17.0]),
             }),
             fault: Some(0),
             tab: ResultTab::Nodes,
