@@ -92,7 +92,7 @@ fn paint_board(
     for column in columns {
         pen.context.stroke_rect(left, top, column.width, height);
         let x = left + COLUMN_PADDING;
-        write_tiles(pen, &column.tiles, x, top)?;
+        write_tiles(pen, &column.tiles, x, top, left + column.width)?;
         if let Some(scene) = &column.chart {
             pen.painter.paint(scratch, scene, PIXEL_RATIO);
             pen.context.draw_image_with_html_canvas_element_and_dw_and_dh(

@@ -29,7 +29,7 @@ pub(super) struct Pen<'a> {
 }
 
 impl Pen<'_> {
-    fn width(&self, Font { weight, size }: Font, text: &str) -> f64 {
+    pub(super) fn width(&self, Font { weight, size }: Font, text: &str) -> f64 {
         self.context.set_font(&format!("{weight} {size}px {}", self.painter.font_family()));
         self.context.measure_text(text).map_or(0.0, |metrics| metrics.width())
     }

@@ -26,15 +26,22 @@ pub(super) fn write_tiles(
     tiles: &[MetricTile],
     mut x: f64,
     top: f64,
+    right: f64,
 ) -> Result<(), JsValue> {
     for tile in tiles {
-        x = write_tile(pen, tile, x, top)? + TILE_GAP;
+        x = write_tile(pen, tile, x, top, right)? + TILE_GAP;
     }
     Ok(())
 }
 
-/// Returns where the tile ends.
-fn write_tile(pen: &Pen<'_>, tile: &MetricTile, x: f64, top: f64) -> Result<f64, JsValue> {
+/// Returns where the tile ends. A change that would cross `right` follows the name instead.
+fn write_tile(
+    pen: &Pen<'_>,
+    tile: &MetricTile,
+    x: f64,
+    top: f64,
+    right: f64,
+) -> Result<f64, JsValue> {
     let name_end = pen.write(STRONG, ColorName::Text, &tile.name, x, top + TILE_NAME_BASELINE)?;
     let title_end = pen.write(
         PLAIN,
@@ -49,7 +56,9 @@ fn write_tile(pen: &Pen<'_>, tile: &MetricTile, x: f64, top: f64) -> Result<f64,
     end = pen.write(HEADLINE, color_of(tile.tone), &tile.value, end, y)?;
     end = pen.write(PLAIN, ColorName::Muted, &tile.unit, end + UNIT_GAP, y)?;
     if let Some((tone, change)) = &tile.change {
-        end = pen.write(STRONG, color_of(*tone), change, end + CHANGE_GAP, y)?;
+        let fits = end + pen.width(STRONG, change) + 2.0 * CHANGE_GAP <= right;
+        let (left, y) = if fits { (end, y) } else { (title_end, top + TILE_NAME_BASELINE) };
+        end = end.max(pen.write(STRONG, color_of(*tone), change, left + CHANGE_GAP, y)?);
     }
     Ok(end.max(title_end))
 }

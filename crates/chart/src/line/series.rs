@@ -70,9 +70,9 @@ impl PlottedSeries {
         !self.data.label.is_empty()
     }
 
-    /// Whether the n-th x is one of its own. A series with a path has only those with a value.
+    /// Whether the n-th x is one of its own. A path or scattered markers have only those with a value.
     pub fn has_position(&self, n: usize) -> bool {
-        self.path.is_none() || self.data.y[n].is_finite()
+        self.path.is_none() && self.kind != LineKind::Scattered || self.data.y[n].is_finite()
     }
 
     pub fn dash_pattern(&self) -> DashPattern {
