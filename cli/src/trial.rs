@@ -8,6 +8,7 @@ use fwit_quantities::units::Micros;
 use fwit_view_model::run::messages::describe_trial;
 
 use crate::exit::ExitOutcome;
+use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::progress::ProgressReporter;
 use crate::run_metadata;
@@ -20,6 +21,8 @@ const SENT_MARK: &str = "  >";
 const RECEIVED_MARK: &str = "  <";
 const NOTE_MARK: &str = "   ";
 
+const STOPPING_MESSAGE: &str = "Stopping, and cleaning up. Press Ctrl-C again to exit immediately.";
+
 pub fn run_trial(mut plan: Plan, config: &NativeClientConfig) -> Result<ExitOutcome> {
     ensure!(plan.cluster.sim.is_none(), "--trial needs real nodes, and this plan is simulated");
     // Each trial uses its own keys.
@@ -27,9 +30,17 @@ pub fn run_trial(mut plan: Plan, config: &NativeClientConfig) -> Result<ExitOutc
     let inputs = config.prepare(&mut plan, &ProgressReporter::new())?;
     let session = WorkloadSession::new(&id, config.api_key.clone(), inputs.into());
     let transport = config.transport_for(&plan.cluster)?;
-    let TrialReport { steps, problems, notes } =
-        block_on_local(send_trial_requests(plan, session, transport, config.network.clock))?
-            .map_err(start_error_with_trust_hint)?;
+    let print = |_: &str| terminal::print_stderr_line(STOPPING_MESSAGE);
+    let interrupt = InterruptFlag::install_handler(print, || (), || ())?;
+    let is_stopped = || interrupt.is_interrupted();
+    let TrialReport { steps, problems, notes } = block_on_local(send_trial_requests(
+        plan,
+        session,
+        transport,
+        config.network.clock,
+        &is_stopped,
+    ))?
+    .map_err(start_error_with_trust_hint)?;
 
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     for step in &steps {
@@ -47,7 +58,9 @@ pub fn run_trial(mut plan: Plan, config: &NativeClientConfig) -> Result<ExitOutc
         sheet.add_list_item("✗", TerminalTone::Bad, problem);
     }
     terminal::print_stdout(&sheet.into_text())?;
-    Ok(if failed > 0 || !problems.is_empty() { ExitOutcome::Failed } else { ExitOutcome::Success })
+    let outcome =
+        if failed > 0 || !problems.is_empty() { ExitOutcome::Failed } else { ExitOutcome::Success };
+    Ok(outcome.override_if_interrupted(is_stopped()))
 }
 
 fn write_step(sheet: &mut TerminalTextBuilder, step: &TrialRequestResult) {

@@ -20,7 +20,7 @@ pub async fn run_trial(host: impl TaskHost, request: TryProtocol) -> Result<Tria
     let id = format!("trial-{}", clock.unix_time_ms());
     let inputs = RunInputs::load(&[&plan.cluster.protocol], inputs)?;
     let session = WorkloadSession::new(&id, api_key, inputs.into());
-    let mut report = send_trial_requests(plan, session, transport, clock)
+    let mut report = send_trial_requests(plan, session, transport, clock, &|| false)
         .await
         .map_err(|error| error.to_string())?;
     if host.page_origin().is_none() {

@@ -35,6 +35,7 @@ const STATUS_TIMEOUT: Micros = Micros(2_000_000);
 /// Logs in, and sends the setup, one request for every operation with a weight, each flow once, and
 /// the teardown.
 /// They go to the leader, or else to the first node that responds. The other nodes get one read.
+/// After a stop, only the current operation or flow, the cleanup and the teardown follow.
 ///
 /// # Errors
 /// A data file or the credentials are missing, or the login's origin is not confirmed.
@@ -43,6 +44,7 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
     session: Rc<WorkloadSession>,
     transport: T,
     clock: C,
+    is_stopped: &dyn Fn() -> bool,
 ) -> Result<TrialReport, RunStartError> {
     plan.verify = false;
     plan.keys.preload = false;
@@ -57,6 +59,7 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
     shared.auth().check_inputs()?;
     let mut trial = Trial {
         shared: &shared,
+        is_stopped,
         node: 0,
         results: Vec::new(),
         additional_items: Vec::new(),
@@ -73,6 +76,7 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
 
 struct Trial<'a, T, C> {
     shared: &'a SharedRunState<T, C>,
+    is_stopped: &'a dyn Fn() -> bool,
     node: u16,
     results: Vec<TrialRequestResult>,
     /// `None` until the other nodes were tried.
@@ -97,7 +101,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             .await
             .unwrap_or_default();
         for step in shared.protocol.setup_requests() {
-            if !self.send_step("setup", step, shared.run_identity()).await {
+            if (self.is_stopped)() || !self.send_step("setup", step, shared.run_identity()).await {
                 return;
             }
         }
@@ -121,6 +125,9 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     /// Returns whether it succeeded.
     async fn set_up_client(&mut self, client: &Identity) -> bool {
         for step in self.shared.client_setup_steps() {
+            if (self.is_stopped)() && !self.shared.may_need_teardown(client) {
+                return false;
+            }
             let has_succeeded = match step {
                 SetupStep::Login => self.log_in(client).await,
                 SetupStep::Request(step) => self.send_step("client setup", step, client).await,
@@ -172,6 +179,7 @@ mod tests {
                 WorkloadSession::new("t", None, Default::default()),
                 transport,
                 clock.clone(),
+                &|| false,
             ))
             .unwrap()
             .expect("it comes to an end")

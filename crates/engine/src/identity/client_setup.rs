@@ -74,11 +74,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         is_cancelled: &dyn Fn() -> bool,
     ) -> Result<(), String> {
         let node = self.node_for_steps(client, nodes);
-        let teardown = &self.protocol.client_steps().teardown;
         for step in steps {
-            let may_need_teardown =
-                teardown.iter().any(|step| client.setup.may_have_created_target_of(step));
-            if is_cancelled() && !may_need_teardown {
+            if is_cancelled() && !self.may_need_teardown(client) {
                 return Ok(());
             }
             match step {

@@ -24,6 +24,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         due.map(|(index, step)| (index, &step.operation)).collect()
     }
 
+    pub(crate) fn may_need_teardown(&self, client: &Identity) -> bool {
+        let mut steps = self.protocol.client_steps().teardown.iter();
+        steps.any(|step| client.setup.may_have_created_target_of(step))
+    }
+
     /// Adds each success to `succeeded`. Returns the first error.
     pub(super) async fn tear_down_client(
         &self,

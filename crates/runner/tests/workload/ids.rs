@@ -154,7 +154,7 @@ fn a_trial_creates_first_deletes_last_and_hides_the_token() {
     let (plan, session) = scenario.prepare();
     let steps = api
         .clock
-        .block_on(send_trial_requests(plan, session, api.clone(), api.clock.clone()))
+        .block_on(send_trial_requests(plan, session, api.clone(), api.clock.clone(), &|| false))
         .unwrap()
         .unwrap()
         .steps;

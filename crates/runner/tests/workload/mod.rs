@@ -93,7 +93,14 @@ impl Scenario {
     fn trial(&self, api: &RestApi) -> TrialReport {
         let (plan, session) = self.prepare();
         let transport = AnyTransport::new(api.clone());
-        let trial = send_trial_requests(plan, session, transport, AnyClock::new(api.clock.clone()));
+        let is_stopped = || self.stop_at.is_some_and(|at| api.clock.now() >= at);
+        let trial = send_trial_requests(
+            plan,
+            session,
+            transport,
+            AnyClock::new(api.clock.clone()),
+            &is_stopped,
+        );
         api.clock.block_on(trial).unwrap().unwrap()
     }
 

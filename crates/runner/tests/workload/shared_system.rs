@@ -364,6 +364,7 @@ fn trials_keep_existing_records_and_secrets() {
             session,
             AnyTransport::new(api.clone()),
             AnyClock::new(api.clock.clone()),
+            &|| false,
         ));
         let left = assert_nothing_harmed_or_revealed(
             case,

@@ -119,3 +119,16 @@ fn a_new_record_of_an_existing_account_is_deleted() {
     let deleted = server.requests_to("DELETE", "/").into_iter().map(|request| &request.path);
     assert_eq!(Vec::from_iter(deleted), ["/users/old/keys/t-7"; 3]);
 }
+
+#[test]
+fn a_stopped_trial_sends_no_operation_but_deletes_its_account() {
+    let mut scenario = scenario(["ann", "bob", "eve"]);
+    let complete = start_site(409);
+    assert!(scenario.trial(&complete).problems.is_empty());
+    scenario.stop_at = Some(complete.state().requests_to("POST", "/register")[0].at + Micros(1));
+
+    let api = start_site(409);
+    assert!(scenario.trial(&api).problems.concat().contains("stopped"));
+    assert_only_old_account_remains(&api);
+    assert!(api.state().requests_to("GET", "/page").is_empty());
+}

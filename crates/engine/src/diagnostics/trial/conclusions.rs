@@ -17,9 +17,10 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 "The request was redirected to {page}, and the response is that page's."
             ));
         }
+        let stop = (self.is_stopped)().then(|| "The trial was stopped before its end.".to_owned());
         let problems =
             self.describe_common_page().into_iter().chain(self.node_problems.unwrap_or_default());
-        TrialReport { problems: problems.collect(), notes, steps: self.results }
+        TrialReport { problems: problems.chain(stop).collect(), notes, steps: self.results }
     }
 
     fn count_shown_requests(&self, op: &str) -> u64 {

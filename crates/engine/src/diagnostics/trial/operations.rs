@@ -48,10 +48,11 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
 
         let keys = ClientKeys::new(shared.plan.seed, 0);
         let mut generator = RequestGenerator::new(&shared.plan, 0, &shared.run_id);
-        for &op in &order {
+        let is_stopped = self.is_stopped;
+        for &op in order.iter().take_while(|_| !is_stopped()) {
             self.obtain_item_and_send(op, &keys, &mut generator).await;
         }
-        for (_, flow) in shared.plan.flows_in_mix() {
+        for (_, flow) in shared.plan.flows_in_mix().take_while(|_| !is_stopped()) {
             self.send_flow(flow, &keys, &mut generator).await;
         }
         self.delete_additional_items(&order, &keys, &mut generator).await;
