@@ -91,9 +91,11 @@ impl SetupProgress {
         self.related_effects(step).any(|effect| effect != StepEffect::FoundExisting)
     }
 
-    /// Whether a write may have created the target of a teardown request that is not safe to send.
+    /// Whether a teardown request is not safe to send, although its target is not known to be old.
     pub fn may_leave_target_of(&self, step: &ClientTeardownStep) -> bool {
-        self.may_have_created_target_of(step) && !self.has_created_target_of(step)
+        let has_no_create = self.is_complete() && step.related_steps.is_empty();
+        (has_no_create || self.may_have_created_target_of(step))
+            && !self.has_created_target_of(step)
     }
 
     fn has_created_target_of(&self, step: &ClientTeardownStep) -> bool {
@@ -110,9 +112,12 @@ impl SetupProgress {
         if self.related_effects(step).any(|effect| effect == StepEffect::FoundExisting) {
             return false;
         }
-        let needs_proof = self.requires_status_201.get() && step.may_change_existing_record;
-        !needs_proof
-            || of_create.or(self.related_effects(step).next()) != Some(StepEffect::Unstated)
+        !self.needs_proof_for(step)
+            || of_create.or(self.related_effects(step).next()) == Some(StepEffect::Created)
+    }
+
+    fn needs_proof_for(&self, step: &ClientTeardownStep) -> bool {
+        self.requires_status_201.get() && step.may_change_existing_record
     }
 
     fn related_effects(&self, step: &ClientTeardownStep) -> impl Iterator<Item = StepEffect> {

@@ -28,11 +28,12 @@ pub struct ClientTeardownStep {
     /// It is sent only if this many requests of the client's setup have succeeded. Otherwise it
     /// could delete something that existed before.
     pub required_steps: usize,
-    /// The indexes of the setup's writes that may have created its target.
+    /// The indexes of the setup's writes that may have created its target. Those that send its name
+    /// come first.
     pub related_steps: Vec<usize>,
     /// The one of them that has the same path, or that of its collection.
     pub create_by_path: Option<usize>,
-    /// If its create is an upsert, it changes a record that may have existed before the run.
+    /// The user has named its target, so that may have existed before the run.
     pub may_change_existing_record: bool,
 }
 
@@ -44,10 +45,9 @@ impl ClientSteps {
         login: Option<&Login>,
     ) -> ClientSteps {
         setup.iter_mut().chain(&mut teardown).for_each(|step| step.is_client_step = true);
-        let teardown = teardown
-            .into_iter()
-            .zip(&file.client_teardown)
-            .map(|(operation, spec)| ClientTeardownStep::new(&setup, operation, &spec.request));
+        let teardown = teardown.into_iter().zip(&file.client_teardown).map(|(operation, spec)| {
+            ClientTeardownStep::new(&setup, operation, &spec.request, login)
+        });
         ClientSteps {
             teardown: teardown.collect(),
             steps_before_login: login
@@ -105,13 +105,18 @@ fn list_session_values(setup: &[Operation], login: &Login) -> Vec<String> {
     captures.filter(is_of_session).map(|(name, _)| name.clone()).collect()
 }
 
-/// Such a value is the same in every run.
+/// An existing record may have such a value too.
 fn is_chosen_by_user(placeholder: &Placeholder) -> bool {
     is_supplied(placeholder) || placeholder.has_name(CLIENT_PLACEHOLDER)
 }
 
 impl ClientTeardownStep {
-    fn new(setup: &[Operation], operation: Operation, spec: &RequestSpec) -> ClientTeardownStep {
+    fn new(
+        setup: &[Operation],
+        operation: Operation,
+        spec: &RequestSpec,
+        login: Option<&Login>,
+    ) -> ClientTeardownStep {
         let target = Vec::from_iter(
             values_in_path_and_body(&operation).filter(|found| !is_csrf_token(found)),
         );
@@ -131,7 +136,11 @@ impl ClientTeardownStep {
         };
         let required_writes = || writes(&setup[..required_steps]);
         let related = required_writes().filter(is_related);
-        let sent = Vec::from_iter(related.flat_map(|(_, step)| values_in_path_and_body(step)));
+        let mut sent = Vec::from_iter(related.flat_map(|(_, step)| values_in_path_and_body(step)));
+        // Without a create, the target may be the account that has logged in.
+        if let Some(login) = login.filter(|_| known_create.is_none()) {
+            sent.extend(login.request.placeholders().map(|(found, _)| found));
+        }
         let may_change_existing_record = changes_record && may_name_existing_record(&target, &sent);
 
         // A login may return the ID of the account that an earlier write has found by its name.
@@ -142,7 +151,8 @@ impl ClientTeardownStep {
         };
         let related =
             required_writes().filter(|write| is_related(write) || sends_same_name(write.1));
-        let related_steps = Vec::from_iter(related.map(|(index, _)| index));
+        let mut related_steps = Vec::from_iter(related.map(|(index, _)| index));
+        related_steps.sort_by_key(|index| !sends_same_name(&setup[*index]));
         ClientTeardownStep {
             operation,
             required_steps,

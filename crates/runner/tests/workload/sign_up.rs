@@ -132,3 +132,13 @@ fn a_stopped_trial_sends_no_operation_but_deletes_its_account() {
     assert_only_old_account_remains(&api);
     assert!(api.state().requests_to("GET", "/page").is_empty());
 }
+
+#[test]
+fn deleting_an_account_without_a_sign_up_needs_a_warning_and_is_not_tried() {
+    let mut scenario = scenario(["old"; 3]);
+    scenario.protocol()["client_setup"] = json!([]);
+    assert_eq!(scenario.prepare().0.operations_changing_existing_records()[0].0, "DELETE /me");
+    let api = start_site(409);
+    assert!(scenario.trial(&api).notes.concat().contains("DELETE /me was not sent"));
+    assert!(api.state().items.contains_key("old"));
+}
