@@ -1,7 +1,7 @@
 //! Builds the link to a result or a comparison. It names published runs, and embeds the others.
 
 use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
-use fwit_analysis::run::link::{LinkOptions, MAX_COMPARISON_LINK_CHARS};
+use fwit_analysis::run::link::{LinkOptions, MAX_COMPARISON_LINK_CHARS, MAX_LINK_CHARS};
 use fwit_analysis::run::operation_aliases::applicable_aliases;
 use fwit_analysis::run::time_buckets::CommonTimeAxis;
 use fwit_analysis::run::view::Measure;
@@ -18,8 +18,7 @@ use crate::page::state::{CurrentRoute, ResultFilters, RunLibrary, file_path, pub
 
 /// Firefox opens no longer URL.
 const MAX_SWEEP_LINK_CHARS: usize = 1_000_000;
-/// Each repeat gets enough for its charts over time, up to a total that keeps the page responsive.
-const LINK_CHARS_PER_REPEAT: usize = 10_000;
+/// Each repeat gets the room of a single run, up to a total that keeps the page responsive.
 const MAX_REPEATS_LINK_CHARS: usize = 200_000;
 
 /// What a link shows.
@@ -169,8 +168,7 @@ async fn shareable_comparison(
     let mut chars_left = if is_summary {
         MAX_SWEEP_LINK_CHARS
     } else if request.is_grouped {
-        (runs.len() * LINK_CHARS_PER_REPEAT)
-            .clamp(MAX_COMPARISON_LINK_CHARS, MAX_REPEATS_LINK_CHARS)
+        (runs.len() * MAX_LINK_CHARS).clamp(MAX_COMPARISON_LINK_CHARS, MAX_REPEATS_LINK_CHARS)
     } else {
         MAX_COMPARISON_LINK_CHARS
     };
