@@ -213,14 +213,14 @@ fn slow_long_runs_are_bucketed_and_shared_as_one_file_that_opens_again() {
     let page = PageServer::serve().unwrap();
     let browser = open_library(&page);
     let script = "const plan = fwit.preset('three regions');
-        Object.assign(plan.load, { duration_s: 5400, entities: 3 });
+        Object.assign(plan.load, { duration_s: 21600, entities: 3 });
         const ids = [];
         for (const seed of [1, 2]) ids.push((await fwit.start({ ...plan, seed, name: `seed ${seed}` })).id);
         location.hash = `#/compare/${ids}`;";
     browser.eval(script, &[]).unwrap();
     content_with(&browser, "");
     click_button(&browser, "Show or hide data");
-    // Buckets of 30 s, without the warm-up.
+    // Buckets of 120 s, without the warm-up.
     assert_eq!(text_of(&browser, ".chart-pages span"), "Rows 1 to 50 of 180");
     fill_field(&browser, "filter-to", "120");
     wait(&browser, "document.querySelector('.chart-pages span').innerText.endsWith('of 120')");
