@@ -173,9 +173,13 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     browser.open("about:blank").unwrap();
     browser.open(&url).unwrap();
     ready();
-    let old_build_requests =
-        host.requested_paths().into_iter().filter(|path| path.contains(&build)).count();
-    assert_eq!(old_build_requests, 0, "the page is wholly of the new build");
+    let mut old_build_requests = host.requested_paths();
+    // The browser checks a registered service worker for updates at a time of its own choice.
+    old_build_requests.retain(|path| path.contains(&build) && !path.ends_with("/workers.js"));
+    assert!(
+        old_build_requests.is_empty(),
+        "the page must be wholly of the new build: {old_build_requests:?}"
+    );
     let waiting = "!!(await navigator.serviceWorker.getRegistration()).waiting
         || (await caches.keys()).every((name) => name.endsWith(args[0]))";
     browser
