@@ -34,6 +34,8 @@ const MAX_REPORTED_PERCENTILES: usize = 10_000;
 // The coarsest resolution of the seconds' histograms.
 const MAX_HISTOGRAM_S: u32 = 3_600;
 const MAX_BUCKET_STEP: u16 = 128;
+/// Each edge adds a bucket to the charts. A link adds two, and only if it makes the run coarser.
+const MAX_SERIES_EDGES: usize = 32;
 
 /// Checks a run's times and counts.
 pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValueError> {
@@ -81,6 +83,12 @@ fn validate_series(file: &RunFile, end: f64) -> Result<(), ImplausibleValueError
             format!(
                 "histogram_s is not 1 to {MAX_HISTOGRAM_S}, or bucket_step not 1 to {MAX_BUCKET_STEP}"
             ),
+        );
+    }
+    if resolution.edges_s.len() > MAX_SERIES_EDGES {
+        return implausible_error(
+            "series.coarse.edges_s",
+            format!("it has more than {MAX_SERIES_EDGES} entries"),
         );
     }
 
@@ -269,7 +277,7 @@ fn validate_counts(location: &str, counts: &OutcomeCounts) -> Result<(), Implaus
 mod tests {
     use super::*;
     use crate::fixtures::sample_run;
-    use crate::format::PerSecondRecord;
+    use crate::format::{PerSecondRecord, SeriesResolution};
 
     /// The error for a run with this change.
     fn validation_error_after_change(change: impl FnOnce(&mut RunFile)) -> Option<String> {
@@ -310,5 +318,16 @@ mod tests {
             let message = validation_error_after_change(change).unwrap();
             assert!(message.contains(location), "{message} does not name {location}");
         }
+    }
+
+    #[test]
+    fn a_file_cannot_force_a_time_bucket_for_each_second() {
+        let error_with_edges = |count| {
+            let resolution =
+                SeriesResolution { edges_s: (0..count).collect(), ..SeriesResolution::FULL };
+            validation_error_after_change(|file| file.series.coarse = Some(resolution.clone()))
+        };
+        assert_eq!(error_with_edges(32), None);
+        assert!(error_with_edges(33).unwrap().contains("series.coarse.edges_s"));
     }
 }
