@@ -6,6 +6,7 @@ mod drawing;
 mod level;
 mod series;
 
+use std::ops::Range;
 use std::sync::Arc;
 
 pub use curves::{Curve, CurvePoint};
@@ -185,6 +186,31 @@ impl LineChart {
 
     pub(crate) fn y_axis(&self) -> &ChartAxis {
         &self.y_axis
+    }
+
+    pub(crate) fn periods(&self) -> &[[f64; 2]] {
+        &self.periods
+    }
+
+    /// The indices of the points in a range, or of the periods that overlap it. `None` if there are
+    /// none.
+    pub(crate) fn indices_in(&self, [from, to]: [f64; 2]) -> Option<Range<usize>> {
+        let indices = if self.periods.is_empty() {
+            self.x.partition_point(|x| *x < from)..self.x.partition_point(|x| *x <= to)
+        } else {
+            let first = self.periods.partition_point(|[_, end]| *end <= from);
+            first..self.periods.partition_point(|[start, _]| *start < to)
+        };
+        (!indices.is_empty()).then_some(indices)
+    }
+
+    /// The visible position that is nearest to the cursor.
+    pub(crate) fn index_at_cursor(&self, view: &Viewport) -> Option<usize> {
+        let x = view.cursor?.x;
+        let [from, to] = view.visible_domain(self.x_domain());
+        // After a pan by keyboard, rounding may leave the cursor's point just outside.
+        let visible = self.indices_in([from.min(x), to.max(x)])?;
+        Some(visible.start + nearest_index(&self.x[visible], x)?)
     }
 
     /// The rows and labels of the events in a range.

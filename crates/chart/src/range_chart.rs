@@ -6,7 +6,6 @@ mod marker;
 use self::marker::{STRIP_HEIGHT_PX, draw_range};
 use crate::axis::{self, CAPTION_HEIGHT_PX, PlotMargins};
 use crate::color::ColorName;
-use crate::cursor::nearest_index;
 use crate::figure::{Chart, ChartTable, DrawnChart};
 use crate::legend::LegendEntry;
 use crate::line::LineChart;
@@ -46,10 +45,8 @@ pub trait PeriodDetails: Send + Sync {
 }
 
 pub struct RangeChart {
-    /// Has a value in the middle of each period.
+    /// Must come from [`LineChart::over_periods`].
     pub lines: LineChart,
-    /// The start and the end of each period, ascending.
-    pub periods: Vec<[f64; 2]>,
     /// Says what the top of the y axis means, such as `slower`. Empty on a log scale.
     pub y_caption: &'static str,
     pub details: Box<dyn PeriodDetails>,
@@ -62,23 +59,16 @@ impl std::fmt::Debug for RangeChart {
 }
 
 impl RangeChart {
-    /// The periods that overlap a range. `None` if there are none.
-    fn periods_in(&self, [from, to]: [f64; 2]) -> Option<std::ops::Range<usize>> {
-        let first = self.periods.partition_point(|[_, end]| *end <= from);
-        let end = self.periods.partition_point(|[start, _]| *start < to);
-        (first < end).then_some(first..end)
-    }
-
     fn extent_of(&self, periods: &std::ops::Range<usize>) -> [f64; 2] {
-        let [start, _] = self.periods[periods.start];
-        let [_, end] = self.periods[periods.end - 1];
+        let [start, _] = self.lines.periods()[periods.start];
+        let [_, end] = self.lines.periods()[periods.end - 1];
         [start, end]
     }
 
     /// The selected periods, or else the visible ones.
     fn shown_periods(&self, view: &Viewport) -> Option<std::ops::Range<usize>> {
-        let selected = view.range.and_then(|range| self.periods_in(range));
-        selected.or_else(|| self.periods_in(view.visible_domain(self.x_domain())))
+        let selected = view.range.and_then(|range| self.lines.indices_in(range));
+        selected.or_else(|| self.lines.indices_in(view.visible_domain(self.x_domain())))
     }
 
     fn format_range(&self, range: [f64; 2]) -> String {
@@ -117,7 +107,7 @@ impl CursorNavigation for RangeChart {
     }
 
     fn snap_range(&self, [from, to]: [f64; 2]) -> Option<[f64; 2]> {
-        Some(self.extent_of(&self.periods_in([from, to.max(from.next_up())])?))
+        Some(self.extent_of(&self.lines.indices_in([from, to.max(from.next_up())])?))
     }
 }
 
@@ -170,7 +160,7 @@ impl Chart for RangeChart {
             ));
         }
         // A link may have wider periods than those in which its range was selected.
-        if let Some(selected) = view.range.and_then(|range| self.periods_in(range)) {
+        if let Some(selected) = view.range.and_then(|range| self.lines.indices_in(range)) {
             let range = self.extent_of(&selected);
             scene.items.extend(draw_range(range, self.format_range(range), &frame, measure));
         }
@@ -199,18 +189,16 @@ impl Chart for RangeChart {
     }
 
     fn tooltip(&self, view: &Viewport, _: &PlotFrame) -> Tooltip {
-        let middles = Vec::from_iter(self.periods.iter().map(|[start, end]| start.midpoint(*end)));
-        let Some(index) = view.cursor.and_then(|cursor| nearest_index(&middles, cursor.x)) else {
+        let Some(index) = self.lines.index_at_cursor(view) else {
             return Tooltip::default();
         };
+        let period = self.lines.periods()[index];
         let mut tooltip = self.details.tooltip(index);
-        tooltip.heading = self.format_range(self.periods[index]);
-        tooltip.rows.extend(self.lines.events_between(self.periods[index]).map(|event| {
-            TooltipRow {
-                key: None,
-                label: event.label,
-                cells: vec![TooltipCell::plain(event.value)],
-            }
+        tooltip.heading = self.format_range(period);
+        tooltip.rows.extend(self.lines.events_between(period).map(|event| TooltipRow {
+            key: None,
+            label: event.label,
+            cells: vec![TooltipCell::plain(event.value)],
         }));
         tooltip
     }

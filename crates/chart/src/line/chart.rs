@@ -3,7 +3,6 @@
 use super::LineChart;
 use super::series::PlottedSeries;
 use crate::axis::{self, PlotMargins};
-use crate::cursor::nearest_index;
 use crate::event_track::EventTrack;
 use crate::figure::{Chart, ChartTable, DrawnChart};
 use crate::legend::{LegendEntry, LegendSymbol};
@@ -50,7 +49,7 @@ impl Chart for LineChart {
 
     /// The index of the position on the x axis.
     fn item_index_at_cursor(&self, view: &Viewport, _: &PlotFrame) -> Option<usize> {
-        nearest_index(&self.x, view.cursor?.x)
+        self.index_at_cursor(view)
     }
 
     fn extra_height(&self) -> f64 {
@@ -70,7 +69,7 @@ impl Chart for LineChart {
     ) -> Scene {
         let mut scene = Scene::new(size);
         axis::draw_selection(view, frame, &mut scene.items);
-        let Some(i) = view.cursor.and_then(|c| nearest_index(&self.x, c.x)) else {
+        let Some(i) = self.index_at_cursor(view) else {
             return scene;
         };
         scene.items.extend(axis::cursor_line(frame, self.x[i]));
@@ -79,7 +78,7 @@ impl Chart for LineChart {
     }
 
     fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
-        let Some(i) = view.cursor.and_then(|c| nearest_index(&self.x, c.x)) else {
+        let Some(i) = self.index_at_cursor(view) else {
             return CursorReadout::default();
         };
         let mut values: Vec<ReadoutValue> = self

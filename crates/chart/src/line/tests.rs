@@ -123,3 +123,16 @@ fn the_table_has_a_row_for_each_time_and_a_cell_for_each_header() {
     assert!(t.rows(0, 30).all(|r| r.len() == 4));
     assert_eq!(t.rows(9, 1).next().unwrap(), ["9 s", "–", "–", "–"]);
 }
+
+#[test]
+fn the_cursor_of_a_zoomed_chart_stays_on_visible_points() {
+    let chart = three_series_chart(20);
+    let index_at = |x, visible| {
+        let cursor = Some(ChartCursor { x, y: None });
+        chart.index_at_cursor(&Viewport { cursor, x_range: Some(visible), ..Viewport::default() })
+    };
+    assert_eq!(index_at(4.2, [4.1, 8.9]), Some(5));
+    assert_eq!(index_at(8.8, [4.1, 8.9]), Some(8));
+    assert_eq!(index_at(9.0, [4.0, 9.0_f64.next_down()]), Some(9));
+    assert_eq!(index_at(4.5, [4.1, 4.9]), None);
+}

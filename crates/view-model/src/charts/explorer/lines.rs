@@ -56,12 +56,7 @@ pub fn explore(
     };
     let keys = list_keys(explorer, &samples, shows_difference.then_some(limits));
     let details = Details { explorer: explorer.clone(), samples, limits, shows_difference };
-    let chart = RangeChart {
-        lines,
-        periods: explorer.periods.clone(),
-        y_caption,
-        details: Box::new(details),
-    };
+    let chart = RangeChart { lines, y_caption, details: Box::new(details) };
     Ok(ExploredChart {
         chart: Arc::new(chart),
         keys,
