@@ -18,6 +18,7 @@ use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 pub struct StripClientGroup {
     pub label: String,
     pub color: ColorName,
+    pub marker: MarkerShape,
 }
 
 /// One row: the mean of each client for one operation.
@@ -234,7 +235,7 @@ impl Chart for StripChart {
         let entry = |(i, g): (usize, &StripClientGroup)| LegendEntry {
             label: g.label.clone(),
             color: g.color,
-            symbol: LegendSymbol::Marker(MarkerShape::for_series(i)),
+            symbol: LegendSymbol::Marker(g.marker),
             series: Some(i),
         };
         self.groups.iter().enumerate().map(entry).collect()
@@ -265,7 +266,7 @@ impl Chart for StripChart {
                 }
                 data.push(SceneItem::Markers {
                     points,
-                    shape: MarkerShape::for_series(g),
+                    shape: group.marker,
                     radius: radius * DRAWN_RADIUS_SHARE,
                     fill: Fill::translucent(group.color, 0.85),
                     hollow: false,
@@ -338,7 +339,11 @@ mod tests {
 
     fn sample_chart() -> StripChart {
         let groups = ["n1", "n2"]
-            .map(|l| StripClientGroup { label: l.into(), color: ColorName::for_series(0) })
+            .map(|l| StripClientGroup {
+                label: l.into(),
+                color: ColorName::for_series(0),
+                marker: MarkerShape::Circle,
+            })
             .to_vec();
         let clients: Vec<_> = (0..50)
             .map(|i| StripClient { label: format!("e{i}"), group: usize::from(i % 3 == 0) })

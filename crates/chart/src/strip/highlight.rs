@@ -4,7 +4,7 @@ use super::{DotAtCursor, RowDots, StripChart};
 use crate::axis;
 use crate::color::{ColorName, Fill};
 use crate::scale::PlotFrame;
-use crate::scene::{ChartSize, MarkerShape, MeasureText, PixelPoint, SceneItem};
+use crate::scene::{ChartSize, MeasureText, PixelPoint, SceneItem};
 use crate::viewport::Viewport;
 
 /// Between a dot and the ring around it.
@@ -36,7 +36,7 @@ impl StripChart {
             let color = if row == hit.strip { ColorName::Text } else { ColorName::Muted };
             items.push(SceneItem::Markers {
                 points: vec![dot],
-                shape: MarkerShape::for_series(client.group),
+                shape: self.groups[client.group].marker,
                 radius: radius + RING_GAP_PX,
                 fill: Fill::solid(color),
                 hollow: true,

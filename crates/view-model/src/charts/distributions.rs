@@ -56,9 +56,11 @@ pub fn comparison_client_chart(
         return (Ok(None), 0);
     }
 
-    let groups = groups
-        .iter()
-        .map(|style| StripClientGroup { label: style.name.clone(), color: style.color() });
+    let groups = groups.iter().map(|style| StripClientGroup {
+        label: style.name.clone(),
+        color: style.color(),
+        marker: style.marker(),
+    });
     let dots = clients.iter().map(|ChartedClient { group, client, .. }| StripClient {
         label: format!("{} on {}", client.name, client.sticky_or_home_node()),
         group: *group,
@@ -101,4 +103,24 @@ pub(super) fn distinct_styles(styles: &[RunStyle]) -> Vec<&RunStyle> {
     let mut distinct = Vec::from_iter(styles);
     distinct.dedup();
     distinct
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_analysis::run::summary::build_run_view;
+    use fwit_chart::readout::LegendSymbol;
+    use fwit_chart::scene::MarkerShape;
+    use fwit_run_file::fixtures::sample_run_with_slowdown;
+
+    use super::*;
+
+    #[test]
+    fn the_dots_of_a_run_have_its_marker_in_any_order() {
+        let run = build_run_view(&sample_run_with_slowdown("a", 1.0));
+        let styles = RunStyle::for_names(&["not sticky".into(), "sticky".into()]);
+        let (chart, _) = comparison_client_chart(&[&run, &run], &styles, &RunSelection::default());
+        let symbols =
+            Vec::from_iter(chart.unwrap().unwrap().legend().iter().map(|entry| entry.symbol));
+        assert_eq!(symbols, [MarkerShape::Square, MarkerShape::Circle].map(LegendSymbol::Marker));
+    }
 }

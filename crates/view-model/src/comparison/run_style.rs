@@ -84,11 +84,12 @@ impl RunStyle {
         })
     }
 
+    pub fn marker(&self) -> MarkerShape {
+        MarkerShape::for_series(self.line_style)
+    }
+
     pub fn legend_symbol(&self) -> LegendSymbol {
-        LegendSymbol::LineWithMarker(
-            DashPattern::for_series(self.line_style),
-            MarkerShape::for_series(self.line_style),
-        )
+        LegendSymbol::LineWithMarker(DashPattern::for_series(self.line_style), self.marker())
     }
 }
 
