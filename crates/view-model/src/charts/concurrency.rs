@@ -14,6 +14,7 @@ pub fn concurrency_chart(
     seconds: &[PerSecondView],
     marks: TimelineMarks,
 ) -> Result<OptionalChart, ChartError> {
+    let seconds = marks.drawn_seconds(seconds);
     if seconds.is_empty() {
         return Ok(None);
     }

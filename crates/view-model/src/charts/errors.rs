@@ -17,6 +17,7 @@ pub fn errors_by_kind_chart(
     seconds: &[PerSecondView],
     marks: TimelineMarks,
 ) -> Result<OptionalChart, ChartError> {
+    let seconds = marks.drawn_seconds(seconds);
     if seconds.is_empty() {
         return Ok(None);
     }
@@ -47,12 +48,13 @@ pub fn errors_by_kind_chart(
 }
 
 /// [`errors_by_kind_chart`] for a run, restricted to `ops` unless it is empty.
-pub fn run_errors_chart(run: &RunView, ops: &[String]) -> Result<OptionalChart, ChartError> {
+pub fn run_errors_chart(
+    run: &RunView,
+    marks: TimelineMarks,
+    ops: &[String],
+) -> Result<OptionalChart, ChartError> {
     if ops.is_empty() {
-        return errors_by_kind_chart(
-            without_partial_last_second(run),
-            TimelineMarks::from_run(run),
-        );
+        return errors_by_kind_chart(without_partial_last_second(run), marks);
     }
     if run.op_seconds.is_empty() {
         return Ok(None);
@@ -64,7 +66,7 @@ pub fn run_errors_chart(run: &RunView, ops: &[String]) -> Result<OptionalChart, 
             Vec::from_iter(selected.iter().filter_map(|series| series.seconds.get(index)));
         seconds.push(sum_errors(second.t_s, &of_operations));
     }
-    errors_by_kind_chart(&seconds, TimelineMarks::from_run(run))
+    errors_by_kind_chart(&seconds, marks)
 }
 
 /// A second with only the errors of these operations.
@@ -100,7 +102,9 @@ mod tests {
         run.seconds = vec![second(0, &[]), second(1, &[network, timeout]), second(2, &[])];
         let set = vec![second(0, &[]), second(1, &[timeout]), second(2, &[])];
         run.op_seconds = vec![OpSeries { op: "set".into(), seconds: set }];
-        let legend = |ops: &[String]| run_errors_chart(&run, ops).unwrap().unwrap().legend();
+        let legend = |ops: &[String]| {
+            run_errors_chart(&run, TimelineMarks::default(), ops).unwrap().unwrap().legend()
+        };
         let all = legend(&[]);
         assert_eq!(
             all.iter().map(|e| e.label.as_str()).collect::<Vec<_>>(),

@@ -12,36 +12,37 @@ use super::timeline_marks::TimelineMarks;
 use super::{OptionalChart, some_chart};
 
 /// Latency over time as a heat map.
-pub fn latency_heatmap(run: &RunView) -> Result<OptionalChart, ChartError> {
+pub fn latency_heatmap(run: &RunView, marks: TimelineMarks) -> Result<OptionalChart, ChartError> {
     let heat = &run.heat;
     let bins = heat.edges_us.len().saturating_sub(1);
     let (Some(&lowest), Some(&next)) = (heat.edges_us.first(), heat.edges_us.get(1)) else {
         return Ok(None);
     };
-    if heat.counts.iter().all(|c| *c == 0) {
+    let column_s = heat.column_s.max(1);
+    let first_column = marks.from_s / column_s;
+    let counts = heat.counts.get(first_column as usize * bins..).unwrap_or_default();
+    if counts.iter().all(|c| *c == 0) {
         return Ok(None);
     }
-    let step = f64::from(heat.column_s.max(1));
     let grid = HeatmapGrid {
-        start: 0.0,
-        step,
-        columns: heat.counts.len() / bins,
+        start: f64::from(first_column * column_s),
+        step: f64::from(column_s),
+        columns: counts.len() / bins,
         lowest,
         ratio: next / lowest,
         bins,
     };
-    let marks = TimelineMarks::from_run(run);
     let x = marks.time_axis();
     let y = ChartAxis::log("latency", AxisQuantity::Micros);
     let mut medians = Vec::new();
     let mut tails = Vec::new();
-    for second in without_partial_last_second(run) {
+    for second in marks.drawn_seconds(without_partial_last_second(run)) {
         let Some([p50_us, p99_us]) = second.cluster_us else { continue };
         let middle_s = f64::from(second.t_s) + 0.5;
         medians.push([middle_s, f64::from(p50_us)]);
         tails.push([middle_s, f64::from(p99_us)]);
     }
-    let chart = Heatmap::new("Latency heat map", x, y, grid, heat.counts.clone())?
+    let chart = Heatmap::new("Latency heat map", x, y, grid, counts.to_vec())?
         .with_y_range_from_counts_after(run.file.window.warmup_s)
         .with_line(HeatmapLine { label: "p50".into(), dash: DashPattern::Solid, points: medians })
         .with_line(HeatmapLine { label: "p99".into(), dash: DashPattern::Dashed, points: tails });

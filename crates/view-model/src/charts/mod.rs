@@ -79,6 +79,7 @@ mod tests {
     use crate::charts::heat_map::latency_heatmap;
     use crate::charts::histograms::latency_histogram;
     use crate::charts::percentiles::{CurveGrouping, percentile_curve, run_percentile_chart};
+    use crate::charts::timeline_marks::TimelineMarks;
 
     fn run_with_chart_data(id: &str) -> RunView {
         let mut run = sample_run_view(id, 1.0);
@@ -119,7 +120,8 @@ mod tests {
                 .is_none()
         );
         assert!(
-            latency_heatmap(&run).unwrap().is_none() && latency_histogram(&run).unwrap().is_none()
+            latency_heatmap(&run, TimelineMarks::default()).unwrap().is_none()
+                && latency_histogram(&run).unwrap().is_none()
         );
     }
 
@@ -138,7 +140,8 @@ mod tests {
             ["n1"]
         );
         assert!(
-            latency_heatmap(&run).unwrap().is_some() && latency_histogram(&run).unwrap().is_some()
+            latency_heatmap(&run, TimelineMarks::default()).unwrap().is_some()
+                && latency_histogram(&run).unwrap().is_some()
         );
     }
 

@@ -1,7 +1,9 @@
 //! Marks the events of a run on the time axis of a chart.
 
+use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{
-    DisturbanceSpan, LeadershipHistory, Outage, RunView, TimelineEvent, TimelineEventKind,
+    DisturbanceSpan, LeadershipHistory, Outage, PerSecondView, RunView, TimelineEvent,
+    TimelineEventKind,
 };
 use fwit_chart::annotations;
 use fwit_chart::annotations::{HighlightKind, HighlightedRange};
@@ -29,6 +31,8 @@ pub struct TimelineMarks<'a> {
     pub is_browser_run: bool,
     /// The second that the time axis labels as 0.
     pub origin_s: u32,
+    /// The first second that is drawn.
+    pub from_s: u32,
 }
 
 impl<'a> TimelineMarks<'a> {
@@ -42,12 +46,25 @@ impl<'a> TimelineMarks<'a> {
             is_imported: run.file.source.is_some(),
             is_browser_run: run.is_browser_run(),
             origin_s: time_origin_s(&[run]),
+            from_s: 0,
         }
+    }
+
+    /// For charts that begin at the 0 of their axis, unless the selected seconds begin earlier.
+    pub fn for_selection(run: &'a RunView, selection: &RunSelection) -> TimelineMarks<'a> {
+        let marks = TimelineMarks::from_run(run);
+        let from_s =
+            selection.seconds.map_or(marks.origin_s, |(from_s, _)| from_s.min(marks.origin_s));
+        TimelineMarks { from_s, ..marks }
     }
 
     /// While a run is live, its times count from the start of the warm-up, as its clock does.
     pub fn from_live_run(run: &'a RunView) -> TimelineMarks<'a> {
         TimelineMarks { origin_s: 0, ..TimelineMarks::from_run(run) }
+    }
+
+    pub fn drawn_seconds<'s>(&self, seconds: &'s [PerSecondView]) -> &'s [PerSecondView] {
+        &seconds[seconds.partition_point(|second| second.t_s < self.from_s)..]
     }
 
     pub fn time_axis(&self) -> ChartAxis {
@@ -88,6 +105,7 @@ impl<'a> TimelineMarks<'a> {
         if self.warmup_s > 0.0 {
             add(WARMUP_ROW, [0.0, self.warmup_s], "", HighlightKind::Shaded);
         }
+        highlights.retain(|range| range.to > f64::from(self.from_s));
         annotations::TimeAnnotations { highlights }
     }
 }
@@ -102,3 +120,44 @@ pub(super) const WARMUP_ROW: &str = "Warm-up";
 
 /// Shorter events are widened to this duration so that they are visible.
 pub(super) const MIN_MARK_DURATION_S: f64 = 0.2;
+
+#[cfg(test)]
+mod tests {
+    use fwit_analysis::run::sample::sample_run_file;
+    use fwit_analysis::run::summary::build_run_view;
+    use fwit_analysis::run::view::{NodeMetricSeries, ServerMetrics};
+
+    use super::*;
+    use crate::charts::concurrency::concurrency_chart;
+    use crate::charts::errors::run_errors_chart;
+    use crate::charts::heat_map::latency_heatmap;
+    use crate::run::server_metrics::{ServerMetric, server_metric_chart};
+
+    #[test]
+    fn charts_leave_out_the_warmup_unless_it_is_selected() {
+        let run = build_run_view(&sample_run_file("a", 10, |_, _| vec![5; 20]));
+        let node = NodeMetricSeries {
+            node: "n1".into(),
+            cpu: vec![Some(1.0); 13],
+            ..NodeMetricSeries::default()
+        };
+        let metrics = ServerMetrics { t_s: (0..13).map(f64::from).collect(), nodes: vec![node] };
+        for (seconds, from_s) in [(None, 2.0), (Some((4, 6)), 2.0), (Some((1, 6)), 1.0)] {
+            let marks = TimelineMarks::for_selection(
+                &run,
+                &RunSelection { seconds, ..RunSelection::default() },
+            );
+            for chart in [
+                run_errors_chart(&run, marks, &[]),
+                concurrency_chart(&run.seconds, marks),
+                latency_heatmap(&run, marks),
+                server_metric_chart(Some(&metrics), marks, ServerMetric::Cpu),
+            ] {
+                let chart = chart.unwrap().unwrap();
+                assert_eq!(chart.x_domain(), [from_s, 12.0], "{}", chart.title());
+                let has_event_track = chart.extra_height() > 0.0;
+                assert_eq!(has_event_track, from_s < 2.0, "{}", chart.title());
+            }
+        }
+    }
+}

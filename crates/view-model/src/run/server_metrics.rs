@@ -63,14 +63,16 @@ pub fn server_metric_chart(
     if vitals.nodes.iter().all(|node| metric.node_values(node).iter().all(Option::is_none)) {
         return Ok(None);
     }
-    let x = vitals.t_s.iter().copied().collect();
+    let first = vitals.t_s.partition_point(|t_s| *t_s < f64::from(marks.from_s));
+    let x = vitals.t_s.iter().skip(first).copied().collect();
     let time = marks.time_axis();
     let mut chart = LineChart::new(metric.chart_title(), time, metric.y_axis(), x)?
+        .with_x_start(marks.from_s.into())
         .with_y_from_zero(true)
         .with_annotations(marks.to_time_annotations());
     let scale = if metric == ServerMetric::Memory { 1e-6 } else { 1.0 };
     for node in &vitals.nodes {
-        let values = metric.node_values(node).iter().map(|v| v.map(|v| v * scale));
+        let values = metric.node_values(node).iter().skip(first).map(|v| v.map(|v| v * scale));
         chart = chart.with_series_from_values(&node.node, values)?;
     }
     Ok(some_chart(chart))

@@ -61,12 +61,12 @@ fn outcome_sections(run: &RunView, filters: RunFilters) -> Vec<Section> {
 fn measurement_sections(shown: &ShownRun) -> Vec<Section> {
     let run = shown.whole;
     let parts = latency_breakdown_blocks(shown.selected);
+    let concurrency = concurrency_block(run, shown.timeline_marks());
     let bytes = bytes_transferred_blocks(run);
     vec![
         new_section(Folded, "parts", "Where the time goes", parts),
         new_section(Folded, "bytes", "Bytes sent and received", bytes).ignoring_selection(),
-        new_section(Folded, "time", "Concurrency", vec![concurrency_block(run)])
-            .ignoring_selection(),
+        new_section(Folded, "time", "Concurrency", vec![concurrency]).ignoring_selection(),
         new_section(Folded, "subscribers", "Subscribers", subscriber_blocks(run)),
         new_section(Folded, "browsers", "Browsers", browser_blocks(run)),
     ]
@@ -77,13 +77,13 @@ fn check_blocks(run: &RunView) -> Vec<Block> {
     status::checks_summary_note(&run.file.checks).into_iter().chain(health).collect()
 }
 
-fn concurrency_block(run: &RunView) -> Block {
+fn concurrency_block(run: &RunView, marks: TimelineMarks) -> Block {
     let seconds = without_partial_last_second(run);
     // A link may keep it only for seconds without a success.
     let is_known = seconds
         .iter()
         .any(|s| s.in_flight > 0.0 && (s.successes > 0 || run.file.left_out.is_empty()));
-    let chart = is_known.then(|| concurrency_chart(seconds, TimelineMarks::from_run(run)));
+    let chart = is_known.then(|| concurrency_chart(seconds, marks));
     charts_block(TAB_CHART_HEIGHT, ChartSync::Time, Vec::from_iter(chart))
 }
 

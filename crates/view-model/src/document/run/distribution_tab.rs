@@ -23,7 +23,8 @@ pub(super) fn distribution_sections(shown: &ShownRun) -> Vec<Section> {
         (!whole.seconds.is_empty())
             .then(|| run_percentile_chart(selected, measure, CurveGrouping::Operation)),
     );
-    let heat_map = charts_block(TAB_CHART_HEIGHT, ChartSync::Time, vec![latency_heatmap(whole)]);
+    let heat_map = latency_heatmap(whole, shown.timeline_marks());
+    let heat_map = charts_block(TAB_CHART_HEIGHT, ChartSync::Time, vec![heat_map]);
     let slowest = (!heat_map.is_empty()).then_some(Block::Control(PageControl::SlowestAtCursor));
     vec![
         new_section(

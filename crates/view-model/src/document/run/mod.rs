@@ -37,6 +37,7 @@ use self::facts::facts_beside_name;
 use self::fault_selection::shown_fault;
 use self::nodes_tab::node_sections;
 use super::{Cause, Document, FaultChoice, Headline, RunFilters};
+use crate::charts::timeline_marks::TimelineMarks;
 use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::ResultTab;
 use crate::run::endpoints::EndpointLabels;
@@ -56,6 +57,10 @@ pub(super) struct ShownRun<'a> {
 }
 
 impl<'a> ShownRun<'a> {
+    fn timeline_marks(&self) -> TimelineMarks<'a> {
+        TimelineMarks::for_selection(self.whole, &self.selection)
+    }
+
     pub(super) fn new(whole: &'a RunView, filters: RunFilters<'a>) -> ShownRun<'a> {
         ShownRun {
             whole,

@@ -23,6 +23,7 @@ pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
     by_node.extend((whole.file.nodes.len() > 1).then(|| {
         chart_block(TAB_CHART_HEIGHT, run_percentile_chart(whole, *measure, CurveGrouping::Node))
     }));
+    let server_metrics = server_metrics_block(whole, shown.timeline_marks());
     vec![
         new_section(
             Main,
@@ -39,7 +40,7 @@ pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
         )
         .in_text_if(true)
         .ignoring_selection(),
-        new_section(Main, "vitals", "Reported by the nodes", vec![server_metrics_block(whole)]),
+        new_section(Main, "vitals", "Reported by the nodes", vec![server_metrics]),
         new_section(Folded, "node-states", "Nodes", node_status_blocks(whole, false))
             .in_text_if(true)
             .ignoring_selection(),
@@ -51,13 +52,9 @@ pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
     ]
 }
 
-fn server_metrics_block(run: &RunView) -> Block {
-    let charts = server_metrics::ServerMetric::ALL.into_iter().map(|vital| {
-        server_metrics::server_metric_chart(
-            run.file.vitals.as_ref(),
-            TimelineMarks::from_run(run),
-            vital,
-        )
-    });
+fn server_metrics_block(run: &RunView, marks: TimelineMarks) -> Block {
+    let charts = server_metrics::ServerMetric::ALL
+        .into_iter()
+        .map(|vital| server_metrics::server_metric_chart(run.file.vitals.as_ref(), marks, vital));
     charts_block(TAB_CHART_HEIGHT, ChartSync::Time, charts.collect())
 }
