@@ -76,7 +76,10 @@ fn render_headline(document: Memo<Document>) -> AnyView {
             class=move || headline.with(frame_html::headline_css_class)
             inner_html=move || headline.with(frame_html::render_headline_text).into_string()
         ></h1>
-        <p class=move || headline.with(frame_html::reason_css_class)>{move || headline.read().reason.clone()}</p>
+        <p
+            class=move || headline.with(frame_html::reason_css_class)
+            inner_html=move || headline.with(frame_html::render_reason).into_string()
+        ></p>
     }
     .into_any()
 }

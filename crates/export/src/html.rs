@@ -46,7 +46,7 @@ pub fn render_html_report(document: &Document) -> String {
                     p.keys { (frame_html::render_keys_or_title(&document.keys, &document.title)) } "\n"
                     p.context { (UntrustedText(&document.byline())) } "\n"
                     h1 class=(frame_html::headline_css_class(headline)) { (frame_html::render_headline_text(headline)) } "\n"
-                    p class=(frame_html::reason_css_class(headline)) { (UntrustedText(&headline.reason)) } "\n"
+                    p class=(frame_html::reason_css_class(headline)) { (frame_html::render_reason(headline)) } "\n"
                     @if let Some(label) = frame_html::caveats_label(caveats) {
                         details.caveats {
                             summary { (label) }

@@ -34,16 +34,18 @@ pub(super) fn LeadingResult(entries: Vec<PublishedRunEntry>, folder: String) -> 
 }
 
 fn render_first_screen(document: Document, href: String, enlarge: Callback<usize>) -> AnyView {
-    let Document { keys, title, facts, headline, caveats, .. } = document.clone();
+    let Document { keys, title, facts, mut headline, caveats, .. } = document.clone();
     let interaction =
         DocumentInteraction { cursor: Some(RwSignal::new(None)), ..DocumentInteraction::default() };
-    let notes = Vec::from_iter([headline.reason.clone()].into_iter().chain(caveats_line(&caveats)));
+    if let Some(line) = caveats_line(&caveats) {
+        headline.reason = format!("{} {line}", headline.reason);
+    }
     view! {
         <p class="keys" inner_html=frame_html::render_keys_or_title(&keys, &title).into_string()></p>
         <p class="context">{facts.join(" · ")}</p>
         <div class="acts"><a class="button button-main" href=href>"Explore this result"</a></div>
         <h2 class=frame_html::headline_css_class(&headline) inner_html=frame_html::render_headline_text(&headline).into_string()></h2>
-        <p class="outcome">{notes.join(" ")}</p>
+        <p class=frame_html::reason_css_class(&headline) inner_html=frame_html::render_reason(&headline).into_string()></p>
         {render_board(memo_without_eq(move || document.clone()), interaction, enlarge)}
     }
     .into_any()

@@ -5,7 +5,7 @@ use fwit_analysis::judgement::sentence::Headline;
 use fwit_quantities::units::capitalize;
 use maud::{Markup, html};
 
-use super::html::{UntrustedText, color_css_class, render_tiles};
+use super::html::{Prose, UntrustedText, color_css_class, render_tiles};
 use super::{ChartPanel, Document};
 use crate::comparison::compared_runs::{MAX_NAMED_GROUPS, RunStyle};
 
@@ -50,9 +50,13 @@ pub fn reason_css_class(headline: &Headline) -> &'static str {
 
 pub fn render_headline_text(headline: &Headline) -> Markup {
     match headline.failure() {
-        Some(rest) => html! { span.wrong { (Headline::FAILED) } (UntrustedText(rest)) },
-        None => html! { (UntrustedText(&headline.text)) },
+        Some(rest) => html! { span.wrong { (Headline::FAILED) } (Prose(rest)) },
+        None => html! { (Prose(&headline.text)) },
     }
+}
+
+pub fn render_reason(headline: &Headline) -> Markup {
+    html! { (Prose(&headline.reason)) }
 }
 
 /// The label of the button for the caveats. `None` if there are none.
@@ -65,7 +69,7 @@ pub fn caveats_label(caveats: &Caveats) -> Option<String> {
 }
 
 pub fn render_caveat(cause: Cause, line: &str) -> Markup {
-    html! { strong { (capitalize(cause.title())) } p { (UntrustedText(line)) } }
+    html! { strong { (capitalize(cause.title())) } p { (Prose(line)) } }
 }
 
 /// The first screen with empty canvases, which the page shows while its code is loading. It
@@ -77,7 +81,7 @@ pub fn render_preview(document: &Document) -> Markup {
             p.keys { (render_keys(keys)) }
             p.context { (UntrustedText(&facts.join(" · "))) }
             h1 class=(headline_css_class(headline)) { (render_headline_text(headline)) }
-            p class=(reason_css_class(headline)) { (UntrustedText(&headline.reason)) }
+            p class=(reason_css_class(headline)) { (render_reason(headline)) }
             div.acts {}
             div.filter-row {}
             div.board {

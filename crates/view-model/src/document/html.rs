@@ -4,6 +4,7 @@
 //! output has no `style` attributes, because the hosted page's Content Security Policy forbids
 //! them.
 
+mod prose;
 mod stacked_bars;
 mod table;
 mod untrusted_text;
@@ -13,6 +14,7 @@ use fwit_chart::legend_symbol::render_symbol_svg;
 use fwit_chart::tooltip::Tooltip;
 use maud::{Markup, PreEscaped, html};
 
+pub use self::prose::Prose;
 use self::stacked_bars::render_stacked_bars;
 pub use self::table::{
     column_css_class, render_column_groups, render_column_header, render_table_rows,
