@@ -30,7 +30,7 @@ pub fn PublishedView() -> impl IntoView {
     move || {
         let runs = list.entries.get()?.ok().filter(|runs| !runs.is_empty())?;
         Some(view! {
-            <div class="landing">
+            <div>
                 <h1 class="intro">
                     <b>"fwit"</b>
                     " is a load tester that runs in your browser. It measures an API or a cluster, and shows what changed."
