@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_run_file::timestamp::parse_rfc3339_to_epoch_us;
+use fwit_run_file::run_id::time_of_id_us;
 
 use super::RunGroup;
 
@@ -28,13 +28,6 @@ impl NumberedFile<'_> {
         let number = digits.parse().ok().filter(|_| digits.len() >= MIN_DIGITS)?;
         Some(NumberedFile { started_us: time_of_id_us(&id)?, number, name, id })
     }
-}
-
-/// An ID begins like `20261230-203648`.
-fn time_of_id_us(id: &str) -> Option<i64> {
-    let date = [id.get(..4)?, id.get(4..6)?, id.get(6..8)?].join("-");
-    let time = [id.get(9..11)?, id.get(11..13)?, id.get(13..15)?].join(":");
-    parse_rfc3339_to_epoch_us(&format!("{date}T{time}Z"))
 }
 
 /// One group for each sweep whose files are among these. `runs` are IDs with the names of their
