@@ -35,8 +35,6 @@ pub(super) fn merge_periods(periods: &[&PeriodRecord], name: &str) -> Option<Run
         }
     }
     sums.write_to_run(&mut merged, 0, &[]);
-    // Periods share their session, and each has the logins so far.
-    merged.login.clone_from(&periods.last()?.run.login);
     Some(merged)
 }
 

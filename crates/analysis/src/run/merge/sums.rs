@@ -161,7 +161,11 @@ impl RunSums {
             self.longest_outage_with_pauses_us.max(longest_outage_with_pauses_us);
         merge_flow_results(&mut self.flows, flows);
         if let Some(login) = login {
-            self.login.get_or_insert_default().merge(login);
+            match self.arrangement {
+                Arrangement::Concurrent => self.login.get_or_insert_default().merge(login),
+                // Periods share their session, and each has the logins so far.
+                Arrangement::Sequential => self.login = Some(login),
+            }
         }
         if let Some(cleanup) = cleanup {
             self.cleanup.get_or_insert_default().merge(cleanup);
