@@ -5,8 +5,7 @@ use fwit_plan::secret::mentions_password;
 
 use crate::environment::TransportResponse;
 
-pub(crate) const LOGIN_FORM_AGAIN: &str =
-    "the response asks for the password again. Check the credentials";
+pub(crate) const LOGIN_FORM_AGAIN: &str = "the response asks for the password again";
 
 /// Whether a request has sent a password, and ended on its own page with a password field.
 /// `last_path` is the path after its redirects.

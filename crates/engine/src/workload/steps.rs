@@ -117,7 +117,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             (RequestOutcome::Ok, _)
                 if step.is_client_step && result.reply().is_some_and(is_refused_login) =>
             {
-                Err(LOGIN_FORM_AGAIN.into())
+                // It may be a sign-up as well as a login.
+                Err(format!("{LOGIN_FORM_AGAIN}. Check the values that the request sends"))
             }
             (RequestOutcome::Ok, Ok(captured)) if step.is_client_step => {
                 self.store_client_values(request.identity, &captured.values)

@@ -218,7 +218,9 @@ impl LoginFailure {
             LoginFailure::Rejected => format!(
                 "{login} was rejected with “{reason}”. Check the credentials. If the login creates a token whose name must be new, put ${{run}} into that name"
             ),
-            LoginFailure::FormAgain => format!("{login} was rejected: {LOGIN_FORM_AGAIN}"),
+            LoginFailure::FormAgain => {
+                format!("{login} was rejected: {LOGIN_FORM_AGAIN}. Check the credentials")
+            }
             LoginFailure::NoCookie => format!(
                 "{login} succeeded, but set no cookie. If its response has a token, add “token” to the login"
             ),
