@@ -31,6 +31,8 @@ use crate::workload::steps::StepResult;
 /// The user is waiting for the result.
 const MAX_RATE_LIMIT_WAIT: Micros = Micros(5_000_000);
 const STATUS_TIMEOUT: Micros = Micros(2_000_000);
+/// The name of the requests of the run's setup in a report.
+const SETUP: &str = "setup";
 
 /// Logs in, and sends the setup, one request for every operation with a weight, each flow once, and
 /// the teardown.
@@ -101,10 +103,11 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             .await
             .unwrap_or_default();
         for step in shared.protocol.setup_requests() {
-            if (self.is_stopped)() || !self.send_step("setup", step, shared.run_identity()).await {
+            if (self.is_stopped)() || !self.send_step(SETUP, step, shared.run_identity()).await {
                 return;
             }
         }
+        shared.session.setup.mark_complete();
         let client = shared.identities.of_client(0);
         client.setup.require_status_201();
         if self.set_up_client(client).await {

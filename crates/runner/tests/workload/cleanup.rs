@@ -321,3 +321,33 @@ fn a_trial_does_not_list_a_record_that_its_cleanup_request_has_deleted() {
         assert_eq!(notes.contains("Left behind"), status == 403, "{notes}");
     }
 }
+
+#[test]
+fn a_trial_says_whether_an_unfinished_setup_has_left_something() {
+    for (stop_at, second_status, is_left) in [
+        (None, 200, false),
+        (None, 409, true),
+        (Some(Micros(1)), 200, true),
+        (Some(Micros(0)), 200, false),
+    ] {
+        let api = RestApi::default();
+        api.respond_instead(move |request, _| {
+            Some((if request.path == "/b" { second_status } else { 200 }, json!({})))
+        });
+        let step = |method, path| json!({ "request": { "method": method, "path": path } });
+        let mut scenario = Scenario::with_protocol(&json!({
+            "title": "API", "no_status_requests": true,
+            "operations": [operation("home", "any", "GET /home", &json!({}))],
+            "setup": [step("PUT", "/a"), step("PUT", "/b")],
+            "teardown": [step("DELETE", "/a")],
+        }));
+        scenario.plan["cleanup"] = json!(false);
+        // With several nodes, a probe would come first.
+        scenario.plan["cluster"]["nodes"].as_array_mut().unwrap().truncate(1);
+        scenario.stop_at = stop_at;
+        let notes = scenario.trial(&api).notes.join(" ");
+        let requests = api.state().requests.iter().filter(|request| request.path == "/a").count();
+        assert_eq!(requests == 1, is_left, "{stop_at:?} {second_status}");
+        assert_eq!(notes.contains("No teardown request was sent"), is_left, "{notes}");
+    }
+}

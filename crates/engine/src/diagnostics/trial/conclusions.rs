@@ -2,7 +2,7 @@
 
 use fwit_plan::protocol::OperationKind;
 
-use super::{SuccessfulOperation, Trial, TrialReport, TrialRole};
+use super::{SETUP, SuccessfulOperation, Trial, TrialReport, TrialRole};
 use crate::diagnostics::trial_notes::describe_writes;
 use crate::environment::{Clock, Transport};
 
@@ -12,6 +12,9 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let mut notes = describe_writes(&self.shared.session.finish_journal(), shown);
         let remains = self.shared.describe_possible_remains();
         notes.extend(remains.iter().map(|text| format!("Client teardown: {text}.")));
+        if self.has_skipped_teardown() {
+            notes.push("No teardown request was sent, because the setup did not finish. What its requests created remains.".into());
+        }
         if let [SuccessfulOperation { other_page: Some(page), .. }] = &self.successes[..] {
             notes.push(format!(
                 "The request was redirected to {page}, and the response is that page's."
@@ -21,6 +24,13 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let problems =
             self.describe_common_page().into_iter().chain(self.node_problems.unwrap_or_default());
         TrialReport { problems: problems.chain(stop).collect(), notes, steps: self.results }
+    }
+
+    fn has_skipped_teardown(&self) -> bool {
+        let has_begun_setup = self.results.iter().any(|step| step.op == SETUP && !step.is_error);
+        has_begun_setup
+            && !self.shared.session.setup.is_complete()
+            && !self.shared.protocol.teardown_requests().is_empty()
     }
 
     fn count_shown_requests(&self, op: &str) -> u64 {
