@@ -62,3 +62,25 @@ impl ErrorGroup {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unknown_node_is_not_named() {
+        let at = |node: &str| ErrorGroup {
+            outcome: RequestOutcome::Timeout,
+            op: "get".into(),
+            node: node.into(),
+            last_node: None,
+            text: "late".into(),
+            count: 1,
+            first_us: 0,
+            last_us: 0,
+            samples: Vec::new(),
+        };
+        assert_eq!(at("n1").text_and_node(), "“late” at n1");
+        assert_eq!(at("unknown").text_and_node(), "“late”");
+    }
+}

@@ -11,6 +11,8 @@ use fwit_analysis::run::view::{
     LeaderSpan, LeadershipHistory, OperationKind, RunFile, TimelineEvent, TimelineEventKind,
     WriteGap,
 };
+use fwit_run_file::flows::{FlowResult, FlowStepResult};
+use fwit_run_file::format::OperationRecord;
 use fwit_run_file::import_source::LATENCY_STEP_US;
 
 use super::*;
@@ -450,4 +452,46 @@ fn an_endpoint_with_too_few_requests_for_a_median_shows_its_maximum() {
     let document = compare(&files, &RunSelection::default());
     let row = main_table(&document).rows.iter().find(|row| row[0].text == "set").unwrap();
     assert_eq!([&row[1].text, &row[2].text], ["max 30.0", "max 90.0"]);
+}
+
+#[test]
+fn a_flow_that_begins_to_fail_comes_first_with_its_tail_and_steps_that_filter() {
+    let files = [(0, 10), (200, 50)].map(|(failed, get_ms)| {
+        let mut file =
+            api_run(&failed.to_string(), 20, |op| vec![if op == "get" { get_ms } else { 20 }; 100]);
+        let of_step = file.latency.iter().find(|latency| latency.op == "set").unwrap();
+        file.flows = vec![FlowResult {
+            name: "buy".into(),
+            steps: vec![FlowStepResult { op: "set".into(), failed }],
+            completed: 2_000,
+            durations: of_step.hist.clone(),
+            ..FlowResult::default()
+        }];
+        file
+    });
+    let document = compare(&files, &RunSelection::default());
+    let [flow, step, ..] = &main_table(&document).rows[..] else { panic!("no flow") };
+    assert!(flow[0].text.starts_with("buy"), "{}", flow[0].text);
+    assert!(flow.len() > 4 && flow.iter().all(|cell| !cell.is_dash()), "{flow:?}");
+    assert_eq!(step[0].selects_operation.as_deref(), Some("set"));
+}
+
+#[test]
+fn the_operation_that_the_headline_names_stays_visible_in_a_closed_group() {
+    let files = [20, 200].map(|ms| {
+        let rare = sample_run_file("rare", 20, |_, op| vec![ms; if op == "set" { 10 } else { 0 }]);
+        let renamed =
+            serde_json::to_string(&rare).unwrap().replace(r#""op":"set""#, r#""op":"bump""#);
+        let rare: RunFile = serde_json::from_str(&renamed).unwrap();
+        let mut file = sample_run_file(&ms.to_string(), 20, |_, _| vec![10; 2_000]);
+        file.operations.push(OperationRecord::new("bump".into(), OperationKind::Write));
+        file.totals.extend(rare.totals.into_values().map(|counts| ("bump".into(), counts)));
+        file.counts.extend(rare.counts);
+        file.latency.extend(rare.latency);
+        file
+    });
+    let document = compare(&files, &RunSelection::default());
+    assert!(headline(&document).contains("bump"), "{}", headline(&document));
+    let pinned = main_table(&document).rows.iter().filter(|row| row[0].is_pinned);
+    assert_eq!(Vec::from_iter(pinned.map(|row| &row[0].text)), ["bump"]);
 }
