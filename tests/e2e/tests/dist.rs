@@ -229,6 +229,10 @@ fn assert_sample_runs_open(browser: &Browser, isolated: bool) {
     assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(isolated));
     if browser.can_read_console() {
         assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
+        browser.resize_viewport(1920, 1080).unwrap();
+        let fills_window = "document.querySelector('.lead-result').offsetWidth === 1600
+            && document.querySelector('.chart-plot').offsetHeight > 400";
+        browser.wait_for(fills_window, RUN_TIMEOUT).unwrap();
         crate::axe::assert_accessible(browser);
         // The policy refuses the styles that the audit adds.
         browser.take_console_errors().unwrap();

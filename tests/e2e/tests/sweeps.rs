@@ -62,6 +62,31 @@ fn lists_in_the_form_run_a_sweep_whose_curve_grows_until_stop() {
 }
 
 #[test]
+fn the_picture_of_an_enlarged_sweep_has_its_zoom() {
+    let page = PageServer::serve().unwrap();
+    let folder = simulate_two_sweeps();
+    let browser = open(&page, "#/runs");
+    drag_and_drop_files(&browser, &[&folder.path().join("v1")]);
+    content_with(&browser, "compare");
+    let script = "window.route ??= location.hash + (location.hash.includes('?') ? '&' : '?');
+        window.png = null;
+        navigator.clipboard.write = async ([item]) =>
+            window.png = new Uint8Array(await (await item.getType('image/png')).arrayBuffer()).join();
+        location.hash = route + args[0];";
+    let [whole, zoomed, whole_again] = ["chart=1", "chart=1&zoom=2_5", "chart=1"].map(|view| {
+        browser.eval(script, &[view.into()]).unwrap();
+        let is_zoomed = "document.querySelector('.stage')?.innerText.includes('Reset zoom')";
+        wait(&browser, &format!("{is_zoomed} === {}", view.contains("zoom")));
+        click_button(&browser, "Share");
+        click_button(&browser, "Copy picture");
+        let picture = wait(&browser, "window.png");
+        click_button(&browser, "Close");
+        picture
+    });
+    assert!(whole == whole_again && whole != zoomed);
+}
+
+#[test]
 fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
     let page = PageServer::serve().unwrap();
     let folder = simulate_two_sweeps();
