@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use fwit_plan::protocol::OperationKind;
-use fwit_quantities::sample::Measure;
+use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::{PerSecondRecord, RunFile};
 use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize};
@@ -24,6 +24,9 @@ pub struct LatencyHistograms {
     /// Cluster latencies of each of [`SPLIT_KINDS`], and then of all other operations.
     cluster: [SparseHistogram; SPLIT_KINDS.len() + 1],
     response: SparseHistogram,
+    /// The requests that timed out, in the order of `cluster`. They are in no histogram.
+    #[serde(default)]
+    timeouts: [u64; SPLIT_KINDS.len() + 1],
 }
 
 impl LatencyHistograms {
@@ -47,7 +50,20 @@ impl LatencyHistograms {
             SparseHistogram::sum(of_kind.map(|(_, stats)| &stats.cluster))
         });
         let response = SparseHistogram::sum(selected.iter().map(|(_, stats)| &stats.response));
-        LatencyHistograms { cluster, response }
+        let mut timeouts = [0; _];
+        for (index, stats) in selected {
+            timeouts[index] +=
+                stats.kinds.get(&RequestOutcome::Timeout).map_or(0, |count| u64::from(*count));
+        }
+        LatencyHistograms { cluster, response, timeouts }
+    }
+
+    /// Of one kind of operations, or of all.
+    pub fn timeouts(&self, kind: Option<OperationKind>) -> u64 {
+        match kind {
+            Some(kind) => self.timeouts[split_kind_index(kind).unwrap_or(OTHER_KINDS)],
+            None => self.timeouts.iter().sum(),
+        }
     }
 
     /// The histograms whose sum has these latencies. Kinds have only cluster latencies.

@@ -18,7 +18,7 @@ use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 use super::change_limits::{ChangeLimits, Limits};
 use super::samples::{Reading, Samples, SideSamples, values_of};
 use super::{ExploredQuantity, TimeExplorer};
-use crate::number_format::format_count_with_noun;
+use crate::number_format::{format_count_with_noun, format_integer};
 use crate::page::view_state::percentile_label;
 
 /// The percentiles whose changes the panel shows.
@@ -177,6 +177,11 @@ impl PeriodDetails for Details {
                 let cells = vec![cell(Reading::exact(medians[period]))];
                 rows.push(TooltipRow { key: None, label: label.into(), cells });
             }
+            let timeouts = side.timeouts_in(period..period + 1);
+            if timeouts > 0 {
+                let cells = vec![TooltipCell::plain(format_integer(timeouts))];
+                rows.push(TooltipRow { key: None, label: "timeouts left out".into(), cells });
+            }
         }
         if let ([baseline, candidate], true) = (&self.samples.sides[..], self.explorer.has_change())
         {
@@ -214,11 +219,15 @@ impl PeriodDetails for Details {
             let Some(covered) = side.covered_part(periods.clone()) else {
                 return format!("{} has no data in this range", side.label);
             };
-            let figures = match samples.histogram_of(periods.clone()) {
+            let mut figures = match samples.histogram_of(periods.clone()) {
                 _ if !self.is_latency() => self.format(self.mean_rate(samples, periods.clone())),
                 Some(histogram) => self.describe_histogram(&histogram),
                 None => "has no distribution".into(),
             };
+            let timeouts = side.timeouts_in(periods.clone());
+            if timeouts > 0 {
+                figures += &format!(", {} left out", format_count_with_noun(timeouts, "timeout"));
+            }
             if covered == periods {
                 return format!("{} {figures}", side.label);
             }

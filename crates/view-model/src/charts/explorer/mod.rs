@@ -82,6 +82,12 @@ pub struct TimeExplorer {
 }
 
 impl ExploredSide {
+    /// How many requests its latencies leave out because they timed out.
+    fn timeouts_in(&self, range: Range<usize>) -> u64 {
+        let SideData::Histograms { periods, kind, .. } = &self.data else { return 0 };
+        periods[range].iter().flatten().map(|repeat| repeat.timeouts(*kind)).sum()
+    }
+
     /// Without the periods before the start and after the end of its runs.
     fn covered_part(&self, periods: Range<usize>) -> Option<Range<usize>> {
         let has_data = |period: &usize| match &self.data {

@@ -9,6 +9,7 @@ use fwit_chart::scale::PlotFrame;
 use fwit_chart::scene::{ChartSize, PixelPoint, estimate_text_width};
 use fwit_chart::tooltip::{Tooltip, TooltipCell};
 use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKeyboardKey, Viewport, apply_input};
+use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::SeriesResolution;
 use fwit_stats::random::RandomStream;
 
@@ -282,5 +283,27 @@ fn a_tail_never_blends_the_phases_of_a_fault() {
         let tooltip = tooltip_at(&*explored.chart, &frame, f64::from(t_s) + 0.5);
         let tail_ms = figure_ms(&tooltip.rows[1].cells[1].text, "").unwrap();
         assert_eq!(tail_ms > 300.0, during.contains(&t_s), "{tooltip:?}");
+    }
+}
+
+#[test]
+fn latencies_say_how_many_timeouts_they_leave_out() {
+    let mut files = [1, 2].map(|seed| run(seed, 20, 30, |_| 1));
+    for second in &mut files[1].series.seconds[10..14] {
+        let writes = second.ops.get_mut("set").unwrap();
+        (0..3).for_each(|_| writes.count_outcome(RequestOutcome::Timeout));
+        writes.count_outcome(RequestOutcome::Network);
+    }
+    let board = compare(&files, &RunSelection::default()).board;
+    for (column, has_timeouts) in [(0, false), (1, true)] {
+        assert_eq!(board[column].chart.as_ref().unwrap().note.contains("timeouts"), has_timeouts);
+        let (explored, frame) =
+            enlarged(&files, EnlargedView { column, ..EnlargedView::default() });
+        let view = Viewport { range: Some([8.0, 12.0]), ..Viewport::default() };
+        let text = explored.chart.describe_range(&view);
+        assert_eq!(text.ends_with(", 6 timeouts left out"), has_timeouts, "{text}");
+        let rows = tooltip_at(&*explored.chart, &frame, 10.5).rows;
+        let timeouts = rows.iter().find(|row| row.label.starts_with("timeouts"));
+        assert_eq!(timeouts.map(|row| row.cells[0].text.as_str()), has_timeouts.then_some("3"));
     }
 }

@@ -83,7 +83,7 @@ impl TimeCharts<'_> {
         } else {
             self.lines_by_percentile(run)
         };
-        self.latency_chart(latency_title(None), &lines, self.percentile, level)
+        self.latency_chart(latency_title(None), None, &lines, self.percentile, level)
     }
 
     fn lines_by_kind(&self, run: &ChartedRun) -> Vec<Line> {
@@ -126,22 +126,32 @@ impl TimeCharts<'_> {
             }
             _ => latency_title(kind).into(),
         };
-        self.latency_chart(&title, &Vec::from_iter(lines), percentile, None)
+        self.latency_chart(&title, kind, &Vec::from_iter(lines), percentile, None)
+    }
+
+    fn has_timeouts(&self, run: &ChartedRun, kind: Option<OperationKind>) -> bool {
+        let buckets = run.selected.buckets.list.iter();
+        let mut drawn = buckets.filter(|bucket| self.start_on_axis_s(run, bucket).is_some());
+        drawn.any(|bucket| bucket.histograms.timeouts(kind) > 0)
     }
 
     fn latency_chart(
         &self,
         title: &str,
+        kind: Option<OperationKind>,
         lines: &[Line],
         percentile: Percentile,
         level: Option<&Level>,
     ) -> ChartWithNote {
         let mut notes = self.ignored_filter_notes();
+        let has_timeouts = self.runs.iter().any(|run| self.has_timeouts(run, kind));
         if lines.iter().all(|line| line.points.is_empty()) {
-            let note = match lines {
-                _ if self.has_only_means() => "For single nodes, see Nodes and clients.".into(),
-                [] => format!("Too few successful requests for {}.", percentile_label(percentile)),
-                _ => format!("The files have no {} over time.", percentile_label(percentile)),
+            let note = if self.has_only_means() {
+                "For single nodes, see Nodes and clients.".into()
+            } else if lines.is_empty() || has_timeouts {
+                format!("Too few successful requests for {}.", percentile_label(percentile))
+            } else {
+                format!("The files have no {} over time.", percentile_label(percentile))
             };
             return ChartWithNote::missing(note);
         }
@@ -155,6 +165,9 @@ impl TimeCharts<'_> {
             self.has_only_means()
                 .then(|| "Means: files have no percentiles by node over time.".into()),
         );
+        if has_timeouts {
+            notes.push("The lines leave out timeouts.".into());
+        }
         notes.dedup();
         let axis = latency_axis(extent_of(lines.iter().flat_map(Line::values)));
         let chart = self.build_chart(title, ChartedQuantity::Latency, axis, lines);

@@ -118,7 +118,9 @@ fn phases_table(shown: &ShownRun, fault: &FaultPhases) -> Block {
     }
     rows.push(figure_row("Throughput, per second".into(), PhaseFigure::Throughput));
 
-    let mut errors = vec![TableCell::from("Errors")];
+    let has_errors = phases.iter().any(|(_, phase)| phase.total.errors > 0);
+    let mut errors =
+        vec![TableCell::from(if has_errors { "Errors, not in the latencies" } else { "Errors" })];
     errors
         .extend(phases.iter().map(|(_, phase)| TableCell::from_failure_count(phase.total.errors)));
     errors.push(TableCell::default());
