@@ -119,6 +119,9 @@ fn describe_size(judged: &JudgedMetric) -> String {
         "up from 0".into()
     } else if matches!(outcome, Outcome::Better | Outcome::Worse) {
         judged.describe_size(AT_LEAST)
+    } else if estimate.is_lower_bound {
+        let bound = if estimate.ratio > 1.0 { ">" } else { "<" };
+        format!("{bound}{}", format_ratio_short(estimate.ratio))
     } else if estimate.is_approximate {
         format!("≈{}", format_ratio_short(estimate.ratio))
     } else {

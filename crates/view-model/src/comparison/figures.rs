@@ -86,7 +86,6 @@ impl Figures<'_> {
             return if value.is_rounded_to_zero { "≈0" } else { "–" }.into();
         };
         let mark = match value {
-            GroupValue { typical: None, .. } => "",
             GroupValue { is_lower_bound: true, .. } => ">",
             GroupValue { is_approximate: true, .. } if metric.is_latency() => "≈",
             GroupValue { has_enough_samples: false, .. } => "≈",

@@ -83,7 +83,7 @@ fn flaw_of_limits(estimate: &Estimate) -> Option<Reason> {
     let Sides { baseline: before, candidate: after } = estimate.limits;
     let (smaller, larger) = if estimate.ratio > 1.0 { (before, after) } else { (after, before) };
     let may_be_no_change = smaller == ValueLimit::AtLeast || larger == ValueLimit::AtMost;
-    let proves_change = !may_be_no_change && estimate.is_large();
+    let proves_change = !may_be_no_change && estimate.is_large_ratio(estimate.ratio);
     if !estimate.is_lower_bound || proves_change {
         None
     } else if estimate.limits.contains(&ValueLimit::AtLeast) {

@@ -4,8 +4,7 @@ use fwit_stats::repeats::geometric_mean;
 use serde::Serialize;
 
 use super::change::GroupChange;
-use crate::judgement::failures::has_mostly_failed;
-use crate::judgement::metric::Metric;
+use crate::judgement::metric::{Metric, RunValue};
 use crate::judgement::statistic::ValueLimit;
 use crate::run::view::{Measure, RunView};
 
@@ -45,19 +44,18 @@ impl GroupValue {
         let mut values = Vec::from_iter(reported);
         values.sort_by(f64::total_cmp);
         let is_rounded_to_zero = values.last() == Some(&0.0);
-        let reliable = found.iter().filter(|found| found.has_enough_samples).count();
+        let of_failures =
+            if found.is_empty() { values_of_failures(metric, runs, measure) } else { Vec::new() };
+        let shown = if found.is_empty() { &of_failures } else { &found };
+        let reliable = shown.iter().filter(|value| value.has_enough_samples).count();
         GroupValue {
-            of_failed_runs: if found.is_empty() {
-                typical_of_failed_runs(metric, runs, measure)
-            } else {
-                None
-            },
+            of_failed_runs: typical_of_failures(metric, &of_failures),
             typical: geometric_mean(&positive_values).filter(|_| !is_rounded_to_zero),
             values,
             positive_values,
-            is_lower_bound: found.iter().any(|found| found.limit == ValueLimit::AtLeast),
-            is_approximate: found.iter().any(|found| found.is_approximate),
-            has_enough_samples: 2 * reliable > found.len(),
+            is_lower_bound: shown.iter().any(|found| found.limit == ValueLimit::AtLeast),
+            is_approximate: shown.iter().any(|found| found.is_approximate),
+            has_enough_samples: 2 * reliable > shown.len(),
             is_rounded_to_zero,
             change: None,
         }
@@ -80,10 +78,13 @@ impl GroupValue {
     }
 }
 
-fn typical_of_failed_runs(metric: &Metric, runs: &[&RunView], measure: Measure) -> Option<f64> {
-    let failed = runs.iter().filter(|run| has_mostly_failed(run));
-    let reported = failed.filter_map(|run| metric.reported_value_in(run, measure));
-    let values = Vec::from_iter(reported.map(|found| found.value));
+fn values_of_failures(metric: &Metric, runs: &[&RunView], measure: Measure) -> Vec<RunValue> {
+    let reported = runs.iter().filter_map(|run| metric.reported_value_in(run, measure));
+    reported.filter(|found| found.is_of_failures).collect()
+}
+
+fn typical_of_failures(metric: &Metric, found: &[RunValue]) -> Option<f64> {
+    let values = Vec::from_iter(found.iter().map(|found| found.value));
     if values.is_empty() || values.iter().any(|value| *value != 0.0) {
         return geometric_mean(&values);
     }

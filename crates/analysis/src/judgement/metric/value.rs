@@ -1,9 +1,10 @@
 //! Reads a metric's value from a run.
 
+use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::LATENCY_STEP_US;
 
 use super::Metric;
-use crate::judgement::failures::has_mostly_failed;
+use crate::judgement::failures::{are_most_requests, has_mostly_failed};
 use crate::judgement::statistic::{Scope, Statistic, ValueLimit};
 use crate::run::view::{CapacityFinding, Measure, RunFile, RunView, StatsRow};
 
@@ -12,6 +13,8 @@ pub(in crate::judgement) struct RunValue {
     pub limit: ValueLimit,
     pub is_approximate: bool,
     pub has_enough_samples: bool,
+    /// Whether so many requests failed that it says nothing about speed.
+    pub is_of_failures: bool,
 }
 
 impl Metric {
@@ -23,7 +26,7 @@ impl Metric {
     ) -> Option<RunValue> {
         /// The coarsest resolution of tools that don't state theirs.
         const WHOLE_MILLISECONDS_US: f64 = 1_000.0;
-        let found = self.reported_value_in(run, measure).filter(|_| !has_mostly_failed(run))?;
+        let found = self.reported_value_in(run, measure).filter(|found| !found.is_of_failures)?;
         if found.value > 0.0 {
             return Some(found);
         }
@@ -43,15 +46,14 @@ impl Metric {
     ) -> Option<RunValue> {
         let of_row = |row: &StatsRow| {
             let column = self.column()?;
+            let is_lower_bound = column.is_lower_bound(row, measure);
             Some(RunValue {
                 value: column.comparison_value(row, measure)?,
-                limit: if column.is_lower_bound(row, measure) {
-                    ValueLimit::AtLeast
-                } else {
-                    ValueLimit::Exact
-                },
+                limit: if is_lower_bound { ValueLimit::AtLeast } else { ValueLimit::Exact },
                 is_approximate: row.latency(measure).is_approximate,
                 has_enough_samples: column.is_reliable(row, measure),
+                is_of_failures: has_mostly_failed(run)
+                    || is_lower_bound && has_mostly_untimed_errors(run, &self.scope),
             })
         };
         let found = match &self.scope {
@@ -67,6 +69,25 @@ impl Metric {
     }
 }
 
+/// These errors have no latency, so a few timeouts would decide the percentiles.
+fn has_mostly_untimed_errors(run: &RunView, scope: &Scope) -> bool {
+    let rows = match scope {
+        Scope::All => vec![&run.total],
+        Scope::Kind(kind) => {
+            let of_kind = run.ops.iter().filter(|(_, other)| other == kind);
+            of_kind.filter_map(|(op, _)| run.row(Some(op))).collect()
+        }
+        Scope::Operation(op) => Vec::from_iter(run.row(Some(op))),
+    };
+    let mut untimed = 0.0;
+    let mut issued = 0.0;
+    for row in rows {
+        untimed += row.errors() as f64 - row.outcomes[RequestOutcome::Timeout.index()] as f64;
+        issued += row.issued as f64;
+    }
+    are_most_requests(untimed / issued)
+}
+
 fn capacity_of(run: &RunView) -> Option<RunValue> {
     let capacity = run.file.capacity.as_ref()?;
     let is_found = matches!(capacity.found, CapacityFinding::Between | CapacityFinding::AtLeast);
@@ -79,6 +100,7 @@ fn capacity_of(run: &RunView) -> Option<RunValue> {
         },
         is_approximate: false,
         has_enough_samples: true,
+        is_of_failures: false,
     })
 }
 

@@ -11,6 +11,7 @@ use fwit_analysis::run::view::{
     LeaderSpan, LeadershipHistory, OperationKind, RunFile, TimelineEvent, TimelineEventKind,
     WriteGap,
 };
+use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::flows::{FlowResult, FlowStepResult};
 use fwit_run_file::format::OperationRecord;
 use fwit_run_file::import_source::LATENCY_STEP_US;
@@ -494,4 +495,37 @@ fn the_operation_that_the_headline_names_stays_visible_in_a_closed_group() {
     assert!(headline(&document).contains("bump"), "{}", headline(&document));
     let pinned = main_table(&document).rows.iter().filter(|row| row[0].is_pinned);
     assert_eq!(Vec::from_iter(pinned.map(|row| &row[0].text)), ["bump"]);
+}
+
+/// Compares ten seconds of a healthy run with one that has these successes, timeouts and other errors
+/// in each second.
+fn rows_with_failures(of_get: [usize; 3], of_set: [usize; 3]) -> Vec<String> {
+    let counts = |op: &str| if op == "get" { of_get } else { of_set };
+    let healthy = api_run("a", 20, |op| vec![10; counts(op).iter().sum()]);
+    let mut broken = api_run("b", 20, |op| vec![10; counts(op)[0]]);
+    for (op, stats) in broken.series.seconds.iter_mut().flat_map(|second| &mut second.ops) {
+        let [_, timeouts, others] = counts(op);
+        (0..timeouts).for_each(|_| stats.count_outcome(RequestOutcome::Timeout));
+        (0..others).for_each(|_| stats.count_outcome(RequestOutcome::Unavailable));
+    }
+    broken.plan.load.timeout_ms = 1_000.0;
+    let range = RunSelection { seconds: Some((5, 15)), ..RunSelection::default() };
+    let document = compare(&[healthy, broken], &range);
+    let rows = main_table(&document).rows.iter();
+    rows.map(|row| Vec::from_iter(row.iter().map(|cell| cell.text.as_str())).join("|")).collect()
+}
+
+#[test]
+fn a_run_that_mostly_failed_keeps_its_lower_bounds_and_the_order_of_its_errors() {
+    let rows = rows_with_failures([20, 30, 0], [1, 49, 0]);
+    assert!(rows[0].starts_with("set|10.0|>1000|"), "{rows:?}");
+}
+
+#[test]
+fn timeouts_show_a_slowdown_unless_most_requests_have_other_errors() {
+    let rows = rows_with_failures([86, 4, 0], [1, 5, 44]);
+    assert!(rows[0].starts_with("set|10.0|>1000|–|"), "{rows:?}");
+    assert!(rows[1].contains("|≈10.0|>1000|>100×|"), "{rows:?}");
+    // The headline would add a row for all writes.
+    assert_eq!(rows.len(), 2, "{rows:?}");
 }

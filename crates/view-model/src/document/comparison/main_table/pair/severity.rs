@@ -12,7 +12,8 @@ const MIN_RISE_OF_ERRORS: f64 = 0.02;
 /// How bad the change of an operation is. Higher is worse, field by field.
 #[derive(PartialEq, PartialOrd)]
 pub(super) struct Severity {
-    has_more_errors: bool,
+    /// Of their share. `None` if it is slight or may be noise.
+    rise_of_errors: Option<f64>,
     latency: LatencyChange,
 }
 
@@ -35,8 +36,9 @@ impl Severity {
         let is_worse = |judged: &JudgedMetric| judged.verdict.outcome() == Outcome::Worse;
         let errors = Metric::new(error_metric().statistic, scope.clone());
         let share = |group| figures.value(ONLY_ROW, group, &errors).typical.unwrap_or_default();
+        let rise = share(group) - share(BASELINE);
         let has_more_errors = figures.judged(ONLY_ROW, group, &errors).is_some_and(is_worse)
-            || share(group) - share(BASELINE) >= MIN_RISE_OF_ERRORS;
+            || rise >= MIN_RISE_OF_ERRORS;
 
         let shown =
             statistics.metrics(&scope).filter(|metric| !statistics.is_wide_only(metric.statistic));
@@ -55,6 +57,6 @@ impl Severity {
             }
             (None, None) => LatencyChange::Unknown,
         };
-        Severity { has_more_errors, latency }
+        Severity { rise_of_errors: has_more_errors.then_some(rise), latency }
     }
 }
