@@ -7,11 +7,20 @@ pub fn first_measured_second(file: &RunFile) -> u32 {
     file.window.warmup_s.ceil() as u32
 }
 
+/// The end of the time that the seconds cover. Another tool's history may end before its totals do.
+pub(super) fn end_of_series_s(file: &RunFile) -> f64 {
+    let end_s = file.window.warmup_s + file.window.measured_s;
+    match file.series.seconds.last() {
+        Some(last) if file.source.is_some() => end_s.min(f64::from(last.t_s) + 1.0),
+        _ => end_s,
+    }
+}
+
 /// The end of the last complete second. An incomplete one would look like a drop in throughput.
 pub fn end_of_complete_seconds(file: &RunFile) -> u32 {
     /// A second that lacks no more than this counts as complete.
     const TOLERANCE_S: f64 = 0.05;
-    (file.window.warmup_s + file.window.measured_s + TOLERANCE_S) as u32
+    (end_of_series_s(file) + TOLERANCE_S) as u32
 }
 
 pub(super) fn count_successes(second: &PerSecondRecord) -> u64 {

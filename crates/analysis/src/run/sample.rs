@@ -6,6 +6,7 @@ use fwit_quantities::sample::Measure;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::{ConcurrencyStats, RunFile, WindowDurations};
 use fwit_run_file::format::{NodeRecord, NodeSecondStats, OperationRecord, PerSecondRecord};
+use fwit_run_file::import_source::{ImportSource, LatencyDetail, OmissionCorrection};
 use fwit_run_file::measurements::{Measurements, RunPhase};
 
 use super::summary;
@@ -59,6 +60,22 @@ pub fn sample_run_view(id: &str, factor: f64) -> RunView {
         ops: vec![("get".into(), OperationKind::Read)],
         total: row,
         ..summary::build_run_view(&run)
+    }
+}
+
+/// Makes a sample run one that was imported.
+pub fn sample_import_source() -> ImportSource {
+    ImportSource {
+        tool: "JMeter".into(),
+        version: None,
+        form: "CSV".into(),
+        file: "run.jtl".into(),
+        unit: "ms".into(),
+        carries: LatencyDetail::Samples,
+        corrected: OmissionCorrection::Uncorrected,
+        latency: String::new(),
+        warnings: Vec::new(),
+        readings: Vec::new(),
     }
 }
 

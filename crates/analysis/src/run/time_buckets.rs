@@ -108,8 +108,9 @@ fn percentiles_us(histogram: &SparseHistogram) -> [Option<u32>; 5] {
 
 #[cfg(test)]
 mod tests {
-    use super::super::sample::sample_run_file;
+    use super::super::sample::{sample_import_source, sample_run_file};
     use super::*;
+    use crate::run::select::build_selection_view;
     use crate::run::selection::RunSelection;
 
     fn grid(width_s: u32) -> BucketGrid {
@@ -164,5 +165,17 @@ mod tests {
         assert_eq!((node.latency, node.list[5].mean_us), (BucketLatency::Mean, Some(4_000.0)));
         let both = build(&RunSelection { nodes: vec!["n1".into()], ..writes });
         assert!(both.ignores_nodes && !node.ignores_nodes && !both.ignores_operations);
+    }
+
+    #[test]
+    fn rates_end_with_an_imported_history_that_is_shorter_than_its_run() {
+        let mut file = sample_run_file("a", 20, |_, _| vec![10; 5]);
+        file.source = Some(sample_import_source());
+        file.series.seconds.truncate(17);
+        let selection = RunSelection { seconds: Some((10, 22)), ..RunSelection::default() };
+        let part = build_selection_view(&file, &selection).run;
+        let rates = part.buckets.list.iter().map(|bucket| bucket.successes_per_s);
+        assert_eq!(Vec::from_iter(rates), [10.0; 7]);
+        assert_eq!(part.total.rate_per_s, 10.0);
     }
 }

@@ -12,7 +12,7 @@ use fwit_run_file::measurements::{ALL_NODES, Measurements, RunPhase};
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 use hdrhistogram::Histogram;
 
-use crate::run::measured_seconds::first_measured_second;
+use crate::run::measured_seconds::{end_of_series_s, first_measured_second};
 use crate::run::selection::RunSelection;
 use crate::run::summary;
 use crate::run::view::{LatencySummary, Measure, StatsRow};
@@ -28,9 +28,9 @@ struct OperationSums {
 
 /// Selects seconds, for the operations that are left. Times then count from `from`.
 pub(super) fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
+    let length_s = time_range_length_s(part, from, to);
     let mut seconds = std::mem::take(&mut part.series.seconds);
     seconds.retain(|second| (from..to).contains(&second.t_s));
-    let length_s = time_range_length_s(part, from, to);
     // The totals of the run say nothing about its warm-up.
     let is_measured = from >= first_measured_second(part);
 
@@ -137,8 +137,7 @@ fn remove_data_of_whole_run(part: &mut RunFile) {
 /// The length of these seconds, s. The last one of a run may be shorter.
 fn time_range_length_s(file: &RunFile, from: u32, to: u32) -> f64 {
     let whole = to.saturating_sub(from);
-    let end = file.window.warmup_s + file.window.measured_s;
-    let inside = f64::from(to).min(end) - f64::from(from);
+    let inside = f64::from(to).min(end_of_series_s(file)) - f64::from(from);
     // The last responses still arrive after the end of the window.
     if inside > 0.0 { inside } else { f64::from(whole) }
 }

@@ -4,7 +4,7 @@ use fwit_run_file::format::{PerSecondRecord, RunFile};
 
 use super::grid::BucketGrid;
 use crate::run::measured_seconds::{
-    end_of_complete_seconds, first_measured_second, seconds_between,
+    end_of_complete_seconds, end_of_series_s, first_measured_second, seconds_between,
 };
 use crate::run::selection::RunSelection;
 
@@ -38,7 +38,7 @@ pub(super) fn list_spans<'a>(
     while from < end {
         let to = grid.end_of_bucket_s(from, anchor).min(end);
         let (first_after, end_s) = if includes_last_response && to == end {
-            (to + 1, file.window.measured_s.clamp(f64::from(to), f64::from(to) + 1.0))
+            (to + 1, end_of_series_s(file).clamp(f64::from(to), f64::from(to) + 1.0))
         } else {
             (to, f64::from(to))
         };
