@@ -31,7 +31,7 @@ pub fn latency_histogram(run: &RunView) -> Result<OptionalChart, ChartError> {
         let at = (h.edges_us.get(bin)? * h.edges_us.get(bin + 1)?).sqrt();
         Some(ValueMark {
             value: at,
-            label: format!("peak {}", AxisQuantity::Micros.format_value(at)),
+            label: format!("peak ≈{}", AxisQuantity::Micros.format_value(at)),
             color: ColorName::Text,
         })
     };
