@@ -1,6 +1,6 @@
 //! The charts of a run in progress.
 
-use fwit_analysis::run::view::PerSecondView;
+use fwit_analysis::run::view::{PerSecondView, PercentileVisibility, percentile_visibility};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
@@ -51,17 +51,20 @@ impl LiveCharts<'_> {
         })
     }
 
-    /// The medians of reads and writes, or else p50 and p99.
+    /// The medians of reads and writes, or else p50 and, with enough samples, p99.
     pub fn latency(&self, is_split: bool) -> Result<OptionalChart, ChartError> {
         let series = if is_split {
             let reads = self.series("reads", |second| second.kind_medians_us[READS]);
             let writes = self.series("writes", |second| second.kind_medians_us[WRITES]);
             vec![reads, LineSeries { color: self.style.second_tone(), ..writes }]
         } else {
-            vec![
-                self.series("p50", |second| second.cluster_us.map(|[p50, _]| p50)),
-                self.series("p99", |second| second.cluster_us.map(|[_, p99]| p99)),
-            ]
+            let count = self.seconds.iter().map(|second| u64::from(second.successes)).sum();
+            let mut series =
+                vec![self.series("p50", |second| second.cluster_us.map(|[p50, _]| p50))];
+            if percentile_visibility(0.99, count) != PercentileVisibility::Hidden {
+                series.push(self.series("p99", |second| second.cluster_us.map(|[_, p99]| p99)));
+            }
+            series
         };
         let axis =
             latency_axis(extent_of(series.iter().flat_map(|series| series.y.iter().copied())));
@@ -78,5 +81,26 @@ impl LiveCharts<'_> {
         }
         let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
         self.chart("Throughput", axis, series, None).map(some_chart)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn p99_is_drawn_only_with_enough_samples() {
+        let line_count = |successes| {
+            let seconds = &[PerSecondView {
+                successes,
+                cluster_us: Some([1, 9]),
+                ..PerSecondView::default()
+            }];
+            let style = &RunStyle::default_for_index(0);
+            let charts =
+                LiveCharts { seconds, marks: TimelineMarks::default(), total_s: 9.0, style };
+            charts.latency(false).unwrap().unwrap().legend().len()
+        };
+        assert_eq!([200, 400].map(line_count), [1, 2]);
     }
 }
