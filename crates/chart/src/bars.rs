@@ -8,7 +8,9 @@ use crate::scene::{
 use crate::truncation::truncate_to_width;
 use crate::viewport::{CursorNavigation, Viewport};
 
-const MAX_ROW_HEIGHT_PX: f64 = 30.0;
+/// In a high chart, rows and bars grow up to this factor.
+const MAX_GROWTH: f64 = 2.0;
+const ROOMY_ROW_HEIGHT_PX: f64 = 30.0;
 const BAR_PITCH_PX: f64 = 16.0;
 const GAP_PX: f64 = 8.0;
 /// Names that need more of the chart's width are truncated.
@@ -84,6 +86,10 @@ impl BarChart {
         self.rows.iter().flat_map(|row| &row.bars).any(|bar| bar.style == BarStyle::Hatched)
     }
 
+    fn roomy_row_height(&self) -> f64 {
+        ROOMY_ROW_HEIGHT_PX + BAR_PITCH_PX * (self.bars_per_row() - 1.0)
+    }
+
     fn bars_per_row(&self) -> f64 {
         self.rows.iter().map(|row| row.bars.len()).max().unwrap_or(1) as f64
     }
@@ -100,8 +106,8 @@ impl Chart for BarChart {
         &self.title
     }
 
-    fn has_fixed_height(&self) -> bool {
-        true
+    fn max_height(&self) -> Option<f64> {
+        Some(MAX_GROWTH * self.rows.len() as f64 * self.roomy_row_height())
     }
 
     fn summary_text(&self) -> String {
@@ -116,13 +122,17 @@ impl Chart for BarChart {
         let left = name_width + 2.0 * GAP_PX;
         let full_length = (size.width - left - GAP_PX - text_widths.fold(0.0, f64::max)).max(0.0);
         let largest = self.named_bars().map(|(_, bar)| bar.value).fold(f64::MIN_POSITIVE, f64::max);
-        let roomy_height = MAX_ROW_HEIGHT_PX + BAR_PITCH_PX * (self.bars_per_row() - 1.0);
-        let row_height = (size.height / self.rows.len().max(1) as f64).min(roomy_height);
-        let thickness = if self.bars_per_row() > 1.0 {
+        let roomy_height = self.roomy_row_height();
+        let row_height =
+            (size.height / self.rows.len().max(1) as f64).min(MAX_GROWTH * roomy_height);
+        let least_thickness = if self.bars_per_row() > 1.0 {
             GROUPED_BAR_THICKNESS_PX
         } else {
             SINGLE_BAR_THICKNESS_PX
         };
+        let growth = (row_height / roomy_height).max(1.0);
+        let thickness = growth * least_thickness;
+        let pitch = growth * BAR_PITCH_PX;
 
         let mut scene = Scene::new(size);
 
@@ -137,7 +147,7 @@ impl Chart for BarChart {
                 ColorName::Text,
             )));
             for (place, bar) in row.bars.iter().enumerate() {
-                let y = middle + BAR_PITCH_PX * (place as f64 - (row.bars.len() - 1) as f64 / 2.0);
+                let y = middle + pitch * (place as f64 - (row.bars.len() - 1) as f64 / 2.0);
                 let length = if bar.value > 0.0 {
                     (full_length * bar.value / largest).max(MIN_BAR_LENGTH_PX)
                 } else {
@@ -190,6 +200,29 @@ mod tests {
         for label in scene.labels() {
             let bounds = label.bounds(&estimate_text_width);
             assert!(bounds.right() <= 300.001 && bounds.bottom() <= size.height, "{label:?}");
+        }
+    }
+
+    #[test]
+    fn rows_fill_any_height_up_to_the_maximum() {
+        let bar = Bar {
+            series: String::new(),
+            value: 1.0,
+            text: "1".into(),
+            color: ColorName::Text,
+            style: BarStyle::Solid,
+        };
+        let chart = BarChart {
+            title: "Bars".into(),
+            rows: vec![BarRow { name: "a".into(), bars: vec![bar] }; 4],
+        };
+        for height in [chart.height(), 200.0, chart.max_height().unwrap()] {
+            let scene = chart
+                .draw(&Viewport::default(), ChartSize::new(300.0, height), &estimate_text_width)
+                .scene;
+            let bottom =
+                scene.labels().into_iter().last().unwrap().bounds(&estimate_text_width).bottom();
+            assert!((0.85 * height..=height).contains(&bottom), "{bottom} of {height}");
         }
     }
 }

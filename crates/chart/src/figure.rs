@@ -48,9 +48,9 @@ pub trait Chart: CursorNavigation + Send + Sync {
         self.legend().len() <= 1
     }
 
-    /// Whether more height would show no more of it.
-    fn has_fixed_height(&self) -> bool {
-        false
+    /// The most that it fills, px. `None` if it fills any height.
+    fn max_height(&self) -> Option<f64> {
+        None
     }
 
     /// The height that it needs beyond that of a plain chart, px.

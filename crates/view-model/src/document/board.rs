@@ -52,9 +52,9 @@ impl BoardColumn {
             panel.chart = Ok(Some(explored.chart.clone()));
         }
         let chart = panel.chart.iter().flatten().next();
-        if chart.is_none_or(|chart| !chart.has_fixed_height()) {
-            panel.height = ENLARGED_CHART_HEIGHT;
-        }
+        let max_height = chart.and_then(|chart| chart.max_height());
+        panel.height = max_height
+            .map_or(ENLARGED_CHART_HEIGHT, |max| max.min(ENLARGED_CHART_HEIGHT).max(panel.height));
         Some(panel)
     }
 

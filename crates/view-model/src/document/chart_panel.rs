@@ -31,9 +31,10 @@ pub enum ChartSync {
 impl ChartPanel {
     /// The style sheet sets the free height where charts take it.
     pub fn css_height(&self) -> String {
-        match self.chart.iter().flatten().any(|chart| chart.has_fixed_height()) {
-            true => format!("{}px", self.height),
-            false => format!("calc({}px + var(--free-height, 0px))", self.height),
+        let grown = format!("calc({}px + var(--free-height, 0px))", self.height);
+        match self.chart.iter().flatten().find_map(|chart| chart.max_height()) {
+            Some(max) => format!("min({grown}, {}px)", max.max(self.height)),
+            None => grown,
         }
     }
 
