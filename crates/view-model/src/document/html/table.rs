@@ -8,6 +8,7 @@ use crate::document::{ColumnHeader, DocumentTable, IntervalPlot, RowKind, TableC
 
 /// Cell text longer than this many bytes may wrap.
 const CELL_WRAP_THRESHOLD: usize = 32;
+const HEADER_WRAP_THRESHOLD: usize = 24;
 
 pub fn column_css_class(header: &ColumnHeader) -> String {
     let classes = [
@@ -20,8 +21,10 @@ pub fn column_css_class(header: &ColumnHeader) -> String {
 }
 
 pub fn render_column_header(header: &ColumnHeader) -> Markup {
+    // The name of a run may be truncated, but a metric's name ends with its statistic.
+    let wrap = (header.text.len() > HEADER_WRAP_THRESHOLD).then_some("long-header");
     html! {
-        span class=[header.color.map(color_css_class)] { (UntrustedText(&header.text)) }
+        span class=[header.color.map(color_css_class).or(wrap)] { (UntrustedText(&header.text)) }
         @if !header.unit.is_empty() { ", " (header.unit) }
     }
 }
