@@ -179,7 +179,7 @@ impl Chart for HistogramChart {
             };
         }
         for m in &self.marks {
-            out += &format!(" {} at {}.", m.label, q.format_value(m.value));
+            out += &format!(" Marked: {}.", m.label);
         }
         out
     }
