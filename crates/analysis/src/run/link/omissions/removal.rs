@@ -2,7 +2,7 @@
 
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
-use fwit_run_file::format::RunFile;
+use fwit_run_file::format::{PerSecondRecord, RunFile};
 
 use super::COARSE_STEP;
 use crate::run::link::coarse_seconds::coarsen_seconds;
@@ -104,12 +104,21 @@ pub(super) fn remove_error_groups(run: &mut RunFile) -> bool {
     clear_if_nonempty(&mut run.errors)
 }
 
+fn keep_only_seconds(run: &mut RunFile, (from, to): (u32, u32)) {
+    let seconds = &mut run.series.seconds;
+    let goes_on = seconds.last().is_some_and(|last| last.t_s >= to);
+    seconds.retain(|second| (from..to).contains(&second.t_s));
+    // An import omits idle seconds, and its time ends with the last second that it has.
+    if goes_on && seconds.last().is_some_and(|last| last.t_s + 1 < to) {
+        seconds.push(PerSecondRecord { t_s: to - 1, ..PerSecondRecord::default() });
+    }
+}
+
 /// Always counts as an omission.
 pub(super) fn reduce_to_summary(run: &mut RunFile, options: &LinkOptions) -> bool {
     /// These entries of the environment decide the run's group.
     const GROUPING_LABELS: [&str; 4] = ["client", "threads", "pipelining", "workers"];
-    let (from, to) = options.selection.seconds.unwrap_or_default();
-    run.series.seconds.retain(|second| (from..to).contains(&second.t_s));
+    keep_only_seconds(run, options.selection.seconds.unwrap_or_default());
     coarsen_seconds(run, 60, COARSE_STEP, options);
     remove_per_second_nodes_and_outcomes(run, options);
     remove_secondary_latencies(run, options);
@@ -120,4 +129,21 @@ pub(super) fn reduce_to_summary(run: &mut RunFile, options: &LinkOptions) -> boo
             || CONNECTION_SETTINGS.iter().any(|setting| setting.label == name)
     });
     true
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::sample::{sample_import_source, sample_run_file};
+    use crate::run::select::{RunSelection, build_selection_view};
+
+    #[test]
+    fn a_summary_keeps_the_rate_of_a_range_that_ends_with_idle_seconds() {
+        let mut file = sample_run_file("a", 20, |_, _| vec![10; 5]);
+        file.source = Some(sample_import_source());
+        file.series.seconds.drain(10..16);
+        keep_only_seconds(&mut file, (5, 15));
+        let selection = RunSelection { seconds: Some((5, 15)), ..RunSelection::default() };
+        assert_eq!(build_selection_view(&file, &selection).run.total.rate_per_s, 5.0);
+    }
 }
