@@ -27,11 +27,11 @@ impl Render for Prose<'_> {
 
 fn is_number(word: &str) -> bool {
     word.ends_with(|c: char| c.is_ascii_digit())
-        && word.chars().all(|c| c.is_ascii_digit() || "(+−–≈≥≤<>.,".contains(c))
+        && word.chars().all(|c| c.is_ascii_digit() || "“(+−–≈≥≤<>.,".contains(c))
 }
 
 fn is_unit(word: &str) -> bool {
-    UNITS.contains(&word.trim_end_matches(|c: char| ".,;:)".contains(c)))
+    UNITS.contains(&word.trim_end_matches(|c: char| ".,;:)”".contains(c)))
 }
 
 #[cfg(test)]
@@ -41,8 +41,8 @@ mod tests {
     #[test]
     fn only_a_number_with_a_unit_is_kept_together() {
         assert_eq!(
-            Prose("3 <b>1 s  (≈61.1 ms), 49 % slower").render().into_string(),
-            r#"3 &lt;b&gt;1 s  <span class="amount">(≈61.1 ms),</span> <span class="amount">49 %</span> slower"#
+            Prose("3 <b>1 s  (≈61.1 ms), “49 %” slower").render().into_string(),
+            r#"3 &lt;b&gt;1 s  <span class="amount">(≈61.1 ms),</span> <span class="amount">“49 %”</span> slower"#
         );
     }
 }

@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 
+use super::prose::Prose;
 use super::untrusted_text::UntrustedText;
 use super::{color_css_class, render_inline_bar};
 use crate::document::{ColumnHeader, DocumentTable, IntervalPlot, RowKind, TableCell};
@@ -24,7 +25,7 @@ pub fn render_column_header(header: &ColumnHeader) -> Markup {
     // The name of a run may be truncated, but a metric's name ends with its statistic.
     let wrap = (header.text.len() > HEADER_WRAP_THRESHOLD).then_some("long-header");
     html! {
-        span class=[header.color.map(color_css_class).or(wrap)] { (UntrustedText(&header.text)) }
+        span class=[header.color.map(color_css_class).or(wrap)] { (Prose(&header.text)) }
         @if !header.unit.is_empty() { ", " (header.unit) }
     }
 }
