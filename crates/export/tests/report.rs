@@ -110,9 +110,8 @@ fn verdicts_come_before_numbers() {
         .unwrap()
         .text;
     let tiles = html.find("<dl class=\"tiles\">").unwrap();
-    for expected_text in
-        ["Failed:", "Timers were late.", "p99 &lt; 5 ms", "The counts do not add up."]
-    {
+    let threshold = r#"p99 &lt; <span class="amount">5 ms"#;
+    for expected_text in ["Failed:", "Timers were late.", threshold, "The counts do not add up."] {
         assert!(html.find(expected_text).is_some_and(|at| at < tiles), "{expected_text}");
     }
     let markdown =
