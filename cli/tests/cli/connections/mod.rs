@@ -244,7 +244,12 @@ fn received_bytes_are_uncompressed_or_absent() {
 #[test]
 fn a_line_says_that_the_rate_leaves_out_late_responses() {
     let bench = Bench::new(Reply::Status(200), ConnectionFault::SlowHandshakes);
-    let (printed, _) = bench.run("-c 3 -z 1s --disable-keepalive");
-    assert!(printed.text.contains("The rate leaves out 3 of "), "{printed:?}");
+    let (printed, run) = bench.run("-c 3 -z 1s --disable-keepalive");
+    // Usually one for each client, but a client may send another before the end's timer fires.
+    let late = run.total.successes() - run.total.completed;
+    assert!(
+        late > 0 && printed.text.contains(&format!("The rate leaves out {late} of ")),
+        "{printed:?}"
+    );
     assert!(!bench.run("-c 3 -n 9 --disable-keepalive").0.text.contains("The rate leaves out"));
 }
