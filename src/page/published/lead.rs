@@ -37,9 +37,7 @@ fn render_first_screen(document: Document, href: String, enlarge: Callback<usize
     let Document { keys, title, facts, mut headline, caveats, .. } = document.clone();
     let interaction =
         DocumentInteraction { cursor: Some(RwSignal::new(None)), ..DocumentInteraction::default() };
-    if let Some(line) = caveats_line(&caveats) {
-        headline.reason = format!("{} {line}", headline.reason);
-    }
+    headline.add_reason(caveats_line(&caveats));
     view! {
         <p class="keys" inner_html=frame_html::render_keys_or_title(&keys, &title).into_string()></p>
         <p class="context">{facts.join(" · ")}</p>

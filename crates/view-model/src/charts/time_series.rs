@@ -1,5 +1,6 @@
 //! The frame that all charts with one point per second share.
 
+use fwit_analysis::run::time_buckets::end_of_complete_seconds;
 use fwit_analysis::run::view::{PerSecondView, RunView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
@@ -22,9 +23,6 @@ pub(crate) fn new_time_series_chart(
 
 /// The complete seconds of a run. An incomplete last one would look like a drop.
 pub fn without_partial_last_second(run: &RunView) -> &[PerSecondView] {
-    /// A second that lacks no more than this counts as complete.
-    const TOLERANCE_S: f64 = 0.05;
-    let end = run.file.window.warmup_s + run.file.window.measured_s + TOLERANCE_S;
-    let n = run.seconds.partition_point(|s| f64::from(s.t_s) + 1.0 <= end);
-    run.seconds.get(..n).unwrap_or_default()
+    let end_s = end_of_complete_seconds(&run.file);
+    &run.seconds[..run.seconds.partition_point(|second| second.t_s < end_s)]
 }
