@@ -3,28 +3,30 @@
 
 use fwit_analysis::run::view::{RunView, TimelineEventKind};
 use fwit_e2e::{Browser, EtcdCluster, PageServer, TestCluster};
+use fwit_run_file::format::RunFile;
 use fwit_run_file::leadership::WriteGap;
 use fwit_test_support::lost_write_count;
 use serde_json::{Value, json};
 
 use crate::runs::{open_library, start_run, wait_for_run};
 
-fn run_plan_in_page(page: &PageServer, plan: &Value) -> RunView {
+fn run_plan_in_page(page: &PageServer, plan: &Value) -> (RunFile, RunView) {
     let browser = open_library(page);
     start_run(&browser, plan);
-    let (_, _, view) = wait_for_run(&browser);
-    println!("{:?}\n{:?}\n{:?}", view.file.timeline, view.file.leadership, view.event_impacts);
-    view
+    let (_, file, view) = wait_for_run(&browser);
+    println!("{:?}\n{:?}\n{:?}", file.timeline, file.leadership, view.event_impacts);
+    (file, view)
 }
 
 #[test]
 fn planned_pause_and_crash_are_injected_and_cluster_recovers() {
     let page = PageServer::serve().unwrap();
     let origin = page.origin();
-    let flags = ["--faults", "--restart-s", "1", "--reads", "newest", "--page-origin", &origin];
+    // An election takes about a second. A leader that is back sooner resumes its term.
+    let flags = ["--faults", "--restart-s", "3", "--reads", "newest", "--page-origin", &origin];
     let cluster = TestCluster::start(3, &flags).unwrap();
     let before = cluster.initial_leader().unwrap().name.clone();
-    let view = run_plan_in_page(
+    let (file, view) = run_plan_in_page(
         &page,
         &json!({
             "format": "fwit-plan", "name": "chaos",
@@ -48,7 +50,8 @@ fn planned_pause_and_crash_are_injected_and_cluster_recovers() {
         pause.until_s - pause.at_s >= 3.0 && pause.kind == TimelineEventKind::Fault,
         "{pause:?}"
     );
-    let leadership = view.file.leadership.as_ref().unwrap();
+    // The gaps as recorded: those of the view are shorter by the time in which fwit did not run.
+    let leadership = file.leadership.as_ref().unwrap();
     let elections = leadership.elections();
     assert!(elections.len() >= 2, "{elections:?}");
     assert!(elections.iter().all(|e| e.term.is_some()));
@@ -102,7 +105,7 @@ fn slow_etcds_leader_is_moved_by_the_plan() {
     let Some(etcd) = EtcdCluster::start().unwrap() else { return };
     let page = PageServer::serve().unwrap();
     let before = etcd.leader_index().unwrap();
-    let view = run_plan_in_page(
+    let (_, view) = run_plan_in_page(
         &page,
         &json!({
             "format": "fwit-plan", "name": "move-leader",
