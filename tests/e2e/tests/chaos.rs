@@ -26,12 +26,13 @@ fn planned_pause_and_crash_are_injected_and_cluster_recovers() {
     let flags = ["--faults", "--restart-s", "3", "--reads", "newest", "--page-origin", &origin];
     let cluster = TestCluster::start(3, &flags).unwrap();
     let before = cluster.initial_leader().unwrap().name.clone();
+    let clients = 12;
     let (file, view) = run_plan_in_page(
         &page,
         &json!({
             "format": "fwit-plan", "name": "chaos",
             "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes_json() },
-            "load": { "entities": 12, "think_ms": 250, "warmup_s": 1, "duration_s": 24, "timeout_ms": 5_000 },
+            "load": { "entities": clients, "think_ms": 250, "warmup_s": 1, "duration_s": 24, "timeout_ms": 5_000 },
             "mix": { "set": 2, "get": 2, "bump": 1 }, "verify": true,
             "chaos": ["at 5s: pause leader for 3s", "at 14s: crash leader", "at 20s: remove a client"],
         }),
@@ -70,11 +71,9 @@ fn planned_pause_and_crash_are_injected_and_cluster_recovers() {
     );
     // The recovery of the rate also depends on other load on this machine, so it is only printed.
     println!("after the pause: {:?}", view.event_impacts[0].recovery);
-    assert!(
-        view.event_impacts[0].after.as_ref().is_some_and(|a| a.errors == 0),
-        "{:?}",
-        view.event_impacts[0]
-    );
+    // Each client may have a request at the paused node, which fails after that node is back.
+    let after = view.event_impacts[0].after.as_ref().unwrap();
+    assert!(after.rate_per_s > 0.0 && after.errors <= clients, "{after:?}");
     let terms: Vec<u64> = leadership.spans.iter().filter_map(|s| s.term).collect();
     // The current leader's own metrics have the time of its election. That time must be within the
     // gap without acknowledged writes, and not after the page noticed the new leader.
