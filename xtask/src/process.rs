@@ -3,6 +3,7 @@
 mod groups;
 mod outcome;
 mod output;
+mod panics;
 
 use std::process::{Command, Stdio};
 use std::sync::mpsc::RecvTimeoutError;
@@ -17,6 +18,7 @@ pub use self::groups::{
 };
 pub use self::outcome::CommandOutcome;
 pub use self::output::{OutputTail, read_output_lines};
+use self::panics::PanicMessages;
 
 /// On two cores with empty caches, the longest command takes a third of this.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(90 * 60);
@@ -54,12 +56,14 @@ fn run_with_timeout(
     .with_context(|| format!("cannot start `{name}`"))?;
     let lines = read_output_lines(&mut child);
     let mut tail = OutputTail::default();
+    let mut panics = PanicMessages::default();
     let mut ended_at = None;
     let mut timed_out = false;
     loop {
         match lines.recv_timeout(Duration::from_secs(1)) {
             Ok(line) => {
                 on_line(Some(&line));
+                panics.read_line(&line);
                 tail.push(line);
             }
             Err(RecvTimeoutError::Disconnected) => break,
@@ -93,6 +97,7 @@ fn run_with_timeout(
         status: status.to_string(),
         elapsed: started.elapsed(),
         tail,
+        panics,
     })
 }
 
@@ -171,6 +176,16 @@ mod tests {
         assert_eq!(seen.len(), 3);
         assert!(!outcome.success);
         assert_eq!(outcome.failure_reason(), "error: two (exit status: 3)");
+    }
+
+    #[test]
+    fn failure_repeats_a_panic_from_early_in_the_output() {
+        let script = "echo 'thread a panicked at a.rs:1:2:'; echo 'left: 1'; \
+                      echo 'stack backtrace:'; seq 100; echo 'error: test failed'; exit 101";
+        assert_eq!(
+            run_command(&mut shell_command(script), |_| ()).unwrap().failure_reason(),
+            "error: test failed (exit status: 101)\nthread a panicked at a.rs:1:2:\nleft: 1"
+        );
     }
 
     #[test]

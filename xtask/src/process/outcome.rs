@@ -1,8 +1,10 @@
 //! How a command ended, and why it failed.
 
+use std::iter;
 use std::time::Duration;
 
 use super::output::OutputTail;
+use super::panics::PanicMessages;
 
 /// The outcome of a command.
 #[derive(Debug)]
@@ -13,16 +15,20 @@ pub struct CommandOutcome {
     /// Wall time.
     pub elapsed: Duration,
     pub tail: OutputTail,
+    pub(super) panics: PanicMessages,
 }
 
 impl CommandOutcome {
     /// The line that best explains why the command failed: its last error, otherwise its last line.
+    /// Panics follow on their own lines, because Cargo's error does not say which assertion failed.
     pub fn failure_reason(&self) -> String {
         let plain = |line: &str| strip_ansi_codes(line).trim().to_owned();
         let lines: Vec<String> =
             self.tail.lines().map(plain).filter(|line| !line.is_empty()).collect();
         let reason = lines.iter().rfind(|line| is_error_line(line)).or(lines.last());
-        reason.map_or_else(|| self.status.clone(), |line| format!("{line} ({})", self.status))
+        let reason =
+            reason.map_or_else(|| self.status.clone(), |line| format!("{line} ({})", self.status));
+        Vec::from_iter(iter::once(reason).chain(self.panics.lines().map(plain))).join("\n")
     }
 }
 
