@@ -31,6 +31,11 @@ impl RunSelection {
         RunSelection { seconds: self.seconds.map(shift), ..self.clone() }
     }
 
+    /// A chart begins at `usual_start_s`, unless the selected seconds begin earlier.
+    pub fn chart_start_s(&self, usual_start_s: u32) -> u32 {
+        self.seconds.map_or(usual_start_s, |(from_s, _)| from_s.min(usual_start_s))
+    }
+
     pub fn filters_operations(&self) -> bool {
         self.kind.is_some() || !self.ops.is_empty()
     }

@@ -67,8 +67,7 @@ impl<'a> TimeCharts<'a> {
         let runs = whole_runs.iter().zip(runs).zip(styles).map(|((whole, selected), style)| {
             ChartedRun { whole, selected, style, origin_s: axis.origin_s(&whole.file) }
         });
-        let from_s =
-            selection.seconds.map_or(axis.warmup_s, |(from_s, _)| from_s.min(axis.warmup_s));
+        let from_s = selection.chart_start_s(axis.warmup_s);
         TimeCharts {
             runs: runs.collect(),
             measure: time_series_measure(measure),

@@ -53,8 +53,7 @@ impl<'a> TimelineMarks<'a> {
     /// For charts that begin at the 0 of their axis, unless the selected seconds begin earlier.
     pub fn for_selection(run: &'a RunView, selection: &RunSelection) -> TimelineMarks<'a> {
         let marks = TimelineMarks::from_run(run);
-        let from_s =
-            selection.seconds.map_or(marks.origin_s, |(from_s, _)| from_s.min(marks.origin_s));
+        let from_s = selection.chart_start_s(marks.origin_s);
         TimelineMarks { from_s, ..marks }
     }
 
