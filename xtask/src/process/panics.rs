@@ -16,10 +16,9 @@ pub(super) struct PanicMessages {
 
 impl PanicMessages {
     pub(super) fn read_line(&mut self, line: &str) {
-        let ends_message = line.is_empty() || line.to_lowercase().contains("backtrace");
         if line.contains("panicked at") {
             self.remaining_lines = MAX_LINES_PER_PANIC;
-        } else if ends_message {
+        } else if self.remaining_lines > 0 && ends_message(line) {
             self.remaining_lines = 0;
         }
         if self.remaining_lines == 0 || self.lines.len() == MAX_LINES {
@@ -32,4 +31,9 @@ impl PanicMessages {
     pub(super) fn lines(&self) -> impl Iterator<Item = &str> {
         self.lines.iter().map(String::as_str)
     }
+}
+
+/// A message is followed by its backtrace, a hint on `RUST_BACKTRACE`, or an empty line.
+fn ends_message(line: &str) -> bool {
+    line.is_empty() || line.to_lowercase().contains("backtrace")
 }
