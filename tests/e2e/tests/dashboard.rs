@@ -104,7 +104,8 @@ fn comparison_and_run_fit_the_first_screen() {
     browser.resize_viewport(400, 800).unwrap();
     let last_tile = ".board > :last-child .tile:last-child";
     assert_eq!(is_on_first_screen(&browser, &[last_tile]), json!([true]));
-    browser.eval("location.hash = '#/run/' + location.hash.split(',')[1];", &[]).unwrap();
+    // Without the parameters: the URL follows a change of the tab only after a delay.
+    browser.eval("location.hash = '#/run/' + location.hash.split(/[,?]/)[1];", &[]).unwrap();
     wait(&browser, "document.querySelector('.result .chart-plot')");
     assert_eq!(is_on_first_screen(&browser, &[last_tile]), json!([true]));
     browser.resize_viewport(1280, 800).unwrap();
