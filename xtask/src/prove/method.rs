@@ -120,7 +120,7 @@ fn run_studies(list: &[StudyInvocation]) -> Result<()> {
 /// When Trunk is missing, the page does not build, or a test fails.
 pub fn test_trunk_build() -> Result<()> {
     let Some(trunk) = find_on_path("trunk") else {
-        bail!("`trunk` is not on PATH: install it as https://trunkrs.dev says");
+        bail!("`trunk` is not on PATH: install it as https://github.com/trunk-rs/trunk says");
     };
     let dist = workspace::target_dir()?.join("dist-trunk");
     let mut command = Command::new(trunk);
