@@ -1,16 +1,17 @@
 //! The routes that serve a built page.
 
-mod server;
-
+use std::net::SocketAddr;
 use std::path::Path;
 
+use anyhow::Context as _;
 use axum::Router;
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
 use axum::routing::get;
+use tokio::net::TcpListener;
 use tower_http::services::ServeDir;
 
-pub use self::server::{serve_on_address, serve_on_loopback};
+use crate::listen;
 
 /// Headers of every response, the same as in Trunk.toml. With isolation (the Cross-Origin headers),
 /// the page's clock has a resolution of 5 µs instead of 100 µs.
@@ -49,6 +50,27 @@ async fn add_page_headers(mut response: Response) -> Response {
         }
     }
     response
+}
+
+/// Serves on loopback for as long as the process runs. Returns the origin, with the chosen port.
+pub async fn serve_on_loopback(router: Router, port: u16) -> anyhow::Result<String> {
+    spawn_servers(listen::bind_loopback_v4_and_v6(port).await?, &router)
+}
+
+/// Like [`serve_on_loopback`], but on one address of this machine.
+///
+/// # Errors
+/// When the port is in use, or the machine has no such address.
+pub async fn serve_on_address(router: Router, address: SocketAddr) -> anyhow::Result<String> {
+    spawn_servers(vec![listen::bind_address(address).await?], &router)
+}
+
+fn spawn_servers(listeners: Vec<TcpListener>, router: &Router) -> anyhow::Result<String> {
+    let address = listeners.first().map(TcpListener::local_addr).transpose()?;
+    for listener in listeners {
+        tokio::spawn(listen::serve_http(listener, router.clone()));
+    }
+    address.map(|address| format!("http://{address}")).context("no address to listen on")
 }
 
 #[cfg(test)]
