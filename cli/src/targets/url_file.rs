@@ -6,7 +6,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use fwit_plan::data::SuppliedInputs;
-use fwit_plan::data::url_list::{LIST_NAME, PATH_TEMPLATE, first_origin};
+use fwit_plan::data::data_file::{LIST_NAME, PATH_TEMPLATE, first_origin};
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::plan::{Plan, validate_plan};
 use fwit_plan::protocol::file::ResponseRuleSpec;

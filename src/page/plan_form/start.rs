@@ -1,7 +1,7 @@
 //! Starts the form's load when the user submits it.
 
 use fwit_page_forms::load::PlannedLoad;
-use fwit_plan::plan::field_labels::field_label;
+use fwit_plan::plan::fields::field_label;
 use leptos::prelude::*;
 
 use super::node_check::check_nodes_then;

@@ -26,7 +26,7 @@ impl CommonPage<'_> {
 /// Whether a data file supplies whole paths, so that one operation stands for many pages.
 fn has_list_of_urls(file: &RunFile) -> bool {
     let mut operations = file.plan.cluster.custom.iter().flat_map(|custom| &custom.operations);
-    operations.any(|operation| operation.request.path == fwit_plan::data::url_list::PATH_TEMPLATE)
+    operations.any(|operation| operation.request.path == fwit_plan::data::data_file::PATH_TEMPLATE)
 }
 
 pub(crate) fn describe_common_page(file: &RunFile) -> Option<String> {

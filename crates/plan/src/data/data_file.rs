@@ -5,11 +5,10 @@ use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 
-use super::supplied::SuppliedFile;
-use super::table::DataTable;
-use super::{csv_table, json_lines, url_list};
-use crate::plan::DataFileEntry;
-use crate::protocol::{DataFileUse, MULTIPART_BOUNDARY};
+use super::SuppliedFile;
+use super::table::{self, DataTable};
+use crate::plan::{BaseUrl, DataFileEntry};
+use crate::protocol::{DataFileUse, MULTIPART_BOUNDARY, encode_query_value, is_url_safe_char};
 use crate::text_encoding::decode_text_file;
 
 /// Maximum size of a data file. A browser's worker holds about three copies while it reads one.
@@ -91,10 +90,10 @@ fn check_table_size(text: &str) -> Result<(), String> {
 fn read_table(text: &str, uses: &[&DataFileUse]) -> Result<DataTable, String> {
     check_table_size(text)?;
     let mut table = DataTable::with_columns_of(uses);
-    let is_url_list = url_list::first_origin(text).is_some()
-        && table.columns.iter().all(|column| column.name == url_list::PATH_COLUMN);
+    let is_url_list = first_origin(text).is_some()
+        && table.columns.iter().all(|column| column.name == PATH_COLUMN);
     match text.trim_start().bytes().next() {
-        _ if is_url_list => url_list::read_rows(text, &mut table)?,
+        _ if is_url_list => read_rows(text, &mut table)?,
         None => return Err("is empty".into()),
         Some(_) if text.starts_with(ZIP_SIGNATURE) => {
             return Err("is a workbook or an archive: save it as CSV".into());
@@ -104,11 +103,82 @@ fn read_table(text: &str, uses: &[&DataFileUse]) -> Result<DataTable, String> {
                 "is a JSON array: write one object per line, for example with jq -c '.[]'".into()
             );
         }
-        Some(b'{') => json_lines::read_rows(text, &mut table)?,
-        Some(_) => csv_table::read_rows(text, &mut table)?,
+        Some(b'{') => table::read_json_lines(text, &mut table)?,
+        Some(_) => table::read_csv_rows(text, &mut table)?,
     }
     match table.row_count() {
         0 => Err("has no rows below the names of its columns".into()),
         _ => Ok(table),
     }
+}
+
+/// The name of the data file.
+pub const LIST_NAME: &str = "urls";
+/// It has each URL's path and query, without the first slash.
+const PATH_COLUMN: &str = "path";
+/// The path of the operation that sends the list.
+pub const PATH_TEMPLATE: &str = "/${urls.path|raw}";
+const MAX_URLS: usize = 1_000_000;
+
+/// The lines that are neither empty nor comments, with their numbers.
+fn url_lines(text: &str) -> impl Iterator<Item = (u64, &str)> {
+    let lines = (1..).zip(text.lines().map(str::trim));
+    lines.filter(|(_, line)| !line.is_empty() && !line.starts_with('#'))
+}
+
+/// The origin, and the rest without its fragment. `None` unless it is an HTTP URL.
+fn split_url(url: &str) -> Option<(&str, &str)> {
+    let (scheme, rest) = url.split_once("://")?;
+    if !["http", "https"].iter().any(|known| scheme.eq_ignore_ascii_case(known)) {
+        return None;
+    }
+    let (origin, target) =
+        url.split_at(url.len() - rest.len() + rest.find(['/', '?', '#']).unwrap_or(rest.len()));
+    Some((origin, target.split('#').next()?))
+}
+
+/// The origin of the first URL, if the text begins like a list of URLs. It may have credentials.
+pub fn first_origin(text: &str) -> Option<&str> {
+    let (_, line) = url_lines(text).next()?;
+    Some(split_url(line)?.0)
+}
+
+/// An error continues the sentence “The data file …”. It quotes no line, because URLs may be secret.
+fn read_rows(text: &str, table: &mut DataTable) -> Result<(), String> {
+    let first = first_origin(text).unwrap_or_default();
+    let mut path = String::new();
+    for (count, (line, url)) in url_lines(text).enumerate() {
+        if count == MAX_URLS {
+            return Err("has more than a million URLs: use a part of it".into());
+        }
+        let Some((origin, target)) = split_url(url) else {
+            return Err(format!(
+                "has no URL in line {line}: each line must begin with http:// or https://"
+            ));
+        };
+        if origin.contains('@') {
+            return Err(format!(
+                "has a user or password in line {line}: give them with -H 'Authorization: …'"
+            ));
+        }
+        if url.contains(char::is_whitespace) {
+            return Err(format!(
+                "has a space in line {line}: write only one URL per line, with %20 for a space"
+            ));
+        }
+        if origin != first && BaseUrl::parse(origin).ok() != BaseUrl::parse(first).ok() {
+            return Err(format!(
+                "has another scheme, host or port in line {line} than in its first URL: make one list for each service"
+            ));
+        }
+        path.clear();
+        for c in target.strip_prefix('/').unwrap_or(target).chars() {
+            match is_url_safe_char(c) {
+                true => path.push(c),
+                false => path.push_str(&encode_query_value(c.encode_utf8(&mut [0; 4]))),
+            }
+        }
+        table.push_unchecked_cell(&path, false, line)?;
+    }
+    Ok(())
 }

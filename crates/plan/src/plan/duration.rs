@@ -27,7 +27,7 @@ pub fn parse_rate_per_second(text: &str) -> Option<f64> {
 }
 
 /// A duration with its unit, rounded to µs.
-pub fn parse_duration_to_millis(text: &str) -> Option<f64> {
+pub(crate) fn parse_duration_to_millis(text: &str) -> Option<f64> {
     let seconds = parse_duration_to_seconds(text)
         .filter(|s| *s == 0.0 || text.ends_with(char::is_alphabetic))?;
     Some((seconds * 1e6).round() / 1e3)

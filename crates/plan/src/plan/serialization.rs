@@ -169,7 +169,7 @@ impl PlanFile {
 }
 
 impl StageEntry {
-    pub fn from_stage(stage: &LoadStage, is_open_model: bool) -> StageEntry {
+    pub(super) fn from_stage(stage: &LoadStage, is_open_model: bool) -> StageEntry {
         StageEntry {
             duration_s: stage.duration.as_secs(),
             clients: (!is_open_model).then_some(stage.target),

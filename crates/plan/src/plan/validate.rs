@@ -1,18 +1,24 @@
 //! Converts a plan file to a valid plan, or lists all problems.
 
-use super::consent::require_consent_for_listed_records;
-use super::file::PlanFile;
-use super::line_rules::{parse_chaos_rules, parse_thresholds};
-use super::load::validate_load;
+use std::sync::Arc;
+
+use fwit_quantities::sample::Measure;
+use fwit_quantities::units::Micros;
+
+use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
+use super::file::{ClusterSection, LoadSection, PlanFile};
+use super::nodes::{validate_nodes, validate_trusted_origins};
 use super::problem::{ProblemCollector, ValidationProblem};
-use super::resolve_nodes::resolve_nodes;
-use super::resolve_protocol::{add_key_per_client, resolve_protocol};
-use super::subscribers::validate_subscribers;
-use super::trusted_origins::validate_trusted_origins;
-use super::validate_mix::validate_mix;
-use super::validate_workload::validate_workload;
-use super::{ClusterConfig, KeyValueConfig, Plan};
-use crate::protocol::SIMULATED_PROTOCOL;
+use super::threshold::{self, ThresholdMetric};
+use super::{
+    ArrivalDistribution, BaseUrl, ChaosRule, ClusterConfig, DEFAULT_QUEUE_CAPACITY, KeyValueConfig,
+    LoadConfig, LoadModel, NodeConfig, Plan, SimCluster, Threshold, chaos, stages,
+};
+use crate::protocol::{
+    BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, ExistingRecords, FLOWS_VERSION, MAX_RENDERED_MIB,
+    Operation, Protocol, SIMULATED_PROTOCOL, built_in_protocol, compile_protocol,
+    with_key_per_client,
+};
 
 /// # Errors
 /// All problems, each with the path of its field.
@@ -72,219 +78,451 @@ fn validate_keys(keys: &KeyValueConfig, problems: &mut ProblemCollector) {
     problems.check_field_range("keys.exponent", keys.exponent);
 }
 
-#[cfg(test)]
-mod tests {
-    use fwit_quantities::units::Micros;
-    use proptest::prelude::*;
-
-    use super::super::{
-        ArrivalDistribution, DEFAULT_QUEUE_CAPACITY, LoadConfig, LoadModel, preset_plan,
-        serialization,
-    };
-    use super::*;
-    use crate::plan::{BaseUrl, NodeConfig};
-
-    fn problem_field_paths(problems: &[ValidationProblem]) -> Vec<&str> {
-        problems.iter().map(|p| p.field.as_str()).collect()
+/// The protocol that a plan refers to, or contains.
+fn resolve_protocol(
+    file: &ClusterSection,
+    collector: &mut ProblemCollector,
+) -> Option<Arc<Protocol>> {
+    if file.custom.is_some() && file.protocol != CUSTOM_PROTOCOL {
+        let text = "belongs to a plan with \"protocol\": \"custom\": set that, or leave it out";
+        collector.add("cluster.custom", text);
     }
-
-    #[test]
-    fn reports_all_problems_with_their_fields() {
-        let json = r#"{ "cluster": { "dialect": "insi", "nodes": [
-              { "name": "a", "url": "http://x:1" }, { "name": "a", "url": "ftp://y" }, { "url": "http://x:1" } ] },
-            "load": { "model": "closed", "entities": 0, "duration_s": -1, "warmup_s": 0, "timeout_ms": 10, "rate_per_s": 5 },
-            "mix": { "fly": 1 }, "keys": { "space": 0, "known": 1, "value_bytes": 1 }, "subscribers": 101 }"#;
-        let problems = serialization::parse_plan(json).unwrap_err();
-        assert_eq!(
-            problem_field_paths(&problems),
-            [
-                "cluster.nodes.1.name",
-                "cluster.nodes.1.url",
-                "cluster.nodes.2.url",
-                "load.entities",
-                "load.duration_s",
-                "load.rate_per_s",
-                "mix.fly",
-                "mix",
-                "keys.space",
-                "subscribers"
-            ]
-        );
-    }
-
-    #[test]
-    fn plan_round_trips_through_json() {
-        let plan = preset_plan("fwit-t").unwrap();
-        assert_eq!(serialization::parse_plan(&serialization::plan_to_json(&plan)), Ok(plan));
-    }
-
-    #[test]
-    fn distinguishes_newer_versions_from_other_formats() {
-        let field = |json: &str| serialization::parse_plan(json).unwrap_err()[0].field.clone();
-        assert_eq!(field(r#"{"format":"fwit-plan","version":99}"#), "version");
-        assert_eq!(field(r#"{"format":"fwit-run","version":1}"#), "format");
-        assert!(serialization::parse_plan("{").unwrap_err()[0].message.contains("not JSON"));
-        assert!(
-            serialization::parse_plan(r#"{"cluster":{"dialect":"insi","nodes":[]},"lod":{}}"#)
-                .unwrap_err()[0]
-                .message
-                .contains("load")
-        );
-    }
-
-    #[test]
-    fn stages_and_thresholds_round_trip_and_set_derived_values() {
-        for (open, unit) in [(false, "entities"), (true, "rate_per_s")] {
-            let model = if open { r#""model":"open","rate_per_s":1,"# } else { "" };
-            let json = format!(
-                r#"{{"cluster":{{"dialect":"insi","nodes":[{{"url":"http://a:1"}}]}},"thresholds":["errors < 1%",""," abort: rate > 5"],
-                    "load":{{{model}"warmup_s":5,"stages":[{{"duration_s":10,"{unit}":80}},{{"duration_s":30,"{unit}":20,"ramp":"step"}}]}}}}"#
-            );
-            let plan = serialization::parse_plan(&json).unwrap();
-            assert_eq!(
-                (plan.load.total_duration(), plan.load.duration),
-                (Micros(40_000_000), Micros(35_000_000))
-            );
-            assert_eq!(
-                (
-                    plan.load.target_load_at(Micros(5_000_000)),
-                    plan.load.target_load_at(Micros(15_000_000))
-                ),
-                (40.0, 20.0)
-            );
-            assert_eq!(plan.load.clients, if open { 50 } else { 80 });
-            assert_eq!(plan.thresholds.len(), 2);
-            assert_eq!(
-                serialization::parse_plan(&serialization::plan_to_json(&plan)),
-                Ok(plan.clone())
-            );
-            assert_eq!(super::super::PlanDraft::from_plan(&plan).to_plan(), Ok(plan));
-        }
-        let json = r#"{"cluster":{"dialect":"insi","nodes":[{"url":"http://a:1"}]},"thresholds":["rate > 1","rate > x"],
-            "load":{"warmup_s":60,"stages":[{"duration_s":10,"entities":0,"ramp":"bent"},{"duration_s":1,"rate_per_s":3}]}}"#;
-        let problems = serialization::parse_plan(json).unwrap_err();
-        assert_eq!(
-            problem_field_paths(&problems),
-            ["load.stages"; 4].into_iter().chain(["thresholds.1"]).collect::<Vec<_>>()
-        );
-    }
-
-    #[test]
-    fn subscribers_leave_one_connection_free_per_address() {
-        let problems = |subscribers: u32, nodes: &str| {
-            let json = format!(
-                r#"{{"cluster":{{"dialect":"redis-webdis","nodes":[{nodes}]}},"subscribers":{subscribers}}}"#
-            );
-            serialization::parse_plan(&json).err().unwrap_or_default()
+    if file.protocol == CUSTOM_PROTOCOL {
+        let Some(custom) = &file.custom else {
+            collector.add("cluster.custom", "is missing: the plan's protocol is “custom”");
+            return None;
         };
-        let node = r#"{"url":"http://a:1"}"#;
-        assert_eq!(problems(5, node), []);
-        assert!(problems(6, node)[0].message.contains("up to 5 here"));
-        // Two nodes with the same origin share its six connections.
-        let shared = r#"{"url":"http://a:1/x"},{"url":"http://a:1/y"}"#;
-        assert!(problems(9, shared)[0].message.contains("up to 4 here"));
-        let uneven =
-            r#"{"url":"http://a:1"},{"url":"http://b:1","lanes":["http://b:1","http://c:1"]}"#;
-        assert!(problems(100, uneven)[0].message.contains("up to 10 here"));
-        // WebSockets do not use these connections.
-        let etcd =
-            r#"{"cluster":{"dialect":"etcd","nodes":[{"url":"http://a:1"}]},"subscribers":50}"#;
-        assert!(serialization::parse_plan(etcd).is_ok());
-        let none =
-            r#"{"cluster":{"dialect":"consul","nodes":[{"url":"http://a:1"}]},"subscribers":1}"#;
-        assert_eq!(serialization::parse_plan(none).unwrap_err()[0].field, "subscribers");
-    }
-
-    #[test]
-    fn validates_embedded_custom_protocol() {
-        let plan = |protocol: &str, custom: &str| {
-            serialization::parse_plan(&format!(
-                r#"{{"cluster":{{"dialect":"{protocol}","custom":{custom},"nodes":[{{"url":"http://a:1"}}]}},
-                    "thresholds":["get.service.p95 < 50ms"]}}"#
-            ))
-        };
-        let get =
-            r#"{"name":"get","kind":"read","key":"any","request":{"method":"GET","path":"/a"}}"#;
-        let custom = format!(r#"{{"title":"x","operations":[{get}]}}"#);
-        let read = plan("custom", &custom).unwrap();
-        assert_eq!((read.cluster.protocol.name(), read.mix), ("custom", vec![("get".into(), 1)]));
-        assert_eq!(problem_field_paths(&plan("etcd", &custom).unwrap_err())[0], "cluster.custom");
-        let wrong = plan("custom", &custom.replace("/a", "a b")).unwrap_err();
-        // No problems are reported for the thresholds.
-        assert!(
-            wrong.iter().all(|p| p.field == "cluster.custom.operations.0.request.path"),
-            "{wrong:?}"
-        );
-        assert_eq!(problem_field_paths(&plan("custom", "null").unwrap_err()), ["cluster.custom"]);
-    }
-
-    proptest! {
-            /// Any valid plan must be the same after conversion to its file, form or link and back.
-            #[test]
-            fn any_plan_round_trips_through_file_form_and_link(
-                name in "[ -~äß日本]{0,40}",
-                seed in any::<u64>(),
-                nodes in 1..8_u16,
-                extra_addresses in 0..5_u16,
-                clients in 1..10_000_u32,
-                think in proptest::option::of((0..100_000_u64, 0..100_000_u64)),
-                rate in 1..1_000_000_u32,
-                (warmup, duration, timeout) in (0..86_400_000_u64, 1_000..86_400_000_u64, 1..600_000_u64),
-                weights in proptest::collection::vec(0..1_000_u32, 9),
-                (space, known, value_bytes) in (1..=1_000_000_u32, 1..=10_000_u32, 1..=1_048_576_u32),
-                (sticky, verify, constant) in any::<(bool, bool, bool)>(),
-                subscribers in 0..=100_u32,
-            ) {
-                let mut plan = preset_plan("quick").unwrap();
-    plan.name = name.trim().to_string();
-    plan.seed = seed;
-                plan.cluster.nodes = (0..nodes)
-                    .map(|i| NodeConfig { raft: None, admin: None,
-                        name: format!("node {i}"),
-                        url: BaseUrl::parse(&format!("https://h{i}.example:{}/base", 1 + i)).unwrap(),
-                        extra_addresses: (0..extra_addresses).map(|l| BaseUrl::parse(&format!("http://l{l}.h{i}.localhost")).unwrap()).collect(),
-                    })
-                    .collect();
-                plan.load = LoadConfig {
-                    model: match think {
-                        Some((think, jitter)) => LoadModel::Closed { think: Micros(think * 10), jitter: Micros(jitter * 10) },
-                        None => LoadModel::Open {
-                            rate_per_s: f64::from(rate) / 100.0,
-                            arrivals: if constant { ArrivalDistribution::Constant } else { ArrivalDistribution::Poisson },
-                        },
-                    },
-                    clients,
-                    warmup: Micros(warmup * 1_000),
-                    duration: Micros(duration * 1_000),
-                    requests: None,
-                    timeout: Micros(timeout * 1_000),
-                    queue_max: if think.is_none() { 1 + rate / 10 } else { DEFAULT_QUEUE_CAPACITY },
-                    failover: rate % 2 == 0,
-                    stages: Vec::new(),
-                };
-                plan.mix.iter_mut().zip(&weights).for_each(|(m, w)| m.1 = *w);
-                plan.mix[0].1 += 1;
-                plan.keys = KeyValueConfig { space, first: known, known, value_bytes, ..plan.keys };
-    plan.disable_leader_stickiness = !sticky;
-    plan.verify = verify;
-    plan.subscribers = subscribers;
-                prop_assert_eq!(serialization::parse_plan(&serialization::plan_to_json(&plan)), Ok(plan.clone()));
-                prop_assert_eq!(super::super::decode_plan_link(&super::super::encode_plan_link(&plan)), Ok(plan.clone()));
-                prop_assert_eq!(super::super::PlanDraft::from_plan(&plan).to_plan(), Ok(plan));
-            }
-
-            /// Any text gives a plan or a list of problems.
-            #[test]
-            fn any_text_is_a_plan_or_has_problems(text in "[\\PC]{0,200}", at in any::<usize>(), bit in 0..7_u8) {
-                prop_assert!(serialization::parse_plan(&text).is_err());
-                let mut json = serialization::plan_to_json(&preset_plan("quick").unwrap()).into_bytes();
-                let at = at % json.len();
-                json[at] ^= 1 << bit;
-                if let Ok(json) = String::from_utf8(json)
-                    && let Err(problems) = serialization::parse_plan(&json)
-                {
-                    prop_assert!(!problems.is_empty());
+        return match compile_protocol(CUSTOM_PROTOCOL, custom.clone()) {
+            Ok(protocol) => Some(Arc::new(protocol)),
+            Err(problems) => {
+                for (field, message) in problems {
+                    let dot = if field.is_empty() { "" } else { "." };
+                    collector.add(&format!("cluster.custom{dot}{field}"), message);
                 }
+                None
             }
-        }
+        };
+    }
+    let protocol = built_in_protocol(&file.protocol);
+    if protocol.is_none() {
+        let known = BUILT_IN_PROTOCOLS
+            .iter()
+            .chain(&[SIMULATED_PROTOCOL, CUSTOM_PROTOCOL])
+            .copied()
+            .collect::<Vec<_>>();
+        collector.add(
+            "cluster.dialect",
+            format!(
+                "“{}” is not known; {}",
+                file.protocol,
+                crate::json::suggest_name(&file.protocol, &known)
+            ),
+        );
+    }
+    protocol
 }
+
+/// A protocol that can't create keys is returned unchanged, so that the rest of the plan is checked.
+fn add_key_per_client(protocol: Arc<Protocol>, problems: &mut ProblemCollector) -> Arc<Protocol> {
+    if let Some(with_keys) = with_key_per_client(&protocol) {
+        return with_keys;
+    }
+    problems.add(
+        "key_per_client",
+        "is for the protocol insi. In your own protocol, capture “client_key” in “client_setup” \
+         instead",
+    );
+    protocol
+}
+
+/// The nodes that clients use, and the simulated cluster, if the plan is for one.
+fn resolve_nodes(
+    file: &PlanFile,
+    problems: &mut ProblemCollector,
+) -> (Vec<NodeConfig>, Option<SimCluster>) {
+    if file.cluster.protocol == SIMULATED_PROTOCOL {
+        return resolve_simulated_cluster(file, problems);
+    }
+    let nodes = validate_nodes(&file.cluster.nodes, problems);
+    if file.cluster.sim.is_some() {
+        problems.add(
+            "cluster.sim",
+            "belongs to a simulated cluster: set \"protocol\": \"sim\", or leave it out",
+        );
+    }
+    (nodes, None)
+}
+
+/// A simulated cluster, and those of its nodes that clients may use: all, if the plan lists none.
+fn resolve_simulated_cluster(
+    file: &PlanFile,
+    problems: &mut ProblemCollector,
+) -> (Vec<NodeConfig>, Option<SimCluster>) {
+    let protocol = built_in_protocol(SIMULATED_PROTOCOL);
+    let operations: Vec<&str> =
+        protocol.iter().flat_map(|d| d.operations()).map(|o| o.name.as_str()).collect();
+    let sim = super::sim::validate_sim_cluster(file.cluster.sim.as_ref(), &operations, problems);
+    let all = sim.as_ref().map(SimCluster::to_plan_nodes).unwrap_or_default();
+    if file.cluster.nodes.is_empty() {
+        return (all, sim);
+    }
+    let mut selected = validate_nodes(&file.cluster.nodes, problems);
+    for (i, node) in selected.iter_mut().enumerate() {
+        match all.iter().find(|n| n.url == node.url) {
+            Some(known) if node.extra_addresses.is_empty() => node.name.clone_from(&known.name),
+            Some(_) => problems.add(
+                &format!("cluster.nodes.{i}.lanes"),
+                "a simulated node has no extra addresses: its clients share no browser",
+            ),
+            None => problems.add(
+                &format!("cluster.nodes.{i}.url"),
+                "is not a node of the simulated cluster: leave the list empty, and all of its \
+                 nodes are used",
+            ),
+        }
+    }
+    (selected, sim)
+}
+
+/// Validates the section `load` of a plan file.
+fn validate_load(file: &LoadSection, problems: &mut ProblemCollector) -> LoadConfig {
+    problems.check_field_range("load.entities", f64::from(file.clients));
+    problems.check_field_range("load.warmup_s", file.warmup_s);
+    problems.check_field_range("load.duration_s", file.duration_s);
+    problems.check_field_range("load.timeout_ms", file.timeout_ms);
+    problems.check_field_range("load.queue_max", f64::from(file.queue_max.unwrap_or(1)));
+    problems.check_field_range("load.requests", f64::from(file.requests));
+    if file.requests > 0 && file.warmup_s > 0.0 {
+        problems.add(
+            "load.warmup_s",
+            "must be 0 with a number of requests, because all of them are measured",
+        );
+    }
+
+    let model = match file.model.as_str() {
+        OPEN_MODEL => validate_open_model(file, problems),
+        CLOSED_MODEL => validate_closed_model(file, problems),
+        other => {
+            problems.add("load.model", format!("“{other}” is not known; choose closed or open"));
+            validate_closed_model(file, problems)
+        }
+    };
+    let mut load = LoadConfig {
+        model,
+        clients: file.clients,
+        warmup: Micros::from_secs(file.warmup_s),
+        duration: Micros::from_secs(file.duration_s),
+        requests: Some(file.requests).filter(|count| *count > 0),
+        timeout: Micros::from_millis(file.timeout_ms),
+        queue_max: file.queue_max.unwrap_or(DEFAULT_QUEUE_CAPACITY),
+        failover: file.failover.unwrap_or(true),
+        stages: stages::validate_stages(file, problems),
+    };
+    if !load.stages.is_empty() {
+        apply_stages(&mut load);
+    }
+    load
+}
+
+fn validate_open_model(file: &LoadSection, problems: &mut ProblemCollector) -> LoadModel {
+    let think_times =
+        [("load.think_ms", file.think_ms), ("load.think_jitter_ms", file.think_jitter_ms)];
+    for (field, value) in think_times {
+        if value.is_some() {
+            problems.add(field, "belongs to the closed model: the open one has no think time");
+        }
+    }
+
+    let rate_per_s = checked_or_default("load.rate_per_s", file.rate_per_s, problems);
+    let arrivals = match file.arrivals.as_deref() {
+        None | Some("poisson") => ArrivalDistribution::Poisson,
+        Some("constant") => ArrivalDistribution::Constant,
+        Some(other) => {
+            let text = format!("“{other}” is not known; choose poisson or constant");
+            problems.add("load.arrivals", text);
+            ArrivalDistribution::Poisson
+        }
+    };
+    LoadModel::Open { rate_per_s, arrivals }
+}
+
+fn validate_closed_model(file: &LoadSection, problems: &mut ProblemCollector) -> LoadModel {
+    if file.queue_max.is_some() {
+        problems.add(
+            "load.queue_max",
+            "belongs to the open model: in the closed one, the number of clients limits the queue",
+        );
+    }
+    if file.rate_per_s.is_some() || file.arrivals.is_some() {
+        problems.add("load.rate_per_s", "belongs to the open model: set \"model\": \"open\"");
+    }
+
+    let think_ms = checked_or_default("load.think_ms", file.think_ms, problems);
+    let jitter_ms = checked_or_default("load.think_jitter_ms", file.think_jitter_ms, problems);
+    LoadModel::Closed {
+        think: Micros::from_millis(think_ms),
+        jitter: Micros::from_millis(jitter_ms),
+    }
+}
+
+fn checked_or_default(field: &str, value: Option<f64>, problems: &mut ProblemCollector) -> f64 {
+    let value = value.unwrap_or_else(|| numeric_field_default(field));
+    problems.check_field_range(field, value);
+    value
+}
+
+/// Stages determine the duration, and the number of clients or the rate.
+fn apply_stages(load: &mut LoadConfig) {
+    let peak_level = load.stages.iter().map(|stage| stage.target).fold(0.0, f64::max);
+    load.duration = stages::total_duration(&load.stages) - load.warmup;
+    match &mut load.model {
+        LoadModel::Closed { .. } => load.clients = peak_level as u32,
+        LoadModel::Open { rate_per_s, .. } => *rate_per_s = peak_level,
+    }
+}
+
+/// Validates the weights of a plan's operations.
+fn validate_mix(
+    file: &PlanFile,
+    protocol: Option<&Protocol>,
+    problems: &mut ProblemCollector,
+) -> Vec<(String, u32)> {
+    let Some(protocol) = protocol else { return Vec::new() };
+    let mut weights = protocol.source_file().default_mix();
+    for (name, weight) in &file.mix {
+        if !weights.iter().any(|(known, _)| known == name) {
+            let known: Vec<_> = weights.iter().map(|(name, _)| name.as_str()).collect();
+            let text =
+                format!("is not an operation of {}; it has: {}", protocol.name(), known.join(", "));
+            problems.add(&format!("mix.{name}"), text);
+        }
+        problems.check_field_range(&format!("mix.{name}"), f64::from(*weight));
+    }
+    if !file.mix.is_empty() {
+        for (name, weight) in &mut weights {
+            *weight = file.mix.get(name).copied().unwrap_or_default();
+        }
+    }
+
+    let operations = protocol.operations();
+    for (operation, (name, weight)) in operations.iter().zip(&weights) {
+        if *weight > 0
+            && let Some(missing) = describe_missing_input(operation, operations)
+        {
+            let text = format!(
+                "“{name}” needs {missing} from an earlier step: put it into a flow, and give only \
+                 that a weight"
+            );
+            problems.add(&format!("mix.{name}"), text);
+        }
+    }
+    if weights.iter().all(|(_, weight)| *weight == 0) {
+        problems.add("mix", "every weight is 0: give at least one operation a weight");
+    }
+    weights
+}
+
+/// What an operation lacks if it is sent outside a flow.
+fn describe_missing_input(operation: &Operation, operations: &[Operation]) -> Option<String> {
+    if let Some(value) = operation.pass_names.first() {
+        return Some(format!("${{{value}}}"));
+    }
+    let pool = operation.named_pool()?;
+    let has_provider = operations.iter().any(|other| other.provides_keys_of(pool));
+    if has_provider { None } else { Some("a key of its pool".into()) }
+}
+
+/// A larger preload is probably a mistake, and could fill the disks of a shared system.
+const MAX_PRELOAD_GIB: u64 = 256;
+const BYTES_PER_GIB: u64 = 1 << 30;
+
+/// Checks the login's origin, the preloading and the data files against the protocol.
+fn validate_workload(file: &PlanFile, protocol: &Protocol, problems: &mut ProblemCollector) {
+    if let Some(Err(message)) =
+        protocol.login().and_then(|login| login.origin()).map(BaseUrl::parse)
+    {
+        problems.add("cluster.custom.login.origin", message);
+    }
+    if file.keys.preload && protocol.preload_operation().is_none() {
+        problems.add("keys.preload", "needs a write that stores a value under ${key}, and this protocol has none. Use “setup” requests instead");
+    }
+    let preload_gib =
+        (u64::from(file.keys.space) * u64::from(file.keys.value_bytes)) / BYTES_PER_GIB;
+    if file.keys.preload && preload_gib > MAX_PRELOAD_GIB {
+        problems.add("keys.preload", format!("would write {preload_gib} GiB, and the limit is {MAX_PRELOAD_GIB} GiB: use fewer keys or smaller values"));
+    }
+    if let Some(name) = protocol
+        .find_oversized_request(file.keys.value_bytes, &|_, _| None)
+        .filter(|_| protocol.name() == CUSTOM_PROTOCOL)
+    {
+        problems.add("keys.value_bytes", format!("makes the request “{name}” longer than {MAX_RENDERED_MIB} MiB: use smaller values, or repeat fewer items"));
+    }
+    let used = protocol.data_file_names();
+    for name in file.data.keys().filter(|name| !used.contains(name.as_str())) {
+        problems.add(
+            &format!("data.{name}"),
+            format!(
+                "no request uses it: write ${{{name}.COLUMN}} in the protocol, or leave it out"
+            ),
+        );
+    }
+}
+
+/// Number of connections that a browser opens to an origin over HTTP/1.1.
+const CONNECTIONS_PER_ORIGIN: usize = 6;
+/// The search for the limit ends here, far above the range of the field.
+const MAX_SEARCHED_SUBSCRIBERS: usize = 1_000;
+
+/// Validates the number of subscribers, whose streams may use up a browser's connections.
+fn validate_subscribers(
+    count: u32,
+    protocol: Option<&Protocol>,
+    nodes: &[NodeConfig],
+    problems: &mut ProblemCollector,
+) {
+    problems.check_field_range("subscribers", f64::from(count));
+    let Some(protocol) = protocol else { return };
+    if count > 0 && !protocol.supports_event_subscriptions() {
+        problems.add("subscribers", "this protocol has no event stream to listen to: write 0");
+    }
+    if protocol.stream_occupies_connection() {
+        let limit = max_subscribers_within_connection_limit(nodes);
+        if count > limit {
+            let text = format!(
+                "each uses one of the browser's six connections to an address: up to {limit} here"
+            );
+            problems.add("subscribers", text);
+        }
+    }
+}
+
+/// The maximum number of subscribers if each stream occupies a connection. Subscribers are assigned
+/// round-robin to nodes, and within a node to its addresses. Each address keeps one connection for
+/// requests.
+fn max_subscribers_within_connection_limit(nodes: &[NodeConfig]) -> u32 {
+    if nodes.is_empty() {
+        return 0;
+    }
+    for subscriber in 0..MAX_SEARCHED_SUBSCRIBERS {
+        let addresses = Vec::from_iter(nodes[subscriber % nodes.len()].request_target_urls());
+        let earlier_at_node = subscriber / nodes.len();
+        let address = addresses[earlier_at_node % addresses.len()];
+        let streams_at_address = earlier_at_node / addresses.len() + 1;
+        if streams_at_address >= connections_of(address, nodes) {
+            return subscriber as u32;
+        }
+    }
+    MAX_SEARCHED_SUBSCRIBERS as u32
+}
+
+/// Addresses with the same origin share its connections.
+fn connections_of(address: &BaseUrl, nodes: &[NodeConfig]) -> usize {
+    let origin = address.without_path();
+    let addresses = nodes.iter().flat_map(NodeConfig::request_target_urls);
+    let sharing = addresses.filter(|other| other.without_path() == origin).count();
+    (CONNECTIONS_PER_ORIGIN / sharing.max(1)).max(1)
+}
+
+/// Maximum number of lines of each kind.
+const MAX_LINES: usize = 50;
+
+fn parse_thresholds(
+    texts: &[String],
+    protocol: Option<&Protocol>,
+    problems: &mut ProblemCollector,
+) -> Vec<Threshold> {
+    // Without the protocol's operations, the lines can't be checked.
+    let Some(protocol) = protocol else { return Vec::new() };
+    let flows = Vec::from_iter(protocol.flows().iter().map(|flow| flow.name.as_str()));
+    let mut ops: Vec<&str> = protocol.operations().iter().map(|op| op.name.as_str()).collect();
+    ops.extend(&flows);
+    if texts.len() > MAX_LINES {
+        problems.add(
+            "thresholds",
+            format!("{} thresholds are too many: up to {MAX_LINES}", texts.len()),
+        );
+    }
+    let mut list = Vec::new();
+    for (i, text) in texts.iter().enumerate().filter(|(_, text)| !text.trim().is_empty()) {
+        match threshold::parse_threshold(text, &ops) {
+            Ok(Threshold {
+                op: Some(name), metric: ThresholdMetric::Latency(measure, _), ..
+            }) if flows.contains(&name.as_str())
+                && !matches!(measure, Measure::Cluster | Measure::Response) =>
+            {
+                problems.add(
+                    &format!("thresholds.{i}"),
+                    format!("a flow has only its duration: write {name}.p95"),
+                );
+            }
+            Ok(threshold) => list.push(threshold),
+            Err(error) => problems.add(&format!("thresholds.{i}"), error.to_string()),
+        }
+    }
+    list
+}
+
+fn parse_chaos_rules(
+    file: &PlanFile,
+    protocol: Option<&Protocol>,
+    nodes: &[NodeConfig],
+    problems: &mut ProblemCollector,
+) -> Vec<ChaosRule> {
+    let texts = file.chaos.as_deref().unwrap_or_default();
+    let Some(protocol) = protocol else { return Vec::new() };
+    if texts.len() > MAX_LINES {
+        problems.add("chaos", format!("{} lines are too many: up to {MAX_LINES}", texts.len()));
+    }
+    let names: Vec<String> = nodes.iter().map(|node| node.name.clone()).collect();
+    let mut list = Vec::new();
+    for (i, text) in texts.iter().enumerate().filter(|(_, text)| !text.trim().is_empty()) {
+        match chaos::parse_chaos_rule(text, protocol, &names) {
+            Ok(line) => {
+                let removes = matches!(line.action, chaos::ChaosAction::RemoveClient(_));
+                if removes && file.load.is_open() {
+                    let text = "a fixed-rate load has no client to remove";
+                    problems.add(&format!("chaos.{i}"), text);
+                }
+                list.push(line);
+            }
+            Err(error) => problems.add(&format!("chaos.{i}"), error),
+        }
+    }
+    list
+}
+
+/// Protocols of earlier versions need no consent.
+const CONSENT_PROTOCOL_VERSION: u32 = 3;
+
+/// A protocol must state that an operation may change records from a list.
+fn require_consent_for_listed_records(plan: Plan) -> Result<Plan, Vec<ValidationProblem>> {
+    let protocol = plan.cluster.protocol.source_file();
+    if protocol.version < CONSENT_PROTOCOL_VERSION {
+        return Ok(plan);
+    }
+
+    let changing = plan.operations_changing_existing_records();
+    let mut problems = ProblemCollector::default();
+    for (index, spec) in protocol.operations.iter().enumerate() {
+        let has_listed_value = plan
+            .steps_in_mix()
+            .any(|step| step.op == index && step.records.existing == Some(ExistingRecords::Listed));
+        // Released protocols may do this, so they only get the warning.
+        let has_setup_value =
+            protocol.version >= FLOWS_VERSION && plan.changes_record_from_setup(index);
+        let needs_consent = changing.contains(&(&spec.name, ExistingRecords::Listed))
+            && (spec.changes_pool_item() || has_listed_value || has_setup_value);
+        if needs_consent && !spec.changes_listed_records {
+            let text = format!(
+                "“{}” would update or delete existing records, whose IDs come from a list. Add \
+                 \"changes_listed_records\": true to allow that, or take the IDs from a create",
+                spec.name
+            );
+            problems.add(&format!("cluster.custom.operations.{index}"), text);
+        }
+    }
+    problems.finish().map(|()| plan)
+}
+
+#[cfg(test)]
+mod tests;

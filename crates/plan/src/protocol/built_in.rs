@@ -82,5 +82,4 @@ pub fn with_key_per_client(protocol: &Protocol) -> Option<Arc<Protocol>> {
 }
 
 #[cfg(test)]
-#[path = "built_in_tests.rs"]
 mod tests;

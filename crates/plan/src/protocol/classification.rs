@@ -2,11 +2,10 @@
 
 use fwit_quantities::sample::RequestOutcome;
 
-use super::exchange::ProtocolResponse;
 use super::operation::Operation;
 use super::operation_kind::OperationKind;
-use super::response_body::ResponseBody;
-use super::response_rules::find_failing_rule;
+use super::request::ProtocolResponse;
+use super::response_rules::{ResponseBody, find_failing_rule};
 use super::{CUSTOM_PROTOCOL, Protocol};
 
 impl Protocol {

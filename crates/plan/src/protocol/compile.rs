@@ -1,17 +1,45 @@
 //! Compiles a protocol from its file, or lists all problems of the file.
 
+pub(super) mod cleanup;
+mod cluster;
+mod flow;
+mod login;
+pub(super) mod request;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use self::cleanup::{NamedPools, assign_create_traits};
 use super::Protocol;
+use super::capture::ValueExtractor;
 use super::client_steps::ClientSteps;
-use super::compiler::ProtocolCompiler;
-use super::create_traits::assign_create_traits;
-use super::file::{MAX_TITLE_CHARS, PROTOCOL_FORMAT_VERSION, ProtocolFile, protocol_format_name};
-use super::flow_records::FlowRecords;
-use super::format_version::required_version;
-use super::operation::Operation;
+use super::features::{DYNAMIC_VALUES_VERSION, required_version};
+use super::file::{
+    BLOBS_POOL, BodyConditionSpec, CaptureSpec, FlowStepSpec, KeySelectionSpec, MAX_TITLE_CHARS,
+    NO_POOL, OperationSpec, PROTOCOL_FORMAT_VERSION, ProtocolFile, ResponseRuleSpec, StepAddress,
+    StepSpec, protocol_format_name,
+};
+use super::headers::header_problems;
+use super::http_method::HttpMethod;
+use super::json_lookup::JsonPointer;
+use super::operation::{CleanupRule, CreateTraits, KeyPool, KeySelection, Operation};
 use super::operation_kind::OperationKind;
+use super::placeholder::{
+    CLIENT_KEY_NAME, CLIENT_PLACEHOLDER, MAX_IDENTIFIER_CHARS, PlaceholderScope, RUN_PLACEHOLDER,
+    TemplateVariable, is_identifier, is_reserved_name,
+};
+use super::provenance::FlowRecords;
+use super::request::HeaderSets;
+use super::response_rules::{BodyCondition, HttpStatusSet, ResponseRule};
+use super::setup_values::SetupValues;
+use super::template_text::{mentions_exactly, mentions_key};
 
 /// An operation's index must fit into a byte.
 pub const MAX_OPERATIONS: usize = 255;
+
+const MAX_STEPS: usize = 255;
+
+/// Maximum number of rules in one list.
+const MAX_RULES: usize = 64;
 
 /// Compiles a protocol from its JSON text.
 ///
@@ -36,7 +64,119 @@ pub fn compile_protocol(name: &str, file: ProtocolFile) -> Result<Protocol, Vec<
     compiler.finish(protocol)
 }
 
+/// What the section of a file that a request is in allows it.
+#[derive(Clone, Default)]
+struct RequestContext {
+    placeholders: PlaceholderScope,
+    /// Of the API key, a fault's target and a stream's position, the one that exists here.
+    special_variable: Option<TemplateVariable>,
+    /// The names that the steps of flows supply.
+    pass_names: Vec<String>,
+    /// Whether a text body is escaped according to its content type.
+    escapes_text_bodies: bool,
+    /// Those of the protocol's headers that the request gets.
+    shared_headers: BTreeMap<String, String>,
+}
+
+/// The state of compiling one protocol. The modules `compile_*` add the methods for its parts.
+pub(super) struct ProtocolCompiler {
+    /// Field paths and messages, in the order in which they are reported.
+    problems: Vec<(String, String)>,
+    browser_problems: Vec<(String, String)>,
+    version: u32,
+    keeps_cookies: bool,
+    /// It differs from that of a status request only during [`ProtocolCompiler::with_context`].
+    context: RequestContext,
+    header_sets: HeaderSets,
+    setup_values: SetupValues,
+    /// Empty until the operations are compiled.
+    named_pools: NamedPools,
+}
+
 impl ProtocolCompiler {
+    /// `version` is the one that the file needs, which may be above the one that it states.
+    fn new(file: &ProtocolFile, version: u32) -> ProtocolCompiler {
+        ProtocolCompiler {
+            problems: Vec::new(),
+            browser_problems: Vec::new(),
+            version,
+            keeps_cookies: file.cookies,
+            context: RequestContext {
+                shared_headers: file.headers.clone(),
+                ..RequestContext::default()
+            },
+            header_sets: HeaderSets::default(),
+            setup_values: SetupValues::new(file),
+            named_pools: NamedPools::default(),
+        }
+    }
+
+    fn version(&self) -> u32 {
+        self.version
+    }
+
+    fn keeps_cookies(&self) -> bool {
+        self.keeps_cookies
+    }
+
+    fn context(&self) -> &RequestContext {
+        &self.context
+    }
+
+    /// Compiles something in another context, and then returns to the current one.
+    fn with_context<T>(
+        &mut self,
+        context: RequestContext,
+        compile: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        let outer = std::mem::replace(&mut self.context, context);
+        let compiled = compile(self);
+        self.context = outer;
+        compiled
+    }
+
+    /// Compiles something that may use this [special variable](RequestContext::special_variable).
+    fn with_variable<T>(
+        &mut self,
+        variable: TemplateVariable,
+        compile: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        let context = RequestContext { special_variable: Some(variable), ..self.context.clone() };
+        self.with_context(context, compile)
+    }
+
+    pub fn add_problem(&mut self, field: &str, message: impl Into<String>) {
+        self.problems.push((field.to_string(), message.into()));
+    }
+
+    /// Records something that only a native run can send.
+    fn add_browser_problem(&mut self, field: &str, message: &str) {
+        self.browser_problems
+            .push((field.into(), format!("{message}. The CLI sends it with --native")));
+    }
+
+    fn add_cookie_problem(&mut self, field: &str) {
+        let message = "a page can't read cookies, or keep them apart for its clients. Send the load with the native engine: `fwit serve --native`, or `fwit run --native`";
+        self.browser_problems.push((field.into(), message.into()));
+    }
+
+    /// Returns the value, or adds the error to the problems.
+    fn ok_or_report<T>(&mut self, field: &str, result: Result<T, String>) -> Option<T> {
+        result.map_err(|message| self.add_problem(field, message)).ok()
+    }
+
+    fn take_browser_problems(&mut self) -> Vec<(String, String)> {
+        std::mem::take(&mut self.browser_problems)
+    }
+
+    /// Returns what was compiled, unless there was a problem.
+    fn finish<T>(self, compiled: Option<T>) -> Result<T, Vec<(String, String)>> {
+        match compiled {
+            Some(compiled) if self.problems.is_empty() => Ok(compiled),
+            _ => Err(self.problems),
+        }
+    }
+
     /// The order of the steps is that of the problems, and decides which captured values each
     /// request may use.
     fn compile_protocol_file(&mut self, name: &str, file: ProtocolFile) -> Option<Protocol> {
@@ -145,6 +285,399 @@ impl ProtocolCompiler {
             );
         }
     }
+
+    /// Compiles the requests of a setup or a teardown. Later requests may use what they capture.
+    fn compile_steps(
+        &mut self,
+        section: &str,
+        steps: &[StepSpec],
+        shared_rules: &[ResponseRule],
+    ) -> Vec<Operation> {
+        if steps.len() > MAX_STEPS {
+            self.add_problem(section, format!("has more than {MAX_STEPS} requests"));
+        }
+        let mut compiled = Vec::new();
+        for (i, step) in steps.iter().enumerate().take(MAX_STEPS) {
+            let field_path = format!("{section}.{i}");
+            let spec = OperationSpec {
+                response_rules: step.response_rules.clone(),
+                capture: step.capture.clone(),
+                ..OperationSpec::new(
+                    step.request.label(),
+                    OperationKind::Write,
+                    KeySelectionSpec::Any,
+                    NO_POOL,
+                    step.request.clone(),
+                )
+            };
+            self.check_captures(&field_path, &step.capture);
+            let key = KeySelection::Any(KeyPool::None);
+            let operation = self.with_context(self.step_context(), |compiler| {
+                compiler.compile_request_and_rules(&field_path, &spec, key, shared_rules)
+            });
+            let Some(mut operation) = operation else { continue };
+            operation.is_sent_to_admin = step.at == Some(StepAddress::Admin);
+            self.reject_key_placeholders(&field_path, &operation.request);
+            self.setup_values.make_available(step.capture.keys().cloned());
+            compiled.push(operation);
+        }
+        compiled
+    }
+
+    /// Afterwards, requests may use what it captures.
+    fn compile_client_setup(
+        &mut self,
+        file: &ProtocolFile,
+        shared_rules: &[ResponseRule],
+    ) -> Vec<Operation> {
+        self.setup_values
+            .make_available(file.has_client_state().then(|| CLIENT_PLACEHOLDER.to_owned()));
+        let captures_key =
+            file.client_setup.iter().any(|step| step.capture.contains_key(CLIENT_KEY_NAME));
+        if captures_key && file.auth.is_none() {
+            self.add_problem("auth", r#"a client's key needs its header: write {"header": "Authorization", "prefix": "Bearer "}"#);
+        }
+        self.compile_client_steps("client_setup", &file.client_setup, shared_rules)
+    }
+
+    /// Like [`ProtocolCompiler::compile_steps`], for those of a client, which may send the API key.
+    fn compile_client_steps(
+        &mut self,
+        section: &str,
+        steps: &[StepSpec],
+        shared_rules: &[ResponseRule],
+    ) -> Vec<Operation> {
+        self.with_variable(TemplateVariable::ApiKey, |compiler| {
+            compiler.compile_steps(section, steps, shared_rules)
+        })
+    }
+
+    /// A shared header may have a client's value, which earlier steps and the run's own lack.
+    fn step_context(&self) -> RequestContext {
+        let mut context = self.context().clone();
+        for name in self.setup_values.unavailable_of_clients() {
+            context.shared_headers.retain(|_, value| !mentions_exactly(value, name));
+        }
+        context
+    }
+
+    /// `specs` are the file's operations, with the pools that its flows imply. One whose request is
+    /// invalid is left out.
+    fn compile_operations(
+        &mut self,
+        file: &ProtocolFile,
+        specs: &[OperationSpec],
+        shared_rules: &[ResponseRule],
+    ) -> Vec<Operation> {
+        let specs = specs.get(..MAX_OPERATIONS).unwrap_or(specs);
+        self.named_pools = NamedPools::of_operations(specs);
+        self.reject_unfilled_pools();
+
+        let context =
+            RequestContext { pass_names: pass_value_names(file), ..self.context().clone() };
+        self.with_context(context, |compiler| compiler.compile_each_operation(specs, shared_rules))
+    }
+
+    fn reject_unfilled_pools(&mut self) {
+        for pool in Vec::from_iter(self.named_pools.unfilled().cloned()) {
+            let text = format!(
+                "nothing fills the pool “{}”: write values, blobs or none, or add an operation \
+                 with this pool and “key_from”",
+                pool.name
+            );
+            self.add_problem(&format!("operations.{}.pool", pool.first_user), text);
+        }
+    }
+
+    fn compile_each_operation(
+        &mut self,
+        specs: &[OperationSpec],
+        shared_rules: &[ResponseRule],
+    ) -> Vec<Operation> {
+        let mut names = BTreeSet::new();
+        let mut operations = Vec::new();
+        for (i, spec) in specs.iter().enumerate() {
+            let field_path = format!("operations.{i}");
+            if !names.insert(&spec.name) {
+                let text = format!("“{}” appears twice", spec.name);
+                self.add_problem(&format!("{field_path}.name"), text);
+            }
+            operations.extend(self.compile_operation(&field_path, spec, shared_rules));
+        }
+
+        operations
+    }
+
+    fn compile_operation(
+        &mut self,
+        field_path: &str,
+        spec: &OperationSpec,
+        shared_rules: &[ResponseRule],
+    ) -> Option<Operation> {
+        if !is_identifier(&spec.name) {
+            let text = format!(
+                "“{}” is not a valid name: up to {MAX_IDENTIFIER_CHARS} of a-z, 0-9 and _, a \
+                 letter first",
+                spec.name
+            );
+            self.add_problem(&format!("{field_path}.name"), text);
+        }
+        self.check_operation_captures(field_path, spec);
+        let key = self.compile_key_selection(field_path, spec);
+        let mut operation = self.compile_request_and_rules(field_path, spec, key, shared_rules)?;
+
+        // In version 1, `${key}` in a header is no placeholder, but a 404 to it is “not found”.
+        let mut headers =
+            spec.request.headers.values().chain(self.context().shared_headers.values());
+        let selects_record = operation.selects_record() || headers.any(|text| mentions_key(text));
+        let may_miss_record = selects_record || spec.request.method == HttpMethod::Delete;
+        operation.is_404_an_error = operation.may_create_key() || !may_miss_record;
+        Some(operation)
+    }
+
+    fn compile_key_selection(&mut self, field_path: &str, spec: &OperationSpec) -> KeySelection {
+        let pool = match self.named_pools.key_pool_named(&spec.pool) {
+            Some(named) => named,
+            None if spec.pool == BLOBS_POOL => KeyPool::Blobs,
+            None if spec.pool == NO_POOL => KeyPool::None,
+            None => KeyPool::Values,
+        };
+        let key = match spec.key {
+            KeySelectionSpec::Any => KeySelection::Any(pool),
+            KeySelectionSpec::Known => KeySelection::Known(pool),
+            KeySelectionSpec::Forget => KeySelection::Forget(pool),
+            KeySelectionSpec::Fresh => KeySelection::Fresh(pool),
+            KeySelectionSpec::Counter => KeySelection::Counter,
+            KeySelectionSpec::Topic => KeySelection::Topic,
+        };
+
+        if (spec.kind == OperationKind::Publish) != (key == KeySelection::Topic) {
+            let text = "publish operations, and no others, must have the key “topic”";
+            self.add_problem(&format!("{field_path}.key"), text);
+        }
+        if key == KeySelection::Fresh(KeyPool::Values) && spec.key_from.is_none() {
+            let text = "fresh keys have names of their own: write “blobs”, or “none” where nothing \
+                        reads them";
+            self.add_problem(&format!("{field_path}.pool"), text);
+        }
+        if key == KeySelection::Any(KeyPool::Blobs) {
+            let text = "“blobs” is for fresh keys: write “values” or “none”";
+            self.add_problem(&format!("{field_path}.pool"), text);
+        }
+        key
+    }
+
+    fn operation_context(&self, spec: &OperationSpec) -> RequestContext {
+        let of_setup = self.setup_values.available().iter();
+        let names =
+            of_setup.chain(self.named_pools.captures_for(spec)).chain(&self.context().pass_names);
+        let has_dynamic_values = self.version() >= DYNAMIC_VALUES_VERSION;
+        RequestContext {
+            placeholders: PlaceholderScope {
+                is_dynamic: true,
+                has_repetitions: has_dynamic_values,
+                names: names.cloned().chain([RUN_PLACEHOLDER.into()]).collect(),
+            },
+            // The value of an event is JSON, which must not be escaped.
+            escapes_text_bodies: has_dynamic_values && spec.kind != OperationKind::Publish,
+            ..self.context().clone()
+        }
+    }
+
+    /// The part of compiling that operations share with the requests of setup, teardown and cleanup.
+    fn compile_request_and_rules(
+        &mut self,
+        field_path: &str,
+        spec: &OperationSpec,
+        key: KeySelection,
+        shared_rules: &[ResponseRule],
+    ) -> Option<Operation> {
+        let rules_at = format!("{field_path}.answers");
+        let mut rules = self.compile_response_rules(&rules_at, &spec.response_rules);
+        rules.extend_from_slice(shared_rules);
+        let captures: Vec<&CaptureSpec> =
+            spec.key_from.iter().chain(spec.capture.values()).collect();
+        let tested_headers = Vec::from_iter(rules.iter().filter_map(ResponseRule::tested_header));
+        let places = Vec::from_iter(captures.iter().copied().chain(&tested_headers));
+        let request = self.with_context(self.operation_context(spec), |compiler| {
+            compiler.compile_capturing_request(
+                &format!("{field_path}.request"),
+                &spec.request,
+                &places,
+            )
+        });
+
+        let value = spec.value.as_ref().and_then(|value| {
+            self.ok_or_report(
+                &format!("{field_path}.value.pointer"),
+                ValueExtractor::compile(value),
+            )
+        });
+        let version = self.compile_pointer_extractor(
+            &format!("{field_path}.version_at"),
+            spec.version_at.as_ref(),
+        );
+
+        let request = request?;
+        let uses = |variable| request.uses_variable(variable);
+        // A value that is the whole body can't be missing, so its text is only needed for
+        // comparison.
+        let may_lack_value = version.is_some()
+            || !captures.is_empty()
+            || value.as_ref().is_some_and(|v| !v.is_whole_body());
+        Some(Operation {
+            name: spec.name.clone(),
+            kind: spec.kind,
+            key,
+            takes_value: uses(TemplateVariable::Value),
+            has_version: version.is_some() || uses(TemplateVariable::Version),
+            sends_version: uses(TemplateVariable::Version),
+            linearizable: spec.linearizable,
+            fills_pool: spec.fills_named_pool(),
+            cleanup: CleanupRule::CreatesNothing,
+            create: CreateTraits::default(),
+            is_404_an_error: false,
+            is_client_step: false,
+            is_sent_to_admin: false,
+            pass_names: Vec::new(),
+            picks_at_random: false,
+            row_files: request.files_in_head(),
+            key_from: spec.key_from.clone(),
+            captures: spec.capture.clone(),
+            request,
+            statuses_needing_body: statuses_needing_body(&rules, may_lack_value),
+            rules,
+            value,
+            version,
+        })
+    }
+
+    /// Checks `key_from` and `capture` of an operation.
+    fn check_operation_captures(&mut self, field_path: &str, spec: &OperationSpec) {
+        self.check_captures(field_path, &spec.capture);
+        if !spec.has_named_pool() && spec.key_from.is_some() {
+            let text = "captured values need a pool of their own: write a name such as “items” here, and in the operations that use them";
+            self.add_problem(&format!("{field_path}.pool"), text);
+        }
+        let Some(place) = &spec.key_from else {
+            if spec.has_named_pool()
+                && !matches!(
+                    spec.key,
+                    KeySelectionSpec::Known | KeySelectionSpec::Forget | KeySelectionSpec::Fresh
+                )
+            {
+                self.add_problem(
+                    &format!("{field_path}.key"),
+                    "in a named pool, write fresh, known or forget, or add “key_from”",
+                );
+            }
+            return;
+        };
+        self.check_capture_place(&format!("{field_path}.key_from"), place);
+        if !matches!(
+            (spec.kind, spec.key),
+            (OperationKind::Write, KeySelectionSpec::Fresh)
+                | (OperationKind::Read, KeySelectionSpec::Any)
+        ) {
+            let text = "with “key_from”, write “fresh” for a write that creates an item, or “any” for a read that lists items";
+            self.add_problem(&format!("{field_path}.key"), text);
+        }
+    }
+
+    fn check_captures(&mut self, field_path: &str, captures: &BTreeMap<String, CaptureSpec>) {
+        for (name, place) in captures {
+            let field_path = format!("{field_path}.capture.{name}");
+            self.check_value_name(&field_path, name);
+            self.check_capture_place(&field_path, place);
+        }
+    }
+
+    fn check_value_name(&mut self, field_path: &str, name: &str) {
+        if !is_identifier(name) || is_reserved_name(name) {
+            self.add_problem(field_path, format!("“{name}” can't name a captured value: use a-z, 0-9 and _, and no built-in placeholder"));
+        }
+    }
+
+    fn check_capture_place(&mut self, field_path: &str, place: &CaptureSpec) {
+        match place {
+            CaptureSpec::Pointer(pointer) => {
+                self.ok_or_report(field_path, JsonPointer::parse(pointer));
+            }
+            CaptureSpec::Header(name) => self.check_header(field_path, name, ""),
+            CaptureSpec::Regex(pattern) | CaptureSpec::Location(pattern) => {
+                self.ok_or_report(field_path, pattern.regex());
+            }
+            CaptureSpec::Cookie(_) => self.add_cookie_problem(field_path),
+        }
+    }
+
+    fn compile_response_rules(
+        &mut self,
+        field_path: &str,
+        specs: &[ResponseRuleSpec],
+    ) -> Vec<ResponseRule> {
+        if specs.len() > MAX_RULES {
+            self.add_problem(
+                field_path,
+                format!("{} rules are too many: up to {MAX_RULES}", specs.len()),
+            );
+        }
+        let mut rules = Vec::new();
+        for (i, spec) in specs.iter().enumerate().take(MAX_RULES) {
+            if let Some(header) = spec.when.as_ref().and_then(|when| when.header.as_ref()) {
+                for problem in header_problems(header, "") {
+                    self.add_problem(&format!("{field_path}.{i}.when.header"), problem);
+                }
+            }
+            match ResponseRule::compile(spec) {
+                Ok(rule) => rules.push(rule),
+                Err((field, message)) => {
+                    self.add_problem(&format!("{field_path}.{i}.{field}"), message);
+                }
+            }
+        }
+        rules
+    }
+
+    pub(super) fn compile_pointer_extractor(
+        &mut self,
+        field_path: &str,
+        pointer: Option<&String>,
+    ) -> Option<ValueExtractor> {
+        pointer.and_then(|pointer| {
+            self.ok_or_report(field_path, ValueExtractor::from_pointer(pointer))
+        })
+    }
+
+    fn compile_body_condition(
+        &mut self,
+        field_path: &str,
+        spec: Option<&BodyConditionSpec>,
+    ) -> Option<BodyCondition> {
+        spec.and_then(|spec| self.ok_or_report(field_path, BodyCondition::compile(spec)))
+    }
+}
+
+/// `may_lack_value`: whether a successful response must be searched for a value.
+fn statuses_needing_body(rules: &[ResponseRule], may_lack_value: bool) -> HttpStatusSet {
+    let mut statuses = HttpStatusSet::default();
+    for status in 100..600 {
+        let is_success = (200..300).contains(&status);
+        if rules.iter().any(|rule| rule.needs_body_text(status)) || (is_success && may_lack_value) {
+            statuses.insert(status);
+        }
+    }
+    statuses
+}
+
+/// The names of all values that a pass of any flow can have.
+fn pass_value_names(file: &ProtocolFile) -> Vec<String> {
+    let captured =
+        file.operations.iter().filter(|spec| !spec.has_named_pool() || file.is_in_flow(&spec.name));
+    let captured = captured.flat_map(|spec| spec.capture.keys());
+    let fixed =
+        file.flows.values().flatten().flat_map(FlowStepSpec::fixed_values).map(|(name, _)| name);
+    BTreeSet::from_iter(captured.chain(fixed).cloned()).into_iter().collect()
 }
 
 #[cfg(test)]

@@ -3,11 +3,11 @@
 use serde::Deserialize;
 
 use super::Protocol;
-use super::request_headers::RequestHeaders;
-use super::response_body::ResponseBody;
+use super::capture::ValueExtractor;
+use super::request::RequestHeaders;
+use super::response_rules::ResponseBody;
 use super::subscription::{EventStreamKind, EventSubscription};
 use super::template::{TemplateValues, TextTemplate};
-use super::value_extractor::ValueExtractor;
 
 /// The compiled definition of a protocol's event stream.
 #[derive(Clone, Debug)]
@@ -59,7 +59,7 @@ impl EventStreamConfig {
     /// The position from which to resume after this message, if the protocol has positions. If
     /// positions are whole numbers, the highest one seen is used. With long polling the last one is
     /// used, because a node may start counting again.
-    pub(super) fn next_resume_position(
+    fn next_resume_position(
         &self,
         previous: Option<StreamPosition>,
         message: &str,
@@ -91,12 +91,12 @@ impl EventStreamConfig {
     }
 
     /// Whether the stream has positions outside its messages.
-    pub(super) fn has_out_of_band_position(&self) -> bool {
+    fn has_out_of_band_position(&self) -> bool {
         self.resume.as_ref().is_some_and(|resume| resume.position.is_none())
     }
 
     /// The subscription to a topic that resumes from a position.
-    pub(super) fn resumed_subscription(
+    fn resumed_subscription(
         &self,
         topic: &str,
         api_key: Option<&str>,
@@ -124,7 +124,7 @@ impl EventStreamConfig {
     }
 
     /// The subscription to a topic.
-    pub(super) fn subscription(&self, topic: &str, api_key: Option<&str>) -> EventSubscription {
+    fn subscription(&self, topic: &str, api_key: Option<&str>) -> EventSubscription {
         let values = TemplateValues {
             key: topic,
             api_key: api_key.unwrap_or_default(),
@@ -145,7 +145,7 @@ impl EventStreamConfig {
     }
 
     /// The events published by fwit that a stream message contains.
-    pub(super) fn extract_published_events(&self, message: &str) -> Vec<PublishedEvent> {
+    fn extract_published_events(&self, message: &str) -> Vec<PublishedEvent> {
         let texts =
             self.event.extract_all(&mut ResponseBody::new(message.len() as u64, Some(message)));
         texts.iter().filter_map(|text| crate::json::parse_json(text.as_bytes()).ok()).collect()

@@ -1,9 +1,8 @@
 //! Faults of a protocol: what can be done to a node, and how to undo it.
 
 use super::Protocol;
-use super::exchange::ProtocolRequest;
 use super::placeholder::TemplateVariable;
-use super::request::RequestTemplate;
+use super::request::{ProtocolRequest, RequestTemplate};
 use super::template::TemplateValues;
 
 const MAX_NAME_CHARS: usize = 30;

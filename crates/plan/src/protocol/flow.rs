@@ -2,8 +2,8 @@
 
 use fwit_quantities::units::Micros;
 
-use super::flow_records::StepRecords;
 use super::placeholder::DynamicValues;
+use super::provenance::StepRecords;
 use super::template::{TemplateValues, TextTemplate};
 
 pub const MAX_FLOW_STEPS: usize = 1_000;

@@ -1,10 +1,10 @@
 //! Asks a node for its status, which includes what it knows about the leader.
 
-use super::body_condition::BodyCondition;
-use super::exchange::ProtocolRequest;
-use super::request::RequestTemplate;
-use super::response_body::ResponseBody;
-use super::value_extractor::ValueExtractor;
+use super::capture::ValueExtractor;
+use super::compile::ProtocolCompiler;
+use super::file::LeaderHintSpec;
+use super::request::{ProtocolRequest, RequestTemplate};
+use super::response_rules::{BodyCondition, ResponseBody};
 use super::{CUSTOM_PROTOCOL, Protocol};
 
 /// What a node reports about itself and its leader.
@@ -136,6 +136,16 @@ impl Protocol {
             id,
         })
     }
+
+    /// The leader named in the body of a `not_leader` response: a URL, or host and port.
+    pub fn extract_leader_hint(&self, text: Option<&str>) -> Option<String> {
+        self.leader_hint.as_ref()?.extract(&mut ResponseBody::new(0, Some(text?)))
+    }
+
+    /// The header that names the leader in a `not_leader` response.
+    pub fn leader_hint_header(&self) -> Option<&str> {
+        self.file.hint.as_ref()?.header.as_deref()
+    }
 }
 
 fn is_html(text: &str) -> bool {
@@ -143,4 +153,18 @@ fn is_html(text: &str) -> bool {
     let begins_with =
         |tag: &str| text.get(..tag.len()).is_some_and(|start| start.eq_ignore_ascii_case(tag));
     begins_with("<!doc") || begins_with("<html")
+}
+
+impl ProtocolCompiler {
+    /// `None` for a hint in a header, which needs no extractor.
+    pub(super) fn compile_leader_hint(&mut self, hint: &LeaderHintSpec) -> Option<ValueExtractor> {
+        match (&hint.pointer, &hint.header) {
+            (Some(pointer), None) => {
+                return self.compile_pointer_extractor("hint.pointer", Some(pointer));
+            }
+            (None, Some(header)) => self.check_header("hint.header", header, ""),
+            _ => self.add_problem("hint", "needs a pointer or a header"),
+        }
+        None
+    }
 }

@@ -7,20 +7,27 @@ use fwit_quantities::units::{Micros, parse_decimal};
 use serde_json::Value;
 
 use super::capture::CaptureSource;
-use super::exchange::{ProtocolRequest, ProtocolResponse};
-use super::file::{CaptureSpec, LoginSpec};
+use super::encoding::PlaceholderEncoding;
+use super::file::{AuthSpec, CaptureSpec, LoginSpec, TokenRejectionSpec};
 use super::placeholder::{
     CLIENT_SECRET_PLACEHOLDER, DynamicValues, PASSWORD_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER,
     TemplateVariable, USER_PLACEHOLDER,
 };
-use super::request::RequestTemplate;
-use super::response_body::ResponseBody;
-use super::response_rules::{ResponseRule, find_failing_rule};
-use super::template::TemplateValues;
+use super::request::{ProtocolRequest, ProtocolResponse, RequestTemplate};
+use super::response_rules::{ResponseBody, ResponseRule, find_failing_rule};
+use super::template::{TemplateValues, TextTemplate};
+use super::{CUSTOM_PROTOCOL, Operation, Protocol};
+use crate::secret::{LiteralSecret, redact_plan_secrets};
 
 /// Where OAuth 2, Vault and Nacos have a token's lifetime in seconds.
 const LIFETIME_POINTERS: [&str; 4] =
     ["/expires_in", "/expiresIn", "/auth/lease_duration", "/tokenTtl"];
+
+const TOKEN_HEADER: &str = "X-Vault-Token";
+/// Where the response to a login has the token.
+const TOKEN_POINTER: &str = "/auth/client_token";
+/// Precedes the key in those paths of KV 2 that address its newest version.
+const VERSIONED_DATA_SEGMENT: &str = "/data/";
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Login {
@@ -88,7 +95,7 @@ impl Login {
     }
 
     /// Whether its request differs between clients, if these data files have a row for each.
-    pub fn depends_on_client(&self, has_row_per_client: impl Fn(&str) -> bool) -> bool {
+    pub(crate) fn depends_on_client(&self, has_row_per_client: impl Fn(&str) -> bool) -> bool {
         let shared_names =
             [USER_PLACEHOLDER, PASSWORD_PLACEHOLDER, CLIENT_SECRET_PLACEHOLDER, RUN_PLACEHOLDER];
         self.request.placeholders().any(|(found, _)| match found {
@@ -171,4 +178,85 @@ fn jwt_lifetime_s(token: &str, unix_time_ms: i64) -> Option<f64> {
     let claims: Value = crate::json::parse_json(&claims).ok()?;
     let issued = claims.get("iat").and_then(Value::as_f64).unwrap_or(unix_time_ms as f64 / 1e3);
     Some(claims.get("exp")?.as_f64()? - issued)
+}
+
+impl Protocol {
+    /// The login, unless it is optional.
+    pub fn login(&self) -> Option<&Login> {
+        self.login_for_key(None)
+    }
+
+    /// The login that a run with this key sends.
+    pub fn login_for_key(&self, key: Option<&str>) -> Option<&Login> {
+        let is_sent = || !self.has_optional_login() || key.is_some_and(|key| key.contains(':'));
+        self.login.as_ref().filter(|_| is_sent())
+    }
+
+    pub fn has_optional_login(&self) -> bool {
+        self.file.login.as_ref().is_some_and(|login| login.optional)
+    }
+
+    /// Whether the key is used for AWS Signature Version 4.
+    pub fn signs_requests(&self) -> bool {
+        self.file.auth.as_ref().is_some_and(|auth| auth.sigv4)
+    }
+
+    /// Name and value of the header with the API key. `None` if the protocol has none, or
+    /// if the key is only for its login or for signatures.
+    pub fn auth_header(&self, api_key: &str) -> Option<(&str, String)> {
+        self.token_header(api_key)
+            .filter(|_| self.login_for_key(Some(api_key)).is_none() && !self.signs_requests())
+    }
+
+    /// Name and value of the header with a login's token, or with an API key.
+    pub fn token_header(&self, api_key: &str) -> Option<(&str, String)> {
+        let AuthSpec { header, prefix, basic, .. } = self.file.auth.as_ref()?;
+        let value = if *basic {
+            let credentials =
+                TextTemplate::parse("Basic ${api_key|base64}", PlaceholderEncoding::Raw);
+            credentials
+                .ok()?
+                .render(&TemplateValues { api_key, ..TemplateValues::default() })
+                .into_owned()
+        } else {
+            format!("{prefix}{api_key}")
+        };
+        Some((header, value))
+    }
+
+    /// Whether its operations themselves have a cookie or another credential.
+    pub fn has_credentials_in_requests(&self) -> bool {
+        let mut names = self.headers_of_operations().map(|(name, _)| name);
+        names.any(|name| crate::secret::is_secret_name(name) || name.eq_ignore_ascii_case("cookie"))
+            || !self.literal_secrets().is_empty()
+    }
+
+    /// The credentials that are written into its requests.
+    pub fn literal_secrets(&self) -> Vec<LiteralSecret> {
+        if self.name != CUSTOM_PROTOCOL {
+            return Vec::new();
+        }
+        let text = crate::json::to_compact_string(&self.file);
+        redact_plan_secrets(&mut crate::json::parse_json(text.as_bytes()).unwrap_or_default())
+    }
+
+    /// Whether a delete only hides the newest version of its key, as in Vault's KV 2.
+    pub fn delete_keeps_versions(&self, delete: &Operation) -> bool {
+        let is_vault = self
+            .file
+            .auth
+            .as_ref()
+            .is_some_and(|auth| auth.header.eq_ignore_ascii_case(TOKEN_HEADER));
+        let mut specs = self.file.operations.iter();
+        is_vault
+            && specs.any(|spec| {
+                spec.name == delete.name && spec.request.path.contains(VERSIONED_DATA_SEGMENT)
+            })
+    }
+}
+
+/// The response to an expired token, if `token` shows that a login is Vault's. It is not 401.
+pub(super) fn vault_token_rejection(token: &CaptureSpec) -> Option<TokenRejectionSpec> {
+    let is_vault = matches!(token, CaptureSpec::Pointer(pointer) if pointer == TOKEN_POINTER);
+    is_vault.then(|| TokenRejectionSpec { status: "403".into(), when: None })
 }

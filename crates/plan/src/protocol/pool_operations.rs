@@ -1,8 +1,7 @@
 //! Chooses the operations with which fwit itself writes or reads the keys of a pool.
 
 use super::Protocol;
-use super::key_selection::{KeyPool, KeySelection};
-use super::operation::Operation;
+use super::operation::{KeyPool, KeySelection, Operation};
 use super::operation_kind::OperationKind;
 use super::placeholder::TemplateVariable;
 

@@ -1,12 +1,11 @@
 //! The rules that give responses their outcome.
 
 use fwit_quantities::sample::RequestOutcome;
+use serde_json::Value;
 
-use super::body_condition::BodyCondition;
-use super::exchange::ProtocolResponse;
-use super::file::{CaptureSpec, ResponseRuleSpec};
-use super::response_body::ResponseBody;
-use super::status_ranges::HttpStatusRanges;
+use super::file::{BodyConditionSpec, CaptureSpec, ResponseRuleSpec};
+use super::json_lookup::JsonPointer;
+use super::request::ProtocolResponse;
 
 /// Assigns an outcome to the responses that match it.
 #[derive(Clone, Debug, PartialEq)]
@@ -19,7 +18,7 @@ pub struct ResponseRule {
 }
 
 /// The outcomes that a rule may assign.
-pub const RULE_OUTCOMES: [RequestOutcome; 7] = [
+const RULE_OUTCOMES: [RequestOutcome; 7] = [
     RequestOutcome::Ok,
     RequestOutcome::NotFound,
     RequestOutcome::Conflict,
@@ -93,4 +92,359 @@ pub(super) fn find_failing_rule<'a>(
         .iter()
         .find(|rule| rule.classify_possible_redirect(response.status, body).is_some())?;
     rule.class.is_error().then_some(&rule.text)
+}
+
+/// Only a rule without `status` matches this one, because a file can name none above 599.
+const MAX_STATUS: u16 = 999;
+
+/// Ranges of statuses, both ends included.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct HttpStatusRanges(Vec<(u16, u16)>);
+
+impl HttpStatusRanges {
+    /// Without a text, all statuses.
+    fn parse(text: Option<&str>) -> Result<HttpStatusRanges, String> {
+        let Some(text) = text else { return Ok(HttpStatusRanges(vec![(100, MAX_STATUS)])) };
+        let number = |text: &str| {
+            text.trim().parse::<u16>().ok().filter(|status| (100..=599).contains(status))
+        };
+        let range = |part: &str| {
+            let part = part.trim();
+            if let Some(hundred) = part.strip_suffix("xx").and_then(|h| h.parse::<u16>().ok()) {
+                return (1..=5).contains(&hundred).then(|| (hundred * 100, hundred * 100 + 99));
+            }
+            match part.split_once('-') {
+                Some((from, to)) => number(from).zip(number(to)).filter(|(from, to)| from <= to),
+                None => number(part).map(|status| (status, status)),
+            }
+        };
+        let ranges: Option<Vec<(u16, u16)>> = text.split(',').map(range).collect();
+        ranges.map(HttpStatusRanges).ok_or_else(|| {
+            format!("“{text}” names no statuses: write 200, 2xx, 500-503, or several with commas")
+        })
+    }
+
+    fn is_unrestricted(&self) -> bool {
+        self.contains(MAX_STATUS)
+    }
+
+    fn contains(&self, status: u16) -> bool {
+        self.0.iter().any(|(from, to)| (*from..=*to).contains(&status))
+    }
+}
+
+#[derive(Clone, Debug, PartialEq)]
+enum BodyPredicate {
+    Present(bool),
+    Is(Value),
+    SameAs(JsonPointer),
+    StartsWith(String),
+    Contains(String),
+    /// Whether the body is empty.
+    Empty(bool),
+    LargerThan(u64),
+    SmallerThan(u64),
+}
+
+impl BodyPredicate {
+    fn compile(spec: &BodyConditionSpec) -> Result<BodyPredicate, String> {
+        let same_as = spec.same_as.as_deref().map(JsonPointer::parse).transpose()?;
+        let candidates = [
+            spec.present.map(BodyPredicate::Present),
+            spec.is.clone().map(BodyPredicate::Is),
+            same_as.map(BodyPredicate::SameAs),
+            spec.starts_with.clone().map(BodyPredicate::StartsWith),
+            spec.contains.clone().map(BodyPredicate::Contains),
+            spec.empty.map(BodyPredicate::Empty),
+            spec.larger_than.map(BodyPredicate::LargerThan),
+            spec.smaller_than.map(BodyPredicate::SmallerThan),
+        ];
+        let mut given = candidates.into_iter().flatten();
+        match (given.next(), given.next()) {
+            (Some(only), None) => Ok(only),
+            _ => Err("needs one test: present, is, same_as, starts_with, contains, empty, \
+                      larger_than or smaller_than"
+                .into()),
+        }
+    }
+
+    fn applies_to_header(&self) -> bool {
+        matches!(
+            self,
+            BodyPredicate::Present(_)
+                | BodyPredicate::Is(Value::String(_) | Value::Number(_))
+                | BodyPredicate::StartsWith(_)
+                | BodyPredicate::Contains(_)
+        )
+    }
+
+    /// Some tests of a body need a pointer, and others allow none.
+    fn check_use_of_pointer(&self, has_pointer: bool) -> Result<(), &'static str> {
+        match self {
+            BodyPredicate::LargerThan(_) | BodyPredicate::SmallerThan(_) if has_pointer => {
+                Err("a size is that of the whole body: leave out the pointer")
+            }
+            BodyPredicate::Empty(_) if has_pointer => {
+                Err("“empty” looks at the whole body: leave out the pointer")
+            }
+            BodyPredicate::Present(_) | BodyPredicate::SameAs(_) if !has_pointer => {
+                Err("“present” and “same_as” need a pointer")
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn matches_header(&self, value: Option<&str>) -> bool {
+        match (self, value) {
+            (BodyPredicate::Present(present), _) => value.is_some() == *present,
+            (BodyPredicate::Is(expected), Some(value)) => {
+                let (expected, _) = crate::json::text_of_value(expected);
+                expected == value
+            }
+            (BodyPredicate::StartsWith(start), Some(value)) => value.starts_with(start.as_str()),
+            (BodyPredicate::Contains(part), Some(value)) => value.contains(part.as_str()),
+            _ => false,
+        }
+    }
+
+    fn matches_whole_body(&self, body: &ResponseBody) -> bool {
+        match (self, body.text()) {
+            (BodyPredicate::LargerThan(bytes), _) => body.bytes() > *bytes,
+            (BodyPredicate::SmallerThan(bytes), _) => body.bytes() < *bytes,
+            (BodyPredicate::Empty(empty), _) => (body.bytes() == 0) == *empty,
+            (BodyPredicate::Is(value), Some(text)) => value.as_str() == Some(text.trim_end()),
+            (BodyPredicate::StartsWith(start), Some(text)) => text.starts_with(start.as_str()),
+            (BodyPredicate::Contains(part), Some(text)) => text.contains(part.as_str()),
+            _ => false,
+        }
+    }
+
+    /// If a pointer with `*` finds several values, one that matches is enough.
+    fn matches_at(&self, pointer: &JsonPointer, json: &Value) -> bool {
+        let found = pointer.find_all(json);
+        let mut texts = found.iter().filter_map(|value| value.as_str());
+        match self {
+            BodyPredicate::Present(present) => found.is_empty() != *present,
+            BodyPredicate::Is(Value::Null) => found.is_empty(),
+            BodyPredicate::Is(value) => found.contains(&value),
+            BodyPredicate::SameAs(other) => {
+                other.find_all(json).iter().any(|value| found.contains(value))
+            }
+            BodyPredicate::StartsWith(start) => texts.any(|text| text.starts_with(start.as_str())),
+            BodyPredicate::Contains(part) => texts.any(|text| text.contains(part.as_str())),
+            BodyPredicate::Empty(_)
+            | BodyPredicate::LargerThan(_)
+            | BodyPredicate::SmallerThan(_) => false,
+        }
+    }
+}
+
+/// A condition on a body or a header.
+#[derive(Clone, Debug, PartialEq)]
+pub struct BodyCondition {
+    /// The value that is tested. `None`: the whole text.
+    pointer: Option<JsonPointer>,
+    /// It is tested instead of the body.
+    header: Option<String>,
+    test: BodyPredicate,
+}
+
+impl BodyCondition {
+    /// Compiles a condition from its definition in the file.
+    pub fn compile(spec: &BodyConditionSpec) -> Result<BodyCondition, String> {
+        if spec.header.is_some() {
+            return Err("only a rule for responses can test a header".into());
+        }
+        BodyCondition::compile_for_rule(spec)
+    }
+
+    fn compile_for_rule(spec: &BodyConditionSpec) -> Result<BodyCondition, String> {
+        let pointer = spec.pointer.as_deref().map(JsonPointer::parse).transpose()?;
+        let test = BodyPredicate::compile(spec)?;
+        if spec.header.is_some() {
+            if pointer.is_some() || !test.applies_to_header() {
+                let message = "a header has no pointer, and one of these tests: present, is, \
+                               starts_with or contains";
+                return Err(message.into());
+            }
+        } else {
+            test.check_use_of_pointer(pointer.is_some())?;
+        }
+        Ok(BodyCondition { pointer, header: spec.header.clone(), test })
+    }
+
+    fn tested_header(&self) -> Option<&str> {
+        self.header.as_deref()
+    }
+
+    /// Whether the condition needs the body's text. A size does, because the body is not
+    /// decompressed otherwise.
+    fn needs_text(&self) -> bool {
+        self.header.is_none() && !matches!(self.test, BodyPredicate::Empty(_))
+    }
+
+    /// Whether the condition is met. If the body is not JSON, no condition with a pointer is met.
+    pub fn matches(&self, body: &mut ResponseBody) -> bool {
+        if let Some(name) = &self.header {
+            return self.test.matches_header(body.header(name));
+        }
+        match &self.pointer {
+            None => self.test.matches_whole_body(body),
+            Some(pointer) => body.json().is_some_and(|json| self.test.matches_at(pointer, json)),
+        }
+    }
+
+    /// Like [`BodyCondition::matches`], but `None` if there is no value at the pointer.
+    pub fn matches_if_present(&self, body: &mut ResponseBody) -> Option<bool> {
+        if let Some(pointer) = &self.pointer
+            && !matches!(self.test, BodyPredicate::Present(_))
+        {
+            let found = *pointer.find_all(body.json()?).first()?;
+            if found.as_str() == Some("") {
+                return None;
+            }
+        }
+        Some(self.matches(body))
+    }
+}
+
+// A response as several rules read it, so that its JSON is parsed at most once.
+
+/// A response body whose JSON is parsed lazily.
+#[derive(Debug)]
+pub struct ResponseBody<'a> {
+    bytes: u64,
+    text: Option<&'a str>,
+    json: Option<Option<Value>>,
+    headers: &'a [(String, String)],
+}
+
+impl<'a> ResponseBody<'a> {
+    /// `bytes`: the body's size; `text`: the body's text, if it was read.
+    pub fn new(bytes: u64, text: Option<&'a str>) -> ResponseBody<'a> {
+        ResponseBody { bytes, text, json: None, headers: &[] }
+    }
+
+    pub fn of_response(response: &ProtocolResponse<'a>) -> ResponseBody<'a> {
+        ResponseBody {
+            headers: response.headers,
+            ..ResponseBody::new(response.bytes, response.text)
+        }
+    }
+
+    fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
+    fn header(&self, name: &str) -> Option<&'a str> {
+        let (_, value) = self.headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name))?;
+        Some(value)
+    }
+
+    /// Whether [`ResponseBody::json`] has been called, so that it costs nothing.
+    pub fn is_parsed(&self) -> bool {
+        self.json.is_some()
+    }
+
+    /// The body's text, if it was read.
+    pub fn text(&self) -> Option<&'a str> {
+        self.text
+    }
+
+    /// The body's JSON, parsed once. `None` if the body is not JSON.
+    pub fn json(&mut self) -> Option<&Value> {
+        let text = self.text;
+        self.json
+            .get_or_insert_with(|| text.and_then(|t| crate::json::parse_json(t.as_bytes()).ok()))
+            .as_ref()
+    }
+}
+
+/// A set of HTTP statuses.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct HttpStatusSet([u64; 10]);
+
+impl HttpStatusSet {
+    /// Adds a status, which must be below 640.
+    pub(super) fn insert(&mut self, status: u16) {
+        if let Some(word) = self.0.get_mut(usize::from(status / 64)) {
+            *word |= 1 << (status % 64);
+        }
+    }
+
+    /// Whether the set contains this status.
+    pub(super) fn contains(&self, status: u16) -> bool {
+        self.0.get(usize::from(status / 64)).is_some_and(|word| word & (1 << (status % 64)) != 0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn parses_status_codes_classes_and_ranges() {
+        let read = |text| HttpStatusRanges::parse(Some(text));
+        let some = read("200, 404,5xx,421-423").unwrap();
+        let fit: Vec<u16> = (100..600).filter(|s| some.contains(*s)).collect();
+        assert_eq!((fit.len(), &fit[..5]), (105, &[200, 404, 421, 422, 423][..]));
+        for wrong in ["", "abc", "20", "6xx", "300-200", "99999", "xx"] {
+            assert!(read(wrong).is_err(), "{wrong}");
+        }
+    }
+
+    fn condition_matches(condition: Value, text: &str) -> bool {
+        let file: BodyConditionSpec = serde_json::from_value(condition).unwrap();
+        BodyCondition::compile(&file)
+            .unwrap()
+            .matches(&mut ResponseBody::new(text.len() as u64, Some(text)))
+    }
+
+    #[test]
+    fn conditions_match_text_and_json() {
+        let body = r#"{"a":[null,"READONLY You"],"id":"7","leader":"7","n":1}"#;
+        for (condition, expected) in [
+            (json!({ "pointer": "/a/1", "starts_with": "READONLY" }), true),
+            (json!({ "pointer": "/a/1", "contains": "You" }), true),
+            (json!({ "pointer": "/a/0", "present": false }), true),
+            (json!({ "pointer": "/b", "present": true }), false),
+            (json!({ "pointer": "/id", "same_as": "/leader" }), true),
+            (json!({ "pointer": "/b", "same_as": "/c" }), false),
+            (json!({ "pointer": "/n", "is": 1 }), true),
+            (json!({ "pointer": "/n", "is": "1" }), false),
+            (json!({ "contains": "\"n\":1" }), true),
+            (json!({ "empty": true }), false),
+        ] {
+            assert_eq!(condition_matches(condition.clone(), body), expected, "{condition}");
+        }
+        assert!(condition_matches(json!({ "is": "true" }), "true\n"));
+        assert!(!condition_matches(json!({ "pointer": "/a", "present": false }), "no JSON"));
+        assert!(condition_matches(json!({ "empty": true }), ""));
+    }
+
+    #[test]
+    fn rejects_malformed_conditions() {
+        for (condition, expected) in [
+            (json!({}), "one test"),
+            (json!({ "empty": true, "contains": "x" }), "one test"),
+            (json!({ "present": true }), "need a pointer"),
+            (json!({ "pointer": "/a", "empty": true }), "whole body"),
+            (json!({ "pointer": "a", "present": true }), "not a JSON pointer"),
+        ] {
+            let file: BodyConditionSpec = serde_json::from_value(condition).unwrap();
+            let error = BodyCondition::compile(&file).unwrap_err();
+            assert!(error.contains(expected), "{error}");
+        }
+    }
+
+    #[test]
+    fn status_set_contains_inserted_statuses() {
+        let mut set = HttpStatusSet::default();
+        for status in [200, 599, 9_999] {
+            set.insert(status);
+        }
+        assert_eq!([200, 201, 599, 9_999].map(|s| set.contains(s)), [true, false, true, false]);
+    }
 }

@@ -1,11 +1,10 @@
 //! The endpoint at which nodes report their metrics, and the metrics' names.
 
 use super::Protocol;
-use super::compiler::ProtocolCompiler;
-use super::exchange::ProtocolRequest;
+use super::compile::ProtocolCompiler;
 use super::file::{RequestSpec, ServerMetricsSpec};
 use super::http_method::HttpMethod;
-use super::request::RequestTemplate;
+use super::request::{ProtocolRequest, RequestTemplate};
 
 /// The metrics that are read from a node, in this order: CPU seconds so far, resident bytes, tasks,
 /// open files. The names are those of Prometheus's process collector, and Go's for goroutines.
@@ -33,7 +32,7 @@ impl ProtocolCompiler {
 
 impl ServerMetricsSpec {
     /// The names of the metrics, in the order of [`DEFAULT_SERVER_METRIC_NAMES`].
-    pub fn metric_names(&self) -> [&str; DEFAULT_SERVER_METRIC_NAMES.len()] {
+    fn metric_names(&self) -> [&str; DEFAULT_SERVER_METRIC_NAMES.len()] {
         let names = [&self.cpu_seconds, &self.memory_bytes, &self.tasks, &self.open_files];
         std::array::from_fn(|i| names[i].as_deref().unwrap_or(DEFAULT_SERVER_METRIC_NAMES[i]))
     }

@@ -8,7 +8,7 @@ use super::{ClientSteps, HttpMethod, KeySelection, Operation, Protocol};
 
 impl Protocol {
     /// Whether any request has one of the keys that the plan's `keys` describes.
-    pub fn uses_key_space(&self) -> bool {
+    pub(crate) fn uses_key_space(&self) -> bool {
         self.operations.iter().any(|operation| {
             operation.named_pool().is_none()
                 && !matches!(operation.key, KeySelection::Fresh(_) | KeySelection::Topic)
@@ -17,7 +17,7 @@ impl Protocol {
     }
 
     /// The first setup or teardown request that changes the same record in every run.
-    pub fn step_on_shared_record(&self) -> Option<&Operation> {
+    pub(crate) fn step_on_shared_record(&self) -> Option<&Operation> {
         let mut own_names = BTreeSet::from([RUN_PLACEHOLDER]);
         for step in &self.setup {
             let is_post = step.request.method == HttpMethod::Post;

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::request_headers::RequestHeaders;
+use super::request::RequestHeaders;
 
 /// How events are transferred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

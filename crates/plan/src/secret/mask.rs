@@ -4,10 +4,9 @@ use std::collections::HashMap;
 use std::fmt;
 use std::ops::Range;
 
+use base64::Engine;
+use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use memchr::memmem;
-
-use super::escapes::{DECODERS, unescape};
-use super::quoted_forms::{MIN_DISTINCTIVE_BYTES, secret_forms};
 
 const REPLACEMENT: &str = "…";
 /// Shorter user names and passwords are masked only as a pair.
@@ -170,6 +169,119 @@ fn indexed_patterns(secret: &str) -> impl Iterator<Item = ([u8; MIN_DISTINCTIVE_
     forms.sort_unstable();
     forms.dedup();
     forms.into_iter().filter_map(|form| Some((*form.first_chunk()?, form)))
+}
+
+/// A shorter secret would match by chance, so it is not searched for in Base64 or within words.
+const MIN_DISTINCTIVE_BYTES: usize = 6;
+
+/// What a server may quote of a header or field: its whole value, a token without its scheme, the
+/// value of a cookie or parameter, or the password of HTTP Basic.
+pub fn quotable_parts(value: &str) -> Vec<String> {
+    let (scheme, token) = value.split_once(' ').unwrap_or_default();
+    let values = value.split([';', ',']).filter_map(|pair| Some(pair.split_once('=')?.1));
+    let values = values.map(|text| text.trim_matches('"')).filter(|text| text.len() > 3);
+    let basic = STANDARD.decode(token).ok().filter(|_| scheme.eq_ignore_ascii_case("basic"));
+    let basic = basic.and_then(|bytes| String::from_utf8(bytes).ok());
+    let password = basic.as_deref().and_then(|pair| Some(pair.split_once(':')?.1));
+    [value, token].into_iter().chain(values).chain(password).map(String::from).collect()
+}
+
+/// The forms that undoing escapes does not turn back into the secret.
+fn secret_forms(secret: &str) -> Vec<Vec<u8>> {
+    let secret = secret.trim();
+    let mut forms: Vec<Vec<u8>> = vec![
+        secret.into(),
+        secret.replace(' ', "+").into(),
+        secret.replace('\'', "''").into(),
+        secret.replace('"', "\"\"").into(),
+    ];
+    // Frameworks percent-encode a cookie's value, and applications quote it decoded.
+    for (marker, decode) in DECODERS.iter().filter(|(marker, _)| *marker == b'%') {
+        let (decoded, _) = unescape(secret.as_bytes(), *marker, *decode);
+        if (MIN_DISTINCTIVE_BYTES..secret.len()).contains(&decoded.len()) {
+            forms.push(decoded);
+        }
+    }
+    if !secret.is_ascii() {
+        // Headers have no defined encoding, so a server may confuse UTF-8 and Latin-1.
+        let latin1: Vec<u8> = secret.chars().map(|c| c as u8).collect();
+        forms.push(secret.bytes().map(char::from).collect::<String>().into());
+        forms.extend([String::from_utf8_lossy(&latin1).into_owned().into(), latin1]);
+    }
+    // Base64 encodes groups of three bytes, and the secret may begin at any of them.
+    for offset in (0..3).filter(|_| secret.len() >= MIN_DISTINCTIVE_BYTES) {
+        let bytes = [&[0; 2][..offset], secret.as_bytes()].concat();
+        for text in [STANDARD_NO_PAD.encode(&bytes), URL_SAFE_NO_PAD.encode(&bytes)] {
+            // A character encodes six bits, so the first and the last ones may depend on the text
+            // around the secret.
+            forms.extend(text.get((offset * 8).div_ceil(6)..bytes.len() * 8 / 6).map(Into::into));
+        }
+    }
+    forms
+}
+
+/// Returns the bytes that the escape at the start of a text stands for, and the escape's length.
+type EscapeDecoder = fn(&[u8]) -> Option<(Vec<u8>, usize)>;
+
+/// Each kind of escape, by its first byte.
+const DECODERS: [(u8, EscapeDecoder); 3] =
+    [(b'\\', decode_backslash_escape), (b'%', decode_percent_escape), (b'&', decode_entity)];
+
+/// Returns the decoded bytes, and the offset in `text` of each and of their end.
+fn unescape(text: &[u8], marker: u8, decode: EscapeDecoder) -> (Vec<u8>, Vec<usize>) {
+    let mut decoded = Vec::new();
+    let mut offsets = Vec::new();
+    let mut at = 0;
+    while let Some(&byte) = text.get(at) {
+        let escape = if byte == marker { decode(&text[at..]) } else { None };
+        let (bytes, length) =
+            escape.as_ref().map_or((&text[at..=at], 1), |(bytes, length)| (bytes, *length));
+        decoded.extend_from_slice(bytes);
+        offsets.resize(decoded.len(), at);
+        at += length;
+    }
+    offsets.push(at);
+    (decoded, offsets)
+}
+
+fn parse_code(digits: &[u8], radix: u32) -> Option<u32> {
+    u32::from_str_radix(str::from_utf8(digits).ok()?, radix).ok()
+}
+
+fn decode_percent_escape(text: &[u8]) -> Option<(Vec<u8>, usize)> {
+    Some((vec![parse_code(text.get(1..3)?, 16)? as u8], 3))
+}
+
+/// The escapes of JSON and of string literals.
+fn decode_backslash_escape(text: &[u8]) -> Option<(Vec<u8>, usize)> {
+    let unit = |at: usize| Some(parse_code(text.get(at..at + 4)?, 16)? as u16);
+    Some(match *text.get(1)? {
+        b'u' => {
+            let c = char::decode_utf16([unit(2)?, unit(8).unwrap_or_default()]).next()?.ok()?;
+            (c.to_string().into(), 6 * c.len_utf16())
+        }
+        b'x' => (decode_percent_escape(&text[1..])?.0, 4),
+        b'n' => (vec![b'\n'], 2),
+        b'r' => (vec![b'\r'], 2),
+        b't' => (vec![b'\t'], 2),
+        other => (vec![other], 2),
+    })
+}
+
+/// The character references of XML.
+fn decode_entity(text: &[u8]) -> Option<(Vec<u8>, usize)> {
+    let end = text.iter().take("&#x0010ffff;".len()).position(|byte| *byte == b';')?;
+    let c = match &text[1..end] {
+        b"amp" => '&',
+        b"lt" => '<',
+        b"gt" => '>',
+        b"quot" => '"',
+        b"apos" => '\'',
+        [b'#', b'x' | b'X', digits @ ..] => char::from_u32(parse_code(digits, 16)?)?,
+        [b'#', digits @ ..] => char::from_u32(parse_code(digits, 10)?)?,
+        _ => return None,
+    };
+    Some((c.to_string().into(), end + 1))
 }
 
 #[cfg(test)]

@@ -23,7 +23,7 @@ pub const DISABLE_STICKINESS_FIELD: &str = "disable_leader_stickiness";
 
 #[cfg(test)]
 mod tests {
-    use fwit_plan::plan::field_labels::format_field_value;
+    use fwit_plan::plan::fields::format_field_value;
     use fwit_plan::plan::{Plan, PlanDraft, default_nodes, preset_plan};
 
     use super::*;

@@ -1,6 +1,6 @@
 //! Words a plan's field for the name of a run.
 
-use fwit_plan::plan::field_labels::{field_label, format_field_value};
+use fwit_plan::plan::fields::{field_label, format_field_value};
 
 use super::plan_fields::STICKINESS_PATH;
 use super::setting::{DifferingSetting, RunSetting};

@@ -2,7 +2,7 @@
 
 use fwit_analysis::grouping::settings::is_generated_field;
 use fwit_analysis::run::compare::{PlanDifference, RunComparison};
-use fwit_plan::plan::field_labels::{field_label, format_field_value};
+use fwit_plan::plan::fields::{field_label, format_field_value};
 
 use crate::document::{Block, DocumentTable, TableCell, text_column};
 

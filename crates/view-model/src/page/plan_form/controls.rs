@@ -42,7 +42,7 @@ pub fn input_mode(kind: PlanFieldKind) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-    use fwit_plan::plan::field_labels::field_label;
+    use fwit_plan::plan::fields::field_label;
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! Places a plan's validation problems in the form.
 
 use fwit_plan::plan::ValidationProblem;
-use fwit_plan::plan::field_labels::field_label;
+use fwit_plan::plan::fields::field_label;
 use fwit_quantities::units::capitalize;
 
 use super::controls::control_path_for_field;

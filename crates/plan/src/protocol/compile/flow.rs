@@ -1,0 +1,186 @@
+//! Compiles the flows of a protocol.
+
+use std::collections::BTreeSet;
+
+use fwit_quantities::units::Micros;
+use serde_json::Value;
+
+use super::ProtocolCompiler;
+use crate::plan::duration::parse_duration_to_millis;
+use crate::protocol::encoding::PlaceholderEncoding;
+use crate::protocol::file::{FlowStepSpec, OperationSpec, ProtocolFile};
+use crate::protocol::flow::{Flow, FlowStep, MAX_FLOW_STEPS};
+use crate::protocol::operation::{CleanupRule, Operation};
+use crate::protocol::placeholder::{
+    MAX_IDENTIFIER_CHARS, Placeholder, PlaceholderScope, RUN_PLACEHOLDER, is_identifier,
+};
+use crate::protocol::provenance::{FlowRecords, StepRecords, is_implied_pool};
+use crate::protocol::template::TextTemplate;
+
+const MAX_FLOWS: usize = 100;
+
+const MAX_THINK_MS: f64 = 3_600_000.0;
+
+impl ProtocolCompiler {
+    /// Also tells the operations what the flows imply for them.
+    pub(super) fn compile_flows(
+        &mut self,
+        file: &ProtocolFile,
+        records: &FlowRecords,
+        operations: &mut [Operation],
+    ) -> Vec<Flow> {
+        if operations.len() != file.operations.len() {
+            return Vec::new();
+        }
+        for (op, (spec, operation)) in file.operations.iter().zip(&mut *operations).enumerate() {
+            operation.pass_names = self.find_pass_names(spec, operation);
+            operation.picks_at_random = !spec.has_named_pool() && !spec.capture.is_empty();
+            // The next step can't wait for another create, so the first one is repeated at once.
+            operation.create.has_supplied_values |= file.is_in_flow(&spec.name);
+            if let Some(created) = records.creates.get(&op) {
+                operation.cleanup =
+                    created.delete.map_or(CleanupRule::NoDeleteOperation, CleanupRule::DeleteWith);
+                operation.create.read = created.read;
+                operation.create.id_name = Some(created.id_name.clone());
+                operation.create.id_captures.clone_from(&created.identifying_names);
+            }
+        }
+        if file.flows.len() > MAX_FLOWS {
+            self.add_problem("flows", format!("has more than {MAX_FLOWS} flows"));
+        }
+        let flows = file.flows.iter().zip(&records.steps).take(MAX_FLOWS);
+        flows
+            .map(|((name, steps), records)| self.compile_flow(name, steps, records, operations))
+            .collect()
+    }
+
+    fn find_pass_names(&self, spec: &OperationSpec, operation: &Operation) -> Vec<String> {
+        let of_pool = self.named_pools.captures_for(spec);
+        let is_from_pass = |name: &String| {
+            name != RUN_PLACEHOLDER
+                && !self.setup_values.available().contains(name)
+                && !of_pool.contains(name)
+        };
+        let names = operation.request.placeholders().filter_map(|(found, _)| match found {
+            Placeholder::Named(name) if is_from_pass(name) => Some(name.clone()),
+            _ => None,
+        });
+        BTreeSet::from_iter(names).into_iter().collect()
+    }
+
+    fn compile_flow(
+        &mut self,
+        name: &str,
+        specs: &[FlowStepSpec],
+        records: &[StepRecords],
+        operations: &[Operation],
+    ) -> Flow {
+        let field_path = format!("flows.{name}");
+        if !is_identifier(name) || name == "all" {
+            let text = format!(
+                "“{name}” is not a valid name: up to {MAX_IDENTIFIER_CHARS} of a-z, 0-9 and _, a \
+                 letter first, and not “all”"
+            );
+            self.add_problem(&field_path, text);
+        } else if operations.iter().any(|operation| operation.name == name) {
+            self.add_problem(&field_path, "an operation has the same name: rename one of them");
+        }
+        if specs.is_empty() || specs.len() > MAX_FLOW_STEPS {
+            self.add_problem(&field_path, format!("needs 1 to {MAX_FLOW_STEPS} steps"));
+        }
+        let mut supplied = BTreeSet::new();
+        let mut steps = Vec::new();
+        for (index, (spec, records)) in specs.iter().zip(records).enumerate().take(MAX_FLOW_STEPS) {
+            let field_path = format!("{field_path}.{index}");
+            let Some(op) =
+                operations.iter().position(|operation| operation.name == spec.operation())
+            else {
+                let names =
+                    Vec::from_iter(operations.iter().map(|operation| operation.name.as_str()));
+                let text = format!(
+                    "“{}” is not an operation; there are: {}",
+                    spec.operation(),
+                    names.join(", ")
+                );
+                self.add_problem(&field_path, text);
+                continue;
+            };
+            let operation = &operations[op];
+            supplied.extend(spec.fixed_values().map(|(name, _)| name));
+            self.check_step_inputs(&field_path, operation, &supplied, *records);
+            supplied.extend(operation.captures.keys());
+            let think = spec.options().and_then(|options| options.think.as_ref());
+            steps.push(FlowStep {
+                op,
+                think: think.and_then(|think| {
+                    self.ok_or_report(&format!("{field_path}.think"), parse_think_time(think))
+                }),
+                records: *records,
+                fixed_values: self.compile_fixed_values(&field_path, spec),
+            });
+        }
+        Flow { name: name.into(), steps }
+    }
+
+    /// `supplied` are the names of the values that the pass has at this step.
+    fn check_step_inputs(
+        &mut self,
+        field_path: &str,
+        operation: &Operation,
+        supplied: &BTreeSet<&String>,
+        records: StepRecords,
+    ) {
+        let name = &operation.name;
+        if let Some(missing) = operation.pass_names.iter().find(|name| !supplied.contains(name)) {
+            let text =
+                format!("“{name}” needs ${{{missing}}}, which no earlier step captures or sets");
+            self.add_problem(field_path, text);
+        } else if self.needs_item_of_own_pool(operation) && records.item_of.is_none() {
+            let text = format!("“{name}” needs a key of its pool, which no earlier step supplies");
+            self.add_problem(field_path, text);
+        }
+    }
+
+    fn needs_item_of_own_pool(&self, operation: &Operation) -> bool {
+        let pool = operation.named_pool().and_then(|pool| self.named_pools.get(pool));
+        !operation.fills_pool && pool.is_some_and(|pool| !is_implied_pool(&pool.name))
+    }
+
+    fn compile_fixed_values(
+        &mut self,
+        field_path: &str,
+        spec: &FlowStepSpec,
+    ) -> Vec<(String, TextTemplate)> {
+        let names =
+            self.setup_values.available().iter().cloned().chain([RUN_PLACEHOLDER.into()]).collect();
+        let scope = PlaceholderScope { is_dynamic: true, has_repetitions: false, names };
+        let compile = |text: &str| {
+            let template = TextTemplate::parse_in_scope(text, PlaceholderEncoding::Raw, &scope)?;
+            let is_generated = |(found, _): &(&Placeholder, _)| {
+                matches!(found, Placeholder::Generated(_) | Placeholder::Named(_))
+            };
+            match template.placeholders().iter().all(is_generated) {
+                true => Ok(template),
+                false => Err("takes only text and generated values. A pass keeps its rows of data files anyway".to_owned()),
+            }
+        };
+        let mut compiled = Vec::new();
+        for (name, text) in spec.fixed_values() {
+            let field_path = format!("{field_path}.set.{name}");
+            self.check_value_name(&field_path, name);
+            compiled.extend(
+                self.ok_or_report(&field_path, compile(text))
+                    .map(|template| (name.clone(), template)),
+            );
+        }
+        compiled
+    }
+}
+
+fn parse_think_time(think: &Value) -> Result<Micros, String> {
+    let text = think.as_str().map_or_else(|| think.to_string(), String::from);
+    let ms = parse_duration_to_millis(text.trim()).filter(|ms| (0.0..=MAX_THINK_MS).contains(ms));
+    ms.map(|ms| Micros::from_secs(ms / 1e3)).ok_or_else(|| {
+        "write a duration of up to an hour with its unit, such as 500ms or 2s".into()
+    })
+}

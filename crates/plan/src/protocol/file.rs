@@ -1,0 +1,567 @@
+//! The protocol file format: JSON, described in docs/reference/protocols.md.
+
+mod cluster;
+mod responses;
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Value;
+
+use super::http_method::HttpMethod;
+use super::operation_kind::OperationKind;
+
+pub use self::cluster::{
+    EventStreamSpec, FaultSpec, LeaderDiscoverySpec, LeaderHintSpec, ServerMetricsSpec,
+    StreamResumeSpec,
+};
+pub use self::responses::{
+    BodyConditionSpec, CaptureSpec, ResponseRuleSpec, ValueEncoding, ValueExtractorSpec,
+};
+pub use super::capture_pattern::CapturePattern;
+
+/// The newest version of the format.
+pub(super) const PROTOCOL_FORMAT_VERSION: u32 = 4;
+/// The version of new protocols. Version 4 only adds fields, so they need it only if they use those.
+pub(crate) const BASE_PROTOCOL_VERSION: u32 = 3;
+pub(super) const MAX_TITLE_CHARS: usize = 60;
+/// The names of the pools that every protocol has.
+pub const VALUES_POOL: &str = "values";
+pub(super) const BLOBS_POOL: &str = "blobs";
+pub const NO_POOL: &str = "none";
+
+/// A protocol as stored in a file, not yet compiled.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ProtocolFile {
+    /// Always `fwit-dialect`.
+    #[serde(default = "protocol_format_name")]
+    pub format: String,
+    /// Version of the format. Compiling raises it if the protocol needs that.
+    #[serde(default = "default_version")]
+    pub version: u32,
+    /// Its name, as shown to users.
+    pub title: String,
+    /// The version that it was tested with; empty if it was not tested.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub tested: String,
+    /// Notes for its users: how to start the nodes, what fwit does not support.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub notes: String,
+    /// Headers of every request.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub headers: BTreeMap<String, String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub auth: Option<AuthSpec>,
+    /// The request that obtains the token, which is then sent as `auth` describes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub login: Option<LoginSpec>,
+    /// Requests that are sent once before the load.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub setup: Vec<StepSpec>,
+    /// Requests that are sent once after the load.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub teardown: Vec<StepSpec>,
+    /// Each client has a cookie jar of its own.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub cookies: bool,
+    /// Requests that each client sends once before the load.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub client_setup: Vec<StepSpec>,
+    /// Requests that each client sends once after the load.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub client_teardown: Vec<StepSpec>,
+    /// A query parameter that the nodes ignore.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub spare_parameter: Option<String>,
+    pub operations: Vec<OperationSpec>,
+    /// Operations in a fixed order, by the names that a plan's mix gives a weight.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub flows: BTreeMap<String, Vec<FlowStepSpec>>,
+    /// Rules that apply to all operations, after their own.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(rename = "answers")]
+    pub response_rules: Vec<ResponseRuleSpec>,
+    /// Where a `not_leader` response has the leader's address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hint: Option<LeaderHintSpec>,
+    /// The response header with the request's ID; `X-Request-Id` if omitted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub request_id: Option<String>,
+    /// How to find the leader; left out if the protocol has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub leader: Option<LeaderDiscoverySpec>,
+    /// The nodes get only the operations, and no request that asks whether they respond.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub no_status_requests: bool,
+    /// How to subscribe to events.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub events: Option<EventStreamSpec>,
+    /// Where nodes report their metrics.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub vitals: Option<ServerMetricsSpec>,
+    /// Faults that can be injected at a node, to see how the cluster reacts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub faults: Vec<FaultSpec>,
+}
+
+/// How the API key is sent.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct AuthSpec {
+    /// Name of the header.
+    #[serde(default = "default_auth_header")]
+    pub header: String,
+    /// Text before the key: `Bearer `.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub prefix: String,
+    /// The key is `user:password`, sent as HTTP Basic.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub basic: bool,
+    /// The key is `ACCESS_KEY:SECRET`, and requests get an AWS Signature Version 4 for S3.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub sigv4: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct OperationSpec {
+    pub name: String,
+    pub kind: OperationKind,
+    #[serde(default)]
+    pub key: KeySelectionSpec,
+    /// The pool of keys that it uses.
+    #[serde(default = "default_pool", skip_serializing_if = "is_default_pool")]
+    pub pool: String,
+    pub request: RequestSpec,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(rename = "answers")]
+    pub response_rules: Vec<ResponseRuleSpec>,
+    /// Where a successful response has the value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub value: Option<ValueExtractorSpec>,
+    /// Whether a read returns the newest value at every node.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub linearizable: bool,
+    /// Whether a node answers this read from its own copy of the data.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub local: bool,
+    /// Where a successful response has the key's version.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version_at: Option<String>,
+    /// Where a successful response has the key, such as the ID of a new item.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_from: Option<CaptureSpec>,
+    /// The user's statement that it never returns the ID of an existing record.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub always_creates: bool,
+    /// Allows it to update or delete the records that a read has listed. Version 3 requires that.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub changes_listed_records: bool,
+    /// Values of the response, by the names of their placeholders. They stay with the key of a pool,
+    /// and with the pass of a flow.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub capture: BTreeMap<String, CaptureSpec>,
+    /// The operation with which cleanup deletes this one's keys, if they are in no pool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deleted_by: Option<String>,
+    /// The request with which cleanup deletes its keys, if no operation does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cleanup: Option<RequestSpec>,
+    /// Why its weight is 0, unless a plan's mix gives it another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub off_by_default: Option<String>,
+}
+
+impl OperationSpec {
+    /// An operation without rules and captures.
+    pub fn new(
+        name: String,
+        kind: OperationKind,
+        key: KeySelectionSpec,
+        pool: &str,
+        request: RequestSpec,
+    ) -> OperationSpec {
+        OperationSpec {
+            name,
+            kind,
+            key,
+            pool: pool.into(),
+            request,
+            response_rules: Vec::new(),
+            value: None,
+            linearizable: false,
+            version_at: None,
+            key_from: None,
+            always_creates: false,
+            changes_listed_records: false,
+            capture: BTreeMap::new(),
+            deleted_by: None,
+            cleanup: None,
+            local: false,
+            off_by_default: None,
+        }
+    }
+
+    /// Its weight in a plan without a mix, unless it is a step of a flow.
+    pub fn default_weight(&self) -> u32 {
+        self.off_by_default.is_none().into()
+    }
+
+    /// Whether its pool has a name that the protocol chose.
+    pub fn has_named_pool(&self) -> bool {
+        ![VALUES_POOL, BLOBS_POOL, NO_POOL].contains(&self.pool.as_str())
+    }
+
+    /// Whether it updates or deletes an item of a named pool. A POST to `/users/${key}/notes` only
+    /// adds a note.
+    pub fn changes_pool_item(&self) -> bool {
+        let path = self.request.path.split('?').next().unwrap_or_default().trim_end_matches('/');
+        let adds_record = self.request.method == HttpMethod::Post
+            && self.key != KeySelectionSpec::Forget
+            && path.ends_with('s')
+            && !path.ends_with("status");
+        self.kind == OperationKind::Write
+            && self.has_named_pool()
+            && !self.fills_named_pool()
+            && !adds_record
+    }
+
+    /// Whether it adds keys to a named pool.
+    pub fn fills_named_pool(&self) -> bool {
+        self.has_named_pool() && (self.key_from.is_some() || self.key == KeySelectionSpec::Fresh)
+    }
+}
+
+/// How to obtain a token.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct LoginSpec {
+    /// The origin of the login server, if that is not a node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<String>,
+    pub request: RequestSpec,
+    /// May be left out if the login sets a cookie.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub token: Option<CaptureSpec>,
+    #[serde(default, rename = "answers", skip_serializing_if = "Vec::is_empty")]
+    pub response_rules: Vec<ResponseRuleSpec>,
+    /// How long a token is valid, if neither the response nor the token says so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lifetime_s: Option<u32>,
+    /// It is only sent if the key has the form `user:password`. Any other key is the token.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub optional: bool,
+    /// The responses besides 401 that mean that the token is no longer valid.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub renew_on: Vec<TokenRejectionSpec>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct TokenRejectionSpec {
+    /// As in a [`ResponseRuleSpec`].
+    pub status: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub when: Option<BodyConditionSpec>,
+}
+
+/// A request of the setup or the teardown.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct StepSpec {
+    /// The address of the node that it is sent to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub at: Option<StepAddress>,
+    pub request: RequestSpec,
+    #[serde(default, rename = "answers", skip_serializing_if = "Vec::is_empty")]
+    pub response_rules: Vec<ResponseRuleSpec>,
+    /// Values of the response that all later requests may use.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub capture: BTreeMap<String, CaptureSpec>,
+}
+
+impl StepSpec {
+    /// A step without rules and captures.
+    pub fn new(request: RequestSpec) -> StepSpec {
+        StepSpec { at: None, request, response_rules: Vec::new(), capture: BTreeMap::new() }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "snake_case")]
+pub enum StepAddress {
+    /// The node's `admin` address, or its own if it has none.
+    Admin,
+}
+
+/// A part of a `multipart/form-data` body.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct MultipartSpec {
+    pub name: String,
+    /// A template, such as `${file(photo)}`.
+    pub value: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub filename: Option<String>,
+    #[serde(default, rename = "type", skip_serializing_if = "Option::is_none")]
+    pub content_type: Option<String>,
+}
+
+/// The key that an operation uses.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "snake_case")]
+pub enum KeySelectionSpec {
+    #[default]
+    Any,
+    Known,
+    Forget,
+    Fresh,
+    Counter,
+    Topic,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct RequestSpec {
+    pub method: HttpMethod,
+    /// Path and query.
+    pub path: String,
+    /// A text, or JSON, which is sent as text.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub body: Option<Value>,
+    /// Content type of the body.
+    #[serde(default, rename = "type", skip_serializing_if = "Option::is_none")]
+    pub content_type: Option<String>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub headers: BTreeMap<String, String>,
+    /// The parts of a multipart body, instead of `body`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub multipart: Vec<MultipartSpec>,
+}
+
+impl RequestSpec {
+    /// A request without a body or headers.
+    pub fn new(method: HttpMethod, path: impl Into<String>) -> RequestSpec {
+        RequestSpec {
+            method,
+            path: path.into(),
+            body: None,
+            content_type: None,
+            headers: BTreeMap::new(),
+            multipart: Vec::new(),
+        }
+    }
+
+    /// Method and path, without secrets: `GET /items/${key}`.
+    pub fn label(&self) -> String {
+        format!("{} {}", self.method.name(), crate::secret::redact_path(&self.path))
+    }
+
+    /// Whether it has a JSON body, and neither it nor the protocol's headers name a content type.
+    pub fn has_untyped_json(&self, common_headers: &BTreeMap<String, String>) -> bool {
+        self.body.as_ref().is_some_and(|body| !body.is_string())
+            && self.content_type.is_none()
+            && !self
+                .headers
+                .keys()
+                .chain(common_headers.keys())
+                .any(|name| name.eq_ignore_ascii_case("content-type"))
+    }
+
+    /// Whether its path, headers or body contain this text.
+    pub fn contains(&self, text: &str) -> bool {
+        crate::json::to_compact_string(self).contains(text)
+    }
+}
+
+impl ProtocolFile {
+    /// A protocol with only these operations.
+    pub fn new(title: &str, operations: Vec<OperationSpec>) -> ProtocolFile {
+        ProtocolFile {
+            format: protocol_format_name(),
+            version: BASE_PROTOCOL_VERSION,
+            title: title.chars().take(MAX_TITLE_CHARS).collect(),
+            tested: String::new(),
+            notes: String::new(),
+            headers: BTreeMap::new(),
+            auth: None,
+            login: None,
+            setup: Vec::new(),
+            teardown: Vec::new(),
+            cookies: false,
+            client_setup: Vec::new(),
+            client_teardown: Vec::new(),
+            spare_parameter: None,
+            operations,
+            flows: BTreeMap::new(),
+            response_rules: Vec::new(),
+            hint: None,
+            request_id: None,
+            leader: None,
+            no_status_requests: false,
+            events: None,
+            vitals: None,
+            faults: Vec::new(),
+        }
+    }
+
+    pub(super) fn is_in_flow(&self, operation: &str) -> bool {
+        self.flows.values().flatten().any(|step| step.operation() == operation)
+    }
+
+    /// The weights of a plan without a mix: those of the operations, then those of the flows.
+    pub fn default_mix(&self) -> Vec<(String, u32)> {
+        let weight = |spec: &OperationSpec| {
+            if self.is_in_flow(&spec.name) { 0 } else { spec.default_weight() }
+        };
+        let operations = self.operations.iter().map(|spec| (spec.name.clone(), weight(spec)));
+        operations.chain(self.flows.keys().map(|name| (name.clone(), 1))).collect()
+    }
+
+    /// The requests of all setups and teardowns.
+    pub fn steps(&self) -> impl Iterator<Item = &StepSpec> {
+        [&self.setup, &self.client_setup, &self.client_teardown, &self.teardown]
+            .into_iter()
+            .flatten()
+    }
+
+    /// The requests of all operations, setups and teardowns.
+    pub(super) fn requests(&self) -> impl Iterator<Item = &RequestSpec> {
+        let steps = self.steps().map(|step| &step.request);
+        self.operations.iter().map(|operation| &operation.request).chain(steps)
+    }
+
+    /// Whether each client has cookies or requests of its own.
+    pub fn has_client_state(&self) -> bool {
+        self.cookies || !self.client_setup.is_empty() || !self.client_teardown.is_empty()
+    }
+
+    /// Whether nodes report the leader.
+    pub fn has_leader(&self) -> bool {
+        let names_leader = |spec: &LeaderDiscoverySpec| {
+            spec.leads.is_some() || spec.url_at.is_some() || spec.host_at.is_some()
+        };
+        self.leader.as_ref().is_some_and(names_leader)
+    }
+}
+
+pub(super) fn protocol_format_name() -> String {
+    "fwit-dialect".into()
+}
+fn default_version() -> u32 {
+    1
+}
+fn default_auth_header() -> String {
+    "Authorization".into()
+}
+fn default_pool() -> String {
+    VALUES_POOL.into()
+}
+fn is_default_pool(pool: &str) -> bool {
+    pool == VALUES_POOL
+}
+#[allow(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]
+fn is_false(flag: &bool) -> bool {
+    !*flag
+}
+
+/// The name of an operation, or an object with that name and options.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(untagged)]
+pub enum FlowStepSpec {
+    Name(String),
+    WithOptions(FlowStepOptions),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct FlowStepOptions {
+    /// The name of the operation.
+    #[serde(rename = "do")]
+    pub operation: String,
+    /// The pause after its response, such as `2s`. By default, the plan's think time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub think: Option<Value>,
+    /// Values that are generated once, for this step and the later ones: `{"title": "a-${uuid}"}`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub set: BTreeMap<String, String>,
+}
+
+impl FlowStepSpec {
+    pub fn operation(&self) -> &str {
+        match self {
+            FlowStepSpec::Name(name) => name,
+            FlowStepSpec::WithOptions(options) => &options.operation,
+        }
+    }
+
+    pub fn operation_mut(&mut self) -> &mut String {
+        match self {
+            FlowStepSpec::Name(name) => name,
+            FlowStepSpec::WithOptions(options) => &mut options.operation,
+        }
+    }
+
+    pub(super) fn options(&self) -> Option<&FlowStepOptions> {
+        match self {
+            FlowStepSpec::Name(_) => None,
+            FlowStepSpec::WithOptions(options) => Some(options),
+        }
+    }
+
+    /// The names and templates of `set`.
+    pub(super) fn fixed_values(&self) -> impl Iterator<Item = (&String, &String)> {
+        self.options().into_iter().flat_map(|options| &options.set)
+    }
+}
+
+impl From<FlowStepOptions> for FlowStepSpec {
+    /// The shortest form.
+    fn from(options: FlowStepOptions) -> FlowStepSpec {
+        if options.think.is_none() && options.set.is_empty() {
+            return FlowStepSpec::Name(options.operation);
+        }
+        FlowStepSpec::WithOptions(options)
+    }
+}
+
+// A derived untagged enum would hide which field of an object is wrong.
+impl<'de> Deserialize<'de> for FlowStepSpec {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<FlowStepSpec, D::Error> {
+        deserializer.deserialize_any(StepVisitor)
+    }
+}
+
+struct StepVisitor;
+
+impl<'de> Visitor<'de> for StepVisitor {
+    type Value = FlowStepSpec;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("the name of an operation, or an object with “do”")
+    }
+
+    fn visit_str<E>(self, name: &str) -> Result<FlowStepSpec, E> {
+        Ok(FlowStepSpec::Name(name.into()))
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<FlowStepSpec, A::Error> {
+        FlowStepOptions::deserialize(MapAccessDeserializer::new(map)).map(FlowStepSpec::from)
+    }
+}

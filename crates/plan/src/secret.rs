@@ -1,0 +1,153 @@
+//! Keeps secrets out of what fwit shows and shares: known ones by their text, and those in a plan
+//! by the names of their fields.
+
+mod api_key;
+pub(crate) mod literals;
+mod mask;
+mod names;
+
+pub use self::api_key::invalid_api_key_message;
+pub use self::literals::{
+    LiteralSecret, redact_header, redact_path, redact_plan_secrets, redact_secrets_in_json_text,
+    redact_setting,
+};
+pub use self::mask::{SecretMask, quotable_parts};
+pub use self::names::{
+    AUTH_SCHEMES, has_placeholder, is_csrf_name, is_literal_secret, is_secret_name,
+    is_secret_parameter, mentions_password,
+};
+pub(crate) use self::names::{is_credential_name, split_into_lowercase_words};
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use base64::Engine;
+    use base64::engine::general_purpose::{STANDARD, URL_SAFE};
+    use proptest::prelude::*;
+
+    #[test]
+    fn redacts_key_in_every_encoding() {
+        let key = "s3cr/t+key=1 \"x\"";
+        let mask = SecretMask::for_api_key(Some(key));
+        let forms = [
+            key.to_string(),
+            format!("bad key: Bearer {key}!"),
+            serde_json::to_string(&format!("the key {key}")).unwrap(),
+            "/db?api_key=s3cr%2Ft%2Bkey%3D1%20%22x%22&a=1".into(),
+            "/db?api_key=s3cr%2ft%2bkey%3d1%20%22x%22".into(),
+            "/db?api_key=%73%33cr%2Ft%2bkey%3D1+%22x%22".into(),
+            STANDARD.encode(key),
+            URL_SAFE.encode(key),
+            format!("Basic {}", STANDARD.encode(format!("user:{key}"))),
+            format!("Basic {}", STANDARD.encode(format!("ab:{key}@host"))),
+            format!("Basic {}", STANDARD.encode(format!("a:{key}"))),
+        ];
+        for text in forms {
+            let clean = mask.apply(&text);
+            assert!(clean.contains('…'), "{text} -> {clean}");
+            assert!(!clean.contains("s3cr") && !clean.contains("key=1"), "{text} -> {clean}");
+        }
+        assert_eq!(mask.apply("nothing of it"), "nothing of it");
+        assert!(!format!("{mask:?}").contains("s3cr"));
+    }
+
+    #[test]
+    fn leaves_text_unchanged_without_a_key() {
+        for key in [None, Some(""), Some("  ")] {
+            assert_eq!(SecretMask::for_api_key(key).apply("any text"), "any text");
+        }
+        assert_eq!(SecretMask::for_api_key(Some("abc")).apply("YWJj abc"), "YWJj …");
+    }
+
+    #[test]
+    fn reports_characters_invalid_in_headers() {
+        assert_eq!(invalid_api_key_message("sk-1234 abc:é"), None);
+        assert!(invalid_api_key_message("ключ").unwrap().contains("“к”"));
+        assert!(invalid_api_key_message("bad\nkey").unwrap().contains("a line break"));
+        assert!(invalid_api_key_message("\0x").unwrap().contains("U+0000"));
+    }
+
+    proptest! {
+        #[test]
+        fn redacts_key_in_any_surrounding_text(
+            key in "[ -~]{6,40}", before in "[ -~]{0,9}", after in "[ -~]{0,9}",
+        ) {
+            let key = key.trim();
+            prop_assume!(key.len() >= 6);
+            let mask = SecretMask::for_api_key(Some(key));
+            let text = format!("{before}{key}{after}");
+            prop_assert!(!mask.apply(&text).contains(key));
+            let encoded = STANDARD.encode(&text);
+            let clean = mask.apply(&encoded);
+            prop_assert!(clean.len() < encoded.len() - key.len() / 2, "{} {}", encoded, clean);
+        }
+    }
+
+    #[test]
+    fn secret_names_match_whole_words() {
+        for name in [
+            "Authorization",
+            "X-Api-Key",
+            "api_key",
+            "apiKey",
+            "apikey",
+            "sessid",
+            "sessionid",
+            "access_token",
+            "X-Auth",
+            "accessToken",
+            "X-Vault-Token",
+            "Ocp-Apim-Subscription-Key",
+            "PHPSESSIONID",
+            "token",
+            "client_secret",
+            "password",
+            "X-Amz-Signature",
+            "X-CSRF-Token",
+            "sessionid",
+            "X-AuthToken",
+        ] {
+            assert!(is_secret_name(name), "{name}");
+        }
+        for name in [
+            "keyword",
+            "author",
+            "authority",
+            "key",
+            "Idempotency-Key",
+            "page_token",
+            "$skiptoken",
+            "pageToken",
+            "monkey",
+            "sort_key",
+            "startkey",
+            "obsession",
+            "design",
+            "sessions",
+            "X-Trace",
+            "",
+        ] {
+            assert!(!is_secret_name(name), "{name}");
+        }
+    }
+
+    #[test]
+    fn redacts_only_secret_protocol_headers() {
+        let protocol = |token: &str| {
+            serde_json::json!({
+                "headers": { "X-Consul-Token": token, "Accept": "a/b" },
+                "operations": [{ "request": { "headers": { "Idempotency-Key": "${value}" } } }],
+                "keys": { "headers": 5 },
+            })
+        };
+        let mut plan = serde_json::json!({ "cluster": { "custom": protocol("abc") } });
+        assert!(!redact_plan_secrets(&mut plan).is_empty());
+        assert_eq!(plan["cluster"]["custom"], protocol("left out"));
+        let text = r#"{"b": 1, "a": {"headers": {"Accept": "a"}}}"#;
+        assert_eq!(redact_secrets_in_json_text(text), text);
+        for header in ["authorization", "Key", "cookie"] {
+            let text = format!(r#"{{"headers": {{"{header}": "me"}}}}"#);
+            assert!(!redact_secrets_in_json_text(&text).contains("me"), "{header}");
+        }
+    }
+}
