@@ -9,12 +9,6 @@
 //! low + width)`, and its samples are assumed to be spread evenly over it. If they were all at one
 //! point, a clock's rounding would look like many latency groups.
 
-mod interpolation;
-mod visibility;
-
-pub(crate) use interpolation::{SampleCell, median_unbiased_quantile, median_unbiased_rank};
-pub use visibility::{PercentileVisibility, percentile_visibility};
-
 use crate::descriptive::sorted_copy;
 use crate::error::{StatsError, require_enough_finite_values, require_in_range};
 
@@ -142,7 +136,7 @@ impl BucketedSample {
 
     /// The p-quantile by HdrHistogram's rule (see the module comment). `None` when empty or `p` is
     /// not in [0, 1].
-    pub fn quantile(&self, p: f64) -> Option<f64> {
+    pub(crate) fn quantile(&self, p: f64) -> Option<f64> {
         if !(0.0..=1.0).contains(&p) {
             return None;
         }
@@ -195,6 +189,90 @@ impl BucketedSample {
             out.push(b.low + b.width * ((rank - below) / b.count as f64).clamp(0.0, 1.0));
         }
         out
+    }
+}
+
+// The quantile rule for comparisons: Hyndman and Fan's eighth (The American Statistician 50,
+// 1996).
+//
+// For any sample size, its result is about as often too high as too low. With the rank `ceil(p
+// n)`, p99 of 300 samples would tend to be lower than p99 of 399.
+
+/// `count` samples that are spread evenly over `low..low + width`.
+pub(crate) struct SampleCell {
+    pub low: f64,
+    pub width: f64,
+    pub count: u64,
+}
+
+/// The fractional rank, from 1, of the p-quantile of `n` samples.
+pub(crate) fn median_unbiased_rank(n: f64, p: f64) -> f64 {
+    ((n + 1.0 / 3.0) * p + 1.0 / 3.0).clamp(1.0, n.max(1.0))
+}
+
+/// The p-quantile of `total` samples in ascending cells, linear between the two nearest samples.
+/// `None` when empty or `p` is not in [0, 1].
+pub(crate) fn median_unbiased_quantile(
+    cells: impl Iterator<Item = SampleCell>,
+    total: u64,
+    p: f64,
+) -> Option<f64> {
+    if total == 0 || !(0.0..=1.0).contains(&p) {
+        return None;
+    }
+    let rank = median_unbiased_rank(total as f64, p);
+    let below = rank.floor();
+    let above = rank.ceil();
+    let mut cumulative = 0.0;
+    let mut low = None;
+    for cell in cells {
+        let count = cell.count as f64;
+        let order_statistic = |k: f64| cell.low + cell.width * (k - cumulative - 0.5) / count;
+        if low.is_none() && cumulative + count >= below {
+            low = Some(order_statistic(below));
+        }
+        if let Some(low) = low.filter(|_| cumulative + count >= above) {
+            return Some(low + (rank - below) * (order_statistic(above) - low));
+        }
+        cumulative += count;
+    }
+    None
+}
+
+/// The least numbers of samples above a percentile.
+const MIN_SAMPLES_ABOVE_FULL: f64 = 10.0;
+const MIN_SAMPLES_ABOVE_GREYED: f64 = 3.0;
+
+/// How a percentile is shown, depending on the sample's size.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PercentileVisibility {
+    /// At least ten samples are above it: shown normally.
+    Full,
+    /// Between three and ten: shown in grey, with its sample size.
+    Greyed,
+    /// Fewer than three: not shown.
+    Hidden,
+}
+
+/// How the p-quantile of `n` samples may be shown: full from `n >= 10 / (1 - p)`, hidden below `3 /
+/// (1 - p)`, greyed between. p = 1 (the maximum) is full for any sample; a `p` outside [0, 1] is
+/// hidden.
+pub fn percentile_visibility(p: f64, n: u64) -> PercentileVisibility {
+    if !(0.0..=1.0).contains(&p) || n == 0 {
+        return PercentileVisibility::Hidden;
+    }
+    if p == 1.0 {
+        return PercentileVisibility::Full;
+    }
+    // `1.0 - 0.999` is not exactly 0.001. The factor corrects this, so that 10,000 samples are
+    // enough for p99.9.
+    let beyond = n as f64 * (1.0 - p) * (1.0 + 1e-9);
+    if beyond >= MIN_SAMPLES_ABOVE_FULL {
+        PercentileVisibility::Full
+    } else if beyond >= MIN_SAMPLES_ABOVE_GREYED {
+        PercentileVisibility::Greyed
+    } else {
+        PercentileVisibility::Hidden
     }
 }
 
@@ -293,5 +371,22 @@ mod tests {
                 prop_assert_eq!(b.quantile(p), Some(h.value_at_quantile(p) as f64));
             }
         }
+    }
+
+    #[test]
+    fn percentile_visibility_changes_at_its_thresholds() {
+        assert_eq!(percentile_visibility(0.99, 1000), PercentileVisibility::Full);
+        assert_eq!(percentile_visibility(0.99, 999), PercentileVisibility::Greyed);
+        assert_eq!(percentile_visibility(0.99, 300), PercentileVisibility::Greyed);
+        assert_eq!(percentile_visibility(0.99, 299), PercentileVisibility::Hidden);
+        assert_eq!(
+            (percentile_visibility(0.999, 10_000), percentile_visibility(0.999, 9_999)),
+            (PercentileVisibility::Full, PercentileVisibility::Greyed)
+        );
+        assert_eq!(
+            (percentile_visibility(1.0, 1), percentile_visibility(1.0, 0)),
+            (PercentileVisibility::Full, PercentileVisibility::Hidden)
+        );
+        assert_eq!(percentile_visibility(f64::NAN, 1000), PercentileVisibility::Hidden);
     }
 }

@@ -3,7 +3,7 @@
 use crate::descriptive::arithmetic_mean;
 
 /// Pearson's correlation. `None` for fewer than 3 pairs, or if one side does not vary.
-pub fn pearson_correlation(x: &[f64], y: &[f64]) -> Option<f64> {
+pub(crate) fn pearson_correlation(x: &[f64], y: &[f64]) -> Option<f64> {
     let n = x.len();
     if n < 3 || n != y.len() {
         return None;
@@ -23,7 +23,7 @@ pub fn pearson_correlation(x: &[f64], y: &[f64]) -> Option<f64> {
 }
 
 /// Spearman's correlation, which is Pearson's of the ranks.
-pub fn spearman_correlation(x: &[f64], y: &[f64]) -> Option<f64> {
+pub(crate) fn spearman_correlation(x: &[f64], y: &[f64]) -> Option<f64> {
     pearson_correlation(&average_ranks(x), &average_ranks(y))
 }
 

@@ -1,14 +1,14 @@
 //! Descriptive statistics of a list of values.
 
 /// The values in ascending order.
-pub fn sorted_copy(values: &[f64]) -> Vec<f64> {
+pub(crate) fn sorted_copy(values: &[f64]) -> Vec<f64> {
     let mut v = values.to_vec();
     v.sort_unstable_by(f64::total_cmp);
     v
 }
 
 /// Middle value of sorted values (mean of the two middle ones), NaN when empty.
-pub fn median_of_sorted(v: &[f64]) -> f64 {
+pub(crate) fn median_of_sorted(v: &[f64]) -> f64 {
     match v.len() {
         0 => f64::NAN,
         n if n % 2 == 1 => v[n / 2],

@@ -5,9 +5,7 @@
 //! difference. Source: randomized multiple interleaved trials, Abedi and Brecht, ICPE 2017;
 //! balanced squares, Williams, Aust. J. Sci. Res. A 2, 1949.
 
-mod aa_control;
-
-pub use aa_control::aa_control_pairs;
+use fwit_quantities::sides::Sides;
 
 use crate::random::RandomStream;
 
@@ -37,7 +35,7 @@ pub fn balanced_pair_orders(pairs: usize, seed: u64) -> Vec<PairOrder> {
 /// once. Every variant is equally often at each position, and equally often directly before each
 /// other variant. An even number of variants needs as many rows, an odd number twice as many,
 /// because no single square is balanced then. Empty for 0 variants.
-pub fn williams_square(variants: usize) -> Vec<Vec<usize>> {
+fn williams_square(variants: usize) -> Vec<Vec<usize>> {
     // The first row is 0, 1, k-1, 2, k-2, ... Each further row adds 1 to each variant, mod k.
     let first: Vec<usize> = (0..variants)
         .map(|i| if i % 2 == 1 { i.div_ceil(2) } else { (variants - i / 2) % variants })
@@ -85,6 +83,20 @@ pub fn draw_variant_order_for_pair(
     let mut order: Vec<usize> = (0..variants).collect();
     stream.shuffle(&mut order);
     order
+}
+
+/// The A-A control: pairs of consecutive periods of one variant, in time order. The earlier period
+/// is alternately the baseline and the candidate, so a steady trend cancels out. With both
+/// variants, `n` pairs give `n` control pairs in total (for even n), so the control has the same
+/// power as the experiment. The same analysis must find no difference there.
+pub fn aa_control_pairs(periods: usize) -> Vec<Sides<usize>> {
+    (0..periods / 2)
+        .map(
+            |i| {
+                if i % 2 == 0 { Sides::new(2 * i, 2 * i + 1) } else { Sides::new(2 * i + 1, 2 * i) }
+            },
+        )
+        .collect()
 }
 
 #[cfg(test)]
@@ -156,5 +168,16 @@ mod tests {
                 prop_assert_eq!(row, (0..variants).collect::<Vec<_>>());
             }
         }
+    }
+
+    #[test]
+    fn control_cancels_a_trend() {
+        let trend = |i: usize| 10.0 + i as f64;
+        let sum: f64 = aa_control_pairs(8)
+            .iter()
+            .map(|pair| trend(pair.candidate) - trend(pair.baseline))
+            .sum();
+        assert_eq!(sum, 0.0);
+        assert_eq!((aa_control_pairs(5).len(), aa_control_pairs(1).len()), (2, 0));
     }
 }

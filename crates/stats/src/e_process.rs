@@ -18,7 +18,7 @@ use super::error::{StatsError, require_enough_finite_values, require_in_range};
 use super::paired::LogRatioInterval;
 
 /// The values of `lambda` that are averaged.
-pub const LAMBDAS: [f64; 3] = [0.5, 1.0, 2.0];
+const LAMBDAS: [f64; 3] = [0.5, 1.0, 2.0];
 
 /// The largest magnitude of `x`.
 const MAX_SCALED_LOG_RATIO: f64 = 2.0;
@@ -39,7 +39,7 @@ enum AlternativeHypothesis {
 ///
 /// # Errors
 /// A log ratio that is not finite, or a scale that is not positive.
-pub fn log_e_values_for_difference(
+pub(crate) fn log_e_values_for_difference(
     log_ratios: &[f64],
     first_scale: f64,
 ) -> Result<Vec<f64>, StatsError> {
@@ -50,7 +50,7 @@ pub fn log_e_values_for_difference(
 
 /// ln of the e-value against "the difference is at least as large as the margin", in either
 /// direction, after each pair. It is the smaller of the two one-sided values.
-pub fn log_e_values_for_equivalence(
+pub(crate) fn log_e_values_for_equivalence(
     log_ratios: &[f64],
     margin: f64,
 ) -> Result<Vec<f64>, StatsError> {
@@ -66,14 +66,14 @@ pub fn log_e_values_for_equivalence(
 }
 
 /// The largest log e-value, or 0 if there is none or all are negative.
-pub fn max_log_e_value(log_e: &[f64]) -> f64 {
+pub(crate) fn max_log_e_value(log_e: &[f64]) -> f64 {
     log_e.iter().copied().fold(0.0, f64::max)
 }
 
 /// A confidence interval for the true log ratio with coverage `1 - alpha` at all times
 /// simultaneously (a confidence sequence). It contains every difference whose e-value never reached
 /// `1 / alpha`. `None` while there are too few pairs for an interval.
-pub fn anytime_valid_interval(
+pub(crate) fn anytime_valid_interval(
     log_ratios: &[f64],
     first_scale: f64,
     alpha: f64,

@@ -10,42 +10,36 @@
 //!
 //! Published reference values for the tests are in tests/fixtures/vectors.json.
 
+pub mod buckets;
+pub mod capacity;
 pub mod correlation;
 pub mod descriptive;
+pub mod design;
 pub mod distributions;
+pub mod drift;
+pub mod e_process;
 pub mod error;
 pub mod error_groups;
 pub mod gauge;
 pub mod histogram;
-pub mod moments;
-pub mod random;
-pub mod slowest;
-pub mod sparse;
-
-pub mod buckets;
-pub mod multiplicity;
-
-pub mod e_process;
+pub mod latency_groups;
 pub mod metric_family;
+pub mod moments;
+pub mod multiplicity;
 pub mod paired;
 pub mod power;
+pub mod random;
 pub mod randomization;
-pub mod shift;
-pub mod signed_rank;
-pub mod survival;
-
-pub mod capacity;
-pub mod design;
-pub mod version_search;
-
-pub mod drift;
-pub mod latency_groups;
+#[cfg(test)]
+pub(crate) mod reference_values;
 pub mod repeats;
 pub mod sections;
 pub mod sequential;
 pub mod series;
+pub mod shift;
+pub mod slowest;
+pub mod sparse;
 pub mod steps;
+pub mod survival;
+pub mod version_search;
 pub mod warmup;
-
-#[cfg(test)]
-pub(crate) mod reference_values;

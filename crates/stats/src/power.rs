@@ -9,9 +9,9 @@ use crate::distributions::{chi2_quantile, normal_quantile};
 use crate::error::{StatsError, require_in_range};
 
 /// The effect size that the number of pairs is planned for, as a multiple of the margin.
-pub const PLANNED_EFFECT_IN_MARGINS: f64 = 1.5;
+pub(crate) const PLANNED_EFFECT_IN_MARGINS: f64 = 1.5;
 /// The probability that an experiment reports this difference.
-pub const TARGET_POWER: f64 = 0.8;
+const TARGET_POWER: f64 = 0.8;
 
 /// The number of pairs needed, based on the spread so far.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -26,25 +26,16 @@
 //! Ann. Math. Statist. 35, 1964, for the limit; Westfall and Young, *Resampling-Based Multiple
 //! Testing*, 1993, algorithm 2.8, for several metrics.
 
-mod bisection;
-mod max_t;
-mod weights;
-mod winsorizing;
-
 use std::ops::RangeInclusive;
 
-pub use weights::{MAX_PAIRS_FOR_EXACT_TEST, RANDOM_ORDER_COUNT};
-
-use self::bisection::{bisect_boundary, bisect_consistently_with_zero};
-use self::weights::{order_weights, other_orders, sign_flip_weights};
-use self::winsorizing::{winsorize, winsorize_around_median};
-use crate::descriptive::sample_variance;
+use crate::descriptive::{median_of_sorted, sample_variance, sorted_copy};
 use crate::design::PairOrder;
 use crate::error::{StatsError, require_enough_finite_values};
 use crate::paired::LogRatioInterval;
+use crate::random::RandomStream;
 
 /// The minimum number of pairs for testing with orders instead of sign flips.
-pub const MIN_PAIRS_FOR_ORDER_PERMUTATION: usize = 8;
+const MIN_PAIRS_FOR_ORDER_PERMUTATION: usize = 8;
 /// The minimum number of pairs in each order. With fewer, a drift can't be distinguished from a
 /// difference.
 pub const MIN_PAIRS_PER_ORDER: usize = 2;
@@ -66,7 +57,7 @@ pub fn smallest_attainable_p(pairs: usize, pairs_with_a_first: usize) -> f64 {
 
 /// Degrees of freedom of [`PairedComparison::sd`] for this number of pairs. The deviations are from
 /// the mean of each order, or from the common mean if there are fewer than four pairs.
-pub fn degrees_of_freedom(pairs: usize) -> usize {
+fn degrees_of_freedom(pairs: usize) -> usize {
     pairs.saturating_sub(if pairs < MIN_PAIRS_FOR_DETRENDING { 1 } else { 2 })
 }
 
@@ -268,6 +259,92 @@ impl RandomizationTest {
         let squares = sample_variance(&values) * (n - 1) as f64;
         (squares / degrees_of_freedom(n) as f64).sqrt()
     }
+
+    /// p of each metric, corrected for testing several metrics: the step-down maximum of the
+    /// standardised estimates, with the same orders for all metrics. Each list has one log ratio
+    /// per pair. If the metrics are correlated, this loses less power than dividing the level by
+    /// the number of metrics.
+    pub(crate) fn adjusted_p_values(
+        &self,
+        log_ratios_by_metric: &[&[f64]],
+    ) -> Result<Vec<f64>, StatsError> {
+        let mut prepared = Vec::with_capacity(log_ratios_by_metric.len());
+        for log_ratios in log_ratios_by_metric {
+            self.validate_log_ratios(log_ratios)?;
+            prepared.push(self.winsorized_metric(log_ratios, 0.0));
+        }
+        Ok(self.step_down_max_t(&prepared, |estimate, _| estimate.abs()))
+    }
+
+    /// p of equivalence of each metric, corrected for testing several metrics. The null hypothesis
+    /// is that the difference is at least as large as the margin (a log ratio above 0). Each metric
+    /// is tested against the nearer of its two margins, together with the others as in
+    /// [`RandomizationTest::adjusted_p_values`].
+    ///
+    /// Source: Schuirmann, J. Pharmacokin. Biopharm. 15, 1987, for the two one-sided tests. The
+    /// nearer margin has the larger p of the two.
+    pub(crate) fn adjusted_equivalence_p_values(
+        &self,
+        log_ratios_and_margins: &[(&[f64], f64)],
+    ) -> Result<Vec<f64>, StatsError> {
+        let mut prepared = Vec::with_capacity(log_ratios_and_margins.len());
+        let mut signs = Vec::with_capacity(log_ratios_and_margins.len());
+        for (log_ratios, margin) in log_ratios_and_margins {
+            self.validate_log_ratios(log_ratios)?;
+            let estimate = weighted_sum(
+                self.weight_rows.first().map_or(&[], Vec::as_slice),
+                &self.winsorized_metric(log_ratios, 0.0),
+            );
+            let sign = if estimate < 0.0 { -1.0 } else { 1.0 };
+            prepared.push(self.winsorized_metric(log_ratios, sign * margin));
+            signs.push(sign);
+        }
+        // The values are relative to the margin, so an estimate far from it, on the side of 0, is
+        // evidence of equivalence.
+        Ok(self.step_down_max_t(&prepared, |estimate, metric| -estimate * signs[metric]))
+    }
+
+    /// Step-down maxT over all orders. `extremity` takes an estimate and its metric; its result is
+    /// larger if there is more evidence against the hypothesis.
+    fn step_down_max_t(
+        &self,
+        family: &[WinsorizedMetric],
+        extremity: impl Fn(f64, usize) -> f64,
+    ) -> Vec<f64> {
+        let standardised = |row: &[f64]| -> Vec<f64> {
+            family
+                .iter()
+                .enumerate()
+                .map(|(metric, prepared)| {
+                    let evidence = extremity(weighted_sum(row, prepared), metric);
+                    if prepared.scale > 0.0 { evidence / prepared.scale } else { f64::NEG_INFINITY }
+                })
+                .collect()
+        };
+        let Some(first) = self.weight_rows.first() else { return Vec::new() };
+        let observed = standardised(first);
+        let mut by_size: Vec<usize> = (0..family.len()).collect();
+        by_size.sort_by(|a, b| observed[*b].total_cmp(&observed[*a]));
+        let mut hits = vec![0_u32; family.len()];
+        for row in &self.weight_rows {
+            let permuted = standardised(row);
+            let mut largest = f64::NEG_INFINITY;
+            for &metric in by_size.iter().rev() {
+                largest = largest.max(permuted[metric]);
+                hits[metric] += u32::from(largest >= observed[metric] - 1e-12);
+            }
+        }
+        let mut p = vec![1.0; family.len()];
+        let mut running_max = 0.0_f64;
+        for metric in by_size {
+            if family[metric].scale > 0.0 {
+                running_max =
+                    running_max.max(f64::from(hits[metric]) / self.weight_rows.len() as f64);
+                p[metric] = running_max;
+            }
+        }
+        p
+    }
 }
 
 /// From the smallest to the largest value.
@@ -280,6 +357,310 @@ fn weighted_sum(row: &[f64], prepared: &WinsorizedMetric) -> f64 {
     row.iter().zip(&prepared.values).map(|(w, v)| w * v).sum()
 }
 
+// The weights of the pairs in the estimate, for each order that the pairs could have had.
+//
+// An order has one number per pair: +1 if A ran first, -1 if B did.
+
+/// The maximum number of pairs for which all orders are tried.
+const MAX_PAIRS_FOR_EXACT_TEST: usize = 13;
+/// The number of random orders for more pairs than that.
+const RANDOM_ORDER_COUNT: usize = 9_999;
+
+/// The weights of a mean in which each pair whose bit is set in `flips` has the opposite sign.
+fn sign_flip_weights(pairs: usize, flips: u32) -> Vec<f64> {
+    let sign = |pair: usize| if flips >> pair & 1 == 1 { -1.0 } else { 1.0 };
+    (0..pairs).map(|pair| sign(pair) / pairs as f64).collect()
+}
+
+/// The weights of half the difference between the mean of the AB pairs and that of the BA pairs.
+fn order_weights(orders: &[f64], a_first: usize) -> Vec<f64> {
+    let pairs_in_order = |order: f64| if order > 0.0 { a_first } else { orders.len() - a_first };
+    orders.iter().map(|order| order / (2.0 * pairs_in_order(*order).max(1) as f64)).collect()
+}
+
+/// All other orders with as many AB pairs as the actual one, or random ones if there are too many.
+fn other_orders(actual: &[f64], a_first: usize, seed: u64) -> Vec<Vec<f64>> {
+    let pairs = actual.len();
+    let mut others = Vec::new();
+    if pairs <= MAX_PAIRS_FOR_EXACT_TEST {
+        for bits in (0_u32..1 << pairs).filter(|bits| bits.count_ones() as usize == a_first) {
+            let other: Vec<f64> =
+                (0..pairs).map(|pair| if bits >> pair & 1 == 1 { 1.0 } else { -1.0 }).collect();
+            if other != actual {
+                others.push(other);
+            }
+        }
+    } else {
+        let mut stream = RandomStream::new(seed, "redraws", 0);
+        let mut shuffled = actual.to_vec();
+        for _ in 0..RANDOM_ORDER_COUNT {
+            stream.shuffle(&mut shuffled);
+            others.push(shuffled.clone());
+        }
+    }
+    others
+}
+
+// Limits outliers, so that a single pair can't dominate a test.
+
+/// Values are winsorized at this many standard deviations (estimated from the median absolute
+/// deviation) from the median. For normal values, the estimate is 95 % as efficient as the mean
+/// (Huber).
+const HUBER_K: f64 = 1.345;
+/// The standard deviation of normal values, divided by their median absolute deviation.
+const MAD_TO_SD: f64 = 1.4826;
+
+/// Clamps values to [`HUBER_K`] robust standard deviations around `center`.
+fn winsorize(values: &mut [f64], center: f64) {
+    let distances: Vec<f64> = values.iter().map(|v| (v - center).abs()).collect();
+    let max_distance = HUBER_K * MAD_TO_SD * median_of_sorted(&sorted_copy(&distances));
+    if max_distance > 0.0 {
+        values.iter_mut().for_each(|v| *v = v.clamp(center - max_distance, center + max_distance));
+    }
+}
+
+/// Like [`winsorize`], around the median of the values.
+fn winsorize_around_median(values: &mut [f64]) {
+    let center = median_of_sorted(&sorted_copy(values));
+    winsorize(values, center);
+}
+
+/// Steps of the bisection for the estimate and the interval bounds. Each halves the error.
+const BISECTION_STEPS: u32 = 30;
+
+/// The point between `low` and `high` up to which `condition` is true.
+fn bisect_boundary(mut low: f64, mut high: f64, condition: impl Fn(f64) -> bool) -> f64 {
+    for _ in 0..BISECTION_STEPS {
+        let middle = f64::midpoint(low, high);
+        if condition(middle) { low = middle } else { high = middle }
+    }
+    f64::midpoint(low, high)
+}
+
+/// Like [`bisect_boundary`], but the result is on the side of 0 that `condition(0)` implies.
+/// Because of winsorizing, a test may reject 0 and accept a difference just beyond it.
+fn bisect_consistently_with_zero(low: f64, high: f64, condition: impl Fn(f64) -> bool) -> f64 {
+    let found = bisect_boundary(low, high, &condition);
+    let includes_zero = low < 0.0 && 0.0 < high;
+    if !includes_zero {
+        return found;
+    }
+    let holds_at_zero = condition(0.0);
+    if holds_at_zero && found < 0.0 {
+        bisect_boundary(0.0, high, condition)
+    } else if !holds_at_zero && found > 0.0 {
+        bisect_boundary(low, 0.0, condition)
+    } else {
+        found
+    }
+}
+
 #[cfg(test)]
-#[path = "randomization_tests.rs"]
-mod tests;
+mod tests {
+    use PairOrder::{Ab, Ba};
+
+    use super::*;
+    use crate::random::RandomStream;
+
+    // Tests of `randomization`. The reference values come from a separate numpy program, which follows
+    // the definitions: it tries all 70 orders, and true differences in steps of 0.0005.
+
+    const ORDERS: [PairOrder; 8] = [Ab, Ba, Ab, Ba, Ba, Ab, Ab, Ba];
+    const FAMILY: [[f64; 8]; 3] = [
+        [0.021, 0.034, -0.004, 0.018, 0.027, 0.009, 0.041, 0.013],
+        [0.05, 0.012, 0.03, -0.02, 0.06, 0.01, 0.02, 0.044],
+        [-0.01, 0.02, 0.005, 0.0, -0.015, 0.03, 0.012, -0.006],
+    ];
+
+    fn assert_near(found: f64, expected: f64, tolerance: f64) {
+        assert!((found - expected).abs() <= tolerance, "{found} is not {expected}");
+    }
+
+    #[test]
+    fn order_permutations_match_brute_force() {
+        let test = RandomizationTest::new(&ORDERS, 1);
+        assert!(test.permutes_orders);
+        let expected = [
+            (0.0192, 0.028_571_43, [0.0045, 0.0375], [0.009, 0.0305]),
+            (0.02785, 0.085_714_29, [-0.005, 0.055], [0.005, 0.046]),
+            (0.00395, 0.628_571_43, [-0.0125, 0.025], [-0.0065, 0.0155]),
+        ];
+        for (d, (estimate, p, ci95, ci90)) in FAMILY.iter().zip(expected) {
+            let c = test.compare_variants(d.to_vec()).unwrap();
+            assert_near(c.estimate, estimate, 1.1e-4);
+            assert_near(c.p, p, 1e-8);
+            for (found, [low, high]) in [(c.ci95.unwrap(), ci95), (c.ci90.unwrap(), ci90)] {
+                assert_near(found.low, low, 6e-4);
+                assert_near(found.high, high, 6e-4);
+            }
+        }
+        let lists: Vec<&[f64]> = FAMILY.iter().map(<[f64; 8]>::as_slice).collect();
+        let p = test.adjusted_p_values(&lists).unwrap();
+        for (found, expected) in p.into_iter().zip([0.028_571_43, 0.142_857_14, 0.628_571_43]) {
+            assert_near(found, expected, 1e-8);
+        }
+        let margins = [1.05_f64, 1.05, 1.2].map(libm::log);
+        let with: Vec<(&[f64], f64)> = lists.into_iter().zip(margins).collect();
+        let p = test.adjusted_equivalence_p_values(&with).unwrap();
+        for (found, expected) in p.into_iter().zip([0.014_285_71, 0.028_571_43, 0.014_285_71]) {
+            assert_near(found, expected, 1e-8);
+        }
+    }
+
+    #[test]
+    fn sign_flips_match_brute_force() {
+        let test = RandomizationTest::new(&ORDERS[..6], 1);
+        assert!(!test.permutes_orders);
+        let lists: Vec<&[f64]> = FAMILY.iter().map(|d| &d[..6]).collect();
+        for (d, p) in lists.iter().zip([0.0625, 0.125, 0.625]) {
+            assert_near(test.compare_variants(d.to_vec()).unwrap().p, p, 1e-9);
+        }
+        let p = test.adjusted_p_values(&lists).unwrap();
+        assert_eq!(p, [0.15625, 0.25, 0.625]);
+        // Six pairs with differences in the same direction: the smallest possible p, for all metrics.
+        let far: Vec<Vec<f64>> =
+            FAMILY.iter().map(|d| d[..6].iter().map(|v| v + 1.0).collect()).collect();
+        let lists: Vec<&[f64]> = far.iter().map(Vec::as_slice).collect();
+        assert_eq!(test.adjusted_p_values(&lists).unwrap(), [2.0 / 64.0; 3]);
+        assert_eq!(smallest_attainable_p(6, 3), 2.0 / 64.0);
+        // `smallest_attainable_p` matches the number of orders. With fewer than two pairs in either
+        // order, p is 1.
+        for (pairs, ab) in [(6, 2), (7, 3), (8, 4), (8, 2), (10, 5), (6, 1), (9, 9)] {
+            let drawn = [vec![Ab; ab], vec![Ba; pairs - ab]].concat();
+            let all = RandomizationTest::new(&drawn, 1).weight_rows.len() as f64;
+            assert_near(smallest_attainable_p(pairs, ab), (2.0 / all).min(1.0), 1e-9);
+        }
+        let ci = test.compare_variants(far[0].clone()).unwrap().ci95.unwrap();
+        assert_near(ci.low, 0.996, 1e-9);
+        assert_near(ci.high, 1.034, 1e-9);
+        assert_eq!(ci.coverage, 1.0 - 2.0 / 64.0);
+    }
+
+    #[test]
+    fn needs_two_pairs_of_each_order_to_find_a_difference() {
+        for orders in [vec![Ab; 6], vec![Ab; 12], [vec![Ba], vec![Ab; 9]].concat()] {
+            let test = RandomizationTest::new(&orders, 1);
+            let c = test.compare_variants(vec![0.5; orders.len()]).unwrap();
+            assert_eq!((c.p, c.ci95, c.ci90), (1.0, None, None), "{orders:?}");
+            assert_eq!(test.adjusted_p_values(&[&c.log_ratios]).unwrap(), [1.0]);
+        }
+        assert!(RandomizationTest::new(&[Ab, Ba], 1).compare_variants(vec![0.1]).is_err());
+        assert!(RandomizationTest::new(&[], 1).compare_variants(Vec::new()).is_err());
+        // Two pairs are enough for an estimate and a spread.
+        let two = RandomizationTest::new(&[Ab, Ba], 1).compare_variants(vec![0.1, 0.3]).unwrap();
+        assert_near(two.estimate, 0.2, 1e-9);
+        assert_near(two.sd, 0.02_f64.sqrt(), 1e-9);
+        assert_eq!((two.degrees_of_freedom, two.ci95), (1, None));
+    }
+
+    /// A drift of 2 % per period has the same size in every pair, and its sign depends on the order.
+    #[test]
+    fn steady_drift_does_not_affect_estimate_or_interval() {
+        let test = RandomizationTest::new(&ORDERS, 1);
+        let drifting: Vec<f64> = FAMILY[0]
+            .iter()
+            .zip(ORDERS)
+            .map(|(d, o)| d + if o == Ab { 0.02 } else { -0.02 })
+            .collect();
+        let steady = test.compare_variants(FAMILY[0].to_vec()).unwrap();
+        let with = test.compare_variants(drifting).unwrap();
+        assert_near(with.estimate, steady.estimate, 1e-9);
+        assert_near(with.sd, steady.sd, 1e-9);
+        assert_eq!(with.p, steady.p);
+        assert_near(with.ci95.unwrap().low, steady.ci95.unwrap().low, 1e-9);
+    }
+
+    #[test]
+    fn p_and_interval_never_disagree_and_equal_values_are_no_evidence() {
+        let mut s = RandomStream::new(5, "disagree", 0);
+        for n in 6..18 {
+            for _ in 0..20 {
+                let orders: Vec<PairOrder> =
+                    (0..n)
+                        .map(|i| {
+                            if (i + s.uniform_below(2) as usize).is_multiple_of(2) {
+                                Ab
+                            } else {
+                                Ba
+                            }
+                        })
+                        .collect();
+                let test = RandomizationTest::new(&orders, 1);
+                let c = test
+                    .compare_variants((0..n).map(|_| 0.03 + 0.05 * s.standard_normal()).collect())
+                    .unwrap();
+                let apart = c.ci95.is_some_and(|i| i.excludes_zero());
+                assert_eq!(apart, c.p <= 0.05 + 1e-12, "{n}: {c:?}");
+                // With one metric, the corrected p is the two-sided p if there are as many AB as BA
+                // pairs.
+                let family = test.adjusted_p_values(&[&c.log_ratios]).unwrap()[0];
+                if orders.iter().filter(|o| **o == Ab).count() * 2 == n && n < 14 {
+                    assert!((family - c.p).abs() < 1e-9, "{n}: {family} {}", c.p);
+                }
+            }
+            let test = RandomizationTest::new(&[Ab, Ba].repeat(n), 1);
+            let none = test.compare_variants(vec![0.0; 2 * n]).unwrap();
+            assert_eq!((none.p, none.estimate), (1.0, 0.0));
+            assert_eq!(test.adjusted_p_values(&[&none.log_ratios]).unwrap(), [1.0]);
+            assert!(!none.ci95.unwrap().excludes_zero());
+        }
+    }
+
+    /// Counts how often a difference is reported for any of five correlated metrics without a true one,
+    /// and how often the interval includes the true value. With 20 pairs, the test uses random orders.
+    #[test]
+    fn random_orders_keep_the_significance_level() {
+        let (mut any, mut covered) = (0, 0);
+        for seed in 0..200 {
+            let mut s = RandomStream::new(seed, "level", 0);
+            let mut orders = [vec![Ab; 10], vec![Ba; 10]].concat();
+            s.shuffle(&mut orders);
+            let test = RandomizationTest::new(&orders, seed);
+            let common: Vec<f64> = (0..20).map(|_| s.standard_normal()).collect();
+            let family: Vec<Vec<f64>> = (0..5)
+                .map(|_| common.iter().map(|c| 0.02 * (c + s.standard_normal())).collect())
+                .collect();
+            let lists: Vec<&[f64]> = family.iter().map(Vec::as_slice).collect();
+            any += usize::from(test.adjusted_p_values(&lists).unwrap().iter().any(|p| *p <= 0.05));
+            let i = test.compare_variants(family[0].clone()).unwrap().ci95.unwrap();
+            covered += usize::from(i.low <= 0.0 && 0.0 <= i.high);
+        }
+        // 10 of 200 are expected; the probability of 20 or more is 0.3 %.
+        assert!((2..20).contains(&any), "{any}");
+        assert!(covered > 180, "{covered}");
+    }
+
+    #[test]
+    fn estimate_is_robust_to_one_outlier_pair() {
+        let test = RandomizationTest::new(&[ORDERS, ORDERS].concat(), 1);
+        let mut ratios = [0.30, 0.31, 0.29, 0.32, 0.28, 0.30, 0.33, 0.27].repeat(2);
+        let usual = test.compare_variants(ratios.clone()).unwrap();
+        // In one pair, another program ran during the period of A.
+        ratios[4] = -5.0;
+        let disturbed = test.compare_variants(ratios.clone()).unwrap();
+        assert_near(disturbed.estimate, usual.estimate, 0.02);
+        assert!(disturbed.p <= 0.05 && disturbed.ci95.unwrap().low > 0.0, "{disturbed:?}");
+        assert!(disturbed.sd < 5.0 * usual.sd, "{disturbed:?}");
+    }
+
+    #[test]
+    fn intervals_and_p_agree_with_outliers_too() {
+        let mut random = RandomStream::new(7, "outliers", 0);
+        for _ in 0..200 {
+            let orders: Vec<PairOrder> =
+                (0..9).map(|_| if random.uniform_unit() < 0.5 { Ab } else { Ba }).collect();
+            let ratios: Vec<f64> = (0..9)
+                .map(|_| {
+                    let noise = 0.1 * (random.uniform_unit() - 0.3);
+                    if random.uniform_unit() < 0.1 { 30.0 * noise } else { noise }
+                })
+                .collect();
+            let c = RandomizationTest::new(&orders, 1).compare_variants(ratios).unwrap();
+            if let Some(ci) = c.ci95 {
+                let excludes = ci.low > 1e-6 || ci.high < -1e-6;
+                assert!(excludes == (c.p <= 0.05 + 1e-9), "{c:?}");
+                assert!(ci.low <= c.estimate && c.estimate <= ci.high, "{c:?}");
+            }
+        }
+    }
+}

@@ -19,7 +19,7 @@ fn autocovariance(x: &[f64], max_lag: usize) -> Vec<f64> {
 ///
 /// # Errors
 /// If there are fewer than 2 values, one is not finite, or all are equal.
-pub fn autocorrelation(x: &[f64], max_lag: usize) -> Result<Vec<f64>, StatsError> {
+pub(crate) fn autocorrelation(x: &[f64], max_lag: usize) -> Result<Vec<f64>, StatsError> {
     let subject = "autocorrelation";
     require_enough_finite_values(subject, x, 2)?;
     let acv = autocovariance(x, max_lag);
@@ -34,7 +34,7 @@ pub fn autocorrelation(x: &[f64], max_lag: usize) -> Result<Vec<f64>, StatsError
 ///
 /// Source: Geyer, "Practical Markov Chain Monte Carlo", Statistical Science 7, 1992 (initial
 /// positive sequence).
-pub fn effective_sample_size(x: &[f64]) -> Result<f64, StatsError> {
+pub(crate) fn effective_sample_size(x: &[f64]) -> Result<f64, StatsError> {
     let rho = autocorrelation(x, x.len().saturating_sub(1))?;
     let pairs = rho.chunks(2).map(|pair| pair.iter().sum::<f64>());
     let sum: f64 = pairs.take_while(|pair| *pair > 0.0).sum();

@@ -14,7 +14,7 @@ use super::paired::{
 };
 
 /// The percentiles of the shift function.
-pub const SHIFT_PERCENTILES: [f64; 11] = [0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9, 0.95, 0.99];
+const SHIFT_PERCENTILES: [f64; 11] = [0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9, 0.95, 0.99];
 
 /// The difference between B and A at one percentile, as log ratios ln(B / A).
 #[derive(Debug, Clone, PartialEq)]

@@ -17,7 +17,7 @@ pub struct SparseHistogram {
 }
 
 /// The largest bucket index. It also counts all larger values. Its values are near 2^63.
-pub const MAX_BUCKET_INDEX: u16 = 128 * 56 + 255;
+const MAX_BUCKET_INDEX: u16 = 128 * 56 + 255;
 
 /// The index of a value's bucket.
 pub fn bucket_index(value: u64) -> u16 {
@@ -121,7 +121,7 @@ impl SparseHistogram {
 
     /// The p-quantile for comparisons, interpolated between two samples
     /// ([`super::buckets::BucketedSample::interpolated_quantile`]).
-    pub fn interpolated_quantile(&self, p: f64) -> Option<f64> {
+    pub(crate) fn interpolated_quantile(&self, p: f64) -> Option<f64> {
         let cell = |&(bucket, count): &(u16, u32)| {
             let (low, width) = bucket_start_and_width(bucket);
             SampleCell { low: low as f64, width: width as f64, count: u64::from(count) }

@@ -7,7 +7,7 @@
 use super::error::{StatsError, require_enough_finite_values};
 
 /// Values per batch.
-pub const MSER_BATCH_SIZE: usize = 5;
+const MSER_BATCH_SIZE: usize = 5;
 
 /// The truncation point that MSER-5 chose.
 #[derive(Debug, Clone, Copy, PartialEq)]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use fwit_stats::buckets::BucketedSample;
 use fwit_stats::histogram::recorded_buckets;
-use fwit_stats::latency_groups::valley::find_mode_bins;
+use fwit_stats::latency_groups::bimodal::find_mode_bins;
 use hdrhistogram::Histogram;
 
 use super::view::LogHistogram;

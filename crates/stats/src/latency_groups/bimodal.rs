@@ -2,13 +2,12 @@
 //! test where that is strong enough.
 
 use super::dip::{DipTestResult, dip_test};
-use super::valley::{HistogramValley, find_clearest_valley};
-use crate::buckets::BucketedSample;
+use crate::buckets::{Bucket, BucketedSample};
 
 /// Minimum number of requests for the bimodality check.
 pub const MIN_REQUESTS_FOR_MODES: u64 = 500;
 /// Maximum sample size of a dip test.
-pub const MAX_DIP_SAMPLE_SIZE: usize = 5000;
+const MAX_DIP_SAMPLE_SIZE: usize = 5000;
 /// If the smaller group is a lower fraction than this, the dip test is too weak to confirm it.
 const MIN_MINORITY_FOR_DIP_TEST: f64 = 0.30;
 /// The dip test confirms a valley if its p is below this.
@@ -55,4 +54,292 @@ pub fn find_bimodal_split(
     let fast_median = sample.quantile(valley.fraction_below / 2.0)?;
     let slow_median = sample.quantile(f64::midpoint(valley.fraction_below, 1.0))?;
     Some(BimodalLatencySplit { valley, dip, fast_median, slow_median })
+}
+
+// The valley test: does a histogram of latencies have two modes with a valley between them?
+//
+// A valley is an inner bin whose smoothed count is far below that of the lower mode. Each side
+// must have a share of all samples, and the difference must be significant for Poisson counts on
+// the square-root scale. studies/src/bin/latency_group_rates.rs measures the error rates.
+
+/// A valley between two modes.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct HistogramValley {
+    /// The boundary between the two groups, in the unit of the sample.
+    pub boundary: f64,
+    /// Fraction of the samples below the boundary.
+    pub fraction_below: f64,
+    /// Depth: smoothed count of the valley's bin divided by that of the lower mode.
+    pub depth: f64,
+    /// Depth in standard deviations.
+    pub score: f64,
+}
+
+const MIN_VALLEY_SAMPLES: u64 = 30;
+/// The least fraction of all samples on each side of a valley.
+const MIN_SIDE_FRACTION: f64 = 0.05;
+const MAX_VALLEY_TO_MODE_RATIO: f64 = 0.5;
+/// In standard deviations of Poisson counts.
+const MIN_VALLEY_SCORE: f64 = 4.0;
+
+/// A bin that is a valley. See [`HistogramValley`] for its depth and score.
+#[derive(Clone, Copy)]
+struct ValleyBin {
+    bin: usize,
+    depth: f64,
+    score: f64,
+}
+
+/// The clearest valley of a sample of positive values, or `None` when there is none (or too few
+/// samples). `clock_resolution` is the clock's step in the unit of the sample (0 when it is finer
+/// than the buckets).
+pub fn find_clearest_valley(
+    sample: &BucketedSample,
+    clock_resolution: f64,
+) -> Option<HistogramValley> {
+    if sample.sample_count() < MIN_VALLEY_SAMPLES {
+        return None;
+    }
+    let edges = logarithmic_bin_edges(sample, clock_resolution)?;
+    let bins = edges.len() - 1;
+    let raw = bin_counts(sample.buckets(), &edges, clock_resolution);
+    let smooth = smooth_counts(&raw);
+    let ValleyBin { bin: valley_bin, depth, score } =
+        best_scoring_valley(&raw, &smooth, MIN_SIDE_FRACTION * raw.iter().sum::<f64>())?;
+    // The boundary is the middle of the valley's lowest bins.
+    let floor = smooth[valley_bin];
+    let end = (valley_bin..bins).take_while(|&j| smooth[j] <= floor).last().unwrap_or(valley_bin);
+    let boundary = (edges[valley_bin] * edges[end + 1]).sqrt();
+    Some(HistogramValley { boundary, fraction_below: sample.cdf(boundary), depth, score })
+}
+
+/// The modes of a sample, as indices of bins that have equal widths in the logarithm. Each is the
+/// highest bin between two valleys that [`find_clearest_valley`] would accept. Empty for fewer than
+/// [`MIN_VALLEY_SAMPLES`] samples. The smallest difference between two values is used as the
+/// clock's step.
+pub fn find_mode_bins(sample: &BucketedSample, edges: &[f64]) -> Vec<usize> {
+    if sample.sample_count() < MIN_VALLEY_SAMPLES || edges.len() < 2 {
+        return Vec::new();
+    }
+    let steps = sample.buckets().windows(2).map(|pair| pair[1].low - pair[0].low);
+    let clock_resolution = steps.fold(f64::INFINITY, f64::min);
+    mode_bins_of_counts(&bin_counts(
+        sample.buckets(),
+        edges,
+        if clock_resolution.is_finite() { clock_resolution } else { 0.0 },
+    ))
+}
+
+fn mode_bins_of_counts(raw: &[f64]) -> Vec<usize> {
+    let total = raw.iter().sum::<f64>();
+    let smooth = smooth_counts(raw);
+    let mut pending_ranges = vec![(0, raw.len())];
+    let mut found = Vec::new();
+    while let Some((from, to)) = pending_ranges.pop() {
+        match best_scoring_valley(&raw[from..to], &smooth[from..to], MIN_SIDE_FRACTION * total) {
+            Some(ValleyBin { bin: valley_bin, .. }) => {
+                pending_ranges.extend([(from, from + valley_bin), (from + valley_bin, to)]);
+            }
+            None => found.extend((from..to).max_by(|a, b| raw[*a].total_cmp(&raw[*b]))),
+        }
+    }
+    found.sort_unstable();
+    found
+}
+
+/// Averages each bin with its neighbours, which have half the weight.
+fn smooth_counts(raw: &[f64]) -> Vec<f64> {
+    let average = |i: usize| {
+        let neighbour = |j: Option<usize>| j.and_then(|j| raw.get(j)).copied().unwrap_or(raw[i]);
+        0.25 * neighbour(i.checked_sub(1)) + 0.5 * raw[i] + 0.25 * neighbour(Some(i + 1))
+    };
+    (0..raw.len()).map(average).collect()
+}
+
+/// The clearest valley with at least `min_samples_per_side` samples on each side.
+fn best_scoring_valley(
+    raw: &[f64],
+    smooth: &[f64],
+    min_samples_per_side: f64,
+) -> Option<ValleyBin> {
+    let bins = raw.len();
+    let mass = raw.iter().sum::<f64>();
+    // For each bin, the highest count from it on. `left` is the highest before the current bin.
+    let mut right = vec![0.0; bins + 1];
+    for i in (0..bins).rev() {
+        right[i] = f64::max(right[i + 1], smooth[i]);
+    }
+    let mut left = *smooth.first()?;
+    let mut before = *raw.first()?;
+    let mut best: Option<ValleyBin> = None;
+    for i in 1..bins.saturating_sub(1) {
+        let after = mass - before - raw[i];
+        let lower_mode = left.min(right[i + 1]);
+        if before >= min_samples_per_side
+            && after >= min_samples_per_side
+            && smooth[i] < MAX_VALLEY_TO_MODE_RATIO * lower_mode
+        {
+            let score = 2.0 * core::f64::consts::SQRT_2 * (lower_mode.sqrt() - smooth[i].sqrt());
+            if score >= MIN_VALLEY_SCORE && best.is_none_or(|best| score > best.score) {
+                best = Some(ValleyBin { bin: i, depth: smooth[i] / lower_mode, score });
+            }
+        }
+        left = left.max(smooth[i]);
+        before += raw[i];
+    }
+    best
+}
+
+// Counts a sample in bins that have equal widths in the logarithm.
+//
+// Counts are spread evenly over their buckets, so that a clock's ticks don't look like modes.
+
+const MIN_BINS: f64 = 8.0;
+const MAX_BINS: f64 = 400.0;
+
+/// Bins for the middle 99 % of the sample, half as wide as by Freedman and Diaconis' rule. `None`
+/// if the sample does not vary, or is not positive.
+fn logarithmic_bin_edges(sample: &BucketedSample, clock_resolution: f64) -> Option<Vec<f64>> {
+    let n = sample.sample_count();
+    let median = sample.quantile(0.5)?;
+    if !(median.is_finite() && median > 0.0) {
+        return None;
+    }
+    let ln_at = |p: f64| sample.quantile(p).filter(|q| *q > 0.0).map(libm::log);
+    let first = ln_at(0.005)?;
+    let last = ln_at(0.995)?;
+    let iqr = ln_at(0.75)? - ln_at(0.25)?;
+
+    // With a bin narrower than two ticks or one bucket, the clock's ticks would be visible.
+    let bucket = sample.buckets().iter().find(|b| b.reported >= median).map_or(0.0, |b| b.width);
+    let coarse = bucket.max(clock_resolution);
+    let width = (iqr / libm::cbrt(n as f64)).max(2.0 * coarse / median);
+    if !(last > first && width.is_finite()) {
+        return None;
+    }
+    let bins = if width > 0.0 {
+        ((last - first) / width).ceil().clamp(MIN_BINS, MAX_BINS)
+    } else {
+        MAX_BINS
+    };
+    let bins = bins as usize;
+    let edge = |i: usize| libm::exp(first + (last - first) * i as f64 / bins as f64);
+    Some((0..=bins).map(edge).collect())
+}
+
+/// Samples per bin, each bucket (at least a tick wide) spread evenly over its width.
+fn bin_counts(buckets: &[Bucket], edges: &[f64], clock_resolution: f64) -> Vec<f64> {
+    let mut out = vec![0.0; edges.len() - 1];
+    for b in buckets {
+        let width = b.width.max(clock_resolution);
+        let middle = b.low + b.width / 2.0;
+        let low = middle - width / 2.0;
+        let high = middle + width / 2.0;
+        let mut bin = edges.partition_point(|e| *e <= low).saturating_sub(1);
+        while bin < out.len() && edges[bin] <= high {
+            let inside = high.min(edges[bin + 1]) - low.max(edges[bin]);
+            let share = if width > 0.0 {
+                (inside / width).max(0.0)
+            } else if edges[bin] <= low && low < edges[bin + 1] {
+                1.0
+            } else {
+                0.0
+            };
+            out[bin] += share * b.count as f64;
+            bin += 1;
+        }
+    }
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::random::RandomStream;
+
+    fn rounded_sample(values: &[f64], clock_resolution: f64) -> BucketedSample {
+        let rounded: Vec<f64> = values
+            .iter()
+            .map(|v| {
+                if clock_resolution > 0.0 {
+                    (v / clock_resolution).round() * clock_resolution
+                } else {
+                    *v
+                }
+            })
+            .collect();
+        BucketedSample::from_values(&rounded, clock_resolution).unwrap()
+    }
+
+    #[test]
+    fn finds_boundary_between_two_modes() {
+        let mut s = RandomStream::new(1, "valley", 0);
+        let v: Vec<f64> =
+            (0..2000).map(|i| s.lognormal(if i % 5 == 0 { 40.0 } else { 20.0 }, 0.05)).collect();
+        for clock_resolution in [0.0, 0.1, 1.0] {
+            let found =
+                find_clearest_valley(&rounded_sample(&v, clock_resolution), clock_resolution)
+                    .unwrap();
+            assert!(
+                (23.0..36.0).contains(&found.boundary) && (found.fraction_below - 0.8).abs() < 0.01,
+                "{found:?}"
+            );
+            assert!(found.depth < 0.1 && found.score > 4.0);
+        }
+    }
+
+    #[test]
+    fn a_coarse_clock_makes_no_valleys() {
+        let mut s = RandomStream::new(2, "valley", 0);
+        for _ in 0..50 {
+            let v: Vec<f64> = (0..2000).map(|_| s.lognormal(20.0, 0.05)).collect();
+            assert_eq!(find_clearest_valley(&rounded_sample(&v, 1.0), 1.0), None);
+            assert_eq!(find_clearest_valley(&rounded_sample(&v, 0.1), 0.1), None);
+        }
+    }
+
+    #[test]
+    fn degenerate_samples_have_no_valley() {
+        assert_eq!(find_clearest_valley(&BucketedSample::default(), 0.1), None);
+        assert_eq!(find_clearest_valley(&rounded_sample(&[5.0; 1000], 0.1), 0.1), None);
+        assert_eq!(find_clearest_valley(&rounded_sample(&[0.0; 1000], 0.0), 0.0), None);
+        let negative: Vec<f64> = (0..100).map(|i| f64::from(i) - 50.0).collect();
+        assert_eq!(find_clearest_valley(&rounded_sample(&negative, 0.0), f64::NAN), None);
+    }
+
+    #[test]
+    fn counts_modes_and_ignores_noise() {
+        let hill = |middle: f64, count: f64| {
+            move |bin: usize| count * libm::exp(-((bin as f64 - middle) / 2.0).powi(2))
+        };
+        let hills_of = |list: &[&dyn Fn(usize) -> f64]| -> Vec<usize> {
+            let counts = (0..40).map(|bin| list.iter().map(|hill| hill(bin)).sum::<f64>().floor());
+            mode_bins_of_counts(&counts.collect::<Vec<_>>())
+        };
+        let a = hill(6.0, 900.0);
+        let b = hill(18.0, 400.0);
+        let c = hill(32.0, 500.0);
+        assert_eq!(hills_of(&[&a]), [6]);
+        assert_eq!(hills_of(&[&a, &b, &c]), [6, 18, 32]);
+        // Too few samples for a significant difference, and less than 5 %.
+        assert_eq!(hills_of(&[&hill(6.0, 9.0), &hill(18.0, 1.9)]), [6]);
+        assert_eq!(hills_of(&[&a, &hill(25.0, 20.0)]), [6]);
+        assert_eq!(mode_bins_of_counts(&[100.0]), [0]);
+    }
+
+    #[test]
+    fn clock_ticks_are_not_modes() {
+        // Whole milliseconds, as in JMeter's files, with 20 bins per decade.
+        let edges: Vec<f64> = (54..=74).map(|bin| libm::pow(10.0, f64::from(bin) / 20.0)).collect();
+        let modes_of = |times: &[(f64, usize)]| {
+            let values = times.iter().flat_map(|(ms, n)| vec![ms * 1_000.0; *n]);
+            find_mode_bins(
+                &BucketedSample::from_values(&values.collect::<Vec<_>>(), 0.0).unwrap(),
+                &edges,
+            )
+        };
+        assert_eq!(modes_of(&[(1.0, 300), (2.0, 500), (3.0, 200)]).len(), 1);
+        assert_eq!(modes_of(&[(1.0, 20)]), Vec::<usize>::new());
+        assert_eq!(modes_of(&[(1.0, 300), (1.1, 300), (4.0, 300), (4.4, 200)]).len(), 2);
+    }
 }

@@ -4,13 +4,9 @@
 //! 3-means of the ln means, if they fit well or the dip test confirms them, and if they are large
 //! enough and far enough apart.
 
-pub use super::client_means::{
-    ClientMeanLatencies, DataAccessKind, OperationMeanLatency, PooledMeanLatency,
-};
-
 use super::dip::dip_test;
-use super::heterogeneity::{HeterogeneityTestResult, heterogeneity_test};
 use super::kmeans::{KMeansClustering, optimal_kmeans_1d};
+use crate::distributions::chi2_upper_tail;
 use crate::error::{StatsError, require_enough_finite_values};
 
 /// The latency groups of clients.
@@ -112,4 +108,144 @@ fn are_well_separated(c: &KMeansClustering, n: usize) -> bool {
     c.clusters.len() > 1
         && c.clusters.iter().all(|c| c.members.len() >= min_members)
         && c.clusters.windows(2).all(|w| w[1].centre - w[0].centre >= libm::log(MIN_GROUP_RATIO))
+}
+
+// Tests whether means differ by more than their sampling noise.
+//
+// Sources: Cochran's Q (Biometrics 10, 1954) and I^2 (Higgins and Thompson, Statistics in Medicine
+// 21, 2002).
+
+const SIGNIFICANCE_LEVEL: f64 = 0.001;
+/// The least fraction of the variation that is not noise, for a large difference.
+const MIN_LARGE_I_SQUARED: f64 = 0.75;
+
+/// A test of whether means differ by more than their sampling noise.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct HeterogeneityTestResult {
+    /// Cochran's Q.
+    pub q: f64,
+    /// Its p-value (chi-square, n - 1 degrees of freedom).
+    pub p: f64,
+    /// Fraction of the variation that is not noise, 0 to 1.
+    pub i_squared: f64,
+}
+
+impl HeterogeneityTestResult {
+    pub fn is_significant_and_large(&self) -> bool {
+        self.p < SIGNIFICANCE_LEVEL && self.i_squared >= MIN_LARGE_I_SQUARED
+    }
+}
+
+/// Cochran's Q and I^2 for means with their standard errors (any unit).
+///
+/// # Errors
+/// Fewer than 2 means, different lengths, a value that is not finite, a standard error that is not
+/// positive.
+pub(super) fn heterogeneity_test(
+    means: &[f64],
+    standard_errors: &[f64],
+) -> Result<HeterogeneityTestResult, StatsError> {
+    let subject = "Cochran's Q";
+    require_enough_finite_values(subject, means, 2)?;
+    if means.len() != standard_errors.len() {
+        return Err(StatsError::LengthMismatch {
+            subject,
+            left: means.len(),
+            right: standard_errors.len(),
+        });
+    }
+    if let Some(index) = standard_errors.iter().position(|e| !(e.is_finite() && *e > 0.0)) {
+        return Err(StatsError::InvalidValue {
+            subject,
+            index,
+            value: standard_errors[index],
+            expected: "a positive error",
+        });
+    }
+    let weights: Vec<f64> = standard_errors.iter().map(|e| 1.0 / (e * e)).collect();
+    let pooled =
+        means.iter().zip(&weights).map(|(m, w)| m * w).sum::<f64>() / weights.iter().sum::<f64>();
+    let q: f64 = means.iter().zip(&weights).map(|(m, w)| w * (m - pooled) * (m - pooled)).sum();
+    let df = means.len() as f64 - 1.0;
+    Ok(HeterogeneityTestResult {
+        q,
+        p: chi2_upper_tail(q, df),
+        i_squared: if q > 0.0 { ((q - df) / q).max(0.0) } else { 0.0 },
+    })
+}
+
+/// What an operation does to the data.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub enum DataAccessKind {
+    /// Only reads.
+    Read,
+    Write,
+    /// Neither (publish, ping).
+    Other,
+}
+
+/// The mean latency of one operation of one client.
+#[derive(Debug, Clone, PartialEq)]
+pub struct OperationMeanLatency {
+    /// Its name.
+    pub op: String,
+    /// What it does.
+    pub kind: DataAccessKind,
+    /// Finished requests.
+    pub count: u64,
+    /// Mean latency in microseconds.
+    pub mean_us: f64,
+    /// Standard deviation of single requests in microseconds; imported files often have none.
+    pub sd_us: Option<f64>,
+}
+
+/// A client with its means, from a run or an imported file.
+#[derive(Debug, Clone, PartialEq)]
+pub struct ClientMeanLatencies {
+    pub name: String,
+    /// Its node, if known.
+    pub node: Option<String>,
+    /// Its operations. Those without finished requests may be missing.
+    pub ops: Vec<OperationMeanLatency>,
+}
+
+/// A client's mean latency over some operations.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct PooledMeanLatency {
+    /// Requests.
+    pub count: u64,
+    /// Mean in microseconds, with operations weighted by their requests.
+    pub mean_us: f64,
+    /// Standard deviation of single requests, within and between the operations. `None` if an
+    /// operation has none.
+    pub sd_us: Option<f64>,
+}
+
+impl ClientMeanLatencies {
+    /// Mean over the operations for which `includes_operation` is true. `None` without finished
+    /// requests, or if no mean is a valid number.
+    pub fn pooled_mean(
+        &self,
+        includes_operation: impl Fn(&OperationMeanLatency) -> bool,
+    ) -> Option<PooledMeanLatency> {
+        let is_usable = |o: &&OperationMeanLatency| {
+            includes_operation(o) && o.count > 0 && o.mean_us.is_finite() && o.mean_us >= 0.0
+        };
+        let ops: Vec<&OperationMeanLatency> = self.ops.iter().filter(is_usable).collect();
+        let count: u64 = ops.iter().fold(0, |n, o| n.saturating_add(o.count));
+        if count == 0 {
+            return None;
+        }
+        let share = |o: &OperationMeanLatency| o.count as f64 / count as f64;
+        let mean_us: f64 = ops.iter().map(|o| share(o) * o.mean_us).sum();
+        let variance: Option<f64> = ops
+            .iter()
+            .map(|o| {
+                let sd = o.sd_us.filter(|s| s.is_finite() && *s >= 0.0)?;
+                let deviation = o.mean_us - mean_us;
+                Some(share(o) * (sd * sd + deviation * deviation))
+            })
+            .sum();
+        Some(PooledMeanLatency { count, mean_us, sd_us: variance.map(f64::sqrt) })
+    }
 }

@@ -178,7 +178,7 @@ fn max_hull_distance(x: &[f64], minorant: &[usize], majorant: &[usize]) -> HullG
 /// linear in the logarithm of n between the rows of the two nearest sizes. The result is between
 /// 0.0001 (the end of the table) and 1, or NaN for fewer than 4 values, which the table does not
 /// have.
-pub fn dip_p_value(dip: f64, sample_size: usize) -> f64 {
+pub(super) fn dip_p_value(dip: f64, sample_size: usize) -> f64 {
     if sample_size < SIZES[0] {
         return f64::NAN;
     }

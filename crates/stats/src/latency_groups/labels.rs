@@ -12,7 +12,7 @@ use super::super::buckets::BucketedSample;
 pub const MIN_ETA_SQUARED: f64 = 0.5;
 /// Minimum number of requests in a group. Without this limit, 22 requests in 10 groups would reach
 /// [`MIN_ETA_SQUARED`] by chance in 21 % of the cases.
-pub const MIN_GROUP_REQUESTS: u64 = 10;
+const MIN_GROUP_REQUESTS: u64 = 10;
 
 /// The requests of one operation, split by one label.
 #[derive(Debug, Clone, PartialEq)]

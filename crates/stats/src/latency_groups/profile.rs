@@ -2,7 +2,7 @@
 //! This can show why there are two groups. For example, the clients with fast reads are often those
 //! with slow writes.
 
-use super::client_means::{ClientMeanLatencies, DataAccessKind, PooledMeanLatency};
+use super::clients::{ClientMeanLatencies, DataAccessKind, PooledMeanLatency};
 use crate::correlation::{pearson_correlation, spearman_correlation};
 use crate::error::StatsError;
 

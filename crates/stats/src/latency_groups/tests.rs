@@ -2,15 +2,14 @@
 
 use proptest::prelude::*;
 
-use super::bimodal::find_bimodal_split;
+use super::bimodal::{find_bimodal_split, find_clearest_valley};
 use super::clients::{
     ClientMeanLatencies, DataAccessKind, OperationMeanLatency, PooledMeanLatency, cluster_clients,
+    heterogeneity_test,
 };
 use super::dip::{dip_p_value, dip_statistic_of_sorted, dip_test};
-use super::heterogeneity::heterogeneity_test;
 use super::labels::{LatenciesByLabel, label_effect};
 use super::profile::{NodeClients, profile_latency_groups};
-use super::valley::find_clearest_valley;
 use crate::buckets::BucketedSample;
 use crate::descriptive::{arithmetic_mean, sample_variance};
 use crate::random::RandomStream;

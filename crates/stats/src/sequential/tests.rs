@@ -1,5 +1,4 @@
-//! Tests how often bounds are wrong, and how soon they detect a difference, with simulated streams
-//! that are checked once per second.
+//! Unit tests of `sequential`.
 
 use super::*;
 use crate::histogram::new_latency_histogram;
@@ -259,4 +258,15 @@ fn bounds_contain_the_value_and_need_two_batches() {
     // There are too few values for an upper bound of this percentile.
     let b = quantile_bounds(&histogram, 0.999_9, &batches, 0.001).unwrap();
     assert_eq!(b.high, f64::INFINITY);
+}
+
+#[test]
+fn number_of_batches_is_bounded() {
+    let mut batches = BatchedRatioEstimator::default();
+    (1..=1_001).for_each(|i| batches.record_cumulative_sums(f64::from(i), f64::from(2 * i)));
+    assert!(batches.list.len() <= MAX_BATCHES);
+    assert_eq!(batches.sums(), RatioSums { numerator: 1_001.0, denominator: 2_002.0 });
+    let (last, whole) = batches.list.split_last().unwrap();
+    assert!(whole.iter().all(|b| b.denominator == 2.0 * batches.looks_per_batch as f64));
+    assert_eq!(last.denominator, 2.0 * batches.looks_in_last_batch as f64);
 }

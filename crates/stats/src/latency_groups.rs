@@ -9,18 +9,12 @@
 //!
 //! `tests.rs` covers the detectors together, the dip test and false alarms.
 
-pub mod labels;
-
 pub mod bimodal;
+pub mod clients;
 pub mod dip;
 mod dip_table;
-mod log_bins;
-pub mod valley;
-
-mod client_means;
-pub mod clients;
-pub mod heterogeneity;
 pub mod kmeans;
+pub mod labels;
 pub mod profile;
 
 #[cfg(test)]
