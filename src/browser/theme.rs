@@ -1,7 +1,7 @@
 //! The page's colours and font for the painter, read from CSS.
 
+use fwit_chart::color::RgbColor;
 use fwit_chart::color::{ColorName, ColorPalette};
-use fwit_chart::ramp::RgbColor;
 use wasm_bindgen::prelude::*;
 use web_sys::{CanvasRenderingContext2d, Element, HtmlCanvasElement, HtmlElement};
 

@@ -64,7 +64,7 @@ pub struct TimeAnnotations {
 impl TimeAnnotations {
     /// The highlights to draw behind the data. If a raster fills the plot (`over_raster`), they are
     /// drawn over it: shaded ranges fade it, and events are outlined.
-    pub fn draw_highlights(&self, frame: &PlotFrame, over_raster: bool) -> Vec<SceneItem> {
+    pub(crate) fn draw_highlights(&self, frame: &PlotFrame, over_raster: bool) -> Vec<SceneItem> {
         let draw = |range: &HighlightedRange| {
             let rect = range.rect_in(frame)?;
             let edge = |x| [PixelPoint::new(x, rect.y), PixelPoint::new(x, rect.bottom())];
@@ -90,12 +90,12 @@ impl TimeAnnotations {
     }
 
     /// Those that overlap a time range.
-    pub fn between(&self, from: f64, to: f64) -> impl Iterator<Item = &HighlightedRange> {
+    pub(crate) fn between(&self, from: f64, to: f64) -> impl Iterator<Item = &HighlightedRange> {
         self.highlights.iter().filter(move |range| range.from < to && range.to > from)
     }
 
     /// Describes the annotations for the chart's text summary.
-    pub fn describe(&self, x_axis: &ChartAxis) -> String {
+    pub(crate) fn describe(&self, x_axis: &ChartAxis) -> String {
         let describe = |range: &HighlightedRange| {
             let name = if range.has_label() {
                 format!("{}: {}", range.row, range.label)

@@ -11,7 +11,7 @@ use crate::scene::PixelPoint;
 ///
 /// Keeps the first, smallest, largest and last point of each column in order (M4: Jugel et al.
 /// 2014), which draws the same pixels as the whole line.
-pub fn decimate_line(
+pub(crate) fn decimate_line(
     x: &[f64],
     y: &[f64],
     sx: &AxisScale,

@@ -11,7 +11,7 @@ use crate::scene::{
 use crate::truncation::truncate_to_width;
 
 const LANE_HEIGHT_PX: f64 = 16.0;
-pub(crate) const LANE_PITCH_PX: f64 = 19.0;
+const LANE_PITCH_PX: f64 = 19.0;
 /// Keeps the first row's name clear of the lowest label of the y axis.
 const TOP_GAP_PX: f64 = 8.0;
 const NAME_GAP_PX: f64 = 8.0;
@@ -177,7 +177,6 @@ fn colors_of(event: &HighlightedRange) -> (Fill, ColorName) {
 
 #[cfg(test)]
 mod tests {
-
     use super::*;
 
     #[test]

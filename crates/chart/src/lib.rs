@@ -9,45 +9,35 @@
 //!
 //! Text measurement is passed in as a function, so the tests need no font.
 
-pub mod caption;
-pub mod color;
-mod legend;
-pub mod ramp;
-pub mod readout;
-mod rgb;
-pub mod scene;
-pub mod truncation;
-
 pub mod annotations;
 pub mod axis;
-mod cursor;
-mod date;
-pub mod decimate;
-pub mod number;
-pub mod scale;
-pub mod ticks;
-mod y_domain;
-
 pub mod bars;
+pub mod caption;
+pub mod color;
+mod cursor;
+pub mod decimate;
 mod event_track;
 pub mod figure;
 pub mod heatmap;
 pub mod histogram;
+mod legend;
+pub mod legend_symbol;
 pub mod line;
 pub mod line_decorations;
-mod line_labels;
-mod neutral_band;
+pub mod number;
 pub mod percentile;
 pub mod range_chart;
 pub mod range_panel;
+pub mod readout;
+pub mod scale;
+pub mod scene;
 pub mod spans;
 pub mod stacked_bars;
 pub mod strip;
-pub mod swarm;
+pub mod svg;
+pub mod ticks;
 pub mod tooltip;
 pub mod traffic;
+pub mod truncation;
 pub mod viewport;
-
-mod bitmap;
-pub mod legend_symbol;
-pub mod svg;
+mod y_domain;

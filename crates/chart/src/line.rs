@@ -1,29 +1,29 @@
 //! A line chart of several series over common x values.
 
-mod chart;
-mod curves;
-mod drawing;
-mod level;
+pub(crate) mod drawing;
 mod series;
 
 use std::ops::Range;
 use std::sync::Arc;
 
-pub use curves::{Curve, CurvePoint};
-pub use level::Level;
-pub use series::{LineKind, LineSeries, SeriesStyle};
-
+use self::drawing::NeutralBand;
 use self::series::PlottedSeries;
 use crate::annotations::TimeAnnotations;
-use crate::axis::ChartAxis;
+use crate::axis::{self, ChartAxis, PlotMargins};
 use crate::color::ColorName;
 use crate::cursor::{nearest_index, step_cursor_through};
-use crate::figure::{ChartError, check_ascending, check_length};
-use crate::neutral_band::NeutralBand;
-use crate::readout::ReadoutValue;
-use crate::scale::{PlotFrame, sanitize_domain};
+use crate::event_track::EventTrack;
+use crate::figure::{Chart, ChartError, ChartTable, DrawnChart, check_ascending, check_length};
+use crate::legend::{LegendEntry, LegendSymbol};
+use crate::number::format_change;
+use crate::readout::{CursorReadout, ReadoutValue};
+use crate::scale::{PlotFrame, ScaleKind, sanitize_domain};
+use crate::scene::{ChartSize, DashPattern, MeasureText, Scene};
 use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 use crate::y_domain::ValueExtent;
+
+pub use self::drawing::Level;
+pub use self::series::{LineKind, LineSeries, SeriesStyle};
 
 /// A chart of values over time.
 #[derive(Clone, Debug)]
@@ -286,6 +286,56 @@ impl LineChart {
         }
         extent.to_domain(self.y_from_zero, height)
     }
+
+    /// A chart whose series each have their own positions, which are connected in the given order.
+    pub fn from_curves(
+        title: &str,
+        x_axis: ChartAxis,
+        y_axis: ChartAxis,
+        curves: Vec<Curve>,
+    ) -> Result<Self, ChartError> {
+        let mut x =
+            Vec::from_iter(curves.iter().flat_map(|curve| &curve.points).map(|point| point.x));
+        x.sort_unstable_by(f64::total_cmp);
+        x.dedup();
+
+        let mut chart = LineChart::new(title, x_axis, y_axis, x.as_slice().into())?
+            .with_y_from_zero(true)
+            .with_error_bars();
+        chart.x_labels = vec![String::new(); x.len()];
+        for curve in curves {
+            chart.add_curve(curve);
+        }
+        if chart.x_axis.kind == ScaleKind::Linear && chart.x_axis.ticks.is_empty() {
+            chart.x_start = Some(0.0);
+        }
+        Ok(chart)
+    }
+
+    /// The chart must have all of the curve's positions. At its other positions, the series is NaN.
+    fn add_curve(&mut self, Curve { label, color, is_dashed, points }: Curve) {
+        let mut y = vec![f64::NAN; self.x.len()];
+        let mut low = y.clone();
+        let mut high = y.clone();
+        let mut path = Vec::new();
+        for point in points {
+            let index = self.x.partition_point(|x| *x < point.x);
+            let [range_low, range_high] = point.range.unwrap_or([f64::NAN; 2]);
+            y[index] = point.y;
+            low[index] = range_low;
+            high[index] = range_high;
+            self.x_labels[index] = point.label;
+            path.push(index);
+        }
+
+        let has_ranges = low.iter().any(|value| value.is_finite());
+        let band = if has_ranges { Some([low.into(), high.into()]) } else { None };
+        let data = LineSeries { label, color, y: y.into(), band };
+        let kind = if is_dashed { LineKind::Dashed } else { LineKind::Solid };
+        let series =
+            PlottedSeries::new(data, SeriesStyle { kind, marker: None }, self.series.len());
+        self.series.push(PlottedSeries { path: Some(path), ..series });
+    }
 }
 
 impl CursorNavigation for LineChart {
@@ -317,5 +367,295 @@ impl CursorNavigation for LineChart {
     }
 }
 
+/// More lines get a legend.
+const MAX_LABELLED_LINES: usize = 4;
+
+impl Chart for LineChart {
+    fn title(&self) -> &str {
+        &self.title
+    }
+
+    fn summary_text(&self) -> String {
+        let [from, to] = self.x_extent().unwrap_or_default().map(|x| self.x_axis.format_value(x));
+        let series = String::from_iter(
+            self.named_series().map(|series| series.describe(self.y_axis.quantity)),
+        );
+        let annotations = self.annotations.describe(&self.x_axis);
+        format!("{}, from {from} to {to}.{series}{annotations}", self.title)
+    }
+
+    fn legend(&self) -> Vec<LegendEntry> {
+        let entry = |(index, series): (usize, &PlottedSeries)| LegendEntry {
+            label: series.data.label.clone(),
+            color: series.data.color,
+            symbol: if self.series.len() > 1 {
+                LegendSymbol::LineWithMarker(series.dash_pattern(), series.marker)
+            } else {
+                LegendSymbol::Line(DashPattern::Solid)
+            },
+            series: Some(index),
+        };
+        self.series.iter().enumerate().filter(|(_, series)| series.is_named()).map(entry).collect()
+    }
+
+    fn has_direct_labels(&self) -> bool {
+        self.named_series().count() <= MAX_LABELLED_LINES
+    }
+
+    /// The index of the position on the x axis.
+    fn item_index_at_cursor(&self, view: &Viewport, _: &PlotFrame) -> Option<usize> {
+        self.index_at_cursor(view)
+    }
+
+    fn extra_height(&self) -> f64 {
+        EventTrack::new(&self.annotations).height()
+    }
+
+    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
+        self.draw_within(view, size, PlotMargins::default(), measure)
+    }
+
+    fn draw_overlay(
+        &self,
+        view: &Viewport,
+        frame: &PlotFrame,
+        size: ChartSize,
+        _: MeasureText<'_>,
+    ) -> Scene {
+        let mut scene = Scene::new(size);
+        axis::draw_selection(view, frame, &mut scene.items);
+        let Some(i) = self.index_at_cursor(view) else {
+            return scene;
+        };
+        scene.items.extend(axis::cursor_line(frame, self.x[i]));
+        scene.items.extend(self.cursor_markers(view, i, frame));
+        scene
+    }
+
+    fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
+        let Some(i) = self.index_at_cursor(view) else {
+            return CursorReadout::default();
+        };
+        let mut values: Vec<ReadoutValue> = self
+            .visible_series(view)
+            .filter(|(_, s)| s.is_named() && s.has_position(i))
+            .map(|(n, s)| ReadoutValue {
+                series: Some(n),
+                label: s.data.label.clone(),
+                value: s.data.format_with_interval(i, self.y_axis.quantity),
+            })
+            .collect();
+        if self.shows_change
+            && let [before, after] = &self.series[..]
+        {
+            let value = format_change(before.data.y[i], after.data.y[i]);
+            values.push(ReadoutValue { series: None, label: "change".into(), value });
+        }
+        values.extend(self.events_between(self.range_of_events(i)));
+        CursorReadout { position_label: self.x_label(i), values }
+    }
+
+    fn data_table(&self) -> ChartTable<'_> {
+        let mut headers = vec![self.x_axis.column_header().to_owned()];
+        for s in self.named_series() {
+            headers.push(s.label.clone());
+            if s.band.is_some() {
+                headers.extend([format!("{}, low", s.label), format!("{}, high", s.label)]);
+            }
+        }
+        let q = self.y_axis.quantity;
+        ChartTable::new(headers, self.x.len(), move |i| {
+            let mut row = vec![self.x_label(i)];
+            for s in self.named_series() {
+                row.push(q.format_value(s.y[i]));
+                row.extend(s.band.iter().flatten().map(|edge| q.format_value(edge[i])));
+            }
+            row
+        })
+    }
+}
+
+/// A series of [`LineChart::from_curves`].
+#[derive(Clone, Debug)]
+pub struct Curve {
+    pub label: String,
+    pub color: ColorName,
+    pub is_dashed: bool,
+    pub points: Vec<CurvePoint>,
+}
+
+#[derive(Clone, Debug)]
+pub struct CurvePoint {
+    pub x: f64,
+    pub y: f64,
+    /// The ends of its error bar.
+    pub range: Option<[f64; 2]>,
+    /// Names its position at the cursor.
+    pub label: String,
+}
+
 #[cfg(test)]
-mod tests;
+mod tests {
+    use super::*;
+    use crate::axis::ChartAxis;
+    use crate::figure::Chart;
+    use crate::number::AxisQuantity;
+    use crate::readout::CursorReadout;
+    use crate::scene::{ChartSize, SceneItem, StrokeWidth, estimate_text_width};
+    use crate::viewport::CursorNavigation;
+
+    fn three_series_chart(n: usize) -> LineChart {
+        let x: Arc<[f64]> = (0..n).map(|i| i as f64).collect();
+        let time = ChartAxis::linear("time", AxisQuantity::Elapsed);
+        let lat = ChartAxis::linear("latency", AxisQuantity::Micros);
+        let mut c = LineChart::new("Latency", time, lat, x).unwrap();
+        for s in 0..3 {
+            let y = (0..n)
+                .map(|i| (i % 10 != 9).then_some(1000.0 * (s + 1) as f64 + (i % 7) as f64 * 50.0));
+            c = c.with_series_from_values(["get", "set", "delete"][s], y).unwrap();
+        }
+        c
+    }
+
+    fn default_size() -> ChartSize {
+        ChartSize::new(600.0, 300.0)
+    }
+
+    #[test]
+    fn rejects_series_of_wrong_length() {
+        let e = three_series_chart(10).with_series_from_values("bump", [Some(1.0)]).unwrap_err();
+        assert_eq!(
+            e,
+            ChartError::LengthMismatch { subject: "bump".into(), found: 1, expected: 10 }
+        );
+    }
+
+    #[test]
+    fn missing_values_interrupt_the_line() {
+        let f =
+            three_series_chart(20).draw(&Viewport::default(), default_size(), &estimate_text_width);
+        let Some(SceneItem::Clip { items, .. }) =
+            f.scene.items.iter().find(|i| matches!(i, SceneItem::Clip { .. }))
+        else {
+            panic!("no data");
+        };
+        let paths: Vec<_> = items
+            .iter()
+            .filter_map(
+                |i| if let SceneItem::Path { points, .. } = i { Some(points) } else { None },
+            )
+            .collect();
+        assert_eq!(paths.len(), 3);
+        assert_eq!(paths[0].iter().filter(|p| !p.is_drawable()).count(), 2);
+    }
+
+    #[test]
+    fn draws_line_breaks_and_error_bars() {
+        let edge = |by: f64| (0..20).map(|i| 1000.0 + by * f64::from(i)).collect::<Arc<[f64]>>();
+        let x: Arc<[f64]> = (0..20).map(f64::from).collect();
+        let time = ChartAxis::linear("", AxisQuantity::Date);
+        let lat = ChartAxis::log("", AxisQuantity::Micros);
+        let band = Some([edge(0.5), edge(2.0)]);
+        let series =
+            LineSeries { label: "p50".into(), color: ColorName::for_series(0), y: edge(1.0), band };
+        let c = LineChart::new("Trend", time, lat, x).unwrap().with_series(series).unwrap();
+        let f = c.with_breaks(vec![5, 12]).with_error_bars().draw(
+            &Viewport::default(),
+            default_size(),
+            &estimate_text_width,
+        );
+        let Some(SceneItem::Clip { items, .. }) = f.scene.items.last() else { panic!("no data") };
+        let Some(SceneItem::Segments { ends, .. }) = items.first() else { panic!("no whiskers") };
+        assert_eq!(ends.len(), 3 * 20);
+        let breaks = items.iter().find_map(|i| match i {
+            SceneItem::Path { points, .. } => {
+                Some(points.iter().filter(|p| !p.is_drawable()).count())
+            }
+            _ => None,
+        });
+        assert_eq!(breaks, Some(2));
+    }
+
+    #[test]
+    fn hidden_series_is_excluded_from_scale_and_readout() {
+        let mut view =
+            Viewport { cursor: Some(ChartCursor { x: 3.2, y: None }), ..Viewport::default() };
+        let c = three_series_chart(20);
+        let all = c.draw(&view, default_size(), &estimate_text_width);
+        view.hidden_series = [1, 2].into();
+        let one_series = c.draw(&view, default_size(), &estimate_text_width);
+        assert!(one_series.frame.y.domain()[1] < all.frame.y.domain()[1] / 2.0);
+        let r = c.readout(&view, &one_series.frame);
+        assert_eq!(
+            (r.position_label.as_str(), r.values.len(), r.value_for_series(0)),
+            ("3 s", 1, Some("1.15 ms"))
+        );
+    }
+
+    #[test]
+    fn no_data_is_an_empty_chart_not_a_panic() {
+        let c = three_series_chart(0);
+        let f = c.draw(&Viewport::default(), default_size(), &estimate_text_width);
+        let view =
+            Viewport { cursor: Some(ChartCursor { x: 0.5, y: None }), ..Viewport::default() };
+        assert_eq!(c.readout(&view, &f.frame), CursorReadout::default());
+        assert!(c.step_cursor(&view, &f.frame, CursorStep::Next).is_none());
+        assert!(c.summary_text().contains("get: no values"));
+        assert_eq!(c.data_table().len, 0);
+    }
+
+    #[test]
+    fn dense_series_are_decimated_and_drawn_as_hairlines() {
+        let f = three_series_chart(100_000).draw(
+            &Viewport::default(),
+            default_size(),
+            &estimate_text_width,
+        );
+        for item in &f.scene.items {
+            if let SceneItem::Clip { items, .. } = item {
+                for i in items {
+                    if let SceneItem::Path { points, stroke } = i {
+                        assert!(points.len() < 600 * 10 && stroke.width == StrokeWidth::Hairline);
+                    }
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn the_table_has_a_row_for_each_time_and_a_cell_for_each_header() {
+        let c = three_series_chart(30);
+        let t = c.data_table();
+        assert_eq!((t.len, t.headers.len()), (30, 4));
+        assert!(t.rows(0, 30).all(|r| r.len() == 4));
+        assert_eq!(t.rows(9, 1).next().unwrap(), ["9 s", "–", "–", "–"]);
+    }
+
+    #[test]
+    fn the_cursor_of_a_zoomed_chart_stays_on_visible_points() {
+        let chart = three_series_chart(20);
+        let index_at = |x, visible| {
+            let cursor = Some(ChartCursor { x, y: None });
+            chart.index_at_cursor(&Viewport {
+                cursor,
+                x_range: Some(visible),
+                ..Viewport::default()
+            })
+        };
+        assert_eq!(index_at(4.2, [4.1, 8.9]), Some(5));
+        assert_eq!(index_at(8.8, [4.1, 8.9]), Some(8));
+        assert_eq!(index_at(9.0, [4.0, 9.0_f64.next_down()]), Some(9));
+        assert_eq!(index_at(4.5, [4.1, 4.9]), None);
+    }
+
+    #[test]
+    fn a_period_has_its_value_in_the_middle_and_is_named_and_selected_whole() {
+        let y_axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
+        let periods = vec![[0.0, 10.0], [10.0, 20.0], [20.0, 24.0]];
+        let chart = LineChart::over_periods("Rate", ChartAxis::time(0.0), y_axis, periods).unwrap();
+        assert_eq!(chart.x[..], [5.0, 15.0, 22.0]);
+        assert_eq!(chart.x_domain(), [0.0, 24.0]);
+        assert_eq!(chart.extend_to_periods([15.0, 22.0]), [10.0, 24.0]);
+        assert!(chart.x_label(1).starts_with("10–20"), "{}", chart.x_label(1));
+    }
+}

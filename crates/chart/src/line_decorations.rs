@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-pub use crate::neutral_band::NeutralBand;
-
 use crate::decimate;
 use crate::scale::PlotFrame;
 use crate::scene::PixelPoint;
+
+pub use crate::line::drawing::NeutralBand;
 
 /// Distance between the markers of a long line.
 const MARKER_SPACING_PX: f64 = 110.0;

@@ -1,20 +1,20 @@
 //! Latency by percentile, on the axis of HdrHistogram: each additional nine takes the same length.
 
-mod curve;
+use std::ops::Range;
 
-pub use curve::{PercentileCurve, max_reliable_rank};
-
-use self::curve::SplitLine;
 use crate::axis::{self, ChartAxis, PlotMargins};
 use crate::color::{ColorName, Fill};
 use crate::cursor::step_cursor_through;
-use crate::figure::{Chart, ChartError, ChartTable, DrawnChart};
+use crate::decimate;
+use crate::figure::{Chart, ChartError, ChartTable, DrawnChart, check_ascending, check_length};
 use crate::legend::{LegendEntry, LegendSymbol};
 use crate::line_decorations::spaced_marker_positions;
 use crate::number::AxisQuantity;
 use crate::readout::{CursorReadout, ReadoutValue};
 use crate::scale::{PlotFrame, ScaleKind, sanitize_domain};
-use crate::scene::{ChartSize, DashPattern, MarkerShape, MeasureText, Scene, SceneItem, Stroke};
+use crate::scene::{
+    ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem, Stroke,
+};
 use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 use crate::y_domain::ValueExtent;
 
@@ -271,6 +271,107 @@ impl Chart for PercentileChart {
     }
 }
 
+/// Ranks that differ by less are equal, apart from rounding errors.
+const RANK_TOLERANCE: f64 = 1e-12;
+
+/// One curve: values at ascending percentile ranks.
+#[derive(Clone, Debug)]
+pub struct PercentileCurve {
+    pub label: String,
+    pub color: ColorName,
+    /// Ascending ranks, from 0 to below 1.
+    pub ranks: Vec<f64>,
+    /// The value at each rank, in the unit of the axis.
+    pub values: Vec<f64>,
+    /// Lower and upper bound of the confidence interval at each rank, NaN if there is none.
+    pub band: Option<[Vec<f64>; 2]>,
+    /// The last rank with enough samples above it. The curve is grey beyond it. See
+    /// [`max_reliable_rank`].
+    pub max_reliable_rank: f64,
+    /// Selects its dash pattern and marker, so that a run has the same ones in all charts. With
+    /// `None`, the dashes follow from the colour, and the line has no markers.
+    pub style_index: Option<usize>,
+}
+
+/// The line of a curve, in two parts that meet at the last reliable rank.
+struct SplitLine {
+    reliable: Vec<PixelPoint>,
+    uncertain: Vec<PixelPoint>,
+}
+
+impl PercentileCurve {
+    fn validate(&self) -> Result<(), ChartError> {
+        check_ascending(&self.label, &self.ranks)?;
+        check_length(&self.label, self.values.len(), self.ranks.len())?;
+        for edge in self.band.iter().flatten() {
+            check_length(&format!("{} (band)", self.label), edge.len(), self.ranks.len())?;
+        }
+        for &value in self.ranks.first().into_iter().chain(self.ranks.last()) {
+            if !(0.0..1.0).contains(&value) {
+                let subject = format!("{} (rank)", self.label);
+                let needed = "from 0 to below 1";
+                return Err(ChartError::InvalidValue { subject, needed, value });
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether too few samples are above this rank.
+    fn is_uncertain(&self, rank: f64) -> bool {
+        rank > self.max_reliable_rank
+    }
+
+    /// The index for a rank: that of the nearest rank at or above it, as in a histogram.
+    fn index_at_rank(&self, rank: f64) -> Option<usize> {
+        let index = self.ranks.partition_point(|own| *own < rank - RANK_TOLERANCE);
+        (index < self.ranks.len()).then_some(index)
+    }
+
+    fn split_at_reliable_rank(&self, frame: &PlotFrame) -> SplitLine {
+        let line = |part: Range<usize>| {
+            let mut points = Vec::new();
+            let ranks = &self.ranks[part.clone()];
+            decimate::decimate_line(ranks, &self.values[part], &frame.x, &frame.y, &mut points);
+            points
+        };
+        let count = self.ranks.len();
+        let split = self.ranks.partition_point(|p| *p <= self.max_reliable_rank + RANK_TOLERANCE);
+        let uncertain =
+            if split < count { line(split.saturating_sub(1)..count) } else { Vec::new() };
+        SplitLine { reliable: line(0..split), uncertain }
+    }
+
+    /// The area between the bounds of the confidence intervals.
+    fn band_item(&self, frame: &PlotFrame) -> Option<SceneItem> {
+        let [low, high] = self.band.as_ref()?;
+        let mut points = Vec::new();
+        let mut lower_edge = Vec::new();
+        decimate::decimate_line(&self.ranks, high, &frame.x, &frame.y, &mut points);
+        decimate::decimate_line(&self.ranks, low, &frame.x, &frame.y, &mut lower_edge);
+        points.extend(lower_edge.iter().rev());
+        points.retain(|point| point.is_drawable());
+        Some(SceneItem::Area { points, fill: Fill::translucent(self.color, 0.16) })
+    }
+
+    /// The value at a rank, and its confidence interval if it has one.
+    fn format_at_rank(&self, rank: f64, quantity: AxisQuantity) -> String {
+        let Some(i) = self.index_at_rank(rank) else { return "–".to_owned() };
+        // Tables mark uncertain values with the same symbol.
+        let mark = if self.is_uncertain(self.ranks[i]) { "≈" } else { "" };
+        let interval = self.band.as_ref().map(|[low, high]| [low[i], high[i]]);
+        format!("{mark}{}", quantity.format_with_interval(self.values[i], interval))
+    }
+}
+
+/// The highest rank with at least `min_samples_above` of the `n` samples above it.
+pub fn max_reliable_rank(sample_count: u64, min_samples_above: u64) -> f64 {
+    if sample_count == 0 {
+        0.0
+    } else {
+        (1.0 - min_samples_above as f64 / sample_count as f64).max(0.0)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -348,5 +449,11 @@ mod tests {
                 .unwrap();
         let f = c.draw(&Viewport::default(), ChartSize::new(300.0, 200.0), &estimate_text_width);
         assert!(c.step_cursor(&Viewport::default(), &f.frame, CursorStep::Next).is_none());
+    }
+
+    #[test]
+    fn reliable_rank_leaves_ten_samples_above() {
+        assert_eq!(max_reliable_rank(1000, 10), 0.99);
+        assert_eq!((max_reliable_rank(0, 10), max_reliable_rank(5, 10)), (0.0, 0.0));
     }
 }

@@ -23,7 +23,7 @@ impl ScaleKind {
 }
 
 /// The highest rank that the percentile axis shows.
-pub const MAX_RANK: f64 = 1.0 - 1e-9;
+const MAX_RANK: f64 = 1.0 - 1e-9;
 
 /// Maps a domain of values to a range of pixels. An empty or invalid domain is widened, so that the
 /// scale is always usable.
@@ -95,29 +95,29 @@ impl AxisScale {
     /// A scale from `domain` (values) to `range` (pixels, where the second may be smaller, as on a
     /// vertical axis). A domain that is not finite, empty or, on a log scale, not positive is
     /// replaced by a usable one.
-    pub fn new(kind: ScaleKind, domain: [f64; 2], range: [f64; 2]) -> Self {
+    pub(crate) fn new(kind: ScaleKind, domain: [f64; 2], range: [f64; 2]) -> Self {
         let domain = sanitize_domain(kind, domain);
         let [a, b] = domain.map(|v| transform(kind, v));
         let factor = (range[1] - range[0]) / (b - a);
         Self { kind, domain, range, factor, offset: range[0] - a * factor }
     }
 
-    pub fn kind(&self) -> ScaleKind {
+    pub(crate) fn kind(&self) -> ScaleKind {
         self.kind
     }
 
     /// The values at both ends, the smaller first.
-    pub fn domain(&self) -> [f64; 2] {
+    pub(crate) fn domain(&self) -> [f64; 2] {
         self.domain
     }
 
     /// The pixels at both ends of the domain.
-    pub fn range(&self) -> [f64; 2] {
+    pub(crate) fn range(&self) -> [f64; 2] {
         self.range
     }
 
     /// Length of the range in pixels.
-    pub fn length_px(&self) -> f64 {
+    pub(crate) fn length_px(&self) -> f64 {
         (self.range[1] - self.range[0]).abs()
     }
 
@@ -128,17 +128,17 @@ impl AxisScale {
     }
 
     /// The value at a pixel.
-    pub fn to_value(&self, px: f64) -> f64 {
+    pub(crate) fn to_value(&self, px: f64) -> f64 {
         inverse_transform(self.kind, (px - self.offset) / self.factor)
     }
 
     /// Whether the value lies in the domain, ends included.
-    pub fn contains(&self, v: f64) -> bool {
+    pub(crate) fn contains(&self, v: f64) -> bool {
         v >= self.domain[0] && v <= self.domain[1]
     }
 
     /// The value at a pixel, limited to the domain.
-    pub fn to_clamped_value(&self, px: f64) -> f64 {
+    pub(crate) fn to_clamped_value(&self, px: f64) -> f64 {
         self.to_value(px).clamp(self.domain[0], self.domain[1])
     }
 }
@@ -156,7 +156,7 @@ pub struct PlotFrame {
 
 impl PlotFrame {
     /// The position of a pair of values.
-    pub fn to_pixel_point(&self, x: f64, y: f64) -> PixelPoint {
+    pub(crate) fn to_pixel_point(&self, x: f64, y: f64) -> PixelPoint {
         PixelPoint::new(self.x.to_px(x), self.y.to_px(y))
     }
 }

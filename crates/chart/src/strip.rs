@@ -1,8 +1,6 @@
 //! A strip plot with one row per operation: each client is a dot at its mean latency, in the colour
 //! of its group.
 
-mod highlight;
-
 use crate::axis::{self, ChartAxis, RowDataArea};
 use crate::color::{ColorName, Fill};
 use crate::figure::{Chart, ChartError, ChartTable, DrawnChart, check_length};
@@ -10,8 +8,15 @@ use crate::legend::{LegendEntry, LegendSymbol};
 use crate::readout::{CursorReadout, ReadoutValue};
 use crate::scale::{PlotFrame, sanitize_domain};
 use crate::scene::{ChartSize, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem};
-use crate::swarm;
 use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+
+/// Between a dot and the ring around it.
+const RING_GAP_PX: f64 = 2.5;
+/// With less room below a dot's centre, its badge is above it.
+const BADGE_ROOM_PX: f64 = 30.0;
+/// From the edge of a dot to the top of its badge.
+const BADGE_ABOVE_PX: f64 = 22.0;
+const BADGE_BELOW_PX: f64 = 5.0;
 
 /// A group of clients, for example those of one node. Groups are the chart's series.
 #[derive(Clone, Debug, PartialEq)]
@@ -40,11 +45,11 @@ pub struct StripClient {
 
 /// The dot under the cursor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DotAtCursor {
+struct DotAtCursor {
     /// Index of the row.
-    pub strip: usize,
+    strip: usize,
     /// Index of the client.
-    pub client: usize,
+    client: usize,
 }
 
 #[derive(Clone, Debug)]
@@ -108,7 +113,7 @@ impl StripChart {
 
     fn layout_dots(&self, row: usize, view: &Viewport, frame: &PlotFrame) -> RowDots {
         let RowDataArea { middle, height_px: height } = RowDataArea::from_frame(frame);
-        let radius = swarm::dot_radius(self.clients.len(), frame.plot.w, height);
+        let radius = dot_radius(self.clients.len(), frame.plot.w, height);
         let xs: Vec<f64> = self.strips[row]
             .means
             .iter()
@@ -122,13 +127,13 @@ impl StripChart {
             })
             .collect();
         let y = frame.y.to_px(row as f64 + middle);
-        let offsets = swarm::beeswarm_offsets(&xs, radius, height / 2.0 - ROW_PADDING_PX);
+        let offsets = beeswarm_offsets(&xs, radius, height / 2.0 - ROW_PADDING_PX);
         let dots = xs.iter().zip(offsets).map(|(x, offset)| PixelPoint::new(*x, y + offset));
         RowDots { dots: dots.collect(), radius }
     }
 
     /// The dot nearest to the cursor, if it is near enough.
-    pub fn dot_at_cursor(&self, view: &Viewport, frame: &PlotFrame) -> Option<DotAtCursor> {
+    fn dot_at_cursor(&self, view: &Viewport, frame: &PlotFrame) -> Option<DotAtCursor> {
         let c = view.cursor?;
         let row = (c.y?.floor() as usize).min(self.strips.len().checked_sub(1)?);
         let at = frame.to_pixel_point(c.x, c.y?);
@@ -155,6 +160,47 @@ impl StripChart {
         }
         visible.sort_by(|a, b| a.value.total_cmp(&b.value));
         visible
+    }
+
+    /// Draws a ring around the client's dot in every row, and labels the dot under the cursor.
+    fn highlight_client(
+        &self,
+        hit: DotAtCursor,
+        view: &Viewport,
+        frame: &PlotFrame,
+        size: ChartSize,
+        measure: MeasureText<'_>,
+    ) -> Vec<SceneItem> {
+        let client = &self.clients[hit.client];
+        let mut items = Vec::new();
+        for (row, strip) in self.strips.iter().enumerate() {
+            let RowDots { dots, radius } = self.layout_dots(row, view, frame);
+            let Some(&dot) = dots.get(hit.client) else { continue };
+            if !(dot.is_drawable() && frame.plot.contains(dot)) {
+                continue;
+            }
+            let color = if row == hit.strip { ColorName::Text } else { ColorName::Muted };
+            items.push(SceneItem::Markers {
+                points: vec![dot],
+                shape: self.groups[client.group].marker,
+                radius: radius + RING_GAP_PX,
+                fill: Fill::solid(color),
+                hollow: true,
+            });
+            if row == hit.strip {
+                let value = self.x_axis.quantity.format_value(strip.means[hit.client]);
+                let text = format!("{} {value}", client.label);
+                let is_near_bottom = dot.y + BADGE_ROOM_PX > size.height;
+                let top = if is_near_bottom {
+                    dot.y - radius - BADGE_ABOVE_PX
+                } else {
+                    dot.y + radius + BADGE_BELOW_PX
+                };
+                let position = PixelPoint::new(dot.x, top);
+                axis::draw_label_badge(position, &text, size, measure, &mut items);
+            }
+        }
+        items
     }
 }
 
@@ -331,8 +377,65 @@ impl Chart for StripChart {
     }
 }
 
+// Beeswarm layout: places dots with similar values side by side, so that their number is visible.
+// The result is deterministic.
+
+/// Number of previous dots that are checked for overlaps. It limits the work if thousands share a
+/// pixel.
+const MAX_OVERLAP_CHECKS: usize = 256;
+
+/// Vertical offsets, within `±half_height`, for dots of this `radius` at the positions `xs`
+/// (pixels, in any order).
+///
+/// Dots are placed in ascending order, as near to the centre line as the earlier ones allow (a
+/// beeswarm, Eklund). If no space is left, dots overlap, and are spread evenly by their index.
+/// Nothing is random.
+fn beeswarm_offsets(xs: &[f64], radius: f64, half_height: f64) -> Vec<f64> {
+    let mut order: Vec<usize> = (0..xs.len()).filter(|i| xs[*i].is_finite()).collect();
+    order.sort_by(|a, b| xs[*a].total_cmp(&xs[*b]));
+    let mut out = vec![0.0; xs.len()];
+    let diameter = radius * 2.0;
+    let max_offset = (half_height - radius).max(0.0);
+    let step = radius.max(0.5);
+    let max_steps = (max_offset / step).floor() as i32;
+    let mut placed: Vec<(f64, f64)> = Vec::with_capacity(order.len());
+    for (n, &i) in order.iter().enumerate() {
+        let x = xs[i];
+        let overlaps = |y: f64| {
+            placed
+                .iter()
+                .rev()
+                .take(MAX_OVERLAP_CHECKS)
+                .take_while(|(px, _)| x - px < diameter)
+                .any(|(px, py)| (x - px).powi(2) + (y - py).powi(2) < diameter * diameter * 0.98)
+        };
+        let candidates = (0..=2 * max_steps).map(|k| {
+            let offset = f64::from((k + 1) / 2) * step;
+            if k % 2 == 0 { offset } else { -offset }
+        });
+        // The golden ratio spreads any number of dots evenly.
+        let spread = || ((n as f64 * 0.618_033_988_749_895).fract() * 2.0 - 1.0) * max_offset;
+        let y = candidates.into_iter().find(|y| !overlaps(*y)).unwrap_or_else(spread);
+        placed.push((x, y));
+        out[i] = y;
+    }
+    out
+}
+
+/// A radius, from 2 to 4.5, at which `n` dots over `length` pixels are likely to fit into `height`
+/// pixels.
+fn dot_radius(dot_count: usize, length: f64, height: f64) -> f64 {
+    // Assumes that most dots are within a tenth of the axis.
+    (0.1 * length * height / (4.0 * dot_count.max(1) as f64))
+        .sqrt()
+        .clamp(2.0, 4.5)
+        .min(height / 2.0)
+}
+
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
     use crate::number::AxisQuantity;
     use crate::scene::estimate_text_width;
@@ -430,5 +533,41 @@ mod tests {
             (c.dot_at_cursor(&view, &frame), c.step_cursor(&view, &frame, CursorStep::Down)),
             (None, None)
         );
+    }
+
+    #[test]
+    fn dots_with_equal_values_stack_vertically() {
+        let y = beeswarm_offsets(&[10.0; 5], 3.0, 50.0);
+        for (i, a) in y.iter().enumerate() {
+            assert!(y[..i].iter().all(|b| (a - b).abs() >= 5.9), "{y:?}");
+        }
+    }
+
+    #[test]
+    fn a_dot_without_a_value_is_left_in_the_middle() {
+        assert_eq!(beeswarm_offsets(&[f64::NAN, 1.0], 3.0, 50.0), [0.0, 0.0]);
+        assert!(beeswarm_offsets(&[], 3.0, 50.0).is_empty());
+    }
+
+    proptest! {
+        #[test]
+        fn dots_stay_in_their_row_and_do_not_touch_where_there_is_room(
+            along in prop::collection::vec(0.0..400.0f64, 1..60),
+        ) {
+            let y = beeswarm_offsets(&along, 3.0, 200.0);
+            for i in 0..y.len() {
+                prop_assert!(y[i].abs() <= 197.0);
+                for j in 0..i {
+                    let d = (along[i] - along[j]).hypot(y[i] - y[j]);
+                    prop_assert!(d >= 5.9, "{d}");
+                }
+            }
+            prop_assert_eq!(&y, &beeswarm_offsets(&along, 3.0, 200.0));
+        }
+
+        #[test]
+        fn overcrowded_dots_stay_in_their_row(n in 1usize..2000) {
+            prop_assert!(beeswarm_offsets(&vec![5.0; n], 3.0, 20.0).iter().all(|y| y.abs() <= 17.0 + 1e-9));
+        }
     }
 }

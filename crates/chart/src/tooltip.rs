@@ -42,7 +42,7 @@ impl TooltipCell {
 }
 
 impl Tooltip {
-    pub fn from_readout(readout: CursorReadout, legend: &[LegendEntry]) -> Tooltip {
+    pub(crate) fn from_readout(readout: CursorReadout, legend: &[LegendEntry]) -> Tooltip {
         let row = |ReadoutValue { series, label, value }| {
             let entry = legend.iter().find(|entry| series.is_some() && entry.series == series);
             let key = entry.map(|entry| SeriesKey { symbol: entry.symbol, color: entry.color });
@@ -53,7 +53,7 @@ impl Tooltip {
     }
 
     /// The same values for screen readers: `sticky p50 455 ms, p99 540 ms`.
-    pub fn to_readout(&self) -> CursorReadout {
+    pub(crate) fn to_readout(&self) -> CursorReadout {
         let values = self.rows.iter().map(|row| ReadoutValue {
             series: None,
             label: row.label.clone(),

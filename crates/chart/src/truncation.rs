@@ -3,7 +3,7 @@
 use crate::scene::{MeasureText, TextSize};
 
 /// Truncates the text with an ellipsis if it is wider than `max_width` pixels.
-pub fn truncate_to_width(
+pub(crate) fn truncate_to_width(
     text: &str,
     size: TextSize,
     max_width: f64,
@@ -25,7 +25,7 @@ pub fn truncate_to_width(
 }
 
 /// Like [`truncate_to_width`], with the ellipsis in the middle. Long names often differ at the end.
-pub fn truncate_middle(
+pub(crate) fn truncate_middle(
     text: &str,
     size: TextSize,
     max_width: f64,
@@ -48,7 +48,7 @@ pub fn truncate_middle(
 
 /// Like [`truncate_middle`]. If that would make it look like one of the others, it begins with the
 /// first word in which they differ.
-pub fn truncate_distinctly<'a>(
+pub(crate) fn truncate_distinctly<'a>(
     text: &str,
     others: impl IntoIterator<Item = &'a str>,
     size: TextSize,

@@ -3,18 +3,19 @@
 use super::LineChart;
 use super::series::{LineKind, LineSeries, PlottedSeries};
 use crate::axis::{self, CAPTION_HEIGHT_PX, PlotMargins};
-use crate::color::Fill;
+use crate::color::{ColorName, Fill};
 use crate::decimate;
 use crate::event_track::EventTrack;
 use crate::figure::{Chart, DrawnChart};
 use crate::line_decorations::{
     band_outline, error_bar_segments, isolated_points, spaced_marker_positions,
 };
-use crate::line_labels::{DrawnLine, draw_line_names, margin_for_names};
-use crate::scale::PlotFrame;
+use crate::scale::{PlotFrame, ScaleKind};
 use crate::scene::{
-    ChartSize, DashPattern, MeasureText, PixelPoint, Scene, SceneItem, Stroke, StrokeWidth,
+    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, StrokeWidth,
+    TextAnchor, TextBaseline, TextLabel, TextSize, text_item,
 };
+use crate::truncation::{truncate_distinctly, truncate_middle, truncate_to_width};
 use crate::viewport::{CursorNavigation, Viewport};
 
 /// With at most this many points that stand for separate runs, each gets a marker.
@@ -201,5 +202,256 @@ impl LineChart {
             });
         }
         items
+    }
+}
+
+const ROW_HEIGHT_PX: f64 = 14.0;
+/// Between the plot and the names.
+const GAP_PX: f64 = 9.0;
+/// The largest share of a chart's width that the names take.
+const MAX_WIDTH_SHARE: f64 = 0.27;
+const MAX_WIDTH_PX: f64 = 170.0;
+
+struct DrawnLine {
+    label: String,
+    color: ColorName,
+    points: Vec<PixelPoint>,
+}
+
+impl DrawnLine {
+    /// The height of its rightmost visible point.
+    fn end_y(&self, plot: Rect) -> Option<f64> {
+        let is_visible = |point: &&PixelPoint| point.is_drawable() && point.x <= plot.right() + 0.5;
+        let end = self.points.iter().filter(is_visible).max_by(|a, b| a.x.total_cmp(&b.x))?;
+        Some(end.y.clamp(plot.y, plot.bottom()))
+    }
+}
+
+/// A name in one row, or in two if it is too wide and has a comma.
+fn wrap<'a>(
+    name: &'a str,
+    max_width: f64,
+    may_wrap: bool,
+    measure: MeasureText<'_>,
+) -> Vec<&'a str> {
+    const SEPARATOR: &str = ", ";
+    let is_too_wide = may_wrap && measure(name, TextSize::Strong) > max_width;
+    match name.rfind(SEPARATOR).filter(|_| is_too_wide) {
+        Some(comma) => vec![&name[..=comma], &name[comma + SEPARATOR.len()..]],
+        None => vec![name],
+    }
+}
+
+/// The margin that these names need in a chart of this width.
+fn margin_for_names<'a>(
+    names: impl Iterator<Item = &'a str>,
+    chart_width: f64,
+    measure: MeasureText<'_>,
+) -> f64 {
+    let max_width = (MAX_WIDTH_SHARE * chart_width).min(MAX_WIDTH_PX);
+    let rows = names.flat_map(|name| wrap(name, max_width, true, measure));
+    let rows = rows.map(|row| truncate_middle(row, TextSize::Strong, max_width, measure));
+    GAP_PX + rows.map(|row| measure(&row, TextSize::Strong)).fold(0.0, f64::max).ceil()
+}
+
+struct PlacedName {
+    top: f64,
+    rows: Vec<String>,
+    color: ColorName,
+}
+
+impl PlacedName {
+    fn height(&self) -> f64 {
+        ROW_HEIGHT_PX * self.rows.len() as f64
+    }
+}
+
+/// Names of lines that end close together keep their order, and move apart.
+fn draw_line_names(
+    lines: &[DrawnLine],
+    plot: Rect,
+    margin: f64,
+    measure: MeasureText<'_>,
+) -> Vec<SceneItem> {
+    let mut items = Vec::new();
+    let names = place_names(lines, plot, margin - GAP_PX, measure);
+    for PlacedName { top, rows, color } in names.into_iter().filter(|name| name.top >= 0.0) {
+        for (index, text) in rows.into_iter().enumerate() {
+            let y = top + ROW_HEIGHT_PX * (index as f64 + 0.5);
+            items.push(SceneItem::Text(TextLabel {
+                position: PixelPoint::new(plot.right() + GAP_PX, y),
+                text,
+                anchor: TextAnchor::Start,
+                baseline: TextBaseline::Middle,
+                size: TextSize::Strong,
+                color,
+            }));
+        }
+    }
+    items
+}
+
+/// The names from top to bottom, without overlaps. If there are too many, the first ones are above
+/// the chart.
+fn place_names(
+    lines: &[DrawnLine],
+    plot: Rect,
+    max_width: f64,
+    measure: MeasureText<'_>,
+) -> Vec<PlacedName> {
+    let may_wrap = 2.0 * ROW_HEIGHT_PX * lines.len() as f64 <= plot.h + ROW_HEIGHT_PX;
+    let mut ends = Vec::from_iter(
+        lines
+            .iter()
+            .filter(|line| !line.label.is_empty())
+            .filter_map(|line| Some((line.end_y(plot)?, line))),
+    );
+    ends.sort_by(|(a, _), (b, _)| a.total_cmp(b));
+    let all_rows = Vec::from_iter(
+        lines.iter().flat_map(|line| wrap(&line.label, max_width, may_wrap, measure)),
+    );
+
+    // Each name is at the end of its line, or else below the previous name.
+    let mut names = Vec::new();
+    let mut free_from = plot.y - ROW_HEIGHT_PX / 2.0;
+    for (end_y, line) in ends {
+        let truncate = |row| {
+            truncate_distinctly(row, all_rows.iter().copied(), TextSize::Strong, max_width, measure)
+        };
+        let rows =
+            wrap(&line.label, max_width, may_wrap, measure).into_iter().map(truncate).collect();
+        let mut name = PlacedName { top: 0.0, rows, color: line.color };
+        name.top = (end_y - name.height() / 2.0).max(free_from);
+        free_from = name.top + name.height();
+        names.push(name);
+    }
+
+    // Names that were pushed below the plot move back up, and push the others.
+    let mut free_until = plot.bottom() + ROW_HEIGHT_PX / 2.0;
+    for name in names.iter_mut().rev() {
+        name.top = name.top.min(free_until - name.height());
+        free_until = name.top;
+    }
+    names
+}
+
+const SAMPLE_WIDTH_PX: f64 = 20.0;
+const SAMPLE_HEIGHT_PX: f64 = 10.0;
+/// Between the sample and the name.
+const SAMPLE_GAP_PX: f64 = 6.0;
+/// Between the caption and the edges of the chart.
+const CAPTION_MARGIN_PX: f64 = 2.0;
+const NAME_TOP_PX: f64 = 1.0;
+/// Left of the caption, a log axis has its own.
+const LOG_CAPTION_WIDTH_PX: f64 = 60.0;
+
+/// A horizontal reference line.
+#[derive(Clone, Debug)]
+pub struct Level {
+    pub value: f64,
+    pub label: String,
+    /// Whether the area below it is shaded instead.
+    pub is_band: bool,
+}
+
+impl Level {
+    /// The line or the band in the plot.
+    fn draw(&self, frame: &PlotFrame) -> SceneItem {
+        let plot = frame.plot;
+        let y = frame.y.to_px(self.value).clamp(plot.y, plot.bottom());
+        self.draw_in(Rect::from_corners(plot.x, y, plot.right(), plot.bottom()))
+    }
+
+    /// A sample of the level and its name, above the plot at the right.
+    fn draw_caption(
+        &self,
+        y_scale: ScaleKind,
+        size: ChartSize,
+        measure: MeasureText<'_>,
+    ) -> [SceneItem; 2] {
+        let taken = if y_scale == ScaleKind::Log { LOG_CAPTION_WIDTH_PX } else { 0.0 };
+        let room = size.width - taken - SAMPLE_WIDTH_PX - (SAMPLE_GAP_PX + CAPTION_MARGIN_PX);
+        let label = truncate_to_width(&self.label, TextSize::Small, room, measure);
+        let left = size.width - measure(&label, TextSize::Small) - CAPTION_MARGIN_PX;
+        let top = CAPTION_MARGIN_PX + if self.is_band { 0.0 } else { SAMPLE_HEIGHT_PX / 2.0 };
+        let sample = Rect::new(
+            left - SAMPLE_WIDTH_PX - SAMPLE_GAP_PX,
+            top,
+            SAMPLE_WIDTH_PX,
+            SAMPLE_HEIGHT_PX,
+        );
+        let at = PixelPoint::new(left, NAME_TOP_PX);
+        let text = text_item(at, label, TextAnchor::Start, TextBaseline::Top, ColorName::Muted);
+        [self.draw_in(sample), text]
+    }
+
+    /// A band that fills `area`, or a line along its top.
+    fn draw_in(&self, area: Rect) -> SceneItem {
+        if self.is_band {
+            return SceneItem::Rects {
+                rects: vec![area],
+                fill: Fill::translucent(ColorName::Muted, 0.12),
+            };
+        }
+        let ends = vec![[PixelPoint::new(area.x, area.y), PixelPoint::new(area.right(), area.y)]];
+        let stroke = Stroke::solid(ColorName::Text, 1.0).with_dash(DashPattern::Dashed);
+        SceneItem::Segments { ends, stroke }
+    }
+}
+
+/// The values around zero at which a line of changes has no colour.
+#[derive(Clone, Debug)]
+pub struct NeutralBand {
+    /// The lower and the upper end for each series. Those of the first are shaded.
+    pub limits: Vec<[f64; 2]>,
+    pub color_below: ColorName,
+    pub color_above: ColorName,
+}
+
+impl NeutralBand {
+    /// The shading, and the line at zero.
+    pub(crate) fn draw_background(&self, frame: &PlotFrame) -> Vec<SceneItem> {
+        let plot = frame.plot;
+        let shading = self.limits.first().map(|limits| {
+            let [bottom, top] = limits.map(|end| frame.y.to_px(end).clamp(plot.y, plot.bottom()));
+            let rects = vec![Rect::from_corners(plot.x, top, plot.right(), bottom)];
+            SceneItem::Rects { rects, fill: Fill::translucent(ColorName::Muted, 0.14) }
+        });
+        let ends = [plot.x, plot.right()].map(|x| PixelPoint::new(x, frame.y.to_px(0.0)));
+        let zero =
+            SceneItem::Segments { ends: vec![ends], stroke: Stroke::hairline(ColorName::Muted) };
+        shading.into_iter().chain([zero]).collect()
+    }
+
+    /// The parts of a series' line that are outside its limits, with the area up to them.
+    fn draw_beyond(
+        &self,
+        series: usize,
+        points: &[PixelPoint],
+        stroke: Stroke,
+        frame: &PlotFrame,
+    ) -> Vec<SceneItem> {
+        let Some(limits) = self.limits.get(series) else { return Vec::new() };
+        let plot = frame.plot;
+        let zero_y = frame.y.to_px(0.0);
+        let mut outline = Vec::new();
+        for part in points.split(|point| !point.is_drawable()) {
+            if let [first, .., last] = part {
+                outline.extend_from_slice(part);
+                outline.extend([last.x, first.x].map(|x| PixelPoint::new(x, zero_y)));
+                outline.push(PixelPoint::BREAK);
+            }
+        }
+        let [bottom, top] = limits.map(|end| frame.y.to_px(end).clamp(plot.y, plot.bottom()));
+        let side = |(from_y, to_y, color)| SceneItem::Clip {
+            rect: Rect::from_corners(plot.x, from_y, plot.right(), to_y),
+            items: vec![
+                SceneItem::Area { points: outline.clone(), fill: Fill::translucent(color, 0.12) },
+                SceneItem::Path { points: points.to_vec(), stroke: Stroke { color, ..stroke } },
+            ],
+        };
+        [(plot.y, top, self.color_above), (bottom, plot.bottom(), self.color_below)]
+            .map(side)
+            .into()
     }
 }
