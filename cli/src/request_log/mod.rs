@@ -11,7 +11,7 @@ use anyhow::{Context as _, Result, anyhow};
 use fwit_engine::environment::Clock as _;
 use fwit_engine::load::request_log::RequestLog;
 use fwit_native_transport::clock::NativeClock;
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 
 use self::writer::{LogEnd, LogWriter};
 use crate::files::STDIO_PATH;

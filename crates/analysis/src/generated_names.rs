@@ -5,7 +5,7 @@
 
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::short_name_of_path;
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 
 pub(crate) const STICKY: &str = "sticky";
 pub(crate) const NOT_STICKY: &str = "not sticky";

@@ -1,6 +1,6 @@
 //! The error type for imports.
 
-use fwit_run_file::count_format::format_integer;
+use fwit_run_file::text_format::format_integer;
 
 use crate::truncation::truncate_to_line;
 

@@ -1,6 +1,6 @@
 //! Tells the user which of several files were not opened.
 
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 
 use crate::error::ImportError;
 

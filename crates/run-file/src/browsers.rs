@@ -3,14 +3,11 @@
 //! These types are plain data: files and views share them, and they are sent between worker and
 //! page.
 
-mod warning;
-
 use std::collections::BTreeMap;
 
 use fwit_quantities::sample::TimeSourceCounts;
 use serde::{Deserialize, Serialize};
 
-pub use self::warning::incomplete_browsers_warning;
 use crate::health::GeneratorHealth;
 use crate::percentiles::LatencySummary;
 use crate::timeline::RunEndReason;
@@ -70,4 +67,19 @@ impl BrowserResult {
     pub fn successes_per_s(&self) -> f64 {
         if self.measured_s > 0.0 { self.completed as f64 / self.measured_s } else { 0.0 }
     }
+}
+
+/// A warning to show before all numbers, if some browsers did not finish their parts.
+pub fn incomplete_browsers_warning(browsers: &[BrowserResult]) -> Option<String> {
+    let broken: Vec<&str> =
+        browsers.iter().filter(|b| !b.is_complete()).map(|b| b.name.as_str()).collect();
+    let first = broken.first()?;
+    let more =
+        if broken.len() > 1 { format!(" and {} more", broken.len() - 1) } else { String::new() };
+    Some(format!(
+        "{} of {} browsers disconnected or returned no result: {first}{more}. Rates are lower by \
+         what is missing.",
+        broken.len(),
+        browsers.len()
+    ))
 }

@@ -1,10 +1,7 @@
 //! The file format of runs, described in docs/reference/format.md. It is frozen: a change of
 //! meaning needs a new version, and an upgrade step in `upgrade`.
 
-mod clients;
-mod concurrency;
-mod errors;
-mod nodes;
+mod gap_encoding;
 mod series;
 mod totals;
 
@@ -13,23 +10,10 @@ use std::collections::BTreeMap;
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::plan::split::PartKind;
 use fwit_plan::protocol::OperationKind;
-use fwit_quantities::sample::TimeSourceCounts;
+use fwit_quantities::sample::{RequestOutcome, TimeSourceCounts};
+use fwit_stats::error_groups::ErrorSample;
 use serde::{Deserialize, Serialize};
 
-pub use self::clients::{ClientOperationStats, ClientRecord};
-pub use self::concurrency::ConcurrencyStats;
-pub use self::errors::{
-    ErrorGroup, UNEXPLAINED_GATLING_FAILURE, UNEXPLAINED_K6_FAILURE, UNEXPLAINED_LOCUST_FAILURE,
-    UNKNOWN_NODE_NAME,
-};
-pub use self::nodes::NodeRecord;
-pub use self::series::{
-    FlowSecondStats, NodeSecondStats, OperationSecondStats, PerSecondRecord, SeriesResolution,
-    TimeSeriesRecord,
-};
-pub use self::totals::{
-    CensoredLatencyRecord, LatencyBreakdownRecord, LatencyRecord, NodeCountsRecord, OutcomeCounts,
-};
 use crate::browsers::BrowserResult;
 use crate::capacity::CapacityResult;
 use crate::checks::Check;
@@ -50,6 +34,14 @@ use crate::timeline::{RunEndReason, TimelineEvent};
 use crate::traffic::TrafficCounts;
 use crate::verification::VerificationResult;
 use crate::workload::{CleanupResult, LoginResult};
+
+pub use self::series::{
+    FlowSecondStats, NodeSecondStats, OperationSecondStats, PerSecondRecord, SeriesResolution,
+    TimeSeriesRecord,
+};
+pub use self::totals::{
+    CensoredLatencyRecord, LatencyBreakdownRecord, LatencyRecord, NodeCountsRecord, OutcomeCounts,
+};
 
 /// The `format` field of a run file.
 pub(crate) const RUN_FORMAT_NAME: &str = "fwit-run";
@@ -347,4 +339,164 @@ impl OperationRecord {
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde asks so")]
 fn is_zero_count(count: &u64) -> bool {
     *count == 0
+}
+
+/// A node of a run, as its file has it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct NodeRecord {
+    pub name: String,
+    pub url: String,
+    #[serde(rename = "lanes")]
+    pub addresses: Vec<String>,
+    /// Whether it reported that it leads, when last asked.
+    pub leads: Option<bool>,
+    /// `HTTP/1.1`, `HTTP/2`, `HTTP/3`, `unknown`.
+    #[serde(rename = "protocol")]
+    pub http_version: String,
+    pub timing_header: Option<bool>,
+    pub in_flight: f64,
+    pub slots: u32,
+    pub new_connections: u64,
+    /// Hops that reached it in the measured window, redirected requests included.
+    #[serde(default)]
+    pub hops: u64,
+    /// Status requests (leader polls) in the whole run. They are not part of the load.
+    #[serde(default)]
+    pub status_requests: u64,
+    /// The shortest latency of any request, µs. Absent in older files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "away_us")]
+    pub rtt_us: Option<u64>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub discovered: bool,
+}
+
+impl NodeRecord {
+    /// `None` without status requests, because a request of the load includes the server's work.
+    pub fn round_trip_us(&self) -> Option<u64> {
+        self.rtt_us.filter(|_| self.status_requests > 0)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ClientRecord {
+    pub name: String,
+    pub home: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "latched")]
+    pub sticky_node: Option<String>,
+    pub errors: u64,
+    /// The operations with at least one successful request.
+    pub ops: BTreeMap<String, ClientOperationStats>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ClientOperationStats {
+    pub count: u64,
+    /// Latency at the cluster: redirects and service.
+    pub mean_us: f64,
+    pub sd_us: f64,
+}
+
+/// The node that an imported run stores if the other tool's file names none.
+pub const UNKNOWN_NODE_NAME: &str = "unknown";
+
+/// The texts of failures for which another tool gives no reason. Files have no field for this, so
+/// these texts are part of the format, and must not be reworded.
+pub const UNEXPLAINED_GATLING_FAILURE: &str = "KO; the file does not say why";
+pub const UNEXPLAINED_K6_FAILURE: &str = "failed; k6's summary does not say why";
+pub const UNEXPLAINED_LOCUST_FAILURE: &str = "failed, says Locust";
+
+/// Errors with the same outcome, operation, node and text.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ErrorGroup {
+    /// How the requests ended.
+    pub outcome: RequestOutcome,
+    pub op: String,
+    /// The node of the first hop.
+    pub node: String,
+    /// The node of the last hop, if that is another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_node: Option<String>,
+    /// The message of the node or the browser, shortened.
+    pub text: String,
+    /// Number of these errors.
+    pub count: u64,
+    /// First, µs since the start of the run.
+    pub first_us: u64,
+    /// Last, µs since the start of the run.
+    pub last_us: u64,
+    /// A few examples.
+    pub samples: Vec<ErrorSample>,
+}
+
+impl ErrorGroup {
+    /// The label of its outcome. Failures for which another tool gives no reason are stored as
+    /// network errors, but may be anything.
+    pub fn kind_label(&self) -> &'static str {
+        if self.is_unexplained() { "failed" } else { self.outcome.label() }
+    }
+
+    /// Whether its text only says that another tool gave no reason.
+    pub fn is_unexplained(&self) -> bool {
+        [UNEXPLAINED_GATLING_FAILURE, UNEXPLAINED_K6_FAILURE, UNEXPLAINED_LOCUST_FAILURE]
+            .contains(&self.text.as_str())
+    }
+
+    /// The node at which the requests failed.
+    pub fn failing_node(&self) -> &String {
+        self.last_node.as_ref().unwrap_or(&self.node)
+    }
+
+    /// `“HTTP 500” at n1`, or only the text if the node is not known.
+    pub fn text_and_node(&self) -> String {
+        match self.failing_node().as_str() {
+            UNKNOWN_NODE_NAME => format!("“{}”", self.text),
+            node => format!("“{}” at {node}", self.text),
+        }
+    }
+}
+
+/// How much load a run kept up, as its file has it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ConcurrencyStats {
+    #[serde(rename = "entities")]
+    pub clients: u32,
+    /// Requests in flight, on average.
+    pub effective: f64,
+    /// Requests that waited for a connection, on average.
+    pub waiting: f64,
+    #[serde(rename = "closure")]
+    pub littles_law_ratio: Option<f64>,
+    /// Open model: arrivals that were due in the whole run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub due: Option<u64>,
+    /// Open model: arrivals that were dropped in the whole run, because the queue was full.
+    #[serde(default, skip_serializing_if = "is_zero_count")]
+    pub dropped: u64,
+    /// Open model: arrivals per second that were due in the measured window.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub offered_per_s: Option<f64>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unknown_node_is_not_named() {
+        let at = |node: &str| ErrorGroup {
+            outcome: RequestOutcome::Timeout,
+            op: "get".into(),
+            node: node.into(),
+            last_node: None,
+            text: "late".into(),
+            count: 1,
+            first_us: 0,
+            last_us: 0,
+            samples: Vec::new(),
+        };
+        assert_eq!(at("n1").text_and_node(), "“late” at n1");
+        assert_eq!(at("unknown").text_and_node(), "“late”");
+    }
 }

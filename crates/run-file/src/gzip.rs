@@ -27,7 +27,7 @@ impl From<io::Error> for GzipError {
 }
 
 /// Whether the data begins with the magic number of gzip.
-pub fn is_gzip(bytes: &[u8]) -> bool {
+pub(crate) fn is_gzip(bytes: &[u8]) -> bool {
     bytes.starts_with(&[0x1f, 0x8b])
 }
 

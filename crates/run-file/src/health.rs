@@ -3,15 +3,11 @@
 //! These types are plain data: they are sent between worker and page, and written to the run file
 //! unchanged.
 
-mod calibration;
-mod disturbances;
-
 use serde::{Deserialize, Serialize};
 
-pub use self::calibration::BrowserCalibration;
-pub use self::disturbances::{DisturbanceKind, DisturbanceSpan};
-pub use crate::thresholds::ThresholdResult;
 use crate::warning::{RunWarning, WarningKind, WarningLevel};
+
+pub use crate::thresholds::ThresholdResult;
 
 // Keys of the entries in `GeneratorHealth::facts` that describe the browser. Saved runs contain
 // them, so they must not change.
@@ -122,4 +118,77 @@ impl GeneratorHealth {
             _ => HealthVerdict::ClientLimited,
         }
     }
+}
+
+/// An event that can distort the load generator's measurements.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum DisturbanceKind {
+    /// The tab was hidden. Workers continue, so this is a note and not a warning.
+    Hidden,
+    /// The browser froze the page.
+    Frozen,
+    /// The worker's heartbeat was more than 100 ms late.
+    Late,
+    /// The worker's heartbeat was more than a second late, so the worker did not run.
+    StoodStill,
+    /// The difference between the wall clock and the page's clock changed.
+    ClockStep,
+    /// The browser reports critical CPU pressure.
+    Pressure,
+    /// Little's law does not hold.
+    NotClosed,
+}
+
+impl DisturbanceKind {
+    /// A short display name.
+    pub fn label(self) -> &'static str {
+        match self {
+            DisturbanceKind::Hidden => "tab hidden",
+            DisturbanceKind::Frozen => "page frozen",
+            DisturbanceKind::Late => "client-side delay",
+            DisturbanceKind::StoodStill => "fwit was frozen",
+            DisturbanceKind::ClockStep => "system clock changed",
+            DisturbanceKind::Pressure => "CPU under pressure",
+            DisturbanceKind::NotClosed => "some request time was not recorded",
+        }
+    }
+}
+
+/// A time span in which something disturbed the load generator.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct DisturbanceSpan {
+    /// Since the start of the run, s.
+    pub at_s: f64,
+    /// Its end, s; for a single moment, the same as `at_s`.
+    pub until_s: f64,
+    pub kind: DisturbanceKind,
+    #[serde(rename = "words")]
+    pub description: String,
+}
+
+/// The speed of the browser, measured with its own origin as a server that does no work.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct BrowserCalibration {
+    /// Highest rate, requests per second.
+    pub requests_per_s: f64,
+    /// Latency of single requests there: p50, µs.
+    pub overhead_p50_us: u64,
+    /// p99, µs.
+    pub overhead_p99_us: u64,
+    /// Requests in flight on one address at that rate.
+    pub in_flight: u32,
+    /// Time from the start of a request to its last byte, at that rate, from the browser's timing
+    /// entries. The browser adds this time to the service time. p50, µs. `None` if the browser
+    /// does not report such times, and in older files.
+    #[serde(default)]
+    pub service_p50_us: Option<u64>,
+    /// The same by the page's clock, from `fetch` until our code gets the response. p50, µs.
+    /// `None` in older files.
+    #[serde(default)]
+    pub page_p50_us: Option<u64>,
+    /// The URL of the requests.
+    pub url: String,
+    /// RFC 3339, UTC.
+    pub measured_at: String,
 }

@@ -1,12 +1,8 @@
 //! Describes the file of another tool from which a run was imported.
 
-mod file_names;
-mod reported_summary;
-
 use serde::{Deserialize, Serialize};
 
-pub use self::file_names::{file_stem, path_of_run};
-pub use self::reported_summary::{ReportedSummary, to_latency_summary};
+use crate::percentiles::{AvailableStatistics, LatencySummary, PERCENTILES};
 
 /// The protocol in the plan of an imported run.
 pub const IMPORTED_PROTOCOL: &str = "imported";
@@ -75,4 +71,98 @@ pub enum OmissionCorrection {
     Uncorrected,
     /// The file does not specify it.
     Unknown,
+}
+
+/// Quantiles that differ by less are the same, apart from rounding.
+const QUANTILE_TOLERANCE: f64 = 1e-9;
+
+/// Latencies for which a file has summary statistics, but no distribution.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ReportedSummary {
+    /// The operation, null for all.
+    pub op: Option<String>,
+    /// The node of the first hop, null for all.
+    pub node: Option<String>,
+    /// Number of requests.
+    pub count: u64,
+    /// Mean, µs; null if the file has none.
+    pub mean_us: Option<f64>,
+    /// Largest, µs; null if the file has none.
+    pub max_us: Option<u64>,
+    /// Percentile (0 to 1) and value in µs, both ascending.
+    pub percentiles: Vec<(f64, u64)>,
+}
+
+impl ReportedSummary {
+    /// The value at a percentile, if the file has it.
+    pub fn percentile_us(&self, p: f64) -> Option<u64> {
+        self.percentiles
+            .iter()
+            .find(|(known, _)| (known - p).abs() < QUANTILE_TOLERANCE)
+            .map(|(_, us)| *us)
+    }
+}
+
+/// Converts reported statistics to the summary that tables show.
+pub fn to_latency_summary(reported: &ReportedSummary) -> LatencySummary {
+    // The tool may have rounded them up.
+    let longest = reported.max_us.unwrap_or(u64::MAX);
+    let values_us = PERCENTILES.map(|p| reported.percentile_us(p).map(|us| us.min(longest)));
+    LatencySummary {
+        is_approximate: false,
+        count: reported.count,
+        mean_us: reported.mean_us.unwrap_or_default(),
+        max_us: reported.max_us.unwrap_or_default(),
+        at_us: values_us.map(Option::unwrap_or_default),
+        censored: None,
+        reported: Some(AvailableStatistics {
+            mean: reported.mean_us.is_some(),
+            max: reported.max_us.is_some(),
+            at: values_us.map(|us| us.is_some()),
+        }),
+    }
+}
+
+/// Extensions of importable files. Any other dot is part of the name, as in `shop-v1.2`.
+const KNOWN_EXTENSIONS: [&str; 20] = [
+    "jtl", "csv", "tsv", "json", "jsonl", "ndjson", "xml", "log", "txt", "out", "md", "html",
+    "hlog", "hgrm", "hdr", "gz", "zst", "zip", "tar", "tgz",
+];
+
+/// A file's name without its extensions.
+pub fn file_stem(file: &str) -> &str {
+    let name = file.rsplit(['/', '\\']).next().unwrap_or(file);
+    let mut stem = name;
+    while let Some((before, end)) = stem.rsplit_once('.')
+        && !before.is_empty()
+        && KNOWN_EXTENSIONS.iter().any(|known| end.eq_ignore_ascii_case(known))
+    {
+        stem = before;
+    }
+    stem
+}
+
+/// The ends of the names of the files that Locust and Gatling write for one run.
+const RUN_FILE_SUFFIXES: [&str; 9] = [
+    "_stats_history.csv",
+    "_stats.csv",
+    "_failures.csv",
+    "_exceptions.csv",
+    "_requests.csv",
+    "_distribution.csv",
+    "simulation.log",
+    "js/stats.json",
+    "js/global_stats.json",
+];
+
+/// The start of a path that all files of a run share: `out/oak` for `out/oak_stats.csv`, and
+/// `oak/` for `oak/js/stats.json`. `None` if its tool writes a single file.
+pub fn path_of_run(file: &str) -> Option<&str> {
+    RUN_FILE_SUFFIXES.iter().find_map(|suffix| {
+        let run = file.strip_suffix(suffix)?;
+        // Locust appends to a name that the user chose. Gatling's names are whole path segments.
+        let is_appended = suffix.starts_with('_');
+        let is_whole_segment = run.is_empty() || run.ends_with('/');
+        (is_appended || is_whole_segment).then_some(run)
+    })
 }

@@ -27,7 +27,7 @@ impl EncodedHistogram {
     }
 
     /// Decodes a file's text.
-    pub fn from_encoded_text(text: String) -> Result<EncodedHistogram, String> {
+    fn from_encoded_text(text: String) -> Result<EncodedHistogram, String> {
         if text.is_empty() {
             return Ok(EncodedHistogram::default());
         }
@@ -45,7 +45,7 @@ impl EncodedHistogram {
     }
 
     /// Whether there are no latencies.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.text.is_empty()
     }
 

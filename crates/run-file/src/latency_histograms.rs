@@ -30,7 +30,7 @@ pub struct LatencyHistograms {
 
 impl LatencyHistograms {
     /// The fully observed (uncensored) latencies; `None` if there are none.
-    pub fn observed_histogram(&self, measure: Measure) -> Option<&Histogram<u64>> {
+    pub(crate) fn observed_histogram(&self, measure: Measure) -> Option<&Histogram<u64>> {
         let histogram_of = |measure: Measure| self.observed[measure as usize].as_ref();
         match measure {
             Measure::Cluster => {
@@ -45,7 +45,7 @@ impl LatencyHistograms {
     }
 
     /// Exact sum and maximum of the observed latencies, µs.
-    pub fn exact_sum_and_max(&self, measure: Measure) -> Option<ExactLatencies> {
+    pub(crate) fn exact_sum_and_max(&self, measure: Measure) -> Option<ExactLatencies> {
         self.exact[measure as usize]
     }
 
@@ -63,7 +63,7 @@ impl LatencyHistograms {
     }
 
     /// The lower bounds; `None` if there are none.
-    pub fn censored_histogram(&self, measure: Measure) -> Option<&Histogram<u64>> {
+    pub(crate) fn censored_histogram(&self, measure: Measure) -> Option<&Histogram<u64>> {
         self.censored[measure as usize].as_ref()
     }
 

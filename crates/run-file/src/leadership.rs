@@ -1,10 +1,6 @@
 //! What a run has observed of its cluster's leaders.
 
-mod elections;
-
 use serde::{Deserialize, Serialize};
-
-pub use self::elections::LeaderElection;
 
 /// Which node led when, and how that affected writes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -54,5 +50,108 @@ impl WriteGap {
     /// For a gap whose pauses are unknown.
     pub fn new(from_s: f64, until_s: f64) -> WriteGap {
         WriteGap { from_s, until_s, paused_s: None }
+    }
+}
+
+/// A write gap belongs to an election if it ends at most this long before the old leader was last
+/// seen, s. That leader may have failed up to one poll before that was noticed.
+const GAP_MARGIN_BEFORE_S: f64 = 2.0;
+/// The gap must also begin at most this long after the election's end, s.
+const GAP_MARGIN_AFTER_S: f64 = 1.0;
+
+/// A change of the leader.
+#[derive(Clone, Debug, PartialEq)]
+pub struct LeaderElection {
+    /// When the previous leader was last seen leading, s since the start.
+    pub at_s: f64,
+    /// The previous leader.
+    pub from: String,
+    /// The next leader; `None` if none was seen until the end.
+    pub to: Option<String>,
+    pub term: Option<u64>,
+    /// How long no node reported that it leads, s.
+    pub no_leader_s: f64,
+    /// How long no write was acknowledged around the election, s; `None` if not longer than usual.
+    pub no_writes_s: Option<f64>,
+}
+
+impl LeadershipHistory {
+    /// The changes of the leader, in order.
+    pub fn elections(&self) -> Vec<LeaderElection> {
+        let mut list = Vec::new();
+        let mut before: Option<&LeaderSpan> = None;
+        for span in &self.spans {
+            let Some(node) = &span.node else { continue };
+            if let Some(last) = before {
+                list.push(self.build_election(last, span.from_s, Some(node), span.term));
+            }
+            before = Some(span);
+        }
+        let last = self.spans.last().filter(|span| span.node.is_none());
+        if let (Some(gone), Some(before)) = (last, before) {
+            list.push(self.build_election(before, gone.until_s, None, None));
+        }
+        list
+    }
+
+    fn build_election(
+        &self,
+        before: &LeaderSpan,
+        until_s: f64,
+        to: Option<&String>,
+        term: Option<u64>,
+    ) -> LeaderElection {
+        let around = |gap: &&WriteGap| {
+            gap.from_s <= until_s + GAP_MARGIN_AFTER_S
+                && gap.until_s >= before.until_s - GAP_MARGIN_BEFORE_S
+        };
+        let longest = self.gaps.iter().filter(around).map(|gap| gap.until_s - gap.from_s);
+        LeaderElection {
+            at_s: before.until_s,
+            from: before.node.clone().unwrap_or_default(),
+            to: to.cloned(),
+            term,
+            no_leader_s: until_s - before.until_s,
+            no_writes_s: longest.max_by(f64::total_cmp),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn leader_span(from_s: f64, until_s: f64, node: Option<&str>, term: u64) -> LeaderSpan {
+        LeaderSpan { from_s, until_s, node: node.map(Into::into), term: Some(term) }
+    }
+
+    #[test]
+    fn elections_include_leaderless_time_and_write_gaps() {
+        let leadership = LeadershipHistory {
+            spans: vec![
+                leader_span(0.0, 10.0, Some("n1"), 1),
+                leader_span(10.0, 12.5, None, 1),
+                leader_span(12.5, 20.0, Some("n2"), 2),
+                leader_span(20.0, 30.0, Some("n2"), 3),
+                leader_span(30.0, 33.0, None, 3),
+            ],
+            gaps: vec![WriteGap::new(9.1, 12.7)],
+            ..LeadershipHistory::default()
+        };
+        let elections: Vec<_> = leadership
+            .elections()
+            .into_iter()
+            .map(|e| (e.at_s, e.from, e.to, e.no_leader_s, e.no_writes_s.map(f64::round)))
+            .collect();
+        let n = |name: &str| Some(name.to_string());
+        assert_eq!(
+            elections,
+            [
+                (10.0, "n1".into(), n("n2"), 2.5, Some(4.0)),
+                (20.0, "n2".into(), n("n2"), 0.0, None),
+                (30.0, "n2".into(), None, 3.0, None),
+            ]
+        );
+        assert!(LeadershipHistory::default().elections().is_empty());
     }
 }

@@ -11,7 +11,6 @@ pub mod browsers;
 pub mod capacity;
 pub mod checks;
 pub mod connection_settings;
-pub mod count_format;
 mod eviction;
 pub mod faults;
 #[cfg(any(test, feature = "sample"))]
@@ -28,7 +27,6 @@ pub mod latency_breakdown;
 pub mod latency_histograms;
 pub mod leadership;
 mod lifecycle;
-mod list_format;
 pub mod measurements;
 pub mod other_pages;
 pub mod parts;
@@ -42,6 +40,7 @@ pub mod server_metrics;
 pub mod shared_view;
 pub mod slowest;
 pub mod subscribers;
+pub mod text_format;
 mod thresholds;
 pub mod timeline;
 pub mod timestamp;
@@ -54,8 +53,8 @@ pub mod verification;
 pub mod warning;
 pub mod workload;
 
-pub use read::{
+pub use self::read::{
     MAX_RUN_FILE_BYTES, RunFileError, decompress_and_decode, into_validated_run,
     parse_and_upgrade_run, read_run_file,
 };
-pub use upgrade::upgrade_run;
+pub use self::upgrade::upgrade_run;

@@ -4,19 +4,23 @@
 //!
 //! The sums do not depend on the order in which they were added.
 
-mod request_counts;
-mod to_run;
-
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
-use fwit_quantities::sample::{Measure, TimeSourceCounts};
-use fwit_stats::histogram::{add_histogram, canonical_histogram, new_latency_histogram};
+use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome, TimeSourceCounts};
+use fwit_stats::histogram::{
+    add_histogram, canonical_histogram, histogram_mean, new_latency_histogram,
+};
 use hdrhistogram::Histogram;
 
-pub use self::request_counts::RequestCounts;
-use crate::format::{CensoredLatencyRecord, LatencyBreakdownRecord, RunFile};
+use crate::format::{
+    CensoredLatencyRecord, LatencyBreakdownRecord, LatencyRecord, NodeCountsRecord, OutcomeCounts,
+    RunFile,
+};
+use crate::latencies::EncodedHistogram;
 use crate::latency_breakdown::LatencyBreakdownSums;
-use crate::latency_histograms::LatencyHistograms;
+use crate::latency_histograms::{ExactLatencies, LatencyHistograms};
+use crate::rounding::round_to_three_decimals;
 
 /// The name of a node that stands for all nodes, for sums that are not known by node.
 pub const ALL_NODES: &str = "";
@@ -249,6 +253,47 @@ impl Measurements {
         }
         sorted
     }
+
+    /// Writes the sums into a run, replacing those that it has.
+    pub fn write_to_run(&self, run: &mut RunFile) {
+        run.time_sources = self.time_sources;
+        run.totals = BTreeMap::new();
+        run.warmup_totals = BTreeMap::new();
+        run.counts = Vec::new();
+        run.latency = Vec::new();
+        run.censored = Vec::new();
+        run.parts = Vec::new();
+
+        let has_last_hops = self.has_requests_that_changed_node();
+        for (op, node, stats) in self.iter_stats() {
+            let [warmup, measured] = &stats.counts;
+            for (totals, more) in [(&mut run.warmup_totals, warmup), (&mut run.totals, measured)] {
+                let more = OutcomeCounts::new(more.issued, more.outcomes);
+                totals.entry(op.to_string()).or_default().merge(&more);
+            }
+            run.counts.extend(counts_record(op, node, measured, has_last_hops));
+            for (redirected, times) in stats.latencies_by_redirect() {
+                let group = LatencyGroup { op, node, redirected, times };
+                run.latency.extend(
+                    Measure::ALL.into_iter().filter_map(|measure| group.latency_record(measure)),
+                );
+                run.censored.extend(
+                    Measure::ALL.into_iter().filter_map(|measure| group.censored_record(measure)),
+                );
+                run.parts.extend(group.breakdown_record());
+            }
+        }
+        run.set_required_version();
+    }
+
+    /// If not, the counts by last hop equal those by first hop, and a file leaves them out.
+    fn has_requests_that_changed_node(&self) -> bool {
+        let counts_differ = self.iter_stats().any(|(.., stats)| {
+            let measured = &stats.counts[RunPhase::Measured as usize];
+            measured.last_hop_outcomes != measured.outcomes
+        });
+        counts_differ && self.total_counts(RunPhase::Measured, &|_, _| true).redirected > 0
+    }
 }
 
 /// Not inlined, because every request looks its cell up, and only the first creates it.
@@ -256,4 +301,165 @@ impl Measurements {
 #[inline(never)]
 fn new_cell<T: Default>() -> T {
     T::default()
+}
+
+/// Counts of requests.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RequestCounts {
+    /// Requests issued in the window.
+    pub issued: u64,
+    /// How they ended, in the order of [`RequestOutcome::ALL`].
+    pub outcomes: [u64; RequestOutcome::COUNT],
+    /// How the requests whose last hop was to this node ended.
+    pub last_hop_outcomes: [u64; RequestOutcome::COUNT],
+    /// Those with more than one hop.
+    pub redirected: u64,
+    /// CORS preflights that the browser sent for them.
+    pub preflights: u64,
+    /// Successful responses received in the window, even if their requests were issued before it.
+    pub completed: u64,
+    /// Size of the bodies of these responses and their requests.
+    pub bytes: BodyByteCounts,
+    /// Whether `bytes` is unknown for some of them.
+    pub lacks_bytes: bool,
+}
+
+impl RequestCounts {
+    /// Adds requests that were issued and ended in the window. Their size is unknown.
+    pub fn add_requests_with_outcome(&mut self, outcome: RequestOutcome, n: u64) {
+        let mut more = RequestCounts { issued: n, lacks_bytes: true, ..RequestCounts::default() };
+        more.outcomes[outcome.index()] = n;
+        more.completed = more.successes();
+        more.last_hop_outcomes = more.outcomes;
+        self.merge(&more);
+    }
+
+    /// Adds other counts to these.
+    fn merge(&mut self, more: &RequestCounts) {
+        for (sum, more) in [
+            (&mut self.issued, more.issued),
+            (&mut self.redirected, more.redirected),
+            (&mut self.preflights, more.preflights),
+            (&mut self.completed, more.completed),
+        ] {
+            *sum = sum.saturating_add(more);
+        }
+        self.outcomes.iter_mut().zip(more.outcomes).for_each(|(a, b)| *a = a.saturating_add(b));
+        self.last_hop_outcomes
+            .iter_mut()
+            .zip(more.last_hop_outcomes)
+            .for_each(|(a, b)| *a = a.saturating_add(b));
+        self.bytes.merge(more.bytes);
+        self.lacks_bytes |= more.lacks_bytes;
+    }
+
+    pub fn successes(&self) -> u64 {
+        self.count_outcomes_where(RequestOutcome::is_success)
+    }
+
+    pub fn errors(&self) -> u64 {
+        self.count_outcomes_where(RequestOutcome::is_error)
+    }
+
+    fn count_outcomes_where(&self, is_counted: fn(RequestOutcome) -> bool) -> u64 {
+        let all = RequestOutcome::ALL.into_iter().zip(self.outcomes);
+        all.filter(|(outcome, _)| is_counted(*outcome))
+            .fold(0, |sum: u64, (_, n)| sum.saturating_add(n))
+    }
+}
+
+impl From<&NodeCountsRecord> for RequestCounts {
+    fn from(entry: &NodeCountsRecord) -> RequestCounts {
+        RequestCounts {
+            issued: entry.counts.issued,
+            outcomes: entry.counts.counts_by_outcome(),
+            last_hop_outcomes: entry.last_hop.unwrap_or(entry.counts).counts_by_outcome(),
+            redirected: entry.redirected,
+            preflights: entry.preflights,
+            completed: entry.successes_for_rate(),
+            bytes: entry.bytes.unwrap_or_default(),
+            lacks_bytes: entry.bytes.is_none(),
+        }
+    }
+}
+
+/// `None` if the node had no request of the operation.
+fn counts_record(
+    op: &str,
+    node: &str,
+    counts: &RequestCounts,
+    has_last_hops: bool,
+) -> Option<NodeCountsRecord> {
+    let last_hops = counts.last_hop_outcomes.into_iter().fold(0, u64::saturating_add);
+    if counts.issued == 0 && counts.completed == 0 && last_hops == 0 {
+        return None;
+    }
+    Some(NodeCountsRecord {
+        op: op.into(),
+        node: node.into(),
+        redirected: counts.redirected,
+        preflights: counts.preflights,
+        completed: Some(counts.completed),
+        last_hop: has_last_hops.then(|| OutcomeCounts::new(last_hops, counts.last_hop_outcomes)),
+        bytes: (!counts.lacks_bytes).then_some(counts.bytes),
+        counts: OutcomeCounts::new(counts.issued, counts.outcomes),
+    })
+}
+
+/// The latencies of the direct or the redirected requests of one operation and node.
+struct LatencyGroup<'a> {
+    op: &'a str,
+    node: &'a str,
+    redirected: bool,
+    times: &'a LatencyHistograms,
+}
+
+impl LatencyGroup<'_> {
+    /// Times to first byte have no record of their own: they belong to that of the service times.
+    fn latency_record(&self, measure: Measure) -> Option<LatencyRecord> {
+        if measure == Measure::FirstByte {
+            return None;
+        }
+        let histogram_of =
+            |measure| self.times.observed_histogram(measure).filter(|h| !h.is_empty());
+        let histogram = histogram_of(measure)?;
+        let first_byte = histogram_of(Measure::FirstByte).filter(|_| measure == Measure::Service);
+        let (mean_us, max_us) = match self.times.exact_sum_and_max(measure) {
+            Some(ExactLatencies { sum_us, max_us }) => (sum_us / histogram.len() as f64, max_us),
+            None => (histogram_mean(histogram), histogram.max()),
+        };
+        Some(LatencyRecord {
+            op: self.op.into(),
+            node: self.node.into(),
+            redirected: self.redirected,
+            measure,
+            count: histogram.len(),
+            mean_us: round_to_three_decimals(mean_us),
+            max_us,
+            hist: EncodedHistogram::from_histogram(histogram),
+            first_byte: first_byte.map(EncodedHistogram::from_histogram).unwrap_or_default(),
+        })
+    }
+
+    fn censored_record(&self, measure: Measure) -> Option<CensoredLatencyRecord> {
+        let histogram = self.times.censored_histogram(measure)?;
+        Some(CensoredLatencyRecord {
+            op: self.op.into(),
+            node: self.node.into(),
+            redirected: self.redirected,
+            measure,
+            count: histogram.len(),
+            hist: EncodedHistogram::from_histogram(histogram),
+        })
+    }
+
+    fn breakdown_record(&self) -> Option<LatencyBreakdownRecord> {
+        let sums = self.times.breakdown;
+        (sums.successes > 0).then(|| LatencyBreakdownRecord {
+            op: self.op.into(),
+            node: self.node.into(),
+            redirected: self.redirected,
+            sums,
+        })
+    }
 }

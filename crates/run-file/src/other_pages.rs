@@ -52,7 +52,7 @@ impl OtherPages {
         self.counts.push(added);
     }
 
-    pub fn merge(&mut self, other: OtherPages) {
+    pub(crate) fn merge(&mut self, other: OtherPages) {
         self.has_credentials |= other.has_credentials;
         other.counts.into_iter().for_each(|count| self.add(count));
     }

@@ -1,12 +1,8 @@
 //! Changes the name, id or labels of a saved run or experiment without parsing all of it.
 
-mod json_members;
-mod same_run;
-mod unused_id;
+use std::ops::Range;
 
-use self::json_members::{end_of_string_member, remove_member, replace_top_level_string};
-pub use self::same_run::is_same_run_ignoring_labels;
-pub use self::unused_id::unused_run_id;
+use crate::format::RunFile;
 use crate::labels::UserLabels;
 
 const NAME_KEY: &[u8] = b"\"name\"";
@@ -45,6 +41,185 @@ pub fn set_opened_from_in_json(json: &str, path: &str) -> Option<String> {
         json.trim_end().strip_suffix('}')?,
         fwit_plan::json::to_compact_string(path)
     ))
+}
+
+/// Whether two files are the same run. Names and labels are ignored, because a user may change
+/// them, and so is the file name of another tool's run.
+pub fn is_same_run_ignoring_labels(json_a: &str, json_b: &str) -> bool {
+    let bare = |json: &str| {
+        replace_name_in_json(
+            remove_member(&remove_member(json, LABELS_KEY)?, OPENED_FROM_KEY)?.trim_end(),
+            "",
+        )
+    };
+    json_a == json_b
+        || bare(json_a).is_some_and(|json_a| Some(json_a) == bare(json_b))
+        || parse_imported_run_without_names(json_a)
+            .is_some_and(|json_a| Some(json_a) == parse_imported_run_without_names(json_b))
+}
+
+/// Another tool's run without the fields that come from its file name. `None` for fwit's own runs.
+fn parse_imported_run_without_names(json: &str) -> Option<RunFile> {
+    // Only imported runs have this field. Looking for its name saves parsing most other files.
+    if !json.contains("\"source\"") {
+        return None;
+    }
+    let mut run: RunFile = fwit_plan::json::parse_json(json.as_bytes()).ok()?;
+    run.source.as_mut()?.file.clear();
+    run.name.clear();
+    run.opened_from = None;
+    run.labels = UserLabels::default();
+    run.plan.name.clear();
+    Some(run)
+}
+
+// Edits the top-level members of a JSON object as text, so that all other bytes stay the same. A
+// key is given with its quotes.
+
+fn remove_member(json: &str, name: &[u8]) -> Option<String> {
+    let Some(JsonMemberSpan { key, value }) = find_top_level_member(json, name) else {
+        return Some(json.to_string());
+    };
+    // Removes one comma too: the one before the key, or the one after it if it is the first key.
+    let before = json.get(..key)?;
+    let behind = json.get(value.end..)?;
+    Some(match before.trim_end().strip_suffix(',') {
+        Some(before) => format!("{before}{behind}"),
+        None => {
+            let behind = behind.trim_start();
+            format!("{before}{}", behind.strip_prefix(',').unwrap_or(behind).trim_start())
+        }
+    })
+}
+
+fn replace_top_level_string(json: &str, key: &[u8], value: &str) -> Option<String> {
+    let Range { start, end } = find_top_level_member(json, key)?.into_string_range(json)?;
+    let new = fwit_plan::json::to_compact_string(value);
+    Some(format!("{}{new}{}", json.get(..start)?, json.get(end..)?))
+}
+
+/// The offset after the value of this member, if that is a string.
+fn end_of_string_member(json: &str, key: &[u8]) -> Option<usize> {
+    Some(find_top_level_member(json, key)?.into_string_range(json)?.end)
+}
+
+/// Where a top-level key begins, and where its value begins and ends.
+struct JsonMemberSpan {
+    key: usize,
+    value: Range<usize>,
+}
+
+impl JsonMemberSpan {
+    /// The range of the value, quotes included, if it is a string.
+    fn into_string_range(self, json: &str) -> Option<Range<usize>> {
+        let is_string = json.as_bytes().get(self.value.start) == Some(&b'"');
+        is_string.then_some(self.value)
+    }
+}
+
+fn find_top_level_member(json: &str, key: &[u8]) -> Option<JsonMemberSpan> {
+    let bytes = json.as_bytes();
+    let mut at = 0;
+    let mut depth = 0_usize;
+    let mut is_key = false;
+    while at < bytes.len() {
+        match bytes[at] {
+            b'{' | b'[' => {
+                depth += 1;
+                is_key = depth == 1;
+            }
+            b'}' | b']' => depth = depth.checked_sub(1)?,
+            b',' => is_key = depth == 1,
+            b'"' => {
+                let end = string_end(bytes, at)?;
+                if is_key && bytes.get(at..end) == Some(key) {
+                    let colon = skip_space(bytes, end);
+                    if bytes.get(colon) != Some(&b':') {
+                        return None;
+                    }
+                    let start = skip_space(bytes, colon + 1);
+                    return Some(JsonMemberSpan {
+                        key: at,
+                        value: start..value_end(bytes, start)?,
+                    });
+                }
+                is_key = false;
+                at = end;
+                continue;
+            }
+            _ => {}
+        }
+        at += 1;
+    }
+    None
+}
+
+/// The offset after the value that starts at `at`.
+fn value_end(bytes: &[u8], at: usize) -> Option<usize> {
+    let (mut i, mut depth) = (at, 0_usize);
+    loop {
+        match bytes.get(i)? {
+            b'"' => i = string_end(bytes, i)?,
+            b'{' | b'[' => {
+                depth += 1;
+                i += 1;
+                continue;
+            }
+            b'}' | b']' if depth > 0 => {
+                depth -= 1;
+                i += 1;
+            }
+            // A number or a literal ends at the next delimiter.
+            b',' | b'}' | b']' if depth == 0 => return (i > at).then_some(i),
+            _ => {
+                i += 1;
+                continue;
+            }
+        }
+        if depth == 0 {
+            return Some(i);
+        }
+    }
+}
+
+fn skip_space(bytes: &[u8], mut at: usize) -> usize {
+    while bytes.get(at).is_some_and(u8::is_ascii_whitespace) {
+        at += 1;
+    }
+    at
+}
+
+/// The offset after the string that starts at `at`.
+fn string_end(bytes: &[u8], at: usize) -> Option<usize> {
+    let mut i = at + 1;
+    while let Some(byte) = bytes.get(i) {
+        match byte {
+            b'"' => return Some(i + 1),
+            b'\\' => i += 2,
+            _ => i += 1,
+        }
+    }
+    None
+}
+
+/// Leaves room for a number within the 100 characters that an id may have.
+const MAX_ID_STEM_CHARS: usize = 90;
+/// A longer number at the end of an id is part of its name, and does not count copies.
+const MAX_COPY_NUMBER_DIGITS: usize = 2;
+
+/// A similar id that is not taken: `r1-2`, `r1-3`, …
+pub fn unused_run_id(id: &str, taken: impl Fn(&str) -> bool) -> String {
+    // A copy of a copy is numbered like a copy of the original.
+    let is_copy_number = |text: &str| {
+        text.len() <= MAX_COPY_NUMBER_DIGITS && text.parse::<u32>().is_ok_and(|number| number > 1)
+    };
+    let stem = match id.rsplit_once('-') {
+        Some((stem, number)) if is_copy_number(number) && taken(stem) => stem,
+        _ => id,
+    };
+    let stem: String = stem.chars().take(MAX_ID_STEM_CHARS).collect();
+    let free = (2_u32..).map(|n| format!("{stem}-{n}")).find(|id| !taken(id));
+    free.unwrap_or(stem)
 }
 
 #[cfg(test)]
@@ -113,5 +288,30 @@ mod tests {
         ] {
             assert_eq!(replace_name_in_json(json, "n"), None, "{json}");
         }
+    }
+
+    #[test]
+    fn the_same_run_under_another_name_is_the_same() {
+        let a = r#"{"id":"r1","name":"a","totals":{"id":"x"}}"#;
+        assert!(
+            is_same_run_ignoring_labels(a, a)
+                && is_same_run_ignoring_labels(a, &a.replace("\"a\"", "\"b\""))
+        );
+        assert!(!is_same_run_ignoring_labels(a, &a.replace('x', "y")));
+        assert_eq!(
+            replace_id_in_json(a, "r1-2").unwrap(),
+            r#"{"id":"r1-2","name":"a","totals":{"id":"x"}}"#
+        );
+    }
+
+    #[test]
+    fn a_taken_id_gets_the_next_suffix() {
+        let taken = ["r1", "r1-2", "run-9"];
+        let free = |id| unused_run_id(id, |id| taken.contains(&id));
+        assert_eq!(
+            (free("r1"), free("r1-2"), free("run-9")),
+            ("r1-3".into(), "r1-3".into(), "run-9-2".into())
+        );
+        assert!(free(&"x".repeat(100)).len() <= 100);
     }
 }

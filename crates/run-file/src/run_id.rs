@@ -25,7 +25,6 @@ pub fn time_of_id_us(id: &str) -> Option<i64> {
 
 #[cfg(test)]
 mod tests {
-
     use super::*;
 
     #[test]

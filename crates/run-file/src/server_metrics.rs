@@ -26,7 +26,7 @@ pub struct NodeMetricSeries {
 
 impl ServerMetrics {
     /// Whether all lists have the same length, and times rise.
-    pub fn is_well_formed(&self) -> bool {
+    pub(crate) fn is_well_formed(&self) -> bool {
         let n = self.t_s.len();
         let lists = |v: &NodeMetricSeries| {
             [&v.cpu, &v.memory_bytes, &v.tasks, &v.open_files].iter().all(|list| list.len() == n)

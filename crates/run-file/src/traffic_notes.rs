@@ -1,7 +1,7 @@
 //! Describes the redirects that may have kept runs from measuring the planned page.
 
-use crate::count_format::format_integer;
 use crate::format::RunFile;
+use crate::text_format::format_integer;
 use crate::traffic::TrafficCounts;
 
 /// `“B” was redirected: 302 → /login → 200 × 30.` Such runs may have measured another page than the

@@ -1,7 +1,7 @@
 //! Finds out whether a run has left too much of its load unsent.
 
-use crate::count_format::format_integer;
 use crate::format::RunFile;
+use crate::text_format::format_integer;
 use crate::traffic::TrafficCounts;
 
 /// A run that left a larger share of its scheduled requests unsent did not apply its load.

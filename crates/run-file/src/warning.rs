@@ -67,7 +67,7 @@ pub enum WarningKind {
 
 impl WarningKind {
     /// Whether the cause is in the load generator or its machine, and can't be the cluster.
-    pub fn is_client_side(self) -> bool {
+    pub(crate) fn is_client_side(self) -> bool {
         matches!(
             self,
             Self::Suspended

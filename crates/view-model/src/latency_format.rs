@@ -4,7 +4,7 @@ use fwit_analysis::run::columns::percentile_name;
 use fwit_analysis::run::view::{
     LatencySummary, Percentile, PercentileVisibility, percentile_visibility,
 };
-use fwit_run_file::count_format::{format_count_with_noun, format_integer};
+use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 
 use crate::number_format::format_ms;
 

@@ -1,7 +1,7 @@
 //! Formats plain numbers with the precision that suits their unit.
 
 use fwit_quantities::units::format_three_significant_digits;
-pub use fwit_run_file::count_format::{
+pub use fwit_run_file::text_format::{
     format_count_with_noun, format_integer, format_percent, join_some_with_and, join_with_and,
 };
 

@@ -1,7 +1,7 @@
 //! The field for one data file of an HTTP API.
 
 use fwit_plan::plan::{DataFileEntry, RowOrder};
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 use leptos::prelude::*;
 
 use crate::browser::files::InputFile;

@@ -1,7 +1,7 @@
 //! The check of the cleanup.
 
 use fwit_run_file::checks::CheckStatus::{Inconclusive, NotChecked, Passed};
-use fwit_run_file::count_format::{format_count_with_noun, format_integer};
+use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
 
 use super::{CheckStatus, StatusAndDetail};

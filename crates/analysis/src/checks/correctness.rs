@@ -2,8 +2,8 @@
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
-use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::format::RunFile;
+use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 use fwit_run_file::verification::{
     ReadVerification, ReplicaComparison, UncheckedCount, VerificationResult, ViolationKind,
 };

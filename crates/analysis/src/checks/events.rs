@@ -1,7 +1,7 @@
 //! The check that subscribers received the published events.
 
-use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::subscribers::{SubscriberResults, SubscriberStats};
+use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use super::StatusAndDetail;

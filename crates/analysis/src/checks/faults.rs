@@ -1,8 +1,8 @@
 //! The check that a fault was injected.
 
 use fwit_run_file::checks::CheckStatus::{Inconclusive, NotChecked, Passed};
-use fwit_run_file::count_format::format_count_with_noun;
 use fwit_run_file::faults::FaultResult;
+use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::timeline::RunEndReason;
 
 use super::StatusAndDetail;

@@ -1,8 +1,8 @@
 //! The check that a flow can be completed.
 
 use fwit_run_file::checks::CheckStatus::{Failed, Inconclusive, Passed};
-use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::flows::FlowResult;
+use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 
 use super::{Check, CheckKind, StatusAndDetail};
 

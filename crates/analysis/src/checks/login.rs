@@ -1,7 +1,7 @@
 //! The check of logins.
 
 use fwit_run_file::checks::CheckStatus::{Failed, NotChecked, Passed};
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::workload::LoginResult;
 
 use super::StatusAndDetail;

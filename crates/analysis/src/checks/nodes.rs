@@ -2,8 +2,8 @@
 
 mod problem;
 
-use fwit_run_file::count_format::format_count_with_noun;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::text_format::format_count_with_noun;
 
 use self::problem::{NodeProblem, find_problem, has_succeeded};
 use super::CheckStatus::{Inconclusive, NotChecked, Passed};

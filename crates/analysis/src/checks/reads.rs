@@ -1,8 +1,8 @@
 //! The check that reads return values.
 
 use fwit_plan::protocol::OperationKind;
-use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::format::RunFile;
+use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 
 use super::CheckStatus::{Inconclusive, NotChecked, Passed};
 use super::StatusAndDetail;

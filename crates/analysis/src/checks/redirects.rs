@@ -2,8 +2,8 @@
 
 mod common_page;
 
-use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::format::RunFile;
+use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 
 use self::common_page::{CommonPage, count_successes, find_common_page};
 use super::CheckStatus::{Failed, Inconclusive};

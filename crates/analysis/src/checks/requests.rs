@@ -1,7 +1,7 @@
 //! The check that most requests are answered.
 
-use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::format::{OutcomeCounts, RunFile};
+use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use super::StatusAndDetail;

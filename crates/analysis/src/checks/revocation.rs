@@ -1,8 +1,8 @@
 //! The check that the credentials of revoked clients stop working.
 
 use fwit_run_file::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-use fwit_run_file::count_format::format_count_with_noun;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::text_format::format_count_with_noun;
 
 use super::StatusAndDetail;
 

@@ -1,8 +1,8 @@
 //! The check of a rolling fault.
 
 use fwit_run_file::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-use fwit_run_file::count_format::format_count_with_noun;
 use fwit_run_file::faults::{FaultResult, RollingOutcome};
+use fwit_run_file::text_format::format_count_with_noun;
 
 use super::StatusAndDetail;
 

@@ -2,7 +2,7 @@
 
 mod exclusion;
 
-use fwit_run_file::count_format::{format_count_with_noun, format_integer, format_percent};
+use fwit_run_file::text_format::{format_count_with_noun, format_integer, format_percent};
 use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
 
 pub(super) use self::exclusion::exclusion_reason;

@@ -1,7 +1,7 @@
 //! Chooses the runs of a comparison, and whether they are grouped or listed: first by the user's
 //! pattern and flags, and otherwise by how regular they are.
 
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 
 use super::copies::without_copies;
 use super::dimensions::PatternMatches;

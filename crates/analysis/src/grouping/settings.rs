@@ -7,7 +7,7 @@ mod plan_phrases;
 mod setting;
 
 use fwit_quantities::units::capitalize;
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 
 use self::duration::differing_duration;
 pub use self::load_generator::load_generator_name;

@@ -5,7 +5,7 @@ mod headline;
 mod variants;
 
 use fwit_quantities::sides::Sides;
-use fwit_run_file::count_format::join_with_and;
+use fwit_run_file::text_format::join_with_and;
 
 pub use self::findings::describe_variant;
 pub use self::headline::Headline;

@@ -3,8 +3,8 @@
 
 use fwit_plan::protocol::OperationKind;
 use fwit_plan::protocol::file::{KeySelectionSpec, NO_POOL, OperationSpec, VALUES_POOL};
-use fwit_run_file::count_format::format_integer;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::text_format::format_integer;
 
 /// An operation is useless if more than this share of at least this many responses are.
 const MAX_USELESS_SHARE: f64 = 0.95;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 
 use crate::workload::journal::WriteJournal;
 

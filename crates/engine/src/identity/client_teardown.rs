@@ -8,7 +8,7 @@ use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
 use fwit_plan::protocol::Operation;
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::workload::CleanupResult;
 
 use super::state::Identity;

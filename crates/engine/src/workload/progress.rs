@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use fwit_run_file::count_format::{format_count_with_noun, format_integer};
+use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum UnmeasuredTask {

@@ -1,7 +1,7 @@
 //! Tells the user when clients have to share the rows of a data file.
 
 use fwit_plan::plan::RowOrder;
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 
 use crate::environment::{Clock, Transport};
 use crate::run_state::SharedRunState;

@@ -1,6 +1,6 @@
 //! Tells the user which requests were not sent, because they might change existing records.
 
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 
 use super::withheld_counts::WithheldOperation;
 use crate::environment::{Clock, Transport};

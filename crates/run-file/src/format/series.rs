@@ -1,13 +1,12 @@
 //! The seconds of a run, as its file has them.
 
-mod gap_encoding;
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_quantities::sample::RequestOutcome;
 use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize};
 
+use super::gap_encoding;
 use crate::slowest::SlowestRequestOfSecond;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use fwit_engine::cluster::client_pauses::ClientPauseTotals;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
-use fwit_run_file::count_format::format_integer;
+use fwit_run_file::text_format::format_integer;
 
 use super::finding::{DelayPercentiles, Finding};
 use super::limits::{MAX_FRACTION_OF_BROWSER_RATE, MAX_PROXY_CONNECTIONS, MIN_EVALUATION_TIME};

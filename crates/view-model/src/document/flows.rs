@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 
 use super::stats_table::value_cell;
 use super::table::table_row;

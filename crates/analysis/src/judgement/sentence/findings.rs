@@ -3,7 +3,7 @@
 use fwit_quantities::ratio::{describe_ratio, describe_ratio_rounded_down};
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::format_three_significant_digits;
-use fwit_run_file::count_format::format_percent;
+use fwit_run_file::text_format::format_percent;
 
 use crate::grouping::run_names::capitalize_generated;
 use crate::judgement::evidence::Estimate;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::count_format::format_integer;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
+use fwit_run_file::text_format::format_integer;
 
 use crate::run::view::StatsRow;
 

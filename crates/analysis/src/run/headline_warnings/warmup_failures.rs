@@ -1,8 +1,8 @@
 //! Finds the failures in the warm-up that explain why no request was measured.
 
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::count_format::format_integer;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
+use fwit_run_file::text_format::format_integer;
 
 /// The error with which most requests before the measured time ended.
 #[derive(Clone, Copy)]

@@ -4,8 +4,8 @@ use fwit_plan::plan::Threshold;
 use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
-use fwit_run_file::count_format::format_integer;
 use fwit_run_file::health::HealthVerdict;
+use fwit_run_file::text_format::format_integer;
 
 use super::ThresholdInput;
 use crate::run::view::{

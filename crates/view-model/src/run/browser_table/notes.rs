@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::view::RunView;
 use fwit_quantities::units::format_three_significant_digits;
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 
 use super::MAX_ROWS;
 

@@ -1,6 +1,6 @@
 //! The dimensions in how much load was sent, and by what.
 
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::text_format::format_count_with_noun;
 
 use super::stated_by;
 use crate::grouping::dimensions::{CLIENTS, Dimension, DimensionKind, TOOL};

@@ -1,6 +1,6 @@
 //! The sentences that sum up the latency groups of a run.
 
-use fwit_run_file::count_format::{format_count_with_noun, join_with_and};
+use fwit_run_file::text_format::{format_count_with_noun, join_with_and};
 
 use super::numbers::format_ms_without_unit;
 use crate::run::latency_groups::finding::GroupingFinding;

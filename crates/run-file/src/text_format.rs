@@ -1,8 +1,6 @@
-//! Formats numbers for messages.
+//! Formats numbers and lists for messages.
 
 use fwit_quantities::units::format_three_significant_digits;
-
-pub use crate::list_format::{join_some_with_and, join_with_and};
 
 /// A smaller share would be 0.00 % with two decimals.
 const MIN_SHOWN_PERCENT: f64 = 0.005;
@@ -28,4 +26,20 @@ pub fn format_percent(share: f64) -> String {
     } else {
         format!("{}\u{202f}%", format_three_significant_digits(percent))
     }
+}
+
+/// `a, b and c`
+pub fn join_with_and(items: &[impl AsRef<str>]) -> String {
+    let mut items = Vec::from_iter(items.iter().map(AsRef::as_ref));
+    let last = items.pop().unwrap_or_default();
+    if items.is_empty() { last.into() } else { format!("{} and {last}", items.join(", ")) }
+}
+
+/// `a, b and 3 more`, if there are more than `limit` items.
+pub fn join_some_with_and(items: &[impl AsRef<str>], limit: usize) -> String {
+    if items.len() <= limit {
+        return join_with_and(items);
+    }
+    let listed = Vec::from_iter(items[..limit - 1].iter().map(AsRef::as_ref));
+    format!("{} and {} more", listed.join(", "), items.len() - listed.len())
 }
