@@ -1,14 +1,16 @@
 //! Keeps the operations of a mix away from existing records. An ID in an example, a recording or a
 //! command usually belongs to one.
 
-use fwit_plan::protocol::OperationKind;
+use fwit_plan::protocol::edit::{edit_body_fields, strip_query};
 use fwit_plan::protocol::file::{CaptureSpec, KeySelectionSpec, OperationSpec, ProtocolFile};
+use fwit_plan::protocol::{
+    ExistingRecords, HttpMethod, OperationKind, existing_records_addressed_by,
+};
+use serde_json::{Map, Value};
 
-use crate::body_records::{literal_text, records_in_body};
-use crate::fixed_bodies::{FixedBody, note_fixed_bodies};
+use crate::id_names::{is_id_or_key_name, is_path_of, letters_in_lower_case, referenced_noun};
 use crate::notes::Notes;
 use crate::placeholders::{Placeholders, UUID_PLACEHOLDER};
-use crate::risks::find_risk;
 
 /// Turns off the operations that may harm existing records or the account, and lists the fixed
 /// bodies. `is_generated`: fwit has chosen the requests' values.
@@ -59,6 +61,140 @@ fn replace_example_ids(spec: &mut OperationSpec) {
             }
             !(is_example_id && value.is_number())
         });
+    }
+}
+
+// Finds why an imported request must not be sent by default. Each reason completes the sentence
+// “Left out, because it …”.
+
+pub(crate) const LOGIN_WORDS: [&str; 6] =
+    ["authenticate", "login", "logon", "session", "signin", "token"];
+
+const LOGOUT_WORDS: [&str; 5] = ["endsession", "logoff", "logout", "revokeself", "signout"];
+pub(crate) const CHANGES_SELECTED_RECORDS: &str =
+    "changes the records that a query, a filter or a list of IDs selects";
+
+/// How a request harms the account that sends the load, judging by its path.
+pub(crate) fn find_account_risk(method: HttpMethod, path: &str) -> Option<&'static str> {
+    let path = letters_in_lower_case(strip_query(path));
+    let last = path.trim_end_matches('/').rsplit('/').next().unwrap_or_default();
+    let is_password = |segment: &str| {
+        ["password", "passwd", "pwd"].iter().any(|word| segment.contains(word))
+            && !segment.ends_with('s')
+    };
+    if LOGOUT_WORDS.iter().any(|word| path.contains(word))
+        || method == HttpMethod::Delete && last == "session"
+    {
+        Some("logs out")
+    } else if method.has_body() && path.split('/').any(is_password) {
+        Some("changes a password")
+    } else {
+        None
+    }
+}
+
+pub(crate) fn find_risk(spec: &mut OperationSpec, is_generated: bool) -> Option<&'static str> {
+    let mut has_new_password = false;
+    let mut has_empty_password = false;
+    edit_body_fields(&mut spec.request, &mut |name, value| {
+        has_empty_password |= value.is_empty() && letters_in_lower_case(name).contains("pass");
+        has_new_password |= ["newpassword", "oldpassword", "currentpassword"]
+            .contains(&letters_in_lower_case(name).as_str());
+    });
+    if has_new_password {
+        return Some("changes a password");
+    }
+    let path = letters_in_lower_case(&spec.request.path);
+    let fails_to_log_in = has_empty_password && LOGIN_WORDS.iter().any(|word| path.contains(word));
+    let account_risk = find_account_risk(spec.request.method, &spec.request.path)
+        .or(fails_to_log_in.then_some("logs in without the password, which may lock the account"));
+    let is_own_item = spec.has_named_pool() && !spec.fills_named_pool();
+    account_risk.filter(|_| !is_own_item).or_else(|| match existing_records_addressed_by(spec)? {
+        ExistingRecords::Fixed => {
+            Some("updates or deletes by a fixed ID or path, which may be a real record")
+        }
+        ExistingRecords::Selected => Some(CHANGES_SELECTED_RECORDS),
+        _ if is_generated => Some("writes to guessed IDs, which may be real records"),
+        // The user has written the placeholder.
+        _ => None,
+    })
+}
+
+/// A create, with its identifying fields that have fixed values.
+pub(crate) struct FixedBody {
+    operation: String,
+    fields: Vec<String>,
+}
+
+impl FixedBody {
+    /// `None` if the create has no such field.
+    pub fn find(create: &mut OperationSpec) -> Option<FixedBody> {
+        let fields = fixed_identifying_fields(create);
+        (!fields.is_empty()).then(|| FixedBody { operation: create.name.clone(), fields })
+    }
+}
+
+pub(crate) fn note_fixed_bodies(bodies: impl Iterator<Item = FixedBody>, notes: &mut Notes) {
+    let describe = |body: FixedBody| format!("“{}” ({})", body.operation, body.fields.join(", "));
+    let fixed_bodies = Vec::from_iter(bodies.map(describe));
+    if !fixed_bodies.is_empty() {
+        notes.push(format!("Fixed values in these bodies may overwrite an existing record: {}. Write ${{uuid}} into them to avoid that.", fixed_bodies.join(", ")));
+    }
+}
+
+fn fixed_identifying_fields(spec: &mut OperationSpec) -> Vec<String> {
+    let fixed = record_fields(spec).filter(|(_, value)| literal_text(value).is_some());
+    let mut names: Vec<String> = fixed.map(|(name, _)| name.clone()).collect();
+    edit_body_fields(&mut spec.request, &mut |name, value| {
+        names.extend((!value.has_placeholder()).then(|| name.into()));
+    });
+    names.retain(|name| match referenced_noun(name) {
+        // `board_id` in a new card identifies another record.
+        Some(noun) => noun == "external" || is_path_of(&noun, &spec.request.path),
+        None => {
+            IDENTIFYING_FIELDS.contains(&name.to_ascii_lowercase().as_str())
+                || is_id_or_key_name(name)
+        }
+    });
+    names.sort_unstable();
+    names.dedup();
+    names
+}
+
+/// Fields by which an upsert may find a record.
+pub(crate) const IDENTIFYING_FIELDS: [&str; 11] =
+    ["_id", "code", "email", "id", "key", "name", "sku", "slug", "uid", "username", "uuid"];
+
+/// The records in a JSON body: the body itself or the items of a list, also within a wrapper such
+/// as `{"user": …}`.
+fn records_in_body(body: &mut Value) -> Vec<&mut Map<String, Value>> {
+    match body {
+        Value::Array(items) => items.iter_mut().filter_map(Value::as_object_mut).collect(),
+        Value::Object(members) => match members.values().next() {
+            Some(Value::Object(_) | Value::Array(_)) if members.len() == 1 => {
+                members.values_mut().flat_map(records_in_body).collect()
+            }
+            // The `id` of JSON-RPC is that of the request.
+            _ if members.contains_key("jsonrpc") => Vec::new(),
+            _ => vec![members],
+        },
+        _ => Vec::new(),
+    }
+}
+
+pub(crate) fn record_fields(
+    spec: &mut OperationSpec,
+) -> impl Iterator<Item = (&String, &mut Value)> {
+    spec.request.body.iter_mut().flat_map(records_in_body).flatten()
+}
+
+pub(crate) fn literal_text(value: &Value) -> Option<String> {
+    match value {
+        Value::Number(number) => Some(number.to_string()),
+        _ => value
+            .as_str()
+            .filter(|text| !text.is_empty() && !text.has_placeholder())
+            .map(Into::into),
     }
 }
 

@@ -1,27 +1,28 @@
 //! Imports HAR files (HTTP Archive 1.2), which a browser's developer tools save.
 
-mod body;
-mod browser_traffic;
-mod entry;
-mod links;
-mod login;
-mod redirects;
-mod request;
-mod response_values;
+use std::rc::Rc;
 
-use fwit_plan::protocol::HttpMethod;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use fwit_plan::json::{parse_keeping_digits, text_of_value};
+use fwit_plan::protocol::edit::{is_literal_id, strip_query};
+use fwit_plan::protocol::file::CaptureSpec;
+use fwit_plan::protocol::{HttpMethod, encode_query_value, is_identifier, percent_decode};
+use fwit_plan::secret::is_secret_name;
 use serde_json::Value;
 
-use self::browser_traffic::is_browser_traffic;
-use self::entry::{is_page, request_header, response_body, response_headers, text_at};
-use self::links::connect_responses;
-use self::login::find_login;
-use self::redirects::merge_redirects;
-use self::request::read_request;
-use self::response_values::{ResponseValues, list_response_values};
-use crate::imported_request::RequestsAndNotes;
+use crate::credentials::auth_spec_from_header;
+use crate::id_names::{is_id_or_key_name, is_path_of, referenced_noun};
+use crate::imported_request::{ImportedRequest, RequestsAndNotes};
+use crate::json_values::{escape_json_pointer_segment, parse_lenient_json};
+use crate::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use crate::notes::Notes;
-use crate::urls::split_origin_and_path;
+use crate::placeholders::{
+    KEY_PLACEHOLDER, VALUE_MARKER, VALUE_PLACEHOLDER, escape_unintended_placeholders,
+    reference_marker,
+};
+use crate::recorded_response::{RecordedResponse, TimeSpan};
+use crate::urls::{OriginAndPath, split_origin_and_path};
 use crate::{RequestOrder, service_filter};
 
 /// Reads all requests of an archive, except those for page assets.
@@ -73,6 +74,491 @@ fn values_in_response(entry: &Value) -> ResponseValues {
 
 /// Bounds the time for a long recording: the requests that are searched after each response.
 const MAX_LATER_REQUESTS: usize = 500;
+
+/// Resource types that are not API calls, as browsers name them. Some of their responses never end.
+const NON_API_RESOURCE_TYPES: [&str; 5] =
+    ["preflight", "ping", "eventsource", "websocket", "csp-violation-report"];
+
+/// File extensions of page assets.
+const ASSET_EXTENSIONS: [&str; 25] = [
+    "avif",
+    "css",
+    "eot",
+    "gif",
+    "htm",
+    "html",
+    "ico",
+    "jpeg",
+    "jpg",
+    "js",
+    "map",
+    "mjs",
+    "mp3",
+    "mp4",
+    "otf",
+    "png",
+    "svg",
+    "ttf",
+    "vtt",
+    "wasm",
+    "webm",
+    "webmanifest",
+    "webp",
+    "woff",
+    "woff2",
+];
+
+/// Whether the browser sent a request for itself, such as one for a page asset, and not to an API.
+fn is_browser_traffic(entry: &Value, method: &str, url: &str, order: RequestOrder) -> bool {
+    let is_preflight =
+        method == "OPTIONS" && request_header(entry, "access-control-request-method").is_some();
+    let is_local = ["data:", "blob:", "about:"].iter().any(|scheme| url.starts_with(scheme));
+    if is_preflight || is_local {
+        return true;
+    }
+    // Only a GET can load a page asset. Only some browsers record the resource type.
+    match text_at(entry, "/_resourceType").unwrap_or_default() {
+        "xhr" | "fetch" => false,
+        kind if NON_API_RESOURCE_TYPES.contains(&kind) => true,
+        "document" | "" | "other" if is_page(entry) && order == RequestOrder::Kept => false,
+        "" | "other" => method == "GET" && is_page_asset(response_mime_type(entry), url),
+        _ => method == "GET",
+    }
+}
+
+/// Whether a response is probably a page asset: by its MIME type, or else by the URL's extension.
+fn is_page_asset(mime: &str, url: &str) -> bool {
+    let mime = mime.split(';').next().unwrap_or_default().trim();
+    let types =
+        ["image/", "font/", "audio/", "video/", "text/css", "text/html", "text/event-stream"];
+    if types.iter().any(|start| mime.starts_with(start))
+        || ["javascript", "wasm", "manifest+json"].iter().any(|end| mime.ends_with(end))
+        || mime.contains("font")
+    {
+        return true;
+    }
+    let path = url.split(['?', '#']).next().unwrap_or_default();
+    let name = path.rsplit('/').next().unwrap_or_default();
+    let end = name.rsplit_once('.').map(|(_, end)| end.to_ascii_lowercase());
+    !mime.ends_with("json") && end.is_some_and(|end| ASSET_EXTENSIONS.contains(&end.as_str()))
+}
+
+/// # Errors
+/// fwit can't send the request. The error is a note.
+fn read_request(
+    entry: &Value,
+    method: &str,
+    url: &str,
+    order: RequestOrder,
+) -> Result<ImportedRequest, String> {
+    let Some(method) = HttpMethod::ALL.into_iter().find(|m| m.name() == method) else {
+        return Err(format!("{method} {url} was left out: fwit does not send {method}."));
+    };
+    let Some(OriginAndPath { origin, path }) = split_origin_and_path(url) else {
+        return Err(format!("“{url}” is not an HTTP URL: it was left out."));
+    };
+
+    let (type_headers, mut headers): (Vec<_>, Vec<_>) = request_headers(entry)
+        .into_iter()
+        .partition(|(name, _)| name.eq_ignore_ascii_case("content-type"));
+    let recorded_type = match type_headers.into_iter().next() {
+        Some((_, value)) => value,
+        None => escape_unintended_placeholders(
+            text_at(entry, "/request/postData/mimeType").unwrap_or_default(),
+        ),
+    };
+    let RecordedBody { text: body, content_type } = if method.has_body() {
+        restore_body(entry, recorded_type)
+    } else {
+        RecordedBody::default()
+    };
+    headers.push(("Content-Type".into(), content_type));
+
+    Ok(ImportedRequest {
+        method: Some(method),
+        origin,
+        path: escape_unintended_placeholders(&path),
+        headers,
+        body,
+        is_recorded: true,
+        response: Some(Rc::new(read_response(entry, order))),
+        ..ImportedRequest::default()
+    })
+}
+
+/// Without the pseudo-headers of HTTP/2.
+fn request_headers(entry: &Value) -> Vec<(String, String)> {
+    let mut headers = Vec::new();
+    for header in entry.pointer("/request/headers").and_then(Value::as_array).into_iter().flatten()
+    {
+        if let (Some(name), Some(value)) = (header["name"].as_str(), header["value"].as_str())
+            && !name.starts_with(':')
+        {
+            headers.push((name.to_string(), escape_unintended_placeholders(value)));
+        }
+    }
+    headers
+}
+
+fn read_response(entry: &Value, order: RequestOrder) -> RecordedResponse {
+    // Some recorders write numbers as text, or with a decimal point.
+    let number =
+        |value: &Value| value.as_f64().or_else(|| value.as_str()?.parse().ok()).unwrap_or_default();
+    let status = number(&entry["response"]["status"]) as u64;
+    if order == RequestOrder::Ignored {
+        return RecordedResponse { status, ..RecordedResponse::default() };
+    }
+    let start =
+        entry["startedDateTime"].as_str().and_then(|text| text.parse::<jiff::Timestamp>().ok());
+    let start_ms = start.map(|start| start.as_millisecond() as f64);
+    let duration_ms = number(&entry["time"]).max(0.0);
+    let redirect = entry.pointer("/response/redirectURL").and_then(Value::as_str);
+    let redirect = redirect.filter(|url| !url.is_empty()).map(|url| ("Location", url));
+    let headers = response_headers(entry).into_iter().chain(redirect);
+    let response = RecordedResponse {
+        status,
+        is_page: is_page(entry),
+        headers: headers.map(|(name, value)| (name.into(), value.into())).collect(),
+        span: start_ms.map(|start_ms| TimeSpan { start_ms, end_ms: start_ms + duration_ms }),
+        ..RecordedResponse::default()
+    };
+    response.with_body(response_body(entry))
+}
+
+#[derive(Default)]
+struct RecordedBody {
+    /// `None` if the recording has no body.
+    text: Option<String>,
+    content_type: String,
+}
+
+/// Some recorders write only the fields of a form, from which the text is then built.
+fn restore_body(entry: &Value, content_type: String) -> RecordedBody {
+    if let Some(text) = recorded_text(entry) {
+        return RecordedBody { text: Some(escape_unintended_placeholders(&text)), content_type };
+    }
+    let params = entry.pointer("/request/postData/params").and_then(Value::as_array);
+    let fields = Vec::from_iter(params.into_iter().flatten().filter_map(read_field));
+    if fields.is_empty() {
+        RecordedBody { text: None, content_type }
+    } else if content_type.starts_with("multipart/form-data") {
+        multipart_body(&fields, content_type)
+    } else {
+        RecordedBody { text: Some(encode_form(&fields)), content_type }
+    }
+}
+
+/// Base64 that does not decode to UTF-8 stays as it is.
+fn recorded_text(entry: &Value) -> Option<String> {
+    let text = text_at(entry, "/request/postData/text").filter(|text| !text.is_empty())?;
+    let is_encoded = text_at(entry, "/request/postData/encoding") == Some("base64");
+    let bytes = is_encoded.then(|| STANDARD.decode(text).ok()).flatten();
+    Some(bytes.and_then(|bytes| String::from_utf8(bytes).ok()).unwrap_or_else(|| text.into()))
+}
+
+fn read_field(param: &Value) -> Option<MultipartField> {
+    let file_name = text_at(param, "/fileName");
+    // The content of files is rarely recorded.
+    let text = text_at(param, "/value").or(file_name.and(Some(VALUE_MARKER)));
+    Some(MultipartField {
+        name: text_at(param, "/name")?.into(),
+        text: text.unwrap_or_default().into(),
+        file_name: file_name.map(String::from),
+        content_type: text_at(param, "/contentType").map(String::from),
+    })
+}
+
+/// Keeps the recorded boundary, if the content type has one.
+fn multipart_body(fields: &[MultipartField], content_type: String) -> RecordedBody {
+    let recorded = content_type.split_once("boundary=").map(|(_, value)| value.trim_matches('"'));
+    let text = multipart::build_multipart_body(fields, recorded.unwrap_or(MULTIPART_BOUNDARY));
+    let text = escape_unintended_placeholders(&text).replace(VALUE_MARKER, VALUE_PLACEHOLDER);
+    let content_type =
+        if recorded.is_some() { content_type } else { multipart::multipart_content_type() };
+    RecordedBody { text: Some(text), content_type }
+}
+
+fn encode_form(fields: &[MultipartField]) -> String {
+    let pairs = fields.iter().map(|MultipartField { name, text, .. }| {
+        format!("{}={}", encode_form_field_if_needed(name), encode_form_field_if_needed(text))
+    });
+    Vec::from_iter(pairs).join("&")
+}
+
+/// Encodes a field of a form. Some recorders write it encoded already.
+fn encode_form_field_if_needed(text: &str) -> String {
+    let is_code = |code: &str| code.bytes().take_while(u8::is_ascii_hexdigit).count() > 1;
+    let is_encoded = text.contains('%')
+        && text.split('%').skip(1).all(is_code)
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || "-._~%+*".contains(c));
+    if is_encoded { text.into() } else { encode_query_value(text) }
+}
+
+// Reads the fields of a HAR entry. Recorders omit fields or give them other types, so each is read
+// on its own.
+
+fn text_at<'a>(entry: &'a Value, pointer: &str) -> Option<&'a str> {
+    entry.pointer(pointer).and_then(Value::as_str)
+}
+
+fn response_mime_type(entry: &Value) -> &str {
+    text_at(entry, "/response/content/mimeType").unwrap_or_default()
+}
+
+fn is_page(entry: &Value) -> bool {
+    text_at(entry, "/_resourceType") == Some("document")
+        || response_mime_type(entry).starts_with("text/html")
+}
+
+/// The value of a request's header. `name` is in lower case.
+fn request_header<'a>(entry: &'a Value, name: &str) -> Option<&'a str> {
+    let headers = entry.pointer("/request/headers").and_then(Value::as_array)?;
+    let named = |header: &&Value| {
+        header.get("name").and_then(Value::as_str).is_some_and(|n| n.eq_ignore_ascii_case(name))
+    };
+    headers.iter().find(named)?.get("value")?.as_str()
+}
+
+fn response_body(entry: &Value) -> String {
+    let get_str = |at: &str| entry.pointer(at).and_then(Value::as_str).unwrap_or_default();
+    let text = get_str("/response/content/text");
+    let decoded =
+        STANDARD.decode(text).ok().filter(|_| get_str("/response/content/encoding") == "base64");
+    String::from_utf8_lossy(decoded.as_deref().unwrap_or(text.as_bytes())).into()
+}
+
+fn response_headers(entry: &Value) -> Vec<(&str, &str)> {
+    let headers =
+        entry.pointer("/response/headers").and_then(Value::as_array).into_iter().flatten();
+    headers
+        .filter_map(|header| Some((header["name"].as_str()?, header["value"].as_str()?)))
+        .collect()
+}
+
+/// A browser follows a redirect at once, so few other requests come in between.
+const MAX_REQUESTS_BEFORE_NEXT_HOP: usize = 20;
+
+/// Removes the requests that only followed a redirect, which fwit follows itself.
+fn merge_redirects(requests: &mut Vec<ImportedRequest>) {
+    // From the end, so that the next hop already has the end of its chain.
+    for index in (0..requests.len()).rev() {
+        let Some(hop) = find_next_hop(&requests[index], &requests[index + 1..]) else { continue };
+        let next = requests.remove(index + 1 + hop);
+        let (Some(first), Some(last)) = (requests[index].response.take(), next.response) else {
+            continue;
+        };
+        let last = Rc::unwrap_or_clone(last);
+        requests[index].response = Some(Rc::new(RecordedResponse {
+            headers: [first.headers.clone(), last.headers].concat(),
+            final_path: last.final_path.or(Some(next.path)),
+            span: first
+                .span
+                .zip(last.span)
+                .map(|(first, last)| TimeSpan { end_ms: last.end_ms, ..first }),
+            ..last
+        }));
+    }
+}
+
+fn find_next_hop(request: &ImportedRequest, later: &[ImportedRequest]) -> Option<usize> {
+    let response = request.response.as_ref().filter(|response| response.is_redirect())?;
+    let location = response.location()?;
+    let path = match split_origin_and_path(location).filter(|_| location.contains("://")) {
+        Some(OriginAndPath { origin, path }) => (origin == request.origin).then_some(path)?,
+        None if location.starts_with('/') => location.split('#').next()?.into(),
+        None => format!("{}/{location}", request.path.split('?').next()?.rsplit_once('/')?.0),
+    };
+    // Only 307 and 308 keep the method.
+    let method = if response.status >= 307 { request.method } else { Some(HttpMethod::Get) };
+    let mut candidates = later.iter().take(MAX_REQUESTS_BEFORE_NEXT_HOP);
+    candidates.position(|next| {
+        next.origin == request.origin && next.path == path && next.method == method
+    })
+}
+
+/// `responses` has one entry per request. Returns the login, which is removed from the requests.
+fn connect_responses(
+    requests: &mut Vec<ImportedRequest>,
+    responses: &[ResponseValues],
+) -> Option<ImportedRequest> {
+    let login = find_login(requests, responses);
+    for (index, values) in responses.iter().enumerate() {
+        let Some((request, later)) = requests[index..].split_first_mut() else { continue };
+        let later = later.split_at_mut(later.len().min(MAX_LATER_REQUESTS)).0;
+        if request.method == Some(HttpMethod::Post) {
+            request.id_place = link_items(request, values, later);
+            link_references(request, values, later);
+        }
+    }
+    if let Some(login) = &login {
+        requests.retain(|request| (&request.origin, &request.path) != (&login.origin, &login.path));
+    }
+    login
+}
+
+/// Marks the fields of later bodies that have the ID of a create's record, such as `boardId`.
+fn link_references(
+    create: &mut ImportedRequest,
+    values: &ResponseValues,
+    later: &mut [ImportedRequest],
+) {
+    let is_id = |place: &CaptureSpec| matches!(place, CaptureSpec::Pointer(pointer) if pointer.ends_with("/id"));
+    let returned = values.iter().find(|ResponseValue { place, .. }| {
+        create.id_place.as_ref().map_or(is_id(place), |known| known == place)
+    });
+    let Some(ResponseValue { place, text: id }) = returned else { return };
+    for body in later
+        .iter_mut()
+        .filter_map(|request| request.body.as_mut())
+        .filter(|body| body.contains(id))
+    {
+        let Some(Value::Object(mut fields)) = parse_lenient_json(body) else { continue };
+        let reference = fields.iter_mut().find_map(|(name, value)| {
+            let noun = referenced_noun(name).filter(|noun| is_path_of(noun, &create.path))?;
+            (text_of_value(value).0 == *id).then_some((format!("{noun}_id"), value))
+        });
+        let Some((name, value)) = reference.filter(|(name, _)| is_identifier(name)) else {
+            continue;
+        };
+        let encoder = if value.as_str() == Some(id) { "" } else { "|typed" };
+        *value = format!("{}{encoder}}}", reference_marker(&name)).into();
+        *body = fwit_plan::json::to_compact_string(&fields);
+        create.reference_name = Some(name);
+        create.id_place = Some(place.clone());
+    }
+}
+
+/// Where a create's response has the ID by which later requests address its item.
+fn link_items(
+    create: &ImportedRequest,
+    values: &ResponseValues,
+    later: &mut [ImportedRequest],
+) -> Option<CaptureSpec> {
+    let collection = format!("{}/", strip_query(&create.path).trim_end_matches('/'));
+    let names_id = |place: &CaptureSpec| matches!(place, CaptureSpec::Pointer(pointer) if pointer.rsplit('/').next().is_some_and(is_id_or_key_name));
+    let mut found = None;
+    for request in later {
+        let Some(id) =
+            request.path.strip_prefix(&collection).and_then(|rest| rest.split(['/', '?']).next())
+        else {
+            continue;
+        };
+        let decoded = percent_decode(id);
+        // A name that the client has chosen is no returned ID.
+        let is_own =
+            create.body.as_ref().is_some_and(|body| body.contains(&format!("\"{decoded}\"")));
+        let places = values.iter().filter(|value| {
+            !is_own && !id.is_empty() && (value.text == id || value.text == decoded)
+        });
+        let Some(ResponseValue { place, .. }) = places.min_by_key(|value| !names_id(&value.place))
+        else {
+            continue;
+        };
+        found.get_or_insert(place.clone());
+        if !is_literal_id(id) {
+            request
+                .path
+                .replace_range(collection.len()..collection.len() + id.len(), KEY_PLACEHOLDER);
+        }
+    }
+    found
+}
+
+/// Maximum depth of the objects in a response that are searched.
+const MAX_DEPTH: usize = 3;
+
+struct ResponseValue {
+    place: CaptureSpec,
+    text: String,
+}
+
+/// The values in one response. The outer ones of its body come first, and those of headers last.
+type ResponseValues = Vec<ResponseValue>;
+
+fn list_response_values(body: &str, headers: &[(&str, &str)]) -> ResponseValues {
+    let mut values = body_values(body);
+    values.extend(headers.iter().filter_map(|(name, value)| header_value(name, value)));
+    values
+}
+
+/// The strings and numbers, level by level. A body that is not JSON has none.
+fn body_values(body: &str) -> ResponseValues {
+    let json = parse_keeping_digits(body).unwrap_or_default();
+    let mut values = Vec::new();
+    let mut level = vec![Member { pointer: String::new(), value: &json }];
+    for _ in 0..MAX_DEPTH {
+        level = level.iter().flat_map(Member::children).collect();
+        let scalars = level
+            .iter()
+            .filter(|member| matches!(member.value, Value::String(_) | Value::Number(_)));
+        values.extend(scalars.map(|member| ResponseValue {
+            place: CaptureSpec::Pointer(member.pointer.clone()),
+            text: text_of_value(member.value).0.into(),
+        }));
+    }
+    values
+}
+
+struct Member<'a> {
+    pointer: String,
+    value: &'a Value,
+}
+
+impl<'a> Member<'a> {
+    /// Empty unless the value is an object.
+    fn children(&self) -> Vec<Member<'a>> {
+        let members = self.value.as_object().into_iter().flatten();
+        let children = members.map(|(name, value)| Member {
+            pointer: format!("{}/{}", self.pointer, escape_json_pointer_segment(name)),
+            value,
+        });
+        children.collect()
+    }
+}
+
+/// The last segment of a `Location`, or the last word of a secret such as `Bearer …`.
+fn header_value(name: &str, value: &str) -> Option<ResponseValue> {
+    let separator = if name.eq_ignore_ascii_case("location") {
+        '/'
+    } else if is_secret_name(name) {
+        ' '
+    } else {
+        return None;
+    };
+    let last = strip_query(value).trim_end_matches('/').rsplit(separator).next()?;
+    Some(ResponseValue { place: CaptureSpec::Header(name.into()), text: last.into() })
+}
+
+/// A shorter value may be in a response by chance.
+const MIN_TOKEN_BYTES: usize = 8;
+
+/// The first request whose response has the token of later ones, with its `token` set.
+fn find_login(
+    requests: &[ImportedRequest],
+    responses: &[ResponseValues],
+) -> Option<ImportedRequest> {
+    requests.iter().zip(responses).enumerate().find_map(|(index, (request, values))| {
+        // A request that has a token itself renews it.
+        let has_token = request.headers.iter().any(|(_, value)| value.starts_with("Bearer "));
+        if request.method != Some(HttpMethod::Post) || has_token {
+            return None;
+        }
+        let later = &requests[index + 1..requests.len().min(index + 1 + MAX_LATER_REQUESTS)];
+        Some(ImportedRequest { token: Some(find_token(values, later)?), ..request.clone() })
+    })
+}
+
+fn find_token(values: &ResponseValues, later: &[ImportedRequest]) -> Option<CaptureSpec> {
+    let headers = later.iter().flat_map(|request| &request.headers);
+    headers
+        .filter(|(name, _)| is_secret_name(name) && !name.to_ascii_lowercase().contains("srf"))
+        .find_map(|(name, value)| {
+            let token = value.strip_prefix(&auth_spec_from_header(name, value).prefix)?;
+            let found =
+                values.iter().find(|value| value.text == token && token.len() >= MIN_TOKEN_BYTES);
+            found.map(|value| value.place.clone())
+        })
+}
 
 #[cfg(test)]
 mod tests {

@@ -3,8 +3,8 @@
 use fwit_plan::yaml;
 use serde_json::Value;
 
-use crate::json_size::check_json_size;
-use crate::shell::curl_program::is_curl_program;
+use crate::json_values::check_json_size;
+use crate::shell::is_curl_program;
 
 pub(crate) enum ImportInput<'a> {
     Commands(&'a str),

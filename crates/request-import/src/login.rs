@@ -1,15 +1,21 @@
 //! Makes an imported request the protocol's login, with placeholders for its credentials.
 
-use fwit_plan::protocol::edit::set_login;
+use std::collections::BTreeMap;
+
+use fwit_plan::protocol::edit::{edit_body_fields, set_login};
 use fwit_plan::protocol::file::{CaptureSpec, ProtocolFile, RequestSpec};
+use fwit_plan::protocol::percent_decode;
 use fwit_plan::secret::is_secret_name;
 
-use crate::auth::{AuthHeaderCounts, api_key_template, auth_spec_from_header};
+use crate::credentials::{
+    AuthHeaderCounts, ImportedCredentials, api_key_template, auth_spec_from_header,
+};
 use crate::imported_request::ImportedRequest;
+use crate::json_values::parse_lenient_json;
 use crate::notes::{NoteKind, Notes};
 use crate::origins::server_of;
-use crate::path_encoding::encode_and_redact_path;
 use crate::request;
+use crate::urls::encode_and_redact_path;
 
 /// Makes a request the protocol's login. `nodes` are the origins of the other requests.
 pub(crate) fn add_login(
@@ -74,4 +80,57 @@ fn describe_needed_credentials(login: &RequestSpec, is_basic: bool) -> Option<St
     } else {
         None
     }
+}
+
+/// The values that the login's placeholders have replaced.
+pub(crate) fn find_credentials(
+    file: &ProtocolFile,
+    raw: &ImportedRequest,
+) -> Option<ImportedCredentials> {
+    let header = raw.headers.iter().find(|(name, _)| is_secret_name(name));
+    let has_second_secret = file.login.as_ref()?.request.contains("${client_secret");
+    if let Some((name, value)) = header.filter(|_| !has_second_secret) {
+        return ImportedCredentials::from_headers(
+            &raw.headers,
+            &auth_spec_from_header(name, value),
+        );
+    }
+    let fields = |mut request: RequestSpec| {
+        let mut fields = BTreeMap::new();
+        edit_body_fields(&mut request, &mut |name, value| {
+            drop(fields.insert(name.to_string(), value.clone()));
+        });
+        fields
+    };
+    let template = &file.login.as_ref()?.request;
+    let text = raw.body.as_ref()?;
+    let json = parse_lenient_json(text);
+    let is_form = json.is_none()
+        && template.content_type.as_deref().is_some_and(|kind| kind.contains("urlencoded"));
+    let placeholders = fields(template.clone());
+    let values = fields(RequestSpec {
+        body: json.or_else(|| Some(text.as_str().into())),
+        ..template.clone()
+    });
+    let value_of = |placeholder: &str| {
+        let value = values.get(placeholders.iter().find(|(_, value)| *value == placeholder)?.0)?;
+        Some(if is_form && !text.trim_start().starts_with('{') {
+            percent_decode(&value.replace('+', " "))
+        } else {
+            value.clone()
+        })
+    };
+    let pair = value_of("${user}")
+        .zip(value_of("${password}"))
+        .map(|(user, password)| format!("{user}:{password}"));
+    if has_second_secret {
+        let in_header =
+            header.and_then(|(_, value)| value.split_whitespace().last()).map(String::from);
+        return ImportedCredentials::new(&format!(
+            "{}:{}",
+            pair?,
+            in_header.or_else(|| value_of("${client_secret}"))?
+        ));
+    }
+    ImportedCredentials::new(&pair.or_else(|| value_of("${api_key}"))?)
 }

@@ -2,8 +2,7 @@
 
 use fwit_plan::protocol::with_json_encoders;
 
-use crate::escaping::escape_unknown_placeholders;
-use crate::variable_markers::VALUE_MARKER;
+use crate::placeholders::{VALUE_MARKER, escape_unknown_placeholders};
 
 const UNKNOWN_TYPE: &str = "application/octet-stream";
 /// The boundary between parts.

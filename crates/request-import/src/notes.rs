@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::reference_markers::hide_marker_signs;
+use crate::placeholders::hide_marker_signs;
 
 /// What a note is about, so that a later step of the import can withdraw it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,9 +9,9 @@ use fwit_plan::protocol::file::{
 
 use crate::notes::Notes;
 use crate::placeholders::{
-    KEY_PLACEHOLDER_START, Placeholders, UUID_PLACEHOLDER, VALUE_PLACEHOLDER,
+    KEY_PLACEHOLDER_START, Placeholders, UUID_PLACEHOLDER, VALUE_PLACEHOLDER, reference_marker,
+    replace_in_request,
 };
-use crate::reference_markers::{reference_marker, replace_in_request};
 
 /// A setup request has no `${value}`.
 const SETUP_VALUE: &str = "fwit-${run}";

@@ -2,9 +2,8 @@
 
 use fwit_plan::protocol::percent_decode;
 
-use crate::escaping::escape_unknown_placeholders;
-use crate::path_encoding::percent_encode_url;
-use crate::urls::{OriginAndPath, split_before_path, split_origin_and_path};
+use crate::placeholders::escape_unknown_placeholders;
+use crate::urls::{OriginAndPath, percent_encode_url, split_before_path, split_origin_and_path};
 
 /// The parts of a URL that a user has typed.
 #[derive(Clone, PartialEq, Eq)]

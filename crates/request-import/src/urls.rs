@@ -1,13 +1,10 @@
 //! Takes URLs apart. They may have variables, so a URL parser would reject them.
 
-mod credentials;
-mod detection;
-mod segments;
+use fwit_plan::protocol::{encode_query_value, is_url_safe_char};
+use fwit_plan::secret::is_secret_parameter;
 
-pub(crate) use self::credentials::strip_credentials;
-pub use self::credentials::{UNENCODED_PASSWORD_ADVICE, has_unencoded_password};
-pub(crate) use self::detection::looks_like_url;
-pub(crate) use self::segments::{last_path_segment, remove_dot_segments};
+use crate::notes::{NoteKind, Notes};
+use crate::placeholders::{VARIABLE_MARKERS, VARIABLE_START};
 
 /// The parts of an HTTP URL that a request needs.
 pub(crate) struct OriginAndPath {
@@ -52,4 +49,127 @@ pub(crate) fn split_before_path(url: &str) -> UrlHalves<'_> {
     let end = url[after..].find(['/', '?', '#']).map_or(url.len(), |end| after + end);
     let (before_path, path) = url.split_at(end);
     UrlHalves { before_path, path }
+}
+
+/// What to tell the user if [`has_unencoded_password`]. The URL must not be quoted.
+pub const UNENCODED_PASSWORD_ADVICE: &str =
+    "A URL seems to have a password with #, / or ?. Percent-encode these as %23, %2F and %3F.";
+
+/// Whether a URL is like `http://user:pass#word@host`, whose password would be read as a port.
+pub fn has_unencoded_password(url: &str) -> bool {
+    let UrlHalves { before_path, path } = split_before_path(url);
+    let host = before_path.rsplit(['/', '@', ']']).next().unwrap_or_default();
+    let port = host.split_once(':').map(|(_, port)| port);
+    let is_port = |port: &str| port.parse::<u16>().is_ok() || port.starts_with(VARIABLE_MARKERS);
+    path.contains('@') && port.is_some_and(|port| !is_port(port))
+}
+
+/// The URL without `user:password@`. `None` if it has no credentials.
+pub(crate) fn strip_credentials(url: &str) -> Option<String> {
+    let UrlHalves { before_path, path } = split_before_path(url);
+    let (before_host, host) = before_path.rsplit_once('@')?;
+    Some(match before_host.split_once("://") {
+        Some((scheme, _)) if !scheme.is_empty() => format!("{scheme}://{host}{path}"),
+        _ => format!("{host}{path}"),
+    })
+}
+
+/// Encodes a path and its query like a URL parser, and removes the values of secret parameters.
+/// Placeholders `${…}` are kept.
+pub(crate) fn encode_and_redact_path(path: &str, notes: &mut Notes) -> String {
+    let (path, query) = path.split_once('?').map_or((path, None), |(p, q)| (p, Some(q)));
+    let path = match path
+        .rsplit_once(';')
+        .and_then(|(before, parameter)| Some((before, parameter.split_once('=')?)))
+    {
+        Some((before, (name, value)))
+            if is_secret_parameter("", name, value) && !value.contains('/') =>
+        {
+            notes.push(format!("{name} was left out of a path: it belongs to a session."));
+            before
+        }
+        _ => path,
+    };
+    let mut out = percent_encode_url(path);
+    for (i, pair) in query.into_iter().flat_map(|q| q.split('&')).enumerate() {
+        out.push(if i == 0 { '?' } else { '&' });
+        match pair.split_once('=') {
+            Some((name, value)) if is_secret_parameter(query.unwrap_or_default(), name, value) => {
+                notes.push_with_kind(NoteKind::RemovedSecret, format!(
+                    "The value of {name} in an address was left out: an API key goes into a header."
+                ));
+                out.push_str(&format!("{}=", percent_encode_url(name)));
+            }
+            _ => out.push_str(&percent_encode_url(pair)),
+        }
+    }
+    out
+}
+
+/// Percent-encodes the characters that a URL parser would encode.
+pub(crate) fn percent_encode_url(text: &str) -> String {
+    let mut out = String::new();
+    let mut rest = text;
+    while let Some(c) = rest.chars().next() {
+        if let Some(end) = rest.strip_prefix("${").and_then(|placeholder| placeholder.find('}')) {
+            let (placeholder, after) = rest.split_at(end + "${}".len());
+            out.push_str(placeholder);
+            rest = after;
+            continue;
+        }
+        let (this, after) = rest.split_at(c.len_utf8());
+        if is_url_safe_char(c) {
+            out.push(c);
+        } else {
+            out.push_str(&encode_query_value(this));
+        }
+        rest = after;
+    }
+    out
+}
+
+/// Whether a token looks like a URL: it has a scheme, or begins with a host name.
+pub(crate) fn looks_like_url(word: &str) -> bool {
+    if word.contains("://") {
+        return !word.starts_with("://");
+    }
+    if word.starts_with(VARIABLE_START) || word.starts_with("{{") {
+        return true;
+    }
+    let UrlHalves { before_path, path } = split_before_path(word);
+    let host = before_path.rsplit('@').next().unwrap_or_default();
+    if host.starts_with('[') {
+        return host.contains(']');
+    }
+    let (name, port) = host.split_once(':').map_or((host, None), |(name, port)| (name, Some(port)));
+    let is_name = name.split('.').all(|part| {
+        !part.is_empty() && part.chars().all(|c| c.is_alphanumeric() || "-_".contains(c))
+    });
+    let is_port = |port: &str| !port.is_empty() && port.bytes().all(|b| b.is_ascii_digit());
+    is_name
+        && match port {
+            Some(port) => is_port(port) || port.starts_with(VARIABLE_START),
+            None => name.contains('.') || name == "localhost" || path.len() > 1,
+        }
+}
+
+/// Resolves `.` and `..` in a path, as curl and browsers do.
+pub(crate) fn remove_dot_segments(path: &str) -> String {
+    let (path, query) = path.split_at(path.find('?').unwrap_or(path.len()));
+    let mut kept = Vec::new();
+    for segment in path.split('/').skip(1) {
+        match segment {
+            "." => {}
+            ".." => drop(kept.pop()),
+            name => kept.push(name),
+        }
+    }
+    kept.extend((path.ends_with("/.") || path.ends_with("/..")).then_some(""));
+    format!("/{}{query}", kept.join("/"))
+}
+
+/// The last segment of a path, without the query.
+pub(crate) fn last_path_segment(path: &str) -> &str {
+    let path = path.split('?').next().unwrap_or_default();
+    path.rsplit('/').next().unwrap_or_default()
 }

@@ -5,22 +5,17 @@ use fwit_plan::protocol::{HttpMethod, changes_selected_records};
 use fwit_plan::secret::is_secret_name;
 use serde_json::{Map, Value};
 
-use super::body::{GeneratedBody, generate_body};
-use super::collections::Collection;
-use super::operations::DocumentedOperation;
-use super::parameter::{self, has_location, is_required, parameter_name};
-use super::parameter_example::example_text;
 use super::path::fill_path_and_query;
-use super::refs::resolve_ref;
-use super::relations::{PathRelations, resolve_references};
-use super::response_fields::find_token_pointer;
-use super::schema::properties;
-use super::security;
-use super::server::{Server, first_server};
-use crate::escaping::escape_unintended_placeholders;
+use super::relations::{Collection, PathRelations, find_token_pointer, resolve_references};
+use super::sample::{GeneratedBody, example_text, generate_body, properties};
+use super::{
+    DocumentedOperation, Server, first_server, has_location, is_required, parameter_name,
+    resolve_ref,
+};
+use crate::existing_records::CHANGES_SELECTED_RECORDS;
 use crate::imported_request::ImportedRequest;
 use crate::notes::Notes;
-use crate::risks::CHANGES_SELECTED_RECORDS;
+use crate::placeholders::escape_unintended_placeholders;
 use crate::service_filter::LOGIN_ENDPOINTS;
 use crate::urls::last_path_segment;
 
@@ -36,7 +31,7 @@ pub(super) fn build_request(
     let PathRelations { own, keyed, key, parent_ids } = PathRelations::new(path, collections);
     let resolve = |text: &str| resolve_references(text, path, keyed, collections);
     let parameters =
-        parameter::merge_path_and_operation_parameters(document, item.get("parameters"), operation);
+        super::merge_path_and_operation_parameters(document, item.get("parameters"), operation);
 
     let servers = [operation.get("servers"), item.get("servers"), document.get("servers")];
     let Server { origin, base_path } = first_server(document, servers, notes);
@@ -70,7 +65,7 @@ pub(super) fn build_request(
         risk: changes_selection.then_some(CHANGES_SELECTED_RECORDS),
         reference_name: created.map(|collection| collection.reference_name.clone()),
         headers,
-        auth: security::operation_auth(document, operation, notes),
+        auth: super::operation_auth(document, operation, notes),
         name: operation.get("operationId").and_then(Value::as_str).unwrap_or_default().to_string(),
         id_place: created.map(|collection| CaptureSpec::Pointer(collection.id_pointer.clone())),
         token: token_pointer.map(CaptureSpec::Pointer),
@@ -99,11 +94,7 @@ fn has_credentials(body: &str) -> bool {
 }
 
 /// The names of an operation's parameters and of its body's top-level fields, also optional ones.
-pub(super) fn field_names(
-    document: &Value,
-    operation: &Value,
-    parameters: &[&Value],
-) -> Vec<String> {
+fn field_names(document: &Value, operation: &Value, parameters: &[&Value]) -> Vec<String> {
     let content = operation
         .get("requestBody")
         .and_then(|body| resolve_ref(document, body).get("content")?.as_object());

@@ -1,9 +1,10 @@
-//! Tests of importing logins, IDs from responses, and a selection of OpenAPI operations.
+//! Unit tests of `fwit_request_import`.
 
 use fwit_plan::protocol::compile_protocol;
+use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use super::{import_protocol, import_selected_operations};
+use super::*;
 
 /// The imported protocol as JSON. It must compile.
 fn import(text: &str) -> Value {
@@ -271,4 +272,88 @@ fn a_token_in_a_cookie_is_captured_by_its_name() {
         curl a:1/items -H "Authorization: Bearer $TOKEN""#,
     );
     assert_eq!(protocol["login"]["token"], json!({ "cookie": "jwtToken" }));
+}
+
+#[test]
+fn imports_openapi_yaml() {
+    let text = "# Lamps\n---\n'openapi': 3.0.3\ninfo: {title: Lamps, version: '1'}\nservers:\n\
+            - url: http://127.0.0.1:7101\nx-common: &ok\n  200: {description: yes}\npaths:\n  \
+            /lamps/{id}:\n    parameters:\n    - {name: id, in: path, required: true, schema: {type: \
+            integer}}\n    get: {operationId: getLamp, responses: *ok}\n    delete:\n      \
+            operationId: dropLamp\n      description: >\n        Folded,\n        and long.\n      \
+            responses: *ok\n";
+    let imported = import_protocol(text).unwrap();
+    assert_eq!(
+        (imported.file.title.as_str(), imported.nodes),
+        ("Lamps", vec!["http://127.0.0.1:7101".into()])
+    );
+    let names: Vec<_> = imported.file.operations.iter().map(|o| o.name.as_str()).collect();
+    assert_eq!(names.len(), 2, "{names:?}");
+}
+
+#[test]
+fn rejects_yaml_alias_bomb() {
+    let mut text = "openapi: 3.0.0\na0: &a0 [x, x, x, x, x, x, x, x, x, x]\n".to_string();
+    for i in 1..12 {
+        let list = vec![format!("*a{}", i - 1); 10].join(", ");
+        text += &format!("a{i}: &a{i} [{list}]\n");
+    }
+    let error = import_protocol(&text).unwrap_err();
+    assert!(error.contains("not valid YAML"), "{error}");
+}
+
+#[test]
+fn errors_match_the_detected_format() {
+    for (text, expected) in [
+        ("", "is empty"),
+        ("{", "is not: "),
+        ("{}", "neither a HAR"),
+        ("openapi: 3.0.0\n", "has no paths"),
+        ("openapi: 3.0.0\n  x: [\n", "not valid YAML"),
+        ("hello", "no curl command"),
+        (r#"{"log":{"entries":[]}}"#, "no request"),
+    ] {
+        let error = import_protocol(text).unwrap_err();
+        assert!(error.contains(expected), "{text}: {error}");
+    }
+}
+
+#[test]
+fn strips_secrets_from_custom_headers_and_queries() {
+    let text =
+        "curl -H 'X-Vault-Token: s3cret' 'http://a:1/x?api_key=s3cret&key=k&q={\"a\":\"b c\"}'";
+    let imported = import_protocol(text).unwrap();
+    let json = fwit_plan::json::to_compact_string(&imported.file);
+    assert!(!json.contains("s3cret"), "{json}");
+    let path = &imported.file.operations[0].request.path;
+    assert_eq!(path, "/x?api_key=&key=k&q=%7B%22a%22:%22b%20c%22%7D");
+    assert!(compile_protocol("custom", imported.file).is_ok() && imported.notes.len() == 3);
+}
+
+#[test]
+fn strips_api_key_but_keeps_its_header_name() {
+    let text = "curl -H 'Authorization: Bearer s3cret' http://a:1/x\ncurl -u u:p http://a:1/y";
+    let imported = import_protocol(text).unwrap();
+    let auth = imported.file.auth.clone().unwrap();
+    assert_eq!((auth.header.as_str(), auth.prefix.as_str()), ("Authorization", "Bearer "));
+    let json = fwit_plan::json::to_compact_string(&imported.file);
+    assert!(!json.contains("s3cret") && !json.contains("u:p"), "{json}");
+    assert!(imported.notes[0].contains("API key"), "{:?}", imported.notes);
+}
+
+proptest! {
+    #[test]
+    fn arbitrary_input_gives_a_protocol_or_an_error(
+        words in prop::collection::vec(
+            "curl|-X|POST|-d|[$]\\(|`|\\)|<<E|\\||[{]a,b[}]|'|\"|\\\\|http://a:1/b\\?c=d|-H|A: b|\n|--data-urlencode|x=y|-G|\\PC{0,6}",
+            0..14,
+        )
+    ) {
+        // Headers or placeholders from the source may be invalid. The form then reports them.
+        if let Ok(imported) = import_protocol(&words.join(" "))
+            && let Err(problems) = compile_protocol("custom", imported.file)
+        {
+            prop_assert!(!problems.is_empty());
+        }
+    }
 }
