@@ -1,7 +1,7 @@
 //! The remedy for runs that the browser has limited: a lighter load, or the native engine.
 
 use fwit_analysis::experiment::experiment_from_plans;
-use fwit_analysis::grouping::run_names::distinguishing_names;
+use fwit_analysis::grouping::labels::distinguishing_names;
 use fwit_analysis::run::view::RunView;
 use fwit_plan::plan::Plan;
 use fwit_view_model::page::route::Route;

@@ -5,7 +5,7 @@ use std::cell::{Cell, RefCell};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use fwit_analysis::sweep::progress::SweepProgress;
+use fwit_analysis::sweep::SweepProgress;
 use fwit_tasks::experiment::ExperimentTask;
 use fwit_tasks::load::RunTask;
 use fwit_tasks::{RunHandle, to_opened_run};

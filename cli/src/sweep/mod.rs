@@ -5,7 +5,7 @@ mod report;
 use std::path::PathBuf;
 
 use anyhow::{Result, anyhow};
-use fwit_analysis::sweep::progress::SweepProgress;
+use fwit_analysis::sweep::SweepProgress;
 use fwit_analysis::sweep::{SweepRun, plan_sweep};
 use fwit_plan::json;
 use fwit_plan::plan::Plan;

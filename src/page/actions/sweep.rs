@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use fwit_analysis::sweep::progress::SweepProgress;
+use fwit_analysis::sweep::SweepProgress;
 use fwit_analysis::sweep::{SweepRun, in_typed_order};
 use fwit_plan::plan::serialization::plan_to_json;
 use fwit_view_model::library::groups::{RunGroup, add_group};

@@ -1,16 +1,18 @@
-//! The checks that compare what was read with what was written.
+//! The checks of what the system did with the run's data: reads, events, revoked keys and cleanup.
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::subscribers::{SubscriberResults, SubscriberStats};
 use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 use fwit_run_file::verification::{
     ReadVerification, ReplicaComparison, UncheckedCount, VerificationResult, ViolationKind,
 };
+use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
 
-use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-use super::counts::counts_for_operation_kind;
-use super::{CheckKind, CheckStatus, StatusAndDetail};
+use super::CheckStatus::{self, Failed, Inconclusive, NotChecked, Passed};
+use super::requests::counts_for_operation_kind;
+use super::{CheckKind, StatusAndDetail};
 
 /// The checks that fail on a single violation.
 const CORRECTNESS_CHECK_KINDS: [CheckKind; 7] = [
@@ -238,4 +240,194 @@ fn evaluate_read_back_coverage(
         }
         _ => (NotChecked, format!("{checked} passed, but others were not read ({reasons})")),
     }
+}
+
+/// Maximum number of errors, and of kinds of remaining data, in a check's detail.
+const MAX_LISTED: usize = 5;
+
+/// Data that is left behind says nothing about the cluster, so this check never fails.
+pub(super) fn evaluate_cleanup(cleanup: &CleanupResult) -> StatusAndDetail {
+    (cleanup_status(cleanup), describe_cleanup(cleanup))
+}
+
+fn cleanup_status(cleanup: &CleanupResult) -> CheckStatus {
+    let has = |reason| cleanup.remaining.iter().any(|remaining| remaining.reason == reason);
+    let has_found_nothing = cleanup.deleted == 0 && cleanup.not_found > 0;
+    let is_uncertain = has(RemainingReason::NoResponse)
+        || has(RemainingReason::KeyLimit)
+        || has(RemainingReason::NotProvenNew)
+        || has(RemainingReason::OldVersions)
+        || has(RemainingReason::NotFound)
+        || has(RemainingReason::DeleteUnconfirmed)
+        || has_found_nothing;
+    match cleanup.skipped {
+        Some(CleanupSkipReason::VerificationFailed) => Inconclusive,
+        Some(CleanupSkipReason::Interrupted) => NotChecked,
+        None if has(RemainingReason::NotDeleted) || !cleanup.errors.is_empty() => NotChecked,
+        None if is_uncertain => Inconclusive,
+        None => Passed,
+    }
+}
+
+fn describe_cleanup(cleanup: &CleanupResult) -> String {
+    let mut parts: Vec<String> = Vec::new();
+    match cleanup.skipped {
+        Some(CleanupSkipReason::VerificationFailed) => {
+            parts.push("skipped to keep the evidence of the failed verification".into());
+        }
+        Some(CleanupSkipReason::Interrupted) => {
+            parts.push("the run was interrupted, so the data that it created remains".into());
+        }
+        None => {}
+    }
+    if cleanup.deleted > 0 {
+        parts.push(format!("{} deleted", format_count_with_noun(cleanup.deleted, "key")));
+    }
+    if cleanup.not_found > 0 {
+        parts.push(format!("{} not found", format_integer(cleanup.not_found)));
+    }
+    if cleanup.teardown_requests > 0 {
+        let requests = format_count_with_noun(cleanup.teardown_requests.into(), "teardown request");
+        parts.push(format!("{requests} succeeded"));
+    }
+    parts.extend(cleanup.remaining.iter().take(MAX_LISTED).map(describe_remaining));
+    if cleanup.remaining.len() > MAX_LISTED {
+        let more = cleanup.remaining.len() - MAX_LISTED;
+        parts.push(format!("data of {more} more operations remains"));
+    }
+    parts.extend(cleanup.errors.iter().take(MAX_LISTED).cloned());
+    if parts.is_empty() { "there was nothing to delete".into() } else { parts.join("; ") }
+}
+
+fn describe_remaining(remaining: &RemainingData) -> String {
+    let RemainingData { op, count, examples, .. } = remaining;
+    let writes = format!("the data of {} of “{op}”", format_count_with_noun(*count, "write"));
+    let examples = if examples.is_empty() {
+        String::new()
+    } else {
+        format!(", such as {}", examples.join(", "))
+    };
+    let keys = format!("{} of “{op}”{examples}", format_count_with_noun(*count, "key"));
+    match remaining.reason {
+        RemainingReason::NotFound => format!("may remain: {keys}, which the delete did not find"),
+        RemainingReason::DeleteUnconfirmed => {
+            format!("may remain: {keys}, whose delete had no clear response")
+        }
+        RemainingReason::Revoked => format!("may remain: {keys}, whose client was revoked"),
+        RemainingReason::NotDeleted => format!("not deleted: {keys}"),
+        RemainingReason::NotProvenNew => format!("kept: {keys}, which may have existed before"),
+        RemainingReason::ExistedBefore => format!("kept: {keys}, which existed before"),
+        RemainingReason::OldVersions => {
+            format!("remaining: the old versions of {keys}, which the store keeps after a delete")
+        }
+        RemainingReason::MayBeRealRecord if !examples.is_empty() => {
+            format!("kept: {keys}, which the request named and may be real records")
+        }
+        RemainingReason::NoResponse => format!("may remain: {writes}, for which no ID arrived"),
+        RemainingReason::KeyLimit => {
+            format!("remaining: {writes}, beyond the limit of a million keys")
+        }
+        RemainingReason::MayBeRealRecord => {
+            format!("remaining: {writes}, whose keys may be real records")
+        }
+        RemainingReason::UnknownKeys => format!("may remain: {writes}, which has no key"),
+        RemainingReason::NoDeleteOperation => {
+            format!("remaining: {writes}, for which the protocol has no delete")
+        }
+    }
+}
+
+/// The check that subscribers received the published events.
+pub(super) fn evaluate_event_delivery(events: &SubscriberResults) -> StatusAndDetail {
+    let delivered = events.total_delivered();
+    let lost = events.total_lost();
+    let counts = format!("{} delivered, {} lost", format_integer(delivered), format_integer(lost));
+    let unconnected: Vec<_> = events.list.iter().filter(|s| !s.has_connected()).collect();
+    let error = describe_first_error(&unconnected);
+    if unconnected.len() == events.list.len() {
+        return (NotChecked, format!("no subscriber connected{error}"));
+    }
+    if events.published == 0 {
+        return (NotChecked, "no event was acknowledged".into());
+    }
+    let worst = events.list.iter().max_by_key(|subscriber| subscriber.overdue);
+    if let Some(worst) = worst.filter(|subscriber| subscriber.overdue > Some(0)) {
+        let overdue = format_count_with_noun(worst.overdue.unwrap_or_default(), "event");
+        let node = &worst.node;
+        return (Failed, format!("{counts}; a connected subscriber at {node} never got {overdue}"));
+    }
+
+    // From here on, every lost event is excused.
+    let excuse =
+        if lost > 0 { " while a subscriber was not listening, or its node was down" } else { "" };
+    let detail = format!("{counts}{excuse}");
+    if delivered == 0 {
+        return (NotChecked, detail);
+    }
+    if !unconnected.is_empty() {
+        let share = format!("{} of {}", unconnected.len(), events.list.len());
+        return (Inconclusive, format!("{detail}; {share} never connected{error}"));
+    }
+    if let Some(worst) = events.list.iter().find(|subscriber| subscriber.lost > subscriber.received)
+    {
+        let node = &worst.node;
+        let error = describe_first_error(&[worst]);
+        return (
+            Inconclusive,
+            format!("{detail}; the subscriber at {node} missed most events{error}"),
+        );
+    }
+    (Passed, detail)
+}
+
+/// In parentheses, after a space. Empty if none of the subscribers had an error.
+fn describe_first_error(subscribers: &[&SubscriberStats]) -> String {
+    let error = subscribers.iter().find_map(|subscriber| subscriber.last_error.as_ref());
+    error.map(|error| format!(" ({error})")).unwrap_or_default()
+}
+
+/// `None` if no client was revoked.
+pub(super) fn evaluate_revocations(file: &RunFile) -> Option<StatusAndDetail> {
+    let all = Vec::from_iter(file.faults.iter().flat_map(|fault| &fault.revocations));
+    if all.is_empty() {
+        return None;
+    }
+    if let Some((client, operation)) =
+        all.iter().find_map(|found| Some((found.client, found.accepted.first()?)))
+    {
+        let count = all.iter().filter(|found| !found.accepted.is_empty()).count();
+        let clients = format_count_with_noun(all.len() as u64, "revoked client");
+        return Some((
+            Failed,
+            format!(
+                "{count} of {clients} still had access after five seconds, such as client {client} with “{operation}”"
+            ),
+        ));
+    }
+    if let Some(unseen) = all.iter().find(|found| !found.is_refused_late) {
+        return Some((
+            NotChecked,
+            format!(
+                "no request of client {} was refused five seconds or more after its revocation",
+                unseen.client
+            ),
+        ));
+    }
+    if let Some(operation) = all.iter().find_map(|found| found.maybe_public.first()) {
+        return Some((
+            Inconclusive,
+            format!(
+                "“{operation}” was never refused, although other operations were. It may need no credentials"
+            ),
+        ));
+    }
+    let refusals = all.iter().map(|found| found.refusals).fold(0, u64::saturating_add);
+    Some((
+        Passed,
+        format!(
+            "no request of {} succeeded after five seconds; {} refused as expected",
+            format_count_with_noun(all.len() as u64, "revoked client"),
+            format_count_with_noun(refusals, "request")
+        ),
+    ))
 }

@@ -2,8 +2,8 @@
 
 use fwit_plan::plan::{MIN_UNIQUE_VALUE_BYTES, Plan};
 use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind};
+use fwit_run_file::format::RunFile;
 
-use super::default_name::check_with_default_name;
 use super::{Check, CheckKind};
 
 /// The checks of a plan, before there is any evidence.
@@ -15,7 +15,7 @@ pub fn planned_checks(plan: &Plan) -> Vec<Check> {
     if plan.cluster.nodes.len() > 1 {
         checks.push(check_with_default_name(CheckKind::Nodes));
     }
-    checks.extend(plan.flows_in_mix().map(|(_, flow)| super::flows::flow_check(&flow.name)));
+    checks.extend(plan.flows_in_mix().map(|(_, flow)| super::requests::flow_check(&flow.name)));
     if plan.verify {
         checks.extend(applicable_correctness_kinds(plan).into_iter().map(check_with_default_name));
     }
@@ -90,4 +90,80 @@ fn can_check_linearizability(plan: &Plan) -> bool {
         || plan.operations_in_mix().any(|op| op.linearizable);
     let has_unique_values = plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES;
     stores_and_reads(plan, KeyPool::Values) && has_fresh_reads && has_unique_values
+}
+
+/// Infers the checks of a file that lists none, because it comes from an earlier release or another
+/// tool. Its protocol may have changed since, so the list is derived from the evidence in the file.
+pub(super) fn infer_checks_from_evidence(file: &RunFile) -> Vec<Check> {
+    let is_own = file.source.is_none();
+    let has_counts = is_own || file.totals.values().any(|counts| counts.issued > 0);
+    let verifies = file.plan.verify && is_own;
+    let verified = file.verification.clone().unwrap_or_default();
+    let has_counters = verified.counters.right > 0 || !verified.counters.unchecked.is_empty();
+    let has_keys = verified.read_back_key_count() > 0 || verified.unchecked > 0;
+    let has_events = !file.subscribers.list.is_empty() && has_sent(file, OperationKind::Publish);
+    let verifies_without_counters = verifies && !has_counters;
+    let kinds = [
+        (CheckKind::LoadCompleted, is_own),
+        (CheckKind::Requests, has_counts && file.capacity.is_none()),
+        (CheckKind::Operations, has_counts),
+        (CheckKind::ReadsReturnValues, verifies && has_sent(file, OperationKind::Read)),
+        (CheckKind::WritesKept, has_keys || verifies_without_counters),
+        (CheckKind::ValuesMatch, verified.present > verified.not_compared),
+        (CheckKind::ReadsAreFresh, verified.reads.iter().any(|reads| reads.checked > 0)),
+        (CheckKind::Counters, has_counters),
+        (
+            CheckKind::Linearizable,
+            verified.linearizable.is_some_and(|order| order.not_checked.is_none()),
+        ),
+        (CheckKind::EventsDelivered, verifies && has_events),
+    ];
+    let applicable = kinds.into_iter().filter_map(|(kind, applies)| applies.then_some(kind));
+    let mut checks = Vec::from_iter(applicable.map(check_with_default_name));
+    checks.extend(
+        file.capacity.iter().map(|found| Check::new(CheckKind::CapacityLimit, &found.limit)),
+    );
+    checks.extend(
+        file.thresholds.iter().map(|threshold| Check::new(CheckKind::Threshold, &threshold.text)),
+    );
+    checks
+}
+
+fn has_sent(file: &RunFile, kind: OperationKind) -> bool {
+    let operations = file.operations.iter().filter(|op| op.kind == kind);
+    operations.filter_map(|op| file.totals.get(&op.name)).any(|counts| counts.issued > 0)
+}
+
+/// A check with the default name of its kind. These names are JUnit test names and must not change.
+pub fn check_with_default_name(kind: CheckKind) -> Check {
+    let name = match kind {
+        CheckKind::LoadCompleted => "the load is complete",
+        CheckKind::Requests => "requests are answered",
+        CheckKind::Operations => "no operation always fails",
+        CheckKind::Nodes => "no node always fails",
+        CheckKind::Redirects => "requests reach their pages",
+        CheckKind::ReadsReturnValues => "reads return values",
+        CheckKind::WritesKept => "acknowledged writes are kept",
+        CheckKind::NodesAgree => "nodes have the same values",
+        CheckKind::RefusedWrites => "refused writes have no effect",
+        CheckKind::ValuesMatch => "values are as written",
+        CheckKind::ReadsAreFresh => "reads find the newest value",
+        CheckKind::Counters => "counters add up",
+        CheckKind::Linearizable => "keys are linearizable",
+        CheckKind::EventsDelivered => "events are delivered",
+        CheckKind::Login => "logins succeed",
+        CheckKind::Revocation => "revoked clients are refused",
+        CheckKind::Cleanup => "cleanup succeeds",
+        CheckKind::BenchmarkNumbers => "the compared numbers vary",
+        CheckKind::Bisection => "the commit is confirmed",
+        // These are named after their text in the plan or on the command line.
+        CheckKind::Fault
+        | CheckKind::Flow
+        | CheckKind::Threshold
+        | CheckKind::CapacityLimit
+        | CheckKind::BaselineRule
+        | CheckKind::Comparison
+        | CheckKind::Unknown => "",
+    };
+    Check::new(kind, name)
 }

@@ -1,13 +1,14 @@
 //! The check that requests did not all end on one other page, as they do after a login has expired.
 
-mod common_page;
-
+use fwit_plan::protocol::OperationKind;
+use fwit_plan::protocol::file::KeySelectionSpec;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::other_pages::OtherPageCount;
 use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 
-use self::common_page::{CommonPage, count_successes, find_common_page};
 use super::CheckStatus::{Failed, Inconclusive};
 use super::StatusAndDetail;
+use crate::judgement::failures::MOSTLY_FAILED_SHARE;
 
 impl CommonPage<'_> {
     /// `all 60 successful requests were redirected to /login`
@@ -47,4 +48,99 @@ pub(super) fn evaluate_redirects(file: &RunFile) -> Option<StatusAndDetail> {
     }
     (has_credentials && !found.is_result)
         .then(|| (Inconclusive, format!("{}{advice}", found.describe())))
+}
+
+/// A page with a smaller share of the successful requests is only listed with the status codes.
+const MIN_SHARE: f64 = 0.05;
+
+/// Another page on which requests of most operations have ended.
+#[derive(Debug)]
+struct CommonPage<'a> {
+    page: &'a str,
+    /// The requests that ended on it.
+    count: u64,
+    /// All successful requests.
+    total: u64,
+    /// Whether most requests of every operation ended on it.
+    is_usual: bool,
+    has_read: bool,
+    /// Whether it is the stated result of a write.
+    is_result: bool,
+}
+
+/// The operations that had successes, with their numbers.
+fn count_successes(file: &RunFile) -> Vec<(&String, u64)> {
+    let counts = file.totals.iter().map(|(op, counts)| (op, counts.successes()));
+    counts.filter(|(_, count)| *count > 0).collect()
+}
+
+fn find_common_page(file: &RunFile) -> Option<CommonPage<'_>> {
+    let successes = count_successes(file);
+    let candidates = file.traffic.other_pages.counts.iter();
+    candidates
+        .filter_map(|candidate| summarize_page(file, &successes, candidate))
+        .max_by_key(|found| found.count)
+}
+
+/// `None` if the page of `candidate` is not a common one.
+fn summarize_page<'a>(
+    file: &RunFile,
+    successes: &[(&String, u64)],
+    candidate: &'a OtherPageCount,
+) -> Option<CommonPage<'a>> {
+    let pages = &file.traffic.other_pages;
+    let entries = Vec::from_iter(pages.counts.iter().filter(|entry| entry.page == candidate.page));
+    let has_read = entries.iter().any(|entry| {
+        file.operations.iter().any(|op| op.name == entry.op && op.kind == OperationKind::Read)
+    });
+    // Several writes may have one page as their result.
+    if successes.len() > 1 && !has_read {
+        return None;
+    }
+    let count = entries.iter().map(|entry| entry.count).fold(0, u64::saturating_add);
+    let total = successes.iter().map(|(_, count)| *count).fold(0, u64::saturating_add);
+    if !affects_enough_operations(file, successes, &entries)
+        || (count as f64) < MIN_SHARE * total as f64
+    {
+        return None;
+    }
+    let mostly_ends_here = |(op, total): &(&String, u64)| {
+        let entry = entries.iter().find(|entry| entry.op == **op);
+        entry.is_some_and(|entry| entry.count as f64 > MOSTLY_FAILED_SHARE * *total as f64)
+    };
+    Some(CommonPage {
+        page: &candidate.page,
+        count,
+        total,
+        is_usual: successes.iter().all(mostly_ends_here),
+        has_read,
+        is_result: !has_read && candidate.is_see_other,
+    })
+}
+
+/// `entries` has one for each operation that ended on the page. Without credentials, all must have.
+fn affects_enough_operations(
+    file: &RunFile,
+    successes: &[(&String, u64)],
+    entries: &[&OtherPageCount],
+) -> bool {
+    if !file.traffic.other_pages.has_credentials {
+        return entries.len() >= successes.len();
+    }
+    if entries.len() > successes.len() / 2 {
+        return true;
+    }
+    // After a login has expired, the operations that need a record stop, because they get none.
+    let mut continuing = successes.iter().filter(|(op, _)| !needs_record(file, op)).peekable();
+    entries.len() > 1
+        && continuing.peek().is_some()
+        && continuing.all(|(op, _)| entries.iter().any(|entry| entry.op == **op))
+}
+
+fn needs_record(file: &RunFile, name: &str) -> bool {
+    let mut operations = file.plan.cluster.custom.iter().flat_map(|custom| &custom.operations);
+    operations.any(|operation| {
+        operation.name == name
+            && matches!(operation.key, KeySelectionSpec::Known | KeySelectionSpec::Forget)
+    })
 }

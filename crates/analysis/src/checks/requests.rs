@@ -1,17 +1,22 @@
-//! The check that most requests are answered.
+//! The checks that the planned requests were sent and succeeded: in total, and by operation, node
+//! and flow.
 
-use fwit_run_file::format::{OutcomeCounts, RunFile};
+use fwit_plan::plan::threshold::{self, ThresholdMetric};
+use fwit_plan::protocol::OperationKind;
+use fwit_run_file::flows::FlowResult;
+use fwit_run_file::format::{ErrorGroup, NodeRecord, OutcomeCounts, RunFile};
+use fwit_run_file::parts::JoinedParts;
 use fwit_run_file::text_format::{format_count_with_noun, format_integer};
+use fwit_run_file::timeline::{RunEndReason, TimelineEventKind};
+use fwit_run_file::workload::LoginResult;
 
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-use super::StatusAndDetail;
-use super::counts::{NOTHING_MEASURED_MESSAGE, sum_counts};
-use super::error_thresholds::ErrorThresholds;
-use super::frequent_error::describe_most_frequent_error;
+use super::{Check, CheckKind, StatusAndDetail};
 use crate::judgement::failures::{MOSTLY_FAILED_SHARE, are_most_requests};
+use crate::run::useless_responses::describe_useless_operation;
 
 /// With fewer requests, an operation's failures may be due to chance.
-pub(super) const MIN_REQUESTS_TO_FAIL: u64 = 20;
+const MIN_REQUESTS_TO_FAIL: u64 = 20;
 
 fn describe_failure_count(counts: &OutcomeCounts) -> String {
     let ended = counts.successes().saturating_add(counts.errors());
@@ -69,4 +74,298 @@ pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
         Passed,
         format!("{}; not found {not_found}, conflict {conflicts}", describe_failure_count(&total)),
     )
+}
+
+// The operations whose errors the plan expects, because it has a threshold for them.
+
+/// The operation of each error threshold; `None` for one that covers all operations.
+struct ErrorThresholds(Vec<Option<String>>);
+
+impl ErrorThresholds {
+    fn of_run(file: &RunFile) -> ErrorThresholds {
+        let ops: Vec<&str> = file.operations.iter().map(|op| op.name.as_str()).collect();
+        // A capacity search skips the plan's thresholds, but they still say which errors are
+        // expected.
+        let skipped = file.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
+        let texts = file.thresholds.iter().map(|threshold| &threshold.text).chain(skipped);
+        let parsed = texts.filter_map(|text| threshold::parse_threshold(text, &ops).ok());
+        ErrorThresholds(
+            parsed.filter(|t| t.metric == ThresholdMetric::Errors).map(|t| t.op).collect(),
+        )
+    }
+
+    fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Whether a threshold applies to the operation: its own, or one for all operations.
+    fn covers(&self, op: &str) -> bool {
+        self.0.contains(&None) || self.has_own_for(op)
+    }
+
+    fn has_own_for(&self, op: &str) -> bool {
+        self.0.iter().flatten().any(|name| name == op)
+    }
+}
+
+/// Maximum number of operations named in a message.
+const MAX_LISTED_OPERATIONS: usize = 5;
+
+/// Fails if all requests of an operation failed, unless the plan has `OPERATION.errors` for it.
+pub(super) fn evaluate_failing_operations(file: &RunFile) -> StatusAndDetail {
+    if has_no_outcomes(file) {
+        return (NotChecked, NOTHING_MEASURED_MESSAGE.into());
+    }
+    let thresholds = ErrorThresholds::of_run(file);
+    let failing = file.totals.iter().filter(|(op, counts)| {
+        counts.successes() == 0 && counts.errors() > 0 && !thresholds.has_own_for(op)
+    });
+    let (certain, rare): (Vec<_>, Vec<_>) =
+        failing.partition(|(_, counts)| counts.errors() >= MIN_REQUESTS_TO_FAIL);
+    if !certain.is_empty() {
+        return (Failed, describe_failing_operations(file, &certain));
+    }
+    if let Some(problem) = describe_useless_operation(file) {
+        return (Inconclusive, problem);
+    }
+    if !rare.is_empty() {
+        let failures = describe_failing_operations(file, &rare);
+        let limit = format!("This check fails only after {MIN_REQUESTS_TO_FAIL} such requests");
+        return (Inconclusive, format!("{failures}. {limit}"));
+    }
+    for (op, counts) in &file.totals {
+        if counts.conflict >= MIN_REQUESTS_TO_FAIL && counts.conflict == counts.successes() {
+            let conflicts = format_count_with_noun(counts.conflict, "conflict");
+            return (Inconclusive, format!("“{op}” never succeeded: {conflicts}"));
+        }
+    }
+    let succeeded = file.totals.values().filter(|counts| counts.successes() > 0).count();
+    let operations = format_count_with_noun(succeeded as u64, "operation");
+    (Passed, format!("{operations} had successful requests"))
+}
+
+fn describe_failing_operations(file: &RunFile, failing: &[(&String, &OutcomeCounts)]) -> String {
+    let mut parts = Vec::new();
+    for (op, counts) in failing.iter().take(MAX_LISTED_OPERATIONS) {
+        let requests = format_count_with_noun(counts.errors(), "request");
+        let error = describe_most_frequent_error(file, |name| name == op.as_str());
+        parts.push(format!("“{op}” failed in all of its {requests}{error}"));
+    }
+    if failing.len() > MAX_LISTED_OPERATIONS {
+        parts.push(format!("and {} more", failing.len() - MAX_LISTED_OPERATIONS));
+    }
+    parts.join("; ")
+}
+
+/// `, most often “HTTP 500” at n1`, for the errors of these operations.
+fn describe_most_frequent_error(file: &RunFile, is_included: impl Fn(&str) -> bool) -> String {
+    let groups = file.errors.iter().filter(|group| is_included(&group.op));
+    let most_frequent = groups.max_by_key(|group| group.count);
+    let Some(group) = most_frequent.filter(|group| !group.is_unexplained()) else {
+        return String::new();
+    };
+    format!(", most often {}", group.text_and_node())
+}
+
+/// Maximum number of nodes named in a message.
+const MAX_LISTED_NODES: usize = 3;
+
+/// The other nodes may carry the load, so this check never fails.
+pub(super) fn evaluate_failing_nodes(file: &RunFile) -> StatusAndDetail {
+    if has_no_outcomes(file) {
+        return (NotChecked, NOTHING_MEASURED_MESSAGE.into());
+    }
+    let problems = Vec::from_iter(
+        file.nodes
+            .iter()
+            .filter_map(|node| Some(describe_problem(&node.name, &find_problem(file, node)?))),
+    );
+    if problems.is_empty() {
+        let succeeded = file.nodes.iter().filter(|node| has_succeeded(file, node)).count();
+        return (
+            Passed,
+            format!("{} had successful requests", format_count_with_noun(succeeded as u64, "node")),
+        );
+    }
+    let more = problems.len().saturating_sub(MAX_LISTED_NODES);
+    let mut listed = Vec::from_iter(problems.into_iter().take(MAX_LISTED_NODES));
+    listed.extend((more > 0).then(|| format!("and {more} more")));
+    (Inconclusive, listed.join("; "))
+}
+
+fn describe_problem(node: &str, problem: &NodeProblem) -> String {
+    match problem {
+        NodeProblem::NeverResponded => format!("{node} never responded"),
+        NodeProblem::FailedAll { errors, most_frequent } => {
+            let requests = format_count_with_noun(*errors, "request");
+            let error = most_frequent.map(|group| format!(", most often “{}”", group.text));
+            format!("{node} failed all of its {requests}{}", error.unwrap_or_default())
+        }
+    }
+}
+
+/// A fault is recorded when its command or request has ended, so failures may begin earlier, s.
+const FAULT_TIME_TOLERANCE_S: f64 = 2.0;
+
+struct NodeRequests {
+    /// A follower succeeds by redirecting a request, and the leader by executing it.
+    has_succeeded: bool,
+    /// Those that ended at it.
+    errors: u64,
+}
+
+fn requests_of(file: &RunFile, node: &NodeRecord) -> NodeRequests {
+    let mut first_hops = OutcomeCounts::default();
+    let mut last_hops = OutcomeCounts::default();
+    for entry in file.counts.iter().filter(|entry| entry.node == node.name) {
+        first_hops.merge(&entry.counts);
+        last_hops.merge(entry.last_hop.as_ref().unwrap_or(&entry.counts));
+    }
+    NodeRequests {
+        has_succeeded: first_hops.successes() > 0 || last_hops.successes() > 0,
+        errors: last_hops.errors(),
+    }
+}
+
+fn has_succeeded(file: &RunFile, node: &NodeRecord) -> bool {
+    requests_of(file, node).has_succeeded
+}
+
+enum NodeProblem<'a> {
+    NeverResponded,
+    FailedAll { errors: u64, most_frequent: Option<&'a ErrorGroup> },
+}
+
+fn find_problem<'a>(file: &'a RunFile, node: &NodeRecord) -> Option<NodeProblem<'a>> {
+    let NodeRequests { has_succeeded, errors } = requests_of(file, node);
+    if has_succeeded {
+        return None;
+    }
+    // Its clients may have moved to other nodes during the warm-up.
+    let has_never_responded = node.status_requests > 0
+        && node.rtt_us.is_none()
+        && file.nodes.iter().any(|other| other.rtt_us.is_some());
+    if errors == 0 {
+        return has_never_responded.then_some(NodeProblem::NeverResponded);
+    }
+    let groups = || file.errors.iter().filter(|group| *group.failing_node() == node.name);
+    let first_failure_s =
+        groups().map(|group| group.first_us).min().unwrap_or_default() as f64 / 1e6;
+    let mut faults = file.timeline.iter().filter(|event| event.kind == TimelineEventKind::Fault);
+    let follows_fault = faults.any(|fault| fault.at_s <= first_failure_s + FAULT_TIME_TOLERANCE_S);
+    if follows_fault && !has_never_responded {
+        return None;
+    }
+    Some(NodeProblem::FailedAll { errors, most_frequent: groups().max_by_key(|group| group.count) })
+}
+
+pub(super) fn flow_check(flow: &str) -> Check {
+    Check::new(CheckKind::Flow, format!("flow {flow} completes"))
+}
+
+pub(super) fn evaluate_flow(flow: &FlowResult) -> StatusAndDetail {
+    let completed = format!("{} completed", format_count_with_noun(flow.completed, "pass"));
+    // Of steps with equally many failures, the first is named.
+    let worst = flow.steps.iter().enumerate().rev().max_by_key(|(_, step)| step.failed);
+    match worst.filter(|(_, step)| step.failed > 0) {
+        Some((index, step)) => {
+            let extent = if step.failed == flow.failed() { "" } else { ", most often" };
+            let status = if flow.completed == 0 { Failed } else { Passed };
+            (
+                status,
+                format!(
+                    "{completed}; {} failed{extent} at step {}, “{}”",
+                    format_integer(flow.failed()),
+                    index + 1,
+                    step.op
+                ),
+            )
+        }
+        None if flow.completed > 0 => (Passed, completed),
+        None if flow.cut_off > 0 => (
+            Inconclusive,
+            format!(
+                "none was completed; {} ended before the last step",
+                format_count_with_noun(flow.cut_off, "pass")
+            ),
+        ),
+        None => (Inconclusive, "no pass began in the measured time".into()),
+    }
+}
+
+/// The check that the load ran as planned.
+pub(super) fn evaluate_load_completed(file: &RunFile) -> StatusAndDetail {
+    if let Some(problems) = file.joined.as_ref().and_then(JoinedParts::describe_problems) {
+        return (NotChecked, problems);
+    }
+    let lost = file.browsers.iter().filter(|browser| !browser.is_complete()).count();
+    let is_aborted = file.thresholds.iter().any(|threshold| threshold.stopped);
+    match file.ended {
+        _ if lost > 0 => {
+            (NotChecked, format!("{lost} of {} browsers did not finish", file.browsers.len()))
+        }
+        RunEndReason::Recovered => {
+            (NotChecked, "fwit was closed, killed or crashed during the run".into())
+        }
+        RunEndReason::Stopped if is_aborted => (Inconclusive, "a threshold ended it early".into()),
+        RunEndReason::Stopped => (Inconclusive, "it was stopped early".into()),
+        RunEndReason::Completed => match file.describe_unsent_load() {
+            Some(unsent) => (Inconclusive, format!("{unsent}: {}", file.traffic.unsent_cause)),
+            None => (Passed, "it ran as planned".into()),
+        },
+    }
+}
+
+/// The check that reads return values.
+pub(super) fn evaluate_reads_return_values(file: &RunFile) -> StatusAndDetail {
+    let reads = counts_for_operation_kind(file, OperationKind::Read);
+    let all = format_count_with_noun(reads.issued, "read");
+    match (reads.ok, reads.issued) {
+        (0, 0) => (Inconclusive, "no read was sent".into()),
+        (0, _) => {
+            let not_found = format_integer(reads.not_found);
+            let advice = "Do the reads ask for the keys that the writes store?";
+            (
+                NotChecked,
+                format!("none of {all} returned a value ({not_found} not found). {advice}"),
+            )
+        }
+        (found, _) => (Passed, format!("{} of {all}", format_integer(found))),
+    }
+}
+
+const NOTHING_MEASURED_MESSAGE: &str = "no request was measured";
+
+fn sum_counts<'a>(counts: impl Iterator<Item = &'a OutcomeCounts>) -> OutcomeCounts {
+    counts.fold(OutcomeCounts::default(), |mut sum, counts| {
+        sum.merge(counts);
+        sum
+    })
+}
+
+/// The counts of all operations of a kind. Includes the warm-up, because `verify` covers it too.
+pub(super) fn counts_for_operation_kind(file: &RunFile, kind: OperationKind) -> OutcomeCounts {
+    let is_of_kind = |name: &str| file.operations.iter().any(|o| o.name == name && o.kind == kind);
+    let all = file.totals.iter().chain(&file.warmup_totals);
+    sum_counts(all.filter(|(op, _)| is_of_kind(op)).map(|(_, counts)| counts))
+}
+
+/// Whether no request of the measured time has succeeded or failed.
+fn has_no_outcomes(file: &RunFile) -> bool {
+    file.totals.values().all(|counts| counts.successes() == 0 && counts.errors() == 0)
+}
+
+/// The check of logins.
+pub(super) fn evaluate_login(login: &LoginResult) -> StatusAndDetail {
+    let logins = format_count_with_noun(login.succeeded.into(), "login");
+    match login {
+        LoginResult { error: Some(error), .. } => (Failed, format!("the run was stopped: {error}")),
+        LoginResult { succeeded: 0, .. } => {
+            (NotChecked, "the run ended before a login succeeded".into())
+        }
+        LoginResult { retried: 0, .. } => (Passed, logins),
+        LoginResult { retried, .. } => {
+            (Passed, format!("{logins}; {retried} more failed temporarily"))
+        }
+    }
 }

@@ -1,22 +1,28 @@
 //! Computes the view of an experiment from its file.
 
-mod curves;
-mod drift;
+use std::collections::BTreeMap;
 
 use fwit_run_file::RunFileError;
+use fwit_run_file::timeline::RunEndReason;
+use fwit_run_file::workload::{CleanupResult, CleanupSkipReason};
+use fwit_stats::drift::mann_kendall_test;
+use fwit_stats::paired::{hodges_lehmann_estimate, hodges_lehmann_interval};
 
-use self::curves::variant_percentile_curves;
-use self::drift::detect_drift_in_first_variant;
+use super::Experiment;
 use super::benchmark::fill_benchmark_view;
 use super::caveats::exclusion_reason;
 use super::compare::{Analysis, VariantComparisons, compare_variants};
 use super::format::{ExperimentFile, PeriodRecord};
 use super::merge::merge_periods;
-use super::metrics::{PeriodMetricSelector, primary_metrics};
+use super::metrics::{LatencyDistribution, OperationGroup, PeriodMetricSelector, primary_metrics};
 use super::model::min_pairs_for_significance;
-use super::view::{ExperimentView, PeriodView, VariantView};
-use crate::judgement::Conclusion;
+use super::view::{
+    DriftView, ExperimentView, MetricComparison, PercentileCurveView, PeriodView, ReportedVerdict,
+    VariantView,
+};
+use crate::checks::{Check, CheckKind, CheckStatus};
 use crate::judgement::sentence::{Headline, describe_open_figures, describe_variants};
+use crate::judgement::{Conclusion, OverallFindings, OverallVerdict};
 use crate::run::summary;
 
 /// Computes the view of an experiment.
@@ -138,13 +144,180 @@ fn describe_experiment(file: &ExperimentFile, compared: &VariantComparisons) -> 
     }
 }
 
+/// The percentiles at which the curves have points.
+const CURVE_QUANTILES: [f64; 23] = [
+    0.0, 0.05, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.75, 0.8, 0.85, 0.9, 0.93, 0.95, 0.97, 0.98,
+    0.985, 0.99, 0.995, 0.998, 0.999, 0.9999,
+];
+
+/// The percentile curves of a variant, as described at [`PercentileCurveView`].
+fn variant_percentile_curves(
+    variant: usize,
+    compared: &VariantComparisons,
+) -> Vec<PercentileCurveView> {
+    let group_curve = |group: OperationGroup| {
+        let period = |pair: &Vec<usize>| {
+            Some(compared.period_metrics.get(*pair.get(variant)?)?.group_latencies(group))
+        };
+        let periods: Vec<&LatencyDistribution> = compared.pairs.iter().filter_map(period).collect();
+        let count: u64 = periods.iter().map(|l| l.successes.sample_count()).sum();
+        let points = percentile_curve_points(&periods);
+        let view = PercentileCurveView {
+            variant: variant as u32,
+            group: group.label().to_string(),
+            count,
+            points,
+        };
+        (!view.points.is_empty()).then_some(view)
+    };
+    OperationGroup::IN_ORDER.into_iter().filter_map(group_curve).collect()
+}
+
+/// The points of [`PercentileCurveView`], up to the highest percentile for which every period has
+/// enough successful requests.
+fn percentile_curve_points(periods: &[&LatencyDistribution]) -> Vec<[f64; 4]> {
+    let point = |&p: &f64| {
+        let log = |l: &&LatencyDistribution| l.quantile(p).filter(|q| *q > 0.0).map(libm::log);
+        let logs: Vec<f64> = periods.iter().map(log).collect::<Option<_>>()?;
+        let value = libm::exp(hodges_lehmann_estimate(&logs).ok()?);
+        let band = hodges_lehmann_interval(&logs, 0.95).ok().flatten();
+        let [low, high] = band.map_or([f64::NAN; 2], |i| [libm::exp(i.low), libm::exp(i.high)]);
+        Some([p, value, low, high])
+    };
+    CURVE_QUANTILES.iter().filter_map(point).collect()
+}
+
+/// Tests whether the first variant drifted during the experiment.
+fn detect_drift_in_first_variant(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+) -> Vec<DriftView> {
+    let period_indexes: Vec<usize> =
+        compared.pairs.iter().filter_map(|p| p.first().copied()).collect();
+    let start_times_s: Vec<f64> =
+        period_indexes.iter().filter_map(|i| Some(file.periods.get(*i)?.started_s)).collect();
+    // One step of the series is the mean time between two periods.
+    let span = start_times_s.last().copied().unwrap_or_default()
+        - start_times_s.first().copied().unwrap_or_default();
+    let minutes = span / start_times_s.len().saturating_sub(1).max(1) as f64 / 60.0;
+    let drift_view = |metric: PeriodMetricSelector| {
+        let values: Option<Vec<f64>> = period_indexes
+            .iter()
+            .map(|i| metric.value_in_period(compared.period_metrics.get(*i)?))
+            .collect();
+        let d = mann_kendall_test(&values?).ok()?;
+        let name = metric.to_metric(&file.margins).name;
+        Some(DriftView {
+            name,
+            p: d.p,
+            drifts: d.is_significant(),
+            per_minute: d.relative_slope / minutes,
+        })
+    };
+    primary_metrics().into_iter().filter_map(drift_view).collect()
+}
+
+/// Metadata of an experiment that the caller provides.
+#[derive(Clone, Debug, Default)]
+pub struct ExperimentMetadata {
+    /// The experiment's id.
+    pub id: String,
+    /// RFC 3339, UTC.
+    pub started_at: String,
+    /// RFC 3339, UTC.
+    pub finished_at: String,
+    /// Label and text.
+    pub environment: Vec<(String, String)>,
+    /// Results of a calibration before the start: label and text.
+    pub calibration: Vec<(String, String)>,
+}
+
+/// The file and the view of a finished experiment.
+///
+/// # Errors
+/// If a period can't be analyzed. This does not happen for periods that fwit itself ran.
+pub fn assemble_experiment_result(
+    experiment: &Experiment,
+    outcome: ExperimentOutcome,
+    metadata: ExperimentMetadata,
+) -> Result<(ExperimentFile, ExperimentView), RunFileError> {
+    let mut file = experiment.file.clone();
+    file.id = metadata.id;
+    file.started_at = metadata.started_at;
+    file.finished_at = metadata.finished_at;
+    file.environment = BTreeMap::from_iter(metadata.environment);
+    file.calibration = BTreeMap::from_iter(metadata.calibration);
+    file.ended = Some(outcome.ended);
+    file.problem = outcome.error;
+    file.periods = outcome.periods;
+    file.cleanup = outcome.cleanup;
+    file.set_required_version();
+    let view = analyze_experiment(&file)?;
+    file.comparisons.clone_from(&view.comparisons);
+    Ok((file, view))
+}
+
+/// The result of running an experiment.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ExperimentOutcome {
+    /// Every period that ran to its end.
+    pub periods: Vec<PeriodRecord>,
+    /// Completed, or stopped early.
+    pub ended: RunEndReason,
+    /// The error that ended it early, if it was not stopped on request.
+    pub error: Option<String>,
+    /// The result of the cleanup after the last period, if the plan has one.
+    pub cleanup: Option<CleanupResult>,
+}
+
+impl ExperimentOutcome {
+    /// The outcome for a checkpoint, which is used if `cause` ends the experiment.
+    pub fn interrupted(experiment: &Experiment, periods: &[PeriodRecord], cause: &str) -> Self {
+        let cleans_up = experiment.plans().iter().any(|plan| plan.has_cleanup_or_teardown());
+        ExperimentOutcome {
+            periods: periods.to_vec(),
+            ended: RunEndReason::Stopped,
+            cleanup: cleans_up.then(|| CleanupResult::skipped(CleanupSkipReason::Interrupted)),
+            error: Some(format!("{cause} before its end")),
+        }
+    }
+}
+
+impl OverallVerdict {
+    /// It follows from the verdicts of the metrics, and from the checks that are not waived.
+    pub fn of_experiment(view: &ExperimentView) -> OverallVerdict {
+        let metrics = || view.comparisons.iter().flat_map(|comparison| &comparison.primaries);
+        let counted = || view.checks.iter().filter(|check| check.waiver.is_none());
+        let has_failed = |check: &&Check| check.status == CheckStatus::Failed;
+        let fails_only_with_b = |check: &Check| {
+            let is_same = |other: &&Check| (other.kind, &other.name) == (check.kind, &check.name);
+            view.checks.iter().filter(is_same).filter(has_failed).count() == 1
+        };
+        let is_invalid = |check: &Check| {
+            matches!(check.kind, CheckKind::Fault | CheckKind::BenchmarkNumbers)
+                && check.is_failed_or_unchecked()
+        };
+        let is_better = metrics().any(|metric| metric.is_relevant_difference() && metric.improves);
+        let is_worse = metrics().any(|metric| metric.is_relevant_difference() && !metric.improves)
+            || counted().filter(has_failed).any(fails_only_with_b);
+        let is_open = |metric: &MetricComparison| metric.verdict == ReportedVerdict::Inconclusive;
+        OverallVerdict::from(OverallFindings {
+            has_gain: is_better,
+            has_cost: is_worse,
+            is_invalid: counted().any(is_invalid),
+            has_open_metric: metrics().next().is_none() || metrics().any(is_open),
+        })
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use fwit_quantities::sample::{Measure, TimeSourceCounts};
+    use fwit_stats::histogram::new_latency_histogram;
 
-    use super::super::compare::tests::experiment_with_slowdown;
-    use super::super::merge::tests::sample_period;
     use super::*;
+    use crate::experiment::compare::tests::experiment_with_slowdown;
+    use crate::experiment::merge::tests::sample_period;
 
     #[test]
     fn variants_with_different_clocks_are_compared_by_response_time() {
@@ -222,5 +395,27 @@ mod tests {
             "{throughput:?}"
         );
         assert!(!view.drift[1].drifts);
+    }
+
+    #[test]
+    fn percentile_curve_lies_within_its_confidence_band() {
+        // In one of ten periods, a fifth of the requests take 100 ms. The p99 of all requests
+        // together is 100 ms then, but the centre of the periods' p99 is not.
+        let period = |slow: u64| {
+            let mut h = new_latency_histogram();
+            (0..1_000).for_each(|i| h.record(if i < slow { 100_000 } else { 9_000 + i }).unwrap());
+            LatencyDistribution::from_histograms(&h, &new_latency_histogram())
+        };
+        let list: Vec<LatencyDistribution> =
+            (0..10).map(|i| period(if i == 3 { 200 } else { 0 })).collect();
+        let points = percentile_curve_points(&list.iter().collect::<Vec<_>>());
+        assert!(points.iter().all(|[_, value, low, high]| low <= value && value <= high));
+        let p99 = points.iter().find(|p| p[0] == 0.99).unwrap();
+        assert!((p99[1] - 9_990.0).abs() < 20.0, "{p99:?}");
+        // With 1,000 samples per period, fewer than three are above the p99.9, so it is not shown.
+        assert_eq!(points.last().unwrap()[0], 0.995);
+        assert!(points.windows(2).all(|w| w[0][1] <= w[1][1]));
+        let five = percentile_curve_points(&list.iter().take(5).collect::<Vec<_>>());
+        assert!(five.iter().all(|[_, value, low, _]| *value > 0.0 && low.is_nan()));
     }
 }

@@ -1,32 +1,29 @@
 //! Experiments whose load comes from the user's own command (`fwit ab --load`). Each period has a
 //! few metrics instead of a run. They are evaluated with the same statistical tests.
 
-mod caveats;
-mod checks;
-mod collect;
-mod validate;
-
 use fwit_quantities::sides::Sides;
 use fwit_run_file::RunFileError;
 use fwit_stats::design::PairOrder;
 use fwit_stats::error::StatsError;
 use fwit_stats::randomization::RandomizationTest;
 
-use self::caveats::list_metric_caveats;
-use self::checks::{metrics_vary_check, only_b_fails_check};
-use self::collect::collect_metrics;
-pub use self::validate::MAX_BENCHMARK_METRICS;
-use self::validate::validate_benchmark;
 use super::compare::{describe_comparison, inference_design_for, stats_error_to_file_error};
-use super::format::{BenchmarkPeriod, BenchmarkResults, ExperimentFile};
-use super::paired::PairTests;
-use super::tested_evidence::{build_evidence, choose_all};
-use super::view::{ExperimentView, PeriodView, VariantComparison};
-use crate::checks::Check;
-use crate::checks::CheckStatus::{Failed, NotChecked};
-use crate::judgement::caveat::Cause;
+use super::evidence::{build_evidence, choose_all};
+use super::format::{
+    BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults, ExperimentFile,
+    PeriodCounts,
+};
+use super::metrics::VariantNames;
+use super::outlier_detection::OutlierLimit;
+use super::paired::{PairTests, PairedValues};
+use super::view::{ExperimentView, MetricUnit, PeriodView, VariantComparison};
+use crate::checks::CheckStatus::{Failed, NotChecked, Passed};
+use crate::checks::{Check, CheckKind, check_with_default_name};
+use crate::judgement::caveat::{Cause, Caveats};
+use crate::judgement::failures::judge_failed_periods;
 use crate::judgement::sentence::Headline;
-use crate::judgement::{EvidenceBuilder, Policy, judge};
+use crate::judgement::{EvidenceBuilder, Metric, Policy, Scope, Statistic, judge};
+use crate::run::columns::{BetterDirection, ValueUnit};
 use crate::run::view::Measure;
 
 /// Fills in the view of an experiment that has no runs. Returns the checks of its periods and
@@ -144,4 +141,209 @@ fn compare_benchmark_variants(
     }];
     view.caveats.extend(caveats);
     Ok(checks)
+}
+
+/// Maximum number of metrics per period. Each additional one makes a difference harder to prove.
+pub const MAX_BENCHMARK_METRICS: usize = 256;
+/// Sums and squares of smaller values stay finite.
+const MAX_VALUE: f64 = 1e100;
+
+/// Returns the names of the two variants, or what is wrong with the file.
+fn validate_benchmark<'a>(
+    file: &'a ExperimentFile,
+    benchmark: &BenchmarkResults,
+) -> Result<VariantNames<'a>, &'static str> {
+    let [a, b] = file.variants.as_slice() else { return Err("it needs two variants") };
+    if benchmark.metrics.len() > MAX_BENCHMARK_METRICS
+        || benchmark.periods.len() > 2 * file.design.pairs as usize
+    {
+        return Err("it has too many numbers or periods");
+    }
+    if benchmark.periods.iter().any(|p| p.pair >= file.design.pairs || p.variant > 1) {
+        return Err("a period is of an unknown pair or variant");
+    }
+    let mut values = benchmark.periods.iter().flat_map(|p| p.values.iter().flatten());
+    if values.any(|value| !(0.0..MAX_VALUE).contains(value)) {
+        return Err("a value is negative or too large");
+    }
+    Ok(VariantNames { a: &a.name, b: &b.name })
+}
+
+/// The check that the command does not fail with B alone.
+fn only_b_fails_check(tests: &PairTests, periods: Sides<PeriodCounts>) -> Check {
+    let a = periods.baseline.excluded;
+    let b = periods.candidate.excluded;
+    let all = periods.candidate.total;
+    let VariantNames { a: a_name, b: b_name } = tests.variants;
+    let detail = format!("{b} of {all} periods of {b_name} failed, and {a} of {a_name}");
+    tests.new_check("failed periods").with_result(judge_failed_periods(a, b), detail)
+}
+
+/// Checks that the metrics could have revealed a difference between the builds.
+fn metrics_vary_check(family: &[PairedValues]) -> Check {
+    let names: Vec<&str> = family.iter().map(|number| number.metric.name.as_str()).collect();
+    let check = check_with_default_name(CheckKind::BenchmarkNumbers);
+    let names = names.join(", ");
+    let advice = "Choose the number that matters with --number";
+    let mut rates = family.iter().filter(|number| number.metric.is_higher_better()).peekable();
+    let is_zero = |rate: &PairedValues| rate.values.iter().flatten().all(|value| *value == 0.0);
+    let is_constant = |PairedValues { values, .. }: &PairedValues| {
+        values.iter().flatten().all(|value| Some(value) == values.baseline.first())
+    };
+    if family.is_empty() {
+        check.with_result(NotChecked, format!("no number is in all periods. {advice}"))
+    } else if family.iter().all(is_constant) {
+        check.with_result(NotChecked, format!("identical in all periods: {names}. {advice}"))
+    } else if rates.peek().is_some() && rates.all(is_zero) {
+        check
+            .with_result(NotChecked, "every rate is zero with both builds, so no work was measured")
+    } else {
+        check.with_result(Passed, names)
+    }
+}
+
+/// A line for the first variant that has periods much worse than its others.
+fn describe_outliers(paired: &PairedValues, names: Sides<&str>) -> Option<String> {
+    // A value of zero has no logarithm.
+    if paired.scale().is_some() {
+        return None;
+    }
+    let sign = if paired.metric.is_higher_better() { -1.0 } else { 1.0 };
+    for (values, name) in paired.values.iter().zip(names) {
+        let badness = Vec::from_iter(values.iter().map(|value| sign * libm::log(*value)));
+        let limit = OutlierLimit::of(&badness);
+        let count = badness.iter().filter(|value| limit.is_exceeded_by(**value)).count();
+        if count > 0 {
+            let all = values.len();
+            let number = &paired.metric.name;
+            return Some(format!(
+                "In {count} of {all} periods of {name}, {number} was much worse than in its others."
+            ));
+        }
+    }
+    None
+}
+
+fn describe_assumed_directions(metrics: &[BenchmarkMetric]) -> Option<String> {
+    const MAX_NAMED: usize = 3;
+    let assumed = Vec::from_iter(metrics.iter().filter(|metric| metric.direction_assumed));
+    if assumed.is_empty() {
+        return None;
+    }
+    let mut names = Vec::new();
+    for metric in assumed.iter().take(MAX_NAMED) {
+        let direction = if metric.higher_is_better { "higher" } else { "lower" };
+        names.push(format!("a {direction} “{}”", metric.name));
+    }
+    if assumed.len() > MAX_NAMED {
+        names.push(format!("{} more", assumed.len() - MAX_NAMED));
+    }
+    Some(format!("Assumed to be better: {}. --better sets the direction.", names.join(", ")))
+}
+
+/// The caveats on a benchmark's metrics.
+fn list_metric_caveats(
+    metrics: &[BenchmarkMetric],
+    collected: &CollectedMetrics,
+    names: Sides<&str>,
+) -> Caveats {
+    let mut caveats = Caveats::default();
+    caveats.add(Cause::AssumedDirection, describe_assumed_directions(metrics));
+    let outliers = collected.family.iter().find_map(|paired| describe_outliers(paired, names));
+    caveats.add(Cause::Outliers, outliers);
+    if !collected.incomplete.is_empty() {
+        let incomplete = collected.incomplete.join(", ");
+        let line = format!("Not compared, because some periods lack it: {incomplete}.");
+        caveats.add(Cause::MissingValues, line);
+    }
+    caveats
+}
+
+impl BenchmarkMetric {
+    fn to_paired_values(&self, values: Sides<Vec<f64>>) -> PairedValues {
+        let statistic = match self.kind {
+            _ if self.higher_is_better => Statistic::Other(BetterDirection::Higher),
+            BenchmarkMetricKind::Failures => Statistic::Failures,
+            _ => Statistic::Other(BetterDirection::Lower),
+        };
+        let unit =
+            if self.unit == MetricUnit::Micros { ValueUnit::Micros } else { ValueUnit::Count };
+        let metric = Metric {
+            name: self.name.clone(),
+            unit,
+            statistic,
+            scope: Scope::All,
+            margin: self.margin,
+        };
+        PairedValues { id: self.name.clone(), metric, unit: self.unit, values }
+    }
+}
+
+/// Each side has one entry for each pair.
+fn values_of_metric(
+    pairs: &[Sides<&BenchmarkPeriod>],
+    index: usize,
+    metric: &BenchmarkMetric,
+) -> Sides<Vec<Option<f64>>> {
+    let value = |period: &BenchmarkPeriod| period.value_of_metric(index, metric);
+    Sides {
+        baseline: pairs.iter().map(|pair| value(pair.baseline)).collect(),
+        candidate: pairs.iter().map(|pair| value(pair.candidate)).collect(),
+    }
+}
+
+/// Whether most periods of A have this time or throughput, and it is absent or zero in all of B's.
+fn is_missing_only_in_b(metric: &BenchmarkMetric, values: &Sides<Vec<Option<f64>>>) -> bool {
+    let is_present = |value: &&Option<f64>| match metric.kind {
+        BenchmarkMetricKind::Standard if metric.unit != MetricUnit::Plain => {
+            value.is_some_and(|v| v > 0.0)
+        }
+        _ => value.is_some(),
+    };
+    let is_usual = 2 * values.baseline.iter().filter(is_present).count() > values.baseline.len();
+    is_usual && !values.candidate.iter().any(|value| is_present(&value))
+}
+
+/// A benchmark's metrics, by whether they can be compared.
+#[derive(Default)]
+struct CollectedMetrics {
+    /// Those that all included periods have.
+    family: Vec<PairedValues>,
+    /// The quoted names of those that some periods lack.
+    incomplete: Vec<String>,
+    /// For those outside the family that most of A's periods have.
+    checks: Vec<Check>,
+}
+
+fn collect_metrics(
+    metrics: &[BenchmarkMetric],
+    pairs: &[Sides<&BenchmarkPeriod>],
+    tests: &PairTests,
+) -> CollectedMetrics {
+    let mut collected = CollectedMetrics::default();
+    if pairs.is_empty() {
+        return collected;
+    }
+    for (index, metric) in metrics.iter().enumerate() {
+        let name = &metric.name;
+        let values = values_of_metric(pairs, index, metric);
+        let check = tests.new_check(name);
+        if is_missing_only_in_b(metric, &values) {
+            let detail =
+                format!("“{name}” is absent or zero in every period of {}", tests.variants.b);
+            collected.checks.push(check.with_result(Failed, detail));
+            continue;
+        }
+        let is_usual = 2 * values.baseline.iter().flatten().count() > pairs.len();
+        let complete = values.map(|values| values.into_iter().collect::<Option<Vec<f64>>>());
+        if let Some(values) = complete.transpose() {
+            collected.family.push(metric.to_paired_values(values));
+            continue;
+        }
+        collected.incomplete.push(format!("“{name}”"));
+        if is_usual {
+            collected.checks.push(check.with_result(NotChecked, "some periods lack it"));
+        }
+    }
+    collected
 }

@@ -1,11 +1,8 @@
 //! The caveats that concern all variants of an experiment.
 
-mod exclusion;
-
 use fwit_run_file::text_format::{format_count_with_noun, format_integer, format_percent};
 use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
 
-pub(super) use self::exclusion::exclusion_reason;
 use super::compare::VariantComparisons;
 use super::format::{ExperimentFile, PeriodRecord};
 use super::metrics::{EndedRequests, OperationGroup, PeriodMetricSelector, primary_metrics};
@@ -172,4 +169,23 @@ fn event_delivery_note(file: &ExperimentFile) -> Option<String> {
     }
     let is_lost = file.periods.iter().any(|period| period.run.subscribers.total_lost() > 0);
     (is_lost && !parts.is_empty()).then(|| format!("Events: {}.", parts.join("; ")))
+}
+
+/// Why a period is excluded from the comparison: it is invalid itself, or its pair is unusable.
+pub(super) fn exclusion_reason(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+    period: &PeriodRecord,
+) -> Option<String> {
+    let of_pair = |p: &&PeriodRecord| (p.pair, p.attempt) == (period.pair, period.attempt);
+    let used =
+        compared.pairs.iter().flatten().filter_map(|i| file.periods.get(*i)).any(|p| of_pair(&p));
+    if used {
+        return None;
+    }
+    let other = || file.periods.iter().filter(of_pair).find_map(|p| p.invalid.as_ref());
+    Some(period.invalid.clone().unwrap_or_else(|| match other() {
+        Some(_) => "the other period of its pair is excluded".into(),
+        None => "its pair was not finished".into(),
+    }))
 }

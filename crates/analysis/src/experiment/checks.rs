@@ -1,14 +1,15 @@
 //! Collects the checks of an experiment.
 
-mod load;
-mod variant;
+use fwit_plan::plan::threshold::parse_threshold;
+use fwit_run_file::browsers::BrowserResult;
+use fwit_run_file::timeline::RunEndReason;
 
-use self::load::load_completed_check;
-use self::variant::evaluate_variant_checks;
-use super::format::ExperimentFile;
+use super::format::{ExperimentFile, PeriodRecord, VariantSpec};
+use super::merge::merge_periods;
 use super::view::ExperimentView;
-use crate::checks::CheckStatus::NotChecked;
-use crate::checks::{Check, CheckKind};
+use crate::checks::CheckStatus::{Inconclusive, NotChecked, Passed};
+use crate::checks::{Check, CheckKind, CheckWaiver, check_with_default_name, evaluate_checks};
+use crate::run::{summary, threshold};
 
 /// Evaluates all checks. Returns none if the experiment was not run. Failed faults come first.
 pub(super) fn evaluate_experiment_checks(
@@ -33,4 +34,81 @@ pub(super) fn evaluate_experiment_checks(
     }
     checks.sort_by_key(|check| !check.is_failed_fault_injection());
     checks
+}
+
+/// The check that an experiment has sent all its planned load.
+fn load_completed_check(file: &ExperimentFile, view: &ExperimentView) -> Check {
+    let benchmark_periods = file.benchmark.iter().flat_map(|benchmark| &benchmark.periods);
+    let failed = benchmark_periods.filter(|period| period.failure.is_some()).count();
+    let mut browsers = file.periods.iter().flat_map(|period| &period.run.browsers);
+    let pairs = format!("{} of {} pairs", view.pairs_used, view.pairs);
+    let (status, detail) = match (&file.problem, file.ended) {
+        (Some(trouble), _) => {
+            (NotChecked, format!("{pairs}: {}", trouble.lines().next().unwrap_or_default()))
+        }
+        _ if failed > 0 => (NotChecked, format!("{pairs}: the command failed in the others")),
+        _ if !browsers.all(BrowserResult::is_complete) => {
+            (NotChecked, "a browser did not finish".into())
+        }
+        (_, Some(RunEndReason::Completed)) => match describe_unsent_load(view) {
+            Some(unsent) => (Inconclusive, format!("{pairs}, but {unsent}")),
+            None => (Passed, pairs),
+        },
+        (_, Some(RunEndReason::Stopped)) => (Inconclusive, format!("stopped after {pairs}")),
+        (_, Some(RunEndReason::Recovered) | None) => {
+            (NotChecked, format!("interrupted after {pairs}"))
+        }
+    };
+    check_with_default_name(CheckKind::LoadCompleted).with_result(status, detail)
+}
+
+/// For the first variant whose periods together left load unsent.
+fn describe_unsent_load(view: &ExperimentView) -> Option<String> {
+    view.variants.iter().find_map(|variant| {
+        let unsent = variant.run.as_ref()?.file.describe_unsent_load()?;
+        Some(format!("with {}, {unsent}", variant.name))
+    })
+}
+
+/// Evaluates the plan's checks over all periods of a variant, including those of incomplete pairs.
+fn evaluate_variant_checks(
+    file: &ExperimentFile,
+    variant_index: usize,
+    variant: &VariantSpec,
+) -> Vec<Check> {
+    let is_included =
+        |p: &&PeriodRecord| p.variant as usize == variant_index && p.invalid.is_none();
+    let periods: Vec<&PeriodRecord> = file.periods.iter().filter(is_included).collect();
+    let (Some(mut run), Some(plan)) =
+        (merge_periods(&periods, &variant.name), file.variant_plan(variant))
+    else {
+        return Vec::new();
+    };
+    // Earlier releases did not verify periods, and the list of checks must show that.
+    run.plan.verify = plan.verify;
+    let ops: Vec<&str> = run
+        .operations
+        .iter()
+        .map(|op| op.name.as_str())
+        .chain(run.flows.iter().map(|flow| flow.name.as_str()))
+        .collect();
+    let thresholds: Vec<_> =
+        plan.thresholds.iter().filter_map(|t| parse_threshold(t, &ops).ok()).collect();
+    if !thresholds.is_empty() {
+        let pooled = summary::build_run_view(&run);
+        run.thresholds =
+            thresholds.iter().map(|t| threshold::evaluate_threshold(t, (&pooled).into())).collect();
+    }
+    if !run.checks.is_empty() {
+        run.checks.extend(thresholds.iter().map(|t| Check::new(CheckKind::Threshold, &t.text)));
+    }
+    let checks =
+        evaluate_checks(&run).into_iter().filter(|check| check.kind != CheckKind::LoadCompleted);
+    let of_variant = |check: Check| {
+        // A fault that is missing in either variant invalidates the comparison.
+        let waiver =
+            (variant_index == 0 && check.kind != CheckKind::Fault).then_some(CheckWaiver::Baseline);
+        Check { variant: Some(variant.name.clone()), waiver, ..check }
+    };
+    checks.map(of_variant).collect()
 }

@@ -1,10 +1,16 @@
 //! Combines several experiments with the same plan.
 
-use fwit_plan::plan::ValidationProblem;
-use fwit_plan::plan::serialization::PlanFile;
+use std::collections::BTreeMap;
 
-use super::format::ExperimentFile;
-use super::model::MAX_PAIRS;
+use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
+use fwit_plan::plan::{Plan, ValidationProblem};
+use fwit_run_file::RunFileError;
+use serde_json::Value;
+
+use super::analyze::analyze_among_others;
+use super::format::{ExperimentFile, VariantSpec};
+use super::model::{FIXED_PLAN_PATHS, MAX_PAIRS, default_experiment_file, template_design};
+use super::view::ExperimentView;
 
 /// The name and plan of each variant, with defaults filled in, and without the plan's name and the
 /// fields that the experiment sets itself.
@@ -75,11 +81,70 @@ pub fn combine_experiments(files: &[ExperimentFile]) -> Result<ExperimentFile, V
     Ok(all)
 }
 
+/// Besides [`FIXED_PLAN_PATHS`], these fields belong to a single run.
+const RUN_ONLY_PATHS: [&str; 3] = ["name", "chaos", "thresholds"];
+
+/// One variant per named plan, the first as the base. `None` without plans.
+pub fn experiment_from_plans(plans: &[(String, Plan)]) -> Option<ExperimentFile> {
+    let settings: Vec<_> = plans.iter().map(|(_, plan)| settings_by_path(plan)).collect();
+    let differs =
+        |path: &String| settings.iter().any(|other| other.get(path) != settings[0].get(path));
+    let variants = plans.iter().zip(&settings).map(|((name, _), own)| {
+        let changes = own.iter().filter(|(path, _)| differs(path));
+        let changes = changes.map(|(path, value)| (path.clone(), value.clone())).collect();
+        VariantSpec { name: name.clone(), changes }
+    });
+    let base = Plan { chaos: Vec::new(), thresholds: Vec::new(), ..plans.first()?.1.clone() };
+    let name = plans.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(" vs. ");
+    let file = default_experiment_file(&base, &name, variants.collect());
+    Some(ExperimentFile { design: template_design(), ..file })
+}
+
+/// The fields of the plan, and those of its sections `load` and `cluster`.
+fn settings_by_path(plan: &Plan) -> BTreeMap<String, Value> {
+    let mut settings = BTreeMap::new();
+    let Ok(Value::Object(fields)) = serde_json::to_value(to_plan_file(plan)) else {
+        return settings;
+    };
+    for (name, value) in fields {
+        match value {
+            Value::Object(section) if name == "load" || name == "cluster" => {
+                settings.extend(
+                    section.into_iter().map(|(key, value)| (format!("{name}.{key}"), value)),
+                );
+            }
+            value => drop(settings.insert(name, value)),
+        }
+    }
+    settings.retain(|path, _| {
+        !FIXED_PLAN_PATHS.iter().chain(&RUN_ONLY_PATHS).any(|fixed| fixed == path)
+    });
+    settings
+}
+
+/// The views of experiments that lead to one verdict, with p-values corrected for their number.
+///
+/// # Errors
+/// If a period's run is inconsistent.
+pub fn analyze_experiments_together(
+    files: &[ExperimentFile],
+) -> Result<Vec<ExperimentView>, RunFileError> {
+    let smallest_p = |file: &ExperimentFile| {
+        let comparisons = analyze_among_others(file, 0.0)?.comparisons;
+        let primaries = comparisons.iter().flat_map(|comparison| &comparison.primaries);
+        Ok(primaries.map(|metric| metric.p_corrected).fold(1.0, f64::min))
+    };
+    let smallest = files.iter().map(smallest_p).collect::<Result<Vec<f64>, RunFileError>>()?;
+    let corrected = fwit_stats::multiplicity::hochberg_adjust(&smallest)
+        .map_err(|error| super::compare::stats_error_to_file_error(&error))?;
+    files.iter().zip(corrected).map(|(file, p)| analyze_among_others(file, p)).collect()
+}
+
 #[cfg(test)]
 mod tests {
-    use super::super::extend::tests::random_order_experiment;
-    use super::super::{Experiment, compare_variants_with_first};
     use super::*;
+    use crate::experiment::sequence::tests::random_order_experiment;
+    use crate::experiment::{Experiment, compare_variants_with_first};
 
     #[test]
     fn combines_all_pairs_of_experiments_with_the_same_plan() {
@@ -110,5 +175,16 @@ mod tests {
         assert_eq!(combine_experiments(&[old.clone(), new.clone()]).unwrap().design.pairs, 20);
         old.base.load.failover = Some(false);
         assert!(combine_experiments(&[old, new]).is_err());
+    }
+
+    #[test]
+    fn variants_have_the_plans_of_the_runs() {
+        let first = fwit_plan::plan::preset_plan("quick").unwrap();
+        let mut second = first.clone().with_stickiness_toggled();
+        second.load.clients = 7;
+        let file = experiment_from_plans(&[("a".into(), first), ("b".into(), second)]).unwrap();
+        assert_eq!(file.variants[1].changes.len(), 2, "{:?}", file.variants);
+        let plan = &Experiment::from_file(&file).unwrap().variants[1].plan;
+        assert!(plan.disable_leader_stickiness && plan.load.clients == 7);
     }
 }

@@ -1,35 +1,40 @@
 //! Compares each variant with the first, pair by pair.
 
-mod control;
-mod listing;
-mod periods;
-mod shift;
-mod warnings;
-
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_quantities::sides::Sides;
+use fwit_quantities::units::Micros;
 use fwit_run_file::RunFileError;
-use fwit_stats::design::PairOrder;
+use fwit_run_file::format::RunFile;
+use fwit_run_file::traffic_notes::describe_redirects;
+use fwit_stats::descriptive::upper_median;
+use fwit_stats::design::{PairOrder, aa_control_pairs};
 use fwit_stats::error::StatsError;
 use fwit_stats::metric_family::InferenceDesign;
 use fwit_stats::randomization::RandomizationTest;
+use fwit_stats::shift::log_ratios_by_percentile;
 
-use self::listing::{MetricReports, report_metrics};
-use self::periods::{count_periods, period_indexes_of_included_pairs};
-use self::warnings::list_warnings;
-use super::evidence::{PairEstimator, TestedEvidence};
-use super::format::{ExperimentFile, PeriodRecord};
-use super::metric_text::VariantNames;
-use super::metrics::{PeriodMetrics, exploratory_metrics, extract_period_metrics};
+use super::evidence::{
+    PairEstimator, TestedEvidence, VariantPeriods, paired_values, report_without_gate,
+};
+use super::format::{
+    ExperimentFile, MetricComparison, PeriodCounts, PeriodRecord, VariantPercentileRatio,
+};
+use super::metrics::{
+    ClientDelay, OperationGroup, PeriodMetrics, VariantNames, exploratory_metrics,
+    extract_period_metrics, primary_metrics,
+};
 use super::model::{min_pairs_for_period_order, min_pairs_for_significance};
-use super::paired::PairTests;
-use super::pooled_tails::VariantPeriods;
-use super::responses;
-use super::view::VariantComparison;
+use super::paired::{PairTests, PairedValues, TestedMetric, to_ratios};
+use super::view::{MetricUnit, VariantComparison};
 use crate::checks::Check;
-use crate::judgement::caveat::Caveats;
+use crate::judgement::caveat::{Cause, Caveats};
 use crate::judgement::sentence::describe_conclusion;
-use crate::judgement::{Conclusion, Judgement, Policy, judge};
+use crate::judgement::work::{OutcomeShift, ResponseCounts, RunResponses};
+use crate::judgement::{
+    Basis, Conclusion, EvidenceBuilder, JudgedMetric, Judgement, Metric, Outcome, Policy,
+    ResponseClass, Role, Scope, Statistic, Verdict, judge,
+};
+use crate::run::columns::BetterDirection;
 
 /// The comparisons of an experiment, with the metrics of its periods and the included pairs.
 #[derive(Clone, Debug, Default)]
@@ -140,7 +145,7 @@ impl VariantComparisons {
 
         let MetricReports { mut listed, mut unlisted_tails } =
             report_metrics(&tests, &tested, &judgement);
-        listed.extend(responses::report_main_shift(&tests, &judgement, runs)?);
+        listed.extend(report_main_shift(&tests, &judgement, runs)?);
         let min_pairs = min_pairs_for_significance(file.variants.len());
         let checks = Vec::from_iter(
             listed.iter().map(|(metric, verdict)| tests.check(metric, *verdict, min_pairs)),
@@ -166,8 +171,8 @@ impl VariantComparisons {
             unlisted_tails
                 .retain(|tail| comparison.exploratory.iter().all(|known| known.id != tail.id));
             comparison.exploratory.extend(unlisted_tails);
-            comparison.control = control::compare_with_itself(self, file, variant)?;
-            comparison.shift = shift::ratios_by_group(periods, file.seed)?;
+            comparison.control = compare_with_itself(self, file, variant)?;
+            comparison.shift = ratios_by_group(periods, file.seed)?;
         }
         self.checks.extend(checks);
         self.caveats.extend(warnings);
@@ -257,6 +262,258 @@ pub(super) fn inference_design_for(file: &ExperimentFile) -> InferenceDesign {
 
 pub(super) fn stats_error_to_file_error(error: &StatsError) -> RunFileError {
     RunFileError::Corrupt { location: "the comparison".into(), message: error.to_string() }
+}
+
+fn count_periods(file: &ExperimentFile, variant: usize) -> PeriodCounts {
+    let periods = || file.periods.iter().filter(|p| p.variant as usize == variant);
+    PeriodCounts {
+        excluded: periods().filter(|p| p.invalid.is_some()).count() as u32,
+        total: periods().count() as u32,
+    }
+}
+
+/// The pairs without an excluded period, in time order.
+fn period_indexes_of_included_pairs(file: &ExperimentFile) -> Vec<Vec<usize>> {
+    let mut attempts: Vec<(u32, u32)> = Vec::new();
+    for period in &file.periods {
+        if !attempts.contains(&(period.pair, period.attempt)) {
+            attempts.push((period.pair, period.attempt));
+        }
+    }
+    let period_index = |attempt: (u32, u32), variant: usize| {
+        file.periods.iter().position(|p| {
+            (p.pair, p.attempt) == attempt && p.variant as usize == variant && p.invalid.is_none()
+        })
+    };
+    attempts
+        .into_iter()
+        .filter_map(|attempt| {
+            (0..file.variants.len()).map(|variant| period_index(attempt, variant)).collect()
+        })
+        .collect()
+}
+
+#[derive(Default)]
+struct MetricReports {
+    /// See [`is_listed`].
+    listed: Vec<(MetricComparison, Verdict)>,
+    /// The other tails of all periods together. They are shown among the exploratory metrics.
+    unlisted_tails: Vec<MetricComparison>,
+}
+
+fn report_metrics(
+    tests: &PairTests,
+    tested: &[TestedMetric],
+    judgement: &Judgement,
+) -> MetricReports {
+    let conclusion = Conclusion::new(&[judgement]);
+    let mut reports = MetricReports::default();
+    for (tested, judged) in tested.iter().zip(&judgement.metrics) {
+        if is_listed(judged, conclusion) {
+            reports.listed.push((tests.report(tested, judged.verdict), judged.verdict));
+        } else if matches!(judged.estimate.basis, Basis::PooledPairs { .. }) {
+            reports.unlisted_tails.push(tests.report(tested, judged.verdict));
+        }
+    }
+    reports
+}
+
+/// Whether a metric is among the primary ones, and so has a check. A supplementary one is not,
+/// unless it has changed or may be a regression.
+fn is_listed(judged: &JudgedMetric, conclusion: Conclusion) -> bool {
+    judged.estimate.role == Role::Main
+        || matches!(judged.verdict.outcome(), Outcome::Better | Outcome::Worse)
+        || judged.looks_like_regression()
+        || conclusion.findings().any(|finding| finding == judged)
+}
+
+/// The metrics of the shift that the headline names, or else of the first. Their verdict is that
+/// of the shift, and does not rest on their own tests.
+fn report_main_shift(
+    tests: &PairTests,
+    judgement: &Judgement,
+    periods: Sides<&[&RunFile]>,
+) -> Result<Vec<(MetricComparison, Verdict)>, StatsError> {
+    let named = Conclusion::new(&[judgement]).findings().next();
+    let index = judgement.responses.iter().position(|judged| Some(judged) == named).unwrap_or(0);
+    let Some((shift, judged)) = judgement.work.all_shifts().zip(&judgement.responses).nth(index)
+    else {
+        return Ok(Vec::new());
+    };
+    let mut tested = tests.test_family(percentages(shift, periods))?;
+    // The headline has the shares of all periods together.
+    if let Some(of_shift) = tested.first_mut() {
+        of_shift.estimate.values = shift.shares.map(|share| 100.0 * share);
+        of_shift.estimate.ratio = judged.estimate.ratio;
+    }
+    let text = format!("with {}, {}", tests.variants.b, judged.describe(""));
+    let report =
+        |metric| MetricComparison { text: text.clone(), ..tests.report(metric, judged.verdict) };
+    Ok(tested.iter().map(|metric| (report(metric), judged.verdict)).collect())
+}
+
+/// The percentage of a shift's responses in each period, followed by that of the useful responses
+/// if most of them are lost.
+fn percentages(shift: &OutcomeShift, periods: Sides<&[&RunFile]>) -> Vec<PairedValues> {
+    let paired = |id: &str, name: String, statistic, share: &dyn Fn(ResponseCounts) -> f64| {
+        let percent = |run: &&RunFile| {
+            let responses = RunResponses::of_period(run);
+            100.0 * share(responses.of(shift.op.as_deref()).copied().unwrap_or_default())
+        };
+        PairedValues {
+            id: id.into(),
+            metric: Metric { name, ..Metric::new(statistic, Scope::All) },
+            unit: MetricUnit::Plain,
+            values: periods.map(|runs| runs.iter().map(percent).collect()),
+        }
+    };
+    let id = match shift.class {
+        ResponseClass::Errors => "errors",
+        ResponseClass::NotFound => "not_found",
+        ResponseClass::Conflicts => "conflicts",
+    };
+    let op = shift.op.as_ref().map(|op| format!("{op} ")).unwrap_or_default();
+    let name = format!("{op}{} (%)", shift.class.label());
+    let mut list = vec![paired(id, name, Statistic::Failures, &|counts| counts.share(shift.class))];
+    if shift.has_lost_most {
+        // Half a response stands for none, because 0 has no ratio.
+        let useful =
+            |counts: ResponseCounts| (counts.ok as f64).max(0.5) / counts.issued.max(1) as f64;
+        let statistic = Statistic::Other(BetterDirection::Higher);
+        list.push(paired("useful_responses", "useful responses (%)".into(), statistic, &useful));
+    }
+    list
+}
+
+/// The warnings about the periods of two compared variants.
+fn list_warnings(
+    names: Sides<&str>,
+    runs: Sides<&[&RunFile]>,
+    periods: Sides<&[&PeriodMetrics]>,
+) -> Caveats {
+    let mut warnings = Caveats::default();
+    warnings.add(Cause::Timing, generator_overload_warning(names, periods));
+    for (name, runs) in names.into_iter().zip(runs) {
+        warnings.add(Cause::Redirects, describe_redirects(name, runs));
+        let unsent = runs.iter().find_map(|run| run.describe_unsent_load());
+        warnings.add(
+            Cause::UnsentLoad,
+            unsent.map(|unsent| format!("In a period of “{name}”, {unsent}.")),
+        );
+    }
+    warnings
+}
+
+/// A delay is reported if its mean or its p99 exceeds this, µs.
+const MIN_REPORTED_MEAN_US: f64 = 5_000.0;
+const MIN_REPORTED_P99_US: f64 = 10_000.0;
+/// The delays of two variants are reported separately if they differ by more than this factor.
+const MAX_SIMILAR_RATIO: f64 = 1.5;
+
+/// A warning that the load generator was overloaded, if the delay is large enough to report.
+/// `periods` contains the periods of each variant.
+fn generator_overload_warning(
+    names: Sides<&str>,
+    periods: Sides<&[&PeriodMetrics]>,
+) -> Option<String> {
+    let delays = periods.map(median_delay);
+    let is_large = |delay: &ClientDelay| {
+        delay.mean_us > MIN_REPORTED_MEAN_US || delay.p99_us > MIN_REPORTED_P99_US
+    };
+    if !delays.iter().any(is_large) {
+        return None;
+    }
+
+    let p99 = delays.map(|delay| delay.p99_us);
+    let longer_us = p99.baseline.max(p99.candidate);
+    let shorter_us = p99.baseline.min(p99.candidate);
+    let times = if longer_us > MAX_SIMILAR_RATIO * shorter_us {
+        let Sides { baseline: a, candidate: b } = p99.map(|us| Micros(us as u64));
+        format!("{a} too long with “{}” and {b} with “{}”", names.baseline, names.candidate)
+    } else {
+        format!("{} too long in both", Micros(longer_us as u64))
+    };
+    Some(format!("The load generator was busy: times are up to {times}."))
+}
+
+fn median_delay(periods: &[&PeriodMetrics]) -> ClientDelay {
+    ClientDelay {
+        mean_us: upper_median(periods.iter().map(|period| period.client_delay.mean_us))
+            .unwrap_or_default(),
+        p99_us: upper_median(periods.iter().map(|period| period.client_delay.p99_us))
+            .unwrap_or_default(),
+    }
+}
+
+// The A-A control: compares neighbouring periods of the same variant. There is no true difference
+// to find.
+
+/// The primary metrics, over the periods of the first variant and those of `variant`.
+fn compare_with_itself(
+    compared: &VariantComparisons,
+    file: &ExperimentFile,
+    variant: usize,
+) -> Result<Vec<MetricComparison>, StatsError> {
+    let mut pairs = neighbouring_periods(compared, 0);
+    pairs.extend(neighbouring_periods(compared, variant));
+
+    let orders =
+        Vec::from_iter(pairs.iter().map(|pair| {
+            if pair.baseline < pair.candidate { PairOrder::Ab } else { PairOrder::Ba }
+        }));
+    let tests = PairTests {
+        permutations: RandomizationTest::new(&orders, file.seed),
+        design: InferenceDesign::FIXED_SAMPLE,
+        variants: VariantNames { a: "one half", b: "the other half" },
+        p_among_experiments: 0.0,
+    };
+    let baseline = Vec::from_iter(pairs.iter().map(|pair| &compared.period_metrics[pair.baseline]));
+    let candidate =
+        Vec::from_iter(pairs.iter().map(|pair| &compared.period_metrics[pair.candidate]));
+    let halves = Sides::new(baseline.as_slice(), candidate.as_slice());
+
+    let selectors = primary_metrics();
+    let family = selectors.iter().filter_map(|selector| paired_values(file, selector, halves));
+    let builder = EvidenceBuilder::new([], [], compared_measure(compared.has_different_clocks));
+    Ok(report_without_gate(&tests, &builder, tests.test_family(family.collect())?))
+}
+
+/// Pairs of a variant's included periods, as their indexes in the file.
+fn neighbouring_periods(compared: &VariantComparisons, variant: usize) -> Vec<Sides<usize>> {
+    let periods =
+        Vec::from_iter(compared.pairs.iter().filter_map(|pair| pair.get(variant).copied()));
+    let pairs = aa_control_pairs(periods.len()).into_iter();
+    pairs.filter_map(|pair| pair.map(|index| periods.get(index).copied()).transpose()).collect()
+}
+
+/// The label and the ratios of each group of operations that has any. Both sides of `periods` are
+/// in the order of their pairs.
+fn ratios_by_group(
+    periods: Sides<&[&PeriodMetrics]>,
+    seed: u64,
+) -> Result<Vec<(String, Vec<VariantPercentileRatio>)>, StatsError> {
+    let mut by_group = Vec::new();
+    for group in OperationGroup::IN_ORDER {
+        let latencies = |period: &PeriodMetrics| period.group_latencies(group).successes.clone();
+        let pairs = periods.baseline.iter().zip(periods.candidate);
+        let samples = Vec::from_iter(pairs.map(|(a, b)| (latencies(a), latencies(b))));
+
+        let mut ratios = Vec::new();
+        for point in log_ratios_by_percentile(&samples, seed)? {
+            ratios.push(VariantPercentileRatio {
+                p: point.p,
+                pairs: point.pairs as u32,
+                ratio: point.estimate.map(libm::exp),
+                ci95: point.ci95.map(to_ratios),
+                band: point.simultaneous.map(to_ratios),
+                p_corrected: Some(point.p_adjusted).filter(|p| p.is_finite()),
+            });
+        }
+        if ratios.iter().any(|point| point.ratio.is_some()) {
+            by_group.push((group.label().to_string(), ratios));
+        }
+    }
+    Ok(by_group)
 }
 
 #[cfg(test)]

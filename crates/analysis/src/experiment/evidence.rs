@@ -1,20 +1,22 @@
 //! The estimator of an experiment: it tests the chosen metrics of two variants pair by pair.
 
-mod redundancy;
-
 use fwit_quantities::sample::Measure;
 use fwit_quantities::sides::Sides;
 use fwit_stats::error::StatsError;
+use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 
-use self::redundancy::is_redundant;
-use super::format::{ExperimentFile, MetricComparison};
-use super::metrics::{OperationGroup, PeriodMetricSelector, PeriodMetrics, primary_metrics};
+use super::format::{ExperimentFile, MetricComparison, MetricMargins, PeriodRecord};
+use super::merge::merge_periods;
+use super::metrics::{
+    OperationGroup, PeriodMetricSelector, PeriodMetrics, extract_period_metrics, primary_metrics,
+};
 use super::model::min_pairs_for_significance;
 use super::paired::{PairTests, PairedValues, TestedMetric};
-use super::pooled_tails::{VariantPeriods, test_pooled_tails};
-use super::tested_evidence::{build_evidence, report_without_gate};
-use crate::judgement::metric_choice::for_operations_of_pairs;
-use crate::judgement::{ChosenMetric, Evidence, EvidenceBuilder, Role, RunProfile, Statistic};
+use crate::judgement::metric_choice::{for_operations_of_pairs, pooled_tail};
+use crate::judgement::{
+    Basis, Certainty, ChosenMetric, Estimate, Evidence, EvidenceBuilder, Metric, Policy, Role,
+    RunProfile, Statistic, ValueLimit, judge,
+};
 
 pub(super) struct PairEstimator<'a> {
     file: &'a ExperimentFile,
@@ -188,4 +190,129 @@ impl<'a> PairEstimator<'a> {
         }
         Ok(report_without_gate(tests, &self.builder(), tested))
     }
+}
+
+// Compares a tail of all periods together, if single periods have too few samples for it.
+//
+// The test is of each period's share of requests above the percentile of both variants together.
+// That limit does not depend on which period belongs to which variant, so the randomization test
+// stays exact. One period with a stall can't pass it.
+
+/// The periods of a variant, in the order of their pairs.
+#[derive(Clone, Copy)]
+pub(super) struct VariantPeriods<'a> {
+    pub records: &'a [&'a PeriodRecord],
+    pub metrics: &'a [&'a PeriodMetrics],
+}
+
+/// Leaves out the groups of operations that have too few samples even together.
+fn test_pooled_tails(
+    tests: &PairTests,
+    groups: &[OperationGroup],
+    variants: Sides<VariantPeriods>,
+    measure: Measure,
+    margins: &MetricMargins,
+) -> Result<Vec<TestedMetric>, StatsError> {
+    if groups.is_empty() {
+        return Ok(Vec::new());
+    }
+    let pool = |records: &[&PeriodRecord]| {
+        Some(extract_period_metrics(&merge_periods(records, "")?, measure))
+    };
+    let Sides { baseline: a, candidate: b } = variants.map(|variant| variant.records);
+    let (Some(before), Some(after), Some(both)) = (pool(a), pool(b), pool(&[a, b].concat())) else {
+        return Ok(Vec::new());
+    };
+    let prepare = |group: &OperationGroup| {
+        let samples = |pooled: &PeriodMetrics| pooled.group_latencies(*group).sample_count();
+        let selector = PeriodMetricSelector::Group(
+            *group,
+            pooled_tail(samples(&before).min(samples(&after)))?,
+        );
+        let limit_us = selector.value_in_period(&both)?;
+        let slow_share =
+            |period: &&PeriodMetrics| period.group_latencies(*group).share_above(limit_us);
+        let shares = PairedValues {
+            id: selector.id(),
+            metric: selector.to_metric(margins),
+            unit: selector.unit(),
+            values: variants.map(|variant| variant.metrics.iter().map(slow_share).collect()),
+        };
+        let values =
+            Sides::new(selector.value_in_period(&before)?, selector.value_in_period(&after)?);
+        let limits = Sides::new(&before, &after).map(|pooled| {
+            if selector.is_lower_bound(pooled) { ValueLimit::AtLeast } else { ValueLimit::Exact }
+        });
+        let pooled = Estimate { limits, ..Estimate::new(shares.metric.clone(), values) };
+        Some((shares, pooled))
+    };
+    let (family, percentiles): (Vec<_>, Vec<_>) = groups.iter().filter_map(prepare).unzip();
+    let mut tested = tests.test_family(family)?;
+    for (tail, pooled) in tested.iter_mut().zip(percentiles) {
+        let is_different = matches!(tail.estimate.basis, Basis::Pairs { is_different: true, .. })
+            && tests.p_among_experiments <= SIGNIFICANCE_LEVEL
+            && tail.estimate.looks_better() == pooled.looks_better();
+        tail.estimate = Estimate { basis: Basis::PooledPairs { is_different }, ..pooled };
+    }
+    Ok(tested)
+}
+
+/// Gives each test its estimate with the objections, and the order of the evidence.
+pub(super) fn build_evidence(
+    builder: &EvidenceBuilder,
+    chosen: &[ChosenMetric],
+    tested: &mut Vec<TestedMetric>,
+) -> Evidence {
+    let mut unused = std::mem::take(tested);
+    let evidence = builder.build(chosen, |metric: &Metric| {
+        let found =
+            unused.remove(unused.iter().position(|tested| tested.estimate.metric == *metric)?);
+        let estimate = found.estimate.clone();
+        tested.push(found);
+        Some(estimate)
+    });
+    for (tested, estimate) in tested.iter_mut().zip(&evidence.estimates) {
+        tested.estimate = estimate.clone();
+    }
+    evidence
+}
+
+pub(super) fn choose_all(tested: &[TestedMetric]) -> Vec<ChosenMetric> {
+    tested.iter().map(|tested| tested.estimate.metric.clone().into()).collect()
+}
+
+pub(super) fn report_without_gate(
+    tests: &PairTests,
+    builder: &EvidenceBuilder,
+    mut tested: Vec<TestedMetric>,
+) -> Vec<MetricComparison> {
+    let judgement =
+        judge(build_evidence(builder, &choose_all(&tested), &mut tested), Policy::Report);
+    tested
+        .iter()
+        .zip(judgement.metrics)
+        .map(|(tested, judged)| tests.report(tested, judged.verdict))
+        .collect()
+}
+
+/// The change of reads or writes stands for that of an operation that is less than this many times
+/// as large.
+const MAX_SIZE_FACTOR: f64 = 2.0;
+
+/// Whether `estimate` is that of a supplementary `choice`, and adds nothing to the primary metrics.
+fn is_redundant(choice: &ChosenMetric, estimate: &Estimate, primaries: &[TestedMetric]) -> bool {
+    choice.role == Role::Supplementary
+        && estimate.metric == choice.metric
+        && primaries.iter().any(|primary| shows_the_same(&primary.estimate, estimate))
+}
+
+/// Whether the change of reads or writes already shows that of an operation.
+fn shows_the_same(primary: &Estimate, operation: &Estimate) -> bool {
+    let is_as_certain =
+        [Certainty::BeyondNoise, operation.certainty()].contains(&primary.certainty());
+    primary.metric.statistic == operation.metric.statistic
+        && primary.looks_better() == operation.looks_better()
+        && primary.size() > primary.metric.log_margin()
+        && MAX_SIZE_FACTOR * primary.size() > operation.size()
+        && is_as_certain
 }

@@ -1,20 +1,21 @@
 //! Extracts the metrics that are compared from a period's run.
 
-mod distribution;
-mod operation_group;
-mod selector;
-
 use std::collections::BTreeMap;
 
 use fwit_plan::protocol::OperationKind;
+use fwit_quantities::ratio::{describe_ratio, format_ratio_range, format_ratio_short};
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::RunFile;
+use fwit_stats::buckets::{BucketedSample, PercentileVisibility, percentile_visibility};
 use fwit_stats::histogram::new_latency_histogram;
+use fwit_stats::metric_family::SampleSizeAdvice;
+use fwit_stats::survival;
+use hdrhistogram::Histogram;
 
-pub(super) use self::distribution::LatencyDistribution;
-pub(super) use self::operation_group::OperationGroup;
-pub use self::selector::PRIMARY_METRIC_NAMES;
-pub(super) use self::selector::{PeriodMetricSelector, exploratory_metrics, primary_metrics};
+use super::format::{MetricMargins, ReportedVerdict};
+use super::view::MetricUnit;
+use crate::judgement::{Estimate, Metric, Scope, Statistic};
+use crate::run::columns::percentile_name;
 
 /// One period's metrics. Latencies are in microseconds. They are cluster latencies (redirects and
 /// service), or response times if the variants' clocks differ.
@@ -153,4 +154,368 @@ fn sum_latencies(
         entry.hist.add_to(&mut lower_bounds);
     }
     LatencyDistribution::from_histograms(&successes, &lower_bounds)
+}
+
+/// Latencies of some operations, µs.
+#[derive(Clone, Debug)]
+pub(super) struct LatencyDistribution {
+    /// Latencies of successful requests.
+    pub successes: BucketedSample,
+    censored: Option<Box<CensoredHistograms>>,
+    /// The timeout, µs, if more requests failed than succeeded.
+    timeout_if_mostly_failed: Option<f64>,
+}
+
+impl LatencyDistribution {
+    pub(super) fn from_histograms(
+        successes: &Histogram<u64>,
+        bounds: &Histogram<u64>,
+    ) -> LatencyDistribution {
+        let censored = || {
+            Box::new(CensoredHistograms {
+                successes: successes.clone(),
+                lower_bounds: bounds.clone(),
+            })
+        };
+        let censored = (!bounds.is_empty()).then(censored);
+        LatencyDistribution {
+            successes: BucketedSample::from_histogram(successes),
+            censored,
+            timeout_if_mostly_failed: None,
+        }
+    }
+
+    /// A percentile, interpolated so that periods with different counts are comparable. With too
+    /// few samples, it is the timeout if most requests failed, otherwise `None`.
+    pub(super) fn quantile(&self, p: f64) -> Option<f64> {
+        if percentile_visibility(p, self.sample_count()) == PercentileVisibility::Hidden {
+            return self.timeout_if_mostly_failed;
+        }
+        let Some(censored) = &self.censored else { return self.successes.interpolated_quantile(p) };
+        // If the percentile falls among latencies with only a lower bound, the largest known time
+        // is used. Excluding the period instead would exclude the worst failures.
+        let found = survival::interpolated_censored_quantile(
+            &censored.successes,
+            &censored.lower_bounds,
+            p,
+        );
+        Some(
+            found.unwrap_or_else(|| {
+                censored.successes.max().max(censored.lower_bounds.max()) as f64
+            }),
+        )
+    }
+
+    /// For operations of which more requests failed than succeeded.
+    fn with_timeout_as_fallback(self, timeout_us: f64) -> LatencyDistribution {
+        LatencyDistribution { timeout_if_mostly_failed: Some(timeout_us), ..self }
+    }
+
+    fn has_requests(&self) -> bool {
+        self.successes.sample_count() > 0
+            || self.censored.is_some()
+            || self.timeout_if_mostly_failed.is_some()
+    }
+
+    /// Includes those with only a lower bound.
+    pub(super) fn sample_count(&self) -> u64 {
+        let bounds = self.censored.as_ref().map_or(0, |censored| censored.lower_bounds.len());
+        self.successes.sample_count().saturating_add(bounds)
+    }
+
+    /// The share of requests that took longer, or got no response.
+    pub(super) fn share_above(&self, us: f64) -> f64 {
+        let successes = self.successes.sample_count() as f64;
+        let faster = if successes > 0.0 { successes * self.successes.cdf(us) } else { 0.0 };
+        ((self.sample_count() as f64 - faster) / self.sample_count().max(1) as f64).max(0.0)
+    }
+
+    /// Whether the percentile is only a lower bound.
+    fn is_lower_bound(&self, p: f64) -> bool {
+        let bound = |censored: &CensoredHistograms| {
+            survival::interpolated_censored_quantile(&censored.successes, &censored.lower_bounds, p)
+                .is_none()
+        };
+        let is_timeout = |timeout_us: f64| self.quantile(p) == Some(timeout_us);
+        self.censored.as_deref().is_some_and(bound)
+            || self.timeout_if_mostly_failed.is_some_and(is_timeout)
+    }
+}
+
+/// Exact latencies and lower bounds, if some latencies are censored (only a lower bound is known).
+#[derive(Clone, Debug)]
+struct CensoredHistograms {
+    successes: Histogram<u64>,
+    lower_bounds: Histogram<u64>,
+}
+
+/// The operations whose latencies a metric combines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum OperationGroup {
+    Reads,
+    Writes,
+    All,
+}
+
+impl OperationGroup {
+    pub(super) const IN_ORDER: [OperationGroup; 3] = [Self::Reads, Self::Writes, Self::All];
+
+    /// Its name in charts.
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            Self::Reads => "reads",
+            Self::Writes => "writes",
+            Self::All => "all operations",
+        }
+    }
+
+    /// `kind` is `None` for an operation that the run does not list.
+    fn includes(self, kind: Option<OperationKind>) -> bool {
+        match self {
+            Self::Reads => kind == Some(OperationKind::Read),
+            Self::Writes => kind == Some(OperationKind::Write),
+            Self::All => true,
+        }
+    }
+
+    fn scope(self) -> Scope {
+        match self {
+            Self::Reads => Scope::Kind(OperationKind::Read),
+            Self::Writes => Scope::Kind(OperationKind::Write),
+            Self::All => Scope::All,
+        }
+    }
+
+    /// The first part of its metrics' names and identifiers, which never changes.
+    fn metric_prefix(self) -> &'static str {
+        match self {
+            Self::Reads => "read",
+            Self::Writes => "write",
+            Self::All => "all",
+        }
+    }
+}
+
+const PRIMARY_METRIC_COUNT: usize = 5;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum PeriodMetricSelector {
+    /// Successful requests per second.
+    Throughput,
+    /// A percentile of a group of operations.
+    Group(OperationGroup, f64),
+    /// A percentile of one operation.
+    Op(String, f64),
+}
+
+impl PeriodMetricSelector {
+    /// The metric's value in a period; `None` if the period has too few successful requests.
+    pub(super) fn value_in_period(&self, period: &PeriodMetrics) -> Option<f64> {
+        let value = match self {
+            PeriodMetricSelector::Throughput => Some(period.throughput),
+            PeriodMetricSelector::Group(group, p) => period.group_latencies(*group).quantile(*p),
+            PeriodMetricSelector::Op(op, p) => period.by_op.get(op)?.quantile(*p),
+        };
+        // A clock with coarse steps can measure a latency of 0, which has no ratio.
+        let smallest = if *self == PeriodMetricSelector::Throughput { 0.0 } else { 1.0 };
+        value.map(|value| value.max(smallest)).filter(|value| value.is_finite() && *value > 0.0)
+    }
+
+    /// Whether a period has any request that the metric is about.
+    pub(super) fn applies_to(&self, period: &PeriodMetrics) -> bool {
+        let PeriodMetricSelector::Group(group, _) = self else { return true };
+        period.group_latencies(*group).has_requests()
+    }
+
+    /// Whether its value in a period is only a lower bound.
+    pub(super) fn is_lower_bound(&self, period: &PeriodMetrics) -> bool {
+        match self {
+            PeriodMetricSelector::Throughput => false,
+            PeriodMetricSelector::Group(group, p) => {
+                period.group_latencies(*group).is_lower_bound(*p)
+            }
+            PeriodMetricSelector::Op(op, p) => {
+                period.by_op.get(op).is_some_and(|o| o.is_lower_bound(*p))
+            }
+        }
+    }
+
+    pub(super) fn to_metric(&self, margins: &MetricMargins) -> Metric {
+        let name = match self {
+            PeriodMetricSelector::Throughput => "throughput".into(),
+            PeriodMetricSelector::Group(group, p) => {
+                format!("{} {}", group.metric_prefix(), percentile_name(*p))
+            }
+            PeriodMetricSelector::Op(op, p) => format!("{op} {}", percentile_name(*p)),
+        };
+        let (statistic, scope) = match self {
+            PeriodMetricSelector::Throughput => (Statistic::Throughput, Scope::All),
+            PeriodMetricSelector::Group(group, p) => (Statistic::Percentile(*p), group.scope()),
+            PeriodMetricSelector::Op(op, p) => {
+                (Statistic::Percentile(*p), Scope::Operation(op.clone()))
+            }
+        };
+        Metric { name, margin: margins.margin_of(statistic), ..Metric::new(statistic, scope) }
+    }
+
+    /// Its identifier in JSON, which never changes.
+    pub(super) fn id(&self) -> String {
+        match self {
+            PeriodMetricSelector::Throughput => "throughput".into(),
+            PeriodMetricSelector::Group(group, p) => {
+                let name = group.metric_prefix();
+                format!("{name}.{}", percentile_name(*p))
+            }
+            PeriodMetricSelector::Op(op, p) => format!("op.{op}.{}", percentile_name(*p)),
+        }
+    }
+
+    pub(super) fn unit(&self) -> MetricUnit {
+        if *self == PeriodMetricSelector::Throughput {
+            MetricUnit::PerSecond
+        } else {
+            MetricUnit::Micros
+        }
+    }
+}
+
+/// The names of the primary metrics, in the order of tables.
+pub const PRIMARY_METRIC_NAMES: [&str; PRIMARY_METRIC_COUNT] =
+    ["throughput", "read p50", "read p99", "write p50", "write p99"];
+
+/// The primary metrics, in the order of tables.
+pub(super) fn primary_metrics() -> [PeriodMetricSelector; PRIMARY_METRIC_COUNT] {
+    use PeriodMetricSelector::{Group, Throughput};
+    [
+        Throughput,
+        Group(OperationGroup::Reads, 0.5),
+        Group(OperationGroup::Reads, 0.99),
+        Group(OperationGroup::Writes, 0.5),
+        Group(OperationGroup::Writes, 0.99),
+    ]
+}
+
+/// Further, exploratory metrics. Their p-values are not corrected.
+pub(super) fn exploratory_metrics(periods: &[PeriodMetrics]) -> Vec<PeriodMetricSelector> {
+    let mut list = vec![
+        PeriodMetricSelector::Group(OperationGroup::Reads, 0.9),
+        PeriodMetricSelector::Group(OperationGroup::Writes, 0.9),
+        PeriodMetricSelector::Group(OperationGroup::All, 0.5),
+        PeriodMetricSelector::Group(OperationGroup::All, 0.99),
+    ];
+    let mut names: Vec<&String> = Vec::new();
+    for name in periods.iter().flat_map(|p| p.by_op.keys()) {
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    for name in names {
+        list.extend([0.5, 0.99].map(|p| PeriodMetricSelector::Op(name.clone(), p)));
+    }
+    list
+}
+
+/// The names of the two variants. Ratios are `b` / `a`.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct VariantNames<'a> {
+    pub a: &'a str,
+    pub b: &'a str,
+}
+
+/// For a latency or a rate. It has no full stop.
+pub(super) fn describe_verdict(
+    estimate: &Estimate,
+    verdict: ReportedVerdict,
+    VariantNames { a, b }: VariantNames,
+    advice: Option<SampleSizeAdvice>,
+) -> String {
+    let name = &estimate.metric.name;
+    let margin = format_percent(estimate.metric.margin);
+    let range = match estimate.interval {
+        Some([low, high]) => format!("95 % confidence interval {}", format_ratio_range(low, high)),
+        None => "no 95 % confidence interval yet".into(),
+    };
+    let size = describe_ratio(estimate.ratio, estimate.metric.unit.ratio_wording());
+    let change = format!("{name}: {b} is {size} than {a} ({range})");
+    match verdict {
+        ReportedVerdict::Different => change,
+        ReportedVerdict::DifferentMarginOpen => {
+            format!("{change}; whether by more than your margin of {margin} is inconclusive")
+        }
+        ReportedVerdict::SmallerThanMargin => {
+            format!("{change}; that is less than your margin of {margin}")
+        }
+        ReportedVerdict::NoRelevantDifference => {
+            format!("{name}: no relevant difference (within ±{margin}; {range})")
+        }
+        ReportedVerdict::Inconclusive => {
+            let so_far = format_ratio_short(estimate.ratio);
+            let outlook = describe_outlook(estimate, advice);
+            format!("{name}: inconclusive ({b} against {a} so far {so_far}, {range}); {outlook}")
+        }
+    }
+}
+
+/// A planned effect is relative to the smaller value. A decrease cannot exceed 100 %, so a large one
+/// is shown relative to the larger value.
+pub fn displayed_effect(effect: f64, measured_ratio: f64) -> f64 {
+    let is_large_decrease = measured_ratio < 1.0 && effect > 0.25;
+    if is_large_decrease { 1.0 - 1.0 / (1.0 + effect) } else { effect }
+}
+
+/// `about 12 more pairs would show a difference of 7.6 %`.
+fn describe_outlook(estimate: &Estimate, advice: Option<SampleSizeAdvice>) -> String {
+    if let Some(SampleSizeAdvice { effect, additional }) = advice {
+        let pairs = more_pairs_label(additional.pairs);
+        let effect = format_percent(displayed_effect(effect, estimate.ratio));
+        return format!("about {pairs} would show a difference of {effect}");
+    }
+    match estimate.interval {
+        Some([low, high]) => {
+            format!("no more than {} apart", format_percent(high.max(1.0 / low) - 1.0))
+        }
+        None => "more pairs are needed".into(),
+    }
+}
+
+/// `1 more pair`, `33 more pairs`.
+pub fn more_pairs_label(pairs: u64) -> String {
+    format!("{pairs} more {}", if pairs == 1 { "pair" } else { "pairs" })
+}
+
+fn format_percent(share: f64) -> String {
+    let percent = share * 100.0;
+    let is_whole = (percent - percent.round()).abs() < 1e-9;
+    if is_whole { format!("{percent:.0} %") } else { format!("{percent:.1} %") }
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_quantities::sides::Sides;
+
+    use super::*;
+    use crate::judgement::{Metric, Scope, Statistic};
+
+    #[test]
+    fn each_verdict_has_its_sentence() {
+        use ReportedVerdict::*;
+        let metric = Metric::new(Statistic::Percentile(0.5), Scope::All);
+        let estimate =
+            Estimate { interval: Some([1.1, 1.3]), ..Estimate::new(metric, Sides::new(1.0, 1.2)) };
+        let change = "p50: B is 20 % slower than A (95 % confidence interval +10 % to +30 %)";
+        for (verdict, start, end) in [
+            (Different, change, "%)"),
+            (DifferentMarginOpen, change, "by more than your margin of 5 % is inconclusive"),
+            (SmallerThanMargin, change, "that is less than your margin of 5 %"),
+            (NoRelevantDifference, "p50: no relevant difference (within ±5 %; 95 %", "%)"),
+            (
+                Inconclusive,
+                "p50: inconclusive (B against A so far +20 %",
+                "no more than 30 % apart",
+            ),
+        ] {
+            let text = describe_verdict(&estimate, verdict, VariantNames { a: "A", b: "B" }, None);
+            assert!(text.starts_with(start) && text.ends_with(end), "{text}");
+        }
+    }
 }

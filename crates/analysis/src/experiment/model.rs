@@ -1,25 +1,37 @@
 //! An experiment that can be run.
 
-mod defaults;
-mod inputs;
-mod limits;
-mod min_pairs;
-mod stickiness;
+use std::collections::BTreeMap;
 
+use fwit_plan::data::{RunInputs, SuppliedInputs};
+use fwit_plan::json;
 use fwit_plan::plan::Plan;
+use fwit_plan::plan::name::GeneratedNameParts;
+use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
+use fwit_plan::plan::settings::set_value_at_path;
 use fwit_quantities::units::Micros;
 use fwit_stats::design::draw_variant_order_for_pair;
+use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 use fwit_stats::random::RandomStream;
+use fwit_stats::randomization::smallest_attainable_p;
+use serde_json::Value;
 
-pub use self::defaults::default_experiment_file;
-pub(super) use self::defaults::template_design;
-pub use self::limits::{MAX_PAIRS, MAX_VARIANTS, PERIOD_RANGE_S, PILOT_PAIRS};
-pub use self::min_pairs::{min_pairs_for_period_order, min_pairs_for_significance};
-pub use self::stickiness::{STICKINESS_PATHS, stickiness_experiment};
-use super::format::ExperimentFile;
+use super::format::{ExperimentDesign, ExperimentFile, FORMAT_NAME, MetricMargins, VariantSpec};
+use crate::generated_names::{NOT_STICKY, STICKY};
 
 /// The time that a period takes beyond its length, for connections and last events, µs.
 const PERIOD_OVERHEAD_US: u64 = 1_000_000;
+
+/// The fields in which the variants of “Sticky or not?” differ.
+pub const STICKINESS_PATHS: [&str; 2] = ["disable_leader_stickiness", "send_to_leader"];
+
+/// The names that experiment files got from the page's templates.
+const QUESTIONS: [&str; 5] = [
+    "Sticky or not?",
+    "Twice the clients?",
+    "Think time or none?",
+    "Two clusters?",
+    "The same twice (A-A)",
+];
 
 /// An experiment that can be run. It is always valid.
 #[derive(Clone, Debug, PartialEq)]
@@ -49,7 +61,7 @@ impl Experiment {
         self.order.len()
     }
 
-    pub fn period_duration(&self) -> Micros {
+    pub(super) fn period_duration(&self) -> Micros {
         Micros::from_secs(self.file.design.period_s)
     }
 
@@ -72,7 +84,7 @@ impl Experiment {
     }
 
     /// The seed of both variants of a pair. It is below 2^53, so that JavaScript can represent it.
-    pub fn pair_seed(&self, pair: usize) -> u64 {
+    fn pair_seed(&self, pair: usize) -> u64 {
         RandomStream::new(self.file.seed, "experiment-pair", pair as u64).next_u64()
             >> (u64::BITS - f64::MANTISSA_DIGITS)
     }
@@ -81,5 +93,276 @@ impl Experiment {
         let mut plan = self.variants.get(variant)?.plan.clone();
         plan.seed = self.pair_seed(pair);
         Some(plan)
+    }
+
+    /// Whether the variants differ only in whether clients stick to the leader.
+    pub fn compares_only_stickiness(&self) -> bool {
+        let neutral = |variant: &ExperimentVariant| {
+            let mut plan = variant.plan.clone();
+            plan.disable_leader_stickiness = false;
+            plan.send_to_leader = false;
+            plan
+        };
+        let sticky = |variant: &ExperimentVariant| !variant.plan.disable_leader_stickiness;
+        let Some((first, others)) = self.variants.split_first() else { return false };
+        let same = neutral(first);
+        others.iter().all(|variant| sticky(variant) != sticky(first) && neutral(variant) == same)
+    }
+
+    /// Gives the experiment a descriptive name, if it has none or only a question.
+    pub fn with_default_name(mut self) -> Experiment {
+        let name = self.file.name.trim();
+        let question = QUESTIONS.into_iter().find(|question| *question == name);
+        if !name.is_empty() && question.is_none() {
+            return self;
+        }
+        let parts: Vec<GeneratedNameParts> = self
+            .variants
+            .iter()
+            .map(|variant| GeneratedNameParts::from_plan(&variant.plan))
+            .collect();
+        let Some(first) = parts.first() else { return self };
+        let same_sticky = parts.iter().all(|p| p.sticky == first.sticky);
+        let subject = first.format_name(same_sticky);
+        self.file.name = match question {
+            Some(question) if question.ends_with('?') => format!("{question} {subject}"),
+            Some(question) => format!("{question}: {subject}"),
+            None => subject,
+        };
+        self
+    }
+
+    /// Reads the data files of all variants, and records them in the base plan.
+    ///
+    /// # Errors
+    /// As for [`RunInputs::load`].
+    pub fn load_inputs(&mut self, supplied: SuppliedInputs) -> Result<RunInputs, String> {
+        let protocols: Vec<_> =
+            self.variants.iter().map(|variant| &*variant.plan.cluster.protocol).collect();
+        let inputs = RunInputs::load(&protocols, supplied)?;
+        // An entry would make a variant invalid whose protocol does not use the file.
+        if let Some(first) =
+            protocols.first().filter(|first| protocols.iter().all(|other| other == *first))
+        {
+            inputs.describe_files(first, &mut self.file.base.data);
+        }
+        Ok(inputs)
+    }
+}
+
+/// The smallest number of pairs that can show a significant difference with this number of
+/// variants: the smallest possible p-value, times the number of comparisons, must be at most 0.05.
+pub fn min_pairs_for_significance(variant_count: usize) -> u32 {
+    /// More than any number of variants needs.
+    const SEARCH_LIMIT: u32 = 30;
+    let comparisons = variant_count.saturating_sub(1).max(1) as f64;
+    let fails = |n: &u32| {
+        comparisons * smallest_attainable_p(*n as usize, *n as usize / 2) > SIGNIFICANCE_LEVEL
+    };
+    (MIN_PAIRS..SEARCH_LIMIT).rev().find(fails).map_or(MIN_PAIRS, |n| n + 1)
+}
+
+/// The number of pairs that is enough to show a difference. With balanced order, it is
+/// [`min_pairs_for_significance`]. With random order, it is the number at which the orders are
+/// balanced enough in 95 % of experiments.
+pub fn min_pairs_for_period_order(variants: usize, random_order: bool) -> u32 {
+    /// Required share of random orders that can show a difference.
+    const MIN_USABLE_ORDER_SHARE: f64 = 0.95;
+    /// More than any number of variants needs.
+    const SEARCH_LIMIT: u32 = 60;
+    let fewest = min_pairs_for_significance(variants);
+    if !random_order {
+        return fewest;
+    }
+    let comparisons = variants.saturating_sub(1).max(1) as f64;
+    (fewest..SEARCH_LIMIT)
+        .find(|pairs| usable_order_share(*pairs as usize, comparisons) >= MIN_USABLE_ORDER_SHARE)
+        .unwrap_or(SEARCH_LIMIT)
+}
+
+/// The probability that a random order of this many pairs can show a significant difference. The
+/// number of pairs in which A runs first is binomial.
+fn usable_order_share(pairs: usize, comparisons: f64) -> f64 {
+    let mut combinations = 1.0;
+    let mut share = 0.0;
+    for a_first in 0..=pairs {
+        if comparisons * smallest_attainable_p(pairs, a_first) <= SIGNIFICANCE_LEVEL {
+            share += combinations / libm::exp2(pairs as f64);
+        }
+        combinations *= (pairs - a_first) as f64 / (a_first + 1) as f64;
+    }
+    share
+}
+
+/// The smallest number of pairs of an experiment: a pilot, which shows how many are needed.
+pub const PILOT_PAIRS: u32 = 2;
+/// The smallest number of pairs that gives a 95 % confidence interval.
+const MIN_PAIRS: u32 = 6;
+pub const MAX_PAIRS: u32 = 200;
+pub const PERIOD_RANGE_S: std::ops::RangeInclusive<f64> = 2.0..=3_600.0;
+pub const MAX_VARIANTS: usize = 8;
+
+// Computes a variant's plan: the base plan with some fields changed. Fields are identified by
+// their path in the plan file.
+
+/// Fields that variants can't change: the experiment sets them itself, or changes would make the
+/// variants incomparable.
+pub(super) const FIXED_PLAN_PATHS: [&str; 6] =
+    ["format", "version", "seed", "load.warmup_s", "load.duration_s", "verify"];
+
+/// A change that cannot be applied.
+#[derive(Debug)]
+pub(super) struct InvalidChange {
+    pub path: String,
+    pub message: String,
+}
+
+/// Sets fields in a plan file's JSON.
+pub(super) fn apply_changes_and_list_problems(
+    plan: &mut Value,
+    changes: &BTreeMap<String, Value>,
+) -> Vec<InvalidChange> {
+    let mut problems = Vec::new();
+    for (path, value) in changes {
+        let problem = if FIXED_PLAN_PATHS.iter().any(|f| path == f) {
+            Some("is set by the experiment and can't differ between variants".to_string())
+        } else {
+            set_value_at_path(plan, path, value).err()
+        };
+        problems.extend(problem.map(|message| InvalidChange { path: path.clone(), message }));
+    }
+    problems
+}
+
+impl ExperimentFile {
+    /// The base plan with a variant's changes; `None` if the result is not a plan file.
+    pub(super) fn variant_plan(&self, variant: &VariantSpec) -> Option<PlanFile> {
+        let mut plan = json::parse_json(json::to_compact_string(&self.base).as_bytes()).ok()?;
+        // Validation reports the paths that cannot be set.
+        apply_changes_and_list_problems(&mut plan, &variant.changes);
+        json::from_value(&plan).ok()
+    }
+}
+
+/// The experiment “Sticky or not?”: one plan, run with clients that send everything to the leader
+/// and with clients that stay on their chosen node. Many systems never redirect, so sticky clients
+/// use the leader that the nodes report.
+pub fn stickiness_experiment(plan: &Plan) -> ExperimentFile {
+    let [disable_stickiness, send_to_leader] = STICKINESS_PATHS;
+    let not_sticky = BTreeMap::from([(disable_stickiness.to_owned(), Value::Bool(true))]);
+    let mut sticky = BTreeMap::from([(disable_stickiness.to_owned(), Value::Bool(false))]);
+    if plan.cluster.protocol.supports_leader_discovery() {
+        sticky.insert(send_to_leader.to_owned(), Value::Bool(true));
+    }
+    let variants = vec![
+        VariantSpec { name: NOT_STICKY.into(), changes: not_sticky },
+        VariantSpec { name: STICKY.into(), changes: sticky },
+    ];
+    let mut file = default_experiment_file(plan, "Sticky or not?", variants);
+    file.design = template_design();
+    file
+}
+
+/// An experiment with the default design and this base plan.
+pub fn default_experiment_file(
+    plan: &Plan,
+    name: &str,
+    variants: Vec<VariantSpec>,
+) -> ExperimentFile {
+    let mut file = ExperimentFile {
+        cleanup: None,
+        format: FORMAT_NAME.into(),
+        version: super::format::EXPERIMENT_FORMAT_VERSION,
+        id: String::new(),
+        name: name.into(),
+        labels: fwit_run_file::labels::UserLabels::default(),
+        seed: plan.seed,
+        base: to_plan_file(plan),
+        variants,
+        design: ExperimentDesign { extendable: true, ..ExperimentDesign::default() },
+        margins: MetricMargins::default(),
+        started_at: String::new(),
+        finished_at: String::new(),
+        ended: None,
+        problem: None,
+        environment: BTreeMap::new(),
+        calibration: BTreeMap::new(),
+        extended: Vec::new(),
+        comparisons: Vec::new(),
+        periods: Vec::new(),
+        benchmark: None,
+    };
+    file.set_required_version();
+    file
+}
+
+/// The design of a template experiment, which takes about three minutes. Files without a design
+/// have longer periods.
+pub(super) fn template_design() -> ExperimentDesign {
+    ExperimentDesign {
+        period_s: 8.0,
+        settle_s: 2.0,
+        extendable: true,
+        ..ExperimentDesign::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_plan::plan::preset_plan;
+    use serde_json::json;
+
+    use super::*;
+    use crate::experiment::stickiness_experiment;
+
+    #[test]
+    fn sets_values_inside_objects_and_arrays() {
+        let mut plan =
+            json!({ "load": { "entities": 5 }, "cluster": { "nodes": [{ "url": "a" }] } });
+        let changes = BTreeMap::from([
+            ("load.entities".to_string(), json!(9)),
+            ("cluster.nodes.0.url".to_string(), json!("b")),
+            ("disable_leader_stickiness".to_string(), json!(true)),
+        ]);
+        assert!(apply_changes_and_list_problems(&mut plan, &changes).is_empty());
+        assert_eq!(plan["load"]["entities"], 9);
+        assert_eq!(plan["cluster"]["nodes"][0]["url"], "b");
+        assert_eq!(plan["disable_leader_stickiness"], true);
+    }
+
+    #[test]
+    fn reports_every_invalid_path() {
+        let mut plan = json!({ "load": { "entities": 5 }, "nodes": [1] });
+        let wrong = [
+            "seed",
+            "load.warmup_s",
+            "lod.entities",
+            "nodes.7",
+            "nodes.x.y",
+            "load.entities.x",
+            "",
+        ];
+        let changes = wrong.iter().map(|p| ((*p).to_string(), json!(1))).collect();
+        let problems = apply_changes_and_list_problems(&mut plan, &changes);
+        assert_eq!(problems.len(), wrong.len(), "{problems:?}");
+    }
+
+    #[test]
+    fn default_name_describes_the_plan() {
+        for (preset, name) in [
+            ("quick", "Sticky or not? 50 clients, 3 nodes"),
+            ("busy leader", "Sticky or not? busy leader, 50 clients"),
+        ] {
+            let file = stickiness_experiment(&preset_plan(preset).unwrap());
+            assert_eq!(Experiment::from_file(&file).unwrap().with_default_name().file.name, name);
+        }
+    }
+
+    #[test]
+    fn keeps_a_custom_name() {
+        let mut file = stickiness_experiment(&preset_plan("quick").unwrap());
+        file.name = "after the update".into();
+        let experiment = Experiment::from_file(&file).unwrap();
+        assert_eq!(experiment.clone().with_default_name(), experiment);
     }
 }

@@ -1,9 +1,6 @@
 //! Tests metrics pair by pair.
 
-mod check;
-mod description;
-mod report;
-
+use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_quantities::sides::Sides;
 use fwit_stats::error::StatsError;
 use fwit_stats::metric_family::{InferenceDesign, MetricTests, evaluate_metric_family};
@@ -11,9 +8,10 @@ use fwit_stats::paired::{LogRatioInterval, paired_log_ratios};
 use fwit_stats::randomization::{PairedComparison, RandomizationTest};
 use fwit_stats::repeats::geometric_mean;
 
-use super::metric_text::VariantNames;
-use super::view::MetricUnit;
-use crate::judgement::{Basis, Estimate, Metric};
+use super::metrics::{VariantNames, describe_verdict};
+use super::view::{AbsoluteDifference, MetricComparison, MetricUnit, ReportedVerdict};
+use crate::checks::{Check, CheckKind, CheckStatus};
+use crate::judgement::{Basis, Certainty, Estimate, JudgedMetric, Metric, Outcome, Verdict};
 
 /// A metric that both variants have in every pair.
 #[derive(Clone, Debug)]
@@ -111,6 +109,151 @@ impl PairTests<'_> {
             interval: result.interval.map(to_ratios),
             basis,
             ..estimate
+        }
+    }
+
+    /// Writes a tested metric into the fields of an experiment's file.
+    pub fn report(&self, tested: &TestedMetric, verdict: Verdict) -> MetricComparison {
+        let TestedMetric { paired, estimate, comparison, result } = tested;
+        let Sides { baseline: a, candidate: b } = estimate.values;
+        // The tests of a pooled tail are of shares, whose sizes say nothing about the latency.
+        let is_pooled = matches!(estimate.basis, Basis::PooledPairs { .. });
+        let difference = paired.scale().filter(|_| !is_pooled).map(|scale| AbsoluteDifference {
+            mean: b - a,
+            ci95: result.interval.map(|ends| [ends.low * scale, ends.high * scale]),
+        });
+        let reported = tested.reported_verdict(verdict);
+        let advice = result.sample_size_advice.filter(|_| {
+            verdict.is_comparable() && !is_pooled && !estimate.metric.counts_failures()
+        });
+        let ci90 = if let Basis::Pairs { ci90, .. } = estimate.basis { ci90 } else { None };
+        MetricComparison {
+            id: paired.id.clone(),
+            name: paired.metric.name.clone(),
+            unit: paired.unit,
+            a,
+            b,
+            ratio: estimate.ratio,
+            difference,
+            masked_by_delay: verdict.masked_by().is_some(),
+            ratio_bound: verdict.bound(),
+            not_comparable: !verdict.is_comparable() && verdict.masked_by().is_none(),
+            lower_bound: estimate.is_lower_bound && verdict.is_comparable(),
+            pooled: is_pooled,
+            ci95: estimate.interval.filter(|_| difference.is_none()),
+            ci90: ci90.filter(|_| verdict.is_comparable()),
+            p: comparison.p,
+            p_corrected: result.p.max(self.p_among_experiments),
+            p_valid: !self.design.is_sequential,
+            p_equivalence: (!is_pooled).then_some(result.p_equivalence),
+            e: result.log_e.map(libm::exp),
+            margin: paired.metric.margin,
+            verdict: reported,
+            more_pairs: advice.map(|advice| advice.additional.pairs),
+            more_pairs_at_most: advice.map(|advice| advice.additional.upper_bound),
+            planned_effect: advice.filter(|_| difference.is_none()).map(|advice| advice.effect),
+            text: self.describe(tested, verdict, reported, difference),
+            pairs: comparison.log_ratios.len() as u32,
+            // The spread of a single pair is undefined.
+            sd: if comparison.sd.is_finite() { comparison.sd } else { 0.0 },
+            all_periods: None,
+            improves: estimate.looks_better(),
+            latency: !paired.metric.is_higher_better(),
+        }
+    }
+
+    /// Describes a tested metric in a sentence.
+    fn describe(
+        &self,
+        TestedMetric { paired, estimate, result, .. }: &TestedMetric,
+        verdict: Verdict,
+        reported: ReportedVerdict,
+        difference: Option<AbsoluteDifference>,
+    ) -> String {
+        let name = &paired.metric.name;
+        if let Some(reason) = verdict.masked_by() {
+            return format!("{name}: can't tell, because {}", reason.describe());
+        }
+        if let Outcome::NotComparable(reason) = verdict.outcome() {
+            return format!("{name}: not comparable, because {}", reason.describe());
+        }
+        let VariantNames { a: a_name, b: b_name } = self.variants;
+        let Sides { baseline: a, candidate: b } =
+            estimate.values.map(|value| paired.unit.format(value));
+        let values = format!("{b} with {b_name} instead of {a} with {a_name}");
+        if verdict.bound().is_some() {
+            let size =
+                JudgedMetric { estimate: estimate.clone(), verdict }.describe_size("at least ");
+            return format!(
+                "{name}: {b_name} is {size} than {a_name}, allowing for the load generator's error ({values})"
+            );
+        }
+        if matches!(estimate.basis, Basis::PooledPairs { .. }) {
+            let doubt = if verdict.certainty() == Certainty::BeyondNoise {
+                ""
+            } else {
+                ", which may be noise"
+            };
+            return format!("{name}: {values} (all periods together){doubt}");
+        }
+        if result.is_different && verdict.certainty() != Certainty::BeyondNoise {
+            let change = format_ratio_short(estimate.ratio);
+            return format!("{name}: {change} is significant alone, but not among all tests");
+        }
+        let has_comparative = paired.metric.is_latency() || paired.metric.is_higher_better();
+        let interval = match (difference, estimate.interval) {
+            (Some(difference), _) => difference.format_interval(paired.unit),
+            (None, Some([low, high])) if !has_comparative => format_ratio_range(low, high),
+            _ => {
+                return describe_verdict(
+                    estimate,
+                    reported,
+                    self.variants,
+                    result.sample_size_advice,
+                );
+            }
+        };
+        format!("{name}: {values} (95 % confidence interval of the change: {interval})")
+    }
+
+    /// The check that B is not worse than A in a metric.
+    pub fn new_check(&self, metric: &str) -> Check {
+        let VariantNames { a, b } = self.variants;
+        Check::new(CheckKind::Comparison, format!("{metric} of {b} against {a}"))
+    }
+
+    pub fn check(&self, metric: &MetricComparison, verdict: Verdict, min_pairs: u32) -> Check {
+        let status =
+            if metric.pairs < min_pairs { CheckStatus::NotChecked } else { verdict.check_status() };
+        let detail = match (status, verdict.outcome()) {
+            (CheckStatus::Passed, Outcome::Undecided | Outcome::NotComparable(_)) => {
+                format!("not worse by more than the margin; {}", metric.text)
+            }
+            _ => metric.text.clone(),
+        };
+        self.new_check(&metric.name).with_result(status, detail)
+    }
+}
+
+impl TestedMetric {
+    /// The verdict in the terms of the file format.
+    fn reported_verdict(&self, verdict: Verdict) -> ReportedVerdict {
+        if verdict.certainty() != Certainty::BeyondNoise {
+            return match verdict.outcome() {
+                Outcome::Equivalent => ReportedVerdict::NoRelevantDifference,
+                _ => ReportedVerdict::Inconclusive,
+            };
+        }
+        let is_pooled = matches!(self.estimate.basis, Basis::PooledPairs { .. });
+        let is_margin_open =
+            !is_pooled && self.result.is_different && !self.result.is_beyond_margin;
+        match verdict.outcome() {
+            Outcome::Better | Outcome::Worse if is_margin_open => {
+                ReportedVerdict::DifferentMarginOpen
+            }
+            Outcome::Better | Outcome::Worse => ReportedVerdict::Different,
+            Outcome::Equivalent => ReportedVerdict::SmallerThanMargin,
+            Outcome::Undecided | Outcome::NotComparable(_) => ReportedVerdict::Inconclusive,
         }
     }
 }

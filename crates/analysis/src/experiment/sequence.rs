@@ -1,21 +1,18 @@
 //! Runs an experiment's periods in order. Every completed period is included in the result. The
 //! caller provides the function that runs a single period.
 
-mod interim;
-mod pending;
-
 use std::fmt::Display;
 
+use fwit_plan::plan::ValidationProblem;
 use fwit_quantities::units::Micros;
 use fwit_run_file::timeline::RunEndReason;
 
-use self::interim::{interim_verdicts, is_stop_metric_decided};
-use self::pending::{PendingPair, list_pending_pairs};
-use super::format::PeriodRecord;
-use super::model::Experiment;
-use super::outcome::ExperimentOutcome;
+use super::analyze::ExperimentOutcome;
+use super::compare;
+use super::format::{ExperimentFile, PeriodRecord};
+use super::model::{Experiment, MAX_PAIRS};
 use super::period::PeriodId;
-use super::view::ExperimentProgress;
+use super::view::{ExperimentProgress, InterimVerdict, ReportedVerdict, VariantComparison};
 use crate::run::view::LiveSnapshot;
 
 /// An event during an experiment.
@@ -120,4 +117,125 @@ pub async fn run_periods_in_order<E: Display>(
         }
     }
     Ok(outcome)
+}
+
+#[derive(Clone, Copy)]
+struct PendingPair {
+    pair: usize,
+    /// From 1.
+    attempt: u32,
+}
+
+/// The pairs without a complete attempt. Older files may have excluded periods, and pairs of which
+/// only a part was run.
+fn list_pending_pairs(experiment: &Experiment, finished: &[PeriodRecord]) -> Vec<PendingPair> {
+    let mut pending = Vec::new();
+    for pair in 0..experiment.pair_count() {
+        let periods = || finished.iter().filter(|period| period.pair as usize == pair);
+        let is_complete = |attempt: u32| {
+            let valid =
+                periods().filter(|period| period.attempt == attempt && period.invalid.is_none());
+            valid.count() == experiment.variants.len()
+        };
+        let last_attempt = periods().map(|period| period.attempt).max().unwrap_or(0);
+        if !(1..=last_attempt).any(is_complete) {
+            pending.push(PendingPair { pair, attempt: last_attempt + 1 });
+        }
+    }
+    pending
+}
+
+// Judges an experiment between its pairs, so that it can end early.
+
+/// Verdicts on the pairs so far. They are based only on e-values, so they are valid at any time.
+fn interim_verdicts(file: &ExperimentFile) -> Vec<InterimVerdict> {
+    let Ok(compared) = compare::interim_primary_comparisons(file) else { return Vec::new() };
+    let verdicts_of = |c: &VariantComparison| -> Vec<InterimVerdict> {
+        c.primaries
+            .iter()
+            .map(|m| InterimVerdict {
+                metric: m.name.clone(),
+                variant: c.variant,
+                verdict: m.verdict,
+                description: m.text.clone(),
+            })
+            .collect()
+    };
+    compared.iter().flat_map(verdicts_of).collect()
+}
+
+/// Whether the metric in `stop_when_decided` is decided in every comparison.
+fn is_stop_metric_decided(experiment: &Experiment, verdicts: &[InterimVerdict]) -> bool {
+    let Some(metric) = &experiment.file.design.stop_when_decided else { return false };
+    let mut matching = verdicts.iter().filter(|c| c.metric == *metric).peekable();
+    matching.peek().is_some() && matching.all(|c| c.verdict != ReportedVerdict::Inconclusive)
+}
+
+/// Returns the experiment with `extra_pairs` more pairs to run. Existing pairs are kept. From then
+/// on its verdicts are based on e-values, which are valid at any time.
+///
+/// # Errors
+/// If its order is not random, `extra_pairs` is 0, or there are too many pairs in total.
+pub fn extend_experiment(
+    file: &ExperimentFile,
+    extra_pairs: u32,
+) -> Result<ExperimentFile, ValidationProblem> {
+    let problem = |message: String| Err(ValidationProblem::new("design.pairs", message));
+    if !file.design.extendable {
+        return problem(
+            "can't be increased: this experiment uses a balanced order, so pairs added after \
+             seeing the results can't be evaluated. Start a new experiment with a random order"
+                .into(),
+        );
+    }
+    let existing_pairs = file.design.pairs;
+    if extra_pairs == 0 || existing_pairs.saturating_add(extra_pairs) > MAX_PAIRS {
+        return problem(format!(
+            "{existing_pairs} and {extra_pairs} more: add at least 1, up to {MAX_PAIRS} in total"
+        ));
+    }
+    let mut file = file.clone();
+    // The random order of the new pairs is drawn when the file is validated.
+    file.design.order = Vec::new();
+    file.design.pairs = existing_pairs + extra_pairs;
+    file.extended.push(existing_pairs);
+    file.ended = None;
+    file.problem = None;
+    Ok(file)
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use super::*;
+    use crate::experiment::compare::tests::experiment_with_slowdown;
+    use crate::experiment::{Experiment, compare_variants_with_first};
+
+    pub(in crate::experiment) fn random_order_experiment(factor: f64) -> ExperimentFile {
+        let mut file = experiment_with_slowdown(factor);
+        file.design.extendable = true;
+        file.design.order = Vec::new();
+        let order = Experiment::from_file(&file).unwrap().file.design.order;
+        file.design.order = order;
+        file
+    }
+
+    #[test]
+    fn extending_keeps_existing_pairs_and_draws_new_orders() {
+        let file = random_order_experiment(1.3);
+        let extended = extend_experiment(&file, 4).unwrap();
+        assert_eq!((extended.design.pairs, &extended.extended[..]), (14, &[10][..]));
+        let order = Experiment::from_file(&extended).unwrap().file.design.order;
+        assert_eq!(order[..10], file.design.order[..]);
+        assert_eq!(order.len(), 14);
+        assert_eq!(extended.periods, file.periods);
+        // Now p-values are not valid any more, and e-values are used.
+        let m = &compare_variants_with_first(&extended).unwrap().comparisons[0].primaries[1];
+        assert!(!m.p_valid && m.e.unwrap() > 100.0, "{m:?}");
+        assert!(extend_experiment(&file, 0).is_err() && extend_experiment(&file, 191).is_err());
+        let mut balanced = file;
+        balanced.design.extendable = false;
+        assert!(extend_experiment(&balanced, 4).unwrap_err().message.contains("balanced"));
+        let m = &compare_variants_with_first(&balanced).unwrap().comparisons[0].primaries[1];
+        assert!(m.p_valid && m.e.is_none());
+    }
 }

@@ -1,17 +1,21 @@
 //! Validates an experiment file. The result is a runnable experiment, or a list of all problems.
 
-mod order;
-mod variants;
-
 use std::collections::BTreeSet;
 
-use fwit_plan::plan::{ValidationProblem, validate_plan};
+use fwit_plan::plan::serialization::PlanFile;
+use fwit_plan::plan::{Plan, ValidationProblem, validate_plan};
+use fwit_quantities::units::Micros;
+use fwit_stats::design::{
+    PairOrder, balanced_block_orders, balanced_pair_orders, draw_variant_order_for_pair,
+};
+use serde_json::Value;
 
-use self::order::resolve_period_order;
-use self::variants::build_variants;
 use super::format::{ExperimentDesign, ExperimentFile, MetricMargins, VariantSpec};
 use super::metrics::PRIMARY_METRIC_NAMES;
-use super::model::{Experiment, MAX_PAIRS, MAX_VARIANTS, PERIOD_RANGE_S, PILOT_PAIRS};
+use super::model::{
+    Experiment, ExperimentVariant, InvalidChange, MAX_PAIRS, MAX_VARIANTS, PERIOD_RANGE_S,
+    PILOT_PAIRS, apply_changes_and_list_problems,
+};
 
 /// Longest name of an experiment or a variant, in characters.
 const MAX_NAME_CHARS: usize = 200;
@@ -152,6 +156,109 @@ fn validate_variant_names(variants: &[VariantSpec], problems: &mut Problems) {
             problems.add(&field, format!("“{name}” is the name of another variant too"));
         }
     }
+}
+
+/// `None` unless each variant has a plan.
+fn build_variants(
+    file: &ExperimentFile,
+    problems: &mut Problems,
+) -> Option<Vec<ExperimentVariant>> {
+    let base_json = fwit_plan::json::to_compact_string(&file.base);
+    let base: Value = fwit_plan::json::parse_json(base_json.as_bytes()).ok()?;
+    let mut variants = Vec::new();
+    for (index, variant) in file.variants.iter().enumerate().take(MAX_VARIANTS) {
+        let mut own_problems = Problems::default();
+        if let Some(plan) = build_variant_plan(base.clone(), variant, &mut own_problems) {
+            let name = variant.name.trim().to_string();
+            variants.push(ExperimentVariant { name, plan: with_period_timing(plan, file) });
+        }
+        problems.add_below(&format!("arms.{index}"), own_problems.list);
+    }
+
+    let is_simulated = |variant: &ExperimentVariant| variant.plan.cluster.sim.is_some();
+    let is_first_simulated = variants.first().is_some_and(is_simulated);
+    if let Some(index) = variants.iter().position(|other| is_simulated(other) != is_first_simulated)
+    {
+        let message = "variants on a simulated and on a real cluster can't be compared";
+        problems.add(&format!("arms.{index}.cluster"), message.into());
+    }
+    (variants.len() == file.variants.len()).then_some(variants)
+}
+
+/// Applies a variant's changes to the JSON of the base plan. The fields of the problems are
+/// relative to the variant.
+fn build_variant_plan(
+    mut json: Value,
+    variant: &VariantSpec,
+    problems: &mut Problems,
+) -> Option<Plan> {
+    let invalid_changes = apply_changes_and_list_problems(&mut json, &variant.changes);
+    let are_changes_valid = invalid_changes.is_empty();
+    for InvalidChange { path, message } in invalid_changes {
+        problems.add(&path, message);
+    }
+    let plan_file = match fwit_plan::json::from_value::<PlanFile>(&json) {
+        Ok(plan_file) => plan_file,
+        Err(error) => {
+            if are_changes_valid {
+                problems.add("changes", format!("The changed plan is not valid: {error}."));
+            }
+            return None;
+        }
+    };
+    match validate_plan(&plan_file) {
+        Ok(plan) if !plan.load.stages.is_empty() => {
+            let message =
+                "the load must be constant within a period: remove the stages from the plan";
+            problems.add("load.stages", message.into());
+        }
+        Ok(plan) if plan.load.requests.is_some() => {
+            let message = "a period lasts for a fixed time: remove the number of requests";
+            problems.add("load.requests", message.into());
+        }
+        Ok(plan) => return Some(plan),
+        Err(of_plan) => problems.list.extend(of_plan),
+    }
+    None
+}
+
+fn with_period_timing(mut plan: Plan, file: &ExperimentFile) -> Plan {
+    plan.load.warmup = Micros::from_secs(file.design.settle_s);
+    plan.load.duration = Micros::from_secs(file.design.period_s - file.design.settle_s);
+    // Thresholds are evaluated once, over all periods of the variant.
+    plan.thresholds = Vec::new();
+    plan
+}
+
+/// Determines the order of an experiment's periods.
+fn resolve_period_order(file: &ExperimentFile, problems: &mut Problems) -> Vec<Vec<usize>> {
+    let variants = file.variants.len().min(MAX_VARIANTS);
+    let pairs = file.design.pairs.min(MAX_PAIRS) as usize;
+    if file.design.order.is_empty() {
+        if file.design.extendable {
+            return (0..pairs)
+                .map(|pair| draw_variant_order_for_pair(variants, pair, 1, file.seed))
+                .collect();
+        }
+        if variants != 2 {
+            return balanced_block_orders(variants, pairs, file.seed);
+        }
+        let orders = balanced_pair_orders(pairs, file.seed);
+        return orders
+            .into_iter()
+            .map(|o| if o == PairOrder::Ab { vec![0, 1] } else { vec![1, 0] })
+            .collect();
+    }
+    let complete = |row: &Vec<u32>| {
+        row.len() == variants && (0..variants).all(|a| row.iter().any(|b| *b as usize == a))
+    };
+    if file.design.order.len() != pairs || !file.design.order.iter().all(complete) {
+        let message = format!(
+            "must be {pairs} lists that contain every variant's number (from 0) once, or empty"
+        );
+        problems.add("design.order", message);
+    }
+    file.design.order.iter().map(|row| row.iter().map(|a| *a as usize).collect()).collect()
 }
 
 #[cfg(test)]

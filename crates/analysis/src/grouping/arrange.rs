@@ -1,25 +1,21 @@
 //! Arranges the selected runs in rows and groups, each row with its baseline first.
 
-mod order;
-mod problems;
-mod repeats;
-mod rows;
-
 use fwit_plan::plan::settings::short_name_of_path;
 
-use self::order::{default_order, find_failed_groups};
-use self::problems::{
-    describe_ignored_across, describe_unknown_baseline, describe_unknown_dimension,
-};
-use self::repeats::{remove_copies, take_repeats};
-use self::rows::arrange_rows;
 use super::MAX_COMPARED_RUNS;
-use super::axes::{Axes, AxisChooser, find_baseline};
-use super::dimensions::{CLIENTS, GroupedFiles, PatternMatches, find_dimensions};
+use super::axes::{Axes, AxisChooser, find_baseline, find_dimension, row_dimensions};
+use super::dimensions::{
+    CLIENTS, Dimension, GroupedFiles, PatternMatches, find_dimensions, join_phrases,
+};
 use super::labels::{are_counted, shortest_labels};
-use super::layout::{GroupRow, Grouping, GroupingChoice, PooledOrigin};
+use super::layout::{
+    BY_ALL, BY_RUN, GroupRow, Grouping, GroupingChoice, NO_DIMENSION, PooledOrigin,
+    move_successful_group_first,
+};
 use super::levels::{level_count, levels_of};
+use super::names::{is_repeat_word, order_of_names};
 use super::origin::{are_from_different_days, are_from_different_sweeps, start_day, start_time_us};
+use crate::judgement::failures::has_mostly_failed;
 use crate::run::view::RunView;
 
 impl Grouping {
@@ -100,4 +96,164 @@ fn pooled_origin(rows: &[GroupRow], runs: &[&RunView], paths: &[String]) -> Opti
 fn are_mostly_of_different_days(runs: &[&RunView]) -> bool {
     let dated = runs.iter().filter(|run| start_time_us(run).is_some());
     2 * level_count(&levels_of(dated.map(|run| start_day(run)))) > runs.len()
+}
+
+/// Removes the dimension that the user has declared as repeats, and returns its name.
+fn take_repeats(all: &mut Vec<Dimension>, name: &str) -> Result<Option<String>, String> {
+    let is_position =
+        ["folder", "name", "file"].contains(&name.trim_end_matches(|c: char| c.is_ascii_digit()));
+    match find_dimension(all, name) {
+        Some(found) if found.is_label() => {
+            let found = found.name.clone();
+            all.retain(|known| known.name != found);
+            Ok(Some(found))
+        }
+        // They were recognized as repeats without it.
+        None if name.is_empty() || is_position || is_repeat_word(name) => Ok(None),
+        _ => {
+            let labels = Vec::from_iter(
+                all.iter().filter(|known| known.is_label()).map(|known| known.name.as_str()),
+            );
+            let labels = if labels.is_empty() { "there is none".into() } else { labels.join(", ") };
+            Err(format!(
+                "“{name}” can't number the repeats. Only a tag, folder or name that changes no setting can: {labels}."
+            ))
+        }
+    }
+}
+
+/// Keeps only the first of equal runs in each group. Returns how many runs are in no group then.
+fn remove_copies(rows: &mut [GroupRow], runs: &[&RunView]) -> usize {
+    let mut kept = 0;
+    for group in rows.iter_mut().flat_map(|row| &mut row.runs) {
+        let all = group.clone();
+        group.retain(|run| {
+            !all.iter().any(|other| other < run && is_copy(runs[*run], runs[*other]))
+        });
+        kept += group.len();
+    }
+    runs.len() - kept
+}
+
+/// A run is no repeat of itself, nor is a simulation with the same seed.
+fn is_copy(later: &RunView, earlier: &RunView) -> bool {
+    let is_same_simulation = later.is_simulated() && earlier.file.plan.seed == later.file.plan.seed;
+    let has_same_origin = earlier.file.id == later.file.id || is_same_simulation;
+    has_same_origin && earlier.total == later.total
+}
+
+/// One run of each group, in the order that applies unless the user names a baseline.
+fn default_order(by: &Dimension, runs: &[&RunView]) -> Vec<usize> {
+    let mut first_runs = order_groups(by);
+    let is_failed = find_failed_groups(by, &first_runs, runs);
+    move_successful_group_first(&mut first_runs, &is_failed);
+    first_runs
+}
+
+/// For each group, whether most requests failed in all its runs. `first_runs` has one run of each.
+fn find_failed_groups(by: &Dimension, first_runs: &[usize], runs: &[&RunView]) -> Vec<bool> {
+    let has_failed = |first: &usize| {
+        let mut members = (0..runs.len()).filter(|run| by.levels[*run] == by.levels[*first]);
+        members.all(|run| has_mostly_failed(runs[run]))
+    };
+    first_runs.iter().map(has_failed).collect()
+}
+
+/// One run of each group, the default baseline first.
+fn order_groups(by: &Dimension) -> Vec<usize> {
+    let mut first_runs = Vec::from_iter(
+        (0..by.level_count())
+            .filter_map(|level| by.levels.iter().position(|other| *other == level)),
+    );
+    if let Some(numbers) = by.numbers.as_ref().filter(|_| !by.kind.is_label()) {
+        first_runs.sort_by(|a, b| numbers[*a].total_cmp(&numbers[*b]));
+    }
+    let names = Vec::from_iter(first_runs.iter().map(|run| by.phrases[*run].clone()));
+    order_of_names(&names).into_iter().map(|index| first_runs[index]).collect()
+}
+
+fn describe_unknown_dimension(all: &[Dimension], choice: &GroupingChoice) -> Option<String> {
+    let describe = |name: &str, keywords: &[&str]| {
+        if name.is_empty() || keywords.contains(&name) || find_dimension(all, name).is_some() {
+            return None;
+        }
+        let mut options = Vec::from_iter(all.iter().map(|known| known.name.as_str()));
+        options.extend_from_slice(keywords);
+        Some(format!("The runs don't differ in “{name}”. Choose one of: {}.", options.join(", ")))
+    };
+    describe(&choice.by, &[NO_DIMENSION, BY_RUN, BY_ALL])
+        .or_else(|| describe(&choice.across, &[NO_DIMENSION]))
+}
+
+fn describe_unknown_baseline(
+    choice: &GroupingChoice,
+    found: Option<usize>,
+    names: &[String],
+) -> Option<String> {
+    if choice.baseline.is_empty() || found.is_some() {
+        return None;
+    }
+    Some(format!("There is no group “{}”. Choose one of: {}.", choice.baseline, names.join(", ")))
+}
+
+fn describe_ignored_across(
+    choice: &GroupingChoice,
+    by: &Dimension,
+    across: Option<&Dimension>,
+) -> Option<String> {
+    let name = short_name_of_path(&choice.across);
+    let is_followed = [NO_DIMENSION, ""].contains(&name)
+        || across
+            .is_some_and(|across| find_dimension(std::slice::from_ref(across), name).is_some());
+    (!is_followed)
+        .then(|| format!("“{name}” makes no rows, because it follows from “{}”.", by.name))
+}
+
+/// `first_runs` has one run of each group.
+fn arrange_rows(
+    all: &[Dimension],
+    by: &Dimension,
+    across: Option<&Dimension>,
+    first_runs: &[usize],
+) -> Vec<GroupRow> {
+    let keys = row_dimensions(all, by, across);
+    let facets = if across.is_some() { &keys[1..] } else { &keys[..] };
+    let sort_key =
+        |run: usize| Vec::from_iter(facets.iter().chain(&across).map(|key| sort_value(key, run)));
+    let mut order = Vec::from_iter(0..by.levels.len());
+    order.sort_by_cached_key(|run| sort_key(*run));
+
+    let mut rows = Vec::new();
+    for members in order.chunk_by(|a, b| sort_key(*a) == sort_key(*b)) {
+        let example = members[0];
+        let group_of = |first: &usize| {
+            Vec::from_iter(
+                members.iter().copied().filter(|run| by.levels[*run] == by.levels[*first]),
+            )
+        };
+        rows.push(GroupRow {
+            label: row_label(&keys, example),
+            facet: if across.is_some() { row_label(facets, example) } else { String::new() },
+            position: across.and_then(|across| Some(across.numbers.as_ref()?[example])),
+            runs: first_runs.iter().map(group_of).collect(),
+        });
+    }
+    rows
+}
+
+/// Numbers sort by their size, and other values by their first appearance.
+fn sort_value(key: &Dimension, run: usize) -> u64 {
+    match &key.numbers {
+        // The bits of positive numbers sort like the numbers.
+        Some(numbers) => numbers[run].to_bits(),
+        None => key.levels[run] as u64,
+    }
+}
+
+fn row_label(keys: &[&Dimension], run: usize) -> String {
+    if let [only] = keys {
+        return only.phrases[run].clone();
+    }
+    let phrases = Vec::from_iter(keys.iter().map(|key| key.phrase_among_others(run).to_owned()));
+    join_phrases(phrases.iter())
 }

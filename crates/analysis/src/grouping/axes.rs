@@ -1,14 +1,12 @@
 //! Decides which dimension is compared, and which makes the rows.
 
-mod lookup;
+use fwit_plan::plan::settings::short_name_of_path;
 
-pub(super) use self::lookup::{find_baseline, find_dimension};
 use super::dimensions::{Dimension, DimensionKind, join_phrases, joint_levels};
+use super::labels::distinguishing_names;
 use super::layout::{BY_ALL, BY_RUN, GroupingChoice, NO_DIMENSION};
 use super::levels::{distinct_count, level_count, levels_of};
-use super::names::is_baseline_name;
-use super::numbering::{are_numbered, with_positions};
-use super::run_names::distinguishing_names;
+use super::names::{are_numbered, is_baseline_name, with_positions};
 use crate::run::view::RunView;
 
 /// With more runs than this, even an incomplete grid is taken as intended.
@@ -260,4 +258,28 @@ fn names_of_single_runs(runs: &[&RunView], labels: &[String]) -> Vec<String> {
     let names = distinguishing_names(runs);
     let has_labels = distinct_count(labels) > 1 && labels.iter().all(|label| !label.is_empty());
     if has_labels && are_numbered(&names) { with_positions(labels) } else { names }
+}
+
+/// Imported runs are named after their files, so either word finds that dimension.
+pub(super) fn find_dimension<'a>(all: &'a [Dimension], name: &str) -> Option<&'a Dimension> {
+    let names = [
+        short_name_of_path(name),
+        &name.replacen("file", "name", 1),
+        &name.replacen("name", "file", 1),
+    ];
+    names.iter().find_map(|name| all.iter().find(|known| known.is_called(name)))
+}
+
+/// The level of the group with this name, or else of the only one that has such a file or folder.
+pub(super) fn find_baseline(by: &Dimension, paths: &[String], name: &str) -> Option<usize> {
+    let run_named = |member: &Dimension| {
+        (0..paths.len()).find(|run| member.values[*run] == name || member.phrases[*run] == name)
+    };
+    if let Some(run) = by.members().find_map(run_named) {
+        return Some(by.levels[run]);
+    }
+    let is_in_path =
+        |run: &usize| name.len() > by.phrases[*run].len() && paths[*run].contains(name);
+    let mut levels = (0..paths.len()).filter(is_in_path).map(|run| by.levels[run]);
+    levels.next().filter(|first| levels.all(|level| level == *first))
 }

@@ -1,21 +1,22 @@
 //! Chooses the runs of a comparison, and whether they are grouped or listed: first by the user's
 //! pattern and flags, and otherwise by how regular they are.
 
+use std::collections::BTreeMap;
+
+use fwit_run_file::import_source::LatencyDetail;
 use fwit_run_file::text_format::format_count_with_noun;
 
-use super::copies::without_copies;
-use super::dimensions::PatternMatches;
+use super::MAX_COMPARED_RUNS;
+use super::dimensions::{Dimension, DimensionKind, PatternMatches};
 use super::labels::shortest_labels;
 use super::layout::{BY_RUN, GroupRow, Grouping, GroupingChoice, ListReason, RunApart, RunList};
-use super::names::natural_order;
-use super::numbering::with_positions;
-use super::origin::start_day;
-use super::paths::{below_given_folder, source_path};
-use super::pattern::{PathMatch, PathPattern};
-use super::pattern_guess::candidate_patterns;
-use super::regular_subset::{runs_at_usual_depth, runs_in_filled_lines};
-use super::regularity::{have_different_loads, is_regular};
-use super::strays::find_strays;
+use super::levels::{level_count, levels_of};
+use super::names::{
+    GIVEN_FOLDER_END, RunPath, below_given_folder, common_depth, is_baseline_name, natural_order,
+    source_path, with_positions,
+};
+use super::origin::{start_day, start_time_us};
+use super::pattern::{PathMatch, PathPattern, candidate_patterns};
 use crate::judgement::series::order_as_series;
 use crate::run::intervals::settings_hash;
 use crate::run::view::RunView;
@@ -256,4 +257,195 @@ impl GivenRuns<'_> {
         );
         Grouping { left_out: Some(left_out), apart, ..grouping }
     }
+}
+
+/// Two formats of one run may round its latencies differently by this share.
+const MAX_ROUNDING: f64 = 0.01;
+/// With this many significant digits in its count, mean and maximum, a summary is not coarse.
+const MIN_PRECISE_DIGITS: usize = 9;
+
+/// The `candidates` without those that another one repeats. Of several formats, the most detailed
+/// one stays.
+fn without_copies(candidates: &[usize], runs: &[&RunView], paths: &[String]) -> Vec<usize> {
+    let detail = |run: usize| runs[run].file.source.as_ref().map(|source| source.carries);
+    let mut best_first = candidates.to_vec();
+    best_first.sort_by_key(|run| detail(*run));
+    let mut kept_by_count = BTreeMap::<u64, Vec<usize>>::new();
+    for run in best_first {
+        let kept = kept_by_count.entry(runs[run].total.issued).or_default();
+        let is_copy_of =
+            |other: &usize| is_same_run([runs[run], runs[*other]], [&paths[run], &paths[*other]]);
+        if !kept.iter().any(is_copy_of) {
+            kept.push(run);
+        }
+    }
+    let mut kept = Vec::from_iter(kept_by_count.into_values().flatten());
+    kept.sort_unstable();
+    kept
+}
+
+/// Both have the same number of requests.
+fn is_same_run([a, b]: [&RunView; 2], paths: [&String; 2]) -> bool {
+    let (Some(of_a), Some(of_b)) = (&a.file.source, &b.file.source) else {
+        return a.file.id == b.file.id
+            && a.file.started_at == b.file.started_at
+            && a.total == b.total;
+    };
+    if of_a.tool != of_b.tool || a.total.issued == 0 {
+        return false;
+    }
+    if of_a.form != of_b.form {
+        let has_same_name =
+            paths[0] != paths[1] && RunPath::new(paths[0]) == RunPath::new(paths[1]);
+        return has_same_name || have_equal_figures_after_rounding(a, b);
+    }
+    // Two runs may have equal coarse summaries by chance, but not the same start or the same requests.
+    let has_same_start = start_time_us(a).is_some() && start_time_us(a) == start_time_us(b);
+    let has_requests =
+        of_a.carries == LatencyDetail::Samples && a.file.started_at == b.file.started_at;
+    a.total == b.total && (has_same_start || has_requests || has_precise_figures(a))
+}
+
+fn has_precise_figures(RunView { total, .. }: &RunView) -> bool {
+    let figures = [total.issued, total.cluster.mean_us.round() as u64, total.cluster.max_us];
+    let digits = figures.map(|figure| figure.to_string().trim_end_matches('0').len());
+    digits.iter().sum::<usize>() >= MIN_PRECISE_DIGITS
+}
+
+fn have_equal_figures_after_rounding(a: &RunView, b: &RunView) -> bool {
+    let is_close = |a: f64, b: f64| a > 0.0 && (a - b).abs() <= MAX_ROUNDING * a;
+    let of_a = &a.total.cluster;
+    let of_b = &b.total.cluster;
+    a.total.errors() == b.total.errors()
+        && is_close(of_a.mean_us, of_b.mean_us)
+        && is_close(of_a.max_us as f64, of_b.max_us as f64)
+}
+
+/// For each run, whether it is one of a few files that lie beside the folders of the others.
+fn find_strays(paths: &[String]) -> Vec<bool> {
+    const MAX_STRAY_SHARE: f64 = 0.2;
+    let parts = Vec::from_iter(paths.iter().map(|path| RunPath::new(path)));
+    let depth = common_depth(&parts);
+    let is_beside = |path: &RunPath| path.folders.len() == depth;
+    let folder_count =
+        level_count(&levels_of(parts.iter().filter_map(|path| path.folders.get(depth))));
+    let beside_count = parts.iter().filter(|path| is_beside(path)).count();
+    let is_one_folder = depth > 0 || paths.iter().all(|path| path.starts_with("./"));
+    let has_strays = is_one_folder
+        && folder_count > 1
+        && beside_count as f64 <= MAX_STRAY_SHARE * paths.len() as f64
+        && !parts.iter().any(|path| is_beside(path) && is_baseline_name(path.file));
+    let was_named = |path: &String| {
+        paths.iter().any(|other| other.contains(GIVEN_FOLDER_END))
+            && !path.contains(GIVEN_FOLDER_END)
+    };
+    parts
+        .iter()
+        .zip(paths)
+        .map(|(part, path)| has_strays && is_beside(part) && !was_named(path))
+        .collect()
+}
+
+/// At most this share of the runs may stand apart from a grid.
+const MAX_SHARE_APART: f64 = 0.25;
+
+/// The runs at the usual depth of folders. `None` unless only a few are at another.
+fn runs_at_usual_depth(selected: &[usize], paths: &[String]) -> Option<Vec<usize>> {
+    let mut by_depth = BTreeMap::<usize, Vec<usize>>::new();
+    for run in selected {
+        by_depth.entry(RunPath::new(&paths[*run]).folders.len()).or_default().push(*run);
+    }
+    if_few_are_missing(by_depth.into_values().max_by_key(Vec::len)?, selected.len())
+}
+
+/// The runs of the groups and rows that are at least half filled. `None` unless only a few of the
+/// `total` runs are not among them.
+fn runs_in_filled_lines(grouping: &Grouping, total: usize) -> Option<Vec<usize>> {
+    let rows = &grouping.rows;
+    let is_filled_group = |group: &usize| {
+        2 * rows.iter().filter(|row| !row.runs[*group].is_empty()).count() >= rows.len()
+    };
+    let groups = Vec::from_iter((0..grouping.names.len()).filter(is_filled_group));
+    let mut kept = Vec::new();
+    for row in rows {
+        let cells = Vec::from_iter(
+            groups.iter().map(|group| &row.runs[*group]).filter(|runs| !runs.is_empty()),
+        );
+        if cells.len() > 1 && 2 * cells.len() >= groups.len() {
+            kept.extend(cells.into_iter().flatten().map(|run| grouping.selected[*run]));
+        }
+    }
+    kept.sort_unstable();
+    if_few_are_missing(kept, total)
+}
+
+fn if_few_are_missing(kept: Vec<usize>, total: usize) -> Option<Vec<usize>> {
+    let missing = total - kept.len();
+    (missing > 0 && missing as f64 <= MAX_SHARE_APART * total as f64).then_some(kept)
+}
+
+// Decides whether runs are regular enough for groups. Otherwise they are only listed.
+
+/// A grid is nearly complete if this share of its cells has runs.
+const MIN_FILLED_SHARE: f64 = 0.75;
+
+/// Whether the files state different clients or rates.
+fn have_different_loads(grouping: &Grouping, runs: &[&RunView]) -> bool {
+    let mut dimensions = grouping.dimensions.iter().flat_map(Dimension::members);
+    let clients = Vec::from_iter(runs.iter().map(|run| run.file.concurrency.clients));
+    let mut known = clients.iter().filter(|count| **count > 0);
+    let has_other_clients = known.next().is_some_and(|first| known.any(|other| other != first));
+    // If all files have their clients and that is no dimension, they are a measured peak.
+    let are_clients_a_setting = has_other_clients && clients.contains(&0);
+    let has_load_dimension = dimensions.any(|dimension| {
+        dimension.kind == DimensionKind::Load && dimension.has_different_known_values()
+    });
+    has_load_dimension || are_clients_a_setting
+}
+
+/// Both lists have one entry per given run.
+fn is_regular(grouping: &Grouping, all_runs: &[&RunView], all_paths: &[String]) -> bool {
+    let runs = grouping.select(all_runs);
+    let paths = grouping.select(all_paths);
+    let has_names = grouping.dimensions.iter().any(Dimension::is_label);
+    // fwit's own sweeps may be incomplete, and its runs state all their differences.
+    let are_own = runs.iter().all(|run| run.file.source.is_none());
+    let are_many_named = runs.len() > MAX_COMPARED_RUNS && has_names;
+    if are_own && !are_many_named {
+        return runs.len() > 1 || all_runs.len() == 1;
+    }
+
+    let cells = Vec::from_iter(grouping.rows.iter().flat_map(|row| &row.runs));
+    if runs.len() < 2 || cells.iter().any(|cell| are_unlikely_repeats(cell, &runs, &paths)) {
+        return false;
+    }
+    if grouping.rows.len() > 1 {
+        let filled = cells.iter().filter(|runs| !runs.is_empty()).count();
+        return filled as f64 >= MIN_FILLED_SHARE * cells.len() as f64;
+    }
+    grouping.names.len() <= 2 || can_be_ranked(grouping, &runs)
+}
+
+/// Whether the groups of a single row have one load and one tool, and have names or form a series.
+fn can_be_ranked(grouping: &Grouping, runs: &[&RunView]) -> bool {
+    let stating_clients = runs.iter().filter(|run| run.file.concurrency.clients > 0).count();
+    let may_have_other_loads =
+        (1..runs.len()).contains(&stating_clients) || have_different_loads(grouping, runs);
+    let has_other_tools = grouping.dimensions.iter().any(|dimension| dimension.is_called("tool"));
+    let is_unnamed = grouping.dimensions.is_empty() && runs.len() > MAX_COMPARED_RUNS;
+    let is_identifiable = !is_unnamed || grouping.may_be_series;
+    !may_have_other_loads && !has_other_tools && is_identifiable
+}
+
+/// Outputs in one file whose rates differ widely probably differ in a setting that they don't print,
+/// unless their headings number them.
+fn are_unlikely_repeats(cell: &[usize], runs: &[&RunView], paths: &[String]) -> bool {
+    const MAX_RATIO: f64 = 1.5;
+    let is_far_above = |a: &usize, b: &usize| {
+        runs[*a].file.source.is_some()
+            && paths[*a] == paths[*b]
+            && runs[*a].file.name == runs[*b].file.name
+            && runs[*a].total.rate_per_s > MAX_RATIO * runs[*b].total.rate_per_s
+    };
+    cell.iter().any(|a| cell.iter().any(|b| is_far_above(a, b)))
 }

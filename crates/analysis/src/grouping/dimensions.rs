@@ -2,22 +2,22 @@
 //!
 //! A run's *level* in a dimension is the number of its value, in the order of first appearance.
 
-mod coupling;
-mod find;
 mod named;
-mod naming;
-mod phrases;
 mod stated;
 
 use serde::Serialize;
 
-pub(super) use self::find::{GroupedFiles, PatternMatches, find_dimensions};
-pub(super) use self::phrases::join_phrases;
-use self::phrases::phrase_with_key;
-pub(super) use self::stated::describe_load;
+use self::named::{NameColumn, add_name_column, add_name_dimensions};
+use self::stated::{import_dimensions, load_dimensions, plan_dimensions, tag_dimensions};
+use super::MAX_NAME_CHARS;
 use super::levels::{level_count, levels_of};
 use super::names::split_quantity;
+use super::pattern::{PathMatch, REPEAT_NAME};
 use super::settings::TEST_SETTING;
+use crate::generated_names::states_stickiness;
+use crate::run::view::RunView;
+
+pub(super) use self::stated::describe_load;
 
 /// The value of a run that has none. It is displayed and serialized like any other value.
 const MISSING: &str = "–";
@@ -170,6 +170,50 @@ impl Dimension {
     fn is_from_names(&self) -> bool {
         matches!(self.kind, DimensionKind::Folder | DimensionKind::Name)
     }
+
+    // Adds a dimension to the known ones. Dimensions that always change together become one.
+
+    /// `other` has the same levels. The member with the best names leads.
+    fn couple_with(&mut self, mut other: Dimension) {
+        if self.members().any(|member| other.is_alias_of(member)) {
+            self.aliases.extend(other.replaced_name);
+            self.aliases.push(other.name);
+            return;
+        }
+        if other.naming_drawbacks() < self.naming_drawbacks() {
+            std::mem::swap(self, &mut other);
+            self.coupled = std::mem::take(&mut other.coupled);
+        }
+        self.coupled.push(other);
+    }
+
+    /// Whether it says nothing beyond `other`, which has the same levels.
+    fn is_alias_of(&self, other: &Dimension) -> bool {
+        let is_part_of_stickiness = other.name == STICKINESS && self.name == SEND_TO_LEADER;
+        let mut values = self.values.iter().zip(&other.values);
+        let restates = self.kind.is_label()
+            && values.all(|(label, value)| label_restates(label, &other.name, value));
+        is_part_of_stickiness || restates
+    }
+
+    fn naming_drawbacks(&self) -> NamingDrawbacks {
+        NamingDrawbacks {
+            has_long_phrase: self.phrases.iter().any(|text| text.chars().count() > MAX_NAME_CHARS),
+            is_no_label: !self.kind.is_label(),
+            is_no_load: self.kind != DimensionKind::Load,
+            kind: self.kind,
+        }
+    }
+
+    /// Whether its names only spell out a combination of `known` dimensions, and so add nothing.
+    fn spells_out(&self, known: &[Dimension]) -> bool {
+        let has_settings =
+            |value: &String| value.contains(|c: char| c.is_ascii_digit() || c == ',');
+        let coarser = known.iter().filter(|other| other.level_count() < self.level_count());
+        self.is_from_names()
+            && self.values.iter().any(has_settings)
+            && self.is_determined_by(&joint_levels(coarser, self.levels.len()))
+    }
 }
 
 /// `None` unless all values are numbers of one unit, and these tell the same runs apart as the
@@ -190,4 +234,173 @@ pub(super) fn joint_levels<'a>(
     dimensions.into_iter().fold(vec![0; run_count], |levels, dimension| {
         levels_of(levels.iter().zip(&dimension.levels))
     })
+}
+
+/// A number or a switch needs its key: `size 8`, `cache on`.
+fn phrase_with_key(key: &str, value: &str) -> String {
+    let needs_key = value.parse::<f64>().is_ok()
+        || ["on", "off", "true", "false", "yes", "no"].contains(&value);
+    if needs_key { format!("{key} {value}") } else { value.into() }
+}
+
+/// Empty phrases are left out.
+pub(super) fn join_phrases<'a>(phrases: impl Iterator<Item = &'a String>) -> String {
+    Vec::from_iter(phrases.map(String::as_str).filter(|phrase| !phrase.is_empty())).join(", ")
+}
+
+/// The names of the user's pattern, and what it has matched.
+#[derive(Clone, Copy)]
+pub(super) struct PatternMatches<'a> {
+    pub names: &'a [String],
+    pub of_runs: &'a [PathMatch],
+}
+
+/// The lists have one entry per run.
+pub(super) struct GroupedFiles<'a> {
+    pub runs: &'a [&'a RunView],
+    pub paths: &'a [String],
+    pub matched: Option<PatternMatches<'a>>,
+    /// Whether the user compares by or across the clients.
+    pub needs_clients: bool,
+}
+
+pub(super) fn find_dimensions(files: &GroupedFiles) -> Vec<Dimension> {
+    let runs = files.runs;
+    if runs.is_empty() {
+        return Vec::new();
+    }
+    if runs.iter().all(|run| run.is_imported()) {
+        let others = find_dimensions_except(files, Some(CLIENTS));
+        let are_clients_dispensable = !files.needs_clients && are_clients_incomplete(runs, &others);
+        if are_clients_measured(runs, &others) || are_clients_dispensable {
+            return others;
+        }
+    }
+    find_dimensions_except(files, None)
+}
+
+fn find_dimensions_except(files: &GroupedFiles, ignored_load: Option<&str>) -> Vec<Dimension> {
+    let runs = files.runs;
+    let mut loads = load_dimensions(runs);
+    loads.retain(|load| Some(load.name.as_str()) != ignored_load);
+    let stated = [tag_dimensions(runs), loads, plan_dimensions(runs), import_dimensions(runs)];
+
+    let mut found = Vec::new();
+    for dimension in stated.into_iter().flatten() {
+        add_dimension(&mut found, dimension);
+    }
+    match files.matched {
+        None => add_name_dimensions(&mut found, runs, files.paths, files.paths),
+        Some(matched) => add_pattern_dimensions(&mut found, files, matched),
+    }
+    found.sort_by_key(|dimension| dimension.kind);
+    found
+}
+
+fn add_pattern_dimensions(
+    found: &mut Vec<Dimension>,
+    files: &GroupedFiles,
+    matched: PatternMatches,
+) {
+    let run_count = files.runs.len();
+    let mut repeats = vec![String::new(); run_count];
+    for (index, name) in matched.names.iter().enumerate() {
+        let values = Vec::from_iter(matched.of_runs.iter().map(|path| path.values[index].clone()));
+        if name == REPEAT_NAME {
+            repeats = values;
+        } else {
+            add_dimension(found, Dimension::new(DimensionKind::Tag, name, values));
+        }
+    }
+    let above = Vec::from_iter(matched.of_runs.iter().map(|path| path.above.clone()));
+    add_name_column(found, NameColumn::SharedFolders, &above);
+
+    // What the pattern does not name counts only if it is needed to tell runs apart.
+    let levels = joint_levels(found.iter(), run_count);
+    if level_count(&levels_of(levels.iter().zip(repeats))) < run_count {
+        let unnamed = Vec::from_iter(matched.of_runs.iter().map(|path| path.unnamed.clone()));
+        add_name_dimensions(found, files.runs, files.paths, &unnamed);
+    }
+}
+
+/// People choose any number of clients up to this one.
+const MAX_SMALL_COUNT: u32 = 10;
+
+/// At a fixed arrival rate, a file has the peak number of users, which is a result and no setting.
+/// Either of two signs shows that: the number varies slightly between repeats; or it is one that
+/// nobody would choose, and depends on the other dimensions together but on none alone.
+fn are_clients_measured(runs: &[&RunView], others: &[Dimension]) -> bool {
+    let clients = Vec::from_iter(runs.iter().map(|run| run.file.concurrency.clients));
+    let combinations = joint_levels(others, runs.len());
+    if vary_slightly_within_level(&clients, &combinations) {
+        return true;
+    }
+    let follows_one_dimension = others.iter().any(|other| determines(&other.levels, &clients));
+    !clients.iter().all(|count| looks_chosen(*count))
+        && determines(&combinations, &clients)
+        && !follows_one_dimension
+}
+
+/// Whether runs with the same level have the same number of clients.
+fn determines(levels: &[usize], clients: &[u32]) -> bool {
+    levels_of(levels.iter().zip(clients)) == levels_of(levels)
+}
+
+/// Sweeps use small numbers, decimal steps such as 25, or binary ones such as 12 and 64.
+fn looks_chosen(count: u32) -> bool {
+    count <= MAX_SMALL_COUNT || count.is_multiple_of(5) || count.is_multiple_of(4)
+}
+
+fn vary_slightly_within_level(clients: &[u32], levels: &[usize]) -> bool {
+    /// The steps of a sweep are usually larger, or else multiples of five.
+    const MAX_RATIO: f64 = 1.2;
+    let mut counts = Vec::from_iter(levels.iter().copied().zip(clients.iter().copied()));
+    counts.sort_unstable();
+    counts.dedup();
+    counts.array_windows().any(|&[(level, fewer), (next_level, more)]| {
+        let are_steps_of_five = fewer.is_multiple_of(5) && more.is_multiple_of(5);
+        level == next_level && f64::from(more) < MAX_RATIO * f64::from(fewer) && !are_steps_of_five
+    })
+}
+
+/// Whether only some files state their clients, and these tell no further runs apart.
+fn are_clients_incomplete(runs: &[&RunView], others: &[Dimension]) -> bool {
+    let levels = joint_levels(others, runs.len());
+    let clients = runs.iter().map(|run| run.file.concurrency.clients);
+    // A file that does not state its clients has 0.
+    let (known_levels, known_clients): (Vec<_>, Vec<_>) =
+        levels.into_iter().zip(clients).filter(|(_, count)| *count > 0).unzip();
+    !others.is_empty()
+        && known_clients.len() < runs.len()
+        && determines(&known_levels, &known_clients)
+}
+
+/// Couples `new` with a dimension of the same levels, or else adds it if it tells runs apart.
+fn add_dimension(found: &mut Vec<Dimension>, mut new: Dimension) {
+    new.choose_free_name(found);
+    if let Some(known) = found.iter_mut().find(|known| known.levels == new.levels) {
+        known.couple_with(new);
+    } else if new.level_count() > 1 && !new.spells_out(found) {
+        found.push(new);
+    }
+}
+
+/// What speaks against naming coupled dimensions after one. The least wins, and earlier fields
+/// count more.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct NamingDrawbacks {
+    has_long_phrase: bool,
+    is_no_label: bool,
+    is_no_load: bool,
+    kind: DimensionKind,
+}
+
+/// Whether a label only repeats the `value` that the same run has in a `dimension`. Labels are the
+/// user's free text, so this goes by the usual ways to write a setting into a name.
+fn label_restates(label: &str, dimension: &str, value: &str) -> bool {
+    let is_assignment = label.contains('=') && ![URL, PATH, TOOL].contains(&dimension);
+    let is_stickiness = dimension == STICKINESS && states_stickiness(label);
+    let is_same_number =
+        split_quantity(label).is_some_and(|(_, number)| value.parse() == Ok(number));
+    label == value || is_assignment || is_stickiness || is_same_number
 }

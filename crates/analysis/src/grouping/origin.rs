@@ -3,8 +3,7 @@
 use fwit_run_file::timestamp::parse_rfc3339_to_epoch_us;
 
 use super::levels::{level_count, levels_of};
-use super::names::find_date;
-use super::paths::RunPath;
+use super::names::{RunPath, find_date};
 use crate::run::view::RunView;
 
 /// Unix time, µs. `None` if the file has none.

@@ -1,13 +1,10 @@
 //! Matches paths against the user's pattern, such as `{stack}{users}users/run-{repeat}/*`.
 
-mod parse;
-
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_run_file::import_source::file_stem;
 
-use super::names::{Boundary, boundary_at};
-use super::paths::{GIVEN_FOLDER_END, RunPath, common_depth};
+use super::names::{Boundary, GIVEN_FOLDER_END, RunPath, boundary_at, common_depth};
 
 pub(super) const REPEAT_NAME: &str = "repeat";
 /// With these bounds, matching takes a few million steps at most.
@@ -148,6 +145,44 @@ impl PathPattern {
         }
         best
     }
+
+    /// Parses the user's pattern for paths.
+    pub fn parse(text: &str) -> Result<PathPattern, String> {
+        let mut pattern = PathPattern { pieces: Vec::new(), names: Vec::new() };
+        let mut rest = text.trim().trim_start_matches("./").trim_matches('/');
+        while !rest.is_empty() {
+            rest = pattern.parse_piece(rest)?;
+        }
+        if pattern.pieces.len() > MAX_PIECES {
+            return Err(format!("The pattern has more than {MAX_PIECES} parts. Write * for some."));
+        }
+        Ok(pattern)
+    }
+
+    /// Adds the piece at the start of `text`, and returns what follows it.
+    fn parse_piece<'a>(&mut self, text: &'a str) -> Result<&'a str, String> {
+        const ADVICE: &str = "Write names in braces, as in {stack}-{users}/run-{repeat}/*.";
+        if text.starts_with('*') {
+            self.pieces.push(Piece::Any { crosses_folders: text.starts_with("**") });
+            return Ok(text.trim_start_matches('*'));
+        }
+        let Some(after_brace) = text.strip_prefix('{') else {
+            let (literal, rest) = text.split_at(text.find(['{', '*']).unwrap_or(text.len()));
+            self.pieces.push(Piece::Text(literal.into()));
+            return Ok(rest);
+        };
+        let Some((name, rest)) =
+            after_brace.split_once('}').filter(|(name, _)| is_valid_name(name))
+        else {
+            return Err(format!("The pattern has no valid name at “{text}”. {ADVICE}"));
+        };
+        if self.names.iter().any(|known| known == name) {
+            return Err(format!("The pattern has {{{name}}} twice. Write * for one of them."));
+        }
+        self.names.push(name.into());
+        self.pieces.push(Piece::Name);
+        Ok(rest)
+    }
 }
 
 #[cfg(test)]
@@ -171,4 +206,44 @@ fn names_split_at_literals_and_where_letters_meet_digits() {
     for pattern in ["{a", "{}", "{a}/{a}", "{a/b}"] {
         assert!(PathPattern::parse(pattern).is_err(), "{pattern}");
     }
+}
+
+fn is_valid_name(name: &str) -> bool {
+    !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || "_- ".contains(c))
+}
+
+/// Patterns that may describe most of the paths: by their folders, and by the words of their files.
+pub(super) fn candidate_patterns(paths: &[String]) -> Vec<String> {
+    const NAMES: [&str; 4] = ["{group}", "{row}", "{row2}", "{row3}"];
+    let parts = Vec::from_iter(paths.iter().map(|path| RunPath::new(path)));
+    let shared = common_depth(&parts);
+    let shape = |path: &RunPath| {
+        let separators = String::from_iter(path.file.chars().filter(|c| "-_".contains(*c)));
+        (path.folders.len() - shared, separators)
+    };
+    let mut counts = BTreeMap::<_, usize>::new();
+    parts.iter().for_each(|path| *counts.entry(shape(path)).or_default() += 1);
+    let Some(((depth, separators), _)) = counts.into_iter().max_by_key(|(_, count)| *count) else {
+        return Vec::new();
+    };
+
+    let pattern = if depth > 0 {
+        NAMES.get(..depth).map(|names| names.join("/") + "/*")
+    } else if separators.is_empty() {
+        None
+    } else {
+        NAMES.get(..=separators.len()).map(|names| interleave(names, &separators))
+    };
+    Vec::from_iter(pattern)
+}
+
+/// Puts one character of `separators` between each two names.
+fn interleave(names: &[&str], separators: &str) -> String {
+    let mut separators = separators.chars();
+    let mut text = String::new();
+    for name in names {
+        text.push_str(name);
+        text.extend(separators.next());
+    }
+    text
 }

@@ -1,23 +1,16 @@
 //! The settings in which compared runs differ, as the user knows them from the form.
 
-mod duration;
-mod load_generator;
-mod plan_fields;
-mod plan_phrases;
-mod setting;
-
-use fwit_quantities::units::capitalize;
+use fwit_plan::plan::fields::{field_label, format_field_value};
+use fwit_quantities::units::{Micros, capitalize, format_planned_duration};
+use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
 use fwit_run_file::text_format::format_count_with_noun;
 
-use self::duration::differing_duration;
-pub use self::load_generator::load_generator_name;
-pub(super) use self::load_generator::{TEST_SETTING, tool_setting, tool_setting_names};
-pub use self::plan_fields::is_generated_field;
-use self::plan_fields::relevant_plan_differences;
-pub use self::setting::DifferingSetting;
-use self::setting::RunSetting;
-use crate::run::compare::PlanDifference;
-use crate::run::view::RunView;
+use crate::generated_names::{NOT_STICKY, STICKY};
+use crate::run::compare::{PlanDifference, diff_run_plans};
+use crate::run::view::{RunEndReason, RunView};
+
+const RATE_PATH: &str = "load.rate_per_s";
+const PROTOCOL_PATH: &str = "cluster.dialect";
 
 /// The settings that differ, the load first. Faults are left out, because results report what was
 /// injected instead of what was planned.
@@ -51,4 +44,198 @@ fn differing_tool_setting(runs: &[&RunView], name: &str) -> Option<DifferingSett
         entries.push(RunSetting { value, phrase });
     }
     DifferingSetting::if_different(&capitalize(name), entries)
+}
+
+/// Longer values are not shown outside the table of settings.
+const MAX_SHORT_VALUE_CHARS: usize = 20;
+
+/// The lists have one entry per run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DifferingSetting {
+    pub label: String,
+    pub values: Vec<String>,
+    /// The value in a run's name: `20 clients`, `not sticky`. Empty if it does not name the run.
+    pub phrases: Vec<String>,
+    /// Whether it is the number of clients or stickiness, which are the first choice for names.
+    pub is_basic: bool,
+}
+
+/// A setting in one run.
+struct RunSetting {
+    value: String,
+    /// `None` if the value does not name the run.
+    phrase: Option<String>,
+}
+
+impl DifferingSetting {
+    pub fn has_short_values(&self) -> bool {
+        self.values.iter().all(|value| value.chars().count() <= MAX_SHORT_VALUE_CHARS)
+    }
+
+    fn new(label: String, runs: Vec<RunSetting>) -> DifferingSetting {
+        let (values, phrases) =
+            runs.into_iter().map(|run| (run.value, run.phrase.unwrap_or_default())).unzip();
+        DifferingSetting { label, values, phrases, is_basic: false }
+    }
+
+    /// `None` if all values are equal.
+    fn if_different(label: &str, runs: Vec<RunSetting>) -> Option<DifferingSetting> {
+        let differs = runs.windows(2).any(|pair| pair[0].value != pair[1].value);
+        differs.then(|| DifferingSetting::new(label.into(), runs))
+    }
+
+    /// Words a plan's field for the name of a run.
+    pub(super) fn from_plans(difference: &PlanDifference) -> DifferingSetting {
+        let PlanDifference { field, values } = difference;
+        let label = field_label(field);
+        let runs = Vec::from_iter(values.iter().map(|value| {
+            let value = format_field_value(field, value);
+            RunSetting { phrase: describe_value(field, &label, &value), value }
+        }));
+        DifferingSetting {
+            is_basic: field == STICKINESS_PATH,
+            ..DifferingSetting::new(label, runs)
+        }
+    }
+}
+
+#[derive(Clone, Copy)]
+enum ValueKind {
+    On,
+    Off,
+    Absent,
+    Other,
+}
+
+impl ValueKind {
+    /// A [`PlanDifference`] has its values only as text. `value` is from [`format_field_value`].
+    fn of_formatted(value: &str) -> ValueKind {
+        match value {
+            "yes" => ValueKind::On,
+            "no" => ValueKind::Off,
+            PlanDifference::ABSENT | "none" => ValueKind::Absent,
+            _ => ValueKind::Other,
+        }
+    }
+}
+
+fn describe_value(field: &str, label: &str, value: &str) -> Option<String> {
+    let label = label.to_lowercase();
+    Some(match (field, ValueKind::of_formatted(value)) {
+        (STICKINESS_PATH, ValueKind::On) => STICKY.into(),
+        (STICKINESS_PATH, _) => NOT_STICKY.into(),
+        (_, ValueKind::Absent) => return None,
+        (_, ValueKind::On) => format!("{label} on"),
+        (_, ValueKind::Off) => format!("{label} off"),
+        (RATE_PATH, _) => format!("{}/s", value.strip_suffix(".0").unwrap_or(value)),
+        (PROTOCOL_PATH, _) => value.into(),
+        _ => format!("{label} {value}"),
+    })
+}
+
+const STICKINESS_PATH: &str = "disable_leader_stickiness";
+/// The clients and the duration are taken from the measurements instead.
+const IGNORED_PATHS: [&str; 4] =
+    ["load.entities", "load.duration_s", "version", "cluster.sim.leader"];
+const SEED_PATH: &str = "seed";
+const FAULTS_PREFIX: &str = "chaos";
+const CLUSTER_PREFIX: &str = "cluster.";
+const SIMULATION_PREFIX: &str = "cluster.sim";
+
+/// Whether fwit derives a field from others. Extra addresses follow from the number of clients.
+pub fn is_generated_field(field: &str) -> bool {
+    field.starts_with("cluster.nodes.") && field.contains(".lanes")
+}
+
+fn relevant_plan_differences(runs: &[&RunView]) -> Vec<PlanDifference> {
+    let mut plans = diff_run_plans(runs);
+    let has_real_run = runs.iter().any(|run| !run.is_simulated());
+    plans.retain(|PlanDifference { field, .. }| {
+        let is_reported_elsewhere =
+            IGNORED_PATHS.contains(&field.as_str()) || field.starts_with(FAULTS_PREFIX);
+        let is_simulation_only = has_real_run && field.starts_with(SIMULATION_PREFIX);
+        !(is_reported_elsewhere || is_simulation_only || is_generated_field(field))
+    });
+    plans.sort_by_key(|difference| Relevance::of_field(&difference.field));
+    plans
+}
+
+/// The most relevant comes first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Relevance {
+    Stickiness,
+    Other,
+    /// Two clusters differ in many details, which would hide a different load.
+    Cluster,
+    Seed,
+}
+
+impl Relevance {
+    fn of_field(path: &str) -> Relevance {
+        match path {
+            STICKINESS_PATH => Relevance::Stickiness,
+            SEED_PATH => Relevance::Seed,
+            _ if path.starts_with(CLUSTER_PREFIX) => Relevance::Cluster,
+            _ => Relevance::Other,
+        }
+    }
+}
+
+/// The setting that names one of several tests of a tool.
+pub(super) const TEST_SETTING: &str = "test";
+/// The entries of an imported run's environment that are settings of its tool.
+const IMPORTED_SETTINGS: [&str; 7] =
+    [TEST_SETTING, "threads", "pipelining", "workers", "scale", "query mode", "payload"];
+
+/// The settings of a load generator that no plan has.
+pub(super) fn tool_setting_names() -> impl Iterator<Item = &'static str> {
+    IMPORTED_SETTINGS.into_iter().chain(CONNECTION_SETTINGS.map(|setting| setting.label))
+}
+
+/// `None` if the run's load generator has no such setting, or does not state it.
+pub(super) fn tool_setting(run: &RunView, name: &str) -> Option<String> {
+    let stated = run.file.environment.get(name).cloned();
+    if run.file.source.is_some() {
+        return stated;
+    }
+    let setting =
+        CONNECTION_SETTINGS.iter().find(|setting| setting.label == name && run.is_native())?;
+    Some(stated.unwrap_or_else(|| setting.default.into()))
+}
+
+pub fn load_generator_name(run: &RunView) -> String {
+    match &run.file.source {
+        Some(source) => source.tool.clone(),
+        None if run.is_simulated() => "simulation".into(),
+        None if run.is_native() => "native client".into(),
+        None => "browser".into(),
+    }
+}
+
+/// Runs of one plan differ in their measured time by less than this factor.
+const MAX_SAME_DURATION_RATIO: f64 = 1.1;
+
+/// Finds out whether runs differ in their duration.
+fn differing_duration(runs: &[&RunView]) -> Option<DifferingSetting> {
+    let lengths_s = || runs.iter().map(|run| run.file.window.measured_s);
+    // The duration of a number of requests is a result.
+    let has_timed_run = runs.iter().any(|run| run.file.plan.load.requests == 0);
+    let differs =
+        lengths_s().any(|long| lengths_s().any(|short| long > MAX_SAME_DURATION_RATIO * short));
+    if !has_timed_run || !differs {
+        return None;
+    }
+
+    let is_planned = runs.iter().all(|RunView { file, .. }| {
+        file.source.is_none()
+            && file.plan.load.requests == 0
+            && file.ended == RunEndReason::Completed
+            && file.capacity.is_none()
+    });
+    let entries = lengths_s().map(|s| {
+        let text = format_planned_duration(Micros::from_secs(if s < 1.0 { s } else { s.round() }));
+        // A measured value names no run.
+        RunSetting { phrase: is_planned.then(|| text.clone()), value: text }
+    });
+    DifferingSetting::if_different("Duration", entries.collect())
 }

@@ -1,20 +1,17 @@
 //! Builds the evidence of every kind of comparison: it asks an estimator for each chosen metric, and
 //! attaches what speaks against the estimate.
 
-mod compared_work;
-mod flaws;
-
 use fwit_quantities::sides::Sides;
+use fwit_stats::repeats::geometric_mean;
 
-use self::compared_work::compare_work;
-use super::evidence::{Estimate, Evidence};
+use super::evidence::{Estimate, Evidence, Reason};
 use super::generator_error::{GeneratorError, GeneratorProfile};
 use super::metric::Metric;
 use super::metric_choice::ChosenMetric;
 use super::profile::RunProfile;
-use super::statistic::ValueLimit;
+use super::statistic::{Statistic, ValueLimit};
 use super::work::WorkDifference;
-use crate::run::view::Measure;
+use crate::run::view::{Measure, Percentile};
 
 /// The runs or periods of one side.
 type Side<'a> = Vec<&'a RunProfile>;
@@ -29,7 +26,7 @@ pub struct EvidenceBuilder<'a> {
 
 impl<'a> EvidenceBuilder<'a> {
     /// Without profiles, as for a benchmark's numbers, there are no objections.
-    pub fn new(
+    pub(crate) fn new(
         baseline: impl IntoIterator<Item = &'a RunProfile>,
         candidate: impl IntoIterator<Item = &'a RunProfile>,
         measure: Measure,
@@ -40,12 +37,12 @@ impl<'a> EvidenceBuilder<'a> {
         EvidenceBuilder { baseline, candidate, measure, work }
     }
 
-    pub fn work(&self) -> &WorkDifference {
+    pub(crate) fn work(&self) -> &WorkDifference {
         &self.work
     }
 
     /// A metric for which the estimator has no values stays in the evidence as unmeasured.
-    pub fn build(
+    pub(crate) fn build(
         &self,
         metrics: &[ChosenMetric],
         mut estimator: impl FnMut(&Metric) -> Option<Estimate>,
@@ -86,4 +83,116 @@ impl<'a> EvidenceBuilder<'a> {
 
 fn generators<'a>(side: &Side<'a>) -> Vec<&'a GeneratorProfile> {
     side.iter().map(|run| &run.generator).collect()
+}
+
+/// Compares the work that the runs of two sides have done.
+fn compare_work(sides: Sides<&Side>) -> WorkDifference {
+    if !sides.iter().all(|side| side.iter().any(|run| run.has_load())) {
+        return WorkDifference::default();
+    }
+    let Sides { baseline, candidate } =
+        sides.map(|side| Vec::from_iter(side.iter().map(|run| run.responses.clone())));
+    // One stall does not count.
+    let has_mostly_unsent =
+        |side: &Side| 2 * side.iter().filter(|run| run.has_unsent_load).count() > side.len();
+    let rates = sides.map(|side| side.first().and_then(|run| run.requested_rate.as_ref()));
+    WorkDifference {
+        latencies_include_failures: sides
+            .into_iter()
+            .flatten()
+            .any(|run| run.latencies_include_failures),
+        has_unsent_load: sides.map(has_mostly_unsent),
+        rate_differs: rates.transpose().is_some_and(|rates| rates.baseline != rates.candidate),
+        ..WorkDifference::between_responses(Sides::new(&baseline, &candidate))
+    }
+}
+
+impl EvidenceBuilder<'_> {
+    /// `estimate.is_lower_bound` must already be set.
+    fn find_flaw(&self, estimate: &Estimate) -> Option<Reason> {
+        flaw_of_limits(estimate).or_else(|| self.flaw_of_runs(estimate))
+    }
+
+    fn flaw_of_runs(&self, estimate: &Estimate) -> Option<Reason> {
+        let baseline = self.baseline.first()?;
+        let candidate = self.candidate.first()?;
+        if baseline.capacity_limit != candidate.capacity_limit {
+            return Some(Reason::OtherLimit);
+        }
+        if !estimate.metric.is_latency() {
+            return None;
+        }
+        if self.is_within_rounding(estimate.values) {
+            return Some(Reason::Rounding);
+        }
+        self.is_beyond_each_operation(estimate).then_some(Reason::Mix)
+    }
+
+    fn is_within_rounding(&self, values_us: Sides<f64>) -> bool {
+        let steps =
+            self.baseline.iter().chain(&self.candidate).filter_map(|run| run.latency_step_us);
+        let difference_us = (values_us.candidate - values_us.baseline).abs();
+        steps
+            .reduce(f64::max)
+            .is_some_and(|step_us| difference_us > 0.0 && difference_us <= step_us)
+    }
+
+    /// Whether a latency of several operations together has changed by a ratio that no percentile of
+    /// any operation comes near. A slight change of the mix does that, if it moves a percentile
+    /// across the gap between a fast and a slow operation.
+    fn is_beyond_each_operation(&self, estimate: &Estimate) -> bool {
+        /// Ratios within this factor of each other count as near.
+        const TOLERANCE: f64 = 1.25;
+        /// An operation with fewer requests than this share of those above a percentile can't move it.
+        const NEGLIGIBLE_SHARE: f64 = 0.1;
+        let Some(first) = self.baseline.first().filter(|_| estimate.metric.operation().is_none())
+        else {
+            return false;
+        };
+        let quantile =
+            if let Statistic::Percentile(p) = estimate.metric.statistic { p } else { 0.5 };
+        let Some(compared) = Percentile::from_quantile(quantile) else { return false };
+        let negligible = NEGLIGIBLE_SHARE * (1.0 - quantile) * first.responses.total.issued as f64;
+        let mut ratios = Vec::new();
+        let mut operations = 0;
+        for (op, counts) in &first.responses.by_op {
+            let ratio_at = |percentile| {
+                Some(
+                    typical_us(&self.candidate, op, percentile)?
+                        / typical_us(&self.baseline, op, percentile)?,
+                )
+            };
+            if ratio_at(compared).is_none() && counts.issued as f64 > negligible {
+                // The change may be this operation's own.
+                return false;
+            }
+            let known = Vec::from_iter(Percentile::ALL.into_iter().filter_map(ratio_at));
+            operations += usize::from(!known.is_empty());
+            ratios.extend(known);
+        }
+        operations > 1
+            && (ratios.iter().all(|ratio| estimate.ratio > ratio * TOLERANCE)
+                || ratios.iter().all(|ratio| estimate.ratio < ratio / TOLERANCE))
+    }
+}
+
+/// A value that is only a limit proves a change if that is large, and the true value can only make
+/// it larger.
+fn flaw_of_limits(estimate: &Estimate) -> Option<Reason> {
+    let Sides { baseline: before, candidate: after } = estimate.limits;
+    let (smaller, larger) = if estimate.ratio > 1.0 { (before, after) } else { (after, before) };
+    let may_be_no_change = smaller == ValueLimit::AtLeast || larger == ValueLimit::AtMost;
+    let proves_change = !may_be_no_change && estimate.is_large_ratio(estimate.ratio);
+    if !estimate.is_lower_bound || proves_change {
+        None
+    } else if estimate.limits.contains(&ValueLimit::AtLeast) {
+        Some(Reason::LowerBound)
+    } else {
+        Some(Reason::Rounding)
+    }
+}
+
+fn typical_us(side: &Side, op: &str, percentile: Percentile) -> Option<f64> {
+    let values = side.iter().filter_map(|run| run.percentiles_by_op.get(op)?[percentile as usize]);
+    geometric_mean(&Vec::from_iter(values.map(|us| us.max(1) as f64)))
 }

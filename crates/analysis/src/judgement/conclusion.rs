@@ -1,15 +1,23 @@
 //! Chooses the findings that a headline names.
 
-mod equivalence;
-mod weight;
+use fwit_quantities::sides::Sides;
+use serde::Serialize;
 
-use self::weight::most_important;
-use super::evidence::{Basis, Reason};
+use super::evidence::{Basis, Reason, Role};
 use super::judge::{Certainty, JudgedMetric, Judgement, Outcome};
 use super::statistic::{Scope, Statistic};
 
 /// Of many operations, some are slower by chance. An unproven one is named from this factor on.
 const MIN_UNPROVEN_OPERATION_FACTOR: f64 = 2.0;
+
+/// A tail, one operation or the throughput leads only if it has changed clearly more than the
+/// medians, which usually move them along.
+const SECONDARY_WEIGHT: f64 = 0.75;
+/// Above the weight of any ratio.
+const FEWER_FAILURES_WEIGHT: f64 = 100.0;
+const MORE_FAILURES_WEIGHT: f64 = 1_000.0;
+/// Keeps the weight of an infinite ratio below [`FEWER_FAILURES_WEIGHT`].
+const MAX_RATIO_WEIGHT: f64 = 10.0;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Conclusion<'a> {
@@ -63,6 +71,29 @@ impl JudgedMetric {
     /// Whether “no relevant difference” needs its verdict.
     fn is_decisive(&self) -> bool {
         self.is_broad() && self.estimate.basis != Basis::TooFewSamples
+    }
+
+    fn is_equivalent(&self) -> bool {
+        self.verdict.outcome() == Outcome::Equivalent
+    }
+
+    fn weight(&self) -> f64 {
+        let estimate = &self.estimate;
+        let metric = &self.estimate.metric;
+        let is_broad = metric.operation().is_none();
+        if metric.counts_failures() {
+            let Sides { baseline: before, candidate: after } = estimate.values;
+            let base = if after > before { MORE_FAILURES_WEIGHT } else { FEWER_FAILURES_WEIGHT };
+            return base + f64::from(is_broad) + (after - before).abs().min(1.0);
+        }
+        let mut share = 1.0;
+        for is_secondary in [!is_broad, metric.is_tail(), !metric.is_latency()] {
+            if is_secondary {
+                share *= SECONDARY_WEIGHT;
+            }
+        }
+        let size = self.verdict.bound().map_or(estimate.size(), |ratio| libm::log(ratio).abs());
+        size.min(MAX_RATIO_WEIGHT) * share
     }
 }
 
@@ -160,7 +191,7 @@ impl<'a> Conclusion<'a> {
 
     /// For choosing among the conclusions of several variants or steps. A change has a weight of at
     /// least 0, and the other numbers only set an order below that.
-    pub fn importance(self) -> f64 {
+    pub(super) fn importance(self) -> f64 {
         match self {
             Conclusion::Changed { first, .. } => first.weight(),
             Conclusion::NotComparable(..) | Conclusion::Masked(..) => 0.0,
@@ -170,5 +201,183 @@ impl<'a> Conclusion<'a> {
             Conclusion::Equivalent => -3.0,
             Conclusion::NoValues => -4.0,
         }
+    }
+
+    /// The decisive figures are equivalent. What has no verdict is not.
+    fn limit_equivalence(judgements: &[&'a Judgement]) -> Conclusion<'a> {
+        let regressions = judgements.iter().filter_map(|judgement| judgement.possible_regression());
+        let large =
+            regressions.filter(|judged| judged.estimate.is_large_ratio(judged.estimate.ratio));
+        if let Some(judged) = most_important(large) {
+            return Conclusion::MayBeNoise(judged);
+        }
+        let compared = || judgements.iter().filter(|judgement| !judgement.metrics.is_empty());
+        let partial = compared().filter(|judgement| !judgement.is_wholly_equivalent());
+        let narrowest = partial.min_by_key(|judgement| {
+            (!judgement.lacks_broad_figure(), judgement.equivalent_statistics().len())
+        });
+        let Some(narrowest) = narrowest else { return Conclusion::Equivalent };
+        let statistics = narrowest.equivalent_statistics();
+        let is_covered = |judgement: &&Judgement| {
+            let own = judgement.equivalent_statistics();
+            !judgement.lacks_broad_figure()
+                || statistics.iter().all(|statistic| own.contains(statistic))
+        };
+        if statistics.is_empty() || !compared().all(is_covered) {
+            return Conclusion::Undecided;
+        }
+        Conclusion::PartlyEquivalent(narrowest)
+    }
+}
+
+impl Judgement {
+    /// Those that are equivalent for all operations, or for reads and for writes.
+    pub(super) fn equivalent_statistics(&self) -> Vec<Statistic> {
+        let mut statistics = Vec::new();
+        for judged in self.metrics.iter().filter(|judged| judged.is_broad()) {
+            let statistic = judged.estimate.metric.statistic;
+            if !statistics.contains(&statistic) && self.is_broadly_equivalent_in(statistic) {
+                statistics.push(statistic);
+            }
+        }
+        statistics
+    }
+
+    fn is_broadly_equivalent_in(&self, statistic: Statistic) -> bool {
+        let mut broad = self
+            .metrics
+            .iter()
+            .filter(|judged| judged.is_broad() && judged.estimate.metric.statistic == statistic);
+        let mut unmeasured = self.unmeasured.iter().filter(|metric| metric.operation().is_none());
+        broad.all(JudgedMetric::is_equivalent)
+            && unmeasured.all(|metric| metric.statistic != statistic)
+    }
+
+    /// Whether a figure of all operations, reads or writes has no verdict of equivalence. Latencies
+    /// without any tail lack one.
+    pub(super) fn lacks_broad_figure(&self) -> bool {
+        let broad = || self.metrics.iter().filter(|judged| judged.is_broad());
+        let has_latency = broad().any(|judged| judged.estimate.metric.is_typical_latency());
+        let has_tail = broad().any(|judged| judged.estimate.metric.is_tail());
+        let lacks_tail = has_latency && !has_tail;
+        lacks_tail
+            || !broad().all(JudgedMetric::is_equivalent)
+            || self.unmeasured.iter().any(|metric| metric.operation().is_none())
+    }
+
+    pub(super) fn has_only_mean_latencies(&self) -> bool {
+        let metrics = self.metrics.iter().map(|judged| &judged.estimate.metric);
+        let mut latencies = metrics.filter(|metric| metric.is_latency()).peekable();
+        latencies.peek().is_some() && latencies.all(|metric| metric.statistic == Statistic::Mean)
+    }
+
+    fn is_wholly_equivalent(&self) -> bool {
+        let mut judged = self.all().filter(|judged| judged.estimate.role != Role::Selected);
+        !self.lacks_broad_figure()
+            && self.unmeasured.is_empty()
+            && judged.all(JudgedMetric::is_equivalent)
+    }
+
+    /// The most important figure that measured worse by more than its margin, without a proof.
+    pub(super) fn possible_regression(&self) -> Option<&JudgedMetric> {
+        let undecided = self.all().filter(|judged| judged.verdict.outcome() == Outcome::Undecided);
+        most_important(undecided.filter(|judged| judged.looks_like_regression()))
+    }
+}
+
+fn most_important<'a>(list: impl Iterator<Item = &'a JudgedMetric>) -> Option<&'a JudgedMetric> {
+    list.min_by(|a, b| b.weight().total_cmp(&a.weight()))
+}
+
+/// Several variants against one baseline. The fields are indexes of variants.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Ranking {
+    /// The largest gain without a cost.
+    pub best: Option<usize>,
+    /// Whether the best is ahead of all others by more than the margin and the noise.
+    pub is_clear: bool,
+    /// The most important conclusion that has a cost, or else of all.
+    pub most_important: usize,
+}
+
+impl Ranking {
+    /// Each variant has the judgements of its rows.
+    pub fn new(variants: &[Vec<&Judgement>]) -> Ranking {
+        let conclusions = Vec::from_iter(variants.iter().map(|rows| Conclusion::new(rows)));
+        let most_important_where = |matches: fn(Conclusion) -> bool| {
+            (0..variants.len()).filter(|variant| matches(conclusions[*variant])).min_by(|a, b| {
+                conclusions[*b].importance().total_cmp(&conclusions[*a].importance())
+            })
+        };
+        let best = most_important_where(|conclusion| {
+            matches!(conclusion, Conclusion::Changed { .. }) && !conclusion.has_cost()
+        });
+        let is_clear = best.is_some_and(|best| {
+            let rivals = variants.iter().enumerate().filter(|(variant, _)| *variant != best);
+            let mut rivals = rivals.flat_map(|(_, rows)| rows).flat_map(|row| row.all());
+            let lead = conclusions[best].findings().next();
+            lead.is_some_and(|lead| rivals.all(|rival| !is_rival(lead, rival)))
+        });
+        let most_important = most_important_where(|conclusion| conclusion.has_cost())
+            .or(most_important_where(|_| true));
+        Ranking { best, is_clear, most_important: most_important.unwrap_or_default() }
+    }
+}
+
+/// Whether another variant's gain in the same metric may be as large.
+fn is_rival(lead: &JudgedMetric, other: &JudgedMetric) -> bool {
+    let a = &lead.estimate;
+    let b = &other.estimate;
+    if a.metric != b.metric || !other.verdict.is_comparable() || !b.looks_better() {
+        return false;
+    }
+    let intervals_overlap = match (a.interval, b.interval) {
+        (Some([a_low, a_high]), Some([b_low, b_high])) => a_low <= b_high && b_low <= a_high,
+        _ => false,
+    };
+    intervals_overlap || a.size() <= b.size() + a.metric.log_margin()
+}
+
+/// Of several, the first in this order applies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum OverallVerdict {
+    Mixed,
+    Worse,
+    NotChecked,
+    Inconclusive,
+    Better,
+    NoRelevantDifference,
+}
+
+/// What an experiment's metrics and checks show.
+#[derive(Clone, Copy, Debug)]
+pub struct OverallFindings {
+    pub has_gain: bool,
+    pub has_cost: bool,
+    /// Whether something that the comparison needs did not happen, such as a fault.
+    pub is_invalid: bool,
+    pub has_open_metric: bool,
+}
+
+impl From<OverallFindings> for OverallVerdict {
+    fn from(findings: OverallFindings) -> OverallVerdict {
+        match findings {
+            OverallFindings { has_cost: true, has_gain: true, .. } => OverallVerdict::Mixed,
+            OverallFindings { has_cost: true, .. } => OverallVerdict::Worse,
+            OverallFindings { is_invalid: true, .. } => OverallVerdict::NotChecked,
+            OverallFindings { has_gain: true, .. } => OverallVerdict::Better,
+            OverallFindings { has_open_metric: true, .. } => OverallVerdict::Inconclusive,
+            _ => OverallVerdict::NoRelevantDifference,
+        }
+    }
+}
+
+impl OverallVerdict {
+    pub fn of_several(verdicts: &[OverallVerdict]) -> OverallVerdict {
+        if verdicts.contains(&OverallVerdict::Worse) && verdicts.contains(&OverallVerdict::Better) {
+            return OverallVerdict::Mixed;
+        }
+        verdicts.iter().copied().min().unwrap_or(OverallVerdict::NotChecked)
     }
 }

@@ -118,7 +118,7 @@ impl Estimate {
         }
     }
 
-    pub fn looks_better(&self) -> bool {
+    pub(crate) fn looks_better(&self) -> bool {
         self.ratio != 1.0 && (self.ratio > 1.0) == self.metric.is_higher_better()
     }
 
@@ -133,7 +133,7 @@ impl Estimate {
     }
 
     /// The absolute logarithm of the ratio, so that doubling and halving are equally large.
-    pub fn size(&self) -> f64 {
+    pub(crate) fn size(&self) -> f64 {
         libm::log(self.ratio).abs()
     }
 }

@@ -10,7 +10,7 @@ const NOTABLE_FAILED_SHARE: f64 = 0.05;
 /// This many failed periods end a benchmark.
 pub const MAX_FAILED_PERIODS: u32 = 3;
 
-pub fn are_most_requests(failed_share: f64) -> bool {
+pub(crate) fn are_most_requests(failed_share: f64) -> bool {
     failed_share > MOSTLY_FAILED_SHARE
 }
 
@@ -24,7 +24,7 @@ pub fn has_mostly_failed(run: &RunView) -> bool {
 }
 
 /// The check that a benchmark does not fail with the candidate alone.
-pub fn judge_failed_periods(of_baseline: u32, of_candidate: u32) -> CheckStatus {
+pub(crate) fn judge_failed_periods(of_baseline: u32, of_candidate: u32) -> CheckStatus {
     match (of_baseline, of_candidate) {
         (0, MAX_FAILED_PERIODS..) => CheckStatus::Failed,
         (_, 0) => CheckStatus::Passed,

@@ -1,17 +1,14 @@
 //! Bounds the error that the load generator itself adds to a figure. docs/reference/latency.md
 //! describes the rules for users, and `cargo xtask prove delays` checks them.
 
-mod native_delay;
-mod profile;
-
 use fwit_quantities::sides::Sides;
-use serde::Serialize;
+use fwit_run_file::format::RunFile;
+use fwit_run_file::warning::WarningKind;
+use serde::{Deserialize, Serialize};
 
-use self::profile::SharedDelay;
-pub use self::profile::{GeneratorProfile, LoadGenerator};
 use super::metric::Metric;
-use super::statistic::Statistic;
-use crate::run::view::Measure;
+use super::statistic::{Scope, Statistic};
+use crate::run::view::{LatencyBreakdown, Measure};
 
 /// Even an idle browser delays a request by up to this, µs. What both sides share of it belongs to
 /// the instrument, and can't reverse a direction.
@@ -167,6 +164,182 @@ impl GeneratorError {
     /// Whether a side had fewer connections than its clients needed.
     pub fn has_wait(&self) -> bool {
         self.may_be_any_lower || self.may_be_any_higher
+    }
+}
+
+/// Without the browser's own timing of requests, their delay is estimated as this many µs plus this
+/// multiple of the timers' mean lateness. A request passes between threads four times.
+const ASSUMED_BROWSER_DELAY_US: f64 = 2_000.0;
+const THREAD_HANDOVERS: f64 = 4.0;
+/// Redirects affect a percentile if they are more than this share of the requests above it.
+const MIN_REDIRECTED_SHARE: f64 = 0.2;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LoadGenerator {
+    Browser,
+    /// The native engine, or a simulation.
+    Native,
+    /// Its delay is unknown.
+    #[default]
+    OtherTool,
+}
+
+/// What a run shows of its load generator.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct GeneratorProfile {
+    kind: LoadGenerator,
+    /// Of a typical hop, µs.
+    delay_us: f64,
+    /// What the slowest requests may have in addition, µs.
+    stall_us: f64,
+    /// Whether the page's clock has timed the requests, so that all latencies include the browser.
+    uses_page_clock: bool,
+    /// In a closed load, the mean time from one request of a client to its next, µs.
+    cycle_us: Option<f64>,
+    /// Only the scopes that have redirected requests.
+    redirected_shares: Vec<(Scope, f64)>,
+    has_waited_for_connections: bool,
+    /// The mean of that wait, µs.
+    connection_wait_us: f64,
+    in_flight: f64,
+    was_busy: bool,
+    was_throttled: bool,
+}
+
+impl GeneratorProfile {
+    /// `parts` are those of all requests.
+    pub(super) fn new(
+        file: &RunFile,
+        kind: LoadGenerator,
+        parts: Option<LatencyBreakdown>,
+        rate_per_s: f64,
+        redirected_shares: Vec<(Scope, f64)>,
+    ) -> GeneratorProfile {
+        if kind == LoadGenerator::OtherTool || file.capacity.is_some() {
+            return GeneratorProfile::default();
+        }
+        let [mean_lateness_us, p99_lateness_us] =
+            file.health.own_delay_us.unwrap_or_default().map(|us| us as f64);
+        let uses_page_clock = file.time_sources.page_clock > file.time_sources.wire;
+        let is_closed = !file.plan.load.is_open() && rate_per_s > 0.0;
+        let cycle_us = is_closed.then(|| 1e6 * f64::from(file.plan.load.clients) / rate_per_s);
+        let native = NativeDelay::new([mean_lateness_us, p99_lateness_us], cycle_us);
+        let (delay_us, stall_us) = match (kind, parts.filter(|_| !uses_page_clock)) {
+            (LoadGenerator::Browser, Some(parts)) => {
+                (parts.browser_us + parts.page_us, p99_lateness_us)
+            }
+            (LoadGenerator::Browser, None) => {
+                (ASSUMED_BROWSER_DELAY_US + THREAD_HANDOVERS * mean_lateness_us, p99_lateness_us)
+            }
+            _ => (native.typical_us, native.tail_us - native.typical_us),
+        };
+        let has_waited_for_connections =
+            file.health.warning(WarningKind::ConnectionLimit).is_some();
+        let wait = parts.filter(|_| has_waited_for_connections);
+        GeneratorProfile {
+            kind,
+            delay_us,
+            stall_us,
+            uses_page_clock,
+            cycle_us,
+            redirected_shares,
+            has_waited_for_connections,
+            connection_wait_us: wait.map_or(0.0, |parts| parts.wait_us),
+            in_flight: file.concurrency.effective,
+            was_busy: file.health.was_busy(),
+            was_throttled: kind == LoadGenerator::Native && native.is_throttled,
+        }
+    }
+
+    pub(super) fn kind(&self) -> LoadGenerator {
+        self.kind
+    }
+
+    /// The most that it has added to a median cluster latency, µs.
+    pub(super) fn median_error_us(&self, scope: Scope) -> f64 {
+        let median = Metric::new(Statistic::Percentile(0.5), scope);
+        self.error_us(&median, Measure::Cluster, SharedDelay::default())
+    }
+
+    /// The most that the generator has added to a latency, or to a client's cycle, µs. `shared` is
+    /// left out.
+    fn error_us(&self, metric: &Metric, measure: Measure, shared: SharedDelay) -> f64 {
+        let stall_us = if metric.is_tail() { self.stall_us - shared.stall_us } else { 0.0 };
+        let delay_us = (self.delay_us - shared.delay_us).max(0.0);
+        let includes_client = measure == Measure::Response || !metric.is_latency();
+        let wait_us = if includes_client { self.connection_wait_us } else { 0.0 };
+        if self.kind != LoadGenerator::Browser {
+            return wait_us + delay_us + stall_us;
+        }
+        // The network's own times leave out the browser's queue and the page. They still include the
+        // delays of its network process, which are at most as long.
+        let factor = if self.uses_page_clock || includes_client { 2.0 } else { 1.0 };
+        // A browser reports only when a redirect began and ended.
+        let has_redirects =
+            matches!(measure, Measure::Cluster | Measure::Response) && self.is_redirected(metric);
+        let redirect_us = if has_redirects { self.delay_us } else { 0.0 };
+        wait_us + factor * (delay_us + redirect_us) + stall_us.max(0.0)
+    }
+
+    fn is_redirected(&self, metric: &Metric) -> bool {
+        let share_above =
+            if let Statistic::Percentile(p) = metric.statistic { 1.0 - p } else { 0.5 };
+        // In a closed load, the rate of one operation depends on all others.
+        let scope = if metric.is_latency() { &metric.scope } else { &Scope::All };
+        let mut shares = self.redirected_shares.iter();
+        shares.any(|(known, share)| known == scope && *share > MIN_REDIRECTED_SHARE * share_above)
+    }
+}
+
+/// What an idle browser adds to both sides.
+#[derive(Clone, Copy, Default)]
+struct SharedDelay {
+    delay_us: f64,
+    stall_us: f64,
+}
+
+/// The mean and the p99 of a timer's lateness on an idle machine, µs. They come from the timers'
+/// resolution, and delay no response.
+const IDLE_MEAN_US: f64 = 1_200.0;
+const IDLE_P99_US: f64 = 2_000.0;
+/// A stall of this length is a single freeze, and not a part of the usual lateness, µs.
+const MIN_FREEZE_US: f64 = 1e6;
+/// A lower mean lateness also occurs if other programs only compete for the CPU, µs.
+const MIN_THROTTLED_MEAN_US: f64 = 5_000.0;
+/// The stalled shares of the time that count as throttling. An estimate far above 1 means a steady
+/// lateness instead of stalls.
+const THROTTLED_SHARES: std::ops::Range<f64> = 0.4..1.5;
+
+/// Derives the delay of the native engine's requests from how late its timers were.
+#[derive(Clone, Copy, Debug)]
+struct NativeDelay {
+    /// Of a typical request, µs.
+    typical_us: f64,
+    /// Of the slowest requests, µs.
+    tail_us: f64,
+    /// Whether the engine was stopped again and again for much of the time, as by a CPU quota.
+    is_throttled: bool,
+}
+
+impl NativeDelay {
+    /// `cycle_us` is the mean time between the requests of a client, in a closed load.
+    fn new([mean_lateness_us, p99_lateness_us]: [f64; 2], cycle_us: Option<f64>) -> NativeDelay {
+        let mean_us = (mean_lateness_us - IDLE_MEAN_US).max(0.0);
+        let stall_us = (p99_lateness_us - IDLE_P99_US).max(mean_us);
+        // During a stall, a timer is on average late by half of its length.
+        let stalled_share = 2.0 * mean_us / stall_us.max(1.0);
+        let is_freeze = stall_us >= MIN_FREEZE_US;
+        let is_throttled = !is_freeze
+            && mean_us > MIN_THROTTLED_MEAN_US
+            && THROTTLED_SHARES.contains(&stalled_share);
+        let typical_us = match cycle_us {
+            // Clients fall into step with the stalls, so each request may wait for a whole one.
+            _ if is_throttled => stall_us,
+            // Clients send nothing during a freeze, so it delays only one request of each.
+            Some(cycle_us) if is_freeze => mean_us.min(stalled_share * cycle_us),
+            _ => mean_us,
+        };
+        NativeDelay { typical_us, tail_us: stall_us, is_throttled }
     }
 }
 

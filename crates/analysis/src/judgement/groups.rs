@@ -1,29 +1,23 @@
 //! A table of groups of runs, each judged against the baseline of its row.
 
-mod cell;
-mod change;
-mod estimator;
-mod extent;
-mod ranked;
-mod value;
+use std::collections::BTreeMap;
 
 use fwit_quantities::sides::Sides;
 use fwit_stats::multiplicity::hochberg_adjust;
-use fwit_stats::repeats::{PooledVariance, find_disturbed_groups};
+use fwit_stats::repeats::{PooledVariance, RatioTest, find_disturbed_groups, geometric_mean};
 use serde::Serialize;
 
-pub use self::cell::GroupCell;
-pub use self::change::GroupChange;
-use self::estimator::Estimator;
-pub use self::value::GroupValue;
 use super::builder::EvidenceBuilder;
-use super::evidence::{Basis, Evidence, Role};
-use super::judge::{Judgement, Policy, judge};
-use super::metric::Metric;
+use super::conclusion::Conclusion;
+use super::evidence::{Basis, Estimate, Evidence, Role};
+use super::failures::has_mostly_failed;
+use super::judge::{Certainty, JudgedMetric, Judgement, Policy, judge};
+use super::metric::{Metric, RunValue};
 use super::metric_choice::{self, ChosenMetric};
 use super::profile::RunProfile;
-use super::statistic::Statistic;
+use super::statistic::{Statistic, ValueLimit};
 use crate::grouping::Grouping;
+use crate::grouping::labels::has_injected_fault;
 use crate::run::compare::RunComparison;
 use crate::run::view::{Measure, Percentile, RunView};
 
@@ -176,4 +170,314 @@ fn correct_p_values(evidence: &mut [Evidence], role: Role) {
     let corrected =
         hochberg_adjust(&Vec::from_iter(tested.iter().map(|p| **p))).unwrap_or_default();
     tested.into_iter().zip(corrected).for_each(|(p, corrected)| *p = corrected);
+}
+
+/// The figures of one group in one row.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct GroupCell {
+    pub metrics: Vec<GroupValue>,
+    /// Of the requests of all repeats. `None` without requests.
+    pub error_share: Option<f64>,
+    /// For each operation and flow, the share of its ended requests or passes that failed.
+    #[serde(skip)]
+    pub failed_shares: BTreeMap<String, f64>,
+    /// The runs in which most requests failed. They count only in `error_share`.
+    pub failed_runs: usize,
+    /// Whether the repeats differ far more in the first metric than those of other cells.
+    #[serde(skip)]
+    pub is_disturbed: bool,
+    /// Empty for a baseline.
+    #[serde(rename = "work_difference", serialize_with = "serialize_work")]
+    pub judgement: Judgement,
+}
+
+fn serialize_work<S: serde::Serializer>(judgement: &Judgement, to: S) -> Result<S::Ok, S::Error> {
+    judgement.work.serialize(to)
+}
+
+/// A capacity search overloads the cluster on purpose.
+fn has_load(runs: &[&RunView]) -> bool {
+    runs.iter().any(|run| run.total.issued > 0 && run.file.capacity.is_none())
+}
+
+fn failed_shares(runs: &[&RunView]) -> BTreeMap<String, f64> {
+    let mut counts = BTreeMap::<&String, (f64, f64)>::new();
+    for row in runs.iter().flat_map(|run| &run.by_op) {
+        let Some(name) = &row.op else { continue };
+        let (failed, completed) = counts.entry(name).or_default();
+        *failed += row.errors() as f64;
+        *completed += row.successes() as f64;
+    }
+    for flow in runs.iter().flat_map(|run| &run.file.flows) {
+        let (failed, completed) = counts.entry(&flow.name).or_default();
+        *failed += flow.failed() as f64;
+        *completed += flow.completed as f64;
+    }
+    let ended = counts.into_iter().filter(|(_, (failed, completed))| failed + completed > 0.0);
+    ended.map(|(name, (failed, completed))| (name.clone(), failed / (failed + completed))).collect()
+}
+
+impl GroupCell {
+    fn new(runs: &[&RunView], metrics: &[Metric], measure: Measure) -> GroupCell {
+        let errors: f64 = runs.iter().map(|run| run.total.errors() as f64).sum();
+        let successes: f64 = runs.iter().map(|run| run.total.successes() as f64).sum();
+        GroupCell {
+            metrics: metrics.iter().map(|metric| GroupValue::new(metric, runs, measure)).collect(),
+            error_share: has_load(runs).then(|| errors / f64::max(errors + successes, 1.0)),
+            failed_shares: failed_shares(runs),
+            failed_runs: runs.iter().filter(|run| has_mostly_failed(run)).count(),
+            is_disturbed: false,
+            judgement: Judgement::default(),
+        }
+    }
+
+    /// `metrics` are those that the cell has values of.
+    fn set_judgement(&mut self, judgement: Judgement, metrics: &[Metric]) {
+        self.judgement = judgement;
+        for (index, metric) in metrics.iter().enumerate() {
+            let with_ratio = self.judged(metric).filter(|judged| !judged.estimate.is_lower_bound);
+            self.metrics[index].change = with_ratio.map(GroupChange::new);
+        }
+    }
+
+    pub fn judged(&self, metric: &Metric) -> Option<&JudgedMetric> {
+        self.judgement.all().find(|judged| judged.estimate.metric == *metric)
+    }
+}
+
+/// One metric of a group.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct GroupValue {
+    /// The geometric mean.
+    pub typical: Option<f64>,
+    /// Of the repeats that have the metric, ascending.
+    pub values: Vec<f64>,
+    pub is_lower_bound: bool,
+    #[serde(skip)]
+    pub is_approximate: bool,
+    #[serde(skip)]
+    pub has_enough_samples: bool,
+    /// Whether there is no typical value because all repeats have 0.
+    #[serde(skip)]
+    pub is_rounded_to_zero: bool,
+    /// Like `values`, with the tool's resolution in place of 0.
+    #[serde(skip)]
+    pub positive_values: Vec<f64>,
+    pub change: Option<GroupChange>,
+    /// Without a typical value: that of the runs in which most requests failed. It is shown, but
+    /// not judged.
+    #[serde(skip)]
+    pub of_failed_runs: Option<f64>,
+}
+
+impl GroupValue {
+    fn new(metric: &Metric, runs: &[&RunView], measure: Measure) -> GroupValue {
+        let found = Vec::from_iter(runs.iter().filter_map(|run| metric.value_in(run, measure)));
+        let mut positive_values = Vec::from_iter(found.iter().map(|found| found.value));
+        positive_values.sort_by(f64::total_cmp);
+        let reported = found
+            .iter()
+            .map(|found| if found.limit == ValueLimit::AtMost { 0.0 } else { found.value });
+        let mut values = Vec::from_iter(reported);
+        values.sort_by(f64::total_cmp);
+        let is_rounded_to_zero = values.last() == Some(&0.0);
+        let of_failures =
+            if found.is_empty() { values_of_failures(metric, runs, measure) } else { Vec::new() };
+        let shown = if found.is_empty() { &of_failures } else { &found };
+        let reliable = shown.iter().filter(|value| value.has_enough_samples).count();
+        GroupValue {
+            of_failed_runs: typical_of_failures(metric, &of_failures),
+            typical: geometric_mean(&positive_values).filter(|_| !is_rounded_to_zero),
+            values,
+            positive_values,
+            is_lower_bound: shown.iter().any(|found| found.limit == ValueLimit::AtLeast),
+            is_approximate: shown.iter().any(|found| found.is_approximate),
+            has_enough_samples: 2 * reliable > shown.len(),
+            is_rounded_to_zero,
+            change: None,
+        }
+    }
+
+    fn limit(&self) -> ValueLimit {
+        match self.values.first() {
+            _ if self.is_lower_bound => ValueLimit::AtLeast,
+            Some(0.0) => ValueLimit::AtMost,
+            _ => ValueLimit::Exact,
+        }
+    }
+
+    pub fn range(&self) -> Option<[f64; 2]> {
+        Some([*self.values.first()?, *self.values.last()?])
+    }
+
+    fn exact_values(&self) -> &[f64] {
+        if self.limit() == ValueLimit::Exact { &self.values } else { &[] }
+    }
+}
+
+fn values_of_failures(metric: &Metric, runs: &[&RunView], measure: Measure) -> Vec<RunValue> {
+    let reported = runs.iter().filter_map(|run| metric.reported_value_in(run, measure));
+    reported.filter(|found| found.is_of_failures).collect()
+}
+
+fn typical_of_failures(metric: &Metric, found: &[RunValue]) -> Option<f64> {
+    let values = Vec::from_iter(found.iter().map(|found| found.value));
+    if values.is_empty() || values.iter().any(|value| *value != 0.0) {
+        return geometric_mean(&values);
+    }
+    // A rate can be zero, but a latency of zero means that none was measured.
+    if metric.is_latency() { None } else { Some(0.0) }
+}
+
+/// A verdict in the released fields.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct GroupChange {
+    pub ratio: f64,
+    /// The 95 % confidence interval of this ratio alone, from the noise between repeats.
+    pub interval: Option<[f64; 2]>,
+    /// Corrected for all changes of the table.
+    pub p: Option<f64>,
+    pub significant: bool,
+    pub comparable: bool,
+}
+
+impl GroupChange {
+    fn new(JudgedMetric { estimate, verdict }: &JudgedMetric) -> GroupChange {
+        let p = if let Basis::Repeats { p } = estimate.basis { Some(p) } else { None };
+        GroupChange {
+            ratio: estimate.ratio,
+            interval: p.and(estimate.interval),
+            p,
+            significant: p.is_some()
+                && verdict.is_comparable()
+                && verdict.certainty() == Certainty::BeyondNoise,
+            comparable: verdict.is_comparable(),
+        }
+    }
+}
+
+/// Estimates the ratio of two groups, with an interval from their repeats if possible.
+struct Estimator<'a> {
+    runs: &'a [&'a RunView],
+    metrics: &'a [Metric],
+    /// One for each metric.
+    variances: Vec<PooledVariance>,
+    /// Has the intervals from the noise within runs, if each run is compared with the first.
+    single_runs: Option<&'a RunComparison>,
+}
+
+impl Estimator<'_> {
+    /// `groups` has the indexes of each side's runs.
+    fn estimate(
+        &self,
+        metric: &Metric,
+        groups: Sides<&[usize]>,
+        cells: Sides<&GroupCell>,
+    ) -> Option<Estimate> {
+        let index = self.metrics.iter().position(|known| known == metric)?;
+        let Sides { baseline: before, candidate: after } = cells.map(|cell| &cell.metrics[index]);
+        if before.is_rounded_to_zero && after.is_rounded_to_zero {
+            return None;
+        }
+        let values = Sides::new(
+            geometric_mean(&before.positive_values)?,
+            geometric_mean(&after.positive_values)?,
+        );
+        let mut estimate = Estimate {
+            limits: Sides::new(before.limit(), after.limit()),
+            is_approximate: before.is_approximate || after.is_approximate,
+            ..Estimate::new(metric.clone(), values)
+        };
+
+        let mut test =
+            self.variances[index].test_ratio(before.exact_values(), after.exact_values());
+        if test.is_none() && metric.statistic == Statistic::Capacity {
+            test = self.test_capacities(groups);
+        }
+        let needs_samples = metric.is_tail() || test.is_none();
+        if needs_samples && !(before.has_enough_samples && after.has_enough_samples) {
+            estimate.basis = Basis::TooFewSamples;
+        } else if let Some(test) = test {
+            estimate.basis = Basis::Repeats { p: test.p };
+            estimate.interval = Some(test.interval);
+        } else if let Some(single_runs) = self.single_runs
+            && !estimate.limits.contains(&ValueLimit::AtMost)
+        {
+            estimate.interval = single_runs.interval_of(&estimate, groups.candidate[0]);
+        }
+        Some(estimate)
+    }
+
+    /// Without enough repeats, capacities differ if the confidence intervals of their searches are
+    /// disjoint.
+    fn test_capacities(&self, groups: Sides<&[usize]>) -> Option<RatioTest> {
+        /// The most that two equally wide 95 % intervals are disjoint by chance.
+        const P_IF_DISJOINT: f64 = 0.006;
+        let [lowest_before, highest_before] = self.capacity_range(groups.baseline)?;
+        let [lowest_after, highest_after] = self.capacity_range(groups.candidate)?;
+        let low = lowest_after / highest_before;
+        let high = highest_after / lowest_before;
+        let are_disjoint = low > 1.0 || high < 1.0;
+        Some(RatioTest { interval: [low, high], p: if are_disjoint { P_IF_DISJOINT } else { 1.0 } })
+    }
+
+    /// Encloses the intervals of a group's searches. `None` if a run has none.
+    fn capacity_range(&self, group: &[usize]) -> Option<[f64; 2]> {
+        let mut lowest = f64::MAX;
+        let mut highest = 0.0_f64;
+        for run in group {
+            let [low, high] = self.runs[*run].file.capacity.as_ref()?.interval_per_s?;
+            lowest = lowest.min(low);
+            highest = highest.max(high);
+        }
+        Some([lowest, highest])
+    }
+}
+
+impl GroupTable<'_> {
+    /// The rows in which a group has this finding's outcome in its metric.
+    pub fn rows_with(&self, group: usize, finding: &JudgedMetric) -> Vec<usize> {
+        let is_alike = |judged: &JudgedMetric| {
+            judged.verdict.outcome() == finding.verdict.outcome()
+                && judged.estimate.looks_better() == finding.estimate.looks_better()
+        };
+        let has_finding = |row: &usize| {
+            self.cells[*row][group].judged(&finding.estimate.metric).is_some_and(is_alike)
+        };
+        (0..self.cells.len()).filter(has_finding).collect()
+    }
+
+    /// Whether “from N on” is proven: a change of the metric holds in these rows, which are all the
+    /// higher ones, and the intervals of all lower rows exclude its first ratio.
+    pub fn begins_at_first_row(&self, group: usize, metric: &Metric, rows: &[usize]) -> bool {
+        let all = &self.grouping.rows;
+        let Some(first) = rows.first().copied().filter(|first| *first > 0) else { return false };
+        let Some(change) = self.cells[first][group].judged(metric) else { return false };
+        let ratio = change.estimate.ratio;
+        let excludes_change = |row: usize| {
+            let lower = self.cells[row][group].judged(metric);
+            let interval = lower.filter(|lower| lower.verdict.is_comparable());
+            interval
+                .and_then(|lower| lower.estimate.interval)
+                .is_some_and(|[low, high]| if ratio > 1.0 { high < ratio } else { low > ratio })
+        };
+        first + rows.len() == all.len()
+            && all.iter().all(|row| row.position.is_some() && row.facet.is_empty())
+            && (0..first).all(excludes_change)
+    }
+
+    /// The groups besides the baseline that a headline may name. Among several, one with a fault or
+    /// an outage can only be worse.
+    pub fn ranked_groups(&self, whole_runs: &[&RunView]) -> Vec<usize> {
+        let all = Vec::from_iter(1..self.grouping.names.len());
+        let is_undisturbed = |run: &usize| {
+            whole_runs[*run].outages.is_empty() && !has_injected_fault(whole_runs[*run])
+        };
+        let is_ranked = |group: &usize| {
+            let mut runs = self.grouping.rows.iter().flat_map(|row| &row.runs[*group]);
+            Conclusion::new(&self.judgements_of(*group)).has_cost() || runs.any(is_undisturbed)
+        };
+        let ranked = Vec::from_iter(all.iter().copied().filter(is_ranked));
+        if ranked.is_empty() { all } else { ranked }
+    }
 }

@@ -1,18 +1,16 @@
 //! What the evidence builder needs to know of a run or a period, besides the compared values.
 
-mod redirects;
-
 use std::collections::BTreeMap;
 
 use fwit_plan::protocol::SIMULATED_PROTOCOL;
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use serde::{Deserialize, Serialize};
 
-use self::redirects::{RedirectCounts, redirected_shares};
 use super::generator_error::{GeneratorProfile, LoadGenerator};
 use super::metric::latency_step_us;
+use super::statistic::Scope;
 use super::work::{MIN_ERROR_RISE, RunResponses};
-use crate::run::view::{LatencyBreakdown, Measure, Percentile, RunFile, RunView};
+use crate::run::view::{LatencyBreakdown, Measure, OperationKind, Percentile, RunFile, RunView};
 
 /// Libraries store it with the figures of a series.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -35,7 +33,7 @@ pub struct RunProfile {
 }
 
 impl RunProfile {
-    pub fn from_run(run: &RunView, measure: Measure) -> RunProfile {
+    pub(crate) fn from_run(run: &RunView, measure: Measure) -> RunProfile {
         let kind = if run.file.source.is_some() {
             LoadGenerator::OtherTool
         } else if run.is_browser_run() {
@@ -81,7 +79,7 @@ impl RunProfile {
     }
 
     /// Only its experiment knows whether a period was sent natively.
-    pub fn from_period(run: &RunFile, rate_per_s: f64, is_native: bool) -> RunProfile {
+    pub(crate) fn from_period(run: &RunFile, rate_per_s: f64, is_native: bool) -> RunProfile {
         let is_simulated = run.plan.cluster.protocol == SIMULATED_PROTOCOL;
         let kind =
             if is_native || is_simulated { LoadGenerator::Native } else { LoadGenerator::Browser };
@@ -123,4 +121,44 @@ impl RunProfile {
     pub(super) fn has_load(&self) -> bool {
         self.responses.total.issued > 0 && self.capacity_limit.is_none()
     }
+}
+
+struct RedirectCounts<'a> {
+    op: &'a str,
+    issued: u64,
+    redirected: u64,
+}
+
+fn redirected_shares<'a>(
+    counts: impl Iterator<Item = RedirectCounts<'a>>,
+    kinds: &[(String, OperationKind)],
+) -> Vec<(Scope, f64)> {
+    let counts = Vec::from_iter(counts);
+    let kind_of = |op: &str| kinds.iter().find(|(name, _)| name == op).map(|(_, kind)| *kind);
+    let mut scopes = Vec::new();
+    for RedirectCounts { op, .. } in counts.iter().filter(|counts| counts.redirected > 0) {
+        let affected =
+            [Some(Scope::All), kind_of(op).map(Scope::Kind), Some(Scope::Operation((*op).into()))];
+        for scope in affected.into_iter().flatten() {
+            if !scopes.contains(&scope) {
+                scopes.push(scope);
+            }
+        }
+    }
+    let with_share = |scope: Scope| {
+        let (mut issued, mut redirected) = (0.0, 0.0);
+        for counts in &counts {
+            let is_included = match &scope {
+                Scope::All => true,
+                Scope::Kind(kind) => kind_of(counts.op) == Some(*kind),
+                Scope::Operation(op) => counts.op == op,
+            };
+            if is_included {
+                issued += counts.issued as f64;
+                redirected += counts.redirected as f64;
+            }
+        }
+        (scope, redirected / f64::max(issued, 1.0))
+    };
+    scopes.into_iter().map(with_share).collect()
 }

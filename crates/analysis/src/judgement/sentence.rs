@@ -1,22 +1,20 @@
 //! The templates of headlines that experiment files store. Other comparisons use them too.
 
-mod findings;
-mod headline;
-mod variants;
-
+use fwit_quantities::ratio::{describe_ratio, describe_ratio_rounded_down};
 use fwit_quantities::sides::Sides;
-use fwit_run_file::text_format::join_with_and;
+use fwit_quantities::units::format_three_significant_digits;
+use fwit_run_file::text_format::{format_percent, join_with_and};
+use serde::{Deserialize, Serialize};
 
-pub use self::findings::describe_variant;
-pub use self::headline::Headline;
-pub use self::variants::describe_variants;
-use super::conclusion::Conclusion;
-use super::evidence::{Basis, Reason};
+use super::conclusion::{Conclusion, Ranking};
+use super::evidence::{Basis, Estimate, Reason};
 use super::generator_error::LoadGenerator;
 use super::judge::{Certainty, JudgedMetric, Judgement, Outcome};
 use super::metric::Metric;
-use super::statistic::{ResponseClass, Scope};
-use crate::grouping::run_names::capitalize_generated;
+use super::statistic::{ResponseClass, Scope, Statistic};
+use crate::grouping::labels::capitalize_generated;
+use crate::run::columns::ValueUnit;
+use crate::run::view::OperationKind;
 
 impl Reason {
     pub fn describe(self) -> String {
@@ -164,4 +162,192 @@ fn describe_second(first: &JudgedMetric, second: &JudgedMetric) -> String {
         }
         _ => format!(", but {}", second.describe("")),
     }
+}
+
+/// The headline of one or more variants against a baseline.
+pub fn describe_variants(baseline: &str, variants: &[(&str, &Judgement)]) -> Headline {
+    let (names, judgements) = variants.iter().copied().unzip();
+    let variants = Variants { baseline, names, judgements };
+    match variants.names.len() {
+        0 => Headline::new("There are no values to compare."),
+        1 => Headline::new(variants.describe(0)),
+        _ => variants.describe_ranking(),
+    }
+}
+
+/// The lists have one entry for each variant besides the baseline.
+struct Variants<'a> {
+    baseline: &'a str,
+    names: Vec<&'a str>,
+    judgements: Vec<&'a Judgement>,
+}
+
+impl<'a> Variants<'a> {
+    fn conclusion_of(&self, variant: usize) -> Conclusion<'a> {
+        Conclusion::new(&[self.judgements[variant]])
+    }
+
+    fn describe(&self, variant: usize) -> String {
+        let names = Sides::new(self.baseline, self.names[variant]);
+        describe_conclusion(self.conclusion_of(variant), names, "")
+    }
+
+    fn describe_ranking(&self) -> Headline {
+        let ranking = Ranking::new(&Vec::from_iter(self.judgements.iter().map(|row| vec![*row])));
+        let other = ranking.most_important;
+        let lead =
+            ranking.best.and_then(|best| Some((best, self.conclusion_of(best).findings().next()?)));
+        let Some((best, gain)) = lead else { return self.describe_without_best(other) };
+
+        let name = capitalize_generated(self.names[best]);
+        let place = if ranking.is_clear { "best" } else { "among the best" };
+        let mut headline = Headline::new(format!("{name} is {place}: {}", gain.describe("")));
+        if self.conclusion_of(other).has_cost() {
+            headline.text += &format!("; {} is worse", self.names[other]);
+            headline.reason = self.describe(other);
+        }
+        headline.text += sentence_end([gain].into_iter());
+        headline
+    }
+
+    fn describe_without_best(&self, most_important: usize) -> Headline {
+        let compared = self.names.len();
+        let all = compared + 1;
+        let undecided = format!("No clear difference among all {all}.");
+        match self.conclusion_of(most_important) {
+            Conclusion::Equivalent => {
+                Headline::new(format!("No relevant difference among all {all}."))
+            }
+            Conclusion::PartlyEquivalent(_) => match Conclusion::new(&self.judgements) {
+                Conclusion::PartlyEquivalent(judgement) => {
+                    let scope = describe_scope(judgement);
+                    Headline::new(format!("No relevant difference among all {all} {scope}."))
+                }
+                _ => Headline::new(undecided),
+            },
+            Conclusion::Undecided => Headline::new(undecided),
+            // Its sentence has no name of its own.
+            conclusion @ Conclusion::NotComparable(reason, _)
+                if reason != Reason::Responses(ResponseClass::Errors) =>
+            {
+                let names = Sides::new(self.baseline, self.names[most_important]);
+                Headline::new(describe_conclusion(
+                    conclusion,
+                    names,
+                    &format!(" for {}", names.candidate),
+                ))
+            }
+            _ => {
+                let mut headline = Headline::new(self.describe(most_important));
+                let worse =
+                    (0..compared).filter(|variant| self.conclusion_of(*variant).has_cost()).count();
+                if worse > 1 {
+                    headline.reason =
+                        format!("{worse} of {compared} are worse than {}.", self.baseline);
+                }
+                headline
+            }
+        }
+    }
+}
+
+/// One sentence of at most 16 words, and an optional second line.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Headline {
+    pub text: String,
+    pub reason: String,
+}
+
+impl Headline {
+    pub fn new(text: impl Into<String>) -> Headline {
+        Headline { text: text.into(), reason: String::new() }
+    }
+
+    /// Begins the headline of a failed check, and is set in red.
+    pub const FAILED: &str = "Failed:";
+
+    /// The text after [`Headline::FAILED`]. `None` unless a check has failed.
+    pub fn failure(&self) -> Option<&str> {
+        self.text.strip_prefix(Headline::FAILED)
+    }
+
+    /// Adds a sentence to the second line.
+    pub fn add_reason(&mut self, sentence: Option<String>) {
+        if let Some(sentence) = sentence {
+            self.reason = format!("{} {sentence}", self.reason).trim_start().into();
+        }
+    }
+
+    /// This headline becomes the second line of a more important one, if there is one.
+    #[must_use]
+    pub fn below(self, text: Option<String>) -> Headline {
+        match text {
+            Some(text) => Headline { text, reason: self.text },
+            None => self,
+        }
+    }
+}
+
+const AT_LEAST: &str = "at least ";
+
+impl Metric {
+    pub(super) fn is_typical_latency(&self) -> bool {
+        self.is_latency() && !self.is_tail() && self.column().is_some()
+    }
+
+    /// `reads` for their median, and otherwise its name.
+    pub fn subject(&self) -> String {
+        match &self.scope {
+            Scope::Kind(OperationKind::Read) if self.is_typical_latency() => "reads".into(),
+            Scope::Kind(_) if self.is_typical_latency() => "writes".into(),
+            Scope::Operation(op) if self.is_typical_latency() => format!("“{op}”"),
+            _ => self.name.clone(),
+        }
+    }
+}
+
+impl JudgedMetric {
+    /// `48 % slower`. `at_least` precedes a size that is a bound.
+    pub fn describe_size(&self, at_least: &str) -> String {
+        let wording = self.estimate.metric.unit.ratio_wording();
+        if let Some(ratio) = self.verdict.bound() {
+            return format!("{at_least}{}", describe_ratio_rounded_down(ratio, wording));
+        }
+        let mark = match self.estimate {
+            Estimate { is_lower_bound: true, .. } => ">",
+            Estimate { is_approximate: true, .. } => "≈",
+            _ => "",
+        };
+        format!("{mark}{}", describe_ratio(self.estimate.ratio, wording))
+    }
+
+    /// `reads 48 % slower`, or `errors rose from 0 % to 31.0 %`. `qualifier` precedes a size.
+    pub fn describe(&self, qualifier: &str) -> String {
+        let Estimate { metric, values, ratio, .. } = &self.estimate;
+        let verb = if *ratio > 1.0 { "rose" } else { "fell" };
+        if let Statistic::Share(class) = metric.statistic {
+            let Sides { baseline: before, candidate: after } = values.map(format_percent);
+            let op = metric.operation().map(|op| format!(" in “{op}”")).unwrap_or_default();
+            return format!("{} {verb} from {before} to {after}{op}", class.label());
+        }
+        if metric.unit == ValueUnit::Count && (metric.counts_failures() || values.contains(&0.0)) {
+            let Sides { baseline: before, candidate: after } =
+                values.map(format_three_significant_digits);
+            return format!("{} {verb} from {before} to {after}", metric.name);
+        }
+        format!("{} {qualifier}{}", metric.subject(), self.describe_size(AT_LEAST))
+    }
+}
+
+/// `B is 48 % slower`, or `B: reads 48 % slower`.
+pub fn describe_variant(name: &str, judged: &JudgedMetric, qualifier: &str) -> String {
+    let metric = &judged.estimate.metric;
+    let name = capitalize_generated(name);
+    let is_overall = metric.is_typical_latency() && metric.scope == Scope::All;
+    // “50 clients is slower” would not be English.
+    let is_noun = !name.starts_with(|c: char| c.is_ascii_digit()) && !name.contains(", ");
+    if is_overall && is_noun {
+        return format!("{name} is {qualifier}{}", judged.describe_size(AT_LEAST));
+    }
+    format!("{name}: {}", judged.describe(qualifier))
 }

@@ -41,11 +41,11 @@ pub enum Scope {
 }
 
 impl Scope {
-    pub fn of_operation(op: Option<&str>) -> Scope {
+    pub(crate) fn of_operation(op: Option<&str>) -> Scope {
         op.map_or(Scope::All, |op| Scope::Operation(op.into()))
     }
 
-    pub fn operation(&self) -> Option<&str> {
+    pub(super) fn operation(&self) -> Option<&str> {
         if let Scope::Operation(op) = self { Some(op) } else { None }
     }
 }
@@ -60,7 +60,7 @@ pub enum ResponseClass {
 }
 
 impl ResponseClass {
-    pub fn label(self) -> &'static str {
+    pub(crate) fn label(self) -> &'static str {
         match self {
             Self::Errors => "errors",
             Self::NotFound => "“not found”",

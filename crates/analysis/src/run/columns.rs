@@ -72,7 +72,7 @@ impl StatColumn {
     }
 
     /// The unit of its value in comparisons.
-    pub fn unit(self) -> ValueUnit {
+    pub(super) fn unit(self) -> ValueUnit {
         match self {
             StatColumn::Count => ValueUnit::Count,
             StatColumn::Rate => ValueUnit::PerSecond,
@@ -82,7 +82,7 @@ impl StatColumn {
     }
 
     /// Which direction is better.
-    pub fn better_direction(self) -> BetterDirection {
+    pub(super) fn better_direction(self) -> BetterDirection {
         match self {
             StatColumn::Rate => BetterDirection::Higher,
             StatColumn::Count | StatColumn::Redirected => BetterDirection::Neither,
@@ -130,7 +130,7 @@ impl StatColumn {
     }
 
     /// Whether the compared value has enough samples.
-    pub fn is_reliable(self, row: &StatsRow, measure: Measure) -> bool {
+    pub(crate) fn is_reliable(self, row: &StatsRow, measure: Measure) -> bool {
         let summary = row.latency(measure);
         match self {
             StatColumn::Mean => {
@@ -146,7 +146,7 @@ impl StatColumn {
 
     /// Whether the value is only a lower bound, because requests without a response are among the
     /// slowest.
-    pub fn is_lower_bound(self, row: &StatsRow, measure: Measure) -> bool {
+    pub(crate) fn is_lower_bound(self, row: &StatsRow, measure: Measure) -> bool {
         matches!(self, StatColumn::Percentile(p) if row.latency(measure).is_percentile_lower_bound(p))
     }
 }

@@ -1,21 +1,21 @@
 //! The figures of a run before, during and after each of its faults. Figures of the whole run would
 //! blend these phases.
 
-mod phase;
-mod section;
-mod spans;
+use std::ops::RangeInclusive;
 
+use fwit_plan::protocol::OperationKind;
+use fwit_quantities::sample::Measure;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::percentiles::{Percentile, PercentileVisibility, percentile_visibility};
 use fwit_run_file::timeline::TimelineEventKind;
+use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize};
 
-pub use self::phase::{Phase, PhaseChange};
-pub use self::section::{FigureValue, PhaseFigure, Section};
-pub use self::spans::MAX_FAULT_EFFECT_DELAY_S;
-use self::spans::{FaultSpan, list_fault_spans};
-use super::measured_seconds::{end_of_complete_seconds, first_measured_second};
-use super::outages::Outage;
+use super::measured_seconds::{end_of_complete_seconds, first_measured_second, seconds_between};
+use super::outages::{Outage, find_outages};
+use super::second_histograms::LatencyHistograms;
 use super::selection::RunSelection;
+use crate::judgement::Statistic;
 
 /// Later faults are not listed.
 const MAX_FAULTS: usize = 100;
@@ -65,4 +65,190 @@ pub fn list_fault_phases(file: &RunFile, selection: &RunSelection) -> Vec<FaultP
         })
     };
     spans.iter().enumerate().filter_map(phases_of).take(MAX_FAULTS).collect()
+}
+
+/// A phase is divided into this many sections, whose spread shows its noise. If two phases have the
+/// same distribution, their sections are disjoint in 3 % of the runs.
+const SECTIONS: u32 = 4;
+/// A smaller change is never called clear, because the sections of one phase are not independent.
+const MIN_CLEAR_CHANGE: f64 = 0.1;
+
+/// A phase of a run, divided into sections so that a change can be told from noise.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Phase {
+    pub from_s: u32,
+    pub to_s: u32,
+    pub total: Section,
+    /// Empty if the phase is too short.
+    sections: Vec<Section>,
+}
+
+impl Phase {
+    fn new(file: &RunFile, ops: Option<&[String]>, from_s: u32, to_s: u32) -> Option<Phase> {
+        let length_s = to_s.checked_sub(from_s).filter(|length_s| *length_s > 0)?;
+        let edge = |index: u32| {
+            from_s + (u64::from(length_s) * u64::from(index) / u64::from(SECTIONS)) as u32
+        };
+        let count = if length_s >= SECTIONS { SECTIONS } else { 0 };
+        let sections =
+            (0..count).map(|index| Section::new(file, ops, edge(index), edge(index + 1)));
+        Some(Phase {
+            from_s,
+            to_s,
+            total: Section::new(file, ops, from_s, to_s),
+            sections: sections.collect(),
+        })
+    }
+
+    /// From the lowest to the highest value of its sections. `None` unless all have one.
+    fn spread(&self, figure: PhaseFigure) -> Option<RangeInclusive<f64>> {
+        let values = self.sections.iter().map(|section| Some(section.value(figure)?.value));
+        let values: Vec<f64> = values.collect::<Option<_>>()?;
+        let lowest = values.iter().copied().reduce(f64::min)?;
+        let highest = values.iter().copied().reduce(f64::max)?;
+        Some(lowest..=highest)
+    }
+
+    /// The ratio of this phase's figure to that of an earlier one.
+    pub fn change_from(&self, earlier: &Phase, figure: PhaseFigure) -> Option<PhaseChange> {
+        let before = earlier.total.value(figure).filter(|before| before.value > 0.0)?;
+        let ratio = self.total.value(figure)?.value / before.value;
+        let statistic = match figure {
+            PhaseFigure::Latency { percentile, .. } => Statistic::Percentile(percentile.quantile()),
+            PhaseFigure::Throughput => Statistic::Throughput,
+        };
+        let is_large = (ratio - 1.0).abs() >= MIN_CLEAR_CHANGE.max(statistic.default_margin());
+        let are_disjoint = match (earlier.spread(figure), self.spread(figure)) {
+            (Some(other), Some(own)) => own.start() > other.end() || own.end() < other.start(),
+            _ => false,
+        };
+        Some(PhaseChange { ratio, is_clear: is_large && are_disjoint })
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct PhaseChange {
+    pub ratio: f64,
+    /// Whether it matters, and each section of one phase is beyond each of the other.
+    pub is_clear: bool,
+}
+
+/// The requests that ended in some seconds.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Section {
+    successes: u64,
+    pub errors: u64,
+    length_s: u32,
+    /// In the order of [`LATENCIES`].
+    latencies: [SectionLatency; 4],
+}
+
+impl Section {
+    fn new(file: &RunFile, ops: Option<&[String]>, from_s: u32, to_s: u32) -> Section {
+        let seconds = seconds_between(file, from_s, to_s);
+        let histograms = LatencyHistograms::from_seconds(file, seconds, ops);
+        let latencies = LATENCIES.map(|(measure, kind)| {
+            let sum = SparseHistogram::sum(histograms.parts(measure, kind).iter());
+            let at_us =
+                Percentile::ALL.map(|p| sum.value_at_quantile(p.quantile()).unwrap_or_default());
+            SectionLatency { count: sum.count(), at_us }
+        });
+        let mut section = Section { successes: 0, errors: 0, length_s: to_s - from_s, latencies };
+        for (name, stats) in seconds.iter().flat_map(|second| &second.ops) {
+            if ops.is_none_or(|ops| ops.contains(name)) {
+                section.successes += u64::from(stats.successes);
+                section.errors += u64::from(stats.errors);
+            }
+        }
+        section
+    }
+
+    /// `None` if it has too few samples.
+    pub fn value(&self, figure: PhaseFigure) -> Option<FigureValue> {
+        let PhaseFigure::Latency { measure, kind, percentile } = figure else {
+            let value = self.successes as f64 / f64::from(self.length_s);
+            return Some(FigureValue { value, is_rough: false });
+        };
+        let latency =
+            self.latencies[LATENCIES.iter().position(|known| *known == (measure, kind))?];
+        let visibility = percentile_visibility(percentile.quantile(), latency.count);
+        let is_rough = visibility == PercentileVisibility::Greyed;
+        (visibility != PercentileVisibility::Hidden)
+            .then_some(FigureValue { value: latency.at_us[percentile] as f64, is_rough })
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+struct SectionLatency {
+    count: u64,
+    at_us: [u64; 5],
+}
+
+const LATENCIES: [(Measure, Option<OperationKind>); 4] = [
+    (Measure::Cluster, None),
+    (Measure::Cluster, Some(OperationKind::Read)),
+    (Measure::Cluster, Some(OperationKind::Write)),
+    (Measure::Response, None),
+];
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum PhaseFigure {
+    /// Of successful requests, µs.
+    Latency { measure: Measure, kind: Option<OperationKind>, percentile: Percentile },
+    /// Successful requests per second.
+    Throughput,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct FigureValue {
+    /// In the unit of its [`PhaseFigure`].
+    pub value: f64,
+    /// Whether it rests on few samples.
+    pub is_rough: bool,
+}
+
+/// An outage belongs to a fault if it begins at most this long after the fault's end.
+pub const MAX_FAULT_EFFECT_DELAY_S: f64 = 2.0;
+/// Timers fire a little late, which must not add a second to a fault.
+const TIMER_TOLERANCE_S: f64 = 0.05;
+
+/// The seconds in which a fault or its outages lasted.
+struct FaultSpan {
+    description: String,
+    at_s: f64,
+    from_s: u32,
+    to_s: u32,
+    outages: Vec<Outage>,
+}
+
+/// In order, and without overlaps.
+fn list_fault_spans(file: &RunFile) -> Vec<FaultSpan> {
+    let outages = find_outages(file);
+    let mut faults =
+        Vec::from_iter(file.timeline.iter().filter(|event| event.kind == TimelineEventKind::Fault));
+    faults.sort_by(|a, b| a.at_s.total_cmp(&b.at_s));
+    let mut spans = Vec::<FaultSpan>::new();
+    for fault in faults {
+        let is_caused = |outage: &&Outage| {
+            outage.until_s >= fault.at_s
+                && outage.from_s <= fault.until_s + MAX_FAULT_EFFECT_DELAY_S
+        };
+        let own = Vec::from_iter(outages.iter().filter(is_caused).cloned());
+        let from_s = own.iter().map(|outage| outage.from_s).fold(fault.at_s, f64::min);
+        let until_s = own.iter().map(|outage| outage.until_s).fold(fault.until_s, f64::max);
+        let from_s = (from_s + TIMER_TOLERANCE_S) as u32;
+        let to_s = ((until_s - TIMER_TOLERANCE_S).ceil() as u32).max(from_s.saturating_add(1));
+        match spans.last_mut().filter(|last| from_s < last.to_s) {
+            Some(last) => {
+                last.description += &format!(" and {}", fault.description);
+                last.to_s = last.to_s.max(to_s);
+                last.outages.extend(own);
+            }
+            None => {
+                let description = fault.description.clone();
+                spans.push(FaultSpan { description, at_s: fault.at_s, from_s, to_s, outages: own });
+            }
+        }
+    }
+    spans
 }

@@ -1,27 +1,20 @@
 //! Collects the one-sentence warnings that are shown above a run's results.
 
-mod activity;
-mod exact_outage;
-mod failures;
-mod gaps;
-mod leaders;
-mod not_found;
-mod protocol_version;
-mod warmup_failures;
+use std::collections::BTreeMap;
+use std::ops::Range;
 
-use fwit_run_file::format::RunFile;
+use fwit_plan::protocol::OperationKind;
+use fwit_plan::protocol::file::{OperationSpec, ProtocolFile};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::format::{OutcomeCounts, RunFile};
+use fwit_run_file::leadership::WriteGap;
+use fwit_run_file::text_format::format_integer;
+use fwit_run_file::timeline::TimelineEventKind;
 
-pub use self::activity::SecondActivity;
-use self::activity::list_second_activity;
-use self::exact_outage::longest_exact_outage;
-use self::failures::MostlyFailed;
-use self::gaps::SilentGap;
-use self::leaders::SeveralLeaders;
-use self::not_found::NotFound;
-use self::protocol_version::protocol_version_hints;
-use self::warmup_failures::WarmupFailures;
-use super::outages::Outage;
+use super::outages::{Outage, was_frozen_in_second, write_gaps_of_cluster};
+use super::useless_responses::is_create;
 use super::view::{ErrorGroup, StatsRow};
+use crate::judgement::failures::are_most_requests;
 
 /// The warnings for a run's file.
 pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<String> {
@@ -72,6 +65,334 @@ pub fn build_headline_warnings(
 
 fn is_nothing_measured(total: &StatsRow) -> bool {
     total.issued == 0 && total.completed == 0
+}
+
+/// Longest run, in seconds: a day.
+const MAX_RUN_S: usize = 86_400;
+/// A window of whole seconds may be shorter by a rounding error, s.
+const ROUNDING_TOLERANCE_S: f64 = 1e-6;
+
+/// A second of the measured window.
+#[derive(Clone, Copy, Debug)]
+pub struct SecondActivity {
+    /// Seconds since the start of the run.
+    pub t_s: u32,
+    /// Requests that succeeded in this second.
+    pub successes: u32,
+    /// Requests in flight or waiting, on average.
+    pub pending_requests: f32,
+}
+
+impl SecondActivity {
+    /// Whether no request succeeded, although some were pending.
+    fn is_silent(&self) -> bool {
+        self.successes == 0 && self.pending_requests > 0.0
+    }
+
+    fn begins_between(&self, from_s: f64, until_s: f64) -> bool {
+        (from_s..until_s).contains(&f64::from(self.t_s))
+    }
+}
+
+/// The complete seconds of the measured window.
+fn list_second_activity(file: &RunFile) -> Vec<SecondActivity> {
+    let first_s = file.window.warmup_s.floor();
+    let end_s = file.window.warmup_s + file.window.measured_s;
+    let is_complete = |t_s: u32| f64::from(t_s) + 1.0 <= end_s + ROUNDING_TOLERANCE_S;
+    let mut seconds = Vec::new();
+    for second in &file.series.seconds {
+        if f64::from(second.t_s) >= first_s && is_complete(second.t_s) {
+            seconds.push(SecondActivity {
+                t_s: second.t_s,
+                successes: second.ops.values().map(|op| op.successes).fold(0, u32::saturating_add),
+                pending_requests: second.in_flight + second.waiting,
+            });
+        }
+    }
+    if has_continuous_demand(file) {
+        // The file has no seconds after the last request.
+        let next = seconds.last().map_or(first_s as u32, |last| last.t_s + 1);
+        let more = (next..).take_while(|t_s| is_complete(*t_s)).take(MAX_RUN_S);
+        seconds.extend(more.map(|t_s| SecondActivity { t_s, successes: 0, pending_requests: 1.0 }));
+        for second in &mut seconds {
+            second.pending_requests = second.pending_requests.max(1.0);
+        }
+    }
+    // While fwit itself does not run, nobody waits for the cluster.
+    for second in &mut seconds {
+        if second.successes == 0 && was_frozen_in_second(file, second.t_s) {
+            second.pending_requests = 0.0;
+        }
+    }
+    seconds
+}
+
+/// Whether clients want to send requests all the time, also while they pause.
+fn has_continuous_demand(file: &RunFile) -> bool {
+    let load = &file.plan.load;
+    let changed = file.timeline.iter().any(|event| event.kind == TimelineEventKind::Level);
+    file.source.is_none() && !load.is_open() && load.stages.is_empty() && !changed
+}
+
+/// The longest gap between acknowledged writes that has several silent seconds, and that ended
+/// before the run did.
+fn longest_exact_outage(file: &RunFile, seconds: &[SecondActivity]) -> Option<Outage> {
+    let end_s = file.window.warmup_s + file.window.measured_s;
+    let is_outage = |gap: &WriteGap| {
+        let inside = seconds.iter().filter(|second| second.begins_between(gap.from_s, gap.until_s));
+        gap.until_s + 1.0 < end_s && inside.filter(|second| second.is_silent()).count() >= MIN_GAP_S
+    };
+    let length_s = |gap: &WriteGap| gap.until_s - gap.from_s;
+    let gaps = write_gaps_of_cluster(file).into_iter().filter(is_outage);
+    let WriteGap { from_s, until_s, .. } =
+        gaps.max_by(|a, b| length_s(a).total_cmp(&length_s(b)))?;
+    Some(Outage { from_s, until_s, is_writes_only: false, is_exact: true })
+}
+
+/// A gap without successful requests is reported if it lasts at least this many seconds …
+const MIN_GAP_S: usize = 3;
+/// … and if at least this many successful requests were expected in it.
+const MIN_EXPECTED_IN_GAP: f64 = 10.0;
+
+/// Finds the longest time without a successful request.
+#[derive(Clone, Copy)]
+struct SilentGap {
+    start_s: u32,
+    length_s: usize,
+    lasts_until_end: bool,
+}
+
+impl SilentGap {
+    /// The longest gap, if successes were expected in it. `completed` counts those of the run.
+    fn find(completed: u64, seconds: &[SecondActivity]) -> Option<SilentGap> {
+        let longest = longest_silence(seconds);
+        let length_s = longest.len();
+        let usual_per_s = completed as f64 / (seconds.len() - length_s).max(1) as f64;
+        if length_s < MIN_GAP_S || usual_per_s * (length_s as f64) < MIN_EXPECTED_IN_GAP {
+            return None;
+        }
+        let start_s = seconds.get(longest.start)?.t_s;
+        Some(SilentGap { start_s, length_s, lasts_until_end: longest.end == seconds.len() })
+    }
+
+    fn to_warning(self) -> String {
+        let SilentGap { start_s, length_s, lasts_until_end } = self;
+        if lasts_until_end {
+            return format!("No request succeeded in the last {length_s} s of the measured time.");
+        }
+        let start = format!("{}:{:02}", start_s / 60, start_s % 60);
+        format!("No request succeeded for at least {length_s} s, from {start} on.")
+    }
+}
+
+/// The indexes of the longest series of silent seconds; of equally long ones, the first.
+fn longest_silence(seconds: &[SecondActivity]) -> Range<usize> {
+    let mut longest = 0..0;
+    let mut from = 0;
+    for (index, second) in seconds.iter().enumerate() {
+        if !second.is_silent() {
+            from = index + 1;
+        } else if index + 1 - from > longest.len() {
+            longest = from..index + 1;
+        }
+    }
+    longest
+}
+
+// Finds “not found” responses that suggest a wrong path or missing keys. Their latencies are
+// misleadingly short.
+
+/// If more than this fraction of the non-error responses is “not found” …
+const MOSTLY_NOT_FOUND_SHARE: f64 = 0.95;
+/// … and there are at least this many of them, the keys, the address or the path may be wrong.
+const MIN_RESPONSES_FOR_WARNING: u64 = 20;
+
+/// Which responses were “not found”.
+enum NotFound {
+    NearlyAll {
+        share: f64,
+    },
+    AllReads {
+        count: u64,
+    },
+    /// Every response to the operations with these names.
+    WholeOperations(Vec<String>),
+}
+
+impl NotFound {
+    fn in_nearly_all(total: &StatsRow) -> Option<NotFound> {
+        let share =
+            total.outcome_count(RequestOutcome::NotFound) as f64 / total.successes().max(1) as f64;
+        (total.successes() >= MIN_RESPONSES_FOR_WARNING && share > MOSTLY_NOT_FOUND_SHARE)
+            .then_some(NotFound::NearlyAll { share })
+    }
+
+    /// `None` also if [`NotFound::in_nearly_all`] covers them.
+    fn in_some_operations(file: &RunFile, total: &StatsRow) -> Option<NotFound> {
+        if NotFound::in_nearly_all(total).is_some() {
+            return None;
+        }
+        NotFound::in_all_reads(file).or_else(|| NotFound::in_whole_operations(&file.totals))
+    }
+
+    fn in_all_reads(file: &RunFile) -> Option<NotFound> {
+        let mut reads = OutcomeCounts::default();
+        let read_ops = file.operations.iter().filter(|op| op.kind == OperationKind::Read);
+        read_ops.filter_map(|op| file.totals.get(&op.name)).for_each(|counts| reads.merge(counts));
+        let count = reads.not_found;
+        (count > 0 && count == reads.successes()).then_some(NotFound::AllReads { count })
+    }
+
+    fn in_whole_operations(totals: &BTreeMap<String, OutcomeCounts>) -> Option<NotFound> {
+        let never_found = totals.iter().filter(|(_, counts)| {
+            counts.successes() >= MIN_RESPONSES_FOR_WARNING
+                && counts.not_found == counts.successes()
+        });
+        let names = Vec::from_iter(never_found.map(|(op, _)| op.clone()));
+        (!names.is_empty()).then_some(NotFound::WholeOperations(names))
+    }
+
+    fn to_warning(&self) -> String {
+        match self {
+            NotFound::NearlyAll { share } => format!(
+                "{:.0} % of the responses were “not found”: do the keys exist, and are address and \
+                 path right?",
+                100.0 * share
+            ),
+            NotFound::AllReads { count } => format!(
+                "No read found anything: all {} ended as “not found”. Is the path right, and do the \
+                 writes store these keys?",
+                format_integer(*count)
+            ),
+            NotFound::WholeOperations(names) => {
+                let names = Vec::from_iter(names.iter().map(|op| format!("“{op}”"))).join(" and ");
+                format!("Every response to {names} was “not found”: is the path right?")
+            }
+        }
+    }
+}
+
+/// Finds nodes that all report that they lead.
+struct SeveralLeaders<'a>(Vec<&'a str>);
+
+impl<'a> SeveralLeaders<'a> {
+    /// `None` after a fault or an election, because a node's last report may then be outdated.
+    fn find(file: &'a RunFile) -> Option<SeveralLeaders<'a>> {
+        let leaders = file.nodes.iter().filter(|node| node.leads == Some(true));
+        let names = Vec::from_iter(leaders.map(|node| node.name.as_str()));
+        let is_steady = file.faults.is_empty()
+            && file.leadership.iter().all(|history| history.elections().is_empty());
+        (names.len() > 1 && is_steady).then_some(SeveralLeaders(names))
+    }
+
+    fn to_warning(&self) -> String {
+        let names = self.0.join(" and ");
+        format!("{names} each report that they lead. Check that they belong to one cluster.")
+    }
+}
+
+const UNSUPPORTED_MEDIA_TYPE: u16 = 415;
+
+/// Warns of problems that a newer version of the protocol format would avoid.
+fn protocol_version_hints(file: &RunFile) -> Vec<String> {
+    let Some(protocol) = file.plan.cluster.custom.as_ref().filter(|protocol| protocol.version < 3)
+    else {
+        return Vec::new();
+    };
+    let hint = |spec: &OperationSpec, problem: &str| {
+        format!(r#"“{}” {problem}. Write "version": 3 in the protocol to change that."#, spec.name)
+    };
+    let mut hints = Vec::new();
+    if let Some(spec) = find_conflicting_uuid(file, protocol) {
+        hints.push(hint(spec, "had conflicts, and its ${uuid} repeats in every run"));
+    }
+    if let Some(spec) = find_refused_json(file, protocol) {
+        hints.push(hint(spec, "got status 415, and its JSON was sent as text/plain"));
+    }
+    hints
+}
+
+fn find_conflicting_uuid<'a>(
+    file: &RunFile,
+    protocol: &'a ProtocolFile,
+) -> Option<&'a OperationSpec> {
+    protocol.operations.iter().find(|spec| {
+        is_create(spec)
+            && spec.request.mentions("uuid")
+            && file.totals.get(&spec.name).is_some_and(|counts| counts.conflict > 0)
+    })
+}
+
+fn find_refused_json<'a>(file: &RunFile, protocol: &'a ProtocolFile) -> Option<&'a OperationSpec> {
+    protocol.operations.iter().find(|spec| {
+        let errors = file.errors.iter().filter(|group| group.op == spec.name);
+        let mut samples = errors.flat_map(|group| &group.samples);
+        spec.request.has_untyped_json(&protocol.headers)
+            && samples.any(|sample| sample.status == UNSUPPORTED_MEDIA_TYPE)
+    })
+}
+
+/// The error with which most requests before the measured time ended.
+#[derive(Clone, Copy)]
+struct WarmupFailures {
+    outcome: RequestOutcome,
+    count: u64,
+    issued: u64,
+}
+
+impl WarmupFailures {
+    fn find(file: &RunFile) -> Option<WarmupFailures> {
+        let mut sum = OutcomeCounts::default();
+        file.warmup_totals.values().for_each(|counts| sum.merge(counts));
+        let ended = RequestOutcome::ALL.into_iter().zip(sum.counts_by_outcome());
+        let failed = ended.filter(|(outcome, count)| outcome.is_error() && *count > 0);
+        let (outcome, count) = failed.max_by_key(|(_, count)| *count)?;
+        (2 * count > sum.issued).then_some(WarmupFailures { outcome, count, issued: sum.issued })
+    }
+
+    fn to_warning(self) -> String {
+        let pause = if self.outcome == RequestOutcome::RateLimited {
+            " The clients then paused for as long as the nodes asked for."
+        } else {
+            ""
+        };
+        format!(
+            "Before the measured time, {} of {} requests ended as “{}”.{pause}",
+            format_integer(self.count),
+            format_integer(self.issued),
+            self.outcome.label()
+        )
+    }
+}
+
+/// Finds out whether most requests failed.
+#[derive(Clone, Copy)]
+struct MostlyFailed<'a> {
+    share: f64,
+    has_successes: bool,
+    most_frequent: &'a ErrorGroup,
+}
+
+impl<'a> MostlyFailed<'a> {
+    fn find(total: &StatsRow, errors: &'a [ErrorGroup]) -> Option<MostlyFailed<'a>> {
+        let most_frequent = errors.iter().max_by_key(|error| error.count)?;
+        let share = total.error_share();
+        let has_successes = total.successes() > 0;
+        are_most_requests(share).then_some(MostlyFailed { share, has_successes, most_frequent })
+    }
+
+    fn to_warning(self) -> String {
+        let extent = if self.has_successes {
+            format!("Most requests failed: {:.0} %, ", 100.0 * self.share)
+        } else {
+            "Every request failed: ".into()
+        };
+        format!(
+            "{extent}most often {} ({}).",
+            self.most_frequent.text_and_node(),
+            self.most_frequent.kind_label()
+        )
+    }
 }
 
 #[cfg(test)]
@@ -143,5 +464,51 @@ mod tests {
             warning(0, 500)
         );
         assert_eq!(warning(50, 450) + &warning(0, 19), "");
+    }
+
+    fn seconds_with_successes(successes: &[u32]) -> Vec<SecondActivity> {
+        let second = |(t, successes): (usize, &u32)| SecondActivity {
+            t_s: t as u32,
+            successes: *successes,
+            pending_requests: 2.0,
+        };
+        successes.iter().enumerate().map(second).collect()
+    }
+
+    fn gap_warning(completed: u64, successes: &[u32]) -> Option<String> {
+        SilentGap::find(completed, &seconds_with_successes(successes)).map(SilentGap::to_warning)
+    }
+
+    #[test]
+    fn reports_a_long_response_gap_with_its_start() {
+        let mut successes = [100; 24];
+        assert_eq!(gap_warning(2_400, &successes), None);
+        successes[16..].fill(0);
+        let text = gap_warning(1_600, &successes).unwrap();
+        assert_eq!(text, "No request succeeded in the last 8 s of the measured time.");
+        successes[20] = 1;
+        let text = gap_warning(1_601, &successes).unwrap();
+        assert_eq!(text, "No request succeeded for at least 4 s, from 0:16 on.");
+        // At about one response per second, three seconds without one are not unusual.
+        let slow = [1, 1, 0, 0, 0, 1, 1, 2, 1];
+        assert_eq!(gap_warning(7, &slow), None);
+    }
+
+    #[test]
+    fn warns_about_an_operation_that_is_always_not_found() {
+        let counts = |ok: u64, not_found: u64| {
+            let mut outcomes = [0; RequestOutcome::COUNT];
+            outcomes[RequestOutcome::Ok.index()] = ok;
+            outcomes[RequestOutcome::NotFound.index()] = not_found;
+            OutcomeCounts::new(ok + not_found, outcomes)
+        };
+        let warning = |wrong| {
+            let totals = [("get", counts(100, 20)), ("list", wrong), ("rare", counts(0, 5))];
+            let totals = BTreeMap::from(totals.map(|(op, counts)| (op.to_string(), counts)));
+            NotFound::in_whole_operations(&totals).as_ref().map(NotFound::to_warning)
+        };
+        assert_eq!(warning(counts(1, 90)), None);
+        let text = warning(counts(0, 90)).unwrap();
+        assert_eq!(text, "Every response to “list” was “not found”: is the path right?");
     }
 }

@@ -1,14 +1,15 @@
 //! Finds the outages of a run. Each has one duration, which all views report.
 
-mod idle_seconds;
-mod own_pauses;
+use std::collections::BTreeSet;
 
+use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::RunFile;
+use fwit_run_file::format::{PerSecondRecord, RunFile};
+use fwit_run_file::health::{DisturbanceKind, DisturbanceSpan};
+use fwit_run_file::leadership::WriteGap;
 use serde::{Deserialize, Serialize};
 
-use self::idle_seconds::idle_periods;
-pub(super) use self::own_pauses::{was_frozen_in_second, write_gaps_of_cluster};
+use super::measured_seconds::{count_successes, end_of_complete_seconds, first_measured_second};
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Outage {
@@ -72,6 +73,151 @@ pub(super) fn find_outages(file: &RunFile) -> Vec<Outage> {
     outages.extend(idle);
     outages.sort_by(|a, b| a.from_s.total_cmp(&b.from_s));
     outages
+}
+
+/// Seconds without a successful request are an outage only if the run's usual throughput would have
+/// had this many requests in them. By chance, that happens once in e^15 times.
+const MIN_MISSING_REQUESTS: f64 = 15.0;
+
+/// Periods without a successful request, although requests were waiting or failing.
+fn idle_periods(file: &RunFile) -> Vec<Outage> {
+    let measured = first_measured_second(file)..end_of_complete_seconds(file);
+    let seconds = file.series.seconds.iter().filter(|second| measured.contains(&second.t_s));
+    let (active, idle): (Vec<&PerSecondRecord>, Vec<_>) =
+        seconds.partition(|second| count_successes(second) > 0);
+
+    let max_scattered = max_scattered_timeouts(&active);
+    let operations = active.iter().flat_map(|second| &second.ops);
+    let working =
+        BTreeSet::from_iter(operations.filter(|(_, op)| op.successes > 0).map(|(name, _)| name));
+    let mut periods = Vec::<Outage>::new();
+    for second in
+        idle.into_iter().filter(|second| has_demand(file, second, max_scattered, &working))
+    {
+        let from_s = f64::from(second.t_s);
+        let until_s = from_s + 1.0;
+        match periods.last_mut() {
+            Some(last) if last.until_s >= from_s => last.until_s = until_s,
+            _ => periods.push(Outage { from_s, until_s, is_writes_only: false, is_exact: false }),
+        }
+    }
+
+    let successes: u64 = active.iter().map(|second| count_successes(second)).sum();
+    let usual_per_s = successes as f64 / active.len().max(1) as f64;
+    periods.retain(|period| usual_per_s * (period.until_s - period.from_s) >= MIN_MISSING_REQUESTS);
+    periods
+}
+
+/// Whether requests were pending or failing in a second. Scattered timeouts don't count, because
+/// they still expire after the load has paused. Nor do the errors of an operation that never works.
+fn has_demand(
+    file: &RunFile,
+    second: &PerSecondRecord,
+    max_scattered_timeouts: u64,
+    working: &BTreeSet<&String>,
+) -> bool {
+    let has_pending = second.in_flight + second.waiting > 0.0;
+    let operations = second.ops.iter().filter(|(name, _)| working.contains(name));
+    let errors: u64 = operations.map(|(_, op)| u64::from(op.errors)).sum();
+    let was_waiting = has_pending && !was_frozen_in_second(file, second.t_s);
+    let was_failing = errors > count_timeouts(second).min(max_scattered_timeouts);
+    was_waiting || was_failing
+}
+
+/// The most timeouts in a second that are normal for this run: a multiple of their upper quartile
+/// in the seconds with successful requests.
+fn max_scattered_timeouts(active: &[&PerSecondRecord]) -> u64 {
+    const QUARTILE_FACTOR: u64 = 3;
+    let mut counts = Vec::from_iter(active.iter().map(|second| count_timeouts(second)));
+    counts.sort_unstable();
+    counts.get(counts.len() * 3 / 4).map_or(0, |quartile| QUARTILE_FACTOR * quartile)
+}
+
+fn count_timeouts(second: &PerSecondRecord) -> u64 {
+    let counts = second.ops.values().filter_map(|op| op.kinds.get(&RequestOutcome::Timeout));
+    counts.map(|count| u64::from(*count)).sum()
+}
+
+/// One late timer lasts at most this long. A longer span consists of several short delays.
+const MAX_SINGLE_DELAY_S: f64 = 1.0;
+
+/// The times in which fwit itself did not run: freezes, and single late timers.
+fn pauses_between(
+    file: &RunFile,
+    from_s: f64,
+    until_s: f64,
+) -> impl Iterator<Item = &DisturbanceSpan> {
+    file.health.annotations.iter().filter(move |span| {
+        span.at_s < until_s
+            && from_s < span.until_s
+            && match span.kind {
+                DisturbanceKind::Frozen | DisturbanceKind::StoodStill => true,
+                DisturbanceKind::Late => span.until_s - span.at_s <= MAX_SINGLE_DELAY_S,
+                _ => false,
+            }
+    })
+}
+
+/// A late timer does not count here, since it leaves a part of the second for requests.
+pub(super) fn was_frozen_in_second(file: &RunFile, t_s: u32) -> bool {
+    pauses_between(file, t_s.into(), f64::from(t_s) + 1.0)
+        .any(|span| span.kind != DisturbanceKind::Late)
+}
+
+/// The gaps between acknowledged writes, without fwit's own pauses.
+pub(super) fn write_gaps_of_cluster(file: &RunFile) -> Vec<WriteGap> {
+    let gaps = file.leadership.iter().flat_map(|leadership| &leadership.gaps);
+    gaps.filter_map(|gap| without_own_pauses(file, gap)).collect()
+}
+
+/// Two corrections apply to the whole gap, and the shorter result counts: its part beside the known
+/// pauses, and its length less the sum of the delays in it. They are not added, because the delays
+/// include those pauses.
+fn without_own_pauses(file: &RunFile, gap: &WriteGap) -> Option<WriteGap> {
+    /// The recorder ignores shorter gaps too.
+    const MIN_GAP_S: f64 = 0.5;
+    let rest = part_beside_freezes(file, *gap)?;
+    let paused_s = gap.paused_s.unwrap_or_else(|| assumed_pause_s(file, gap));
+    if paused_s <= 0.0 {
+        return Some(rest);
+    }
+    let remaining_s = gap.until_s - gap.from_s - paused_s;
+    if remaining_s < MIN_GAP_S {
+        return None;
+    }
+    let until_s = rest.until_s.min(rest.from_s + remaining_s);
+    // No pause is left to subtract.
+    Some(WriteGap { until_s, paused_s: Some(0.0), ..rest })
+}
+
+/// Older files have only the spans in which fwit was late repeatedly. One such delay lasts up to a
+/// second, so it may explain a shorter gap.
+fn assumed_pause_s(file: &RunFile, gap: &WriteGap) -> f64 {
+    if gap.until_s - gap.from_s > MAX_SINGLE_DELAY_S {
+        return 0.0;
+    }
+    let late = file.health.annotations.iter().filter(|span| span.kind == DisturbanceKind::Late);
+    late.map(|span| (span.until_s.min(gap.until_s) - span.at_s.max(gap.from_s)).max(0.0)).sum()
+}
+
+/// If a freeze of fwit explains much of a gap, only the longer part beside it remains.
+fn part_beside_freezes(file: &RunFile, gap: WriteGap) -> Option<WriteGap> {
+    const MIN_FROZEN_SHARE: f64 = 0.25;
+    const MIN_REMAINING_S: f64 = 1.0;
+    let shorten = |gap: WriteGap, freeze: &DisturbanceSpan| {
+        let before_s = (freeze.at_s - gap.from_s).max(0.0);
+        let after_s = (gap.until_s - freeze.until_s).max(0.0);
+        if before_s + after_s > (1.0 - MIN_FROZEN_SHARE) * (gap.until_s - gap.from_s) {
+            return Some(gap);
+        }
+        let rest = if before_s > after_s {
+            WriteGap { until_s: freeze.at_s, ..gap }
+        } else {
+            WriteGap { from_s: freeze.until_s, ..gap }
+        };
+        (before_s.max(after_s) >= MIN_REMAINING_S).then_some(rest)
+    };
+    pauses_between(file, gap.from_s, gap.until_s).try_fold(gap, shorten)
 }
 
 #[cfg(test)]

@@ -1,31 +1,28 @@
 //! Computes the view of a run from its file.
 
-mod count_warnings;
-mod distributions;
-mod last_hops;
-mod reported;
-mod rows;
-mod seconds;
+use std::collections::BTreeSet;
 
 use fwit_plan::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile};
+use fwit_run_file::histogram_codec::{self, round_to_three_decimals};
+use fwit_run_file::import_source::ReportedSummary;
 use fwit_run_file::leadership::LeadershipHistory;
-use fwit_run_file::measurements::Measurements;
+use fwit_run_file::measurements::{Measurements, RunPhase};
+use fwit_stats::histogram::quantile_curve;
 use fwit_stats::sparse::SparseHistogram;
 
-use self::count_warnings::list_count_warnings;
-use self::distributions::{build_log_histograms, percentile_curves};
-use self::last_hops::with_last_hops_of_older_file;
-pub use self::rows::build_stats_row;
-use self::rows::{measured_row, summarize_operation_kind};
-use self::seconds::series_by_operation;
-pub use self::seconds::{build_live_second_view, build_second_view};
-pub(super) use super::row_figures::rate_per_second;
-pub use super::row_figures::{summarize_histogram, summarize_with_censored};
+use super::headline_warnings;
+use super::heat_map::{self, build_log_histogram};
 use super::selection::RunSelection;
 use super::time_buckets::{BucketGrid, build_time_buckets};
-use super::view::{ClientOpStats, Measure, RunView, VirtualClientView};
-use super::{headline_warnings, heat_map};
+use super::view::{
+    ClientOpStats, LatencyBreakdown, LatencyPercentileCurve, LatencySummary, LogHistogram, Measure,
+    OpSeries, PerSecondView, RunView, StatsRow, VirtualClientView,
+};
+
+pub(super) use super::row_figures::rate_per_second;
+pub use super::row_figures::{summarize_histogram, summarize_with_censored};
 
 /// Computes the view of a run.
 pub fn build_run_view(file: &RunFile) -> RunView {
@@ -178,4 +175,287 @@ fn build_client_views(file: &RunFile, ops: &[(String, OperationKind)]) -> Vec<Vi
         errors: e.errors,
     };
     file.clients.iter().map(client).collect()
+}
+
+fn measured_row(
+    file: &RunFile,
+    measured: &Measurements,
+    measures: &[Measure],
+    op: Option<&str>,
+    node: Option<&str>,
+) -> StatsRow {
+    let length_s = file.window.measured_s;
+    let row = build_stats_row(measured, RunPhase::Measured, measures, op, node, length_s);
+    apply_reported_figures(file, row)
+}
+
+/// Builds a table row: the sums of an operation, a node, both, or all, over a window of this
+/// length. Only the latencies of `measures` are filled in.
+pub fn build_stats_row(
+    measured: &Measurements,
+    window: RunPhase,
+    measures: &[Measure],
+    op: Option<&str>,
+    node: Option<&str>,
+    length_s: f64,
+) -> StatsRow {
+    let is_selected =
+        |o: &str, n: &str| op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n);
+    let counts = measured.total_counts(window, &is_selected);
+    let mut row = StatsRow {
+        op: op.map(Into::into),
+        node: node.map(Into::into),
+        issued: counts.issued,
+        outcomes: counts.outcomes,
+        last_hop_outcomes: Some(counts.last_hop_outcomes).filter(|last| *last != counts.outcomes),
+        redirected: counts.redirected,
+        preflights: counts.preflights,
+        completed: counts.completed,
+        rate_per_s: rate_per_second(counts.completed, length_s),
+        bytes: Some(counts.bytes).filter(|_| !counts.lacks_bytes && counts.completed > 0),
+        parts: LatencyBreakdown::from_sums(&measured.total_latency_breakdown(&is_selected)),
+        ..StatsRow::default()
+    };
+    for measure in measures {
+        *row.latency_mut(*measure) = summarize_with_censored(
+            &measured.success_latency_histogram(*measure, &is_selected),
+            &measured.censored_histogram(*measure, &is_selected),
+        );
+    }
+    row
+}
+
+/// Latencies at the cluster for all reads, or for all writes.
+fn summarize_operation_kind(
+    measured: &Measurements,
+    ops: &[(String, OperationKind)],
+    kind: OperationKind,
+) -> LatencySummary {
+    let is_selected = |op: &str, _: &str| ops.contains(&(op.to_string(), kind));
+    summarize_with_censored(
+        &measured.success_latency_histogram(Measure::Cluster, &is_selected),
+        &measured.censored_histogram(Measure::Cluster, &is_selected),
+    )
+}
+
+/// A second of a run in progress.
+pub fn build_live_second_view(cell: &PerSecondRecord, file: &RunFile) -> PerSecondView {
+    let kind_medians_us = [OperationKind::Read, OperationKind::Write].map(|kind| {
+        let mut latencies = SparseHistogram::default();
+        let ops = file.operations.iter().filter(|op| op.kind == kind);
+        ops.filter_map(|op| cell.ops.get(&op.name)).for_each(|op| latencies.merge(&op.cluster));
+        u32::try_from(latencies.value_at_quantile(0.5)?).ok()
+    });
+    PerSecondView { kind_medians_us, ..build_second_view(cell, &cell.sum_over_operations()) }
+}
+
+/// A second of a run, with the sum of its operations.
+pub fn build_second_view(cell: &PerSecondRecord, sum: &OperationSecondStats) -> PerSecondView {
+    let second = build_op_second_view(cell.t_s, sum);
+    PerSecondView {
+        in_flight: cell.in_flight,
+        waiting: cell.waiting,
+        cluster_us: second.cluster_us.or(cell.reported_us),
+        littles_law_ratio: cell.littles_law_ratio,
+        target: cell.target,
+        slowest: cell.slowest.clone(),
+        ..second
+    }
+}
+
+fn build_op_second_view(t_s: u32, op: &OperationSecondStats) -> PerSecondView {
+    PerSecondView {
+        t_s,
+        successes: op.successes,
+        errors: op.errors,
+        kinds: op.kinds.iter().map(|(kind, n)| (*kind, *n)).collect(),
+        cluster_us: histogram_codec::p50_and_p99(&op.cluster),
+        response_us: histogram_codec::p50_and_p99(&op.response),
+        ..PerSecondView::default()
+    }
+}
+
+/// The seconds of each operation. Another tool may have them only for all operations together.
+fn series_by_operation(file: &RunFile, ops: &[(String, OperationKind)]) -> Vec<OpSeries> {
+    let cells = &file.series.seconds;
+    let known = ops.iter().filter(|(op, _)| cells.iter().any(|cell| cell.ops.contains_key(op)));
+    let series = |(op, _): &(String, OperationKind)| {
+        let second = |cell: &PerSecondRecord| match cell.ops.get(op) {
+            Some(op_cell) => build_op_second_view(cell.t_s, op_cell),
+            None => PerSecondView { t_s: cell.t_s, ..PerSecondView::default() },
+        };
+        OpSeries { op: op.clone(), seconds: cells.iter().map(second).collect() }
+    };
+    known.map(series).collect()
+}
+
+fn percentile_curves(
+    file: &RunFile,
+    measured: &Measurements,
+    measure: Measure,
+    ops: &[(String, OperationKind)],
+    nodes: &[&str],
+) -> Vec<LatencyPercentileCurve> {
+    let curve = |op: Option<&str>, node: Option<&str>| {
+        let h = measured.success_latency_histogram(measure, &|o, n| {
+            op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n)
+        });
+        if let Some(reported) = find_reported_summary(file, op, node)
+            .filter(|_| h.is_empty() && measure == Measure::Cluster)
+        {
+            return curve_from_reported_summary(reported);
+        }
+        LatencyPercentileCurve {
+            op: op.map(Into::into),
+            node: node.map(Into::into),
+            count: h.len(),
+            points: quantile_curve(&h),
+        }
+    };
+    std::iter::once(curve(None, None))
+        .chain(ops.iter().map(|(op, _)| curve(Some(op), None)))
+        .chain(nodes.iter().map(|node| curve(None, Some(node))))
+        .filter(|c| c.count > 0)
+        .collect()
+}
+
+fn build_log_histograms(
+    measured: &Measurements,
+    ops: &[(String, OperationKind)],
+) -> Vec<LogHistogram> {
+    let histogram = |op: Option<&str>| {
+        let h = measured
+            .success_latency_histogram(Measure::Cluster, &|o, _| op.is_none_or(|op| op == o));
+        build_log_histogram(op, &h)
+    };
+    std::iter::once(histogram(None))
+        .chain(ops.iter().map(|(op, _)| histogram(Some(op))))
+        .filter(|h| !h.counts.is_empty())
+        .collect()
+}
+
+/// Replaces the row's figures with those that the file reports, where its histograms are less
+/// exact.
+fn apply_reported_figures(file: &RunFile, mut row: StatsRow) -> StatsRow {
+    let op = row.op.clone();
+    let node = row.node.clone();
+    let op = op.as_deref();
+    let node = node.as_deref();
+    let is_selected =
+        |o: &str, n: &str| op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n);
+    if !file.left_out.is_empty() {
+        // A link keeps exact percentiles, but not the other values.
+        for measure in Measure::ALL {
+            row.latency_mut(measure).mean_us =
+                mean_latency_from_file(file, &is_selected, measure).unwrap_or_default();
+        }
+    }
+    if file.source.is_some() {
+        apply_exact_mean_and_max(file, &is_selected, &mut row.cluster);
+    }
+    if let Some(reported) = find_reported_summary(file, op, node)
+        .filter(|_| row.cluster.count_including_censored() == 0)
+    {
+        row.cluster = fwit_run_file::import_source::to_latency_summary(reported);
+    }
+    row
+}
+
+/// Sets mean and maximum to those of another tool, because its histogram may be less exact.
+fn apply_exact_mean_and_max(
+    file: &RunFile,
+    is_selected: &dyn Fn(&str, &str) -> bool,
+    summary: &mut LatencySummary,
+) {
+    if let Some(mean) = mean_latency_from_file(file, is_selected, Measure::Cluster) {
+        summary.mean_us = mean;
+        // The entries have only successful requests.
+        if summary.is_max_lower_bound() {
+            return;
+        }
+        let entries = file.latency.iter().filter(|e| e.measure == Measure::Cluster);
+        let matching = entries.filter(|e| is_selected(&e.op, &e.node));
+        summary.max_us = matching.map(|e| e.max_us).max().unwrap_or_default();
+        // The tool or the histogram may have rounded them up.
+        if summary.max_us > 0 {
+            summary.at_us = summary.at_us.map(|us| us.min(summary.max_us));
+        }
+    }
+}
+
+/// The mean of these latencies, from the means in the file; `None` without latencies.
+fn mean_latency_from_file(
+    file: &RunFile,
+    is_selected: &dyn Fn(&str, &str) -> bool,
+    measure: Measure,
+) -> Option<f64> {
+    let entries = || {
+        let all = file.latency.iter().filter(|e| e.measure == measure);
+        all.filter(|e| is_selected(&e.op, &e.node))
+    };
+    let count: f64 = entries().map(|e| e.count as f64).sum();
+    let sum: f64 = entries().map(|e| e.mean_us * e.count as f64).sum();
+    (count > 0.0).then(|| round_to_three_decimals(sum / count))
+}
+
+/// Another tool's figures for exactly this operation and node.
+fn find_reported_summary<'f>(
+    file: &'f RunFile,
+    op: Option<&str>,
+    node: Option<&str>,
+) -> Option<&'f ReportedSummary> {
+    file.reported.iter().find(|g| g.op.as_deref() == op && g.node.as_deref() == node)
+}
+
+/// The percentiles as a curve. It ends at the last known percentile, because a line from there to
+/// the maximum would be invented.
+fn curve_from_reported_summary(reported: &ReportedSummary) -> LatencyPercentileCurve {
+    let inner = reported.percentiles.iter().filter(|(p, _)| *p < 1.0);
+    let points: Vec<(f64, u64)> = inner.copied().collect();
+    // A curve needs at least three points.
+    let count = if points.len() < 3 { 0 } else { reported.count };
+    LatencyPercentileCurve { op: reported.op.clone(), node: reported.node.clone(), count, points }
+}
+
+/// Older files have only the hops of each node. Those that it did not redirect ended there. This is
+/// used if it explains all requests, apart from those that were in flight at the start.
+fn with_last_hops_of_older_file(file: &RunFile, mut rows: Vec<StatsRow>) -> Vec<StatsRow> {
+    let hops = file.nodes.iter().map(|node| node.hops).fold(0, u64::saturating_add);
+    let explained =
+        rows.iter().flat_map(|row| [row.issued, row.redirected]).fold(0, u64::saturating_add);
+    let is_older =
+        file.source.is_none() && file.counts.iter().all(|entry| entry.last_hop.is_none());
+    if is_older
+        && rows.iter().any(|row| row.redirected > 0)
+        && hops.abs_diff(explained) <= file.concurrency.clients.into()
+    {
+        for (row, node) in rows.iter_mut().zip(&file.nodes) {
+            let mut outcomes = RequestOutcome::ALL
+                .map(|outcome| if outcome.is_success() { 0 } else { row.outcome_count(outcome) });
+            outcomes[RequestOutcome::Ok.index()] = outcomes
+                .into_iter()
+                .fold(node.hops.saturating_sub(row.redirected), u64::saturating_sub);
+            row.last_hop_outcomes = Some(outcomes);
+        }
+    }
+    rows
+}
+
+/// One sentence for each contradiction in the totals.
+fn list_count_warnings(file: &RunFile) -> Vec<String> {
+    let known = BTreeSet::from_iter(file.operations.iter().map(|op| &op.name));
+    let mut warnings = Vec::new();
+    for (op, counts) in file.totals.iter().chain(&file.warmup_totals) {
+        if !counts.outcomes_sum_to_issued() {
+            warnings.push(format!(
+                "The counts of “{op}” do not add up: {} issued, {} ended.",
+                counts.issued,
+                counts.counts_by_outcome().iter().sum::<u64>()
+            ));
+        }
+        if !known.contains(op) {
+            warnings.push(format!("“{op}” has counts, but this run has no such operation."));
+        }
+    }
+    warnings
 }

@@ -1,25 +1,22 @@
 //! The time buckets that charts draw. A bucket's percentiles come from its merged histograms;
 //! percentiles are never averaged.
 
-mod build;
-mod client_gap;
-mod grid;
-mod spans;
-
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::Measure;
+use fwit_run_file::format::{NodeSecondStats, PerSecondRecord, RunFile};
 use fwit_run_file::percentiles::{PERCENTILES, Percentile};
-use fwit_stats::sparse::SparseHistogram;
+use fwit_stats::sparse::{SparseHistogram, bucket_index};
 use serde::{Deserialize, Serialize};
 
-pub use self::build::build_time_buckets;
-pub use self::client_gap::ClientGap;
-pub use self::grid::{BucketGrid, MAX_TIME_BUCKETS};
+use super::measured_seconds::{end_of_series_s, seconds_between};
+use super::second_histograms::{SPLIT_KINDS, split_kind_index};
+use super::selection::RunSelection;
+
 pub use super::measured_seconds::{end_of_complete_seconds, first_measured_second};
 pub use super::second_histograms::LatencyHistograms;
-use super::second_histograms::{SPLIT_KINDS, split_kind_index};
 pub use super::time_axis::CommonTimeAxis;
 
 /// The requests that ended in some consecutive seconds.
@@ -104,6 +101,288 @@ pub struct TimeBuckets {
 fn percentiles_us(histogram: &SparseHistogram) -> [Option<u32>; 5] {
     PERCENTILES
         .map(|p| histogram.value_at_quantile(p).map(|us| u32::try_from(us).unwrap_or(u32::MAX)))
+}
+
+/// More points than this overlap in a chart that is half as wide as the page.
+const MAX_TIME_BUCKETS: u32 = 200;
+const BUCKET_WIDTHS_S: [u32; 10] = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600];
+
+/// Chooses where time buckets begin, so that those of compared runs line up.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BucketGrid {
+    pub width_s: u32,
+    /// The buckets start again at each of these seconds, as the merged seconds of a link do.
+    pub edges_s: BTreeSet<u32>,
+}
+
+impl BucketGrid {
+    /// With the narrowest round width at which the selected seconds fit into [`MAX_TIME_BUCKETS`].
+    pub(super) fn for_run(file: &RunFile, selection: &RunSelection) -> BucketGrid {
+        let resolution = file.series.resolution();
+        let end = end_of_complete_seconds(file);
+        let length = selection.seconds.map_or(end, |(from, to)| to.min(end).saturating_sub(from));
+        let needed = length.div_ceil(MAX_TIME_BUCKETS).max(resolution.histogram_s);
+        let fits = |width: &u32| *width >= needed && width.is_multiple_of(resolution.histogram_s);
+        BucketGrid {
+            width_s: BUCKET_WIDTHS_S.into_iter().find(fits).unwrap_or(needed),
+            edges_s: resolution.edges_s.clone(),
+        }
+    }
+
+    /// Its seconds and those of `selection` are on `axis`.
+    pub fn for_comparison<'a>(
+        files: impl Iterator<Item = &'a RunFile>,
+        axis: &CommonTimeAxis,
+        selection: &RunSelection,
+    ) -> BucketGrid {
+        let mut common = BucketGrid { width_s: 1, edges_s: BTreeSet::new() };
+        for file in files {
+            let origin_s = axis.origin_s(file);
+            let own = BucketGrid::for_run(file, &selection.shifted_by(origin_s));
+            common.width_s = common.width_s.max(own.width_s);
+            common.edges_s.extend(own.edges_s.iter().filter_map(|edge| edge.checked_sub(origin_s)));
+        }
+        common
+    }
+
+    /// From a common time axis to the seconds of the run that has this origin.
+    #[must_use]
+    pub fn shifted_by(&self, origin_s: u32) -> BucketGrid {
+        let edges_s = self.edges_s.iter().map(|edge| edge.saturating_add(origin_s)).collect();
+        BucketGrid { edges_s, ..*self }
+    }
+
+    /// The end of the bucket that begins at `from_s`. Up to the first edge, buckets are aligned with
+    /// `anchor_s`.
+    fn end_of_bucket_s(&self, from_s: u32, anchor_s: u32) -> u32 {
+        let width_s = self.width_s.max(1);
+        let anchor_s = self.edges_s.range(..=from_s).next_back().unwrap_or(&anchor_s) % width_s;
+        let end_s = from_s + width_s - (from_s + width_s - anchor_s) % width_s;
+        self.edges_s.range(from_s + 1..).next().map_or(end_s, |edge| end_s.min(*edge))
+    }
+}
+
+// Separates fast from slow clients, so that a chart can draw a median for each group.
+
+/// Clients are drawn as a fast and a slow group if their means have a gap of this factor.
+const MIN_CLIENT_GAP_RATIO: f64 = 1.5;
+
+/// A latency that separates fast from slow clients.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "(OperationKind, u64)", into = "(OperationKind, u64)")]
+pub struct ClientGap {
+    /// Reads or writes.
+    pub kind: OperationKind,
+    pub cut_us: u64,
+}
+
+impl From<(OperationKind, u64)> for ClientGap {
+    fn from((kind, cut_us): (OperationKind, u64)) -> ClientGap {
+        ClientGap { kind, cut_us }
+    }
+}
+
+impl From<ClientGap> for (OperationKind, u64) {
+    fn from(gap: ClientGap) -> (OperationKind, u64) {
+        (gap.kind, gap.cut_us)
+    }
+}
+
+impl ClientGap {
+    /// The gap in the reads, or else that in the writes.
+    fn find(file: &RunFile) -> Option<ClientGap> {
+        SPLIT_KINDS
+            .into_iter()
+            .find_map(|kind| Some(ClientGap { kind, cut_us: widest_client_gap_us(file, kind)? }))
+    }
+
+    /// The medians of the selected requests that took up to `cut_us`, and of the slower ones.
+    fn medians_around_us(
+        self,
+        file: &RunFile,
+        selection: &RunSelection,
+        seconds: &[PerSecondRecord],
+    ) -> [Option<u32>; 2] {
+        let ClientGap { kind, cut_us } = self;
+        let last_fast_bucket = bucket_index(cut_us);
+        let mut fast = SparseHistogram::default();
+        let mut slow = SparseHistogram::default();
+        let of_kind = file.operations.iter().filter(|op| op.kind == kind);
+        for op in of_kind.filter(|op| selection.includes_operation(&op.name, kind)) {
+            let stats = seconds.iter().filter_map(|second| second.ops.get(&op.name));
+            for &(bucket, count) in stats.flat_map(|stats| stats.cluster.bucket_counts()) {
+                let side = if bucket > last_fast_bucket { &mut slow } else { &mut fast };
+                side.add_to_bucket(bucket, count);
+            }
+        }
+        [fast, slow].map(|side| side.value_at_quantile(0.5).and_then(|us| us.try_into().ok()))
+    }
+}
+
+/// The geometric middle of the widest gap between the clients' means, if that is wide enough.
+fn widest_client_gap_us(file: &RunFile, kind: OperationKind) -> Option<u64> {
+    let mut means = Vec::new();
+    for client in &file.clients {
+        let mut sum_us = 0.0;
+        let mut count = 0.0;
+        let of_kind = file.operations.iter().filter(|op| op.kind == kind);
+        for stats in of_kind.filter_map(|op| client.ops.get(&op.name)) {
+            sum_us += stats.mean_us * stats.count as f64;
+            count += stats.count as f64;
+        }
+        let mean_us: f64 = sum_us / count;
+        if mean_us > 0.0 {
+            means.push(mean_us);
+        }
+    }
+    means.sort_unstable_by(f64::total_cmp);
+    let ratio = |&[fast, slow]: &[f64; 2]| slow / fast;
+    let &[fast, slow] = means.array_windows::<2>().max_by(|a, b| ratio(a).total_cmp(&ratio(b)))?;
+    (slow >= MIN_CLIENT_GAP_RATIO * fast).then(|| (fast * slow).sqrt() as u64)
+}
+
+/// Sums the selected requests. Buckets are aligned with the start of the selected seconds, or else
+/// with the end of the warm-up, so that those of different runs line up.
+pub fn build_time_buckets(
+    file: &RunFile,
+    selection: &RunSelection,
+    grid: BucketGrid,
+) -> TimeBuckets {
+    let seconds = &file.series.seconds;
+    let ops = selection.selected_operations(file);
+    let ignores_operations = ops.as_deref().is_some_and(|ops| lacks_seconds_of(file, ops));
+    let ops = ops.as_deref().filter(|_| !ignores_operations);
+
+    let has_nodes = ops.is_none() && seconds.iter().any(|second| !second.nodes.is_empty());
+    let latency = if has_nodes && !selection.nodes.is_empty() {
+        BucketLatency::Mean
+    } else if ops.is_some() || has_histograms(seconds) {
+        BucketLatency::Histograms
+    } else {
+        BucketLatency::HighestReported
+    };
+    let may_split_clients = latency == BucketLatency::Histograms && selection.ops.is_empty();
+    let client_gap = if may_split_clients { ClientGap::find(file) } else { None };
+
+    let mut list = Vec::new();
+    for BucketSpan { from_s, length_s, duration_s, inside } in list_spans(file, selection, &grid) {
+        let mut bucket = sum_seconds(inside, duration_s, latency, ops, &selection.nodes);
+        if latency == BucketLatency::Histograms {
+            bucket.set_histograms(LatencyHistograms::from_seconds(file, inside, ops));
+        }
+        if let Some(gap) = client_gap {
+            bucket.group_medians_us = gap.medians_around_us(file, selection, inside);
+        }
+        list.push(TimeBucket { from_s, length_s, ..bucket });
+    }
+    let ignores_nodes = !selection.nodes.is_empty() && !has_nodes;
+    TimeBuckets { grid, list, latency, ignores_operations, ignores_nodes, client_gap }
+}
+
+/// Whether these operations have requests, but no second has them separately.
+fn lacks_seconds_of(file: &RunFile, ops: &[String]) -> bool {
+    let has_requests = file.totals.iter().any(|(op, counts)| counts.issued > 0 && ops.contains(op));
+    let mut ops_in_seconds = file.series.seconds.iter().flat_map(|second| second.ops.keys());
+    has_requests && !ops_in_seconds.any(|op| ops.contains(op))
+}
+
+fn has_histograms(seconds: &[PerSecondRecord]) -> bool {
+    let mut ops = seconds.iter().flat_map(|second| second.ops.values());
+    ops.any(|op| !op.cluster.is_empty() || !op.response.is_empty())
+}
+
+/// `duration_s` includes the idle seconds, which files may omit.
+fn sum_seconds(
+    seconds: &[PerSecondRecord],
+    duration_s: f64,
+    latency: BucketLatency,
+    ops: Option<&[String]>,
+    nodes: &[String],
+) -> TimeBucket {
+    let mut bucket = TimeBucket::default();
+    let mut sum = NodeSecondStats::default();
+    let mut active_s = 0;
+    for second in seconds {
+        let before = sum.successes;
+        if latency == BucketLatency::Mean {
+            let selected = nodes.iter().filter_map(|node| second.nodes.get(node));
+            selected.for_each(|numbers| sum.merge(NodeSecondStats::from_array(*numbers)));
+        } else {
+            for (_, op) in second.ops.iter().filter(|(op, _)| ops.is_none_or(|o| o.contains(op))) {
+                sum.merge(NodeSecondStats {
+                    successes: op.successes,
+                    errors: op.errors,
+                    cluster_us: 0,
+                });
+            }
+        }
+        active_s += u32::from(sum.successes > before);
+    }
+    match latency {
+        BucketLatency::Histograms => {}
+        BucketLatency::HighestReported => {
+            for (index, percentile) in [Percentile::P50, Percentile::P99].into_iter().enumerate() {
+                let reported = seconds.iter().filter_map(|second| second.reported_us);
+                bucket.cluster_us[percentile] = reported.map(|both| both[index]).max();
+            }
+        }
+        BucketLatency::Mean => {
+            bucket.mean_us =
+                (sum.successes > 0).then(|| sum.cluster_us as f64 / f64::from(sum.successes));
+        }
+    }
+    TimeBucket {
+        successes_per_s: f64::from(sum.successes) / duration_s,
+        errors_per_s: f64::from(sum.errors) / duration_s,
+        has_idle_second: active_s < duration_s as u32,
+        duration_s,
+        ..bucket
+    }
+}
+
+/// Files have no later seconds.
+const MAX_SERIES_S: u32 = 86_400;
+
+/// The time of a [`TimeBucket`], with the seconds that the file has of it.
+struct BucketSpan<'a> {
+    from_s: u32,
+    length_s: u32,
+    duration_s: f64,
+    inside: &'a [PerSecondRecord],
+}
+
+fn list_spans<'a>(
+    file: &'a RunFile,
+    selection: &RunSelection,
+    grid: &BucketGrid,
+) -> Vec<BucketSpan<'a>> {
+    let seconds = &file.series.seconds;
+    let run_end =
+        if seconds.is_empty() { 0 } else { end_of_complete_seconds(file).min(MAX_SERIES_S) };
+    let (mut from, end) =
+        selection.seconds.map_or((0, run_end), |(from, to)| (from, to.min(run_end)));
+    let anchor = selection.seconds.map_or(first_measured_second(file), |(from, _)| from);
+    // The window of an import ends with its last response, within a second.
+    let includes_last_response =
+        file.source.is_some() && selection.seconds.is_none_or(|(_, to)| to > end);
+
+    let mut spans = Vec::new();
+    while from < end {
+        let to = grid.end_of_bucket_s(from, anchor).min(end);
+        let (first_after, end_s) = if includes_last_response && to == end {
+            (to + 1, end_of_series_s(file).clamp(f64::from(to), f64::from(to) + 1.0))
+        } else {
+            (to, f64::from(to))
+        };
+        spans.push(BucketSpan {
+            from_s: from,
+            length_s: to - from,
+            duration_s: end_s - f64::from(from),
+            inside: seconds_between(file, from, first_after),
+        });
+        from = to;
+    }
+    spans
 }
 
 #[cfg(test)]

@@ -3,16 +3,23 @@
 //! These types are plain data that is sent between worker and page; `run::summary` computes and
 //! tests them. Every latency is in microseconds. The HDR histograms stay in the run file.
 
-mod breakdown;
-mod clients;
-mod distributions;
-mod live;
-mod outcome_counts;
-mod seconds;
-mod stats_row;
+use std::fmt;
 
-pub use fwit_plan::protocol::OperationKind;
 use fwit_plan::protocol::SIMULATED_PROTOCOL;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
+use serde::de::{SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
+
+use super::fault_phases::FaultPhases;
+use super::intervals::view::RunIntervalEstimates;
+
+pub use super::event_impact::{EventImpact, ThroughputRecovery, TimeRangeStats};
+pub use super::latency_groups::view::LatencyGroupsView;
+pub use super::outages::Outage;
+pub use super::time_buckets::TimeBuckets;
+pub use fwit_plan::protocol::OperationKind;
 pub use fwit_quantities::sample::{BodyByteCounts, Measure, TimeSourceCounts};
 pub use fwit_run_file::browsers::BrowserResult;
 pub use fwit_run_file::capacity::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
@@ -37,20 +44,6 @@ pub use fwit_run_file::verification::{
     ViolationKind,
 };
 pub use fwit_stats::error_groups::ErrorSample;
-use serde::{Deserialize, Serialize};
-
-pub use self::breakdown::LatencyBreakdown;
-pub use self::clients::{ClientOpStats, VirtualClientView};
-pub use self::distributions::{LatencyHeatMap, LatencyPercentileCurve, LogHistogram};
-pub use self::live::LiveSnapshot;
-pub use self::seconds::{OpSeries, PerSecondView};
-pub use self::stats_row::{StatsRow, available_measures};
-pub use super::event_impact::{EventImpact, ThroughputRecovery, TimeRangeStats};
-use super::fault_phases::FaultPhases;
-use super::intervals::view::RunIntervalEstimates;
-pub use super::latency_groups::view::LatencyGroupsView;
-pub use super::outages::Outage;
-pub use super::time_buckets::TimeBuckets;
 
 /// One run, ready to be displayed: the run itself, and what was computed from its measurements.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -141,7 +134,7 @@ impl RunView {
     }
 
     /// Whether it comes from another tool.
-    pub fn is_imported(&self) -> bool {
+    pub(crate) fn is_imported(&self) -> bool {
         self.file.source.is_some()
     }
 
@@ -165,4 +158,342 @@ impl RunView {
     pub fn is_browser_run(&self) -> bool {
         !self.is_simulated() && !self.is_native()
     }
+}
+
+/// One row of a table: an operation, a node, both, or all.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct StatsRow {
+    /// The operation, if the row is for one.
+    pub op: Option<String>,
+    /// The target node, if the row is for one.
+    pub node: Option<String>,
+    /// Requests issued in the measured window.
+    pub issued: u64,
+    /// How they ended, in the order of [`RequestOutcome::ALL`].
+    #[serde(deserialize_with = "deserialize_outcome_counts")]
+    pub outcomes: [u64; RequestOutcome::COUNT],
+    /// How the requests whose last hop was to its nodes ended, if that differs from `outcomes`.
+    #[serde(default)]
+    pub last_hop_outcomes: Option<[u64; RequestOutcome::COUNT]>,
+    /// How many of them were redirected.
+    pub redirected: u64,
+    /// CORS preflights that the browser sent for them. The nodes had to handle these too.
+    pub preflights: u64,
+    /// Requests that succeeded in the measured window, whenever they were issued.
+    pub completed: u64,
+    /// `completed` per second.
+    pub rate_per_s: f64,
+    /// Size of their request and response bodies; `None` if the file does not have it.
+    #[serde(default)]
+    pub bytes: Option<BodyByteCounts>,
+    /// Cluster latency of successful requests: redirects and service.
+    pub cluster: LatencySummary,
+    /// Service time of successful requests: their last hop.
+    pub service: LatencySummary,
+    /// Time that successful requests waited for a connection.
+    pub wait: LatencySummary,
+    /// Response time of successful requests.
+    pub response: LatencySummary,
+    /// Time to first byte of successful requests.
+    pub first_byte: LatencySummary,
+    /// The parts of the response times. `None` if the file does not have them.
+    pub parts: Option<LatencyBreakdown>,
+}
+
+impl StatsRow {
+    /// Requests that ended in this way.
+    pub fn outcome_count(&self, outcome: RequestOutcome) -> u64 {
+        self.outcomes[outcome.index()]
+    }
+
+    /// Successful requests (ok, not found, conflict).
+    pub fn successes(&self) -> u64 {
+        self.count_outcomes_where(RequestOutcome::is_success)
+    }
+
+    /// Requests that failed.
+    pub fn errors(&self) -> u64 {
+        self.count_outcomes_where(RequestOutcome::is_error)
+    }
+
+    /// The counts of the requests that ended at its nodes, wherever they were sent first.
+    #[must_use]
+    pub fn at_last_hop(&self) -> StatsRow {
+        let Some(outcomes) = self.last_hop_outcomes else { return self.clone() };
+        StatsRow {
+            issued: outcomes.into_iter().fold(0, u64::saturating_add),
+            outcomes,
+            ..self.clone()
+        }
+    }
+
+    /// Whether there are more redirects than sticky clients cause, which are redirected only once.
+    pub fn is_often_redirected(&self) -> bool {
+        const MAX_REQUESTS_PER_REDIRECT: u64 = 20;
+        self.redirected > self.issued / MAX_REQUESTS_PER_REDIRECT
+    }
+
+    /// The fraction of failed requests among those that were not aborted.
+    pub fn error_share(&self) -> f64 {
+        let ended = self.successes() + self.errors();
+        if ended == 0 { 0.0 } else { self.errors() as f64 / ended as f64 }
+    }
+
+    /// The latency of that kind.
+    pub fn latency(&self, measure: Measure) -> &LatencySummary {
+        match measure {
+            Measure::Cluster => &self.cluster,
+            Measure::Service => &self.service,
+            Measure::Wait => &self.wait,
+            Measure::Response => &self.response,
+            Measure::FirstByte => &self.first_byte,
+        }
+    }
+
+    pub(super) fn latency_mut(&mut self, measure: Measure) -> &mut LatencySummary {
+        match measure {
+            Measure::Cluster => &mut self.cluster,
+            Measure::Service => &mut self.service,
+            Measure::Wait => &mut self.wait,
+            Measure::Response => &mut self.response,
+            Measure::FirstByte => &mut self.first_byte,
+        }
+    }
+
+    fn count_outcomes_where(&self, is_selected: fn(RequestOutcome) -> bool) -> u64 {
+        RequestOutcome::ALL
+            .into_iter()
+            .filter(|o| is_selected(*o))
+            .map(|o| self.outcome_count(o))
+            .sum()
+    }
+}
+
+/// The latency measures that at least one of these rows has samples for.
+pub fn available_measures(rows: &[&StatsRow]) -> Vec<Measure> {
+    let has = |measure: &Measure| {
+        rows.iter().any(|row| row.latency(*measure).count_including_censored() > 0)
+    };
+    Measure::ALL.into_iter().filter(has).collect()
+}
+
+/// The mean parts of the response times of successful requests, µs, in order. Their sum is the mean
+/// response time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct LatencyBreakdown {
+    #[serde(rename = "answers")]
+    pub successes: u64,
+    /// Responses timed by the page's clock. Their service time includes the browser queue and page
+    /// processing.
+    pub not_split: u64,
+    /// Waiting for connections.
+    pub wait_us: f64,
+    /// Hops before the final one, and searching for the leader.
+    pub redirect_us: f64,
+    /// From handing the request to the browser until it starts: the browser's queue, a connection,
+    /// a preflight.
+    pub browser_us: f64,
+    /// Request start to last byte.
+    pub service_us: f64,
+    /// From the last byte until fwit's code has the response.
+    pub page_us: f64,
+    /// The part of the service time that the nodes report as their own. `None` if not all responses
+    /// report it.
+    pub server_us: Option<f64>,
+}
+
+impl LatencyBreakdown {
+    /// Computes the means from sums; `None` if there are no successful requests.
+    pub(crate) fn from_sums(sums: &LatencyBreakdownSums) -> Option<LatencyBreakdown> {
+        let mean = |sum: u64| round_to_three_decimals(sum as f64 / sums.successes as f64);
+        (sums.successes > 0).then(|| LatencyBreakdown {
+            successes: sums.successes,
+            not_split: sums.not_split,
+            wait_us: mean(sums.wait_us),
+            redirect_us: mean(sums.redirect_us),
+            browser_us: mean(sums.browser_us),
+            service_us: mean(sums.service_us),
+            page_us: mean(sums.page_us),
+            server_us: (sums.server_timed_successes == sums.successes)
+                .then(|| mean(sums.server_us)),
+        })
+    }
+
+    /// Mean response time, µs: the sum of the parts.
+    pub fn response_us(&self) -> f64 {
+        self.wait_us + self.redirect_us + self.browser_us + self.service_us + self.page_us
+    }
+}
+
+/// One second of the run.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct PerSecondView {
+    /// Whole seconds since the start of the run, warm-up included.
+    pub t_s: u32,
+    /// Requests that succeeded in it.
+    #[serde(rename = "answers")]
+    pub successes: u32,
+    /// Requests that failed in it.
+    pub errors: u32,
+    /// These failures by kind; empty if the file does not have them.
+    #[serde(default)]
+    pub kinds: Vec<(RequestOutcome, u32)>,
+    /// Requests in flight, averaged over the second.
+    pub in_flight: f32,
+    /// Clients (or arrivals) waiting for a connection, averaged over the second.
+    pub waiting: f32,
+    /// Cluster latency, µs: p50, p99. `None` without successful requests.
+    pub cluster_us: Option<[u32; 2]>,
+    /// The median cluster latency of reads and of writes, µs. Only while the run is live.
+    #[serde(default)]
+    pub kind_medians_us: [Option<u32>; 2],
+    /// Response time, µs: p50, p99.
+    pub response_us: Option<[u32; 2]>,
+    /// Little's law over the five seconds that end with this one; `None` before the run is over.
+    pub littles_law_ratio: Option<f32>,
+    /// The plan's target number of clients, or of arrivals per second, in the middle of this
+    /// second, if the target varies.
+    pub target: Option<f32>,
+    /// Its slowest request; `None` if the file does not have it.
+    pub slowest: Option<SlowestRequestOfSecond>,
+}
+
+/// The seconds of one operation.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct OpSeries {
+    pub op: String,
+    /// Its seconds, as many as the run has.
+    pub seconds: Vec<PerSecondView>,
+}
+
+/// A latency curve over percentiles.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct LatencyPercentileCurve {
+    /// The operation, `None` for all.
+    pub op: Option<String>,
+    /// The target node, `None` for all.
+    pub node: Option<String>,
+    /// Number of samples.
+    pub count: u64,
+    /// `(percentile 0..1, value µs)`, both rising.
+    pub points: Vec<(f64, u64)>,
+}
+
+/// One latency's histogram in bins of equal width on a log axis.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct LogHistogram {
+    /// The operation, `None` for all.
+    pub op: Option<String>,
+    /// Lower edge of each bin, µs, and one more for the end of the last.
+    pub edges_us: Vec<f64>,
+    /// Samples per bin.
+    pub counts: Vec<u64>,
+    /// Its modes, as indexes of bins: the top of each peak that is not noise.
+    pub modes: Vec<u32>,
+}
+
+/// Latency over time, for a heat map: one column per second (or per several, in long runs), and
+/// rows on a logarithmic axis.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct LatencyHeatMap {
+    /// Seconds per column.
+    pub column_s: u32,
+    /// Edges of the rows, µs, rising; one more than rows.
+    pub edges_us: Vec<f64>,
+    /// `counts[column * rows + row]`.
+    pub counts: Vec<u32>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct VirtualClientView {
+    /// Its name: `entity-12`.
+    pub name: String,
+    /// The node it picked at random when it was created.
+    pub home: String,
+    /// The node that it sticks to at the end, if any.
+    #[serde(rename = "latched")]
+    pub sticky_node: Option<String>,
+    /// One entry per operation, in the order of [`RunView::ops`].
+    pub ops: Vec<ClientOpStats>,
+    /// Its failed requests.
+    pub errors: u64,
+}
+
+impl VirtualClientView {
+    pub fn sticky_or_home_node(&self) -> &String {
+        self.sticky_node.as_ref().unwrap_or(&self.home)
+    }
+}
+
+/// One client's numbers for one operation.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ClientOpStats {
+    /// Successful requests.
+    pub count: u64,
+    /// Mean cluster latency, µs; 0 without successful requests.
+    pub mean_us: f64,
+    /// Standard deviation, µs; 0 with fewer than two successful requests.
+    pub sd_us: f64,
+}
+
+/// A run in progress, sent about once a second: its view so far, with the seconds that were
+/// completed since the last snapshot.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct LiveSnapshot {
+    /// During the warm-up, its tables are those of the warm-up.
+    pub view: RunView,
+    /// The run's current phase.
+    pub phase: LiveRunPhase,
+    /// Since the start of the warm-up, µs.
+    pub elapsed_us: u64,
+    /// Warm-up and measured window, µs.
+    pub total_us: u64,
+    /// Requests in flight now.
+    pub in_flight: u32,
+    /// Requests waiting for a connection now.
+    pub waiting: u32,
+    /// All clients, by the node that they contact first.
+    #[serde(default)]
+    pub clients_by_node: Vec<(String, u32)>,
+    /// Events received by all subscribers.
+    pub events_received: u64,
+    /// Actions that the user is asked to perform, each with its index and text. Finished ones are
+    /// removed.
+    #[serde(rename = "asked")]
+    pub pending_user_actions: Vec<(u32, String)>,
+    /// The current target of the plan or the user: a number of clients, or requests per second.
+    #[serde(rename = "wanted")]
+    pub target_load: f64,
+    /// The progress of the preloading or the cleanup, while one is running.
+    pub progress: Option<String>,
+    /// Whether the nodes don't offer the protocol's faults.
+    #[serde(default)]
+    pub lacks_faults: bool,
+    /// What was known to go wrong before the load began. It is also the first headline.
+    #[serde(default)]
+    pub start_warning: Option<String>,
+}
+
+/// Reads counts in the order of [`RequestOutcome::ALL`]. Lists from an older fwit are shorter.
+fn deserialize_outcome_counts<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<[u64; RequestOutcome::COUNT], D::Error> {
+    struct OutcomeCountsVisitor;
+    impl<'de> Visitor<'de> for OutcomeCountsVisitor {
+        type Value = [u64; RequestOutcome::COUNT];
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            write!(f, "up to {} counts", RequestOutcome::COUNT)
+        }
+
+        fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Self::Value, A::Error> {
+            let mut counts = [0; RequestOutcome::COUNT];
+            for count in &mut counts {
+                let Some(next) = list.next_element()? else { break };
+                *count = next;
+            }
+            Ok(counts)
+        }
+    }
+    deserializer.deserialize_tuple(RequestOutcome::COUNT, OutcomeCountsVisitor)
 }

@@ -1,6 +1,6 @@
 //! The diagrams that show which nodes the requests went to.
 
-use fwit_analysis::judgement::run_findings::is_unresponsive;
+use fwit_analysis::judgement::single_run::is_unresponsive;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{LiveSnapshot, NodeRecord, RunView};
 use fwit_chart::traffic::{TrafficChart, TrafficNode};

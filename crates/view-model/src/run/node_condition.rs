@@ -1,6 +1,6 @@
 //! Diagnoses the condition of one node of a run.
 
-use fwit_analysis::judgement::run_findings::is_unresponsive;
+use fwit_analysis::judgement::single_run::is_unresponsive;
 use fwit_analysis::run::view::{NodeRecord, RunView, StatsRow};
 use fwit_quantities::units::Micros;
 

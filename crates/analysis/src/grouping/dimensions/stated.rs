@@ -1,16 +1,15 @@
-//! The dimensions that run files state, with one submodule for each source.
+//! The dimensions that run files state: in their plans, tags, loads and import sources.
 
-mod imports;
-mod load;
-mod plan;
-mod tags;
+use fwit_plan::plan::settings::short_name_of_path;
+use fwit_run_file::text_format::format_count_with_noun;
 
-pub(super) use self::imports::import_dimensions;
-pub(in crate::grouping) use self::load::describe_load;
-pub(super) use self::load::load_dimensions;
-pub(super) use self::plan::plan_dimensions;
-pub(super) use self::tags::tag_dimensions;
-use super::{Dimension, DimensionKind};
+use super::{CLIENTS, Dimension, DimensionKind, MISSING, PATH, TOOL, URL};
+use crate::grouping::MAX_NAME_CHARS;
+use crate::grouping::settings::{
+    DifferingSetting, TEST_SETTING, is_generated_field, load_generator_name, tool_setting,
+    tool_setting_names,
+};
+use crate::run::compare::{PlanDifference, diff_run_plans};
 use crate::run::view::RunView;
 
 /// A dimension with the `value` of each run.
@@ -21,4 +20,174 @@ fn stated_by(
     value: &dyn Fn(&RunView) -> Option<String>,
 ) -> Dimension {
     Dimension::new(kind, name, runs.iter().map(|run| value(run).unwrap_or_default()).collect())
+}
+
+/// Fewer runs that each have their own URL probably compare different servers.
+const MIN_RUNS_TO_IGNORE_PORTS: usize = 4;
+
+/// The dimensions in the settings of other tools.
+pub(super) fn import_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
+    let mut dimensions = vec![url_dimension(runs)];
+    if runs.iter().all(|run| imported_path(run).is_some()) {
+        dimensions.push(stated_by(runs, DimensionKind::Setting, PATH, &imported_path));
+    }
+    for name in tool_setting_names() {
+        let setting = stated_by(runs, DimensionKind::Setting, name, &|run| tool_setting(run, name));
+        dimensions.push(setting.with_phrases(|value| {
+            if name == TEST_SETTING { value.into() } else { format!("{name} {value}") }
+        }));
+    }
+    dimensions
+}
+
+fn url_dimension(runs: &[&RunView]) -> Dimension {
+    let urls = stated_by(runs, DimensionKind::Setting, URL, &imported_urls);
+    if urls.level_count() != runs.len() || runs.len() < MIN_RUNS_TO_IGNORE_PORTS {
+        return urls;
+    }
+    let values = urls.values.iter().map(|url| without_ephemeral_port(url)).collect();
+    Dimension::new(urls.kind, URL, values)
+}
+
+fn imported_urls(run: &RunView) -> Option<String> {
+    let nodes = run.file.plan.cluster.nodes.iter();
+    let mut urls = Vec::from_iter(nodes.map(|node| node.url.trim_start_matches("http://")));
+    urls.sort_unstable();
+    run.file.source.is_some().then(|| urls.join(" "))
+}
+
+/// The operation of a tool that loads one URL is named after its path.
+fn imported_path(run: &RunView) -> Option<String> {
+    match &run.ops[..] {
+        [(name, _)] if run.file.source.is_some() && name.starts_with('/') => Some(name.clone()),
+        _ => None,
+    }
+}
+
+/// A server that is started for each run often gets a new port from the system.
+fn without_ephemeral_port(url: &str) -> String {
+    const FIRST_EPHEMERAL_PORT: u16 = 10_000;
+    let mut masked = String::new();
+    for part in url.split_inclusive([':', '/', ' ']) {
+        let number = part.trim_end_matches(['/', ' ']);
+        let is_ephemeral = masked.ends_with(':')
+            && number.parse().is_ok_and(|port: u16| port >= FIRST_EPHEMERAL_PORT);
+        if is_ephemeral {
+            masked.push_str(&part.replacen(number, "*", 1));
+        } else {
+            masked.push_str(part);
+        }
+    }
+    masked
+}
+
+#[cfg(test)]
+#[test]
+fn only_ephemeral_ports_are_ignored() {
+    assert_eq!(without_ephemeral_port("a:41234/40000 b:8080"), "a:*/40000 b:8080");
+}
+
+/// Repeats may differ in the first two. The others are among the dimensions of the load.
+const IGNORED_PLAN_FIELDS: [&str; 4] = ["seed", "version", "load.entities", "load.rate_per_s"];
+
+/// The dimensions in the plans of runs.
+pub(super) fn plan_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
+    let own_runs = Vec::from_iter(runs.iter().copied().filter(|run| run.file.source.is_none()));
+    let mut differences = diff_run_plans(&own_runs);
+    differences.retain(|PlanDifference { field, .. }| {
+        !IGNORED_PLAN_FIELDS.contains(&field.as_str()) && !is_generated_field(field)
+    });
+    differences.sort_by_key(|difference| difference.field.starts_with("cluster."));
+    differences.iter().map(|difference| plan_dimension(runs, difference)).collect()
+}
+
+/// `difference` has values only for those `runs` that are not imported.
+fn plan_dimension(runs: &[&RunView], difference: &PlanDifference) -> Dimension {
+    let mut own_values = difference.values.iter().map(|value| without_zero_fraction(value));
+    let mut values = Vec::new();
+    for run in runs {
+        let value = if run.file.source.is_none() { own_values.next() } else { None };
+        values.push(value.unwrap_or(MISSING).to_owned());
+    }
+    let field = &difference.field;
+    let setting = DifferingSetting::from_plans(&PlanDifference { field: field.clone(), values });
+
+    let mut dimension =
+        Dimension::new(DimensionKind::Setting, short_name_of_path(field), setting.values);
+    for (run, phrase) in setting.phrases.into_iter().enumerate() {
+        let fits = !phrase.is_empty() && phrase.chars().count() <= MAX_NAME_CHARS;
+        if fits && dimension.values[run] != MISSING {
+            dimension.phrases[run] = phrase;
+        }
+    }
+    dimension
+}
+
+/// `8` for `8.0`.
+fn without_zero_fraction(value: &str) -> &str {
+    value.strip_suffix(".0").filter(|whole| whole.parse::<u64>().is_ok()).unwrap_or(value)
+}
+
+fn clients(RunView { file, .. }: &RunView) -> Option<String> {
+    let count =
+        if file.source.is_some() { file.concurrency.clients } else { file.plan.load.clients };
+    (count > 0).then(|| count.to_string())
+}
+
+fn rate(RunView { file, .. }: &RunView) -> Option<String> {
+    let rate = if file.source.is_some() {
+        file.concurrency.offered_per_s
+    } else {
+        file.plan.load.rate_per_s
+    };
+    rate.filter(|_| file.capacity.is_none()).map(|rate| rate.to_string())
+}
+
+/// `500/s` for a fixed rate, or else `8 clients`. Empty if the run states neither.
+pub(in crate::grouping) fn describe_load(run: &RunView) -> String {
+    let clients = clients(run)
+        .map(|count| format_count_with_noun(count.parse().unwrap_or_default(), "client"));
+    rate(run).map(|rate| format!("{rate}/s")).or(clients).unwrap_or_default()
+}
+
+pub(super) fn load_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
+    vec![
+        stated_by(runs, DimensionKind::Load, CLIENTS, &clients).with_phrases(|count| {
+            format_count_with_noun(count.parse().unwrap_or_default(), "client")
+        }),
+        stated_by(runs, DimensionKind::Load, "rate", &rate)
+            .with_phrases(|rate| format!("{rate}/s")),
+        stated_by(runs, DimensionKind::Setting, TOOL, &|run| Some(load_generator_name(run))),
+        stated_by(runs, DimensionKind::Setting, "limit", &|run| {
+            Some(run.file.capacity.as_ref()?.limit.clone())
+        }),
+    ]
+}
+
+/// Tags with these keys only tell repeats apart.
+const IGNORED_TAG_KEYS: [&str; 8] = ["", "seed", "date", "time", "run", "repeat", "rep", "round"];
+
+/// The keys and values of a run's `key=value` tags.
+fn tags(run: &RunView) -> impl Iterator<Item = (&str, &str)> {
+    let pairs = run.file.labels.tags.iter().filter_map(|tag| tag.split_once('='));
+    pairs.map(|(key, value)| (key.trim(), value.trim()))
+}
+
+/// The dimensions in the tags of runs.
+pub(super) fn tag_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
+    let mut dimensions = Vec::<Dimension>::new();
+    for (key, _) in runs.iter().flat_map(|run| tags(run)) {
+        if IGNORED_TAG_KEYS.contains(&key) || dimensions.iter().any(|known| known.name == key) {
+            continue;
+        }
+        let values = runs.iter().map(|run| tag_value(run, key)).collect();
+        dimensions.push(Dimension::new(DimensionKind::Tag, key, values));
+    }
+    dimensions
+}
+
+/// `a+b` if the run has several tags with this key.
+fn tag_value(run: &RunView, key: &str) -> String {
+    let values = tags(run).filter(|(own_key, _)| *own_key == key).map(|(_, value)| value);
+    Vec::from_iter(values).join("+")
 }

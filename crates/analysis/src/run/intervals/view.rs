@@ -27,7 +27,7 @@ pub struct IntervalEstimate {
 impl IntervalEstimate {
     /// The interval of a ratio, moved to the ratio that is shown. That comes from the histograms of
     /// whole runs, which have a higher resolution than those of seconds.
-    pub fn moved_to(self, ratio: f64) -> Option<[f64; 2]> {
+    pub(crate) fn moved_to(self, ratio: f64) -> Option<[f64; 2]> {
         let factor = ratio / self.value;
         let ends = [(self.low * factor).min(ratio), (self.high * factor).max(ratio)];
         (ratio > 0.0 && self.value > 0.0 && ends.iter().all(|end| end.is_finite())).then_some(ends)

@@ -1,16 +1,12 @@
 //! Data that a link omits if it would be too long. Large and less important data goes first.
 
-mod removal;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
+use fwit_run_file::format::{PerSecondRecord, RunFile};
 
-use fwit_run_file::format::RunFile;
-
-use self::removal::{
-    clear_if_nonempty, reduce_to_summary, remove_concurrency, remove_environment,
-    remove_error_groups, remove_error_samples, remove_events, remove_per_second_breakdown,
-    remove_per_second_nodes_and_outcomes, remove_secondary_latencies, remove_slowest_requests,
-};
-use super::coarse_seconds::coarsen_seconds;
-use super::options::LinkOptions;
+use super::LinkOptions;
+use super::compact::coarsen_seconds;
+use crate::run::view::Measure;
 
 /// One kind of data that can be omitted.
 pub(super) struct OmittableData {
@@ -78,3 +74,141 @@ pub(super) const OMISSION_ORDER: [OmittableData; 21] = [
     omit("error messages", |run, _| remove_error_groups(run)),
     omit(EXACT_FIGURES, |run, _| run.shared_view.take().is_some()),
 ];
+
+// Removes one kind of data from a run. Each function returns whether there was any.
+
+fn clear_if_nonempty<T>(list: &mut Vec<T>) -> bool {
+    !std::mem::take(list).is_empty()
+}
+
+fn remove_per_second_breakdown(run: &mut RunFile, options: &LinkOptions) -> bool {
+    let shows_response_times = matches!(options.measure, Measure::Response | Measure::Wait);
+    let mut any = false;
+    for second in &mut run.series.seconds {
+        any |= std::mem::take(&mut second.parts) != [0; 9];
+        any |= second.littles_law_ratio.take().is_some();
+        for op in second.ops.values_mut().filter(|_| !shows_response_times) {
+            any |= !std::mem::take(&mut op.response).is_empty();
+        }
+    }
+    any
+}
+
+/// Seconds without a success keep theirs, because it tells an outage from a pause.
+fn remove_concurrency(run: &mut RunFile) -> bool {
+    let mut any = false;
+    for second in &mut run.series.seconds {
+        if second.ops.values().any(|op| op.successes > 0) {
+            any |= second.in_flight + second.waiting > 0.0;
+            second.in_flight = 0.0;
+            second.waiting = 0.0;
+        }
+    }
+    any
+}
+
+fn remove_slowest_requests(run: &mut RunFile) -> bool {
+    let mut any = clear_if_nonempty(&mut run.slowest);
+    for second in &mut run.series.seconds {
+        any |= second.slowest.take().is_some();
+    }
+    any
+}
+
+/// What the selection needs stays.
+fn remove_per_second_nodes_and_outcomes(run: &mut RunFile, options: &LinkOptions) -> bool {
+    let selection = &options.selection;
+    let mut any = false;
+    for second in &mut run.series.seconds {
+        if selection.nodes.is_empty() {
+            any |= !std::mem::take(&mut second.nodes).is_empty();
+        }
+        let is_selected =
+            selection.seconds.is_some_and(|(from, to)| (from..to).contains(&second.t_s));
+        for op in second.ops.values_mut() {
+            if !is_selected {
+                any |= std::mem::take(&mut op.not_found) > 0;
+                any |= std::mem::take(&mut op.conflict) > 0;
+            }
+            // Timeouts are part of the latencies.
+            any |= op.kinds.extract_if(.., |kind, _| *kind != RequestOutcome::Timeout).count() > 0;
+        }
+    }
+    any
+}
+
+fn remove_error_samples(run: &mut RunFile) -> bool {
+    let mut any = false;
+    for group in &mut run.errors {
+        any |= clear_if_nonempty(&mut group.samples);
+    }
+    any
+}
+
+fn remove_secondary_latencies(run: &mut RunFile, options: &LinkOptions) -> bool {
+    let is_retained = |measure: Measure| {
+        [Measure::Cluster, Measure::Response, options.measure].contains(&measure)
+    };
+    let before = run.latency.len() + run.censored.len();
+    run.latency.retain(|entry| is_retained(entry.measure));
+    run.censored.retain(|entry| is_retained(entry.measure));
+    run.latency.len() + run.censored.len() < before
+}
+
+fn remove_events(run: &mut RunFile) -> bool {
+    clear_if_nonempty(&mut run.timeline)
+        | run.leadership.take().is_some()
+        | clear_if_nonempty(&mut run.health.annotations)
+}
+
+fn remove_environment(run: &mut RunFile) -> bool {
+    !std::mem::take(&mut run.environment).is_empty()
+}
+
+fn remove_error_groups(run: &mut RunFile) -> bool {
+    clear_if_nonempty(&mut run.errors)
+}
+
+fn keep_only_seconds(run: &mut RunFile, (from, to): (u32, u32)) {
+    let seconds = &mut run.series.seconds;
+    let goes_on = seconds.last().is_some_and(|last| last.t_s >= to);
+    seconds.retain(|second| (from..to).contains(&second.t_s));
+    // An import omits idle seconds, and its time ends with the last second that it has.
+    if goes_on && seconds.last().is_some_and(|last| last.t_s + 1 < to) {
+        seconds.push(PerSecondRecord { t_s: to - 1, ..PerSecondRecord::default() });
+    }
+}
+
+/// Always counts as an omission.
+fn reduce_to_summary(run: &mut RunFile, options: &LinkOptions) -> bool {
+    /// These entries of the environment decide the run's group.
+    const GROUPING_LABELS: [&str; 4] = ["client", "threads", "pipelining", "workers"];
+    keep_only_seconds(run, options.selection.seconds.unwrap_or_default());
+    coarsen_seconds(run, 60, COARSE_STEP, options);
+    remove_per_second_nodes_and_outcomes(run, options);
+    remove_secondary_latencies(run, options);
+    run.clients.clear();
+    run.parts.clear();
+    run.environment.retain(|name, _| {
+        GROUPING_LABELS.contains(&name.as_str())
+            || CONNECTION_SETTINGS.iter().any(|setting| setting.label == name)
+    });
+    true
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::sample::{sample_import_source, sample_run_file};
+    use crate::run::select::{RunSelection, build_selection_view};
+
+    #[test]
+    fn a_summary_keeps_the_rate_of_a_range_that_ends_with_idle_seconds() {
+        let mut file = sample_run_file("a", 20, |_, _| vec![10; 5]);
+        file.source = Some(sample_import_source());
+        file.series.seconds.drain(10..16);
+        keep_only_seconds(&mut file, (5, 15));
+        let selection = RunSelection { seconds: Some((5, 15)), ..RunSelection::default() };
+        assert_eq!(build_selection_view(&file, &selection).run.total.rate_per_s, 5.0);
+    }
+}

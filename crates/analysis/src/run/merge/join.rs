@@ -13,10 +13,8 @@ use fwit_run_file::parts::{JoinedParts, PartOfRun};
 use fwit_run_file::timeline::RunEndReason;
 use fwit_run_file::warning::WarningKind;
 
-use super::error::MergeError;
-use super::merger::RunMerger;
-use super::part::{ClockOffset, RunPart};
-use super::plan_mismatch::{PlanMismatch, find_plan_mismatch};
+use super::validate::{PlanMismatch, find_plan_mismatch};
+use super::{ClockOffset, MergeError, RunMerger, RunPart};
 
 /// The starts of the parts may differ by this share of the measured time.
 const MAX_SKEW_SHARE: f64 = 0.2;

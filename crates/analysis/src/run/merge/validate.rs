@@ -5,9 +5,8 @@ use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 use fwit_run_file::{RunFileError, validation};
 
-use super::error::MergeError;
-use super::part::RunPart;
-use super::plan_mismatch::{PlanMismatch, find_plan_mismatch};
+use super::{MergeError, RunPart};
+use crate::run::plan_fields::PlanFields;
 
 /// The label of fwit's version in a run's environment.
 const VERSION_ENVIRONMENT_KEY: &str = "fwit";
@@ -119,4 +118,38 @@ fn validate_counts(run: &RunFile) -> Result<(), RunFileError> {
 fn describe_count_mismatch(counts: &OutcomeCounts) -> String {
     let ended = counts.counts_by_outcome().iter().fold(0_u64, |sum, n| sum.saturating_add(*n));
     format!("{} issued, {ended} ended", counts.issued)
+}
+
+/// The value of a plan that lacks the field.
+const ABSENT: &str = "nothing";
+
+pub(super) struct PlanMismatch {
+    pub field: String,
+    pub found: String,
+    pub expected: String,
+}
+
+pub(super) fn find_plan_mismatch(found: &PlanFile, expected: &PlanFile) -> Option<PlanMismatch> {
+    if found == expected {
+        return None;
+    }
+    let found = fields_of(found);
+    let expected = fields_of(expected);
+    let field = found
+        .paths()
+        .chain(expected.paths())
+        .find(|path| value_at(&found, path) != value_at(&expected, path))?;
+    Some(PlanMismatch {
+        field: field.into(),
+        found: value_at(&found, field).into(),
+        expected: value_at(&expected, field).into(),
+    })
+}
+
+fn fields_of(plan: &PlanFile) -> PlanFields {
+    serde_json::to_value(plan).map(|json| PlanFields::from_json(&json)).unwrap_or_default()
+}
+
+fn value_at<'a>(fields: &'a PlanFields, path: &str) -> &'a str {
+    fields.value_at(path).unwrap_or(ABSENT)
 }

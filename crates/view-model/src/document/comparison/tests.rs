@@ -1,6 +1,6 @@
 //! Tests of what a comparison shows first.
 
-use fwit_analysis::grouping::run_names::distinguishing_names;
+use fwit_analysis::grouping::labels::distinguishing_names;
 use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::link::decode_run_link;
 use fwit_analysis::run::operation_aliases::OperationAliases;

@@ -1,10 +1,10 @@
 //! Words the findings that a run's verdict is made of.
 
 use fwit_analysis::judgement::generator_error::LoadGenerator;
-use fwit_analysis::judgement::run_findings::{
+use fwit_analysis::judgement::single_run::LatencyCause;
+use fwit_analysis::judgement::single_run::{
     DistantLeader, FailingNodes, LatencyExplanation, LatencyShift, Medians, RoundTripShare,
 };
-use fwit_analysis::judgement::single_run::LatencyCause;
 use fwit_analysis::run::view::{NodeRecord, OperationKind, RunView};
 use fwit_quantities::units::{Micros, capitalize};
 

@@ -1,6 +1,6 @@
 //! Chooses the findings for a run whose main result is its latency.
 
-use fwit_analysis::judgement::run_findings::{FailingNodes, LatencyExplanation, LatencyShift};
+use fwit_analysis::judgement::single_run::{FailingNodes, LatencyExplanation, LatencyShift};
 use fwit_analysis::judgement::{failures, single_run};
 use fwit_analysis::run::view::RunView;
 

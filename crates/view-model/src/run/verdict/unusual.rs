@@ -1,7 +1,7 @@
 //! Chooses the findings for a run whose latency is not its main result.
 
 use fwit_analysis::judgement::failures;
-use fwit_analysis::judgement::run_findings::{FailingNodes, Medians};
+use fwit_analysis::judgement::single_run::{FailingNodes, Medians};
 use fwit_analysis::run::view::RunView;
 
 use super::sentences::{
