@@ -1,24 +1,18 @@
 //! The `Clock` and `Transport` traits, through which the engine does all I/O. The browser, the
 //! native transport and the simulation each implement both.
 
-mod clock;
-mod event_stream;
-mod fault_injector;
-mod request;
-mod response;
-
+use std::fmt::Debug;
 use std::future::Future;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 
-use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::EventSubscription;
-use fwit_quantities::sample::{HttpVersion, NetworkTiming};
+use futures_util::future::{Either, select};
+use fwit_plan::plan::{BaseUrl, NodeConfig};
+use fwit_plan::protocol::{
+    EventSubscription, Operation, Protocol, ProtocolRequest, ProtocolResponse,
+};
+use fwit_quantities::sample::{HttpVersion, NetworkTiming, RequestOutcome};
+use fwit_quantities::units::Micros;
 
-pub use self::clock::{Clock, with_timeout};
-pub use self::event_stream::{EventStream, EventStreamItem};
-pub use self::fault_injector::FaultInjector;
-pub use self::request::{RedirectMode, TransportRequest};
-pub use self::response::{MAX_BODY_BYTES, TimingAvailability, TransportError, TransportResponse};
 use crate::load::request_log::RequestLog;
 
 /// Sends requests and opens event streams.
@@ -124,4 +118,258 @@ impl ConcurrencyLimits {
     /// Without a browser, every request is sent immediately.
     pub const UNBOUNDED: ConcurrencyLimits =
         ConcurrencyLimits { per_address: 1_000_000, total: 1_000_000 };
+}
+
+/// One message of an event stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum EventStreamItem {
+    /// The stream is open.
+    Open,
+    /// A text message, and when it arrived.
+    Message(String, Micros),
+    /// The stream's position after the messages so far, if it is sent separately from them.
+    Position(String),
+    /// The response of a long poll is complete, and the next poll can be sent. This stream returns
+    /// nothing more.
+    PollCompleted,
+}
+
+/// An open event stream.
+pub trait EventStream {
+    /// The next item.
+    ///
+    /// # Errors
+    /// When the stream has ended. Further calls are not allowed.
+    fn next(&mut self) -> impl Future<Output = Result<EventStreamItem, TransportError>>;
+}
+
+/// Largest body whose text is read, in bytes: 16 times the largest value that a plan may write.
+pub const MAX_BODY_BYTES: u64 = 16 * 1024 * 1024;
+
+/// A response, read to its last byte.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TransportResponse {
+    /// HTTP status; 0 for a redirect that was not followed.
+    pub status: u16,
+    /// The node redirected, and the transport did not follow. Browsers hide everything else about a
+    /// redirect, even its target.
+    pub redirect: bool,
+    /// The absolute URL of that redirect, if it is visible.
+    pub location: Option<String>,
+    /// Bytes of the body, uncompressed unless `is_compressed`.
+    pub bytes: u64,
+    /// The body was not decompressed, because its text was not needed.
+    pub is_compressed: bool,
+    /// Bytes of the body as it arrived, if that is known.
+    pub transferred_bytes: Option<u64>,
+    /// The body's text, if it was requested.
+    pub text: Option<String>,
+    /// The body was not read to its end, because it is longer than [`MAX_BODY_BYTES`].
+    pub too_long: bool,
+    /// The URL of the leader, if fwit-gateway reports that the node redirects there. The node does
+    /// not lead then.
+    pub leader: Option<String>,
+    /// The value of the header in which the protocol's nodes name the leader.
+    pub leader_hint: Option<String>,
+    /// `Retry-After`, if the response has it and the page may read it.
+    pub retry_after: Option<Micros>,
+    /// The URL that responded after a followed redirect.
+    pub final_url: Option<String>,
+    /// The name of the node that responded (`X-Served-By`), if the response has it.
+    pub served_by: Option<String>,
+    /// The node's id for this request, if the response has one.
+    pub id: Option<String>,
+    /// The names and values of the headers that the request captures, as far as they can be read.
+    pub headers: Vec<(String, String)>,
+    /// How long the browser may cache the CORS preflight (`Access-Control-Max-Age`), if the text
+    /// was requested and the page may read the header.
+    pub max_age: Option<Micros>,
+    /// The browser sent a CORS preflight first, which is one more request.
+    pub preflight: bool,
+    /// The browser's timing of the request.
+    pub network_timing: TimingAvailability,
+}
+
+impl TransportResponse {
+    /// The outcome of an operation with this response.
+    pub(crate) fn outcome(&self, protocol: &Protocol, operation: &Operation) -> RequestOutcome {
+        if self.redirect || self.location.is_some() {
+            return protocol
+                .classify_redirect(operation, &self.as_protocol_response())
+                .unwrap_or(RequestOutcome::NotLeader);
+        }
+        if self.leader.is_some() {
+            return RequestOutcome::NotLeader;
+        }
+        // The limit is fwit's, so only an error status says something about the server.
+        if self.too_long && self.status < 400 {
+            return RequestOutcome::Aborted;
+        }
+        protocol.classify_response(Some(operation), &self.as_protocol_response())
+    }
+
+    pub(crate) fn as_protocol_response(&self) -> ProtocolResponse<'_> {
+        ProtocolResponse {
+            status: self.status,
+            bytes: self.bytes,
+            text: self.text.as_deref(),
+            headers: &self.headers,
+        }
+    }
+}
+
+/// The timing of a request as the network saw it: known, expected later, or not available.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum TimingAvailability {
+    /// The timing is known.
+    Known(NetworkTiming),
+    /// [`Transport::drain_resource_timings`] will return it later with this ticket.
+    Pending(u64),
+    /// Not available: the node does not send `Timing-Allow-Origin`.
+    #[default]
+    Absent,
+}
+
+impl TimingAvailability {
+    pub fn known(&self) -> Option<&NetworkTiming> {
+        match self {
+            TimingAvailability::Known(timing) => Some(timing),
+            _ => None,
+        }
+    }
+}
+
+/// Why there is no response. Each kind has a message for the user.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum TransportError {
+    /// The connection was refused or broke off, or its response was not valid.
+    #[error("{0}")]
+    Network(String),
+    /// The node was reached, but a certificate or the TLS handshake was refused.
+    #[error("{0}")]
+    Tls(String),
+    /// The proxy was not reached, or did not pass the request on.
+    #[error("{0}")]
+    Proxy(String),
+    /// This machine lacks open files, ports or memory.
+    #[error("{0}")]
+    LocalResource(String),
+    /// The node has responded to a subscription with this status.
+    #[error("the event stream ended: HTTP {0}")]
+    StreamRefused(u16),
+}
+
+impl TransportError {
+    /// Whether it says nothing about the node.
+    pub fn is_client_side(&self) -> bool {
+        matches!(self, TransportError::Proxy(_) | TransportError::LocalResource(_))
+    }
+}
+
+/// Which redirects the transport follows by itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RedirectMode {
+    /// None. The caller sends, times and counts each hop.
+    Manual,
+    /// Those that repeat the request at another path of the node, if it can see their target.
+    SameNode,
+    /// All. The request has no credentials.
+    Any,
+}
+
+/// One request to one address.
+#[derive(Clone, Copy)]
+#[allow(missing_debug_implementations, reason = "holds a closure")]
+pub struct TransportRequest<'a> {
+    /// Index of the address.
+    pub address: usize,
+    /// The address's base URL.
+    pub base: &'a str,
+    /// What to send.
+    pub request: &'a ProtocolRequest<'a>,
+    /// Whether the response's text is needed, by status.
+    pub wants_text: &'a dyn Fn(u16) -> bool,
+    pub redirects: RedirectMode,
+}
+
+impl<'a> TransportRequest<'a> {
+    /// A request whose response's text is never needed. It follows redirects within the node.
+    pub fn new(address: usize, base: &'a str, request: &'a ProtocolRequest<'a>) -> Self {
+        let redirects = RedirectMode::SameNode;
+        TransportRequest { address, base, request, wants_text: &|_| false, redirects }
+    }
+
+    /// Like [`TransportRequest::new`], but the response's text is always needed.
+    pub fn with_text(address: usize, base: &'a str, request: &'a ProtocolRequest<'a>) -> Self {
+        TransportRequest { wants_text: &|_| true, ..Self::new(address, base, request) }
+    }
+
+    #[must_use]
+    pub fn with_redirects(self, redirects: RedirectMode) -> Self {
+        TransportRequest { redirects, ..self }
+    }
+
+    /// Whether it is a hop of an operation, which the engine times.
+    pub fn is_timed(&self) -> bool {
+        self.redirects == RedirectMode::Manual
+    }
+
+    pub fn follows_any_redirect(&self) -> bool {
+        self.redirects == RedirectMode::Any
+    }
+
+    /// The start of the lowest status class (200, 300, 400 or 500) with a status whose body text is
+    /// needed. 600 if there is none.
+    pub fn min_status_needing_text(&self) -> u16 {
+        let status_classes = [(200, 206), (300, 308), (400, 431), (500, 511)];
+        let first_class =
+            status_classes.iter().find(|(from, to)| (*from..=*to).any(self.wants_text));
+        first_class.map_or(600, |(from, _)| *from)
+    }
+}
+
+/// Injects faults that the protocol does not define, for example by running commands.
+pub trait FaultInjector: Debug {
+    /// Whether the fault can be undone. `None` if there is no fault of this name.
+    fn can_undo(&self, fault_name: &str) -> Option<bool>;
+
+    /// Injects the fault at a node of the plan, or with `undo` ends it. Returns an error message if
+    /// that fails or takes too long.
+    fn inject_or_undo<'a>(
+        &'a self,
+        fault_name: &'a str,
+        node: &'a NodeConfig,
+        undo: bool,
+    ) -> Pin<Box<dyn Future<Output = Result<(), String>> + 'a>>;
+
+    /// Waits for injections that are still in progress. An upgrade must not be cut off halfway.
+    fn wait_for_injections(&self) -> Pin<Box<dyn Future<Output = ()> + '_>> {
+        Box::pin(std::future::ready(()))
+    }
+}
+
+/// The time, and timers.
+pub trait Clock {
+    /// The time since the clock's start. Never decreases.
+    fn now(&self) -> Micros;
+
+    /// Resolves at this time or soon after.
+    fn sleep_until(&self, at: Micros) -> impl Future<Output = ()>;
+
+    /// The wall-clock time, ms since 1970. A clock without one starts in 1970.
+    fn unix_time_ms(&self) -> i64 {
+        (self.now().0 / 1_000) as i64
+    }
+}
+
+/// A future's output, or `None` if it takes longer than `timeout`.
+pub async fn with_timeout<C: Clock, F: Future>(
+    clock: &C,
+    timeout: Micros,
+    future: F,
+) -> Option<F::Output> {
+    match select(pin!(future), pin!(clock.sleep_until(clock.now() + timeout))).await {
+        Either::Left((out, _)) => Some(out),
+        Either::Right(_) => None,
+    }
 }

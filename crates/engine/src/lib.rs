@@ -24,6 +24,7 @@ pub mod live_run;
 pub mod load;
 pub mod monitoring;
 pub mod recorder;
+mod records;
 pub mod request;
 pub mod run_state;
 pub mod run_windows;

@@ -1,38 +1,57 @@
-//! A whole run, from its first connection to its last event. Its submodules execute it.
+//! A whole run, from its first connection to its last event.
 
-mod after_load;
-mod background;
-mod current_phase;
 mod node_checks;
-mod open_load;
 mod options;
-mod phases;
-mod preparation;
-mod session;
-mod stop_handle;
-mod waiting;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::future::Future;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use fwit_plan::plan::Plan;
+use futures_util::future::{Either, join, select};
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt as _, StreamExt};
+use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
-pub use fwit_run_file::timeline::LiveRunPhase;
 use fwit_run_file::timeline::RunEndReason;
 use fwit_run_file::workload::CleanupResult;
 
-pub use self::current_phase::CurrentPhase;
 use self::options::RunOptions;
-pub use self::stop_handle::StopHandle;
+use crate::cluster::faults::FaultController;
+use crate::cluster::leader_search::{ROLE_POLL_INTERVAL, StatusWait};
 use crate::consistency::results::ReadBackResult;
-use crate::environment::{Clock, Transport};
+use crate::environment::{Clock, Transport, with_timeout};
+use crate::events::subscriber;
+use crate::future_list::next_or_never;
+use crate::load::arrivals::ArrivalSchedule;
 use crate::load::client::VirtualClient;
+use crate::monitoring::disturbance_monitor::HEARTBEAT_INTERVAL;
 use crate::run_state::SharedRunState;
-pub use crate::start_error::RunStartError;
+use crate::run_windows::RunWindows;
+use crate::signal::Signal;
 use crate::workload::session::WorkloadSession;
+
+pub use crate::start_error::RunStartError;
+pub use fwit_run_file::timeline::LiveRunPhase;
+
+const TICKS_PER_SNAPSHOT: u64 = 4;
+
+/// How long the end of a run waits for requests in flight, beyond the plan's timeout.
+const FINISH_GRACE_PERIOD: Micros = Micros(1_000_000);
+
+/// How long the start waits for subscribers to connect.
+const SUBSCRIBE_TIMEOUT: Micros = Micros(3_000_000);
+
+/// How long the end of a run waits for the last events and network timings.
+const DRAIN_TIMEOUT: Micros = Micros(3_000_000);
+/// Timeout of the verification after the load, once a stop was requested.
+const VERIFY_AFTER_STOP_TIMEOUT: Micros = Micros(2_000_000);
+/// How long the end of a run waits for the nodes to report their roles once more.
+const FINAL_STATUS_TIMEOUT: Micros = Micros(1_500_000);
+
+/// How often a wait checks its condition.
+const CONDITION_POLL_INTERVAL: Micros = Micros(20_000);
 
 type BoxedTask<'a> = Pin<Box<dyn Future<Output = ()> + 'a>>;
 
@@ -142,5 +161,522 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         on_snapshot: impl Fn(&Self),
     ) -> Result<RunEndReason, RunStartError> {
         self.execute_with_background_tasks(&on_snapshot).await
+    }
+
+    /// The callback is `dyn`, so that this is compiled once per transport instead of per caller.
+    async fn execute_with_background_tasks(
+        &self,
+        on_snapshot: &dyn Fn(&Self),
+    ) -> Result<RunEndReason, RunStartError> {
+        let shared = &self.shared;
+        let subscribers = (0..shared.plan.subscribers as usize)
+            .map(|s| Box::pin(subscriber::run_subscriber(shared.clone(), s)) as BoxedTask);
+        let poll_roles = async {
+            // The start of the run has already asked all nodes.
+            shared.clock.sleep_until(shared.clock.now() + ROLE_POLL_INTERVAL).await;
+            shared.poll_node_roles().await;
+        };
+        let poll_metrics = async {
+            // Nodes whose metrics pages can't read are skipped after a few tries.
+            shared.clock.sleep_until(shared.clock.now() + ROLE_POLL_INTERVAL).await;
+            shared.poll_server_metrics().await;
+        };
+        let timed: [BoxedTask; 5] = [
+            Box::pin(poll_metrics),
+            Box::pin(self.run_ticks(on_snapshot)),
+            Box::pin(self.run_heartbeat()),
+            Box::pin(shared.refresh_leader_periodically()),
+            Box::pin(poll_roles),
+        ];
+        let mut background: FuturesUnordered<BoxedTask> =
+            timed.into_iter().chain(subscribers).collect();
+        // Subscribers may end. The other tasks never end.
+        let background = async { while background.next().await.is_some() {} };
+        match select(pin!(self.run_session(on_snapshot)), pin!(background)).await {
+            Either::Left((ended, _)) => {
+                shared.run_periodic_tasks();
+                on_snapshot(self);
+                ended
+            }
+            // The background never ends.
+            Either::Right(_) => Ok(RunEndReason::Stopped),
+        }
+    }
+
+    /// Runs the periodic tasks and takes the snapshots. Never returns.
+    async fn run_ticks(&self, on_snapshot: &dyn Fn(&Self)) {
+        let shared = &self.shared;
+        for number in 0_u64.. {
+            shared.clock.sleep_until(shared.clock.now() + TICK_INTERVAL).await;
+            shared.run_periodic_tasks();
+            if number.is_multiple_of(TICKS_PER_SNAPSHOT) {
+                on_snapshot(self);
+            }
+        }
+    }
+
+    /// Measures how late this thread's timers are. Never returns.
+    async fn run_heartbeat(&self) {
+        let shared = &self.shared;
+        let mut due = shared.clock.now();
+        loop {
+            // The clock's timers have whole milliseconds. So each heartbeat is compared with
+            // its own due time.
+            due = due.max(shared.clock.now()) + HEARTBEAT_INTERVAL;
+            shared.clock.sleep_until(due).await;
+            shared.recording.disturbances.borrow_mut().record_heartbeat(due, shared.clock.now());
+        }
+    }
+
+    /// The run between its first login and its cleanup.
+    async fn run_session(
+        &self,
+        on_snapshot: &dyn Fn(&Self),
+    ) -> Result<RunEndReason, RunStartError> {
+        let shared = &self.shared;
+        self.phase.begin_run();
+        if let Some(message) = FaultController::new(shared).unsupported_fault_message() {
+            return Err(RunStartError::UnsupportedFault(message));
+        }
+        shared.auth().check_inputs()?;
+        let run = async {
+            let ended = self.run_phases(on_snapshot).await;
+            shared.keep_evidence_of_violations();
+            if self.cleans_up() && (ended.is_ok() || shared.session.setup.is_complete()) {
+                self.cleanup.replace(Box::pin(shared.clean_up()).await);
+            }
+            ended.map_err(|error| self.add_cleanup_errors(error))
+        };
+        if shared.login().is_none() {
+            return run.await;
+        }
+        // Otherwise the login is a part of each client's setup.
+        if shared.plan.steps_before_login() == 0 {
+            let auth = shared.auth();
+            match select(Box::pin(auth.log_in()), pin!(self.stop.wait_for_stop_request())).await {
+                Either::Left((result, _)) => result.map_err(RunStartError::Preparation)?,
+                Either::Right((_, login)) => {
+                    drop(login);
+                    return run.await;
+                }
+            }
+        }
+        Box::pin(shared.while_logged_in(run, || self.stop.request_stop())).await
+    }
+
+    /// A run that could not start has no result that could report what remains.
+    fn add_cleanup_errors(&self, error: RunStartError) -> RunStartError {
+        match (error, &*self.cleanup.borrow()) {
+            (RunStartError::Preparation(message), Some(cleanup)) if !cleanup.errors.is_empty() => {
+                RunStartError::Preparation(format!(
+                    "{message} In the cleanup, {}.",
+                    cleanup.errors.join("; ").trim_end_matches('.')
+                ))
+            }
+            (error, _) => error,
+        }
+    }
+
+    /// The phases of a run in order: preparation, warm-up, measurement, draining and verification.
+    async fn run_phases(&self, on_snapshot: &dyn Fn(&Self)) -> Result<RunEndReason, RunStartError> {
+        let shared = &self.shared;
+        // If it is stopped before the load, nothing was measured, but the run is still valid.
+        self.prepare_load().await?;
+        self.check_nodes_accept_requests().await?;
+        if let Some(warning) = FaultController::new(shared).describe_impossible_fault() {
+            self.start_warning.replace(Some(warning));
+            on_snapshot(self);
+        }
+
+        let windows = self.begin_load();
+        // In its own list, so that steps of the load don't poll it.
+        let mut end: FuturesUnordered<_> =
+            std::iter::once(self.wait_for_load_end(windows)).collect();
+        let ended = {
+            // Requests in flight when this is dropped are aborted, and counted as aborted.
+            let mut load = pin!(self.run_load_and_faults());
+            let ended = match select(load.as_mut(), pin!(end.next())).await {
+                Either::Right((Some(reason), _)) => reason,
+                _ => RunEndReason::Completed,
+            };
+            self.end_measurement();
+            self.drain_requests(load, ended).await;
+            ended
+        };
+
+        // Undo the faults that are still active, because the run was stopped or an earlier attempt
+        // failed.
+        let faults = FaultController::new(shared);
+        faults.undo_all_faults().await;
+        faults.give_up_remaining_faults().await;
+        self.collect_last_observations().await;
+        self.verify_after_load().await?;
+        Ok(ended)
+    }
+
+    /// Starts the warm-up, or the measured window if the plan has no warm-up.
+    fn begin_load(&self) -> RunWindows {
+        let shared = &self.shared;
+        shared.start_load();
+        if self.stop.is_stop_requested()
+            && (shared.protocol.is_dynamic() || shared.plan.has_identity_per_client())
+        {
+            // Requests may need values of a setup that has not finished.
+            shared.routing.permits.close_to_new_requests();
+        }
+
+        let windows = shared.recording.windows.get();
+        let has_warmup = windows.measured_from > shared.clock.now();
+        self.phase.begin_load(has_warmup);
+        windows
+    }
+
+    /// Waits until the time is over, the request limit is reached, a capacity search has finished,
+    /// or the run is stopped.
+    async fn wait_for_load_end(&self, windows: RunWindows) -> RunEndReason {
+        let shared = &self.shared;
+        let measuring = async {
+            shared.clock.sleep_until(windows.measured_from).await;
+            self.phase.end_warmup();
+            select(
+                pin!(shared.clock.sleep_until(windows.measured_to)),
+                pin!(shared.workload.request_limit.reached.wait()),
+            )
+            .await;
+        };
+        let completed = async {
+            select(pin!(measuring), pin!(self.search_capacity())).await;
+        };
+        match select(pin!(completed), pin!(self.stop.wait_for_stop_request())).await {
+            Either::Left(_) => RunEndReason::Completed,
+            Either::Right(_) => RunEndReason::Stopped,
+        }
+    }
+
+    fn end_measurement(&self) {
+        let shared = &self.shared;
+        shared.recording.recorder.borrow_mut().end_measured_window(shared.clock.now());
+        shared.recording.write_gaps.borrow_mut().record_load_end(shared.clock.now());
+        shared.recording.write_outages.borrow_mut().end_at(shared.clock.now());
+        self.phase.end_measurement();
+    }
+
+    /// Lets the requests in flight end. After a stop, only a run with cleanup waits for them.
+    async fn drain_requests(&self, load: Pin<&mut impl Future<Output = ()>>, ended: RunEndReason) {
+        let shared = &self.shared;
+        let is_drained = || shared.is_drained();
+        if ended == RunEndReason::Completed {
+            shared.routing.permits.close_to_new_requests();
+            let drained = async {
+                FaultController::new(shared).undo_all_faults().await;
+                self.wait_until(shared.plan.load.timeout + FINISH_GRACE_PERIOD, is_drained).await;
+            };
+            let drained_or_stopped = async {
+                select(pin!(drained), pin!(self.stop.wait_for_stop_request())).await;
+            };
+            select(load, pin!(drained_or_stopped)).await;
+        } else if shared.plan.cleanup {
+            shared.routing.permits.close_to_new_requests();
+            select(load, pin!(self.wait_until(STOP_DRAIN_TIMEOUT, is_drained))).await;
+        }
+    }
+
+    /// The load, the plan's faults and the user's actions. Never returns.
+    async fn run_load_and_faults(&self) {
+        let controls = self.take_controls();
+        let handle_controls = async {
+            if let Some(controls) = controls {
+                self.shared.execute_user_actions(controls).await;
+            }
+        };
+        join(
+            self.run_load(),
+            join(FaultController::new(&self.shared).run_planned_faults(), handle_controls),
+        )
+        .await;
+    }
+
+    /// The load. Never returns.
+    async fn run_load(&self) {
+        match self.shared.plan.load.model {
+            LoadModel::Closed { .. } => {
+                let mut clients: FuturesUnordered<_> =
+                    self.clients.iter().map(|c| c.run_closed_loop()).collect();
+                while clients.next().await.is_some() {}
+            }
+            LoadModel::Open { rate_per_s, arrivals } => {
+                let Plan { seed, load, .. } = &self.shared.plan;
+                self.run_open_load(ArrivalSchedule::new(*seed, rate_per_s, arrivals, &load.stages))
+                    .await;
+            }
+        }
+        std::future::pending::<()>().await;
+    }
+
+    /// Returns early after a stop.
+    async fn prepare_load(&self) -> Result<(), RunStartError> {
+        let shared = &self.shared;
+        let set_up_run = async {
+            let leader = shared.find_initial_leader().await?;
+            shared.routing.leader_cache.record_result(shared.clock.now(), leader);
+            Box::pin(shared.run_setup()).await.map_err(RunStartError::Preparation)
+        };
+        self.unless_stopped(Micros::ZERO, set_up_run).await?;
+        let is_stopped = || self.stop.is_stop_requested();
+        let set_up_clients = async {
+            Box::pin(shared.set_up_clients(&is_stopped)).await.map_err(RunStartError::Preparation)
+        };
+        self.unless_stopped(STOP_DRAIN_TIMEOUT, set_up_clients).await?;
+        let fill_and_wait = async {
+            Box::pin(shared.preload_keys()).await.map_err(RunStartError::Preparation)?;
+            let open = || {
+                (0..shared.plan.subscribers as usize)
+                    .all(|s| shared.recording.ledger.borrow().stream_status(s).was_opened)
+            };
+            self.wait_until(SUBSCRIBE_TIMEOUT, open).await;
+            shared.read_initial_counters().await;
+            if let Some(time) = shared.session.rate_limit.take_recovery_time() {
+                shared.clock.sleep_until(shared.clock.now() + time).await;
+            }
+            if let Some(at) = self.earliest_start() {
+                shared.clock.sleep_until(at).await;
+            }
+            Ok(())
+        };
+        self.unless_stopped(Micros::ZERO, fill_and_wait).await
+    }
+
+    /// Waits for the last network timings and events, and asks the nodes for their final roles.
+    async fn collect_last_observations(&self) {
+        let shared = &self.shared;
+        let has_all_arrived = || {
+            shared.recording.recorder.borrow().pending_timing_count() == 0
+                && shared.recording.ledger.borrow().is_delivery_complete()
+        };
+        self.wait_until(DRAIN_TIMEOUT, has_all_arrived).await;
+        if shared.plan.verify {
+            self.wait_for_outstanding_events().await;
+        }
+
+        shared.run_periodic_tasks();
+        shared.recording.recorder.borrow_mut().expire_pending_timings(Micros::MAX);
+        with_timeout(
+            &shared.clock,
+            FINAL_STATUS_TIMEOUT,
+            shared.find_leader_from_statuses(StatusWait::AllNodes),
+        )
+        .await;
+    }
+
+    /// Probes the revoked clients, and reads back what the run wrote.
+    async fn verify_after_load(&self) -> Result<(), RunStartError> {
+        let shared = &self.shared;
+        let probe = async {
+            Box::pin(shared.probe_revoked_clients()).await;
+            Ok(())
+        };
+        self.unless_stopped(Micros::ZERO, probe).await?;
+
+        // Stop also ends the check, after a short time. Keys that were not read by then are
+        // unchecked.
+        let stop_deadline = async {
+            self.stop.wait_for_stop_request().await;
+            shared.clock.sleep_until(shared.clock.now() + VERIFY_AFTER_STOP_TIMEOUT).await;
+        };
+        let read_back = shared.verify_writes(stop_deadline).await;
+        self.read_back.replace(read_back);
+        Ok(())
+    }
+
+    /// Waits for missing events until the request timeout, so that a late event is not mistaken for
+    /// a lost one.
+    async fn wait_for_outstanding_events(&self) {
+        let shared = &self.shared;
+        let end = shared.clock.now() + shared.plan.load.timeout;
+        while shared.recording.ledger.borrow().has_unexcused_missing_events() {
+            if shared.clock.now() >= end || self.stop.is_stop_requested() {
+                return shared.excuse_losses_at_unreachable_nodes().await;
+            }
+            shared.clock.sleep_until(shared.clock.now() + TICK_INTERVAL).await;
+        }
+    }
+
+    /// Does `work`, but for at most `grace_period` after a stop.
+    async fn unless_stopped(
+        &self,
+        grace_period: Micros,
+        work: impl Future<Output = Result<(), RunStartError>>,
+    ) -> Result<(), RunStartError> {
+        if self.stop.is_stop_requested() {
+            return Ok(());
+        }
+        match select(pin!(work), pin!(self.stop.wait_for_stop_request())).await {
+            Either::Left((result, _)) => result,
+            Either::Right(_) if grace_period == Micros::ZERO => Ok(()),
+            Either::Right((_, work)) => {
+                with_timeout(&self.shared.clock, grace_period, work).await.unwrap_or(Ok(()))
+            }
+        }
+    }
+
+    /// Waits until `condition` returns true, at most for `timeout`.
+    async fn wait_until(&self, timeout: Micros, condition: impl Fn() -> bool) {
+        let shared = &self.shared;
+        let end = shared.clock.now() + timeout;
+        while !condition() && shared.clock.now() < end {
+            shared.clock.sleep_until(shared.clock.now() + CONDITION_POLL_INTERVAL).await;
+            shared.record_resource_timings();
+        }
+    }
+
+    /// The clients send the requests in turn. If the queue is full, a request is dropped, which
+    /// limits the memory.
+    async fn run_open_load(&self, schedule: ArrivalSchedule) {
+        let shared = &self.shared;
+        let RunWindows { start, measured_from, measured_to } = shared.recording.windows.get();
+        let mut in_flight: FuturesUnordered<BoxedTask> = FuturesUnordered::new();
+        let mut arrivals = UpcomingArrivals::new(schedule, start, None);
+        let mut clients = self.clients.iter().cycle();
+        loop {
+            let now = shared.clock.now();
+            arrivals.follow_rate(shared.workload.load_override.get(), &shared.plan, now);
+            let due = arrivals.next_due(measured_to);
+            if now < due {
+                // Wait for at most a tick, because the rate may change in the meantime.
+                let mut wait = pin!(shared.clock.sleep_until(due.min(now + TICK_INTERVAL)));
+                loop {
+                    // Requests in flight continue during the wait.
+                    let work = pin!(next_or_never(&mut in_flight));
+                    if let Either::Left(_) = select(wait.as_mut(), work).await {
+                        break;
+                    }
+                }
+                continue;
+            }
+
+            if due >= measured_to || !shared.workload.request_limit.allows_more() {
+                break;
+            }
+            let Some(client) = clients.next() else { break };
+            arrivals.advance();
+            let is_measured = due >= measured_from;
+            shared.workload.due.increment(is_measured);
+            if self.is_queue_full(in_flight.len()) {
+                shared.workload.dropped.increment(is_measured);
+                continue;
+            }
+            shared.workload.request_limit.record_begin();
+            in_flight.push(Box::pin(client.execute_pass(due, shared.clock.now()).map(drop)));
+        }
+        while in_flight.next().await.is_some() {}
+    }
+
+    /// Of the unfinished requests, those without a permit are in the queue.
+    fn is_queue_full(&self, unfinished: usize) -> bool {
+        let sending = self.shared.routing.permits.permits_in_use() as usize;
+        unfinished.saturating_sub(sending) >= self.shared.plan.load.queue_max as usize
+    }
+}
+
+/// A run goes from starting through the warmup, if it has one, and the measurement to draining.
+#[derive(Debug)]
+pub struct CurrentPhase(Cell<LiveRunPhase>);
+
+impl CurrentPhase {
+    fn starting() -> CurrentPhase {
+        CurrentPhase(Cell::new(LiveRunPhase::Starting))
+    }
+
+    pub fn get(&self) -> LiveRunPhase {
+        self.0.get()
+    }
+
+    fn begin_run(&self) {
+        self.0.set(LiveRunPhase::Starting);
+    }
+
+    fn begin_load(&self, has_warmup: bool) {
+        self.0.set(if has_warmup { LiveRunPhase::Warmup } else { LiveRunPhase::Measuring });
+    }
+
+    fn end_warmup(&self) {
+        self.0.set(LiveRunPhase::Measuring);
+    }
+
+    pub fn end_measurement(&self) {
+        self.0.set(LiveRunPhase::Draining);
+    }
+}
+
+/// Ends a run from outside.
+#[derive(Clone, Debug, Default)]
+pub struct StopHandle {
+    inner: Rc<StopState>,
+}
+
+#[derive(Debug, Default)]
+struct StopState {
+    request: Signal,
+    is_finished: Cell<bool>,
+}
+
+impl StopHandle {
+    /// Ends the run as soon as possible. The results until then are kept.
+    pub fn request_stop(&self) {
+        self.inner.request.raise();
+    }
+
+    /// Whether [`StopHandle::request_stop`] was called.
+    pub fn is_stop_requested(&self) -> bool {
+        self.inner.request.is_raised()
+    }
+
+    pub fn mark_run_finished(&self) {
+        self.inner.is_finished.set(true);
+    }
+
+    pub fn is_run_finished(&self) -> bool {
+        self.inner.is_finished.get()
+    }
+
+    async fn wait_for_stop_request(&self) {
+        self.inner.request.wait().await;
+    }
+}
+
+/// The position in the current schedule.
+struct UpcomingArrivals {
+    schedule: ArrivalSchedule,
+    /// The schedule's times count from here.
+    origin: Micros,
+    next: Option<Micros>,
+    /// The rate that has replaced the plan's, requests per second.
+    rate_override: Option<f64>,
+}
+
+impl UpcomingArrivals {
+    fn new(mut schedule: ArrivalSchedule, origin: Micros, rate_override: Option<f64>) -> Self {
+        let next = schedule.next();
+        UpcomingArrivals { schedule, origin, next, rate_override }
+    }
+
+    /// Begins a new schedule at `now` if the user or a capacity search has set another rate.
+    fn follow_rate(&mut self, rate_override: Option<f64>, plan: &Plan, now: Micros) {
+        if rate_override != self.rate_override
+            && let Some(rate) = rate_override
+            && let LoadModel::Open { arrivals, .. } = plan.load.model
+        {
+            let schedule = ArrivalSchedule::new(plan.seed.wrapping_add(now.0), rate, arrivals, &[]);
+            *self = UpcomingArrivals::new(schedule, now, rate_override);
+        }
+    }
+
+    /// When the next request is due, or `end` if none is due before it.
+    fn next_due(&self, end: Micros) -> Micros {
+        self.next.map_or(end, |offset| self.origin + offset).min(end)
+    }
+
+    fn advance(&mut self) {
+        self.next = self.schedule.next();
     }
 }

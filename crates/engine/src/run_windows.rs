@@ -11,7 +11,7 @@ pub struct RunWindows {
 }
 
 impl RunWindows {
-    pub fn measured(self) -> TimeWindow {
+    pub(crate) fn measured(self) -> TimeWindow {
         TimeWindow { from: self.measured_from, to: self.measured_to }
     }
 
@@ -34,7 +34,7 @@ impl TimeWindow {
     }
 
     /// How much of the time between `from` and `until` is inside the window.
-    pub fn overlap(self, from: Micros, until: Micros) -> Micros {
+    pub(crate) fn overlap(self, from: Micros, until: Micros) -> Micros {
         until.min(self.to).since(from.max(self.from))
     }
 }

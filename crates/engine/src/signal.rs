@@ -11,12 +11,12 @@ pub struct Signal {
 }
 
 impl Signal {
-    pub fn raise(&self) {
+    pub(crate) fn raise(&self) {
         self.is_raised.set(true);
         self.wakers.take().into_iter().for_each(Waker::wake);
     }
 
-    pub fn is_raised(&self) -> bool {
+    pub(crate) fn is_raised(&self) -> bool {
         self.is_raised.get()
     }
 

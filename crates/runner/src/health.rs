@@ -16,7 +16,7 @@ mod wording;
 
 use std::collections::BTreeMap;
 
-use fwit_engine::cluster::client_pauses::ClientPauseTotals;
+use fwit_engine::cluster::failover::ClientPauseTotals;
 use fwit_engine::cluster::trust::OriginTrust;
 use fwit_engine::environment::ConcurrencyLimits;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;

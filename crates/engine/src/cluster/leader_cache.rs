@@ -1,6 +1,7 @@
 //! What the searches for the leader have found. All clients share one search at a time.
 
 use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::poll_fn;
 use std::task::{Poll, Waker};
 
@@ -24,7 +25,7 @@ struct SearchResult {
 }
 
 /// Ends a search and wakes the waiting clients when it is dropped, even if the search was cancelled.
-pub(crate) struct SearchInProgress<'a>(&'a LeaderCache);
+pub(super) struct SearchInProgress<'a>(&'a LeaderCache);
 
 impl Drop for SearchInProgress<'_> {
     fn drop(&mut self) {
@@ -35,7 +36,7 @@ impl Drop for SearchInProgress<'_> {
 
 impl LeaderCache {
     /// `None` if another search is in progress.
-    pub(crate) fn begin_search(&self) -> Option<SearchInProgress<'_>> {
+    pub(super) fn begin_search(&self) -> Option<SearchInProgress<'_>> {
         if self.searching.replace(true) {
             return None;
         }
@@ -43,7 +44,7 @@ impl LeaderCache {
     }
 
     /// May return before the search has ended, so the caller must look at the result again.
-    pub(crate) async fn wait_for_search(&self) {
+    pub(super) async fn wait_for_search(&self) {
         let mut is_registered = false;
         poll_fn(|context| {
             if std::mem::replace(&mut is_registered, true) {
@@ -60,7 +61,7 @@ impl LeaderCache {
     }
 
     /// Whether a search has ended at this time or later.
-    pub(crate) fn has_result_since(&self, since: Micros) -> bool {
+    pub(super) fn has_result_since(&self, since: Micros) -> bool {
         self.last_result.get().is_some_and(|result| result.ended >= since)
     }
 
@@ -76,11 +77,105 @@ impl LeaderCache {
         }
     }
 
-    pub(crate) fn record_redirect_from(&self, node: u16) {
+    pub(super) fn record_redirect_from(&self, node: u16) {
         self.redirected_by.set(Some(node));
     }
 
-    pub(crate) fn take_redirecting_node(&self) -> Option<u16> {
+    pub(super) fn take_redirecting_node(&self) -> Option<u16> {
         self.redirected_by.take()
+    }
+}
+
+/// What the statuses of the nodes have revealed, besides who the leader is.
+#[derive(Debug, Default)]
+pub struct NodeReports {
+    /// Whether the latest status that names a leader has an address of no known node.
+    is_unidentified: Cell<bool>,
+    /// The nodes that pass requests on, but are no members, such as Consul's client agents.
+    non_members: RefCell<BTreeSet<u16>>,
+    /// The nodes that did not redirect while they named this Raft address.
+    not_redirecting: RefCell<BTreeSet<(u16, String)>>,
+    /// When each node last responded to a status request with 429.
+    rate_limited_at: RefCell<BTreeMap<u16, Micros>>,
+    /// Whether a node has ever reported that it is the leader.
+    leader_ever_reported: Cell<bool>,
+}
+
+impl NodeReports {
+    pub(super) fn record_no_redirect(&self, node: u16, raft_address: &str) {
+        self.not_redirecting.borrow_mut().insert((node, raft_address.into()));
+    }
+
+    pub(super) fn may_redirect(&self, node: u16, raft_address: &str) -> bool {
+        !self.not_redirecting.borrow().contains(&(node, raft_address.into()))
+    }
+
+    pub(super) fn record_leader_report(&self) {
+        self.leader_ever_reported.set(true);
+    }
+
+    pub(crate) fn was_leader_ever_reported(&self) -> bool {
+        self.leader_ever_reported.get()
+    }
+
+    pub(super) fn record_rate_limit(&self, node: u16, now: Micros) {
+        self.rate_limited_at.borrow_mut().insert(node, now);
+    }
+
+    pub(super) fn was_rate_limited_since(&self, node: u16, since: Micros) -> bool {
+        self.rate_limited_at.borrow().get(&node).is_some_and(|at| *at >= since)
+    }
+
+    /// `leader` is `None` if the status has named an address of no known node.
+    pub(super) fn record_named_leader(&self, leader: Option<u16>) {
+        self.is_unidentified.set(leader.is_none());
+    }
+
+    pub fn is_leader_unidentified(&self) -> bool {
+        self.is_unidentified.get()
+    }
+
+    /// Whether a search that finds no leader says nothing about the cluster.
+    pub(crate) fn is_leader_hidden(&self) -> bool {
+        self.is_leader_unidentified() || self.first_non_member().is_some()
+    }
+
+    pub(super) fn record_membership(&self, node: u16, is_member: bool) {
+        let mut non_members = self.non_members.borrow_mut();
+        if is_member {
+            non_members.remove(&node);
+        } else {
+            non_members.insert(node);
+        }
+    }
+
+    pub(crate) fn is_member(&self, node: u16) -> bool {
+        !self.non_members.borrow().contains(&node)
+    }
+
+    pub(crate) fn first_non_member(&self) -> Option<u16> {
+        self.non_members.borrow().first().copied()
+    }
+}
+
+/// What the responses to status requests have shown about the distance to the cluster.
+#[derive(Debug, Default)]
+pub struct StatusResponses {
+    /// `None` until a node has responded.
+    longest_round_trip: Cell<Option<Micros>>,
+}
+
+impl StatusResponses {
+    pub(super) fn record_round_trip(&self, time: Micros) {
+        self.longest_round_trip.update(|longest| longest.max(Some(time)));
+    }
+
+    pub fn has_any_node_responded(&self) -> bool {
+        self.longest_round_trip.get().is_some()
+    }
+
+    /// Roughly the highest round-trip time to a node. Zero before the first response.
+    pub(crate) fn max_rtt(&self) -> Micros {
+        self.longest_round_trip.get().unwrap_or_default()
     }
 }

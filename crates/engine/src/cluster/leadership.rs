@@ -1,11 +1,10 @@
 //! Tracks which node was the leader when, according to the nodes' statuses.
 
-mod write_routing;
-
+use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
-pub use self::write_routing::WriteRoutingCounts;
-use super::responsiveness::RESPONSIVENESS_WINDOW;
+use crate::monitoring::disturbance_monitor::DisturbanceMonitor;
+use crate::run_windows::TimeWindow;
 
 /// Maximum number of stored leader changes.
 const MAX_LEADER_SPANS: usize = 4_000;
@@ -49,7 +48,7 @@ pub struct LeadershipTracker {
 
 impl LeadershipTracker {
     /// Starts the load. Only the current leader is kept from the time before.
-    pub fn reset_at_load_start(&mut self, now: Micros) {
+    pub(crate) fn reset_at_load_start(&mut self, now: Micros) {
         let last = self.spans.last().copied();
         let reports = std::mem::take(&mut self.reports);
         *self = LeadershipTracker {
@@ -62,7 +61,7 @@ impl LeadershipTracker {
     }
 
     /// Records the leader that a node reports. `None` if it names no leader, or does not respond.
-    pub fn record_leader_report(
+    pub(super) fn record_leader_report(
         &mut self,
         node: u16,
         leader: Option<u16>,
@@ -140,13 +139,13 @@ impl LeadershipTracker {
     }
 
     /// The last known leader, and since when it has led without interruption.
-    pub fn leader_and_start_time(&self) -> Option<(u16, Micros)> {
+    pub(crate) fn leader_and_start_time(&self) -> Option<(u16, Micros)> {
         self.spans.last().and_then(|span| Some((span.leader?, span.from)))
     }
 
     /// The last known leader, and from when its reads must return the newest value. A node that
     /// has led since the load began has acknowledged all writes of the run itself.
-    pub fn leader_and_catch_up_deadline(&self) -> Option<(u16, Micros)> {
+    pub(crate) fn leader_and_catch_up_deadline(&self) -> Option<(u16, Micros)> {
         let span = self.spans.last()?;
         let catch_up = if self.spans.len() == 1 { Micros::ZERO } else { NEW_LEADER_GRACE };
         Some((span.leader?, span.from + catch_up))
@@ -158,7 +157,7 @@ impl LeadershipTracker {
     }
 
     /// Records a write that is issued to a node in the measured window.
-    pub fn record_write_issued(&mut self, node: u16) {
+    pub(crate) fn record_write_issued(&mut self, node: u16) {
         self.writes.record(node, self.current_leader);
     }
 
@@ -169,11 +168,11 @@ impl LeadershipTracker {
 
     /// From now on, half of the nodes must name a new leader. That is for statuses that have
     /// neither a role nor a term.
-    pub(crate) fn require_votes(&mut self, node_count: usize) {
+    pub(super) fn require_votes(&mut self, node_count: usize) {
         self.required_votes = node_count.div_ceil(2);
     }
 
-    pub(crate) fn count_poll(&mut self) {
+    pub(super) fn count_poll(&mut self) {
         self.polls += 1;
     }
 
@@ -188,118 +187,221 @@ impl LeadershipTracker {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// Writes, by whether they were sent to the leader.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct WriteRoutingCounts {
+    /// Issued while a leader was known.
+    pub known: u64,
+    /// Of these, writes that were issued to the leader.
+    pub to_leader: u64,
+    /// Issued while no leader was known.
+    pub unknown: u64,
+}
 
-    fn seconds_to_micros(s: f64) -> Micros {
-        Micros::from_secs(s)
-    }
-
-    fn spans_as_tuples(tracker: &LeadershipTracker) -> Vec<(f64, Option<u16>, Option<u64>)> {
-        tracker.leader_spans().iter().map(|s| (s.from.as_secs(), s.leader, s.term)).collect()
-    }
-
-    #[test]
-    fn records_election_with_leaderless_span() {
-        let mut roles = LeadershipTracker::default();
-        roles.record_leader_report(0, Some(0), Some(1), seconds_to_micros(0.1));
-        roles.reset_at_load_start(seconds_to_micros(1.0));
-        for node in [1, 2] {
-            roles.record_leader_report(node, None, Some(1), seconds_to_micros(1.5));
+impl WriteRoutingCounts {
+    fn record(&mut self, node: u16, leader: Option<u16>) {
+        match leader {
+            Some(leader) => {
+                self.known += 1;
+                self.to_leader += u64::from(leader == node);
+            }
+            None => self.unknown += 1,
         }
-        roles.record_leader_report(0, None, None, seconds_to_micros(3.0));
-        assert_eq!(roles.current_leader(), None);
-        roles.record_leader_report(2, Some(2), Some(2), seconds_to_micros(4.0));
-        // The old leader comes back, and does not know about the new one yet.
-        roles.record_leader_report(0, Some(0), Some(1), seconds_to_micros(5.0));
-        roles.record_leader_report(0, None, Some(2), seconds_to_micros(6.0));
-        let expected = [(1.0, Some(0), Some(1)), (3.0, None, None), (4.0, Some(2), Some(2))];
-        assert_eq!(spans_as_tuples(&roles), expected);
-    }
-
-    #[test]
-    fn reelection_of_same_node_starts_a_new_span() {
-        let mut roles = LeadershipTracker::default();
-        roles.record_leader_report(0, Some(0), None, seconds_to_micros(0.0));
-        roles.record_leader_report(0, Some(0), Some(3), seconds_to_micros(1.0));
-        roles.record_leader_report(0, Some(0), Some(5), seconds_to_micros(2.0));
-        assert_eq!(spans_as_tuples(&roles), [(0.0, Some(0), Some(3)), (2.0, Some(0), Some(5))]);
-        // Without terms, the newer report counts.
-        let mut roles = LeadershipTracker::default();
-        roles.record_leader_report(0, Some(0), None, seconds_to_micros(0.0));
-        roles.record_leader_report(1, Some(1), None, seconds_to_micros(1.0));
-        roles.record_leader_report(0, Some(0), None, seconds_to_micros(2.0));
-        assert_eq!(roles.current_leader(), Some(1));
-    }
-
-    #[test]
-    fn accepts_leader_reported_by_a_follower() {
-        let mut roles = LeadershipTracker::default();
-        roles.record_leader_report(1, Some(0), None, seconds_to_micros(0.0));
-        assert_eq!(roles.current_leader(), Some(0));
-        roles.record_write_issued(0);
-        roles.record_write_issued(1);
-        roles.record_leader_report(1, None, None, seconds_to_micros(1.0));
-        roles.record_write_issued(0);
-        assert_eq!(roles.writes, WriteRoutingCounts { known: 2, to_leader: 1, unknown: 1 });
-    }
-
-    #[test]
-    fn stored_spans_are_bounded() {
-        let mut roles = LeadershipTracker::default();
-        roles.reset_at_load_start(seconds_to_micros(0.0));
-        for i in 0..10_000_u32 {
-            let now = seconds_to_micros(f64::from(i));
-            roles.record_leader_report(0, Some((i % 2) as u16), None, now);
-        }
-        assert!(roles.leader_spans().len() == MAX_LEADER_SPANS && roles.forgotten_changes() > 0);
-    }
-
-    #[test]
-    fn a_new_leader_is_established_after_four_seconds() {
-        let mut roles = LeadershipTracker::default();
-        roles.record_leader_report(0, Some(0), Some(1), Micros(5));
-        roles.reset_at_load_start(Micros(10));
-        assert_eq!(roles.leader_and_catch_up_deadline(), Some((0, Micros(10))));
-        roles.record_leader_report(1, Some(1), Some(2), Micros(2_000_000));
-        assert_eq!(roles.leader_and_catch_up_deadline(), Some((1, Micros(6_000_000))));
-    }
-
-    #[test]
-    fn a_term_that_is_reported_late_is_no_second_election() {
-        let mut roles = LeadershipTracker::default();
-        for (at, (leader, term)) in (0..).zip([(0, 2), (1, 2), (1, 3), (1, 4)]) {
-            roles.record_leader_report(0, Some(leader), Some(term), Micros(at));
-        }
-        let spans: Vec<_> =
-            roles.leader_spans().iter().map(|span| (span.leader, span.term)).collect();
-        assert_eq!(spans, [(Some(0), Some(2)), (Some(1), Some(3)), (Some(1), Some(4))]);
-    }
-
-    #[test]
-    fn an_empty_or_outdated_status_is_no_election() {
-        let mut tracker = LeadershipTracker { required_votes: 2, ..LeadershipTracker::default() };
-        let reports = [
-            (0, Some(0)),
-            (1, Some(0)),
-            (2, Some(0)),
-            (0, None),
-            (1, Some(1)),
-            (2, Some(1)),
-            (0, Some(0)),
-            (1, None),
-            (2, None),
-            (1, Some(1)),
-            (0, None),
-            (0, Some(0)),
-        ];
-        (0..).zip(reports).for_each(|(ms, (node, leader))| {
-            tracker.record_leader_report(node, leader, None, Micros(1000 * ms));
-        });
-        assert_eq!(
-            Vec::from_iter(tracker.leader_spans().iter().map(|span| span.leader)),
-            [Some(0), Some(1)]
-        );
     }
 }
+
+/// A node is not considered unresponsive until this time after its last response, plus the time
+/// that its responses take.
+const RESPONSIVENESS_WINDOW: Micros = Micros(1_000_000);
+
+#[derive(Clone, Copy, Debug, Default)]
+struct RecentResponses {
+    last_at: Option<Micros>,
+    /// The recent maximum of the response times. It decreases by an eighth with each response.
+    max_latency: Micros,
+}
+
+/// Tracks whether each node has responded to the load recently.
+#[derive(Debug, Default)]
+pub(crate) struct NodeResponsiveness {
+    nodes: Vec<RecentResponses>,
+}
+
+impl NodeResponsiveness {
+    /// Records a response of a node, and how long it took.
+    pub fn record_response(&mut self, node: u16, latency: Micros, now: Micros) {
+        let index = usize::from(node);
+        if self.nodes.len() <= index {
+            self.nodes.resize(index + 1, RecentResponses::default());
+        }
+        let recent = &mut self.nodes[index];
+        recent.last_at = Some(now);
+        recent.max_latency = latency.max(recent.max_latency - Micros(recent.max_latency.0 / 8));
+    }
+
+    /// Whether a node responded within the time of its slow responses plus the window.
+    pub fn has_responded_recently(&self, node: u16, now: Micros) -> bool {
+        let Some(recent) = self.nodes.get(usize::from(node)) else { return false };
+        let window = recent.max_latency + RESPONSIVENESS_WINDOW;
+        recent.last_at.is_some_and(|at| now.since(at) <= window)
+    }
+}
+
+/// Shortest pause between two acknowledged writes that can count as a gap.
+const MIN_WRITE_GAP: Micros = Micros(250_000);
+/// With fewer acknowledged writes, their mean rate is too uncertain to find gaps.
+const MIN_WRITES_FOR_GAPS: f64 = 10.0;
+const MIN_SIGNIFICANT_GAP_US: f64 = 500_000.0;
+/// The longest of `n` random pauses exceeds `ln n` plus this many mean pauses with a probability of
+/// about `exp(-5)`, or one in 150.
+const GAP_MARGIN_IN_MEAN_PAUSES: f64 = 5.0;
+/// Maximum number of stored gaps. Beyond it, the longest ones are kept.
+const MAX_WRITE_GAPS: usize = 500;
+
+/// Finds the times in which the cluster acknowledged no write.
+#[derive(Clone, Debug, Default)]
+pub struct WriteGapTracker {
+    /// The last acknowledged write, or else the start of the load. `None` while none is expected.
+    last_write: Option<Micros>,
+    gaps: Vec<TimeWindow>,
+    acknowledged: u64,
+    /// How long all acknowledged writes took together.
+    total_write_latency: Micros,
+}
+
+impl WriteGapTracker {
+    /// Starts the load, so writes are expected from now on. Earlier ones are forgotten.
+    pub(crate) fn reset_at_load_start(&mut self, now: Micros) {
+        *self = WriteGapTracker { last_write: Some(now), ..WriteGapTracker::default() };
+    }
+
+    /// Records an acknowledged write that took this long.
+    pub(crate) fn record_write_acknowledged(&mut self, now: Micros, latency: Micros) {
+        self.acknowledged += 1;
+        self.total_write_latency = Micros(self.total_write_latency.0.saturating_add(latency.0));
+        self.record_write_gap(now);
+        self.last_write = Some(now);
+    }
+
+    /// Ends the load, so no more writes are expected.
+    pub(crate) fn record_load_end(&mut self, now: Micros) {
+        self.record_write_gap(now);
+        self.last_write = None;
+    }
+
+    fn record_write_gap(&mut self, now: Micros) {
+        let Some(from) = self.last_write.filter(|from| now.since(*from) >= MIN_WRITE_GAP) else {
+            return;
+        };
+        self.gaps.push(TimeWindow { from, to: now });
+        if self.gaps.len() > MAX_WRITE_GAPS {
+            let shortest = (0..self.gaps.len()).min_by_key(|i| self.gaps[*i].duration());
+            self.gaps.remove(shortest.unwrap_or_default());
+        }
+    }
+
+    /// Times without an acknowledged write that are too long to be random. If writes were
+    /// acknowledged independently at their mean rate (a Poisson process), the longest pause would
+    /// exceed the limit in one of 150 runs. Gaps are at least half a second long, and twice as long
+    /// as a write takes, because clients that start together wait for their first responses
+    /// together.
+    pub fn significant_write_gaps(&self, load_duration: Micros) -> Vec<TimeWindow> {
+        let n = self.acknowledged as f64;
+        if n < MIN_WRITES_FOR_GAPS {
+            return Vec::new();
+        }
+        let min_gap_us = (2.0 * self.total_write_latency.0 as f64 / n).max(MIN_SIGNIFICANT_GAP_US);
+        let mut found: Vec<TimeWindow> = Vec::new();
+        loop {
+            // The time of the gaps is excluded from the mean rate.
+            let gap_total_us: u64 = found.iter().map(|gap| gap.duration().0).sum();
+            let mean = load_duration.0.saturating_sub(gap_total_us) as f64 / n;
+            let limit = (mean * (libm::log(n) + GAP_MARGIN_IN_MEAN_PAUSES)).max(min_gap_us);
+            let long = |gap: &&TimeWindow| gap.duration().0 as f64 >= limit;
+            let longer: Vec<_> = self.gaps.iter().filter(long).copied().collect();
+            // The limit decreases with each gap that is found, so the list can only grow.
+            if longer.len() <= found.len() {
+                return longer;
+            }
+            found = longer;
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LongestOutage {
+    /// Without the times in which fwit itself did not run.
+    pub duration: Micros,
+    /// If those times count too.
+    pub with_pauses: Micros,
+}
+
+/// Considers only the time between `from` and `until`.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct WriteOutageTracker {
+    /// The start of the time, or the last acknowledgement.
+    from: Micros,
+    until: Micros,
+    /// The first attempt since `from`.
+    attempted_at: Option<Micros>,
+    has_failure: bool,
+    longest: Option<LongestOutage>,
+}
+
+impl WriteOutageTracker {
+    pub fn new(from: Micros, until: Micros) -> WriteOutageTracker {
+        WriteOutageTracker { from, until, ..WriteOutageTracker::default() }
+    }
+
+    pub fn record_attempt(&mut self, due: Micros) {
+        let at = due.max(self.from);
+        self.attempted_at = Some(self.attempted_at.map_or(at, |first| first.min(at)));
+    }
+
+    pub fn record_end(
+        &mut self,
+        due: Micros,
+        outcome: RequestOutcome,
+        now: Micros,
+        monitor: &DisturbanceMonitor,
+    ) {
+        // It may have been in flight since before the last acknowledgement.
+        self.record_attempt(due);
+        self.has_failure |= outcome.is_error();
+        if outcome == RequestOutcome::Ok {
+            self.from = self.from.max(now);
+        } else if self.has_failure {
+            return;
+        }
+        // A conflict ends the wait for its own response, but does not show that writes work again.
+        self.longest = self.longest_until(now, monitor);
+        self.attempted_at = None;
+        self.has_failure = false;
+    }
+
+    pub fn end_at(&mut self, now: Micros) {
+        self.until = self.until.min(now);
+    }
+
+    /// Includes an outage that is still going on. `None` if no write was attempted.
+    pub fn longest_until(
+        &self,
+        now: Micros,
+        monitor: &DisturbanceMonitor,
+    ) -> Option<LongestOutage> {
+        let end = now.min(self.until);
+        let Some(start) = self.attempted_at.filter(|at| *at <= end) else { return self.longest };
+        let with_pauses = end.since(start);
+        let duration = with_pauses.since(monitor.paused_between(start, end));
+        Some(match self.longest {
+            Some(earlier) => LongestOutage {
+                duration: duration.max(earlier.duration),
+                with_pauses: with_pauses.max(earlier.with_pauses),
+            },
+            None => LongestOutage { duration, with_pauses },
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -50,12 +50,12 @@ pub struct TopologyAddress {
 
 impl ClusterTopology {
     /// Every address's index and base URL.
-    pub fn indexed_base_urls(&self) -> Vec<(usize, Rc<str>)> {
+    pub(crate) fn indexed_base_urls(&self) -> Vec<(usize, Rc<str>)> {
         self.addresses.iter().enumerate().map(|(i, address)| (i, address.base.clone())).collect()
     }
 
     /// The plan's nodes and addresses.
-    pub fn new(cluster: &ClusterConfig) -> ClusterTopology {
+    pub(crate) fn new(cluster: &ClusterConfig) -> ClusterTopology {
         let mut topology = ClusterTopology {
             nodes: Vec::new(),
             addresses: Vec::new(),
@@ -94,32 +94,32 @@ impl ClusterTopology {
     }
 
     /// Records the role in a node's status. `None` without a status, or if that has no role.
-    pub fn record_role(&mut self, node: u16, leads: Option<bool>) {
+    pub(super) fn record_role(&mut self, node: u16, leads: Option<bool>) {
         if let Some(entry) = self.nodes.get_mut(usize::from(node)) {
             entry.leads = leads;
         }
     }
 
     /// Gives each node that has reported no role the one that follows from this leader.
-    pub fn infer_missing_roles(&mut self, leader: u16) {
+    pub(super) fn infer_missing_roles(&mut self, leader: u16) {
         for (index, node) in self.nodes.iter_mut().enumerate() {
             node.leads.get_or_insert(index == usize::from(leader));
         }
     }
 
     /// See [`TopologyNode::leads`].
-    pub fn node_leads(&self, node: u16) -> Option<bool> {
+    pub(crate) fn node_leads(&self, node: u16) -> Option<bool> {
         self.nodes.get(usize::from(node))?.leads
     }
 
-    pub fn mark_responded(&mut self, node: u16) {
+    pub(crate) fn mark_responded(&mut self, node: u16) {
         if let Some(entry) = self.nodes.get_mut(usize::from(node)) {
             entry.has_responded = Some(true);
         }
     }
 
     /// Records that a node did not respond.
-    pub fn mark_no_response(&mut self, node: u16) {
+    pub(crate) fn mark_no_response(&mut self, node: u16) {
         if let Some(entry) = self.nodes.get_mut(usize::from(node)) {
             entry.has_responded.get_or_insert(false);
         }
@@ -127,14 +127,14 @@ impl ClusterTopology {
 
     /// Whether a node can be the leader that others name. Not if it is missing from the plan and
     /// its address has never responded, for example because it only exists inside a container.
-    pub fn can_be_leader(&self, node: u16) -> bool {
+    pub(crate) fn can_be_leader(&self, node: u16) -> bool {
         let entry = self.nodes.get(usize::from(node));
         entry.is_some_and(|entry| !entry.discovered || entry.has_responded != Some(false))
     }
 
     /// An address for a client that is new at a node. A node's addresses are assigned in turn.
     /// `None` if the node does not exist.
-    pub fn assign_next_address(&mut self, node: u16) -> Option<usize> {
+    pub(crate) fn assign_next_address(&mut self, node: u16) -> Option<usize> {
         let entry = self.nodes.get_mut(usize::from(node))?;
         let address =
             entry.addresses.get(entry.assigned_clients % entry.addresses.len().max(1)).copied();
@@ -143,7 +143,7 @@ impl ClusterTopology {
     }
 
     /// A node's first address and its base URL, for the few requests that are not part of the load.
-    pub fn first_address(&self, node: u16) -> Option<(usize, Rc<str>)> {
+    pub(crate) fn first_address(&self, node: u16) -> Option<(usize, Rc<str>)> {
         let address = *self.nodes.get(usize::from(node))?.addresses.first()?;
         Some((address, self.addresses.get(address)?.base.clone()))
     }
@@ -151,7 +151,7 @@ impl ClusterTopology {
     /// The connection limit of every address, if a browser opens `connections_per_origin`
     /// connections to an origin. Addresses with the same origin share them evenly, with at least
     /// one each.
-    pub fn connection_limits_per_address(&self, connections_per_origin: u32) -> Vec<u32> {
+    pub(crate) fn connection_limits_per_address(&self, connections_per_origin: u32) -> Vec<u32> {
         let mut sharing: BTreeMap<BaseUrl, u32> = BTreeMap::new();
         for address in &self.addresses {
             *sharing.entry(address.url.without_path()).or_default() += 1;
@@ -168,7 +168,7 @@ impl ClusterTopology {
     /// The base URL of the node that responded to a request, from the URL after redirects. It is
     /// the URL without the request's own path. If the URL does not end with that path, it is the
     /// longest base URL of a known node that contains the URL, or else the URL's origin.
-    pub fn base_url_from_response_url(
+    pub(crate) fn base_url_from_response_url(
         &self,
         response_url: &str,
         request_path: &str,
@@ -186,7 +186,7 @@ impl ClusterTopology {
 
     /// Finds a node by the base URL of its addresses, by its own base URL, or by its name
     /// (`X-Served-By`). `None` if there is no such node.
-    pub fn find_node(&self, base: &BaseUrl, name: Option<&str>) -> Option<u16> {
+    pub(crate) fn find_node(&self, base: &BaseUrl, name: Option<&str>) -> Option<u16> {
         let by_address = self.addresses.iter().find(|l| l.url == *base).map(|l| l.node);
         let by = |fits: &dyn Fn(&TopologyNode) -> bool| {
             self.nodes.iter().position(fits).map(|i| i as u16)
@@ -204,20 +204,20 @@ impl ClusterTopology {
 
     /// The node that a status names as the leader: by its URL or, without one, by its host. `None`
     /// if it names no leader, or an unknown one.
-    pub fn leader_named_in_status(&self, status: &NodeStatus) -> Option<u16> {
+    pub(super) fn leader_named_in_status(&self, status: &NodeStatus) -> Option<u16> {
         match status.leader_url.as_deref().and_then(|url| BaseUrl::parse(url).ok()) {
             Some(url) => self.find_node(&url, None).filter(|node| self.can_be_leader(*node)),
             None => self.node_with_raft_address(status.leader_host.as_deref()?),
         }
     }
 
-    pub fn set_raft_address(&mut self, node: u16, address: &str) {
+    pub(super) fn set_raft_address(&mut self, node: u16, address: &str) {
         self.by_raft_address
             .extend(BaseUrl::parse(address).map(|address| (address.with_localhost_name(), node)));
     }
 
     /// The node with this Raft address (`10.0.0.2:8300`), or else the only one on its host.
-    pub fn node_with_raft_address(&self, address: &str) -> Option<u16> {
+    pub(super) fn node_with_raft_address(&self, address: &str) -> Option<u16> {
         let address = BaseUrl::parse(address).ok()?;
         // A host that is declared without a port has the default one.
         if let Some(node) = [address.clone(), address.with_port(80)]
@@ -233,7 +233,11 @@ impl ClusterTopology {
 
     /// Like [`ClusterTopology::find_node`], but adds the node if it is unknown. Returns the node,
     /// and whether it is new.
-    pub fn find_or_add_node(&mut self, base: &BaseUrl, name: Option<&str>) -> Option<(u16, bool)> {
+    pub(crate) fn find_or_add_node(
+        &mut self,
+        base: &BaseUrl,
+        name: Option<&str>,
+    ) -> Option<(u16, bool)> {
         if let Some(node) = self.find_node(base, name) {
             return Some((node, false));
         }

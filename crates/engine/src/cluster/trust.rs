@@ -44,7 +44,7 @@ pub struct OriginTrust {
 
 impl OriginTrust {
     /// For a run on this cluster. With `restricts_origins`, only the plan's origins are allowed.
-    pub fn new(cluster: &ClusterConfig, restricts_origins: bool) -> OriginTrust {
+    pub(crate) fn new(cluster: &ClusterConfig, restricts_origins: bool) -> OriginTrust {
         OriginTrust {
             origins: restricts_origins.then(|| cluster.allowed_api_key_origins()),
             ..OriginTrust::default()
@@ -52,25 +52,25 @@ impl OriginTrust {
     }
 
     /// Whether requests may go to a base URL.
-    pub fn is_allowed(&self, base: &BaseUrl) -> bool {
+    pub(crate) fn is_allowed(&self, base: &BaseUrl) -> bool {
         self.origins.as_ref().is_none_or(|origins| origins.contains(&base.without_path()))
     }
 
-    pub fn begin_leader_search(&mut self) {
+    pub(super) fn begin_leader_search(&mut self) {
         self.in_current_search = None;
     }
 
     /// Ends a search for the leader. It `is_conclusive` if it found a leader or was caused by a
     /// redirect. Otherwise the previous untrusted leader is kept, unless this search found a new
     /// one.
-    pub fn end_leader_search(&mut self, is_conclusive: bool) {
+    pub(super) fn end_leader_search(&mut self, is_conclusive: bool) {
         if is_conclusive || self.in_current_search.is_some() {
             self.in_last_search = self.in_current_search.take();
         }
     }
 
     /// Records that a node named a leader at an origin that is not allowed.
-    pub fn record_untrusted_leader(&mut self, origin: String, named_by: &str) {
+    pub(crate) fn record_untrusted_leader(&mut self, origin: String, named_by: &str) {
         let untrusted = UntrustedLeader { named_by: named_by.into(), origin };
         let known = self.untrusted_leaders.iter().any(|s| s.origin == untrusted.origin);
         if !known && self.untrusted_leaders.len() < MAX_UNTRUSTED_LEADERS {
@@ -80,12 +80,12 @@ impl OriginTrust {
     }
 
     /// Whether the current search has found an untrusted leader.
-    pub fn current_search_found_untrusted(&self) -> bool {
+    pub(super) fn current_search_found_untrusted(&self) -> bool {
         self.in_current_search.is_some()
     }
 
     /// The untrusted leader that the last search has found.
-    pub fn last_untrusted_leader(&self) -> Option<&UntrustedLeader> {
+    pub(crate) fn last_untrusted_leader(&self) -> Option<&UntrustedLeader> {
         self.in_last_search.as_ref()
     }
 

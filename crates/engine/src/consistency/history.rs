@@ -3,22 +3,19 @@
 //!
 //! Values are stored as 64-bit hashes. All stored data is limited.
 
-mod read_back_items;
-mod read_check;
-mod unresolved_writes;
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
+use fwit_run_file::verification::ViolationKind;
 
-pub use self::read_check::ReadContext;
-pub use self::unresolved_writes::UnresolvedWrites;
-use super::linearizability::{LinearizabilityChecker, TimedOperation};
-use super::register::{KeyWriteHistory, ObservedValue, ReadVerdict, hash_value};
-use super::results::{ConsistencyFindings, ReadCheckCounts};
+use super::linearizability::{LinearizabilityChecker, ReadGuarantee, TimedOperation};
+use super::register::{
+    KeyWriteHistory, ObservedValue, ReadVerdict, WriteAcknowledgement, hash_value,
+};
+use super::results::{ConsistencyFinding, ConsistencyFindings, ReadCheckCounts};
 use super::value_locator::ResponseValueLocator;
 use crate::request::write_effect::may_have_taken_effect;
 
@@ -27,8 +24,14 @@ pub(crate) const MAX_TRACKED_KEYS: usize = 100_000;
 /// Maximum number of tracked writes, for all keys together: about 32 MB.
 const MAX_TRACKED_WRITES: usize = 1_000_000;
 
+/// Maximum number of keys that are read back although no value was stored in them.
+const MAX_UNSTORED_KEYS: usize = 1_000;
+
+/// Inherited writes have the start time zero, and all others a later one.
+const MIN_OWN_WRITE_START: Micros = Micros(1);
+
 /// The result of a read, or `None` without a valid response.
-pub fn observed_value_from_outcome(
+pub(super) fn observed_value_from_outcome(
     outcome: RequestOutcome,
     value: Option<&str>,
 ) -> Option<ObservedValue> {
@@ -43,7 +46,7 @@ pub fn observed_value_from_outcome(
 /// What a run wrote and read.
 #[derive(Debug, Default)]
 pub struct OperationHistory {
-    pub(crate) is_enabled: bool,
+    is_enabled: bool,
     pools: BTreeMap<KeyPool, BTreeMap<String, KeyWriteHistory>>,
     counters: BTreeMap<String, CounterHistory>,
     /// The number of tracked writes, and the number of the next write.
@@ -72,7 +75,7 @@ pub struct OperationHistory {
 
 /// A counter's value before the load, and this run's increments.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct CounterHistory {
+pub(super) struct CounterHistory {
     /// Its value before the load, if it could be read.
     pub before: Option<i64>,
     /// Acknowledged increments.
@@ -85,7 +88,7 @@ pub struct CounterHistory {
 
 /// A write in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct WriteInProgress {
+pub(crate) struct WriteInProgress {
     number: u32,
     /// The hash of its value. `None` for deletes and counters.
     value: Option<u64>,
@@ -94,7 +97,7 @@ pub struct WriteInProgress {
 impl OperationHistory {
     /// Creates a history, which only stores data if `is_enabled`. `resends` means that writes may
     /// be sent twice, as browsers do. `value_bytes` is the length of the values.
-    pub fn new(is_enabled: bool, resends: bool, value_bytes: u32) -> OperationHistory {
+    pub(crate) fn new(is_enabled: bool, resends: bool, value_bytes: u32) -> OperationHistory {
         OperationHistory {
             is_enabled,
             linearizability: LinearizabilityChecker::new(resends),
@@ -108,7 +111,7 @@ impl OperationHistory {
     }
 
     /// If one has during the load, a browser may have sent a request twice.
-    pub(crate) fn has_connection_failed(&self) -> bool {
+    pub(super) fn has_connection_failed(&self) -> bool {
         self.has_connection_failed
     }
 
@@ -153,7 +156,7 @@ impl OperationHistory {
     }
 
     /// Records that a write is being sent. `None` if it is not tracked.
-    pub fn record_write_start(
+    pub(crate) fn record_write_start(
         &mut self,
         operation: &Operation,
         key: &str,
@@ -191,7 +194,7 @@ impl OperationHistory {
     }
 
     /// Records that a write has ended. A write without a response may take effect later.
-    pub fn record_write_end(
+    pub(crate) fn record_write_end(
         &mut self,
         operation: &Operation,
         key: &str,
@@ -253,235 +256,316 @@ impl OperationHistory {
     }
 
     /// Stores a counter's value before the load.
-    pub(crate) fn set_initial_counter_value(&mut self, key: &str, value: i64) {
+    pub(super) fn set_initial_counter_value(&mut self, key: &str, value: i64) {
         self.counters.entry(key.to_string()).or_default().before = Some(value);
     }
+
+    /// Checks the response to a read during the load.
+    pub(super) fn check_read(
+        &mut self,
+        operation: &Operation,
+        read: ReadContext<'_>,
+        found: ObservedValue,
+    ) {
+        let (KeySelection::Any(pool) | KeySelection::Known(pool)) = operation.key else { return };
+        if !self.is_enabled || operation.kind != OperationKind::Read {
+            return;
+        }
+
+        let verdict = self
+            .key_history(pool, read.key)
+            .map(|register| register.classify_read(found, read.began));
+        if let (KeyPool::Values, ObservedValue::Value(value)) = (pool, found) {
+            let guarantee = read_guarantee(operation, &read, verdict);
+            let event = TimedOperation::read(read.op, read.node, read.client, read.began);
+            self.linearizability.record_read(
+                read.key,
+                value,
+                event.with_end(read.ended),
+                guarantee,
+            );
+        }
+
+        // Nothing is known about a key that this run has not written.
+        let (Some(register), Some(verdict)) = (self.key_history(pool, read.key), verdict) else {
+            return;
+        };
+        let must_be_fresh = operation.linearizable || read.is_leader && !read.is_new_leader;
+        let is_foreign = matches!(verdict, ReadVerdict::Foreign(_));
+        let verdict = match verdict {
+            ReadVerdict::Rejected if !self.rejections_are_final => ReadVerdict::Allowed,
+            // Such a read may return what was there before the run.
+            ReadVerdict::Foreign(by) if !must_be_fresh => ReadVerdict::Stale(by),
+            verdict => verdict,
+        };
+        if !is_evidence(register, verdict, found) {
+            return;
+        }
+
+        let acknowledged = match verdict {
+            ReadVerdict::Stale(_) | ReadVerdict::Foreign(_) => {
+                register.last_acknowledged_write(read.began)
+            }
+            _ => None,
+        };
+        self.record_checked_read(&CheckedRead {
+            context: read,
+            found,
+            verdict,
+            must_be_fresh,
+            is_foreign,
+            acknowledged,
+        });
+    }
+
+    fn record_checked_read(&mut self, read: &CheckedRead<'_>) {
+        let ReadContext { op, node, .. } = read.context;
+        let has_value = matches!(read.found, ObservedValue::Value(_));
+        if has_value && read.verdict == ReadVerdict::Allowed {
+            self.proven_reads.insert(op.into());
+        }
+        if has_value && read.verdict != ReadVerdict::Forgotten {
+            self.values_compared += 1;
+        }
+        read.add_to(self.reads.entry((op, node)).or_default());
+        if let Some(finding) = read.to_finding() {
+            self.findings.add_finding(finding);
+        }
+    }
+
+    /// The keys in which a value was stored. It may have been deleted later.
+    pub(super) fn ever_stored_keys(&self) -> Vec<(KeyPool, String)> {
+        let stored =
+            self.iter_key_histories().filter(|(.., register)| register.has_ever_stored_value());
+        stored.map(|(pool, key, _)| (pool, key.clone())).collect()
+    }
+
+    /// Some keys that were only deleted, or whose writes were all rejected. They can reveal a
+    /// violation, but are no evidence that writes are durable.
+    pub(super) fn deleted_or_rejected_keys(&self) -> Vec<(KeyPool, String)> {
+        let can_be_wrong = |r: &KeyWriteHistory| {
+            r.has_acknowledged_write() || self.rejections_are_final && r.has_rejected_write()
+        };
+        let unstored = self
+            .iter_key_histories()
+            .filter(|(.., r)| !r.has_ever_stored_value() && can_be_wrong(r));
+        unstored.take(MAX_UNSTORED_KEYS).map(|(pool, key, _)| (pool, key.clone())).collect()
+    }
+
+    /// The last acknowledged write or delete of a key.
+    pub(super) fn last_acknowledged_write(
+        &self,
+        pool: KeyPool,
+        key: &str,
+    ) -> Option<WriteAcknowledgement> {
+        self.key_history(pool, key)?.last_acknowledged_write(Micros::MAX)
+    }
+
+    /// Whether a value that was found after the load is allowed.
+    pub(super) fn classify_final_value(
+        &self,
+        pool: KeyPool,
+        key: &str,
+        found: ObservedValue,
+    ) -> ReadVerdict {
+        match self
+            .key_history(pool, key)
+            .map(|register| register.classify_read(found, Micros(u64::MAX)))
+        {
+            Some(ReadVerdict::Rejected) if !self.rejections_are_final => ReadVerdict::Allowed,
+            verdict => verdict.unwrap_or(ReadVerdict::Allowed),
+        }
+    }
+
+    /// The counters that this run incremented.
+    pub(super) fn incremented_counters(&self) -> Vec<(String, CounterHistory)> {
+        self.iter_incremented_counters().map(|(key, counter)| (key.clone(), *counter)).collect()
+    }
+
+    fn iter_incremented_counters(&self) -> impl Iterator<Item = (&String, &CounterHistory)> {
+        self.counters.iter().filter(|(_, c)| c.acknowledged + c.unacknowledged > 0)
+    }
+
+    /// How many keys will be read back.
+    pub fn stored_key_count(&self) -> u64 {
+        let stored =
+            self.iter_key_histories().filter(|(.., register)| register.has_ever_stored_value());
+        stored.count() as u64
+    }
+
+    /// How many counters will be read back.
+    pub fn incremented_counter_count(&self) -> u64 {
+        self.iter_incremented_counters().count() as u64
+    }
+
+    /// The writes of this run whose outcome is unknown, without those that it inherited.
+    pub fn unresolved_writes(&self) -> UnresolvedWrites {
+        let of_key = |(pool, key, register): (KeyPool, &String, &KeyWriteHistory)| {
+            let values = register.unacknowledged_values(MIN_OWN_WRITE_START);
+            values
+                .map(|value| UnresolvedWrite { pool, key: key.clone(), value })
+                .collect::<Vec<_>>()
+        };
+        let open = self.counters.iter().filter(|(_, counter)| counter.unacknowledged > 0);
+        UnresolvedWrites {
+            writes: self.iter_key_histories().flat_map(of_key).collect(),
+            increments: open.map(|(key, counter)| (key.clone(), counter.unacknowledged)).collect(),
+        }
+    }
+
+    /// Takes over writes of an earlier period, which may still take effect in this one.
+    pub fn inherit_unresolved_writes(&mut self, pending: UnresolvedWrites) {
+        for UnresolvedWrite { pool, key, value } in pending.writes {
+            let number = self.next_write_number;
+            self.next_write_number = self.next_write_number.wrapping_add(1);
+            if let Some(registers) = self.key_histories_mut(pool) {
+                let delta = registers.entry(key).or_default().record_write_start(
+                    number,
+                    0,
+                    value,
+                    Micros::ZERO,
+                );
+                self.tracked_writes = self.tracked_writes.saturating_add_signed(delta);
+            }
+        }
+        for (key, count) in pending.increments {
+            self.counters.entry(key).or_default().inherited = count;
+        }
+    }
+}
+
+/// The details of a read that a finding reports.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ReadContext<'a> {
+    /// Index of its operation.
+    pub op: u8,
+    /// The node that responded.
+    pub node: u16,
+    /// Whether that node was the leader.
+    pub is_leader: bool,
+    /// Whether the leader may still be applying the writes of the previous one.
+    pub is_new_leader: bool,
+    pub client: u32,
+    pub key: &'a str,
+    /// When it began.
+    pub began: Micros,
+    /// When its response arrived.
+    pub ended: Micros,
+    /// When it began, µs since the start of the load.
+    pub at_us: u64,
+}
+
+/// A read that was compared with the writes of its key.
+struct CheckedRead<'a> {
+    context: ReadContext<'a>,
+    found: ObservedValue,
+    verdict: ReadVerdict,
+    /// Whether the protocol promises the newest value.
+    must_be_fresh: bool,
+    /// Whether this run did not write the value. It may still count as stale.
+    is_foreign: bool,
+    /// The write or delete that it contradicts.
+    acknowledged: Option<WriteAcknowledgement>,
+}
+
+fn read_guarantee(
+    operation: &Operation,
+    read: &ReadContext<'_>,
+    verdict: Option<ReadVerdict>,
+) -> ReadGuarantee {
+    let is_allowed_stale = read.is_new_leader && matches!(verdict, Some(ReadVerdict::Stale(_)));
+    if operation.linearizable {
+        ReadGuarantee::Linearizable
+    } else if read.is_leader && !is_allowed_stale {
+        ReadGuarantee::LinearizableIfLeader
+    } else {
+        ReadGuarantee::None
+    }
+}
+
+/// Whether a read says anything about this run's writes. Other reads are not counted.
+fn is_evidence(register: &KeyWriteHistory, verdict: ReadVerdict, found: ObservedValue) -> bool {
+    match verdict {
+        ReadVerdict::Allowed => found != ObservedValue::Present && register.has_ever_stored_value(),
+        ReadVerdict::Rejected => true,
+        _ => register.has_acknowledged_write(),
+    }
+}
+
+impl CheckedRead<'_> {
+    fn add_to(&self, counts: &mut ReadCheckCounts) {
+        if self.verdict != ReadVerdict::Forgotten {
+            counts.checked += 1;
+        }
+        match self.verdict {
+            ReadVerdict::Allowed => {}
+            ReadVerdict::Forgotten => counts.not_checked += 1,
+            ReadVerdict::Foreign(_) => counts.foreign += 1,
+            ReadVerdict::Rejected => counts.rejected += 1,
+            ReadVerdict::Stale(by) => {
+                counts.stale += 1;
+                counts.stale_violations += u64::from(self.must_be_fresh);
+                counts.stale_foreign += u64::from(self.is_foreign);
+                counts.stale_sum_us += by.0;
+                counts.stale_max_us = counts.stale_max_us.max(by.0);
+            }
+        }
+    }
+
+    /// `None` if the read was right, or can't be checked.
+    fn to_finding(&self) -> Option<ConsistencyFinding> {
+        let finding = |violation, description: String| ConsistencyFinding {
+            violation,
+            key: self.context.key.to_string(),
+            op: self.context.op,
+            node: self.context.node,
+            client: Some(self.context.client),
+            at_us: self.context.at_us,
+            stale_us: None,
+            description,
+            acknowledged: self.acknowledged,
+            is_allowed: false,
+        };
+        match self.verdict {
+            ReadVerdict::Allowed | ReadVerdict::Forgotten => None,
+            ReadVerdict::Stale(by) => {
+                let found =
+                    if self.found == ObservedValue::Absent { "nothing" } else { "an older value" };
+                let description =
+                    format!("found {found}, replaced at least {by} before the read began");
+                Some(ConsistencyFinding {
+                    stale_us: Some(by.0),
+                    is_allowed: !self.must_be_fresh,
+                    ..finding(ViolationKind::StaleRead, description)
+                })
+            }
+            ReadVerdict::Foreign(_) => Some(finding(
+                ViolationKind::ForeignRead,
+                "found a value that this run did not write".into(),
+            )),
+            ReadVerdict::Rejected => Some(finding(
+                ViolationKind::RefusedRead,
+                "found a value whose write was refused".into(),
+            )),
+        }
+    }
+}
+
+/// Writes without a clear result. The cluster may apply them at any later time.
+#[derive(Clone, Debug, Default)]
+pub struct UnresolvedWrites {
+    writes: Vec<UnresolvedWrite>,
+    /// The number of increments of each counter.
+    increments: Vec<(String, u64)>,
+}
+
+#[derive(Clone, Debug)]
+struct UnresolvedWrite {
+    pool: KeyPool,
+    key: String,
+    /// The hash of its value. `None` for a delete.
+    value: Option<u64>,
 }
 
 #[cfg(test)]
-mod tests {
-    use fwit_plan::protocol::built_in_protocol;
-    use fwit_run_file::verification::ViolationKind;
-
-    use super::*;
-
-    struct HistoryFixture {
-        history: OperationHistory,
-        insi: std::sync::Arc<fwit_plan::protocol::Protocol>,
-        at: u64,
-    }
-
-    impl HistoryFixture {
-        fn new() -> HistoryFixture {
-            HistoryFixture {
-                history: OperationHistory::new(true, true, 18),
-                insi: built_in_protocol("insi").unwrap(),
-                at: 0,
-            }
-        }
-
-        fn operation_named(&self, name: &str) -> Operation {
-            self.insi.operations().iter().find(|o| o.name == name).unwrap().clone()
-        }
-
-        fn record_write(&mut self, name: &str, key: &str, value: &str, outcome: RequestOutcome) {
-            let op = self.operation_named(name);
-            let write = TimedOperation::write(0, 0, 3, Micros(self.at));
-            let started_write = self.history.record_write_start(&op, key, value, write);
-            self.history.record_write_end(&op, key, started_write, outcome, 0, Micros(self.at + 5));
-            self.at += 10;
-        }
-
-        fn read_from_leader(&mut self, key: &str, found: ObservedValue) {
-            self.read_from_node(true, key, found);
-        }
-
-        fn read_from_node(&mut self, is_leader: bool, key: &str, found: ObservedValue) {
-            let op = self.operation_named("get");
-            let began = Micros(self.at);
-            let at_us = self.at;
-            let ended = Micros(self.at + 1);
-            let read = ReadContext {
-                op: 1,
-                node: 2,
-                is_leader,
-                is_new_leader: false,
-                client: 3,
-                key,
-                began,
-                ended,
-                at_us,
-            };
-            self.history.check_read(&op, read, found);
-            self.at += 10;
-        }
-
-        fn classify_final_value(&self, key: &str, found: ObservedValue) -> ReadVerdict {
-            self.history.classify_final_value(KeyPool::Values, key, found)
-        }
-    }
-
-    #[test]
-    fn counts_fresh_stale_and_foreign_reads() {
-        let mut s = HistoryFixture::new();
-        s.read_from_leader("k", ObservedValue::Absent);
-        s.record_write("set", "k", "one", RequestOutcome::Ok);
-        s.record_write("set", "k", "two", RequestOutcome::Ok);
-        s.read_from_leader("k", ObservedValue::Value(hash_value("two")));
-        s.read_from_leader("k", ObservedValue::Value(hash_value("one")));
-        s.read_from_leader("k", ObservedValue::Value(hash_value("another's")));
-        s.read_from_leader("other", ObservedValue::Absent);
-        let reads = ReadCheckCounts {
-            checked: 3,
-            stale: 1,
-            stale_violations: 1,
-            stale_foreign: 0,
-            foreign: 1,
-            rejected: 0,
-            stale_sum_us: 15,
-            stale_max_us: 15,
-            not_checked: 0,
-        };
-        assert_eq!(s.history.reads_by_operation_and_node().collect::<Vec<_>>(), [((1, 2), reads)]);
-        let found: Vec<_> =
-            s.history.findings.as_slice().iter().map(|f| (f.violation, f.at_us)).collect();
-        assert_eq!(found, [(ViolationKind::StaleRead, 40), (ViolationKind::ForeignRead, 50)]);
-    }
-
-    #[test]
-    fn a_follower_may_return_a_value_from_before_the_run() {
-        let mut s = HistoryFixture::new();
-        s.record_write("set", "k", "one", RequestOutcome::Ok);
-        s.read_from_node(false, "k", ObservedValue::Value(hash_value("from an earlier run")));
-        let (_, reads) = s.history.reads_by_operation_and_node().next().unwrap();
-        assert_eq!((reads.stale, reads.stale_violations, reads.foreign), (1, 0, 0));
-        s.read_from_node(true, "k", ObservedValue::Value(hash_value("from an earlier run")));
-        let (_, reads) = s.history.reads_by_operation_and_node().next().unwrap();
-        assert_eq!((reads.stale, reads.stale_violations, reads.foreign), (1, 0, 1));
-        let after =
-            s.classify_final_value("k", ObservedValue::Value(hash_value("from an earlier run")));
-        assert!(matches!(after, ReadVerdict::Foreign(_)), "{after:?}");
-    }
-
-    #[test]
-    fn reading_a_rejected_value_is_a_violation_without_resends() {
-        let scenario = |resends, bytes| {
-            let mut s = HistoryFixture {
-                history: OperationHistory::new(true, resends, bytes),
-                ..HistoryFixture::new()
-            };
-            s.record_write("set", "k", "one", RequestOutcome::Rejected);
-            s.read_from_node(false, "k", ObservedValue::Value(hash_value("one")));
-            let refused = s
-                .history
-                .reads_by_operation_and_node()
-                .map(|(_, reads)| reads.rejected)
-                .sum::<u64>();
-            (
-                refused,
-                s.classify_final_value("k", ObservedValue::Value(hash_value("one"))),
-                s.history.deleted_or_rejected_keys().len(),
-            )
-        };
-        assert_eq!(scenario(false, 18), (1, ReadVerdict::Rejected, 1));
-        assert_eq!(
-            scenario(true, 18),
-            (0, ReadVerdict::Allowed, 0),
-            "a browser may have sent it twice"
-        );
-        assert_eq!(scenario(false, 2), (0, ReadVerdict::Allowed, 0), "such short values repeat");
-    }
-
-    #[test]
-    fn presence_only_read_is_not_a_value_comparison() {
-        let mut s = HistoryFixture::new();
-        s.record_write("set", "k", "one", RequestOutcome::Ok);
-        s.read_from_leader("k", ObservedValue::Present);
-        assert!(s.history.reads_by_operation_and_node().next().is_none());
-        s.record_write("delete", "k", "", RequestOutcome::Ok);
-        s.read_from_leader("k", ObservedValue::Present);
-        assert_eq!(
-            s.history.reads_by_operation_and_node().map(|(_, reads)| reads.stale).sum::<u64>(),
-            1
-        );
-    }
-
-    #[test]
-    fn rejected_and_timed_out_writes_may_have_taken_effect() {
-        let mut s = HistoryFixture::new();
-        s.record_write("set", "k", "one", RequestOutcome::Ok);
-        s.record_write("set", "k", "two", RequestOutcome::RateLimited);
-        assert_eq!(
-            s.classify_final_value("k", ObservedValue::Value(hash_value("one"))),
-            ReadVerdict::Allowed
-        );
-        // A browser may have sent it twice, and only the second attempt was rejected.
-        assert_eq!(
-            s.classify_final_value("k", ObservedValue::Value(hash_value("two"))),
-            ReadVerdict::Allowed
-        );
-        s.record_write("delete", "k", "", RequestOutcome::Timeout);
-        assert_eq!(s.classify_final_value("k", ObservedValue::Absent), ReadVerdict::Allowed);
-        assert_eq!(s.history.tracked_writes, 2);
-        assert_eq!(s.history.ever_stored_keys(), [(KeyPool::Values, "k".to_string())]);
-    }
-
-    #[test]
-    fn counts_acknowledged_and_unknown_increments() {
-        let mut s = HistoryFixture::new();
-        s.history.set_initial_counter_value("c", 7);
-        for outcome in [
-            RequestOutcome::Ok,
-            RequestOutcome::Ok,
-            RequestOutcome::Network,
-            RequestOutcome::Rejected,
-        ] {
-            s.record_write("bump", "c", "", outcome);
-        }
-        let counter =
-            CounterHistory { before: Some(7), acknowledged: 2, unacknowledged: 1, inherited: 0 };
-        assert_eq!(s.history.incremented_counters(), [("c".to_string(), counter)]);
-    }
-
-    #[test]
-    fn unchecked_writes_are_not_tracked() {
-        let mut s = HistoryFixture {
-            history: OperationHistory::new(false, true, 18),
-            ..HistoryFixture::new()
-        };
-        s.record_write("set", "k", "one", RequestOutcome::Ok);
-        s.read_from_leader("k", ObservedValue::Absent);
-        assert!(
-            s.history.ever_stored_keys().is_empty()
-                && s.history.reads_by_operation_and_node().next().is_none()
-        );
-        let mut s = HistoryFixture::new();
-        s.record_write("cache_set", "k", "one", RequestOutcome::Ok);
-        assert!(s.history.ever_stored_keys().is_empty() && s.history.untracked_writes == 0);
-    }
-
-    #[test]
-    fn absent_read_of_never_stored_key_is_not_counted() {
-        let mut s = HistoryFixture::new();
-        s.record_write("delete", "k", "", RequestOutcome::NotFound);
-        s.read_from_leader("k", ObservedValue::Absent);
-        assert!(
-            s.history.reads_by_operation_and_node().next().is_none()
-                && s.history.ever_stored_keys().is_empty()
-        );
-        assert_eq!((s.history.values_compared, s.history.deleted_or_rejected_keys().len()), (0, 1));
-    }
-
-    #[test]
-    fn a_write_of_the_previous_period_may_take_effect_in_this_one() {
-        let mut first = HistoryFixture { at: 10, ..HistoryFixture::new() };
-        first.record_write("set", "k", "late", RequestOutcome::Timeout);
-        let mut second = HistoryFixture { at: 100, ..HistoryFixture::new() };
-        second.record_write("set", "k", "new", RequestOutcome::Ok);
-        let late = ObservedValue::Value(hash_value("late"));
-        assert!(matches!(second.classify_final_value("k", late), ReadVerdict::Foreign(_)));
-        second.history.inherit_unresolved_writes(first.history.unresolved_writes());
-        assert_eq!(second.classify_final_value("k", late), ReadVerdict::Allowed);
-        assert!(second.history.unresolved_writes().writes.is_empty());
-    }
-}
+mod tests;

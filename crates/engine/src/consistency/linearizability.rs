@@ -53,11 +53,11 @@ impl TimedOperation {
         TimedOperation { is_write: writes, op, node, client, began, ended: NEVER_ENDED }
     }
 
-    pub fn write(op: u8, node: u16, client: u32, began: Micros) -> TimedOperation {
+    pub(crate) fn write(op: u8, node: u16, client: u32, began: Micros) -> TimedOperation {
         TimedOperation::new(true, op, node, client, began)
     }
 
-    pub fn read(op: u8, node: u16, client: u32, began: Micros) -> TimedOperation {
+    pub(super) fn read(op: u8, node: u16, client: u32, began: Micros) -> TimedOperation {
         TimedOperation::new(false, op, node, client, began)
     }
 
@@ -204,7 +204,7 @@ pub struct LinearizabilityChecker {
 
 impl LinearizabilityChecker {
     /// Creates an empty checker. `resends` means that a write may be sent twice, as browsers do.
-    pub fn new(resends: bool) -> LinearizabilityChecker {
+    pub(super) fn new(resends: bool) -> LinearizabilityChecker {
         LinearizabilityChecker { resends, ..LinearizabilityChecker::default() }
     }
 
@@ -279,7 +279,7 @@ impl LinearizabilityChecker {
 
     /// Resolves the reads at the leader that have waited long enough. `leader` is the current
     /// leader, and since when it has been the leader.
-    pub fn resolve_due_leader_reads(&mut self, now: Micros, leader: Option<(u16, Micros)>) {
+    pub(crate) fn resolve_due_leader_reads(&mut self, now: Micros, leader: Option<(u16, Micros)>) {
         while let Some(first) = self.unconfirmed_reads.front() {
             if now.since(first.read.ended) < LEADER_CONFIRMATION_DELAY {
                 return;
@@ -368,5 +368,4 @@ impl LinearizabilityChecker {
 }
 
 #[cfg(test)]
-#[path = "linearizability_tests.rs"]
 mod tests;

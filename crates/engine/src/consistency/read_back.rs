@@ -4,9 +4,6 @@
 //! Counters are also read before the load.
 
 mod initial_counters;
-mod items;
-mod key_reads;
-mod probes;
 mod verdicts;
 
 use std::future::Future;
@@ -14,15 +11,16 @@ use std::pin::pin;
 
 use futures_util::future::{Either, select};
 use futures_util::stream::{self, StreamExt};
-use fwit_plan::protocol::KeyPool;
+use fwit_plan::protocol::{KeyPool, OperationArgs};
 use fwit_quantities::units::Micros;
 use fwit_run_file::verification::{UncheckedCount, UncheckedReason};
 
 use self::verdicts::ItemVerdict;
-use super::history::CounterHistory;
-use super::register::ObservedValue;
+use super::history::{CounterHistory, observed_value_from_outcome};
+use super::register::{ObservedValue, ReadVerdict};
 use super::results::ReadBackResult;
 use crate::environment::{Clock, Transport};
+use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 
 /// Bounds for the reads in flight. Between them, the read-back has as many as the load had.
@@ -45,6 +43,12 @@ pub(super) const SETTLE_TIME_WITHOUT_LEADER: Micros = Micros(30_000_000);
 /// The pause between two rounds.
 pub(super) const ROUND_INTERVAL: Micros = Micros(1_000_000);
 const READ_BACK_TIMEOUT: Micros = Micros(120_000_000);
+
+/// How many responses are read to find out where the value is located in them.
+const MAX_LOCATION_PROBES: usize = 8;
+
+/// For a read that was redirected to another page.
+const REDIRECT_ADVICE: &str = r#"If that means “not found”, add the rule {"status": "301-303", "class": "not_found"} to the read's answers"#;
 
 enum ReadBackItem {
     Key(KeyPool, String),
@@ -100,7 +104,10 @@ pub(super) struct KeyReadResult {
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Reads back what the run wrote, at most until `stop` resolves. `None` if the plan does not
     /// request the check.
-    pub async fn verify_writes(&self, stop: impl Future<Output = ()>) -> Option<ReadBackResult> {
+    pub(crate) async fn verify_writes(
+        &self,
+        stop: impl Future<Output = ()>,
+    ) -> Option<ReadBackResult> {
         if !self.recording.history.borrow().is_enabled() {
             return None;
         }
@@ -245,6 +252,147 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             self.clock.sleep_until(self.clock.now() + LEADER_SEARCH_INTERVAL).await;
         }
         Vec::new()
+    }
+
+    /// Reads some written keys one by one, to learn what the load has not shown: where responses have
+    /// the value, and which reads return it.
+    async fn probe_reads(&self, node: u16) {
+        for pool in self.protocol.key_pools() {
+            let candidates = match self.protocol.read_back_operation_index(pool) {
+                Some(op) => vec![op],
+                None => self.protocol.any_key_reads(pool).collect(),
+            };
+            for op in candidates {
+                self.probe_read_operation(op, node, pool).await;
+            }
+        }
+    }
+
+    async fn probe_read_operation(&self, op: usize, node: u16, pool: KeyPool) {
+        for key in self.keys_to_probe(pool) {
+            if self.knows_how_to_read_back(pool) {
+                return;
+            }
+            let Ok(KeyReadResult { found, .. }) = self.read_key_with(op, node, pool, &key).await
+            else {
+                return;
+            };
+            let mut history = self.recording.history.borrow_mut();
+            if matches!(found, ObservedValue::Value(_))
+                && history.classify_final_value(pool, &key, found) == ReadVerdict::Allowed
+            {
+                history.proven_reads.insert(op);
+            }
+        }
+    }
+
+    fn knows_how_to_read_back(&self, pool: KeyPool) -> bool {
+        let Some(op) = self.protocol.read_back_operation_index(pool) else {
+            return self.read_back_operation(pool).is_some();
+        };
+        pool != KeyPool::Values
+            || !self.must_discover_value_location(op)
+            || self.recording.history.borrow().value_locations.has_location(op)
+    }
+
+    /// Keys whose last value is known.
+    fn keys_to_probe(&self, pool: KeyPool) -> Vec<String> {
+        let history = self.recording.history.borrow();
+        let known =
+            history.value_locations.known_keys().filter(|_| pool == KeyPool::Values).cloned();
+        let stored = std::iter::once_with(|| history.ever_stored_keys()).flatten();
+        let stored = stored.filter_map(|(of, key)| (of == pool).then_some(key));
+        known
+            .chain(stored)
+            .filter(|key| self.has_usable_owner((pool, key)))
+            .take(MAX_LOCATION_PROBES)
+            .collect()
+    }
+
+    /// The records of a revoked client can't be read.
+    fn has_usable_owner(&self, (pool, key): (KeyPool, &str)) -> bool {
+        let items = self.workload.written_items.borrow();
+        self.owner_of(key, items.get(&(pool, key.into()))).is_usable()
+    }
+
+    /// The items to read back. Adds those that can't be checked to the result.
+    fn collect_read_back_items(&self, result: &mut ReadBackResult) -> Vec<ReadBackItem> {
+        let history = self.recording.history.borrow();
+        UncheckedCount::new(UncheckedReason::KeyLimit, history.untracked_writes)
+            .merge_into(&mut result.unchecked);
+        UncheckedCount::new(UncheckedReason::DuplicateId, history.duplicate_keys)
+            .merge_into(&mut result.unchecked);
+        let keys =
+            history.ever_stored_keys().into_iter().map(|(pool, key)| ReadBackItem::Key(pool, key));
+        let counters = history
+            .incremented_counters()
+            .into_iter()
+            .map(|(key, c)| ReadBackItem::Counter(key, c));
+        let unstored = history
+            .deleted_or_rejected_keys()
+            .into_iter()
+            .map(|(p, key)| ReadBackItem::Unstored(p, key));
+        let mut items: Vec<ReadBackItem> = keys.chain(counters).chain(unstored).collect();
+        items.retain(|item| self.has_usable_owner(item.pool_and_key()));
+        items.retain(|item| {
+            let reason = match item {
+                _ if self.read_back_operation(item.pool_and_key().0).is_none() => {
+                    UncheckedReason::NoReadOperation
+                }
+                ReadBackItem::Counter(_, CounterHistory { before: None, .. }) => {
+                    UncheckedReason::NotReadBefore
+                }
+                _ => return true,
+            };
+            result.add_unchecked(item, UncheckedCount::new(reason, 1));
+            false
+        });
+        items
+    }
+
+    /// The operation that reads the keys of a pool. A read of written keys is preferred. A read of
+    /// arbitrary keys may address other data, so it is used only after it has returned a value that
+    /// this run wrote.
+    pub fn read_back_operation(&self, pool: KeyPool) -> Option<usize> {
+        let is_proven = |op: &usize| self.recording.history.borrow().proven_reads.contains(op);
+        let known = self.protocol.read_back_operation_index(pool);
+        known.or_else(|| self.protocol.any_key_reads(pool).find(is_proven))
+    }
+
+    /// Reads a key at a node.
+    ///
+    /// # Errors
+    /// When there is no valid response.
+    async fn read_key(&self, node: u16, pool: KeyPool, key: &str) -> Result<KeyReadResult, String> {
+        let Some(op) = self.read_back_operation(pool) else {
+            return Err(UncheckedReason::NoReadOperation.description().into());
+        };
+        self.read_key_with(op, node, pool, key).await
+    }
+
+    /// Reads a key with the operation `op`. `key` is the one that was written; if the server gave
+    /// that record an ID of its own, the request has that ID instead.
+    pub(super) async fn read_key_with(
+        &self,
+        op: usize,
+        node: u16,
+        pool: KeyPool,
+        key: &str,
+    ) -> Result<KeyReadResult, String> {
+        let item = self.workload.written_items.borrow().get(&(pool, key.into())).cloned();
+        let sent_key = item.as_ref().map_or_else(|| key.into(), |item| item.borrow().key.clone());
+        let args = OperationArgs { key: &sent_key, ..OperationArgs::default() };
+        let mut request = self.build_unmeasured(&self.protocol.operations()[op], &args, item);
+        request.needs_text = self.needs_response_value(op);
+        let exchange = self.send_unmeasured(&request, node, RetryPolicy::SameNode).await;
+        if exchange.is_unproven {
+            return Err(format!("{}. {REDIRECT_ADVICE}", self.error_message(&request, &exchange)));
+        }
+        let value = exchange.success_text().and_then(|text| self.extract_value(op, key, text));
+        match observed_value_from_outcome(exchange.outcome, value.as_deref()) {
+            Some(found) => Ok(KeyReadResult { node: exchange.node, found, text: value }),
+            None => Err(self.error_message(&request, &exchange)),
+        }
     }
 }
 

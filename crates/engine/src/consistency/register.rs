@@ -18,7 +18,7 @@ const MAX_REJECTED_VALUES: usize = 16;
 
 /// What a read found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ObservedValue {
+pub(crate) enum ObservedValue {
     /// Nothing.
     Absent,
     /// A value, by its hash.
@@ -29,7 +29,7 @@ pub enum ObservedValue {
 
 /// Whether the result of a read is allowed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ReadVerdict {
+pub(super) enum ReadVerdict {
     Allowed,
     /// The value was certainly replaced, at least this long before the read began.
     Stale(Micros),
@@ -44,7 +44,7 @@ pub enum ReadVerdict {
 
 /// The writes of one key, in the order in which they began.
 #[derive(Clone, Debug, Default)]
-pub struct KeyWriteHistory {
+pub(super) struct KeyWriteHistory {
     writes: Vec<TrackedWrite>,
     has_forgotten_writes: bool,
     /// Whether a write of a value was acknowledged, and not only deletes.
@@ -214,7 +214,7 @@ impl KeyWriteHistory {
     }
 }
 
-pub fn hash_value(value: &str) -> u64 {
+pub(crate) fn hash_value(value: &str) -> u64 {
     // This hasher has fixed keys, so the hashes are the same in each run.
     let mut hasher = DefaultHasher::new();
     value.hash(&mut hasher);

@@ -37,7 +37,7 @@ pub struct ConsistencyFindings {
 
 impl ConsistencyFindings {
     /// Adds a finding, unless there are [`MAX_FINDINGS_PER_KIND`] of its kind.
-    pub fn add_finding(&mut self, finding: ConsistencyFinding) {
+    pub(super) fn add_finding(&mut self, finding: ConsistencyFinding) {
         // Allowed stale reads must not displace those that fail the run.
         let kind = |f: &ConsistencyFinding| (f.violation, f.is_allowed);
         if self.list.iter().filter(|f| kind(f) == kind(&finding)).count() < MAX_FINDINGS_PER_KIND {

@@ -30,7 +30,7 @@ enum LocationSearch {
 
 impl ResponseValueLocator {
     /// Records an acknowledged write.
-    pub fn record_write(&mut self, key: &str, value: &str) {
+    pub(crate) fn record_write(&mut self, key: &str, value: &str) {
         self.forget_key(key);
         let fits = self.written.len() < MAX_KNOWN_VALUES
             && self.bytes + value.len() <= MAX_KNOWN_VALUE_BYTES;
@@ -41,29 +41,29 @@ impl ResponseValueLocator {
     }
 
     /// Records that a key is being written, so its value is not certain.
-    pub fn forget_key(&mut self, key: &str) {
+    pub(super) fn forget_key(&mut self, key: &str) {
         if let Some(old) = self.written.remove(key) {
             self.bytes -= old.len();
         }
     }
 
     /// Some keys whose value is known.
-    pub fn known_keys(&self) -> impl Iterator<Item = &String> {
+    pub(super) fn known_keys(&self) -> impl Iterator<Item = &String> {
         self.written.keys()
     }
 
     /// Whether the value's location is known for an operation.
-    pub fn has_location(&self, op: usize) -> bool {
+    pub(super) fn has_location(&self, op: usize) -> bool {
         matches!(self.locations.get(&op), Some(LocationSearch::Found(_)))
     }
 
     /// Whether the texts of an operation's responses are needed.
-    pub fn needs_response_text(&self, op: usize) -> bool {
+    pub(super) fn needs_response_text(&self, op: usize) -> bool {
         !matches!(self.locations.get(&op), Some(LocationSearch::Failed(MAX_SEARCH_ATTEMPTS..)))
     }
 
     /// The value in the response to a read. Finds its location first, if that is not known.
-    pub fn extract_value(&mut self, op: usize, key: &str, text: &str) -> Option<String> {
+    pub(super) fn extract_value(&mut self, op: usize, key: &str, text: &str) -> Option<String> {
         let location = self.locations.entry(op).or_insert(LocationSearch::Failed(0));
         if let LocationSearch::Failed(tries) = location
             && *tries < MAX_SEARCH_ATTEMPTS

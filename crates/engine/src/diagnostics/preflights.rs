@@ -32,15 +32,15 @@ pub fn is_webkit(user_agent: &str) -> bool {
 
 impl PreflightCacheLimits {
     /// Chromium and browsers based on it.
-    pub const CHROMIUM: PreflightCacheLimits = PreflightCacheLimits {
+    const CHROMIUM: PreflightCacheLimits = PreflightCacheLimits {
         max_urls: 1_024,
         eviction_batch: 10,
         max_age: Micros(7_200_000_000),
     };
-    pub const FIREFOX: PreflightCacheLimits =
+    const FIREFOX: PreflightCacheLimits =
         PreflightCacheLimits { max_urls: 100, eviction_batch: 1, max_age: Micros(86_400_000_000) };
     /// Safari. The number of URLs is not limited.
-    pub const SAFARI: PreflightCacheLimits = PreflightCacheLimits {
+    const SAFARI: PreflightCacheLimits = PreflightCacheLimits {
         max_urls: usize::MAX,
         eviction_batch: 1,
         max_age: Micros(600_000_000),

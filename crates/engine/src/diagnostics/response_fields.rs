@@ -6,8 +6,7 @@ use fwit_plan::secret::is_secret_name;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::secret_fields::{MASK, looks_like_token};
-use crate::request::excerpt::{MaskFn, masked_excerpt};
+use crate::request::error_message::{MaskFn, masked_excerpt};
 
 const MAX_FIELDS: usize = 60;
 const MAX_VALUE_CHARS: usize = 80;
@@ -84,5 +83,89 @@ impl FieldList<'_> {
             }
             Value::Null | Value::Bool(_) => {}
         }
+    }
+}
+
+/// Shorter texts are not masked, except in a login's response, where any text may be the token.
+const MIN_TOKEN_CHARS: usize = 8;
+/// Only this beginning of a text is masked and kept, because each replacement copies the text.
+const MAX_MASKED_TEXT_BYTES: usize = 65_536;
+/// A body with more tokens is not shown at all.
+const MAX_MASKED_TOKENS: usize = 4_096;
+const MASK: &str = "••••••";
+
+/// Some servers leave out “token” in these names. With a short value, they are ordinary fields.
+const SHORT_TOKEN_NAMES: [&str; 2] = ["access", "refresh"];
+const MIN_CHARS_FOR_SHORT_NAME: usize = 16;
+
+/// A JSON Web Token begins with `eyJ`.
+fn looks_like_token(name: &str, text: &str) -> bool {
+    let has_short_name =
+        SHORT_TOKEN_NAMES.contains(&name) && text.len() >= MIN_CHARS_FOR_SHORT_NAME;
+    text.len() >= MIN_TOKEN_CHARS
+        && (has_short_name || is_secret_name(name) || text.starts_with("eyJ") && text.contains('.'))
+}
+
+/// The text of a JSON body without the values that look like tokens. A long text may be cut off.
+pub(super) fn mask_secret_fields(text: &str) -> String {
+    let json: Value =
+        fwit_plan::json::parse_json(text.as_bytes()).unwrap_or_else(|_| text.trim().into());
+    let tokens = find_tokens(&json);
+    if tokens.is_empty() {
+        return text.into();
+    }
+    if tokens.len() > MAX_MASKED_TOKENS {
+        return MASK.into();
+    }
+    let mut masked = beginning_with_whole_strings(text).to_string();
+    for token in tokens {
+        masked = masked.replace(token, MASK);
+    }
+    masked
+}
+
+fn find_tokens(json: &Value) -> Vec<&str> {
+    let mut tokens = Vec::new();
+    let mut pending = vec![("", json)];
+    while let Some((name, value)) = pending.pop() {
+        match value {
+            Value::Object(members) => {
+                pending.extend(members.iter().map(|(name, value)| (name.as_str(), value)));
+            }
+            Value::Array(items) => pending.extend(items.iter().map(|item| (name, item))),
+            Value::String(text) if looks_like_token(name, text) => tokens.push(text.as_str()),
+            _ => {}
+        }
+    }
+    tokens
+}
+
+/// Cuts a long text at a quote, because a part of a token would not be recognized.
+fn beginning_with_whole_strings(text: &str) -> &str {
+    if text.len() <= MAX_MASKED_TEXT_BYTES {
+        return text;
+    }
+    let beginning = &text[..text.floor_char_boundary(MAX_MASKED_TEXT_BYTES)];
+    &beginning[..beginning.rfind('"').unwrap_or(0)]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tokens_are_masked_in_a_body_of_any_size() {
+        for (count, length) in [(1, 20), (20, 5_000), (3_000, 40), (10_000, 40)] {
+            let item = |n| format!(r#"{{"token":"secret{n:05}{}"}}"#, "x".repeat(length));
+            let body = format!("[{}]", Vec::from_iter((0..count).map(item)).join(","));
+            let masked = mask_secret_fields(&body);
+            assert!(masked.contains(MASK) && !masked.contains("secret"), "{count} of {length}");
+        }
+    }
+
+    #[test]
+    fn an_opaque_refresh_token_is_masked() {
+        let masked = mask_secret_fields(r#"{"access":"read-only","refresh":"0123456789abcdef"}"#);
+        assert_eq!(masked, format!(r#"{{"access":"read-only","refresh":"{MASK}"}}"#));
     }
 }

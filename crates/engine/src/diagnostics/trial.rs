@@ -3,30 +3,33 @@
 //!
 //! This writes to the cluster like a run, with the same keys.
 
-mod conclusions;
-mod description;
-mod login;
 mod operations;
-mod other_nodes;
-mod preflight_reasons;
 mod report;
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use futures_util::future::join_all;
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::{Operation, OperationKind};
 use fwit_plan::secret::SecretMask;
 use fwit_quantities::units::Micros;
+use fwit_run_file::text_format::format_count_with_noun;
 
-pub use self::report::{TrialReport, TrialRequestResult, TrialRole};
+use super::response_fields::list_response_fields;
 use crate::consistency::register::hash_value;
 use crate::environment::{Clock, Transport, with_timeout};
-use crate::identity::client_setup::SetupStep;
+use crate::identity::client_steps::SetupStep;
+use crate::identity::login::LoginAttempt;
 use crate::identity::state::Identity;
+use crate::request::exchange::OperationRequest;
+use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 use crate::start_error::RunStartError;
-use crate::workload::session::WorkloadSession;
-use crate::workload::steps::StepResult;
+use crate::workload::session::{WorkloadSession, WriteJournal};
+use crate::workload::setup::StepResult;
+
+pub use self::report::{TrialReport, TrialRequestResult, TrialRole};
 
 /// The user is waiting for the result.
 const MAX_RATE_LIMIT_WAIT: Micros = Micros(5_000_000);
@@ -157,14 +160,120 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         self.results.push(TrialRequestResult { op: name.into(), is_error, ..described });
         !is_error
     }
+
+    /// Returns whether the trial can continue.
+    async fn log_in(&mut self, identity: &Identity) -> bool {
+        let auth = self.shared.auth_for(identity);
+        let Some(login) = auth.login().filter(|_| identity.token.current().is_none()) else {
+            return true;
+        };
+        let sent = self.shared.clock.now();
+        let LoginAttempt { base_url, response, error } = auth.attempt_login(login, 0).await;
+        let mut step = TrialRequestResult {
+            op: "login".into(),
+            role: TrialRole::Login,
+            request: login.label().replacen(' ', &format!(" {base_url}"), 1),
+            took_us: self.shared.clock.now().since(sent).0,
+            class: if error.is_some() { "failed" } else { "ok" }.into(),
+            is_error: error.is_some(),
+            captured: error.is_none().then(|| {
+                login.token_place().map_or("cookies".into(), |place| format!("token from {place}"))
+            }),
+            problem: error.map(|error| error.message),
+            ..TrialRequestResult::default()
+        };
+        match response {
+            // The text is not shown, because any part of it may be the token.
+            Ok(Some(reply)) => {
+                let text = reply.text.filter(|_| reply.status < 300).unwrap_or_default();
+                step.status = reply.status;
+                step.fields =
+                    list_response_fields(&text, &[], true, &|text| self.shared.session.mask(text));
+            }
+            Ok(None) => {}
+            Err(error) => step.failure = Some(self.excerpt(&error.to_string())),
+        }
+        let is_logged_in = !step.is_error;
+        self.results.push(step);
+        is_logged_in
+    }
+
+    /// Repeats a successful read at each node but the one that has responded to it.
+    async fn read_at_other_nodes(&mut self, request: &OperationRequest<'_>, responding_node: u16) {
+        let shared = self.shared;
+        let reads = self.other_nodes(responding_node).map(|node| async move {
+            let exchange = shared.send_unmeasured(request, node, RetryPolicy::SameNode).await;
+            let error = (!exchange.outcome.is_success())
+                .then(|| shared.error_message(request, &exchange))?;
+            Some(format!(
+                "At {}, “{}” failed: {error}",
+                shared.node_name(node),
+                request.operation.name
+            ))
+        });
+        self.node_problems = Some(self.to_sentences(join_all(reads).await));
+    }
+
+    /// Without a read, the other nodes can only be checked for a connection.
+    async fn connect_to_other_nodes(&mut self) {
+        let shared = self.shared;
+        let checks = self.other_nodes(self.node).map(|node| async move {
+            let (_, base) = shared.routing.topology.borrow().first_address(node)?;
+            let error = match with_timeout(
+                &shared.clock,
+                STATUS_TIMEOUT,
+                shared.transport.check_connection(&base),
+            )
+            .await
+            {
+                Some(result) => result.err()?.to_string(),
+                None => "no connection within the timeout".into(),
+            };
+            Some(format!("{} can't be reached: {error}", shared.node_name(node)))
+        });
+        self.node_problems = Some(self.to_sentences(join_all(checks).await));
+    }
+
+    fn other_nodes(&self, known: u16) -> impl Iterator<Item = u16> + use<T, C> {
+        (0..self.shared.plan.cluster.nodes.len() as u16).filter(move |node| *node != known)
+    }
+
+    fn to_sentences(&self, problems: Vec<Option<String>>) -> Vec<String> {
+        let sentence = |problem: String| format!("{}.", self.mask(problem.trim_end_matches('.')));
+        problems.into_iter().flatten().map(sentence).collect()
+    }
+}
+
+/// `shown` has the number of each operation's requests in the report.
+fn describe_writes(journal: &WriteJournal, shown: impl Fn(&str) -> u64) -> Vec<String> {
+    let extra = journal.sent.iter().filter_map(|(op, sent)| {
+        let count = sent.checked_sub(shown(op)).filter(|count| *count > 0)?;
+        Some(format!("{} of “{op}”", format_count_with_noun(count, "request")))
+    });
+    let extra = extra.reduce(|list, next| list + ", " + &next);
+    let mut notes = Vec::from_iter(
+        extra.map(|list| format!("Also sent, to protect existing records or to clean up: {list}.")),
+    );
+    let mut labels: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for record in &journal.records {
+        labels.entry(&record.op).or_default().push(&record.label);
+    }
+    notes.extend(labels.into_iter().map(|(op, labels)| {
+        let records = format_count_with_noun(labels.len() as u64, "record");
+        format!("Left behind: {records} of “{op}”: {}.", labels.join(", "))
+    }));
+    notes.extend(journal.without_key.iter().map(|(op, count)| {
+        let requests = format_count_with_noun(*count, "request");
+        format!("May be left behind: whatever {requests} of “{op}” stored without a known ID.")
+    }));
+    notes
 }
 
 #[cfg(test)]
 mod tests {
     use fwit_plan::plan::{SIM_PRESETS, preset_plan};
 
-    use super::description::{MAX_EXCERPT_CHARS, text_excerpt};
-    use super::preflight_reasons::preflight_reasons;
+    use super::report::{MAX_EXCERPT_CHARS, preflight_reasons, text_excerpt};
     use super::*;
     use crate::load::request_generator::GeneratedRequest;
     use crate::sim::clock::VirtualClock;

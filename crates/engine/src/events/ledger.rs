@@ -1,19 +1,19 @@
 //! Counts published and received events per subscriber and publisher: which arrived, which arrived
 //! twice or out of order, and which were lost.
 
-mod streams;
-
 use std::collections::VecDeque;
 
 use fwit_quantities::units::Micros;
 use fwit_stats::histogram::{MAX_LATENCY_US, new_latency_histogram};
 use hdrhistogram::Histogram;
 
-use super::excused_times::ExcusedTimeRanges;
 use crate::run_windows::TimeWindow;
 
 /// A node may confirm a stream this long before it has registered the subscription.
 const SUBSCRIBE_GRACE: Micros = Micros(1_000_000);
+
+/// Maximum number of stored interruptions per stream.
+const MAX_STORED_INTERRUPTIONS: usize = 10_000;
 
 /// All events of a run.
 #[derive(Debug)]
@@ -101,7 +101,7 @@ pub struct DeliveryCounts {
 impl EventDeliveryLedger {
     /// An empty ledger for these numbers of publishers and subscribers. An event may take `timeout`
     /// to arrive.
-    pub fn new(publishers: u32, subscribers: u32, timeout: Micros) -> EventDeliveryLedger {
+    pub(crate) fn new(publishers: u32, subscribers: u32, timeout: Micros) -> EventDeliveryLedger {
         let subscriber = SubscriberState {
             first_opened_at: None,
             seen: vec![ReceivedEvents::default(); publishers as usize],
@@ -122,7 +122,7 @@ impl EventDeliveryLedger {
     }
 
     /// Records that an event was sent. A publisher's sequence numbers increase by one.
-    pub fn record_published(&mut self, publisher: u32, seq: u64) {
+    pub(crate) fn record_published(&mut self, publisher: u32, seq: u64) {
         if let Some(state) = self.publishers.get_mut(publisher as usize)
             && state.published_count() + 1 == seq
         {
@@ -131,7 +131,7 @@ impl EventDeliveryLedger {
     }
 
     /// Records that an event was acknowledged.
-    pub fn record_acknowledged(&mut self, publisher: u32, seq: u64, sent: Micros) {
+    pub(crate) fn record_acknowledged(&mut self, publisher: u32, seq: u64, sent: Micros) {
         let status = self
             .publishers
             .get_mut(publisher as usize)
@@ -163,7 +163,7 @@ impl EventDeliveryLedger {
 
     /// Records that an event arrived. Returns whether it belongs to this run and is not a
     /// duplicate.
-    pub fn record_received(
+    pub(super) fn record_received(
         &mut self,
         subscriber: usize,
         publisher: u32,
@@ -194,7 +194,7 @@ impl EventDeliveryLedger {
 
     /// A subscriber's counts for one publisher. A lost event is overdue if the subscriber stayed
     /// connected or resumed, its node was up, and the timeout has passed at `now`.
-    pub fn subscriber_counts_for_publisher(
+    fn subscriber_counts_for_publisher(
         &self,
         subscriber: usize,
         publisher: usize,
@@ -247,18 +247,88 @@ impl EventDeliveryLedger {
     }
 
     /// Whether every subscriber has received all acknowledged events.
-    pub fn is_delivery_complete(&self) -> bool {
+    pub(crate) fn is_delivery_complete(&self) -> bool {
         (0..self.subscribers.len()).all(|s| self.counts_for_subscriber(s, Micros::ZERO).lost == 0)
     }
 
     /// Whether an event will be overdue unless it still arrives.
-    pub fn has_unexcused_missing_events(&self) -> bool {
+    pub(crate) fn has_unexcused_missing_events(&self) -> bool {
         (0..self.subscribers.len()).any(|s| self.counts_for_subscriber(s, Micros::MAX).overdue > 0)
     }
 
     /// Time from publishing to receipt, for all subscribers, µs.
     pub fn delivery_latency(&self) -> &Histogram<u64> {
         &self.delivery_latency
+    }
+
+    /// Records that a subscriber's stream is open. If it was interrupted, the interruption ended at
+    /// `reconnected_at`. `resumes`: the stream continues at the position of the last event that was
+    /// received.
+    pub(super) fn record_stream_opened(
+        &mut self,
+        subscriber: usize,
+        reconnected_at: Micros,
+        now: Micros,
+        resumes: bool,
+    ) {
+        if let Some(s) = self.subscribers.get_mut(subscriber) {
+            if !resumes {
+                s.subscribed_at = Some(now);
+                if let Some(from) = s.unconfirmed_since.take() {
+                    s.excused.add_range(from - self.timeout, now);
+                }
+            }
+            s.first_opened_at.get_or_insert(now);
+            // All interruptions are counted, but only a limited number is stored.
+            if let Some(from) = s.interrupted_since.take()
+                && s.interruptions.len() < MAX_STORED_INTERRUPTIONS
+            {
+                s.interruptions.push(TimeWindow { from, to: reconnected_at.max(from) });
+            }
+        }
+    }
+
+    /// Records that a subscriber's stream was interrupted.
+    pub(super) fn record_stream_error(&mut self, subscriber: usize, error: String, now: Micros) {
+        if let Some(s) = self.subscribers.get_mut(subscriber) {
+            // A failed attempt to open the stream again is not another disconnect.
+            if s.first_opened_at.is_some() && s.interrupted_since.is_none() {
+                s.disconnects += 1;
+                s.interrupted_since = Some(now);
+                s.unconfirmed_since.get_or_insert(now);
+                s.end_subscribe_grace(now);
+            }
+            s.last_error = Some(error);
+        }
+    }
+
+    /// Records that a subscriber could not receive events from `from` until `until`. Events that
+    /// were still on their way then are excused too.
+    pub(super) fn excuse_losses(&mut self, subscriber: usize, from: Micros, until: Micros) {
+        if let Some(s) = self.subscribers.get_mut(subscriber) {
+            s.excused.add_range(from - self.timeout, until);
+        }
+    }
+
+    /// How long a subscriber's stream was interrupted until `now`, since it was first open.
+    pub fn stream_downtime(&self, subscriber: usize, now: Micros) -> Micros {
+        let Some(s) = self.subscribers.get(subscriber) else { return Micros::ZERO };
+        let open = s.interrupted_since.map(|from| TimeWindow { from, to: now });
+        s.interruptions
+            .iter()
+            .copied()
+            .chain(open)
+            .fold(Micros::ZERO, |sum, gap| sum + gap.duration())
+    }
+
+    pub fn stream_status(&self, subscriber: usize) -> EventStreamStatus<'_> {
+        self.subscribers.get(subscriber).map_or_else(EventStreamStatus::default, |s| {
+            EventStreamStatus {
+                disconnects: s.disconnects,
+                last_error: s.last_error.as_deref(),
+                was_opened: s.first_opened_at.is_some(),
+            }
+        })
     }
 }
 
@@ -316,6 +386,31 @@ impl ReceivedEvents {
 
     fn contains(&self, seq: u64) -> bool {
         self.received_bits.get((seq / 64) as usize).is_some_and(|w| w & (1 << (seq % 64)) != 0)
+    }
+}
+
+/// Maximum number of separate ranges. Further ones extend the last range, which only excuses more.
+const MAX_SPANS: usize = 1_000;
+
+/// A set of inclusive time ranges.
+#[derive(Clone, Debug, Default)]
+struct ExcusedTimeRanges {
+    spans: Vec<TimeWindow>,
+}
+
+impl ExcusedTimeRanges {
+    fn add_range(&mut self, from: Micros, until: Micros) {
+        let is_full = self.spans.len() >= MAX_SPANS;
+        match self.spans.last_mut() {
+            Some(last) if is_full || (from <= last.to && until >= last.from) => {
+                *last = TimeWindow { from: last.from.min(from), to: last.to.max(until) };
+            }
+            _ => self.spans.push(TimeWindow { from, to: until }),
+        }
+    }
+
+    fn contains(&self, at: Micros) -> bool {
+        self.spans.iter().any(|span| (span.from..=span.to).contains(&at))
     }
 }
 

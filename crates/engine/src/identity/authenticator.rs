@@ -1,19 +1,30 @@
 //! Adds an identity's credentials to its requests. No transport knows an API key.
 
-mod cookies;
-mod subscriptions;
-
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::time::{Duration, UNIX_EPOCH};
 
+use aws_credential_types::Credentials;
+use aws_sigv4::http_request::{
+    PayloadChecksumKind, PercentEncodingMode, SignableBody, SignableRequest, SigningSettings,
+    UriPathNormalizationMode, sign,
+};
+use aws_sigv4::sign::v4::SigningParams;
 use futures_util::future::Either;
-use fwit_plan::plan::Plan;
-use fwit_plan::protocol::{Login, Protocol, RequestHeaders};
+use fwit_plan::data::COOKIE;
+use fwit_plan::plan::{BaseUrl, Plan};
+use fwit_plan::protocol::{
+    EventStreamKind, EventSubscription, Login, Protocol, ProtocolRequest, RequestHeaders,
+    SET_COOKIE,
+};
 use fwit_stats::random::RandomStream;
 
-use super::signature::SigningKey;
 use super::state::Identity;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
+use crate::records::SharedPoolItem;
+use crate::request::redirect_rules::split_origin_and_path;
+use crate::run_state::SharedRunState;
+use crate::workload::key_owners::KeyOwners;
 use crate::workload::session::WorkloadSession;
 
 /// Added to the index of a protocol's set of headers if the set also has the run's key.
@@ -32,7 +43,7 @@ pub fn with_api_key(
 
 /// Authenticates the requests of one identity.
 #[derive(Debug)]
-pub struct Authenticator<'a, T, C> {
+pub(crate) struct Authenticator<'a, T, C> {
     pub(crate) plan: &'a Plan,
     pub(crate) protocol: &'a Protocol,
     pub(crate) session: &'a WorkloadSession,
@@ -139,5 +150,271 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         self.session
             .headers_with_key
             .get_or_build(headers, || with_api_key(self.protocol, headers, key))
+    }
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// The login that the run sends, for itself or for each client.
+    pub fn login(&self) -> Option<&Login> {
+        self.protocol.login_for_key(self.session.api_key.as_deref())
+    }
+
+    /// The identity of status requests, faults, and the run's setup and teardown. If only clients
+    /// have credentials, it is that of the first.
+    pub(crate) fn run_identity(&self) -> &Identity {
+        let has_client_logins =
+            self.login().is_some_and(|login| self.plan.logs_in_per_client(login));
+        if has_client_logins && self.session.key_outside_login(&self.plan).is_none() {
+            return self.identities.of_client(0);
+        }
+        &self.identities.run
+    }
+
+    pub(crate) fn auth(&self) -> Authenticator<'_, T, C> {
+        self.auth_for(self.run_identity())
+    }
+
+    pub(crate) fn auth_for<'a>(&'a self, identity: &'a Identity) -> Authenticator<'a, T, C> {
+        let Self { plan, protocol, session, transport, clock, workload, .. } = self;
+        let rng = &workload.unmeasured_rng;
+        Authenticator {
+            plan,
+            protocol,
+            session,
+            transport,
+            clock,
+            rng,
+            identity,
+            is_client_step: false,
+        }
+    }
+
+    pub(crate) fn key_owners(&self) -> KeyOwners {
+        KeyOwners::new(&self.plan.keys, self.identities.owner_count())
+    }
+
+    /// The identity that owns an item, or else a generated key.
+    pub(crate) fn owner_of(&self, key: &str, item: Option<&SharedPoolItem>) -> &Identity {
+        let owner =
+            item.map_or_else(|| self.key_owners().owner_of(key), |item| item.borrow().id.owner);
+        self.identities.of_client(owner)
+    }
+}
+
+/// MinIO and most other stores accept this region.
+const DEFAULT_REGION: &str = "us-east-1";
+
+/// The parts of an API key `ACCESS_KEY:SECRET[:REGION[:SESSION_TOKEN]]`.
+pub(super) struct SigningKey<'a> {
+    credentials: Credentials,
+    region: &'a str,
+}
+
+impl<'a> SigningKey<'a> {
+    pub fn parse(key: &'a str) -> Result<SigningKey<'a>, String> {
+        let mut parts = key.splitn(4, ':');
+        let [Some(access_key), Some(secret), region, token] =
+            std::array::from_fn(|_| parts.next().filter(|part| !part.is_empty()))
+        else {
+            return Err(
+                "For S3, write the key as ACCESS_KEY:SECRET or ACCESS_KEY:SECRET:REGION.".into()
+            );
+        };
+        let credentials = Credentials::new(access_key, secret, token.map(Into::into), None, "fwit");
+        Ok(SigningKey { credentials, region: region.unwrap_or(DEFAULT_REGION) })
+    }
+
+    /// The request's headers, and those of its signature. `base` is the node's URL.
+    fn sign(
+        self,
+        base: &str,
+        request: &ProtocolRequest<'_>,
+        unix_time_ms: i64,
+    ) -> Result<RequestHeaders, String> {
+        let failed =
+            |error: &dyn std::fmt::Display| format!("the request can't be signed: {error}");
+        // Unlike other services, S3 signs the path exactly as it is sent.
+        let mut settings = SigningSettings::default();
+        settings.percent_encoding_mode = PercentEncodingMode::Single;
+        settings.uri_path_normalization_mode = UriPathNormalizationMode::Disabled;
+        settings.payload_checksum_kind = PayloadChecksumKind::XAmzSha256;
+        let identity = self.credentials.into();
+        let params = SigningParams::builder()
+            .identity(&identity)
+            .region(self.region)
+            .name("s3")
+            .time(UNIX_EPOCH + Duration::from_millis(unix_time_ms.unsigned_abs()))
+            .settings(settings)
+            .build()
+            .map_err(|error| failed(&error))?;
+        let url = format!("{}{}", base.trim_end_matches('/'), request.path);
+        let headers = request.headers.list.iter().map(|(name, value)| (&**name, &**value));
+        let body = SignableBody::Bytes(request.body_bytes());
+        let signature = SignableRequest::new(request.method.name(), url, headers, body)
+            .and_then(|signable| sign(signable, &params.into()))
+            .map_err(|error| failed(&error))?;
+        let added = signature.output().headers();
+        Ok(added.fold((*request.headers).clone(), |all, (name, value)| {
+            all.with_header(name, value.into())
+        }))
+    }
+}
+
+impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
+    /// The secret for an event stream's URL.
+    pub(crate) fn subscription_key(&self) -> Option<String> {
+        if self.transport.sends_websocket_headers() && self.protocol.stream_accepts_key_header() {
+            return None;
+        }
+        Some(match self.credential()? {
+            Credential::RunKey(key) => key.into(),
+            Credential::ClientKey(secret) | Credential::Token(secret) => secret,
+        })
+    }
+
+    pub(crate) fn stream_needs_http(&self) -> bool {
+        let has_key = self.session.api_key.is_some() || self.identity.own_key().is_some();
+        has_key && self.protocol.stream_uses_http_with_key()
+    }
+
+    /// Adds the credentials to a subscription at a node, and chooses a stream that can send them.
+    pub(crate) fn authorize_subscription(
+        &self,
+        base: &BaseUrl,
+        mut stream: EventSubscription,
+    ) -> EventSubscription {
+        if self.stream_needs_http() {
+            stream.kind = EventStreamKind::Json;
+        }
+        if let Some(headers) =
+            self.with_credential(&stream.headers).filter(|_| !self.protocol.signs_requests())
+        {
+            stream.headers = Rc::unwrap_or_clone(headers);
+        }
+        let url = self.cookie_url(&base.to_string(), &stream.path, &stream.headers);
+        if let Some(headers) = self.with_cookies(&url, &stream.headers) {
+            stream.headers = headers;
+        }
+        stream
+    }
+
+    pub(super) async fn send_with_cookies(
+        &self,
+        call: &TransportRequest<'_>,
+    ) -> Result<TransportResponse, TransportError> {
+        if !self.protocol.keeps_cookies() {
+            return self.transport.send(call).await;
+        }
+        let url = self.cookie_url(call.base, &call.request.path, &call.request.headers);
+        let headers = self.with_cookies(&url, &call.request.headers);
+        let request = call.request.with_headers(headers.as_ref().unwrap_or(&call.request.headers));
+        let reply = self.transport.send(&TransportRequest { request: &request, ..*call }).await?;
+        // A logout clears the cookie, but the check needs to know whether the old one still works.
+        if self.identity.is_revoked() {
+            return Ok(reply);
+        }
+        for (_, header) in
+            reply.headers.iter().filter(|(name, _)| name.eq_ignore_ascii_case(SET_COOKIE))
+        {
+            self.identity.store_cookie(&url, header, |name, value| {
+                self.session.add_secret(
+                    self.identity,
+                    &format!("cookie {name}"),
+                    value.trim_matches('"'),
+                );
+            });
+        }
+        Ok(reply)
+    }
+
+    /// The URL by which the jar knows a request. The nodes are one site, with the first one's name.
+    fn cookie_url(&self, base: &str, path: &str, headers: &RequestHeaders) -> String {
+        let Some((origin, prefix)) = split_origin_and_path(base) else { return String::new() };
+        let nodes = &self.plan.cluster.nodes;
+        let is_node = nodes.iter().any(|node| node.url.origin() == origin);
+        let site = nodes
+            .first()
+            .filter(|_| is_node)
+            .map_or_else(|| origin.into(), |node| node.url.origin());
+        let site = match (headers.get("host"), site.split_once("://")) {
+            (Some(host), Some((scheme, _))) => format!("{scheme}://{host}"),
+            _ => site,
+        };
+        format!("{site}{}{path}", prefix.trim_end_matches('/'))
+    }
+
+    /// The jar's cookies follow those that the request has already.
+    fn with_cookies(&self, url: &str, headers: &RequestHeaders) -> Option<RequestHeaders> {
+        let cookies = self.identity.cookies().header_for(url)?;
+        let all = headers
+            .get(COOKIE)
+            .map_or_else(|| cookies.clone(), |fixed| format!("{fixed}; {cookies}"));
+        Some(headers.with_credential(COOKIE, all))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::borrow::Cow;
+
+    use fwit_plan::protocol::HttpMethod;
+
+    use super::*;
+
+    /// The examples of “Signature Calculations for the Authorization Header: Transferring Payload
+    /// in a Single Chunk” in the Amazon S3 API Reference.
+    #[test]
+    fn signatures_equal_the_examples_of_aws() {
+        let key = "AKIAIOSFODNN7EXAMPLE:wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
+        let put_headers = [
+            ("Date", "Fri, 24 May 2013 00:00:00 GMT"),
+            ("x-amz-storage-class", "REDUCED_REDUNDANCY"),
+        ];
+        for (method, path, headers, body, signature) in [
+            (
+                HttpMethod::Get,
+                "/test.txt",
+                &[("Range", "bytes=0-9")][..],
+                "",
+                "f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41",
+            ),
+            (
+                HttpMethod::Put,
+                "/test%24file.text",
+                &put_headers,
+                "Welcome to Amazon S3.",
+                "98ad721746da40c64f1a55b78f14c238d841ea1380cd77a1b5971af0ece108bd",
+            ),
+            (
+                HttpMethod::Get,
+                "/?max-keys=2&prefix=J",
+                &[],
+                "",
+                "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7",
+            ),
+        ] {
+            let list =
+                headers.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
+            let headers = Cow::Owned(RequestHeaders::new(None, list));
+            let request = ProtocolRequest {
+                method,
+                headers,
+                body: body.into(),
+                ..ProtocolRequest::get(path)
+            };
+            let signed = SigningKey::parse(key)
+                .unwrap()
+                .sign("https://examplebucket.s3.amazonaws.com", &request, 1_369_353_600_000)
+                .unwrap();
+            let (_, value) = signed.list.iter().find(|(name, _)| name == "authorization").unwrap();
+            assert!(value.ends_with(&format!("Signature={signature}")), "{path}: {value}");
+        }
+    }
+
+    #[test]
+    fn a_key_may_have_a_region_and_a_session_token() {
+        let key = SigningKey::parse("id:secret:garage:a:b").unwrap();
+        assert_eq!((key.region, key.credentials.session_token()), ("garage", Some("a:b")));
+        assert!(["id", "id:", ":secret"].iter().all(|key| SigningKey::parse(key).is_err()));
     }
 }

@@ -1,19 +1,41 @@
 //! Gets an identity its token, for which its requests wait.
 
-mod attempt;
-mod renewal;
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::Poll;
 
+use futures_util::StreamExt;
+use futures_util::future::{Either, select};
+use futures_util::stream::FuturesUnordered;
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::{Login, Operation, ProtocolRequest, SET_COOKIE};
+use fwit_plan::secret::mentions_password;
+use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, capitalize};
 
 use super::authenticator::Authenticator;
+use super::state::Identity;
 use super::token::MIN_LOGIN_INTERVAL;
-use crate::environment::{Clock, Transport, TransportError, TransportResponse};
+use crate::cluster::failover::home_node;
+use crate::environment::{
+    Clock, RedirectMode, Transport, TransportError, TransportRequest, TransportResponse,
+    with_timeout,
+};
+use crate::request::error_message::{failing_rule_message, failure_message};
+use crate::request::exchange::MAX_REDIRECTS;
+use crate::request::redirect_rules::{
+    method_after_redirect, redirected_request, split_origin_and_path,
+};
+use crate::run_state::SharedRunState;
+use crate::workload::request_values::RequestValues;
 
 /// How long the first login is retried after timeouts and server errors.
 const FIRST_LOGIN_TIMEOUT: Micros = Micros(30_000_000);
 /// It is given up sooner if no connection can be made.
 const MIN_CONNECTION_ATTEMPTS: u32 = 3;
 const TOKEN_POLL_INTERVAL: Micros = Micros(2_000);
+
+const MAX_CONCURRENT_RENEWALS: usize = 3;
 
 /// One login request and its result.
 #[derive(Debug)]
@@ -88,4 +110,358 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         }
         Ok(())
     }
+
+    // Renews the tokens of a run while it works.
+    //
+    // Invariant: one task sends all logins of an identity, so several are in flight only while a
+    // renewal hangs.
+
+    /// Logs in again. If that hangs, further attempts go to the next nodes. The earlier ones are
+    /// not cancelled, because the server may only be slow.
+    async fn renew_token(&self, login: &Login) -> Option<LoginError> {
+        let state = &self.identity.token;
+        let mut attempts = FuturesUnordered::new();
+        for sent in 0.. {
+            if sent < MAX_CONCURRENT_RENEWALS {
+                attempts.push(self.attempt_login(login, attempts.len()));
+            }
+            let delay = state.renewal_retry_delay(self.clock.now()).max(TOKEN_POLL_INTERVAL);
+            while let Some(Some(LoginAttempt { error, .. })) =
+                with_timeout(self.clock, delay, attempts.next()).await
+            {
+                if attempts.is_empty() || error.is_none() {
+                    state.result.borrow_mut().retried += attempts.len() as u32;
+                    return error;
+                }
+            }
+        }
+        None
+    }
+
+    /// Sends one login. It goes one node further for each failed or hanging attempt.
+    pub(crate) async fn attempt_login(
+        &self,
+        login: &Login,
+        hanging_attempts: usize,
+    ) -> LoginAttempt {
+        let state = &self.identity.token;
+        let base_url = self.login_base_url(login, hanging_attempts);
+        let key = self.session.api_key.as_deref().unwrap_or_default();
+        let mut values = RequestValues::new(
+            self.plan,
+            self.session,
+            self.identity,
+            self.rng,
+            self.clock.unix_time_ms(),
+            None,
+        );
+        values.credentials = login.credentials().split(key).unwrap_or_default();
+        let request = login.build_request(key, &values);
+        values.keep_cells_secret();
+        let sent = self.clock.now();
+        state.record_attempt(sent);
+        let response = with_timeout(
+            self.clock,
+            self.plan.load.timeout,
+            self.send_login(login, &base_url, &request),
+        )
+        .await
+        .transpose();
+        state.record_attempt(self.clock.now());
+
+        let result = match &response {
+            Ok(Some(last)) => self.read_login_response(login, last, sent),
+            _ => Err(LoginFailure::Temporary),
+        };
+        let response = response.map(|last| last.map(|last| last.reply));
+        let error = result.err().map(|failure| {
+            let mask = |text: &str| values.mask(text);
+            let reason = match &response {
+                Ok(Some(reply))
+                    if let Some(rule) = login.failing_rule(&reply.as_protocol_response()) =>
+                {
+                    failing_rule_message(reply, rule, &mask)
+                }
+                _ => failure_message(&response, &mask),
+            };
+            failure.describe(&self.describe_login(login), &base_url, &reason)
+        });
+        if let Some(error) = &error {
+            state.record_failed_login();
+            state.result.borrow_mut().retried += u32::from(!error.is_permanent);
+        }
+        LoginAttempt { base_url, response, error }
+    }
+
+    fn login_node(&self, login: &Login, hanging_attempts: usize) -> u16 {
+        let nodes = &self.plan.cluster.nodes;
+        let has_own_token = self.plan.logs_in_per_client(login);
+        let first = self
+            .identity
+            .client
+            .filter(|_| has_own_token)
+            .map_or(0, |client| home_node(self.plan, client));
+        let failures = self.identity.token.result.borrow().retried as usize + hanging_attempts;
+        ((usize::from(first) + failures) % nodes.len().max(1)) as u16
+    }
+
+    fn login_base_url(&self, login: &Login, hanging_attempts: usize) -> String {
+        let node =
+            self.plan.cluster.nodes.get(usize::from(self.login_node(login, hanging_attempts)));
+        let origin = login.origin().and_then(|origin| BaseUrl::parse(origin).ok());
+        origin.as_ref().or(node.map(|node| &node.url)).map(ToString::to_string).unwrap_or_default()
+    }
+
+    fn describe_login(&self, login: &Login) -> String {
+        match self.identity.client.filter(|_| self.plan.logs_in_per_client(login)) {
+            Some(client) => {
+                let client = self.session.inputs.client_in_whole_run(client);
+                format!("the login of client {client} ({})", login.label())
+            }
+            None => format!("the login ({})", login.label()),
+        }
+    }
+
+    /// Follows the redirects within the origin that no rule decides about. The response has the
+    /// captured headers of all of them.
+    async fn send_login(
+        &self,
+        login: &Login,
+        base_url: &str,
+        request: &ProtocolRequest<'_>,
+    ) -> Result<LoginResponse, TransportError> {
+        let (origin, prefix) = split_origin_and_path(base_url).unwrap_or((base_url, ""));
+        let mut moved = None::<ProtocolRequest>;
+        let mut earlier_headers = Vec::new();
+        let mut redirects = 0;
+        loop {
+            let (base, current) =
+                moved.as_ref().map_or((base_url, request), |moved| (origin, moved));
+            let call =
+                TransportRequest::with_text(0, base, current).with_redirects(RedirectMode::Manual);
+            self.session.count_sent_request();
+            let mut reply = self.send_with_cookies(&call).await?;
+            reply.headers.append(&mut earlier_headers);
+            let is_decided = login.classify(&reply.as_protocol_response()).is_some();
+            let location =
+                reply.location.as_deref().filter(|_| !is_decided && redirects < MAX_REDIRECTS);
+            let next = location.and_then(|location| {
+                let method = method_after_redirect(base, current, reply.status, location)?;
+                let (new_origin, path) = split_origin_and_path(location)?;
+                (new_origin == origin).then(|| redirected_request(current, method, path))
+            });
+            if next.is_none() {
+                let last_path = current
+                    .path
+                    .strip_prefix(prefix.trim_end_matches('/'))
+                    .unwrap_or(&current.path);
+                let is_login_form_again =
+                    !is_decided && is_login_form_again(request, last_path, &reply);
+                return Ok(LoginResponse { reply, is_login_form_again });
+            }
+            moved = next;
+            earlier_headers = reply.headers;
+            redirects += 1;
+        }
+    }
+
+    /// Stores the token of a successful login, which was sent at `sent`.
+    fn read_login_response(
+        &self,
+        login: &Login,
+        response: &LoginResponse,
+        sent: Micros,
+    ) -> Result<(), LoginFailure> {
+        let state = &self.identity.token;
+        let reply = &response.reply;
+        if let Some(pause) = reply.retry_after {
+            state.postpone_login(
+                self.clock.now() + pause.min(self.session.rate_limit.max_wait.get()),
+            );
+        }
+        match (login.classify(&reply.as_protocol_response()), reply.status) {
+            _ if response.is_login_form_again => return Err(LoginFailure::FormAgain),
+            (Some(RequestOutcome::Ok), _) | (None, 200..300) => {}
+            (
+                Some(
+                    RequestOutcome::Unavailable
+                    | RequestOutcome::RateLimited
+                    | RequestOutcome::NotLeader,
+                ),
+                _,
+            )
+            | (None, ..400 | 408 | 421 | 425 | 429 | 500..) => return Err(LoginFailure::Temporary),
+            _ => return Err(LoginFailure::Rejected),
+        }
+        // A cookie may be from an earlier request.
+        let cookies = self.identity.cookies().list();
+        if login.token_place().is_none() && cookies.is_empty() {
+            return Err(LoginFailure::NoCookie);
+        }
+        let mut headers = reply.headers.clone();
+        headers.extend(cookies.into_iter().map(|cookie| (SET_COOKIE.into(), cookie)));
+        let (token, lifetime) = login
+            .read_token(reply.text.as_deref(), &headers, self.clock.unix_time_ms())
+            .map_err(LoginFailure::NoToken)?;
+        match self.plan.logs_in_per_client(login) {
+            true => self.session.add_secret(self.identity, "token", &token),
+            false => self.session.add_shared_token(&token),
+        }
+        state.record_login(token, lifetime, sent, self.clock.now());
+        Ok(())
+    }
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Runs `work` while all tokens are renewed. If a login is rejected, `work` continues without.
+    pub(crate) async fn while_logged_in<F: Future>(
+        &self,
+        work: F,
+        on_rejected: impl FnOnce(),
+    ) -> F::Output {
+        if self.login().is_none() || self.session.login_result().error.is_some() {
+            return work.await;
+        }
+        // In a list of their own, so that the steps of the work don't poll them.
+        let identities = self.identities.with_own_token();
+        let mut renewals: FuturesUnordered<_> =
+            identities.map(|identity| self.keep_logged_in(identity)).collect();
+        match select(pin!(work), renewals.next()).await {
+            Either::Left((output, _)) => output,
+            Either::Right((_, work)) => {
+                on_rejected();
+                // The others stay logged in, for their cleanup.
+                match select(work, pin!(renewals.count())).await {
+                    Either::Left((output, _)) => output,
+                    Either::Right((_, work)) => work.await,
+                }
+            }
+        }
+    }
+
+    /// Renews the token whenever that is due. Returns only if the server rejects a login.
+    async fn keep_logged_in(&self, identity: &Identity) {
+        let Some(login) = self.auth_for(identity).login() else {
+            return std::future::pending().await;
+        };
+        let state = &identity.token;
+        loop {
+            let due = state.next_renewal_at();
+            if identity.is_revoked() {
+                return std::future::pending().await;
+            }
+            if due.is_some_and(|due| due <= self.clock.now()) {
+                if let Some(LoginError { message, is_permanent: true }) =
+                    Box::pin(self.renew_session(identity, login)).await
+                {
+                    state.result.borrow_mut().error = Some(message);
+                    return;
+                }
+                continue;
+            }
+            let has_changed = poll_fn(|context| {
+                state.waker.register(context.waker());
+                if state.next_renewal_at() == due { Poll::Pending } else { Poll::Ready(()) }
+            });
+            match due {
+                Some(due) => {
+                    select(pin!(self.clock.sleep_until(due)), pin!(has_changed)).await;
+                }
+                None => has_changed.await,
+            }
+        }
+    }
+
+    /// Logs in between the reads of the client's setup that fetch the form's tokens.
+    async fn renew_session(&self, identity: &Identity, login: &Login) -> Option<LoginError> {
+        let auth = self.auth_for(identity);
+        // A shared login has no such reads, and an unfinished setup still sends them itself.
+        if !identity.setup.is_complete() {
+            return auth.renew_token(login).await;
+        }
+        let node = auth.login_node(login, 0);
+        let (before, after) =
+            self.protocol.client_steps().setup.split_at(self.plan.steps_before_login());
+        self.capture_session_values(identity, before, node).await;
+        let error = auth.renew_token(login).await;
+        if error.is_none() {
+            self.capture_session_values(identity, after, node).await;
+        }
+        error
+    }
+
+    /// After a failure the old values stay, because a site may hide its form from a valid session.
+    async fn capture_session_values(&self, client: &Identity, steps: &[Operation], node: u16) {
+        let client_steps = self.protocol.client_steps();
+        for step in steps.iter().filter(|step| client_steps.is_repeated_with_login(step)) {
+            let exchange = self.send_unmeasured_attempt(&self.build_step(step, client), node).await;
+            let mut values = exchange.captured.unwrap_or_default().values;
+            values.retain(|(name, _)| client_steps.is_session_value(name));
+            drop(self.store_client_values(client, &values));
+        }
+    }
+}
+
+/// The last response to a login.
+struct LoginResponse {
+    reply: TransportResponse,
+    is_login_form_again: bool,
+}
+
+enum LoginFailure {
+    Temporary,
+    Rejected,
+    FormAgain,
+    NoCookie,
+    /// Contains what is missing.
+    NoToken(String),
+}
+
+impl LoginFailure {
+    /// `reason` describes the response, or why there is none.
+    fn describe(&self, login: &str, base_url: &str, reason: &str) -> LoginError {
+        let message = match self {
+            LoginFailure::Temporary => format!("{login} at {base_url} failed: {reason}"),
+            LoginFailure::Rejected => format!(
+                "{login} was rejected with “{reason}”. Check the credentials. If the login creates a token whose name must be new, put ${{run}} into that name"
+            ),
+            LoginFailure::FormAgain => {
+                format!("{login} was rejected: {LOGIN_FORM_AGAIN}. Check the credentials")
+            }
+            LoginFailure::NoCookie => format!(
+                "{login} succeeded, but set no cookie. If its response has a token, add “token” to the login"
+            ),
+            LoginFailure::NoToken(missing) => {
+                format!("{login} succeeded, but {missing}. Correct “token” in the protocol")
+            }
+        };
+        LoginError { message, is_permanent: !matches!(self, LoginFailure::Temporary) }
+    }
+}
+
+// Recognizes a form login that was refused. Web applications show the form again, with status 200.
+
+pub(crate) const LOGIN_FORM_AGAIN: &str = "the response asks for the password again";
+
+/// Whether a request has sent a password, and ended on its own page with a password field.
+/// `last_path` is the path after its redirects.
+pub(crate) fn is_login_form_again(
+    request: &ProtocolRequest<'_>,
+    last_path: &str,
+    reply: &TransportResponse,
+) -> bool {
+    let page_of =
+        |path: &'_ str| path.split('?').next().unwrap_or_default().trim_end_matches('/').to_owned();
+    let mut fields = request.body.split('&').filter_map(|field| field.split_once('='));
+    let sends_password = fields.any(|(name, _)| mentions_password(name));
+    if !sends_password
+        || !(200..300).contains(&reply.status)
+        || page_of(last_path) != page_of(&request.path)
+    {
+        return false;
+    }
+    let html = reply.text.as_deref().unwrap_or_default().to_ascii_lowercase();
+    ["type=\"password\"", "type='password'", "type=password"]
+        .iter()
+        .any(|field| html.contains(field))
 }

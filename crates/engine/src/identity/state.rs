@@ -1,18 +1,19 @@
-//! The state of one identity.
+//! The state of each identity.
 
-use std::cell::{Ref, RefCell};
+use std::cell::{Cell, Ref, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
 
-use fwit_plan::protocol::Operation;
+use fwit_plan::protocol::{ClientTeardownStep, Operation, OperationKind, RequestHeaders};
 use fwit_quantities::units::Micros;
+use fwit_run_file::faults::RevocationResult;
 
 use super::cookies::CookieJar;
-use super::revocation_state::{CredentialReaction, Revocation};
-use super::setup_progress::SetupProgress;
 use super::token::TokenState;
 use crate::workload::captured_values::CapturedValues;
 
+/// The state of one identity.
 #[derive(Default)]
 pub(crate) struct Identity {
     /// The number of its first client. `None` for the identity of the run itself.
@@ -37,7 +38,7 @@ impl fmt::Debug for Identity {
 }
 
 impl Identity {
-    pub fn for_client(client: u32, token: Rc<TokenState>) -> Identity {
+    fn for_client(client: u32, token: Rc<TokenState>) -> Identity {
         Identity { client: Some(client), token, ..Identity::default() }
     }
 
@@ -114,5 +115,275 @@ impl Identity {
     pub fn is_usable(&self) -> bool {
         let has_credentials = self.setup.is_complete() && !self.is_revoked();
         self.client.is_none() || has_credentials
+    }
+}
+
+const CREATED: u16 = 201;
+const NOT_FOUND: u16 = 404;
+
+/// What the response to a successful request says about its record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum StepEffect {
+    Created,
+    FoundExisting,
+    /// It counts as created, unless [`SetupProgress::require_status_201`] was called.
+    Unstated,
+}
+
+/// How far a client's setup has come, which determines what its teardown must undo.
+#[derive(Debug, Default)]
+pub(crate) struct SetupProgress {
+    /// One for each request of the setup that has succeeded.
+    completed_steps: RefCell<Vec<StepEffect>>,
+    has_unconfirmed_step: Cell<bool>,
+    is_complete: Cell<bool>,
+    requires_status_201: Cell<bool>,
+    /// The requests of the teardown that need not be sent any more.
+    finished_teardown_steps: Cell<usize>,
+}
+
+impl SetupProgress {
+    /// Whether a write of the setup may have taken effect without a usable response.
+    pub fn has_unconfirmed_step(&self) -> bool {
+        self.has_unconfirmed_step.get()
+    }
+
+    pub fn set_step_unconfirmed(&self, is_unconfirmed: bool) {
+        self.has_unconfirmed_step.set(is_unconfirmed);
+    }
+
+    pub fn record_completed_step(&self, status: u16) {
+        let effect = match status {
+            CREATED => StepEffect::Created,
+            NOT_FOUND => StepEffect::Unstated,
+            // A rule has accepted this refusal, as in “create it unless it exists”.
+            400.. => StepEffect::FoundExisting,
+            _ => StepEffect::Unstated,
+        };
+        self.completed_steps.borrow_mut().push(effect);
+    }
+
+    /// If the server responds to a step with 201 for some clients, the others have found their
+    /// records already there.
+    pub fn compare_effects(clients: &[&SetupProgress], step: usize) {
+        if clients.iter().all(|client| client.effect_of(step) != Some(StepEffect::Created)) {
+            return;
+        }
+        for client in clients {
+            if let Some(effect @ StepEffect::Unstated) =
+                client.completed_steps.borrow_mut().get_mut(step)
+            {
+                *effect = StepEffect::FoundExisting;
+            }
+        }
+    }
+
+    /// For a client that can't be [compared](Self::compare_effects) with the others of its plan. A
+    /// record that may have existed then counts as new only after a 201.
+    pub fn require_status_201(&self) {
+        self.requires_status_201.set(true);
+    }
+
+    /// `None` unless it has succeeded.
+    fn effect_of(&self, step: usize) -> Option<StepEffect> {
+        self.completed_steps.borrow().get(step).copied()
+    }
+
+    pub fn mark_complete(&self) {
+        self.is_complete.set(true);
+    }
+
+    pub fn is_complete(&self) -> bool {
+        self.is_complete.get()
+    }
+
+    /// Whether the teardown request with this index is still to be sent.
+    pub fn is_teardown_step_due(&self, index: usize, step: &ClientTeardownStep) -> bool {
+        self.has_created_target_of(step) && index >= self.finished_teardown_steps.get()
+    }
+
+    pub fn may_have_created_target_of(&self, step: &ClientTeardownStep) -> bool {
+        self.related_effects(step).any(|effect| effect != StepEffect::FoundExisting)
+    }
+
+    /// Whether a teardown request is not safe to send, although its target is not known to be old.
+    pub fn may_leave_target_of(&self, step: &ClientTeardownStep) -> bool {
+        let has_no_create = self.is_complete() && step.related_steps.is_empty();
+        (has_no_create || self.may_have_created_target_of(step))
+            && !self.has_created_target_of(step)
+    }
+
+    fn has_created_target_of(&self, step: &ClientTeardownStep) -> bool {
+        let completed = self.completed_steps.borrow().len();
+        let has_begun = self.is_complete() || completed > 0;
+        has_begun && step.required_steps <= completed && self.is_target_new(step)
+    }
+
+    fn is_target_new(&self, step: &ClientTeardownStep) -> bool {
+        let of_create = step.create_by_path.and_then(|index| self.effect_of(index));
+        if of_create == Some(StepEffect::Created) {
+            return true;
+        }
+        if self.related_effects(step).any(|effect| effect == StepEffect::FoundExisting) {
+            return false;
+        }
+        !self.needs_proof_for(step)
+            || of_create.or(self.related_effects(step).next()) == Some(StepEffect::Created)
+    }
+
+    fn needs_proof_for(&self, step: &ClientTeardownStep) -> bool {
+        self.requires_status_201.get() && step.may_change_existing_record
+    }
+
+    fn related_effects(&self, step: &ClientTeardownStep) -> impl Iterator<Item = StepEffect> {
+        step.related_steps.iter().filter_map(|index| self.effect_of(*index))
+    }
+
+    /// The teardown requests up to this index are not sent again.
+    pub fn finish_teardown_step(&self, index: usize) {
+        self.finished_teardown_steps.set(index + 1);
+    }
+}
+
+/// How long credentials may still work, for example from a cache.
+const GRACE_PERIOD: Micros = Micros(5_000_000);
+
+/// What the requests of a revoked client have shown.
+#[derive(Debug, Default)]
+pub(super) struct Revocation {
+    /// The line of the fault.
+    rule_text: String,
+    /// When its teardown had succeeded.
+    confirmed_at: Option<Micros>,
+    refusals: u64,
+    /// The operations that were refused.
+    refused: BTreeSet<String>,
+    /// Whether a request that was sent after the grace period was refused.
+    is_refused_late: bool,
+    /// The operations that succeeded after the grace period.
+    accepted_late: BTreeMap<String, OperationKind>,
+}
+
+/// How a server has treated the credentials of a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum CredentialReaction {
+    Accepted,
+    Refused,
+    /// The request has failed for another reason.
+    Unclear,
+}
+
+impl Revocation {
+    fn new(rule_text: &str) -> Revocation {
+        Revocation { rule_text: rule_text.into(), ..Revocation::default() }
+    }
+
+    pub(super) fn rule_text(&self) -> &str {
+        &self.rule_text
+    }
+
+    /// Records that the client's teardown has succeeded.
+    fn confirm(&mut self, now: Micros) {
+        self.confirmed_at = Some(now);
+    }
+
+    /// `None` until the revocation is confirmed.
+    pub(super) fn end_of_grace_period(&self) -> Option<Micros> {
+        self.confirmed_at.map(|at| at + GRACE_PERIOD)
+    }
+
+    fn record(&mut self, operation: &Operation, sent: Micros, reaction: CredentialReaction) {
+        let is_late = self.end_of_grace_period().is_some_and(|end| sent >= end);
+        if reaction == CredentialReaction::Refused {
+            self.refusals += 1;
+            self.refused.insert(operation.name.clone());
+            self.is_refused_late |= is_late;
+        } else if is_late && reaction == CredentialReaction::Accepted {
+            self.accepted_late.insert(operation.name.clone(), operation.kind);
+        }
+    }
+
+    /// `None` unless the teardown has succeeded.
+    pub(super) fn to_result(&self, client: u32) -> Option<RevocationResult> {
+        self.confirmed_at?;
+        // A read that was never refused, while other operations were, may need no credentials.
+        let needs_credentials = |name: &String| {
+            self.accepted_late[name] != OperationKind::Read
+                || self.refused.is_empty()
+                || self.refused.contains(name)
+        };
+        let (accepted, maybe_public) =
+            self.accepted_late.keys().cloned().partition(needs_credentials);
+        Some(RevocationResult {
+            client,
+            refusals: self.refusals,
+            is_refused_late: self.is_refused_late,
+            accepted,
+            maybe_public,
+        })
+    }
+}
+
+/// Which client has which identity.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Identities {
+    pub run: Rc<Identity>,
+    /// Empty if the clients use the run's.
+    pub clients: Vec<Rc<Identity>>,
+}
+
+impl Identities {
+    /// Clients that the user adds during the load share the identities of the first ones.
+    pub fn of_client(&self, client: u32) -> &Identity {
+        let index = (client as usize).checked_rem(self.clients.len());
+        index.map_or(&self.run, |index| &self.clients[index])
+    }
+
+    /// The number of identities that own keys: at least one.
+    pub fn owner_count(&self) -> u32 {
+        self.clients.len().max(1) as u32
+    }
+
+    /// Adds identities up to this number, and replaces those that an earlier period has revoked.
+    pub fn provide(&mut self, count: u32, has_own_login: bool) {
+        let token = || if has_own_login { Rc::default() } else { self.run.token.clone() };
+        let new = |client| Rc::new(Identity::for_client(client, token()));
+        for identity in self.clients.iter_mut().filter(|identity| identity.is_revoked()) {
+            *identity = new(identity.index());
+        }
+        let missing = self.clients.len() as u32..count;
+        self.clients.extend(missing.map(new));
+    }
+
+    /// One identity for each token.
+    pub fn with_own_token(&self) -> impl Iterator<Item = &Identity> {
+        let clients =
+            self.clients.iter().filter(|client| !Rc::ptr_eq(&client.token, &self.run.token));
+        [&self.run].into_iter().chain(clients).map(|identity| &**identity)
+    }
+}
+
+/// The run's key never changes, so an entry stays valid for the whole session.
+#[derive(Default)]
+pub(crate) struct AuthorizedHeaderCache {
+    /// By the index of the set without the key.
+    sets: RefCell<BTreeMap<u16, Rc<RequestHeaders>>>,
+}
+
+impl AuthorizedHeaderCache {
+    /// `headers` with the key. Those without an index can't be recognized, so `add_key` builds
+    /// them each time.
+    pub fn get_or_build(
+        &self,
+        headers: &RequestHeaders,
+        add_key: impl FnOnce() -> Option<RequestHeaders>,
+    ) -> Option<Rc<RequestHeaders>> {
+        let mut known = self.sets.borrow_mut();
+        if let Some(authorized) = headers.index.and_then(|index| known.get(&index)) {
+            return Some(authorized.clone());
+        }
+        let authorized = Rc::new(add_key()?);
+        known.extend(headers.index.map(|index| (index, authorized.clone())));
+        Some(authorized)
     }
 }

@@ -1,12 +1,14 @@
 //! The schedule of an open load. The seed determines all due times.
 
+use std::cell::Cell;
+
 use fwit_plan::plan::{ArrivalDistribution, LoadStage, stages};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
 /// Due times since the start, in ascending order. Endless without stages.
 #[derive(Debug)]
-pub struct ArrivalSchedule {
+pub(crate) struct ArrivalSchedule {
     rate_per_s: f64,
     arrivals: ArrivalDistribution,
     stages: Vec<LoadStage>,
@@ -60,6 +62,29 @@ impl Iterator for ArrivalSchedule {
             stages::nth_arrival_time_s(&self.stages, self.elapsed_s)?
         };
         Some(Micros::from_secs(at))
+    }
+}
+
+/// Counts arrivals of an open load by the window in which they were due.
+#[derive(Debug, Default)]
+pub struct ArrivalCount {
+    total: Cell<u64>,
+    measured: Cell<u64>,
+}
+
+impl ArrivalCount {
+    pub(crate) fn increment(&self, is_measured: bool) {
+        self.total.update(|count| count + 1);
+        self.measured.update(|count| count + u64::from(is_measured));
+    }
+
+    /// Includes the warm-up.
+    pub fn total(&self) -> u64 {
+        self.total.get()
+    }
+
+    pub fn measured(&self) -> u64 {
+        self.measured.get()
     }
 }
 

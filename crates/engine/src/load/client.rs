@@ -1,33 +1,41 @@
 //! One simulated client. Each of its passes is an operation or a flow of the mix.
 
-mod closed_loop;
-mod completion;
-mod pauses;
-mod request;
-mod routing;
-
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use fwit_quantities::sample::RequestOutcome;
+use fwit_plan::plan::LoadModel;
+use fwit_plan::protocol::{Operation, OperationKind};
+use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
-use self::routing::LeaderLoss;
+use super::pending_request::{ActiveClientGuard, CompletedRequest, PendingRequest};
 use super::request_generator::{GeneratedRequest, RequestGenerator};
-use crate::cluster::client_pauses::{ClientPauseReason, ClientPauseTracker};
-use crate::cluster::failover::AbandonedNodes;
-use crate::cluster::home_node::home_node;
-use crate::environment::{Clock, Transport};
+use crate::cluster::failover::{
+    AbandonedNodes, ClientPauseReason, ClientPauseTracker, backoff_duration, failover_node,
+    home_node,
+};
+use crate::consistency::linearizability::TimedOperation;
+use crate::environment::{Clock, TimingAvailability, Transport};
+use crate::recorder::PassSample;
+use crate::records::SharedPoolItem;
+use crate::request::exchange::{Exchange, Hop, OperationRequest};
 use crate::run_state::SharedRunState;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
+use crate::workload::pass::step_outcome;
+use crate::workload::request_values::Pass;
+
+/// Longest pause that a node's `Retry-After` can cause.
+const MAX_RETRY_AFTER: Micros = Micros(60_000_000);
+/// Pause after a search that found no leader, because an election is probably in progress.
+const NO_LEADER_PAUSE: Micros = Micros(250_000);
 
 /// How a request has ended, for its pass.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct RequestEnd {
-    pub outcome: RequestOutcome,
-    pub response_time: Micros,
-    pub node: u16,
+struct RequestEnd {
+    outcome: RequestOutcome,
+    response_time: Micros,
+    node: u16,
 }
 
 /// The time before which a client sends no request.
@@ -39,7 +47,7 @@ struct NotBefore {
 
 #[derive(Debug)]
 pub struct VirtualClient<T, C> {
-    pub(super) shared: Rc<SharedRunState<T, C>>,
+    shared: Rc<SharedRunState<T, C>>,
     pub number: u32,
     /// The node that it chose at random when it was created. It never changes.
     pub home: u16,
@@ -59,7 +67,7 @@ pub struct VirtualClient<T, C> {
     backoff_rng: RefCell<RandomStream>,
     generator: RefCell<RequestGenerator>,
     /// Only for protocols with generated values, data files or keys from responses.
-    pub(super) keys: Option<Box<ClientKeys>>,
+    keys: Option<Box<ClientKeys>>,
     /// The previous request's parameters, kept to reuse their string buffers.
     reusable_request: RefCell<GeneratedRequest>,
     /// The address that it uses at each node.
@@ -67,7 +75,7 @@ pub struct VirtualClient<T, C> {
 }
 
 impl<T: Transport, C: Clock> VirtualClient<T, C> {
-    pub fn new(shared: Rc<SharedRunState<T, C>>, number: u32) -> VirtualClient<T, C> {
+    pub(crate) fn new(shared: Rc<SharedRunState<T, C>>, number: u32) -> VirtualClient<T, C> {
         VirtualClient {
             number,
             home: home_node(&shared.plan, number),
@@ -99,7 +107,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
 
     /// Sends the next operation or flow, whose first request is due at `due`. Returns the think
     /// time of a flow's last step, if that has its own.
-    pub async fn execute_pass(&self, due: Micros, now: Micros) -> Option<Micros> {
+    pub(crate) async fn execute_pass(&self, due: Micros, now: Micros) -> Option<Micros> {
         let shared = &*self.shared;
         let deferred = self.keys.as_ref().and_then(|keys| keys.take_deferred());
         let picked = deferred.unwrap_or_else(|| self.generator.borrow_mut().pick_operation());
@@ -113,4 +121,480 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         self.execute_request(&reserved, None, due, now).await;
         None
     }
+
+    /// Runs the closed loop of requests and think times, until the connection pool is closed or the
+    /// future is dropped.
+    pub(crate) async fn run_closed_loop(&self) {
+        let shared = &*self.shared;
+        shared.workload.parking.wait_until_active(self.number).await;
+        let mut active_guard = ActiveClientGuard::new(shared);
+        let round_trip = shared.routing.status_responses.max_rtt().min(shared.plan.load.warmup);
+        let initial_delay = self.generator.borrow_mut().initial_delay(round_trip);
+        shared.clock.sleep_until(shared.clock.now() + initial_delay).await;
+        let mut due = shared.clock.now();
+        let identity = shared.identities.of_client(self.number);
+        loop {
+            if shared.login().is_some() {
+                Box::pin(shared.auth_for(identity).wait_for_token()).await;
+                due = shared.clock.now();
+            }
+            if !shared.workload.request_limit.allows_more() {
+                return;
+            }
+            shared.workload.request_limit.record_begin();
+            // `due` is the latest reading of the clock.
+            let own_think_time = self.execute_pass(due, due).await;
+            if shared.routing.permits.is_closed_to_new_requests() {
+                return;
+            }
+            let mut think_start = shared.clock.now();
+            if !shared.workload.parking.is_active(self.number) {
+                drop(active_guard);
+                shared.workload.parking.wait_until_active(self.number).await;
+                active_guard = ActiveClientGuard::new(shared);
+                think_start = shared.clock.now();
+            }
+            let next = self.end_of_pause(think_start, own_think_time);
+            // Without a pause, one reading of the clock is enough.
+            due = think_start;
+            if next > think_start {
+                shared.clock.sleep_until(next).await;
+                due = shared.clock.now();
+            }
+        }
+    }
+
+    /// Returns the think time of the last step that was sent, if that has its own.
+    async fn execute_flow(&self, flow: usize, due: Micros, now: Micros) -> Option<Micros> {
+        let shared = &*self.shared;
+        let keys = self.keys.as_deref()?;
+        let steps = &shared.protocol.flows().get(flow)?.steps;
+        let identity = shared.identities.of_client(self.number);
+        let pass = Pass::default();
+        let sample = PassSample {
+            flow,
+            due,
+            step: 0,
+            outcome: RequestOutcome::Aborted,
+            duration: Micros::ZERO,
+        };
+        let mut pending = PendingPass { shared, sample };
+        let mut think = None;
+        for (index, step) in steps.iter().enumerate() {
+            if index > 0 {
+                self.pause_between_steps(think).await;
+            }
+            pass.fix_values(shared, step, &keys.values(shared, identity, None));
+            let reserved = pass.reserve(shared, step).await?;
+            let (due, now) = if index == 0 {
+                (due, now)
+            } else {
+                self.begin_later_step().map(|now| (now, now))?
+            };
+            let end = self.execute_request(&reserved, Some(&pass), due, now).await?;
+            think = step.think;
+            pending.sample.step = index;
+            pending.sample.duration += end.response_time;
+            if end.outcome != RequestOutcome::Ok {
+                pending.sample.outcome = end.outcome;
+                break;
+            }
+            if index + 1 == steps.len() {
+                pending.sample.outcome = RequestOutcome::Ok;
+            }
+            pass.delete_additional_items(shared, step, end.node).await;
+        }
+        think
+    }
+
+    async fn pause_between_steps(&self, think: Option<Micros>) {
+        let shared = &*self.shared;
+        let now = shared.clock.now();
+        let next = self.end_of_pause(now, think);
+        if next > now {
+            shared.clock.sleep_until(next).await;
+        }
+    }
+
+    /// Counts a request after the first of its pass, and returns the time. `None` if the load is over.
+    fn begin_later_step(&self) -> Option<Micros> {
+        let shared = &*self.shared;
+        let now = shared.clock.now();
+        let windows = shared.recording.windows.get();
+        let is_over = now >= windows.measured_to
+            || shared.routing.permits.is_closed_to_new_requests()
+            || !shared.workload.request_limit.allows_more();
+        if is_over {
+            return None;
+        }
+        shared.workload.request_limit.record_begin();
+        if matches!(shared.plan.load.model, LoadModel::Open { .. }) {
+            shared.workload.due.increment(now >= windows.measured_from);
+        }
+        Some(now)
+    }
+
+    /// Sends one request that is due at `due`. `None` if the load has ended before it did.
+    async fn execute_request(
+        &self,
+        reserved: &ReservedOperation,
+        pass: Option<&Pass>,
+        due: Micros,
+        now: Micros,
+    ) -> Option<RequestEnd> {
+        let shared = &*self.shared;
+        let identity = shared.identities.of_client(self.number);
+        self.update_sticky_node();
+        let operations = shared.protocol.operations();
+        let op = reserved.op;
+        shared.recording.recorder.borrow_mut().record_request_arrival(due, now);
+        let mut pending = PendingRequest::new(
+            shared,
+            &self.addresses,
+            self.number,
+            op as u8,
+            self.target_node(),
+            due,
+        );
+        if let Some(loss) = self.leader_loss.get() {
+            // Rare paths are boxed, so that their state is not copied for every request.
+            pending.sample.redirect = Box::pin(self.rediscover_leader(loss)).await;
+        }
+        let node = self.target_node();
+        pending.sample.first_node = node;
+        let permit = pending.acquire_permit(node, false).await?;
+
+        if shared.login().is_some() {
+            Box::pin(shared.auth_for(identity).wait_for_token()).await;
+        }
+        let mut chosen = self.generate_request(op);
+        let values = self.keys.as_ref().map(|keys| {
+            Box::new(keys.prepare(shared, identity, reserved, &mut chosen).in_pass(pass))
+        });
+        let mut request =
+            OperationRequest::new(&operations[op], identity, &chosen.as_operation_args(), values);
+        request.needs_text = shared.needs_response_value(op);
+
+        pending.record_issued();
+        let issued = pending.sample.issued;
+        if request.operation.kind != OperationKind::Read {
+            self.record_write_attempt(&pending.sample);
+        }
+        let write = TimedOperation::write(op as u8, pending.sample.first_node, self.number, issued);
+        let history_entry = shared.record_operation_start(&chosen, &request, write);
+        // Subscribers listen to the first identity.
+        if let Some(seq) = chosen.event.filter(|_| identity.index() == 0) {
+            shared.recording.ledger.borrow_mut().record_published(self.number, seq);
+        }
+
+        let hop = Hop { node, permit, sent: issued };
+        let mut exchange = shared.exchange(&request, hop, &mut pending).await?;
+        let items = shared.record_operation_end(&chosen, &request, write, &mut exchange);
+        match (pass, &self.keys) {
+            (Some(pass), _) => pass.complete_step(shared, op, &request, &mut exchange, &items),
+            (None, Some(keys)) => keys.complete(shared, reserved, &mut exchange, &items),
+            (None, None) => {}
+        }
+        self.finish_request(&mut pending, &chosen, &request, &exchange, items.last());
+        shared.record_in_history(&pending.sample, &chosen, history_entry, &exchange);
+
+        let outcome = step_outcome(&request, &exchange);
+        if let (Some(keys), Some(item)) = (&self.keys, items.first())
+            && shared.must_repeat_create(op, item)
+        {
+            let repeated =
+                Box::pin(shared.repeat_create(&mut chosen, request, item, exchange.node)).await;
+            match pass {
+                Some(pass) => pass.add_additional_items(op, repeated),
+                None => keys.adopt_items(repeated, shared.plan.keys.known),
+            }
+        }
+        self.reusable_request.replace(chosen);
+        Some(RequestEnd {
+            outcome,
+            response_time: pending.sample.response_time(),
+            node: exchange.node,
+        })
+    }
+
+    /// Chooses the key, the value and the version. Reuses the buffers of the previous request.
+    fn generate_request(&self, op: usize) -> GeneratedRequest {
+        let shared = &*self.shared;
+        let mut chosen = self.reusable_request.take();
+        chosen.op = op;
+        self.generator.borrow_mut().fill_key_and_value(
+            shared.protocol.operations(),
+            &shared.workload.topic,
+            || shared.clock.now(),
+            &mut chosen,
+        );
+        if chosen.is_shared_blob
+            && let Some(version) = shared.session.preloaded.blob_version(&chosen.key)
+        {
+            chosen.version.clone_from(&version);
+        }
+        chosen
+    }
+
+    fn record_write_attempt(&self, sample: &RequestSample) {
+        let shared = &*self.shared;
+        shared.observe_write_attempt(sample.due);
+        if shared.recording.is_measured(sample.issued) {
+            shared.recording.leadership.borrow_mut().record_write_issued(sample.first_node);
+        }
+    }
+
+    /// Records the outcome of a request, and updates the client's keys, leader and back-off.
+    fn finish_request(
+        &self,
+        pending: &mut PendingRequest<T, C>,
+        chosen: &GeneratedRequest,
+        request: &OperationRequest<'_>,
+        exchange: &Exchange,
+        new_item: Option<&SharedPoolItem>,
+    ) {
+        let shared = &*self.shared;
+        let response = exchange.reply();
+        pending.sample.responding_node = response.map(|_| exchange.node);
+        let now = shared.clock.now();
+        if response.is_some() {
+            let latency = now.since(pending.sample.issued);
+            shared.recording.responsiveness.borrow_mut().record_response(
+                exchange.node,
+                latency,
+                now,
+            );
+            shared.routing.topology.borrow_mut().mark_responded(exchange.node);
+        } else if matches!(exchange.outcome, RequestOutcome::Network | RequestOutcome::Timeout) {
+            shared.routing.topology.borrow_mut().mark_no_response(exchange.node);
+            shared.recording.history.borrow_mut().record_failed_connection();
+            shared.record_node_downtime(exchange.node, pending.sample.sent);
+        }
+        // The refusal of a revoked client is neither a success nor an error.
+        let outcome =
+            if exchange.is_expected_refusal { RequestOutcome::Aborted } else { exchange.outcome };
+        pending.sample.is_expected_refusal = exchange.is_expected_refusal;
+        pending.record_outcome(
+            outcome,
+            response.map_or(TimingAvailability::Absent, |reply| reply.network_timing),
+            now,
+        );
+        let sample = &pending.sample;
+        shared.observe_request_end(request.operation.kind != OperationKind::Read, sample);
+        CompletedRequest { shared, sample, key: &chosen.key, request, exchange, new_item }.record();
+        self.update_keys_and_events(sample, chosen, exchange);
+        self.update_routing(sample, request.operation, exchange);
+    }
+
+    fn update_keys_and_events(
+        &self,
+        sample: &RequestSample,
+        chosen: &GeneratedRequest,
+        exchange: &Exchange,
+    ) {
+        let shared = &*self.shared;
+        let operations = shared.protocol.operations();
+        if exchange.outcome == RequestOutcome::Conflict {
+            self.generator.borrow_mut().forget_version_after_conflict(operations, chosen);
+        }
+        if exchange.outcome != RequestOutcome::Ok {
+            return;
+        }
+
+        if operations[chosen.op].kind != OperationKind::Read {
+            let latency = sample.done.since(sample.issued);
+            shared
+                .recording
+                .write_gaps
+                .borrow_mut()
+                .record_write_acknowledged(sample.done, latency);
+        }
+        let version = shared.protocol.extract_version(chosen.op, exchange.success_text());
+        if chosen.is_shared_blob
+            && let Some(version) = &version
+        {
+            shared.session.preloaded.record_blob_version(chosen.key.clone(), version.clone());
+        }
+        self.generator.borrow_mut().remember_key_after_success(operations, chosen, version);
+        if let Some(seq) = chosen.event {
+            let mut ledger = shared.recording.ledger.borrow_mut();
+            ledger.record_acknowledged(self.number, seq, sample.issued);
+        }
+    }
+
+    /// Backs off after a failed connection and, if the protocol has no leader, abandons an
+    /// unreachable node. Also backs off when this machine has run out of a resource, to leave it to
+    /// other clients.
+    fn back_off_after_failure(&self, node: u16, outcome: RequestOutcome) {
+        let shared = &*self.shared;
+        let is_local_failure = outcome == RequestOutcome::Aborted;
+        if !is_local_failure
+            && !matches!(outcome, RequestOutcome::Network | RequestOutcome::Timeout)
+        {
+            self.consecutive_failures.set(0);
+            return;
+        }
+        if !is_local_failure && !shared.plan.load.failover {
+            return;
+        }
+        let now = shared.clock.now();
+        if outcome != RequestOutcome::Timeout {
+            self.consecutive_failures.set(self.consecutive_failures.get().saturating_add(1));
+            let pause = backoff_duration(
+                self.consecutive_failures.get(),
+                self.backoff_rng.borrow_mut().uniform_unit(),
+            );
+            self.not_before
+                .set(NotBefore { until: now + pause, cause: ClientPauseReason::Failure });
+        }
+        // Only a status request can show that an abandoned node is back.
+        if !is_local_failure
+            && !shared.protocol.supports_leader_discovery()
+            && shared.protocol.sends_status_requests()
+        {
+            self.abandoned_nodes.borrow_mut().insert(node, now);
+            shared.routing.unreachable_nodes.mark_unreachable(node);
+        }
+    }
+
+    /// When the next request may follow one that has ended at `now`. `think` replaces the plan's
+    /// think time.
+    fn end_of_pause(&self, now: Micros, think: Option<Micros>) -> Micros {
+        let next = now + think.unwrap_or_else(|| self.generator.borrow_mut().next_think_time());
+        let NotBefore { until, cause } = self.not_before.get();
+        // A fixed rate does not back off.
+        if until <= next || matches!(self.shared.plan.load.model, LoadModel::Open { .. }) {
+            return next;
+        }
+        let window = self.shared.recording.windows.get().measured();
+        self.pauses.record_pause(next, until, cause, window);
+        until
+    }
+
+    /// The node for the next request.
+    fn target_node(&self) -> u16 {
+        self.sticky_node.get().unwrap_or(self.home)
+    }
+
+    /// Before a request, switches back to an abandoned node that responds again, or to the current
+    /// leader if the plan asks for that.
+    fn update_sticky_node(&self) {
+        let shared = &*self.shared;
+        if !self.abandoned_nodes.borrow().is_empty() {
+            let mut abandoned = self.abandoned_nodes.borrow_mut();
+            abandoned.retain(|node, since| {
+                !shared.routing.unreachable_nodes.has_recovered_since(*node, *since)
+            });
+            let nodes = shared.plan.cluster.nodes.len() as u16;
+            let node = failover_node(self.home, self.number, nodes, &abandoned);
+            self.sticky_node.set(Some(node).filter(|node| *node != self.home));
+        }
+        let sticks = !shared.plan.disable_leader_stickiness;
+        if shared.plan.send_to_leader && sticks && self.leader_loss.get().is_none() {
+            let leader = shared.recording.leadership.borrow().current_leader();
+            self.sticky_node.set(leader.or(self.sticky_node.get()));
+        }
+    }
+
+    /// Updates the client's back-off, and the node that it sticks to.
+    fn update_routing(&self, sample: &RequestSample, operation: &Operation, exchange: &Exchange) {
+        let shared = &*self.shared;
+        let outcome = exchange.outcome;
+        let response = exchange.reply();
+        let now = sample.done;
+        if let Some(pause) = response.and_then(|reply| reply.retry_after) {
+            self.not_before.set(NotBefore {
+                until: now + pause.min(MAX_RETRY_AFTER),
+                cause: ClientPauseReason::RetryAfter,
+            });
+        }
+        self.back_off_after_failure(exchange.node, outcome);
+
+        let is_node_failure = matches!(
+            outcome,
+            RequestOutcome::Unavailable | RequestOutcome::Network | RequestOutcome::Timeout
+        );
+        // The remembered leader may have changed. The next redirected request asks for it again.
+        if sample.redirected && is_node_failure {
+            shared.routing.leader_cache.invalidate_if_leader_is(exchange.node);
+        }
+        // A node that accepts writes is as good as the leader. If no node has ever reported that it
+        // is the leader, so is any node that responds.
+        let writes = operation.kind != OperationKind::Read;
+        if outcome.is_success()
+            && (writes || !shared.routing.node_reports.was_leader_ever_reported())
+        {
+            self.leader_loss.set(None);
+        }
+        if shared.plan.disable_leader_stickiness || !shared.protocol.supports_leader_discovery() {
+            return;
+        }
+
+        // Many requests can fail at the same node. A client that has switched to another node in
+        // the meantime stays there.
+        let is_at_target = self.target_node() == exchange.node;
+        if is_at_target && (is_node_failure || outcome == RequestOutcome::NotLeader) {
+            self.sticky_node.set(None);
+            let leader = shared.recording.leadership.borrow().current_leader();
+            self.leader_loss.set(Some(LeaderLoss {
+                at: now,
+                had_response: response.is_some(),
+                leader,
+            }));
+        } else if !is_at_target && sample.redirected && response.is_some() {
+            self.sticky_node.set(Some(exchange.node));
+        }
+    }
+
+    /// After a failure, a leader-sticky client looks for the leader before it continues. Returns
+    /// the time without a leader, which is latency, because a user of the cluster would wait too.
+    /// If the leader was well, the pause is fwit's own, and counts as waiting.
+    async fn rediscover_leader(&self, loss: LeaderLoss) -> Micros {
+        let shared = &*self.shared;
+        let start = shared.clock.now();
+        let found = shared.find_leader(loss.at).await;
+        let is_leader_well = match found {
+            Some(_) => found == loss.leader,
+            None => shared.routing.node_reports.is_leader_hidden(),
+        };
+        if found.is_some() {
+            self.sticky_node.set(found);
+            self.leader_loss.set(None);
+        } else {
+            // The leader has really been lost, even if the same node is elected again.
+            self.leader_loss.set(Some(LeaderLoss { at: shared.clock.now(), leader: None, ..loss }));
+            shared.clock.sleep_until(shared.clock.now() + NO_LEADER_PAUSE).await;
+        }
+        if loss.had_response && is_leader_well {
+            Micros::ZERO
+        } else {
+            shared.clock.now().since(start)
+        }
+    }
+}
+
+/// Records a pass when it is dropped, so that one that the end of the load cancels counts too.
+struct PendingPass<'a, T: Transport, C: Clock> {
+    shared: &'a SharedRunState<T, C>,
+    sample: PassSample,
+}
+
+impl<T: Transport, C: Clock> Drop for PendingPass<'_, T, C> {
+    fn drop(&mut self) {
+        self.shared
+            .recording
+            .recorder
+            .borrow_mut()
+            .record_pass(&self.sample, self.shared.clock.now());
+    }
+}
+
+/// A failure after which a client looks for the leader.
+#[derive(Clone, Copy, Debug)]
+struct LeaderLoss {
+    /// Only a search that ends after this time counts.
+    at: Micros,
+    had_response: bool,
+    /// The leader that was known at the failure.
+    leader: Option<u16>,
 }

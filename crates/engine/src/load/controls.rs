@@ -32,7 +32,7 @@ pub enum RunControl {
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Executes the user's actions as they arrive. Returns when the channel is closed and all
     /// actions are done.
-    pub async fn execute_user_actions(&self, mut controls: Receiver<RunControl>) {
+    pub(crate) async fn execute_user_actions(&self, mut controls: Receiver<RunControl>) {
         let faults = &FaultController::new(self);
         let mut actions = FuturesUnordered::new();
         let mut open = true;
@@ -82,7 +82,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Adds an event to the timeline.
-    pub fn add_timeline_event(&self, kind: TimelineEventKind, message: &str) {
+    pub(crate) fn add_timeline_event(&self, kind: TimelineEventKind, message: &str) {
         if !message.trim().is_empty() {
             self.recording.timeline.borrow_mut().add_instant_entry(kind, message, self.clock.now());
         }

@@ -18,7 +18,7 @@ const MAX_CLIENT_LIMIT: u32 = 10_000;
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Maximum number of clients in a run, including those that the user may add to a closed load.
-    pub fn max_clients(&self) -> u32 {
+    pub(crate) fn max_clients(&self) -> u32 {
         let clients = self.plan.load.clients;
         let may_grow = matches!(self.plan.load.model, LoadModel::Closed { .. })
             && self.plan.cluster.sim.is_none();
@@ -57,7 +57,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Activates as many clients as the current target load requires.
-    pub fn update_active_clients(&self) {
+    pub(crate) fn update_active_clients(&self) {
         if matches!(self.plan.load.model, LoadModel::Closed { .. }) {
             let target = self.target_load().round() as u32;
             self.workload

@@ -3,15 +3,18 @@
 use std::cell::RefCell;
 
 use fwit_plan::protocol::ProtocolRequest;
-use fwit_quantities::sample::{BodyByteCounts, RequestOutcome, RequestSample};
+use fwit_quantities::sample::{BodyByteCounts, NetworkTiming, RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
+use fwit_run_file::other_pages::OtherPageCount;
+use fwit_stats::error_groups::ErrorGroupKey;
 
-use super::guards::WaitingClientGuard;
 use super::permits::ConnectionPermit;
-use super::request_log::ResponseDetails;
+use super::request_log::{LoggedRequest, ResponseDetails};
 use crate::environment::{Clock, TimingAvailability, Transport, TransportResponse};
 use crate::recorder::HopOverhead;
-use crate::request::exchange::{Hop, HopObserver};
+use crate::records::SharedPoolItem;
+use crate::request::error_message::{KEY_PLACEHOLDER, replace_item_key_with_placeholder};
+use crate::request::exchange::{Exchange, Hop, HopObserver, OperationRequest};
 use crate::run_state::SharedRunState;
 
 /// Tracks a request from the time at which it is due. If it is dropped before it has ended, because
@@ -204,5 +207,184 @@ impl<T: Transport, C: Clock> HopObserver for PendingRequest<'_, T, C> {
         let permit = self.acquire_permit(node, true).await?;
         self.record_next_hop(node, redirect);
         Some(Hop { node, permit, sent: self.sample.sent })
+    }
+}
+
+/// Counts a client as waiting for a connection permit.
+struct WaitingClientGuard<'a, T: Transport, C: Clock>(&'a SharedRunState<T, C>);
+
+impl<'a, T: Transport, C: Clock> WaitingClientGuard<'a, T, C> {
+    fn new(shared: &'a SharedRunState<T, C>) -> Self {
+        shared.recording.recorder.borrow_mut().record_connection_wait_start(shared.clock.now());
+        WaitingClientGuard(shared)
+    }
+}
+
+impl<T: Transport, C: Clock> Drop for WaitingClientGuard<'_, T, C> {
+    fn drop(&mut self) {
+        self.0.recording.recorder.borrow_mut().record_connection_wait_end(self.0.clock.now());
+    }
+}
+
+/// Counts a client as active.
+pub(super) struct ActiveClientGuard<'a, T: Transport, C: Clock>(&'a SharedRunState<T, C>);
+
+impl<'a, T: Transport, C: Clock> ActiveClientGuard<'a, T, C> {
+    pub(super) fn new(shared: &'a SharedRunState<T, C>) -> Self {
+        shared.recording.recorder.borrow_mut().record_client_active(shared.clock.now());
+        ActiveClientGuard(shared)
+    }
+}
+
+impl<T: Transport, C: Clock> Drop for ActiveClientGuard<'_, T, C> {
+    fn drop(&mut self) {
+        self.0.recording.recorder.borrow_mut().record_client_inactive(self.0.clock.now());
+    }
+}
+
+const SEE_OTHER: u16 = 303;
+
+/// A request of the load that has ended.
+pub(super) struct CompletedRequest<'a, 'r, T, C> {
+    pub shared: &'a SharedRunState<T, C>,
+    pub sample: &'a RequestSample,
+    pub key: &'a str,
+    pub request: &'a OperationRequest<'r>,
+    pub exchange: &'a Exchange,
+    /// The item that it has created.
+    pub new_item: Option<&'a SharedPoolItem>,
+}
+
+impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
+    pub fn record(&self) {
+        let CompletedRequest { shared, sample, exchange, .. } = *self;
+        if shared.recording.is_measured(sample.issued) {
+            shared.recording.recorder.borrow_mut().record_status(exchange.status());
+            self.record_redirects();
+            self.record_if_slow();
+        }
+        let error = (!sample.outcome.is_success()).then(|| self.record_failure());
+        if shared.transport.request_log().is_some() {
+            let request_id = self.request_id();
+            let details = ResponseDetails {
+                status: exchange.reply().map(|reply| reply.status),
+                request_id: request_id.as_deref(),
+                error: error.as_deref(),
+            };
+            let timing = exchange.reply().and_then(|reply| reply.network_timing.known());
+            shared.log_request(sample, timing, details);
+        }
+    }
+
+    fn request_id(&self) -> Option<String> {
+        let id = self.exchange.reply()?.id.as_deref()?;
+        Some(self.shared.mask_for_request(self.request, id))
+    }
+
+    fn record_redirects(&self) {
+        let Some(chain) = self.exchange.redirect_chain(|target| self.label_for_target(target))
+        else {
+            return;
+        };
+        let traffic = &mut self.shared.recording.recorder.borrow_mut().traffic;
+        let is_other_page =
+            self.exchange.other_page().is_some() && !self.exchange.is_expected_refusal;
+        // A page with the record's own key is about that record.
+        if is_other_page && !chain.target.contains(KEY_PLACEHOLDER) {
+            traffic.other_pages.add(OtherPageCount {
+                op: self.request.operation.name.clone(),
+                page: chain.target.clone(),
+                is_see_other: chain.first_status == SEE_OTHER,
+                count: 1,
+            });
+        }
+        traffic.add_redirect_chain(chain);
+    }
+
+    /// A redirect's target without secrets, and with a placeholder for the record's key.
+    fn label_for_target(&self, target: &str) -> String {
+        // Otherwise each new ID would be a target of its own.
+        let captured = self.exchange.captured.iter().flat_map(|captured| &captured.values);
+        let is_captured = |segment: &str| captured.clone().any(|(_, value)| value == segment);
+        let segments =
+            target.split('/').map(|segment| if is_captured(segment) { "…" } else { segment });
+        let masked =
+            self.shared.mask_for_request(self.request, &Vec::from_iter(segments).join("/"));
+        let new_key = self.new_item.map(|item| item.borrow().key.clone());
+        let key = self.shared.session.mask(new_key.as_deref().unwrap_or(self.key));
+        // A “key” from the address of a login page is one of its words.
+        if key.chars().all(char::is_alphabetic) {
+            return masked;
+        }
+        let segments =
+            masked.split('/').map(|segment| if segment == key { KEY_PLACEHOLDER } else { segment });
+        replace_item_key_with_placeholder(Vec::from_iter(segments).join("/"), &key)
+    }
+
+    fn record_if_slow(&self) {
+        let slowest = &mut self.shared.recording.recorder.borrow_mut().slowest;
+        if !slowest.should_retain(self.sample) {
+            return;
+        }
+        let key = match self.new_item.or(self.request.item()) {
+            Some(item) => self.shared.label_for_item(&item.borrow()),
+            None if self.request.operation.sends_key() => self.key.into(),
+            None => String::new(),
+        };
+        slowest.add(*self.sample, &key, self.request_id().as_deref());
+    }
+
+    /// Returns the message.
+    fn record_failure(&self) -> String {
+        let CompletedRequest { shared, sample, exchange, .. } = *self;
+        if exchange.is_expected_refusal {
+            return "refused as expected, because the client was revoked".into();
+        }
+        let message = shared.error_message(self.request, exchange);
+        if sample.outcome == RequestOutcome::Aborted {
+            shared.recording.recorder.borrow_mut().traffic.unsent +=
+                u64::from(exchange.reply().is_none());
+            shared.record_local_resource_error(message.clone(), sample.issued);
+            return message;
+        }
+        let text = replace_item_key_with_placeholder(message, &shared.session.mask(self.key));
+        let group = ErrorGroupKey {
+            outcome: sample.outcome,
+            op: sample.op,
+            node: sample.first_node,
+            last_node: Some(exchange.node).filter(|node| *node != sample.first_node),
+            text: text.clone(),
+        };
+        shared.record_error(group, sample.client, exchange.status(), sample.issued);
+        text
+    }
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Passes each request of the load to the transport's log, if it has one.
+    fn log_request(
+        &self,
+        sample: &RequestSample,
+        timing: Option<&NetworkTiming>,
+        response: ResponseDetails<'_>,
+    ) {
+        let Some(log) = self.transport.request_log() else { return };
+        let topology = self.routing.topology.borrow();
+        let name_of =
+            |node: u16| topology.nodes.get(usize::from(node)).map(|node| node.name.as_str());
+        log.record(&LoggedRequest {
+            run_id: &self.run_id,
+            issued: sample.issued,
+            is_warmup: sample.issued < self.recording.windows.get().measured_from,
+            client: self.session.inputs.client_in_whole_run(sample.client),
+            operation: &self.protocol.operations()[usize::from(sample.op)].name,
+            node: name_of(sample.first_node).unwrap_or_default(),
+            responding_node: sample.responding_node.and_then(name_of),
+            outcome: sample.outcome,
+            latency: sample.latency_breakdown(timing).redirect_plus_service_time(),
+            response_time: sample.response_time(),
+            transferred_bytes: sample.bytes.transferred,
+            response,
+        });
     }
 }

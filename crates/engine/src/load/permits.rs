@@ -72,7 +72,7 @@ struct WaiterState {
 
 impl PermitPool {
     /// Addresses with these limits, and a limit for all of them together.
-    pub fn new(limits: &[u32], total: u32) -> PermitPool {
+    pub(crate) fn new(limits: &[u32], total: u32) -> PermitPool {
         let addresses = limits.iter().map(|limit| AddressQueue::new(*limit)).collect();
         PermitPool {
             inner: Rc::new(RefCell::new(PermitPoolState {
@@ -87,7 +87,7 @@ impl PermitPool {
     }
 
     /// Adds an address, and returns its index.
-    pub fn add_address(&self, limit: u32) -> usize {
+    pub(crate) fn add_address(&self, limit: u32) -> usize {
         let mut inner = self.inner.borrow_mut();
         inner.addresses.push(AddressQueue::new(limit));
         inner.addresses.len() - 1
@@ -95,7 +95,7 @@ impl PermitPool {
 
     /// Changes an address's limit, when its HTTP version is known. Requests in flight are not
     /// affected.
-    pub fn set_address_limit(&self, address: usize, limit: u32) {
+    pub(crate) fn set_address_limit(&self, address: usize, limit: u32) {
         let mut inner = self.inner.borrow_mut();
         if let Some(address) = inner.addresses.get_mut(address) {
             address.limit = limit.max(1);
@@ -109,23 +109,23 @@ impl PermitPool {
 
     /// Waits for a permit of an address, ahead of all other requests. For status requests, on which
     /// other requests may depend.
-    pub fn acquire_with_priority(&self, address: usize) -> PermitFuture {
+    pub(crate) fn acquire_with_priority(&self, address: usize) -> PermitFuture {
         self.enqueue(address, PermitPurpose::Status)
     }
 
     /// Waits for a permit of an address, for a further hop of a request that was already issued.
-    pub fn acquire_for_next_hop(&self, address: usize) -> PermitFuture {
+    pub(crate) fn acquire_for_next_hop(&self, address: usize) -> PermitFuture {
         self.enqueue(address, PermitPurpose::NextHop)
     }
 
     /// Waits for a permit of an address, for a new request. If the address does not exist, it waits
     /// forever.
-    pub fn acquire(&self, address: usize) -> PermitFuture {
+    pub(super) fn acquire(&self, address: usize) -> PermitFuture {
         self.enqueue(address, PermitPurpose::NewRequest)
     }
 
     /// Stops granting permits to new requests. Those that are waiting get `None` immediately.
-    pub fn close_to_new_requests(&self) {
+    pub(crate) fn close_to_new_requests(&self) {
         let mut inner = self.inner.borrow_mut();
         inner.closed = true;
         let mut rejected = 0;
@@ -144,7 +144,7 @@ impl PermitPool {
     }
 
     /// Whether [`PermitPool::close_to_new_requests`] was called.
-    pub fn is_closed_to_new_requests(&self) -> bool {
+    pub(crate) fn is_closed_to_new_requests(&self) -> bool {
         self.inner.borrow().closed
     }
 
@@ -181,7 +181,7 @@ impl PermitPool {
     }
 
     /// Requests in flight on all addresses.
-    pub fn permits_in_use(&self) -> u32 {
+    pub(crate) fn permits_in_use(&self) -> u32 {
         self.inner.borrow().in_use
     }
 
@@ -273,7 +273,7 @@ impl WaiterState {
 /// An entry in an address's queue. Resolves to the permit, or to `None` if the pool is closed for
 /// new requests.
 #[derive(Debug)]
-pub struct PermitFuture {
+pub(crate) struct PermitFuture {
     pool: PermitPool,
     address: usize,
     ticket: u64,

@@ -2,25 +2,24 @@
 //! operations and keys. Each purpose has its own random stream, so that the cluster's responses
 //! don't change the other choices.
 
-mod key_names;
-mod remembered_keys;
-mod values;
+use std::collections::HashMap;
 
 use fwit_plan::plan::{KeyDistribution, KeyValueConfig, LoadModel, Plan};
 use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationArgs};
-use fwit_quantities::units::Micros;
+use fwit_quantities::units::{Micros, append_integer};
 use fwit_stats::random::RandomStream;
 
-use self::remembered_keys::RememberedKeys;
 use crate::consistency::register::hash_value;
-use crate::workload::key_owners::{KeyOwners, VALUE_KEY_PREFIX};
+use crate::workload::key_owners::{
+    BLOB_KEY_PREFIX, COUNTER_KEY_PREFIX, KeyOwners, VALUE_KEY_PREFIX,
+};
 
 /// The version that a request sends if that of its key is not known.
 pub(crate) const UNKNOWN_VERSION: &str = "0";
 
 /// One client's random choices, and the keys that it remembers.
 #[derive(Debug)]
-pub struct RequestGenerator {
+pub(crate) struct RequestGenerator {
     client: u32,
     run_id: String,
     keys: KeyValueConfig,
@@ -51,7 +50,7 @@ struct ChosenKey {
 /// The parameters of one request. [`RequestGenerator::pick_operation`] and
 /// [`RequestGenerator::fill_key_and_value`] fill it, and it is reused for the next request.
 #[derive(Debug, Default)]
-pub struct GeneratedRequest {
+pub(crate) struct GeneratedRequest {
     /// Index of the operation.
     pub op: usize,
     pub key: String,
@@ -281,6 +280,146 @@ impl RequestGenerator {
             KeyPool::Values => Some(&mut self.value_keys),
             KeyPool::Blobs => Some(&mut self.blob_keys),
         }
+    }
+
+    /// Writes the name of `out.key_number` to `out.key`. This runs for each request, so it reuses
+    /// the buffer and avoids `format!`.
+    fn write_key_name(&self, selection: KeySelection, topic: &str, out: &mut GeneratedRequest) {
+        let number = u64::from(out.key_number);
+        let first = u64::from(self.keys.first);
+        match selection {
+            _ if out.is_shared_blob => out.key = self.shared_blob_key(out.key_number),
+            // For a named pool, the caller replaces it with a key of that pool.
+            KeySelection::Any(_)
+            | KeySelection::Known(KeyPool::Values | KeyPool::None | KeyPool::Named(_))
+            | KeySelection::Forget(KeyPool::Values | KeyPool::None | KeyPool::Named(_)) => {
+                out.key.push_str(VALUE_KEY_PREFIX);
+                append_integer(&mut out.key, first + number);
+            }
+            KeySelection::Fresh(_)
+            | KeySelection::Known(KeyPool::Blobs)
+            | KeySelection::Forget(KeyPool::Blobs) => {
+                out.key.push_str(BLOB_KEY_PREFIX);
+                out.key.push_str(&self.run_id);
+                out.key.push('-');
+                append_integer(&mut out.key, u64::from(self.client));
+                out.key.push('-');
+                append_integer(&mut out.key, number);
+            }
+            KeySelection::Counter => {
+                out.key.push_str(COUNTER_KEY_PREFIX);
+                append_integer(&mut out.key, first + number);
+            }
+            KeySelection::Topic => out.key.push_str(topic),
+        }
+    }
+
+    fn shared_blob_key(&self, number: u32) -> String {
+        let id = &self.session_id;
+        let owner = self.owners.owner_of_number(number);
+        match self.owners.are_several() {
+            true => format!("{BLOB_KEY_PREFIX}{id}-shared-{owner}-{number}"),
+            false => format!("{BLOB_KEY_PREFIX}{id}-{number}"),
+        }
+    }
+
+    /// Makes the client's next event the request's value, as JSON.
+    fn write_event(&mut self, now: Micros, out: &mut GeneratedRequest) {
+        self.published_count += 1;
+        out.event = Some(self.published_count);
+        out.value.push_str(r#"{"run":""#);
+        out.value.push_str(&self.run_id);
+        out.value.push_str(r#"","publisher":"#);
+        append_integer(&mut out.value, u64::from(self.client));
+        out.value.push_str(r#","seq":"#);
+        append_integer(&mut out.value, self.published_count);
+        out.value.push_str(r#","sent_us":"#);
+        append_integer(&mut out.value, now.0);
+        out.value.push('}');
+    }
+
+    /// Appends random letters and digits. Every value is different, because writing the stored
+    /// value again may be cheaper for a node.
+    fn append_random_value(&mut self, out: &mut String) {
+        const VALUE_ALPHABET: &[u8; 64] =
+            b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-x";
+        // Each random number gives ten letters of six bits.
+        let length = self.keys.value_bytes as usize;
+        let mut letters = vec![[0_u8; 10]; length.div_ceil(10)];
+        for group in &mut letters {
+            let bits = self.value_rng.next_u64();
+            *group = std::array::from_fn(|i| VALUE_ALPHABET[(bits >> (6 * i) & 63) as usize]);
+        }
+        out.push_str(str::from_utf8(&letters.as_flattened()[..length]).unwrap_or_default());
+    }
+}
+
+/// Keys that a client wrote and can read. When it is full, the oldest is replaced first.
+#[derive(Debug, Default)]
+struct RememberedKeys {
+    keys: Vec<u32>,
+    /// The last known version of each key, if the protocol has versions.
+    versions: HashMap<u32, String>,
+    /// The index of the oldest key, once the pool is full.
+    oldest: usize,
+}
+
+impl RememberedKeys {
+    fn random_key(&self, random: u64) -> Option<u32> {
+        let at = (random >> 32).checked_rem(self.keys.len() as u64)?;
+        self.keys.get(at as usize).copied()
+    }
+
+    /// Removes a random key, and returns it with its version.
+    fn remove_random_key(&mut self, random: u64) -> Option<(u32, Option<String>)> {
+        let at = (random >> 32).checked_rem(self.keys.len() as u64)? as usize;
+        self.oldest = 0;
+        let key = self.keys.swap_remove(at);
+        let version = self.versions.get(&key).cloned();
+        self.drop_version_if_key_absent(key);
+        Some((key, version))
+    }
+
+    /// Forgets the version of a removed key, unless the pool contains the key twice.
+    fn drop_version_if_key_absent(&mut self, key: u32) {
+        if !self.versions.is_empty() && !self.keys.contains(&key) {
+            self.versions.remove(&key);
+        }
+    }
+
+    fn insert_key(&mut self, key: u32, cap: usize) {
+        if self.keys.len() < cap {
+            self.keys.push(key);
+        } else if let Some(entry) = self.keys.get_mut(self.oldest) {
+            let evicted = std::mem::replace(entry, key);
+            self.drop_version_if_key_absent(evicted);
+            self.oldest = (self.oldest + 1) % cap.max(1);
+        }
+    }
+
+    #[cfg(test)]
+    fn key_count(&self) -> usize {
+        self.keys.len()
+    }
+
+    #[cfg(test)]
+    fn version_count(&self) -> usize {
+        self.versions.len()
+    }
+
+    fn version_of(&self, key: u32) -> Option<&String> {
+        self.versions.get(&key)
+    }
+
+    /// The version of a key that is not remembered is never needed, so it is not stored.
+    fn set_version(&mut self, key: u32, version: String) {
+        if self.keys.contains(&key) {
+            self.versions.insert(key, version);
+        }
+    }
+
+    fn forget_version(&mut self, key: u32) {
+        self.versions.remove(&key);
     }
 }
 

@@ -14,19 +14,19 @@ pub struct RequestLimit {
 }
 
 impl RequestLimit {
-    pub fn new(limit: Option<u32>) -> RequestLimit {
+    pub(crate) fn new(limit: Option<u32>) -> RequestLimit {
         RequestLimit { limit, begun: Cell::new(0), ended: Cell::new(0), reached: Signal::default() }
     }
 
-    pub fn allows_more(&self) -> bool {
+    pub(crate) fn allows_more(&self) -> bool {
         self.limit.is_none_or(|limit| self.begun.get() < limit)
     }
 
-    pub fn record_begin(&self) {
+    pub(crate) fn record_begin(&self) {
         self.begun.update(|count| count.wrapping_add(1));
     }
 
-    pub fn record_end(&self) {
+    pub(super) fn record_end(&self) {
         self.ended.update(|count| count.wrapping_add(1));
         if self.limit == Some(self.ended.get()) {
             self.reached.raise();

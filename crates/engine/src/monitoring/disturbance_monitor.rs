@@ -15,11 +15,11 @@ use hdrhistogram::Histogram;
 
 use crate::run_windows::TimeWindow;
 
-pub const HEARTBEAT_INTERVAL: Micros = Micros(25_000);
+pub(crate) const HEARTBEAT_INTERVAL: Micros = Micros(25_000);
 /// A heartbeat that is later than this is recorded as a disturbance.
 const LATE_HEARTBEAT_THRESHOLD: Micros = Micros(100_000);
 /// If a heartbeat is later than this, the thread did not run at all (frozen or suspended).
-pub const STALL_THRESHOLD: Micros = Micros(1_000_000);
+const STALL_THRESHOLD: Micros = Micros(1_000_000);
 /// If the wall clock and the page clock differ by more than this, one of them was set, or the
 /// machine slept. µs.
 const CLOCK_STEP_THRESHOLD_US: i64 = 1_000_000;
@@ -76,7 +76,7 @@ impl Default for DisturbanceMonitor {
 impl DisturbanceMonitor {
     /// Starts the load at `now`, with `measured_window`. Earlier disturbances are removed, and
     /// those in progress begin at `now`.
-    pub fn reset_for_load_start(&mut self, now: Micros, measured_window: TimeWindow) {
+    pub(crate) fn reset_for_load_start(&mut self, now: Micros, measured_window: TimeWindow) {
         self.lag.reset();
         self.observed_lag.reset();
         self.window = measured_window;

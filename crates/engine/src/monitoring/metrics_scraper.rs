@@ -25,7 +25,7 @@ struct Scrape {
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Reads the nodes' metrics repeatedly. Returns only if the protocol has none, or the cluster
     /// is simulated.
-    pub async fn poll_server_metrics(&self) {
+    pub(crate) async fn poll_server_metrics(&self) {
         // A simulated node has no process.
         if self.plan.cluster.sim.is_some() {
             return;

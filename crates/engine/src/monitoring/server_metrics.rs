@@ -1,11 +1,7 @@
 //! Stores the nodes' own metrics, round by round.
 
-mod prometheus;
-
 use fwit_plan::protocol::DEFAULT_SERVER_METRIC_NAMES;
 use fwit_quantities::units::Micros;
-
-pub use self::prometheus::parse_prometheus_metrics;
 
 /// A node that has never responded is no longer scraped after this many failures.
 const MAX_SCRAPE_FAILURES: u32 = 3;
@@ -74,7 +70,7 @@ fn remove_every_other<T>(list: &mut Vec<T>) {
 
 impl ServerMetricsLog {
     /// Adds a round of readings.
-    pub fn add_scrape_round(
+    pub(super) fn add_scrape_round(
         &mut self,
         at: Micros,
         readings: &[(u16, Option<ServerMetricsSample>)],
@@ -106,7 +102,7 @@ impl ServerMetricsLog {
     }
 
     /// Whether to scrape a node again. If it has responded before, it may only be down for a while.
-    pub(crate) fn should_scrape(&self, node: u16) -> bool {
+    pub(super) fn should_scrape(&self, node: u16) -> bool {
         let Some(node) = self.nodes.get(usize::from(node)) else { return true };
         node.has_responded || node.consecutive_failures < MAX_SCRAPE_FAILURES
     }
@@ -123,9 +119,49 @@ impl ServerMetricsLog {
     }
 
     /// Removes all readings from before the load.
-    pub fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         *self = ServerMetricsLog::default();
     }
+}
+
+// Reads the text format of Prometheus:
+// <https://prometheus.io/docs/instrumenting/exposition_formats/>. Gauges and counters in
+// OpenMetrics have the same format.
+
+/// Reads the metrics with these names from a node's text. Values with the same name and different
+/// labels are added up. `None` if the text has none of the names.
+pub(super) fn parse_prometheus_metrics(
+    text: &str,
+    names: &[&str; DEFAULT_SERVER_METRIC_NAMES.len()],
+) -> Option<ServerMetricValues> {
+    let mut found = [f64::NAN; DEFAULT_SERVER_METRIC_NAMES.len()];
+    for line in text.lines() {
+        let end = line.find(['{', ' ', '\t']).unwrap_or(line.len());
+        let (name, rest) = line.split_at(end);
+        let Some(index) = names.iter().position(|candidate| *candidate == name) else { continue };
+        // The value is after the labels, whose text can contain any character.
+        let rest = if rest.starts_with('{') { skip_labels(rest) } else { rest };
+        let value = rest.split_whitespace().next().and_then(|v| v.parse::<f64>().ok());
+        if let Some(value) = value.filter(|v| v.is_finite() && *v >= 0.0) {
+            found[index] = if found[index].is_nan() { value } else { found[index] + value };
+        }
+    }
+    found.iter().any(|v| !v.is_nan()).then_some(found)
+}
+
+fn skip_labels(text: &str) -> &str {
+    let mut quoted = false;
+    let mut escaped = false;
+    for (i, c) in text.char_indices() {
+        match c {
+            _ if escaped => escaped = false,
+            '\\' if quoted => escaped = true,
+            '"' => quoted = !quoted,
+            '}' if !quoted => return &text[i + 1..],
+            _ => {}
+        }
+    }
+    ""
 }
 
 #[cfg(test)]

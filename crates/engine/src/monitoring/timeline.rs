@@ -26,7 +26,12 @@ pub struct RunTimeline {
 impl RunTimeline {
     /// Adds an entry that begins at `at` and lasts until [`RunTimeline::end_entry`]. Returns its
     /// index. After a thousand entries, no more are stored.
-    pub fn begin_entry(&mut self, kind: TimelineEventKind, message: &str, at: Micros) -> usize {
+    pub(crate) fn begin_entry(
+        &mut self,
+        kind: TimelineEventKind,
+        message: &str,
+        at: Micros,
+    ) -> usize {
         if self.entries.len() < MAX_ENTRIES {
             let message = message.trim().chars().take(MAX_MESSAGE_CHARS).collect();
             self.entries.push(RunTimelineEntry { at, until: None, kind, message });
@@ -36,13 +41,13 @@ impl RunTimeline {
     }
 
     /// Adds an entry without a duration.
-    pub fn add_instant_entry(&mut self, kind: TimelineEventKind, message: &str, at: Micros) {
+    pub(crate) fn add_instant_entry(&mut self, kind: TimelineEventKind, message: &str, at: Micros) {
         let index = self.begin_entry(kind, message, at);
         self.end_entry(index, at, None);
     }
 
     /// Ends an entry, and appends `detail` to its message.
-    pub fn end_entry(&mut self, index: usize, at: Micros, detail: Option<&str>) {
+    pub(crate) fn end_entry(&mut self, index: usize, at: Micros, detail: Option<&str>) {
         if let Some(entry) = self.entries.get_mut(index) {
             entry.until = Some(at);
             if let Some(detail) = detail {
@@ -52,14 +57,14 @@ impl RunTimeline {
     }
 
     /// Appends to the message of an entry that has not ended.
-    pub fn append_to_message(&mut self, index: usize, detail: &str) {
+    pub(crate) fn append_to_message(&mut self, index: usize, detail: &str) {
         if let Some(entry) = self.entries.get_mut(index) {
             entry.message = format!("{}: {detail}", entry.message);
         }
     }
 
     /// Removes all entries from before the load.
-    pub fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.entries.clear();
     }
 

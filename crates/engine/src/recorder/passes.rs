@@ -53,7 +53,7 @@ fn entry_at<T: Default + Clone>(list: &mut Vec<T>, index: usize) -> &mut T {
 }
 
 impl Recorder {
-    pub fn record_pass(&mut self, pass: &PassSample, now: Micros) {
+    pub(crate) fn record_pass(&mut self, pass: &PassSample, now: Micros) {
         if pass.outcome == RequestOutcome::Ok && self.cells < MAX_SERIES_BUCKETS {
             self.record_pass_in_second(pass, now);
         }

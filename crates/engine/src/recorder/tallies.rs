@@ -1,12 +1,18 @@
 //! The recorder's counts by second, by client, and by node.
 
-use fwit_quantities::sample::{HttpVersion, RequestSample, TimeSourceCounts};
+use std::cell::Cell;
+use std::rc::Rc;
+
+use fwit_quantities::sample::{HttpVersion, NetworkTiming, RequestSample, TimeSourceCounts};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{NodeSecondStats, OperationSecondStats};
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use fwit_stats::gauge::WindowedGauge;
 use fwit_stats::moments::Moments;
 use fwit_stats::sparse::SparseHistogram;
+
+use super::Recorder;
+use crate::environment::TimingAvailability;
 
 /// One second of the run.
 #[derive(Clone, Debug, Default)]
@@ -79,5 +85,51 @@ impl NodeConnectionTally {
 impl SlowestSample {
     pub(super) fn new(sample: &RequestSample, latency: Micros) -> SlowestSample {
         SlowestSample { latency, op: sample.op, node: sample.first_node }
+    }
+}
+
+// Times the hops before a request's last one in the same way as the last one. Otherwise this
+// machine's delay would count only against clients that are redirected.
+
+/// The time that a request's earlier hops spent on this machine. A browser reports their timings
+/// later, but before that of the last hop.
+pub type HopOverhead = Rc<Cell<Micros>>;
+
+#[derive(Debug)]
+pub(super) struct EarlierHop {
+    sent: Micros,
+    pub done: Micros,
+    overhead: HopOverhead,
+}
+
+impl EarlierHop {
+    pub fn add_overhead(&self, timing: &NetworkTiming) {
+        let start = timing.request_start.clamp(self.sent, self.done);
+        let network_time = timing.response_end.clamp(start, self.done).since(start);
+        self.overhead.update(|sum| sum + (self.done.since(self.sent) - network_time));
+    }
+}
+
+impl Recorder {
+    /// Adds the overhead of a redirected hop, now or when its timing arrives.
+    pub(crate) fn time_earlier_hop(
+        &mut self,
+        (sent, done): (Micros, Micros),
+        timing: TimingAvailability,
+        overhead: &HopOverhead,
+    ) {
+        let hop = EarlierHop { sent, done: done.max(sent), overhead: overhead.clone() };
+        match timing {
+            TimingAvailability::Known(timing) => hop.add_overhead(&timing),
+            TimingAvailability::Pending(ticket) => drop(self.pending_hops.insert(ticket, hop)),
+            TimingAvailability::Absent => {}
+        }
+    }
+
+    /// Lets the request that waits for the timing with this ticket see overhead that is added later.
+    pub(crate) fn attach_hop_overhead(&mut self, ticket: u64, overhead: HopOverhead) {
+        if let Some(pending) = self.pending_timings.get_mut(&ticket) {
+            pending.hop_overhead = Some(overhead);
+        }
     }
 }

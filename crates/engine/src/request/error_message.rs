@@ -2,7 +2,6 @@
 
 use serde_json::Value;
 
-use super::excerpt::{MaskFn, mask_beginning, masked_excerpt, truncate_to_one_line};
 use crate::environment::{MAX_BODY_BYTES, TransportError, TransportResponse};
 
 /// Maximum number of characters quoted from a response that does not fit the protocol.
@@ -105,6 +104,63 @@ fn markup_error_message(body: &str) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join(": "))
 }
 
+/// Messages are taken from this many bytes at the beginning of a text.
+const MAX_MASKED_BYTES: usize = 4 * 1024;
+
+/// Removes the secrets from a server's text.
+pub type MaskFn<'a> = &'a dyn Fn(&str) -> String;
+
+/// The beginning of a server's text. It is masked first, because a part of a secret would not be
+/// recognized.
+pub fn masked_excerpt(text: &str, max_chars: usize, mask: MaskFn) -> String {
+    truncate_to_one_line(&mask_beginning(text, mask), max_chars)
+}
+
+pub fn mask_beginning(text: &str, mask: MaskFn) -> String {
+    mask(&text[..text.floor_char_boundary(MAX_MASKED_BYTES)])
+}
+
+fn truncate_to_one_line(text: &str, max_chars: usize) -> String {
+    let pieces = text.split_whitespace().flat_map(|word| [" ", word]).skip(1);
+    pieces.flat_map(str::chars).take(max_chars).collect()
+}
+
+// Removes the key from a message, so that the messages of different keys are equal.
+
+/// A key of this length does not occur in a message by chance.
+const MIN_DISTINCTIVE_KEY_BYTES: usize = 8;
+pub(crate) const KEY_PLACEHOLDER: &str = "${key}";
+
+/// Replaces a request's key in its message, so that errors of different keys form one group.
+pub fn replace_item_key_with_placeholder(message: String, key: &str) -> String {
+    // A server's ID may be a short number, which must not replace the HTTP status.
+    match message.split_once(": ") {
+        // The whole key is masked, like any other secret.
+        _ if key == "…" => message,
+        _ if key.len() >= MIN_DISTINCTIVE_KEY_BYTES => message.replace(key, KEY_PLACEHOLDER),
+        Some((status, text)) => {
+            format!("{status}: {}", replace_whole_word(text, key, KEY_PLACEHOLDER))
+        }
+        None => message,
+    }
+}
+
+/// Replaces a word where no letter or digit is next to it.
+fn replace_whole_word(text: &str, word: &str, replacement: &str) -> String {
+    let mut out = String::new();
+    let mut copied = 0;
+    for (start, _) in text.match_indices(word).take_while(|_| !word.is_empty()) {
+        let end = start + word.len();
+        if !text[..start].ends_with(char::is_alphanumeric)
+            && !text[end..].starts_with(char::is_alphanumeric)
+        {
+            out.extend([&text[copied..start], replacement]);
+            copied = end;
+        }
+    }
+    out + &text[copied..]
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -148,5 +204,14 @@ mod tests {
             ),
             None
         );
+    }
+
+    #[test]
+    fn errors_of_different_keys_have_one_message() {
+        let message = |key: &str| {
+            replace_item_key_with_placeholder(format!("HTTP 422: \"{key}\" is invalid"), key)
+        };
+        assert_eq!(message("stress-key-4"), "HTTP 422: \"${key}\" is invalid");
+        assert_eq!(message("stress-key-22"), message("stress-key-4"));
     }
 }

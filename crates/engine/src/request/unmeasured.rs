@@ -1,15 +1,17 @@
 //! Sends the requests before and after the load. They follow the leader, obey rate limits, and
 //! survive a token's expiry.
 
+use fwit_plan::protocol::{Operation, OperationArgs};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
-use super::exchange::{Exchange, Hop, HopObserver};
-use super::operation_request::OperationRequest;
+use super::exchange::{Exchange, Hop, HopObserver, OperationRequest};
 use super::write_effect::may_have_taken_effect;
 use crate::environment::{Clock, Transport, TransportError};
 use crate::identity::state::Identity;
+use crate::records::SharedPoolItem;
 use crate::run_state::SharedRunState;
+use crate::workload::request_values::RequestValues;
 
 const MAX_ATTEMPTS: u32 = 4;
 /// The pause before the second attempt. It doubles after each further one.
@@ -143,5 +145,30 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             response: Err(TransportError::Network("the node has no address".into())),
             ..Exchange::new(node, self.clock.now())
         })
+    }
+
+    /// The request is that of the key's owner.
+    pub(crate) fn build_unmeasured<'a>(
+        &'a self,
+        operation: &'a Operation,
+        args: &OperationArgs,
+        item: Option<SharedPoolItem>,
+    ) -> OperationRequest<'a> {
+        let identity = self.owner_of(args.key, item.as_ref());
+        let values = Box::new(self.unmeasured_values(identity, item));
+        OperationRequest {
+            needs_text: true,
+            ..OperationRequest::new(operation, identity, args, Some(values))
+        }
+    }
+
+    pub(crate) fn unmeasured_values<'a>(
+        &'a self,
+        identity: &'a Identity,
+        item: Option<SharedPoolItem>,
+    ) -> RequestValues<'a> {
+        let rng = &self.workload.unmeasured_rng;
+        let unix_time_ms = self.clock.unix_time_ms();
+        RequestValues::new(&self.plan, &self.session, identity, rng, unix_time_ms, item)
     }
 }

@@ -4,25 +4,24 @@
 //! at its first use and after a crash, which takes one round trip. The number of requests in flight
 //! is not limited, because there is no browser, unless the plan sets a limit.
 
-mod event_stream;
-mod responses;
-
 use std::cell::RefCell;
+use std::future::poll_fn;
+use std::pin::pin;
 use std::rc::Rc;
+use std::task::Poll;
 
-use fwit_plan::plan::{BaseUrl, SimCluster, sim_node_index};
+use fwit_plan::plan::{BaseUrl, SimCluster, sim_node_index, sim_node_url};
 use fwit_plan::protocol::EventSubscription;
 use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use fwit_quantities::units::Micros;
 
-pub use self::event_stream::SimEventStream;
 use super::clock::VirtualClock;
 use super::cluster::{NO_LEADER_MESSAGE, RequestDisposition, SimClusterState, SimResponseBody};
+use super::event_streams::{NextEvent, SubscriberInbox};
 use super::request_parser::{self, ParsedRequest};
-use super::subscriber_inbox::SubscriberInbox;
 use crate::environment::{
-    Clock as _, ConcurrencyLimits, TimingAvailability, Transport, TransportError, TransportRequest,
-    TransportResponse,
+    Clock as _, ConcurrencyLimits, EventStream, EventStreamItem, TimingAvailability, Transport,
+    TransportError, TransportRequest, TransportResponse,
 };
 
 /// Maximum number of hops of one request.
@@ -182,6 +181,61 @@ impl SimTransport {
             }
         }
     }
+
+    /// Builds the responses of a simulated node.
+    fn build_response(
+        &self,
+        call: &TransportRequest<'_>,
+        node: usize,
+        first_node: usize,
+        status: u16,
+        body: SimResponseBody,
+    ) -> TransportResponse {
+        let mut reply = TransportResponse { status, ..TransportResponse::default() };
+        let text = match body {
+            SimResponseBody::Bytes(n) => {
+                reply.bytes = u64::from(n);
+                None
+            }
+            SimResponseBody::Value(value) => {
+                reply.bytes = u64::from(value.bytes);
+                if (call.wants_text)(status)
+                    && let Some(text) = value.stored_text()
+                {
+                    let is_blob = call.request.path.starts_with("/db/api/v1/blob/");
+                    reply.text = Some(match is_blob {
+                        true => text.to_string(),
+                        false => format!("{{\"data\":\"{text}\"}}"),
+                    });
+                }
+                None
+            }
+            SimResponseBody::Count(count) => Some(format!("{{\"data\":\"{count}\"}}")),
+            SimResponseBody::Text(text) => Some(text.to_string()),
+            SimResponseBody::RateLimited(wait) => {
+                reply.retry_after = Some(wait);
+                Some("Too Many Requests".to_string())
+            }
+            SimResponseBody::Role => Some(self.status_json(node)),
+        };
+        if let Some(text) = text {
+            reply.bytes = text.len() as u64;
+            reply.text = (call.wants_text)(status).then_some(text);
+        }
+        if node != first_node {
+            reply.final_url = Some(format!("{}{}", sim_node_url(node), call.request.path));
+            reply.served_by = Some(self.inner.borrow().cluster.node_name(node).to_string());
+        }
+        reply
+    }
+
+    fn status_json(&self, node: usize) -> String {
+        let leader = self.current_leader();
+        let role = if leader == Some(node) { "leader" } else { "follower" };
+        let url =
+            leader.map(|l| format!(",\"leader_url\":\"{}\"", sim_node_url(l))).unwrap_or_default();
+        format!("{{\"status\":\"ok\",\"role\":\"{role}\"{url}}}")
+    }
 }
 
 impl Transport for SimTransport {
@@ -268,5 +322,72 @@ impl Transport for SimTransport {
 
     fn may_resend_writes(&self) -> bool {
         false
+    }
+}
+
+/// An event stream of a simulated node.
+#[derive(Debug)]
+pub struct SimEventStream {
+    transport: SimTransport,
+    node: usize,
+    inbox: Rc<SubscriberInbox>,
+    since: Option<Micros>,
+}
+
+impl SimEventStream {
+    /// It is opened when its first item is requested.
+    fn new(transport: SimTransport, node: usize, inbox: Rc<SubscriberInbox>) -> Self {
+        SimEventStream { transport, node, inbox, since: None }
+    }
+}
+
+impl Drop for SimEventStream {
+    fn drop(&mut self) {
+        self.transport.inner.borrow_mut().cluster.event_streams.remove_stream(&self.inbox);
+    }
+}
+
+impl EventStream for SimEventStream {
+    async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
+        let clock = &self.transport.clock;
+        let Some(since) = self.since else {
+            // One round trip for the connection, and one for the upgrade.
+            let setup_time = (0..4)
+                .map(|_| self.transport.sample_client_network_delay(self.node))
+                .fold(Micros::ZERO, |a, b| a + b);
+            clock.sleep_until(clock.now() + setup_time).await;
+            if !self.transport.is_node_up(self.node) {
+                return Err(TransportError::Network("the event stream was refused".into()));
+            }
+            self.since = Some(clock.now());
+            self.transport.inner.borrow_mut().cluster.event_streams.add_stream(&self.inbox);
+            return Ok(EventStreamItem::Open);
+        };
+        let crashes_at =
+            self.transport.inner.borrow().cluster.timeline.next_outage_after(self.node, since);
+        loop {
+            let next = match self.inbox.pop_arrived_event(clock.now()) {
+                NextEvent::Arrived(event) => {
+                    return Ok(EventStreamItem::Message(event.text.to_string(), event.at));
+                }
+                NextEvent::Pending { .. } if clock.now() >= crashes_at => {
+                    return Err(TransportError::Network("the event stream broke off".into()));
+                }
+                NextEvent::Pending { arrives_at } => arrives_at,
+            };
+            // Wait until the next event arrives, the node crashes, or another event is sent that
+            // arrives earlier.
+            let mut sleep =
+                pin!(clock.sleep_until(next.map_or(crashes_at, |at| at.min(crashes_at))));
+            let mut was_polled = false;
+            poll_fn(|cx| {
+                if std::mem::replace(&mut was_polled, true) {
+                    return Poll::Ready(());
+                }
+                self.inbox.set_waker(cx.waker());
+                sleep.as_mut().poll(cx)
+            })
+            .await;
+        }
     }
 }

@@ -1,21 +1,18 @@
 //! A client's keys of the named pools: it captures them from responses, and lends each to one
 //! request at a time, so that a read never races with the delete of its key.
 
-mod pools;
-
 use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, VecDeque};
 
 use fwit_plan::protocol::{KeySelection, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_stats::random::RandomStream;
 
-use self::pools::ItemPools;
-use super::created_items::Permission;
-use super::pool_item::SharedPoolItem;
 use super::request_values::RequestValues;
 use crate::environment::{Clock, Transport};
 use crate::identity::state::Identity;
 use crate::load::request_generator::GeneratedRequest;
+use crate::records::{Permission, SharedPoolItem};
 use crate::request::exchange::Exchange;
 use crate::request::write_effect::may_have_taken_effect;
 use crate::run_state::SharedRunState;
@@ -165,5 +162,54 @@ impl ClientKeys {
                 self.pools.add_item(pool, item, capacity);
             }
         }
+    }
+}
+
+// A client's items, by pool. An item that is lent out is in no pool.
+
+/// How many of its newest items a client considers if it may not use the one that it has drawn.
+const MAX_ALTERNATIVE_ITEMS: usize = 16;
+
+/// The oldest item of a pool comes first.
+#[derive(Debug)]
+struct ItemPools {
+    item_rng: RefCell<RandomStream>,
+    pools: RefCell<BTreeMap<u8, VecDeque<SharedPoolItem>>>,
+}
+
+impl ItemPools {
+    fn new(item_rng: RefCell<RandomStream>) -> ItemPools {
+        ItemPools { item_rng, pools: RefCell::default() }
+    }
+
+    /// Takes a random item out of a pool, or else one of the newest that may be used. The error has
+    /// the permission for the newest item, or `None` if the pool is empty.
+    fn lend_item(
+        &self,
+        pool: u8,
+        permission_for: impl Fn(&SharedPoolItem) -> Permission,
+    ) -> Result<SharedPoolItem, Option<Permission>> {
+        let mut pools = self.pools.borrow_mut();
+        let items = pools.entry(pool).or_default();
+        let drawn = self.item_rng.borrow_mut().uniform_below(items.len() as u32) as usize;
+        let newest = (0..items.len()).rev().take(MAX_ALTERNATIVE_ITEMS);
+        let is_allowed =
+            |index: &usize| items.get(*index).map(&permission_for) == Some(Permission::Allowed);
+        let index = [drawn].into_iter().chain(newest).find(is_allowed);
+        index.and_then(|index| items.remove(index)).ok_or_else(|| items.back().map(permission_for))
+    }
+
+    fn has_key(&self, pool: u8, key: &str) -> bool {
+        let pools = self.pools.borrow();
+        pools.get(&pool).is_some_and(|items| items.iter().any(|item| item.borrow().key == key))
+    }
+
+    fn add_item(&self, pool: u8, item: SharedPoolItem, capacity: u32) {
+        let mut pools = self.pools.borrow_mut();
+        let items = pools.entry(pool).or_default();
+        if items.len() >= capacity as usize {
+            items.pop_front();
+        }
+        items.push_back(item);
     }
 }

@@ -30,7 +30,7 @@ impl KeyOwners {
     }
 
     /// Each owner has at least one.
-    pub(crate) fn key_count(self) -> u32 {
+    pub(super) fn key_count(self) -> u32 {
         self.space.max(self.count)
     }
 

@@ -5,13 +5,10 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 use super::client_keys::ReservedOperation;
-use super::created_items::Permission;
-use super::pass_state::Pass;
-use super::pool_item::SharedPoolItem;
-use super::request_values::RequestValues;
+use super::request_values::{Pass, RequestValues};
 use crate::environment::{Clock, Transport};
-use crate::request::exchange::Exchange;
-use crate::request::operation_request::OperationRequest;
+use crate::records::{Permission, SharedPoolItem};
+use crate::request::exchange::{Exchange, OperationRequest};
 use crate::run_state::SharedRunState;
 
 const EVIDENCE_POLL_INTERVAL: Micros = Micros(2_000);
@@ -115,5 +112,21 @@ impl Pass {
         for item in self.take_additional_items(creator) {
             shared.delete_additional_item(step.op, item, node).await;
         }
+    }
+}
+
+/// What a request means for its pass, which continues only after `Ok`.
+pub(crate) fn step_outcome(request: &OperationRequest<'_>, exchange: &Exchange) -> RequestOutcome {
+    // A read with captures has found what the pass needs, for example in the login form.
+    let has_found_values =
+        request.operation.kind == OperationKind::Read && request.operation.has_captures();
+    match exchange.outcome {
+        _ if exchange.is_expected_refusal => RequestOutcome::Aborted,
+        RequestOutcome::Ok
+            if !has_found_values && exchange.is_sent_to_login(&request.http.path) =>
+        {
+            RequestOutcome::WrongAnswer
+        }
+        outcome => outcome,
     }
 }

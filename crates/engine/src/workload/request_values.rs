@@ -1,8 +1,6 @@
 //! Supplies the values for the placeholders of one request.
 
-mod masking;
-
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, Ref, RefCell};
 use std::fmt;
 use std::sync::Arc;
 
@@ -10,13 +8,16 @@ use fwit_plan::plan::{Plan, RowOrder};
 use fwit_plan::protocol::{
     CLIENT_PLACEHOLDER, DataCell, DynamicValues, GeneratedValue, Operation, RUN_PLACEHOLDER,
 };
+use fwit_plan::secret::SecretMask;
+use fwit_run_file::text_format::format_count_with_noun;
 use fwit_stats::random::RandomStream;
 
-use super::pass_state::Pass;
-use super::pool_item::{ColumnSet, SharedPoolItem};
 use super::session::WorkloadSession;
 use crate::consistency::register::hash_value;
+use crate::environment::{Clock, Transport};
 use crate::identity::state::Identity;
+use crate::records::{ColumnSet, SharedPoolItem};
+use crate::run_state::SharedRunState;
 
 /// Further unique values of a request are treated like literals.
 const MAX_UNIQUE_VALUES: usize = 1_000;
@@ -28,7 +29,7 @@ const EMPTY_CELLS: [&str; 3] = ["", "null", "NULL"];
 pub(crate) struct RequestValues<'a> {
     plan: &'a Plan,
     session: &'a WorkloadSession,
-    pub identity: &'a Identity,
+    identity: &'a Identity,
     rng: &'a RefCell<RandomStream>,
     unix_time_ms: i64,
     pub item: Option<SharedPoolItem>,
@@ -208,5 +209,169 @@ impl DynamicValues for RequestValues<'_> {
         let outer = self.rows.take();
         render();
         self.rows.replace(outer);
+    }
+}
+
+/// What one pass through a flow owns.
+///
+/// Invariant: a pass holds an item only while it still has the values that identify it.
+#[derive(Default)]
+pub(crate) struct Pass {
+    values: RefCell<Vec<(String, String)>>,
+    unsent_unique_values: RefCell<Vec<String>>,
+    rows: RefCell<Vec<(String, usize)>>,
+    items: RefCell<Vec<PassItem>>,
+}
+
+struct PassItem {
+    /// The operation that has returned it.
+    op: usize,
+    item: SharedPoolItem,
+    /// Whether it was created only to detect an upsert.
+    is_additional: bool,
+}
+
+impl Pass {
+    /// Names and values, captured or fixed.
+    fn values(&self) -> Ref<'_, Vec<(String, String)>> {
+        self.values.borrow()
+    }
+
+    /// Replaces values with the same names, and drops the items that those have identified.
+    pub(super) fn add_values(&self, operations: &[Operation], new: &[(String, String)]) {
+        let is_replaced = |name: &String| new.iter().any(|(other, _)| other == name);
+        let mut items = self.items.borrow_mut();
+        items.retain(|held| !operations[held.op].create.id_captures.iter().any(is_replaced));
+        let update = |values: &mut Vec<(String, String)>| {
+            values.retain(|(name, _)| !is_replaced(name));
+            values.extend_from_slice(new);
+        };
+        update(&mut self.values.borrow_mut());
+        // The cleanup may have to delete the items without the pass.
+        for held in items.iter() {
+            let item = &mut *held.item.borrow_mut();
+            update(&mut item.captured);
+            item.rows.clone_from(&self.rows.borrow());
+        }
+    }
+
+    /// The UUIDs and long random texts in fixed values, until a write has sent them.
+    fn unsent_unique_values(&self) -> Ref<'_, Vec<String>> {
+        self.unsent_unique_values.borrow()
+    }
+
+    pub(super) fn add_unique_values(&self, unsent: Vec<String>) {
+        self.unsent_unique_values.borrow_mut().extend(unsent);
+    }
+
+    pub(super) fn forget_unique_values(&self, sent: &[String]) {
+        self.unsent_unique_values.borrow_mut().retain(|value| !sent.contains(value));
+    }
+
+    /// The data files that it has used, and their rows.
+    fn rows(&self) -> Ref<'_, Vec<(String, usize)>> {
+        self.rows.borrow()
+    }
+
+    /// The first row that it uses of a file stays its row.
+    pub(super) fn keep_row(&self, file: &str, row: usize) {
+        let mut rows = self.rows.borrow_mut();
+        if rows.iter().all(|(known, _)| known != file) {
+            rows.push((file.into(), row));
+        }
+    }
+
+    /// The item that later steps address, of those that an operation has returned.
+    pub(super) fn item_of(&self, op: usize) -> Option<SharedPoolItem> {
+        let items = self.items.borrow();
+        items.iter().find(|held| held.op == op && !held.is_additional).map(|held| held.item.clone())
+    }
+
+    /// Drops all earlier items of the operation, also the additional ones.
+    pub(super) fn replace_items(&self, op: usize, item: Option<SharedPoolItem>) {
+        let mut items = self.items.borrow_mut();
+        items.retain(|held| held.op != op);
+        items.extend(item.map(|item| PassItem { op, item, is_additional: false }));
+    }
+
+    /// Keeps items that were created only to detect an upsert.
+    pub fn add_additional_items(&self, op: usize, items: Vec<SharedPoolItem>) {
+        self.items.borrow_mut().extend(items.into_iter().map(|item| PassItem {
+            op,
+            item,
+            is_additional: true,
+        }));
+    }
+
+    pub(super) fn take_additional_items(&self, op: usize) -> Vec<SharedPoolItem> {
+        let mut items = self.items.borrow_mut();
+        let additional = items.extract_if(.., |held| held.op == op && held.is_additional);
+        additional.map(|held| held.item).collect()
+    }
+}
+
+/// Maximum number of a request's cells that are masked in its error. Those of its headers and its
+/// path come first.
+const MAX_MASKED_CELLS: usize = 256;
+
+impl RequestValues<'_> {
+    /// Masks the cells of a client's login or setup in all later responses too.
+    pub fn keep_cells_secret(&self) {
+        let cells = self.cells.borrow();
+        for cell in cells.iter().take(MAX_MASKED_CELLS).filter(|_| self.identity.client.is_some()) {
+            let cell = &cell[..cell.floor_char_boundary(MAX_MASKED_VALUE_BYTES)];
+            self.session.add_secret(self.identity, &format!("cell {cell}"), cell);
+        }
+    }
+
+    /// The request's cells, files and captured values. Any of them may be a secret.
+    pub fn private_texts(&self) -> Vec<String> {
+        let item = self.item.as_ref().map(|item| item.borrow());
+        let setup = self.session.setup.values();
+        let of_client = self.identity.values();
+        let of_pass = self.pass_values();
+        let captured = item
+            .iter()
+            .flat_map(|item| &item.captured)
+            .map(|(_, value)| value.as_str())
+            .chain(setup.all())
+            .chain(of_client.all())
+            .chain(of_pass.iter().map(|(_, value)| value.as_str()));
+        let cells = self.cells.borrow();
+        let files = self.files.borrow();
+        let files = files.iter().filter_map(|bytes| {
+            Some(bytes.get(..MAX_MASKED_VALUE_BYTES).unwrap_or(bytes).utf8_chunks().next()?.valid())
+        });
+        let data = cells.iter().copied().chain(files.clone()).chain(files.flat_map(str::lines));
+        let data = data
+            .take(MAX_MASKED_CELLS)
+            .map(|value| &value[..value.floor_char_boundary(MAX_MASKED_VALUE_BYTES)]);
+        data.chain(captured).map(String::from).collect()
+    }
+
+    /// Removes the session's secrets and the request's private texts from a text of the response.
+    pub fn mask(&self, text: &str) -> String {
+        let private = SecretMask::new(self.private_texts().iter().map(String::as_str));
+        self.session.mask_with(&private, text)
+    }
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// A note for each data file that has fewer rows than there are clients.
+    pub fn describe_repeated_rows(&self) -> Vec<String> {
+        let clients = u64::from(self.identities.owner_count());
+        let mut notes = Vec::new();
+        for (name, entry) in &self.plan.data {
+            let table = self.session.inputs.file(name).and_then(|file| file.table.as_ref());
+            let Some(rows) = table.map(|table| table.row_count() as u64) else { continue };
+            if entry.order == RowOrder::PerClient && rows < clients {
+                notes.push(format!(
+                    "The data file “{name}” has {} for {}, so several clients share a row.",
+                    format_count_with_noun(rows, "row"),
+                    format_count_with_noun(clients, "client")
+                ));
+            }
+        }
+        notes
     }
 }

@@ -1,31 +1,29 @@
 //! The state that lasts from the first login to the cleanup: that of one run, or of all periods of
 //! an experiment on one cluster.
 
-mod credentials;
-mod loads;
-mod trial_journal;
-
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, Ref, RefCell, RefMut};
+use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use fwit_plan::data::RunInputs;
+use fwit_plan::plan::{KeyValueConfig, Plan};
+use fwit_plan::protocol::{LoginCredentials, Protocol};
+use fwit_plan::secret::{LiteralSecret, SecretMask};
+use fwit_run_file::text_format::{format_count_with_noun, format_integer};
+use fwit_run_file::workload::LoginResult;
+use fwit_stats::random::RandomStream;
 
-use super::created_items::CreatedItems;
-use super::created_keys::CreatedKeys;
-use super::data_usage::DataFileUsage;
-use super::journal::WriteJournal;
-use super::preloaded_keys::PreloadedKeys;
-use super::progress::TaskProgress;
-use super::setup_state::SetupState;
-use super::withheld_counts::WithheldCounts;
-use crate::identity::header_cache::AuthorizedHeaderCache;
-use crate::identity::identities::Identities;
+use super::captured_values::CapturedValues;
 use crate::identity::secrets::SessionSecrets;
-use crate::request::followed_operations::FollowedOperations;
+use crate::identity::state::{AuthorizedHeaderCache, Identities, Identity};
+use crate::records::{CreatedItems, CreatedKeys, WithheldCounts};
 use crate::request::rate_limit::RateLimitBackoff;
-use crate::request::recent_pages::RecentPages;
+use crate::request::redirect_rules::{FollowedOperations, RecentPages};
+
+/// From this version of a protocol on, even a single load has other UUIDs than its seed gives.
+const FIRST_VERSION_WITH_SALTED_UUIDS: u32 = 3;
 
 /// The parts that other modules can reach keep their own invariants. Plain values change only
 /// through the methods of the session.
@@ -119,12 +117,270 @@ impl WorkloadSession {
     }
 
     /// Records that a verification has failed. No later period can take that back.
-    pub(crate) fn keep_evidence(&self) {
+    pub(super) fn keep_evidence(&self) {
         self.keeps_evidence.set(true);
     }
 
     /// Whether a verification has failed, so nothing may be deleted.
-    pub(crate) fn keeps_evidence(&self) -> bool {
+    pub(super) fn keeps_evidence(&self) -> bool {
         self.keeps_evidence.get()
+    }
+
+    /// Whether any request may get a key, a token or a cookie.
+    pub(crate) fn has_credentials(&self, protocol: &Protocol) -> bool {
+        self.api_key.is_some()
+            || protocol.login().is_some()
+            || protocol.source_file().has_client_state()
+    }
+
+    /// The API key, unless it is only for the login.
+    pub(crate) fn key_outside_login(&self, plan: &Plan) -> Option<&str> {
+        let key = self.api_key.as_deref()?;
+        let Some(login) = plan.cluster.protocol.login_for_key(Some(key)) else { return Some(key) };
+        (plan.logs_in_per_client(login) && login.credentials() == LoginCredentials::None)
+            .then_some(key)
+    }
+
+    pub fn login_result(&self) -> LoginResult {
+        let mut sum = LoginResult::default();
+        for identity in self.identities.borrow().with_own_token() {
+            sum.merge(identity.token.result.borrow().clone());
+        }
+        sum
+    }
+
+    /// Masks the secrets that are written in a protocol from now on.
+    pub(crate) fn add_literal_secrets(&self, literals: &[LiteralSecret]) {
+        self.secrets.borrow_mut().add_literals(literals);
+    }
+
+    /// Masks a token that all clients share from now on.
+    pub(crate) fn add_shared_token(&self, token: &str) {
+        self.secrets.borrow_mut().add_token(token);
+    }
+
+    /// Masks the current value of one of an identity's secrets from now on.
+    pub(crate) fn add_secret(&self, identity: &Identity, name: &str, value: &str) {
+        self.secrets.borrow_mut().add_owned(identity.client, name, value);
+    }
+
+    /// Removes the credentials and tokens. All text from a server passes through here before it is
+    /// shown or saved.
+    pub(crate) fn mask(&self, text: &str) -> String {
+        self.mask_with(&SecretMask::default(), text)
+    }
+
+    /// Like [`WorkloadSession::mask`], but removes `others` too.
+    pub(super) fn mask_with(&self, others: &SecretMask, text: &str) -> String {
+        self.secrets.borrow().apply(others, text)
+    }
+
+    /// Announces that the session has several loads, which may have the same seed.
+    pub fn expect_periods(&self) {
+        self.has_periods.set(true);
+    }
+
+    /// Announces a load with this many clients. Call it for all loads before the first one.
+    pub fn expect_clients(&self, count: u32) {
+        self.max_clients.update(|most| most.max(count));
+    }
+
+    /// Gives the next load UUIDs of its own, if it needs them. The time distinguishes sessions with
+    /// the same ID, as in an experiment that is continued.
+    pub(crate) fn salt_uuids_for_load(&self, plan: &Plan, unix_time_ms: impl FnOnce() -> i64) {
+        let version = plan.cluster.protocol.source_file().version;
+        if self.has_periods.get() || version >= FIRST_VERSION_WITH_SALTED_UUIDS {
+            let time = unix_time_ms().unsigned_abs();
+            self.salt.update(|salt| RandomStream::new(salt, &self.id, time).next_u64());
+        }
+    }
+
+    pub(super) fn uuid_salt(&self) -> u64 {
+        self.salt.get()
+    }
+
+    /// The identities for a load of this plan.
+    pub(crate) fn provide_identities(&self, plan: &Plan) -> Identities {
+        let mut identities = self.identities.borrow_mut();
+        if plan.has_identity_per_client() {
+            let login = plan.cluster.protocol.login_for_key(self.api_key.as_deref());
+            let has_own_login = login.is_some_and(|login| plan.logs_in_per_client(login));
+            identities.provide(plan.load.clients.max(self.max_clients.get()), has_own_login);
+        }
+        self.items.borrow_mut().set_owner_count(identities.owner_count());
+        identities.clone()
+    }
+
+    /// Records all writes from now on.
+    pub(crate) fn start_journal(&self) {
+        self.journal.replace(Some(WriteJournal::default()));
+    }
+
+    /// `None` unless writes are being recorded.
+    pub(super) fn journal_mut(&self) -> Option<RefMut<'_, WriteJournal>> {
+        RefMut::filter_map(self.journal.borrow_mut(), Option::as_mut).ok()
+    }
+
+    /// Ends the recording. The journal is empty if it was never started.
+    pub(crate) fn finish_journal(&self) -> WriteJournal {
+        self.journal.take().unwrap_or_default()
+    }
+}
+
+/// Once it is complete, it stays so: later periods don't repeat the setup.
+#[derive(Default)]
+pub(crate) struct SetupState {
+    values: RefCell<CapturedValues>,
+    is_complete: Cell<bool>,
+}
+
+impl SetupState {
+    pub fn add_values(&self, names_and_values: &[(String, String)]) {
+        self.values.borrow_mut().add(names_and_values);
+    }
+
+    pub fn values(&self) -> Ref<'_, CapturedValues> {
+        self.values.borrow()
+    }
+
+    pub fn mark_complete(&self) {
+        self.is_complete.set(true);
+    }
+
+    /// Whether all its requests have succeeded. Only then may the teardown be sent.
+    pub fn is_complete(&self) -> bool {
+        self.is_complete.get()
+    }
+}
+
+/// Remembers how far the requests of a session have used its data files.
+#[derive(Debug, Default)]
+pub(crate) struct DataFileUsage {
+    /// The next row of each data file that is used in order.
+    next_rows: RefCell<BTreeMap<String, usize>>,
+    /// In the order of first use.
+    columns: RefCell<Vec<UsedColumn>>,
+}
+
+#[derive(Debug)]
+struct UsedColumn {
+    file: String,
+    name: String,
+}
+
+impl DataFileUsage {
+    /// After the last row, the file begins again.
+    pub fn take_next_row(&self, file: &str, row_count: usize) -> usize {
+        let mut next_rows = self.next_rows.borrow_mut();
+        let next = next_rows.entry(file.into()).or_default();
+        std::mem::replace(next, (*next + 1) % row_count)
+    }
+
+    /// A number that identifies a column for the whole session.
+    pub fn column_number(&self, file: &str, column: &str) -> usize {
+        let mut columns = self.columns.borrow_mut();
+        let known = columns.iter().position(|known| known.file == file && known.name == column);
+        known.unwrap_or_else(|| {
+            columns.push(UsedColumn { file: file.into(), name: column.into() });
+            columns.len() - 1
+        })
+    }
+}
+
+/// Operations are given by their names.
+#[derive(Debug, Default)]
+pub(crate) struct WriteJournal {
+    pub sent: BTreeMap<String, u64>,
+    /// The records that were written and not deleted, in order.
+    pub records: Vec<WrittenRecord>,
+    /// The writes that may have stored something under an unknown key.
+    pub without_key: BTreeMap<String, u64>,
+}
+
+#[derive(Debug)]
+pub(crate) struct WrittenRecord {
+    pub op: String,
+    /// The key as results show it.
+    pub label: String,
+    /// The index of its named pool.
+    pub(crate) pool: Option<u8>,
+    pub(crate) key: String,
+}
+
+impl WrittenRecord {
+    pub(super) fn has_id(&self, pool: Option<u8>, key: &str) -> bool {
+        self.pool == pool && self.key == key
+    }
+}
+
+/// What a session knows about the keys that it has preloaded.
+#[derive(Default)]
+pub(crate) struct PreloadedKeys {
+    /// Those of the last complete preload. Variants may differ in their key space and value size.
+    last: Cell<Option<KeyValueConfig>>,
+    /// The last known version of each blob, by its key. All clients share these blobs.
+    blob_versions: RefCell<HashMap<String, String>>,
+}
+
+impl PreloadedKeys {
+    /// Whether the last preload has written all of these keys, with values of the same size.
+    pub fn covers(&self, keys: &KeyValueConfig) -> bool {
+        self.last.get().is_some_and(|done| {
+            done.first == keys.first
+                && done.value_bytes == keys.value_bytes
+                && done.space >= keys.space
+        })
+    }
+
+    pub fn record_complete(&self, keys: &KeyValueConfig) {
+        self.last.set(Some(*keys));
+    }
+
+    pub fn record_blob_version(&self, key: String, version: String) {
+        self.blob_versions.borrow_mut().insert(key, version);
+    }
+
+    pub fn blob_version(&self, key: &str) -> Option<Ref<'_, String>> {
+        Ref::filter_map(self.blob_versions.borrow(), |versions| versions.get(key)).ok()
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum UnmeasuredTask {
+    ClientSetup,
+    Preloading,
+    Cleanup,
+    ClientTeardown,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Progress {
+    task: UnmeasuredTask,
+    done: u64,
+    total: u64,
+}
+
+/// Keeps only the latest report.
+#[derive(Debug, Default)]
+pub(crate) struct TaskProgress(Cell<Option<Progress>>);
+
+impl TaskProgress {
+    pub fn report(&self, task: UnmeasuredTask, done: u64, total: u64) {
+        self.0.set(Some(Progress { task, done, total }));
+    }
+
+    pub fn clear(&self) {
+        self.0.set(None);
+    }
+
+    fn describe(&self) -> Option<String> {
+        let Progress { task, done, total } = self.0.get()?;
+        let (task, noun) = match task {
+            UnmeasuredTask::ClientSetup => ("setting up", "client"),
+            UnmeasuredTask::Preloading => ("preloading", "key"),
+            UnmeasuredTask::Cleanup => ("cleaning up", "key"),
+            UnmeasuredTask::ClientTeardown => ("tearing down", "client"),
+        };
+        Some(format!("{task}: {} of {}", format_integer(done), format_count_with_noun(total, noun)))
     }
 }

@@ -1,20 +1,28 @@
 //! Records what an operation has changed, for the verification, the pools and the cleanup.
 
-mod captured_items;
+use std::cell::RefCell;
+use std::rc::Rc;
 
-use fwit_plan::protocol::{Operation, OperationKind};
+use fwit_plan::protocol::{CapturedValues, Operation, OperationKind, percent_decode};
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::workload::RemainingReason;
 
-use super::created_items::CompletedCreate;
-use super::pool_item::SharedPoolItem;
+use super::session::WrittenRecord;
 use crate::consistency::history::{MAX_TRACKED_KEYS, WriteInProgress};
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, Transport};
-use crate::load::request_generator::GeneratedRequest;
-use crate::request::exchange::Exchange;
-use crate::request::operation_request::OperationRequest;
+use crate::load::request_generator::{GeneratedRequest, RequestGenerator, UNKNOWN_VERSION};
+use crate::records::{
+    CompletedCreate, ItemId, ItemOrigin, PoolItem, SharedPoolItem, WithheldOperation,
+};
+use crate::request::exchange::{Exchange, OperationRequest};
+use crate::request::unmeasured::RetryPolicy;
+use crate::request::write_effect::may_have_taken_effect;
 use crate::run_state::SharedRunState;
+
+/// What to do if a create's IDs can't be proven to be new.
+pub(crate) const EXISTING_RECORDS_ADVICE: &str = "Check where its ID comes from, and give each record a unique value such as ${uuid}, or set “always_creates”";
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Call it before the request is sent, because its response may never arrive.
@@ -148,5 +156,303 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if let Some(pool) = operation.key.pool().filter(|_| is_needed) {
             items.insert((pool, item.borrow().history_key().into()), item.clone());
         }
+    }
+
+    /// Updates the item that the request addressed. Without one, returns new items.
+    fn store_captured_values(
+        &self,
+        chosen: &GeneratedRequest,
+        request: &OperationRequest<'_>,
+        exchange: &Exchange,
+    ) -> Vec<SharedPoolItem> {
+        let (Ok(captured), Some(values)) = (&exchange.captured, &request.values) else {
+            return Vec::new();
+        };
+        let version = self.protocol.extract_version(chosen.op, exchange.success_text());
+        if let Some(item) = request.item() {
+            update_item(&mut item.borrow_mut(), captured, version);
+            return Vec::new();
+        }
+
+        let operation = request.operation;
+        let all_values = [values.pass_values(), captured.values.clone()].concat();
+        let mut keys = match (&operation.create.id_name, operation.key_source()) {
+            (Some(name), _) => {
+                latest_value(&all_values, name).map(std::slice::from_ref).unwrap_or_default()
+            }
+            (None, Some(_)) => &captured.keys,
+            (None, None) => std::slice::from_ref(&chosen.key),
+        };
+        if operation.kind == OperationKind::Read {
+            // Of a list, a client remembers only the last keys.
+            keys = &keys[keys.len().saturating_sub(self.plan.keys.known as usize)..];
+        }
+
+        let mut rows = values.rows.borrow().clone();
+        rows.retain(|(file, _)| operation.addresses_row_of(file));
+        let parents = parent_ids(operation, &all_values);
+        let captured_id = id_from_captures(operation, captured);
+        let tenant = tenant_of_new_record(request, exchange.status(), &rows);
+        let new_item = |key: &String| {
+            let text = captured_id.as_ref().unwrap_or(key).clone();
+            PoolItem {
+                key: key.clone(),
+                tracked_key: tenant.as_ref().map(|tenant| format!("{key}\n{tenant}")),
+                origin: item_origin(&text, chosen, request, exchange.status()),
+                id: ItemId {
+                    pool: operation.named_pool(),
+                    owner: request.identity.index(),
+                    text,
+                    parents: parents.clone(),
+                    rows: rows.clone(),
+                },
+                is_duplicate: false,
+                is_cell: values.has_cell(key),
+                version: version.clone().unwrap_or_else(|| UNKNOWN_VERSION.into()),
+                captured: all_values.clone(),
+                rows: if values.is_in_pass() { values.rows.borrow().clone() } else { rows.clone() },
+            }
+        };
+        keys.iter().map(|key| Rc::new(RefCell::new(new_item(key)))).collect()
+    }
+
+    /// A key and a value for an operation outside the load. No other request has that value.
+    pub(crate) fn generate_unmeasured(&self, op: usize) -> GeneratedRequest {
+        // A number above those of the clients.
+        let client = self.workload.unmeasured_rng.borrow_mut().next_u64() as u32 | 1 << 31;
+        // It is the first identity's, which no fault revokes.
+        let owners = self.identities.owner_count();
+        self.generate_for_client(op, client - client % owners)
+    }
+
+    pub(crate) fn generate_for_client(&self, op: usize, client: u32) -> GeneratedRequest {
+        let mut chosen = GeneratedRequest::default();
+        chosen.op = op;
+        RequestGenerator::new(&self.plan, client, &self.run_id)
+            .with_owners(self.key_owners())
+            .fill_key_and_value(
+                self.protocol.operations(),
+                &self.workload.topic,
+                || self.clock.now(),
+                &mut chosen,
+            );
+        chosen
+    }
+
+    /// Sends and records an operation outside the load. Also returns the new items.
+    pub(crate) async fn send_unmeasured_operation(
+        &self,
+        chosen: &GeneratedRequest,
+        request: &OperationRequest<'_>,
+        node: u16,
+        policy: RetryPolicy,
+    ) -> (Exchange, Vec<SharedPoolItem>) {
+        let write = TimedOperation::write(chosen.op as u8, node, 0, self.clock.now());
+        let started = self.record_operation_start(chosen, request, write);
+        let mut exchange = self.send_unmeasured(request, node, policy).await;
+        let items = self.record_operation_end(chosen, request, write, &mut exchange);
+        self.record_in_journal(request, &chosen.key, &exchange, &items);
+        if started.is_some() {
+            let mut history = self.recording.history.borrow_mut();
+            let outcome = exchange.write_outcome();
+            history.record_write_end(
+                request.operation,
+                chosen.history_key(),
+                started,
+                outcome,
+                exchange.node,
+                self.clock.now(),
+            );
+            if outcome == RequestOutcome::Ok {
+                history.value_locations.record_write(chosen.history_key(), &chosen.value);
+            }
+        }
+        (exchange, items)
+    }
+
+    /// Adds each write of a trial to its journal.
+    pub(super) fn record_in_journal(
+        &self,
+        request: &OperationRequest<'_>,
+        key: &str,
+        exchange: &Exchange,
+        new_items: &[SharedPoolItem],
+    ) {
+        let operation = request.operation;
+        let Some(mut journal) =
+            self.session.journal_mut().filter(|_| operation.kind == OperationKind::Write)
+        else {
+            return;
+        };
+        *journal.sent.entry(operation.name.clone()).or_default() += 1;
+        let outcome = exchange.proven_outcome();
+        let pool = operation.named_pool();
+        if operation.is_delete() || self.protocol.is_cleanup_request(operation) {
+            if matches!(outcome, RequestOutcome::Ok | RequestOutcome::NotFound) {
+                journal.records.retain(|record| !record.has_id(pool, key));
+            }
+            return;
+        }
+
+        let is_update = request.item().is_some();
+        let may_be_stored = outcome == RequestOutcome::Ok || may_have_taken_effect(outcome);
+        if is_update || !may_be_stored {
+            return;
+        }
+
+        let mut keys = Vec::from_iter(new_items.iter().map(|item| {
+            let item = item.borrow();
+            (item.key.clone(), self.label_for_item(&item))
+        }));
+        if keys.is_empty() && operation.sends_key() && operation.key_source().is_none() {
+            keys.push((key.into(), self.session.mask(key)));
+        }
+        if keys.is_empty() {
+            *journal.without_key.entry(operation.name.clone()).or_default() += 1;
+        }
+        for (key, label) in keys {
+            if !journal.records.iter().any(|record| record.has_id(pool, &key)) {
+                journal.records.push(WrittenRecord {
+                    op: operation.name.clone(),
+                    label,
+                    pool,
+                    key,
+                });
+            }
+        }
+    }
+
+    /// A verified key as results show it.
+    pub fn label_for_key(&self, key: &str) -> String {
+        let item = self.find_written_item(key);
+        item.map_or_else(|| key.into(), |item| self.label_for_item(&item.borrow()))
+    }
+
+    /// Whose record a verified key is: `client 3`, or `row 2 of “users”`. `None` if all clients
+    /// share their records. `op` is an operation that reads it.
+    pub fn label_for_owner(&self, key: &str, op: u8) -> Option<String> {
+        let item = self.find_written_item(key);
+        let inputs = &self.session.inputs;
+        let owner = self.owner_of(key, item.as_ref());
+        if self.key_owners().are_several() {
+            return Some(format!("client {}", inputs.client_in_whole_run(owner.index())));
+        }
+        let rows = match item {
+            Some(item) => item.borrow().id.rows.clone(),
+            None => {
+                let values = self.unmeasured_values(owner, None);
+                values.select_rows_of_key(self.protocol.operations().get(usize::from(op))?, key);
+                values.rows.take()
+            }
+        };
+        let (file, row) = rows.first()?;
+        let row = inputs.file(file)?.table.as_ref()?.row_in_file(*row);
+        Some(format!("row {} of “{file}”", row + 1))
+    }
+
+    fn find_written_item(&self, key: &str) -> Option<SharedPoolItem> {
+        let items = self.workload.written_items.borrow();
+        self.protocol.key_pools().find_map(|pool| items.get(&(pool, key.into()))).cloned()
+    }
+
+    /// An item's key as results show it.
+    pub(crate) fn label_for_item(&self, item: &PoolItem) -> String {
+        if item.is_cell { "…".into() } else { self.session.mask(&item.key) }
+    }
+
+    // Tells the user which requests were not sent, because they might change existing records.
+
+    /// A warning for each operation whose requests the load has withheld.
+    pub fn describe_withheld_requests(&self) -> Vec<String> {
+        let describe = |WithheldOperation { op, provider }: WithheldOperation, count: u64| {
+            let is_step = !self.plan.has_weight(op);
+            let [op, provider] = [op, provider].map(|op| &self.protocol.operations()[op].name);
+            if is_step {
+                return format!(
+                    "“{provider}” may return the IDs of existing records, so fwit ended {} before “{op}”. {EXISTING_RECORDS_ADVICE}.",
+                    format_count_with_noun(count, "pass")
+                );
+            }
+            format!(
+                "“{provider}” may return the IDs of existing records, so it was sent in place of {} of “{op}”. {EXISTING_RECORDS_ADVICE}.",
+                format_count_with_noun(count, "request")
+            )
+        };
+        self.session.withheld.describe_each(describe)
+    }
+}
+
+fn update_item(item: &mut PoolItem, captured: &CapturedValues, version: Option<String>) {
+    item.captured.retain(|(name, _)| captured.values.iter().all(|(new, _)| new != name));
+    item.captured.extend_from_slice(&captured.values);
+    if let Some(version) = version {
+        item.version = version;
+    }
+}
+
+fn latest_value<'a>(values: &'a [(String, String)], name: &str) -> Option<&'a String> {
+    values.iter().rfind(|(other, _)| other == name).map(|(_, value)| value)
+}
+
+/// The values besides its own ID by which a delete addresses a record.
+fn parent_ids(operation: &Operation, values: &[(String, String)]) -> Vec<String> {
+    let Some(id_name) = &operation.create.id_name else { return Vec::new() };
+    let names = operation.create.id_captures.iter().filter(|name| *name != id_name);
+    names.filter_map(|name| latest_value(values, name)).cloned().collect()
+}
+
+/// The captured values by which a delete addresses a record, if none of them is named as its ID.
+fn id_from_captures(operation: &Operation, captured: &CapturedValues) -> Option<String> {
+    if operation.create.id_name.is_some() {
+        return None;
+    }
+    let ids =
+        captured.values.iter().filter(|(name, _)| operation.create.id_captures.contains(name));
+    ids.map(|(_, value)| value.clone()).reduce(|path, id| path + "/" + &id)
+}
+
+/// Each user may have IDs of its own, so a new record can have the ID of another user's. `None` if
+/// the record may not be new: equal IDs then stand for one record.
+fn tenant_of_new_record(
+    request: &OperationRequest<'_>,
+    status: u16,
+    rows: &[(String, usize)],
+) -> Option<String> {
+    let OperationRequest { operation, identity, .. } = request;
+    let is_new = status == 201 || operation.create.always_creates;
+    let has_tenant = identity.client.is_some() || !rows.is_empty();
+    (is_new && has_tenant && operation.key_source().is_some())
+        .then(|| format!("{} {rows:?}", identity.index()))
+}
+
+fn item_origin(
+    id: &str,
+    chosen: &GeneratedRequest,
+    request: &OperationRequest<'_>,
+    status: u16,
+) -> ItemOrigin {
+    let OperationRequest { operation, http, values, .. } = request;
+    let Some(values) = values.as_ref().filter(|_| operation.kind == OperationKind::Write) else {
+        return ItemOrigin::Listed;
+    };
+    if values.unique_values.borrow().iter().chain([&chosen.key]).any(|value| id.contains(value)) {
+        return ItemOrigin::Generated;
+    }
+    let is_in_request = || {
+        values.has_cell(id)
+            || [&percent_decode(&http.path), &*http.body].iter().any(|text| {
+                text.split(|c: char| !c.is_alphanumeric() && !id.contains(c)).any(|word| word == id)
+            })
+    };
+    ItemOrigin::Returned {
+        op: chosen.op,
+        has_status_201: status == 201,
+        filled_columns: if operation.create.always_creates {
+            0
+        } else {
+            values.filled_columns.get()
+        },
+        is_supplied: operation.create.supplies_id && is_in_request(),
+        is_literal_or_cell: values.has_cell(id) || operation.has_literal(id),
     }
 }

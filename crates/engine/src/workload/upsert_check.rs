@@ -5,11 +5,10 @@ use std::cell::RefCell;
 
 use fwit_plan::protocol::ProtocolRequest;
 
-use super::created_items::{CreatedItems, MIN_REFUSALS, Permission};
-use super::pool_item::SharedPoolItem;
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::GeneratedRequest;
-use crate::request::operation_request::OperationRequest;
+use crate::records::{CreatedItems, MIN_REFUSALS, Permission, SharedPoolItem};
+use crate::request::exchange::OperationRequest;
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 
@@ -98,7 +97,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Deletes an item that was created only to detect an upsert, if it has proven to be new.
-    pub(crate) async fn delete_additional_item(&self, op: usize, item: SharedPoolItem, node: u16) {
+    pub(super) async fn delete_additional_item(&self, op: usize, item: SharedPoolItem, node: u16) {
         if self.session.items.borrow().permission_by_evidence(&item.borrow()) != Permission::Allowed
         {
             return;

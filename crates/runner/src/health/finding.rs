@@ -1,6 +1,6 @@
 //! What a health check can find, with the numbers that the user is told.
 
-use fwit_engine::cluster::client_pauses::ClientPauseTotals;
+use fwit_engine::cluster::failover::ClientPauseTotals;
 use fwit_quantities::units::Micros;
 use fwit_run_file::warning::WarningKind;
 use hdrhistogram::Histogram;

@@ -1,6 +1,6 @@
 //! Finds out whether the load generator has sent less than the plan asks for.
 
-use fwit_engine::cluster::client_pauses::ClientPauseTotals;
+use fwit_engine::cluster::failover::ClientPauseTotals;
 use fwit_plan::plan::LoadModel;
 use fwit_quantities::units::Micros;
 

@@ -1,6 +1,6 @@
 //! The text that the user reads for each finding about the health of a run.
 
-use fwit_engine::cluster::client_pauses::ClientPauseTotals;
+use fwit_engine::cluster::failover::ClientPauseTotals;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::text_format::format_integer;
 

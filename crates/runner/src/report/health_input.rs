@@ -1,7 +1,7 @@
 //! Collects the data from which a run's health is evaluated.
 
 use fwit_analysis::run::view::{GeneratorHealth, Percentile, StatsRow};
-use fwit_engine::cluster::client_pauses::ClientPauseTotals;
+use fwit_engine::cluster::failover::ClientPauseTotals;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::recorder::Recorder;
 use fwit_quantities::units::Micros;

@@ -7,7 +7,7 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 use super::FaultController;
-use crate::cluster::rolling_state::proves_membership;
+use crate::cluster::fault_state::proves_membership;
 use crate::environment::{Clock, Transport, with_timeout};
 use crate::request::unmeasured::RetryPolicy;
 

@@ -17,7 +17,7 @@ const MIN_INITIAL_CONCURRENCY: usize = 16;
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Reads the counters before the load, if they will be checked or cleaned up.
-    pub async fn read_initial_counters(&self) {
+    pub(crate) async fn read_initial_counters(&self) {
         let mut mix = self.plan.operations_in_mix();
         let has_increments =
             mix.any(|op| op.kind == OperationKind::Write && op.key == KeySelection::Counter);

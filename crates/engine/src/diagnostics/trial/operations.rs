@@ -5,19 +5,17 @@ use fwit_plan::protocol::{
 };
 use fwit_quantities::sample::RequestOutcome;
 
-use super::description::lacks_captured_value;
+use super::report::lacks_captured_value;
 use super::{SuccessfulOperation, Trial, TrialRequestResult, TrialRole};
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
-use crate::request::exchange::Exchange;
-use crate::request::operation_request::OperationRequest;
+use crate::records::{MIN_REFUSALS, Permission, SharedPoolItem};
+use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
-use crate::workload::created_items::{MIN_REFUSALS, Permission};
-use crate::workload::pass_state::Pass;
-use crate::workload::pool_item::SharedPoolItem;
-use crate::workload::step_outcome::step_outcome;
-use crate::workload::withheld_requests::EXISTING_RECORDS_ADVICE;
+use crate::workload::pass::step_outcome;
+use crate::workload::request_values::Pass;
+use crate::workload::tracking::EXISTING_RECORDS_ADVICE;
 
 /// Operations are sent in this order, so that an item exists when it is needed.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]

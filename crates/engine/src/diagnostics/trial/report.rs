@@ -1,8 +1,18 @@
 //! The result of a trial, as the page and the CLI show it.
 
+use fwit_plan::protocol::{Operation, OperationKind, ProtocolRequest, SET_COOKIE};
+use fwit_plan::secret::is_secret_name;
+use fwit_quantities::sample::RequestOutcome;
 use serde::{Deserialize, Serialize};
 
-use crate::diagnostics::response_fields::ResponseField;
+use super::{SETUP, SuccessfulOperation, Trial, describe_writes};
+use crate::diagnostics::response_fields::{
+    ResponseField, list_response_fields, mask_secret_fields,
+};
+use crate::environment::{Clock, Transport};
+use crate::records::SharedPoolItem;
+use crate::request::error_message::{MaskFn, mask_beginning};
+use crate::request::exchange::{Exchange, OperationRequest};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrialReport {
@@ -88,4 +98,196 @@ pub enum TrialRole {
     /// Setup or teardown.
     #[default]
     Step,
+}
+
+/// Maximum number of characters shown of a text.
+pub(super) const MAX_EXCERPT_CHARS: usize = 600;
+/// Shorter cells, such as small numbers, would hide unrelated parts of the requests.
+const MIN_PRIVATE_TEXT_BYTES: usize = 3;
+
+impl<T: Transport, C: Clock> Trial<'_, T, C> {
+    pub(super) fn describe_exchange(
+        &mut self,
+        sent: &OperationRequest<'_>,
+        result: &Exchange,
+    ) -> TrialRequestResult {
+        self.remember_private_texts(sent, result);
+        let (shared, request) = (self.shared, &sent.http);
+        let mask = |text: &str| self.mask(text);
+        let own_base = || Some(shared.routing.topology.borrow().first_address(result.node)?.1);
+        let base = shared.admin_base_url(sent.operation, result.node).or_else(own_base);
+        let base = base.map(|base| shared.session.mask(&base)).unwrap_or_default();
+        let has_key = shared.session.has_credentials(&shared.protocol);
+        let reasons = preflight_reasons(
+            request,
+            has_key,
+            shared.protocol.token_header("").map(|(name, _)| name),
+        )
+        .into_iter();
+        let text = result.reply().and_then(|reply| reply.text.as_deref()).unwrap_or_default();
+        let fields = match result.reply() {
+            Some(reply) if result.outcome == RequestOutcome::Ok || lacks_captured_value(result) => {
+                let is_listed =
+                    |(name, _): &&(String, String)| !name.eq_ignore_ascii_case(SET_COOKIE);
+                let headers = Vec::from_iter(reply.headers.iter().filter(is_listed).cloned());
+                list_response_fields(text, &headers, false, &mask)
+            }
+            _ => Vec::new(),
+        };
+        let rule = shared
+            .failing_rule(sent, result)
+            .map(|rule| format!("it matches the rule {}", mask(rule)));
+        TrialRequestResult {
+            request: format!("{} {base}{}", request.method.name(), mask(&request.path)),
+            headers: self.describe_headers(sent),
+            body: match &request.binary_body {
+                Some(bytes) => format!("{} bytes", bytes.len()),
+                None => self.excerpt(&request.body),
+            },
+            status: result.reply().map_or(0, |reply| reply.status),
+            redirects: result.redirect_chain(mask).map(|chain| chain.to_string()),
+            response: self.excerpt(&mask_secret_fields(text)),
+            problem: result.problem.clone().or(rule),
+            took_us: shared.clock.now().since(result.sent).0,
+            class: result.outcome.label().into(),
+            is_error: result.outcome.is_error(),
+            failure: result.response.as_ref().err().map(|error| mask(&error.to_string())),
+            preflight_reasons: reasons
+                .map(|reason| mask(&reason))
+                .chain(
+                    shared.plan.cluster.traceparent.then(|| "the header traceparent".to_string()),
+                )
+                .collect(),
+            fields,
+            ..TrialRequestResult::default()
+        }
+    }
+
+    fn describe_headers(&self, sent: &OperationRequest<'_>) -> Vec<(String, String)> {
+        let shared = self.shared;
+        let hidden = || "…".to_string();
+        let listed = sent.http.headers.list.iter().map(|(name, value)| {
+            (name.clone(), if is_secret_name(name) { hidden() } else { self.mask(value) })
+        });
+        let has_key = shared.session.has_credentials(&shared.protocol);
+        let key = shared.protocol.token_header("").filter(|_| has_key).map(|(name, _)| name);
+        let secret = shared.session.inputs.secret_headers.names();
+        listed.chain(secret.chain(key).map(|name| (name.into(), hidden()))).collect()
+    }
+
+    /// `ID 17`, or the names of the values that a pass keeps.
+    pub(super) fn describe_captures(
+        &self,
+        operation: &Operation,
+        result: &Exchange,
+        items: &[SharedPoolItem],
+    ) -> Option<String> {
+        if !operation.picks_at_random {
+            return items
+                .first()
+                .filter(|_| operation.create.id_name.is_none())
+                .map(|item| format!("ID {}", self.excerpt(&item.borrow().key)));
+        }
+        let captured =
+            result.captured.as_ref().ok().filter(|_| result.outcome == RequestOutcome::Ok)?;
+        let values =
+            captured.values.iter().map(|(name, value)| format!("{name} = {}", self.excerpt(value)));
+        Some(Vec::from_iter(values).join(", "))
+    }
+
+    pub(super) fn excerpt(&self, text: &str) -> String {
+        text_excerpt(text, &|text| self.mask(text))
+    }
+
+    pub(super) fn mask(&self, text: &str) -> String {
+        self.private_texts.apply(&self.shared.session.mask(text))
+    }
+
+    fn remember_private_texts(&mut self, sent: &OperationRequest<'_>, result: &Exchange) {
+        let sent = Vec::from_iter(sent.values.iter().flat_map(|values| values.private_texts()));
+        let captured = result.captured.iter().flat_map(|captured| &captured.values);
+        let texts = sent.iter().chain(captured.map(|(_, value)| value)).map(String::as_str);
+        let texts = texts.filter(|text| text.len() >= MIN_PRIVATE_TEXT_BYTES);
+        self.private_texts = self.private_texts.with_secrets(texts);
+    }
+
+    /// Derives a trial's report from all its requests together.
+    pub(super) fn into_report(self) -> TrialReport {
+        let shown = |op: &str| self.count_shown_requests(op);
+        let mut notes = describe_writes(&self.shared.session.finish_journal(), shown);
+        let remains = self.shared.describe_possible_remains();
+        notes.extend(remains.iter().map(|text| format!("Client teardown: {text}.")));
+        if self.has_skipped_teardown() {
+            notes.push("No teardown request was sent, because the setup did not finish. What its requests created remains.".into());
+        }
+        if let [SuccessfulOperation { other_page: Some(page), .. }] = &self.successes[..] {
+            notes.push(format!(
+                "The request was redirected to {page}, and the response is that page's."
+            ));
+        }
+        let stop = (self.is_stopped)().then(|| "The trial was stopped before its end.".to_owned());
+        let problems =
+            self.describe_common_page().into_iter().chain(self.node_problems.unwrap_or_default());
+        TrialReport { problems: problems.chain(stop).collect(), notes, steps: self.results }
+    }
+
+    fn has_skipped_teardown(&self) -> bool {
+        let has_begun_setup = self.results.iter().any(|step| step.op == SETUP && !step.is_error);
+        has_begun_setup
+            && !self.shared.session.setup.is_complete()
+            && !self.shared.protocol.teardown_requests().is_empty()
+    }
+
+    fn count_shown_requests(&self, op: &str) -> u64 {
+        let mut operations = self.shared.protocol.operations().iter();
+        let role = operations.position(|operation| operation.name == op).map(TrialRole::Operation);
+        // A step that was not sent has no request.
+        let sent = self.results.iter().filter(|step| !step.request.is_empty());
+        sent.filter(|step| Some(step.role) == role).count() as u64
+    }
+
+    /// The rule of a run's check of redirects, for one request of each operation.
+    fn describe_common_page(&self) -> Option<String> {
+        let [first, _, ..] = &self.successes[..] else { return None };
+        let page = first.other_page.as_ref()?;
+        let has_read = self.successes.iter().any(|success| success.kind == OperationKind::Read);
+        let is_common = self.successes.iter().all(|success| success.other_page == first.other_page);
+        (has_read && is_common)
+            .then(|| format!("All requests were redirected to {page}, reads included."))
+    }
+}
+
+pub(super) fn lacks_captured_value(result: &Exchange) -> bool {
+    result.outcome == RequestOutcome::WrongAnswer && result.problem.is_some()
+}
+
+/// The beginning of a text, with an ellipsis if it is truncated.
+pub(super) fn text_excerpt(text: &str, mask: MaskFn) -> String {
+    let text = mask_beginning(text, mask);
+    let mut short: String = text.chars().take(MAX_EXCERPT_CHARS).collect();
+    if short.len() < text.len() {
+        short.push('…');
+    }
+    short
+}
+
+/// The parts of a request that make a browser send a preflight (Fetch standard).
+pub(super) fn preflight_reasons(
+    request: &ProtocolRequest,
+    has_api_key: bool,
+    key_header_name: Option<&str>,
+) -> Vec<String> {
+    let mut list = Vec::new();
+    let plain = ProtocolRequest { headers: ProtocolRequest::get("/").headers, ..request.clone() };
+    if !plain.is_cors_simple() {
+        list.push(format!("the method {}", request.method.name()));
+    }
+    if !request.headers.simple {
+        let headers = request.headers.list.iter();
+        list.extend(headers.map(|(name, value)| format!("the header {name}: {value}")));
+    }
+    if has_api_key && let Some(name) = key_header_name {
+        list.push(format!("the header {name}"));
+    }
+    list
 }

@@ -1,0 +1,12 @@
+//! The engine's knowledge of the cluster under test: nodes, addresses, the leader, unreachable
+//! nodes and injected faults.
+
+pub mod addresses;
+pub mod failover;
+pub mod fault_state;
+pub mod faults;
+pub mod leader_cache;
+pub(crate) mod leader_search;
+pub mod leadership;
+pub mod topology;
+pub mod trust;

@@ -1,0 +1,4 @@
+//! Subscribers, and the accounting of published and received events.
+
+pub mod ledger;
+pub mod subscriber;

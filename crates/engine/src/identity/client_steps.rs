@@ -1,0 +1,302 @@
+//! Sends each client's own setup before the load, and its teardown after it.
+
+use std::cell::{Cell, RefCell};
+use std::pin::pin;
+
+use futures_util::{StreamExt, stream};
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::{CLIENT_KEY_NAME, LoginCredentials, Operation};
+use fwit_plan::secret::invalid_api_key_message;
+use fwit_run_file::text_format::format_count_with_noun;
+use fwit_run_file::workload::CleanupResult;
+
+use super::authenticator::{Authenticator, SigningKey};
+use super::state::{Identity, SetupProgress};
+use crate::cluster::failover::home_node;
+use crate::environment::{Clock, Transport};
+use crate::run_state::SharedRunState;
+use crate::start_error::RunStartError;
+use crate::workload::session::UnmeasuredTask;
+
+impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
+    /// Checks that the user has supplied the data files, the credentials, and the consent to send
+    /// them to the login's origin.
+    pub(crate) fn check_inputs(&self) -> Result<(), RunStartError> {
+        if let Some(message) = self.session.inputs.missing_file_message(self.protocol) {
+            return Err(RunStartError::Preparation(message));
+        }
+        let key = self.session.api_key.as_deref();
+        if let Some(key) = key.filter(|_| self.protocol.signs_requests()) {
+            SigningKey::parse(key).map_err(RunStartError::Preparation)?;
+        }
+        let Some(login) = self.protocol.login_for_key(key) else { return Ok(()) };
+        let needed = match login.credentials() {
+            LoginCredentials::Key if key.is_none() => Some("a secret"),
+            LoginCredentials::UserAndPassword if !key.is_some_and(|key| key.contains(':')) => {
+                Some("credentials in the form user:password")
+            }
+            kind @ LoginCredentials::UserPasswordAndSecret
+                if key.and_then(|key| kind.split(key)).is_none() =>
+            {
+                Some("credentials in the form user:password:client_secret")
+            }
+            _ => None,
+        };
+        if let Some(needed) = needed {
+            return Err(RunStartError::Preparation(format!(
+                "The login needs {needed}. Use the form's Credentials field, or --key-env."
+            )));
+        }
+        let Some(origin) = login.origin().and_then(|origin| BaseUrl::parse(origin).ok()) else {
+            return Ok(());
+        };
+        let is_node = self
+            .plan
+            .cluster
+            .nodes
+            .iter()
+            .any(|node| node.url.without_path() == origin.without_path());
+        match is_node || self.session.inputs.is_confirmed(&origin) {
+            true => Ok(()),
+            false => Err(RunStartError::UntrustedLogin(origin.origin())),
+        }
+    }
+}
+
+/// Logins are expensive for a server, and often limited.
+const MAX_CONCURRENT_CLIENTS: usize = 16;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum SetupStep<'a> {
+    Login,
+    Request(&'a Operation),
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// What each client sends before the load, in order.
+    pub(crate) fn client_setup_steps(&self) -> Vec<SetupStep<'_>> {
+        let client_steps = self.protocol.client_steps();
+        let mut steps = Vec::from_iter(client_steps.setup.iter().map(SetupStep::Request));
+        if self.login().is_some_and(|login| self.plan.logs_in_per_client(login)) {
+            steps.insert(self.plan.steps_before_login(), SetupStep::Login);
+        }
+        steps
+    }
+
+    /// Sets up the clients that no earlier period has. After a failure or a stop, requests in
+    /// flight end, so that the teardown knows what they have created. Only a client that has
+    /// something to tear down continues, because its teardown may need the login or a capture.
+    pub(crate) async fn set_up_clients(&self, is_stopped: &dyn Fn() -> bool) -> Result<(), String> {
+        let pending = Vec::from_iter(
+            self.identities.clients.iter().filter(|client| !client.setup.is_complete()),
+        );
+        if pending.is_empty() {
+            return Ok(());
+        }
+        let steps = self.client_setup_steps();
+        let nodes = self.find_step_nodes().await;
+        let first_error = RefCell::new(None);
+        let is_cancelled = || is_stopped() || first_error.borrow().is_some();
+        let setups = stream::iter(&pending)
+            .map(|client| self.set_up_client(client, &steps, &nodes, &is_cancelled));
+        let mut setups = pin!(setups.buffer_unordered(self.client_step_concurrency()));
+        let mut done = 0;
+        while let Some(result) = setups.next().await {
+            if let Err(error) = result {
+                first_error.borrow_mut().get_or_insert(error);
+            }
+            done += 1;
+            self.session.progress.report(UnmeasuredTask::ClientSetup, done, pending.len() as u64);
+        }
+        let all = Vec::from_iter(self.identities.clients.iter().map(|client| &client.setup));
+        for step in 0..self.protocol.client_steps().setup.len() {
+            SetupProgress::compare_effects(&all, step);
+        }
+        first_error.take().map_or(Ok(()), Err)
+    }
+
+    async fn set_up_client(
+        &self,
+        client: &Identity,
+        steps: &[SetupStep<'_>],
+        nodes: &[u16],
+        is_cancelled: &dyn Fn() -> bool,
+    ) -> Result<(), String> {
+        let node = self.node_for_steps(client, nodes);
+        for step in steps {
+            if is_cancelled() && !self.may_need_teardown(client) {
+                return Ok(());
+            }
+            match step {
+                SetupStep::Login => self.auth_for(client).log_in().await?,
+                SetupStep::Request(step) => {
+                    if let Some(error) = self.send_step(step, client, node).await.error {
+                        return Err(format!(
+                            "The setup request {} of client {} failed: {error}.",
+                            step.name,
+                            self.session.inputs.client_in_whole_run(client.index())
+                        ));
+                    }
+                }
+            }
+        }
+        client.setup.mark_complete();
+        Ok(())
+    }
+
+    fn client_step_concurrency(&self) -> usize {
+        self.unmeasured_concurrency().min(MAX_CONCURRENT_CLIENTS)
+    }
+
+    /// The leader, or else the nodes that respond.
+    pub(super) async fn find_step_nodes(&self) -> Vec<u16> {
+        if self.protocol.supports_leader_discovery() || self.plan.cluster.nodes.len() == 1 {
+            return vec![self.find_node_for_writes().await];
+        }
+        self.find_reachable_nodes().await
+    }
+
+    /// A client's own node if possible, because a session may exist only there.
+    pub(super) fn node_for_steps(&self, client: &Identity, nodes: &[u16]) -> u16 {
+        let home = home_node(&self.plan, client.index());
+        if nodes.contains(&home) { home } else { nodes.first().copied().unwrap_or(home) }
+    }
+
+    /// Keeps the values that a step of a client has captured.
+    pub(crate) fn store_client_values(
+        &self,
+        client: &Identity,
+        values: &[(String, String)],
+    ) -> Result<(), String> {
+        for (name, value) in values {
+            self.session.add_secret(client, name, value);
+        }
+        if let Some((_, key)) = values.iter().find(|(name, _)| name == CLIENT_KEY_NAME) {
+            // The teardown would delete it.
+            if Some(key) == self.session.api_key.as_ref() {
+                return Err(format!("“{CLIENT_KEY_NAME}” is the run's own key, and not a new one"));
+            }
+            if let Some(problem) = invalid_api_key_message(key) {
+                return Err(format!("“{CLIENT_KEY_NAME}” {problem}"));
+            }
+            client.set_own_key(key.clone());
+        }
+        client.set_values(values);
+        Ok(())
+    }
+
+    // Sends each client's teardown after the load.
+    //
+    // Invariant: a teardown request is sent only if the setup request that created its target has
+    // succeeded.
+
+    /// The teardown requests that a client still has to send, with their indices.
+    pub(crate) fn due_teardown_steps(&self, client: &Identity) -> Vec<(usize, &Operation)> {
+        let steps = self.protocol.client_steps().teardown.iter().enumerate();
+        let due = steps.filter(|(index, step)| client.setup.is_teardown_step_due(*index, step));
+        due.map(|(index, step)| (index, &step.operation)).collect()
+    }
+
+    pub(crate) fn may_need_teardown(&self, client: &Identity) -> bool {
+        let mut steps = self.protocol.client_steps().teardown.iter();
+        steps.any(|step| client.setup.may_have_created_target_of(step))
+    }
+
+    /// Adds each success to `succeeded`. Returns the first error.
+    pub(super) async fn tear_down_client(
+        &self,
+        client: &Identity,
+        node: u16,
+        succeeded: &Cell<u32>,
+    ) -> Result<(), String> {
+        let mut first_error = None;
+        for (index, step) in self.due_teardown_steps(client) {
+            match self.send_step(step, client, node).await.error {
+                Some(error) => drop(first_error.get_or_insert(format!("{}: {error}", step.name))),
+                None => succeeded.update(|count| count + 1),
+            }
+            if first_error.is_none() {
+                client.setup.finish_teardown_step(index);
+            }
+        }
+        first_error.map_or(Ok(()), Err)
+    }
+
+    /// What the setups may have created, but no teardown can safely delete.
+    pub(crate) fn describe_possible_remains(&self) -> Vec<String> {
+        if self.protocol.client_steps().teardown.is_empty() {
+            return Vec::new();
+        }
+        let setups = || self.identities.clients.iter().map(|client| &client.setup);
+        let mut remains = Vec::new();
+        let unconfirmed = setups().filter(|setup| setup.has_unconfirmed_step()).count();
+        if unconfirmed > 0 {
+            remains.push(format!(
+                "a setup request of {} had no usable response, so what it created may remain",
+                count_clients(unconfirmed)
+            ));
+        }
+        for step in &self.protocol.client_steps().teardown {
+            let withheld = setups().filter(|setup| setup.may_leave_target_of(step)).count();
+            if withheld > 0 {
+                remains.push(format!(
+                    "{} was not sent for {}, because its record may have existed before. What the setup created may remain",
+                    step.operation.name, count_clients(withheld)
+                ));
+            }
+        }
+        remains
+    }
+
+    /// Sends the teardown of all clients, unless the cleanup is skipped.
+    pub(crate) async fn tear_down_clients(&self, result: &mut CleanupResult) {
+        let clients = &self.identities.clients;
+        result.errors.extend(self.describe_possible_remains());
+        let due = Vec::from_iter(
+            clients.iter().filter(|client| !self.due_teardown_steps(client).is_empty()),
+        );
+        if due.is_empty() {
+            return;
+        }
+        if result.skipped.is_some() {
+            return result
+                .errors
+                .push(format!("what the setup of {} created remains", count_clients(due.len())));
+        }
+        let nodes = self.find_step_nodes().await;
+        let succeeded = Cell::new(0);
+        let teardowns = stream::iter(&due).map(|client| {
+            self.tear_down_client(client, self.node_for_steps(client, &nodes), &succeeded)
+        });
+        let mut teardowns = pin!(teardowns.buffer_unordered(self.client_step_concurrency()));
+        let mut done = 0;
+        let mut last_error = None;
+        let mut last_success = self.clock.now();
+        while let Some(ended) = teardowns.next().await {
+            match ended {
+                Ok(()) => {
+                    done += 1;
+                    last_success = self.clock.now();
+                }
+                Err(error) => last_error = Some(error),
+            }
+            self.session.progress.report(
+                UnmeasuredTask::ClientTeardown,
+                done as u64,
+                due.len() as u64,
+            );
+            // The server is gone.
+            if self.clock.now().since(last_success) >= self.plan.load.timeout {
+                break;
+            }
+        }
+        result.teardown_requests += succeeded.get();
+        result.errors.extend(last_error.map(|error| {
+            format!("the teardown of {} failed, last with {error}", count_clients(due.len() - done))
+        }));
+    }
+}
+
+fn count_clients(count: usize) -> String {
+    format_count_with_noun(count as u64, "client")
+}

@@ -1,0 +1,13 @@
+//! Generates the load: the clients, their requests and schedule, and the limits on concurrency.
+
+pub mod arrivals;
+pub mod capacity;
+pub mod client;
+pub mod controls;
+mod level;
+pub mod parking;
+mod pending_request;
+pub mod permits;
+pub mod request_generator;
+pub mod request_limit;
+pub mod request_log;

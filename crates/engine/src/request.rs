@@ -1,0 +1,10 @@
+//! The path of every operation: the load, setup, preloading, read-back, cleanup and the trial all
+//! send through [`exchange`].
+
+pub(crate) mod error_message;
+pub(crate) mod exchange;
+pub(crate) mod rate_limit;
+pub mod redirect_rules;
+mod redirects;
+pub(crate) mod unmeasured;
+pub(crate) mod write_effect;

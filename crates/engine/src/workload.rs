@@ -1,0 +1,13 @@
+//! What surrounds the load of a real API: keys from responses, data files, setup and
+//! cleanup. None of it is measured.
+
+pub(crate) mod captured_values;
+pub(crate) mod cleanup;
+pub(crate) mod client_keys;
+pub(crate) mod key_owners;
+pub(crate) mod pass;
+pub(crate) mod request_values;
+pub mod session;
+pub(crate) mod setup;
+pub(crate) mod tracking;
+pub(crate) mod upsert_check;
