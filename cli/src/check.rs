@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use fwit_view_model::document::part_blocks;
-use fwit_view_model::document::run::status::checks_summary_note;
+use fwit_view_model::document::run::checks_summary_note;
 use fwit_view_model::document::summary::verdict_blocks;
 
 use crate::exit::ExitOutcome;

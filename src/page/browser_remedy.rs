@@ -5,7 +5,7 @@ use fwit_analysis::grouping::labels::distinguishing_names;
 use fwit_analysis::run::view::RunView;
 use fwit_plan::plan::Plan;
 use fwit_view_model::page::route::Route;
-use fwit_view_model::run::browser_limit::{lighter_plans, plans_of};
+use fwit_view_model::run::browser::{lighter_plans, plans_of};
 use leptos::prelude::*;
 
 use super::actions::PageActions;

@@ -4,7 +4,7 @@ mod caveats;
 mod free_height;
 mod tabs;
 
-use fwit_view_model::document::{BuiltTabs, Document, frame_html};
+use fwit_view_model::document::{BuiltTabs, Document, html as frame_html};
 use fwit_view_model::page::view_state::EnlargedView;
 use leptos::prelude::*;
 

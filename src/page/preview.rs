@@ -16,7 +16,7 @@ use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource};
 use fwit_view_model::document::comparison::preview_board;
 use fwit_view_model::document::run::first_screen_document;
 use fwit_view_model::document::{
-    ChartSync, Document, Headline, MetricTile, RunFilters, frame_html,
+    ChartSync, Document, Headline, MetricTile, RunFilters, html as frame_html,
 };
 use fwit_view_model::page::route::Route;
 use fwit_view_model::page::view_state::ResultViewState;

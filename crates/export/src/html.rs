@@ -7,7 +7,7 @@ use fwit_chart::{legend_symbol, svg};
 use fwit_view_model::document::html::{self as block_html, UntrustedText, render_paragraph};
 use fwit_view_model::document::{
     Block, BoardColumn, ChartPanel, ChartSync, Document, DocumentTable, Legend, Section,
-    SectionLayout, frame_html,
+    SectionLayout, html as frame_html,
 };
 use fwit_view_model::page::view_state::ResultTab;
 use maud::{Markup, PreEscaped, html};

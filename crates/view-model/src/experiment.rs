@@ -1,30 +1,40 @@
-//! Formats the comparison of one metric between an experiment's variants.
+//! Describes an experiment: its design, progress, headline and compared metrics.
 
-pub(crate) mod charts;
-mod design;
-mod headline;
-mod progress;
-mod stickiness;
+use std::sync::Arc;
 
-use fwit_analysis::experiment::view::{MetricComparison, MetricUnit, ReportedVerdict};
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver};
+use fwit_analysis::experiment::view::{
+    ExperimentProgress, ExperimentView, MetricComparison, MetricUnit, PeriodView, ReportedVerdict,
+    VariantComparison,
+};
+use fwit_analysis::experiment::{Experiment, STICKINESS_PATHS};
+use fwit_analysis::judgement::caveat::Cause;
+use fwit_analysis::judgement::sentence::Headline;
+use fwit_chart::axis::ChartAxis;
+use fwit_chart::color::ColorName;
+use fwit_chart::figure::ChartError;
+use fwit_chart::line::{Curve, CurvePoint, LineChart};
 use fwit_chart::number::AxisQuantity;
+use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank};
 use fwit_quantities::ratio::{
     describe_ratio, describe_ratio_rounded_down, format_ratio_range, format_ratio_short,
 };
 use fwit_quantities::units::format_three_significant_digits;
 
-pub use self::design::describe_experiment_design;
-pub use self::headline::experiment_headline;
-pub use self::progress::{anytime_valid_claims, experiment_progress_message};
+use crate::charts::OptionalChart;
+use crate::charts::distributions::MIN_TAIL_SAMPLES;
 use crate::comparison::change::{AT_LEAST, CANT_TELL, NOT_COMPARABLE};
+use crate::comparison::compared_runs::RunStyle;
+use crate::run::checks::check_headline;
+use crate::run::duration_format::format_whole_seconds;
 use crate::tone::ColorTone;
 
 /// A value of a metric with its unit.
-pub fn format_metric_value(unit: MetricUnit, v: f64) -> String {
+pub(crate) fn format_metric_value(unit: MetricUnit, v: f64) -> String {
     quantity_for_unit(unit).format_value(v)
 }
 
-pub fn quantity_for_unit(unit: MetricUnit) -> AxisQuantity {
+pub(crate) fn quantity_for_unit(unit: MetricUnit) -> AxisQuantity {
     match unit {
         MetricUnit::PerSecond => AxisQuantity::PerSecond,
         MetricUnit::Micros => AxisQuantity::Micros,
@@ -46,12 +56,12 @@ pub fn format_metric_change(m: &MetricComparison) -> String {
 }
 
 /// Formats a confidence interval of ratios as changes; a dash if there is none.
-pub fn format_ratio_interval(ci: Option<[f64; 2]>) -> String {
+pub(crate) fn format_ratio_interval(ci: Option<[f64; 2]>) -> String {
     ci.map_or_else(|| "–".into(), |[low, high]| format_ratio_range(low, high))
 }
 
 /// An e-value: `21`, `>1000`; a dash if there is none.
-pub fn format_e_value(e: Option<f64>) -> String {
+pub(crate) fn format_e_value(e: Option<f64>) -> String {
     match e {
         None => "–".into(),
         Some(e) if e >= 1_000.0 => ">1000".into(),
@@ -61,7 +71,7 @@ pub fn format_e_value(e: Option<f64>) -> String {
 
 /// The number of further pairs that one metric needs: `read p50: about 12 more pairs would show a
 /// difference of 7.6 % (30 if the spread is as large as it may be)`.
-pub fn more_pairs_hint(m: &MetricComparison) -> Option<String> {
+pub(crate) fn more_pairs_hint(m: &MetricComparison) -> Option<String> {
     let more = m.more_pairs?;
     let effect = m.planned_effect?;
     let effect = fwit_analysis::experiment::displayed_effect(effect, m.ratio);
@@ -76,7 +86,7 @@ pub fn more_pairs_hint(m: &MetricComparison) -> Option<String> {
     ))
 }
 
-pub fn format_p_value(p: f64) -> String {
+pub(crate) fn format_p_value(p: f64) -> String {
     if p < 0.001 { "<0.001".into() } else { format!("{p:.3}") }
 }
 
@@ -94,7 +104,7 @@ pub fn verdict_tone(m: &MetricComparison) -> ColorTone {
 }
 
 /// Includes the direction of a difference.
-pub fn verdict_label(m: &MetricComparison) -> String {
+pub(crate) fn verdict_label(m: &MetricComparison) -> String {
     match (m.verdict, m.improves) {
         _ if m.masked_by_delay => CANT_TELL.into(),
         _ if m.not_comparable => NOT_COMPARABLE.into(),
@@ -105,6 +115,210 @@ pub fn verdict_label(m: &MetricComparison) -> String {
         (ReportedVerdict::SmallerThanMargin, _) => "within the margin".into(),
         (verdict, _) => verdict.label().into(),
     }
+}
+
+pub(crate) fn variant_styles(view: &ExperimentView) -> Vec<RunStyle> {
+    RunStyle::for_names(&Vec::from_iter(view.variants.iter().map(|variant| variant.name.clone())))
+}
+
+/// One line for each variant, with a point for each of its included periods.
+pub(crate) fn pairs_chart(
+    view: &ExperimentView,
+    title: &str,
+    y_axis: ChartAxis,
+    value_of: &dyn Fn(&PeriodView) -> Option<f64>,
+) -> Result<OptionalChart, ChartError> {
+    let point = |period: &PeriodView| {
+        let x = f64::from(period.pair + 1);
+        let label = format!("pair {}", period.pair + 1);
+        CurvePoint { x, y: value_of(period).unwrap_or(f64::NAN), range: None, label }
+    };
+    let curves = Vec::from_iter((0..).zip(variant_styles(view)).map(|(variant, style)| {
+        let periods = view
+            .periods
+            .iter()
+            .filter(|period| period.variant == variant && period.excluded.is_none());
+        let mut points = Vec::from_iter(periods.map(point));
+        points.sort_by(|a, b| a.x.total_cmp(&b.x));
+        Curve { color: style.color(), label: style.name, is_dashed: false, points }
+    }));
+    let mut ticks = Vec::from_iter(
+        curves
+            .iter()
+            .flat_map(|curve| &curve.points)
+            .filter(|point| point.y.is_finite())
+            .map(|point| point.x),
+    );
+    ticks.sort_by(f64::total_cmp);
+    ticks.dedup();
+    if ticks.is_empty() {
+        return Ok(None);
+    }
+    let x_axis = ChartAxis { ticks, ..ChartAxis::linear("pairs", AxisQuantity::Count) };
+    let chart = LineChart::from_curves(&format!("{title}, pair by pair"), x_axis, y_axis, curves)?;
+    Ok(Some(Arc::new(chart)))
+}
+
+/// Latency by percentile, with one curve per variant: the centre of the percentiles of its periods,
+/// and the interval of that centre.
+pub(crate) fn variant_percentile_chart(
+    view: &ExperimentView,
+    operation_group: &str,
+) -> Result<OptionalChart, ChartError> {
+    let styles = variant_styles(view);
+    let mut curves = Vec::new();
+    for curve in view.curves.iter().filter(|curve| curve.group == operation_group) {
+        let style = styles.get(curve.variant as usize);
+        let column = |index: usize| {
+            Vec::from_iter(curve.points.iter().filter_map(|point| point.get(index).copied()))
+        };
+        let [ranks, values, lows, highs]: [Vec<f64>; 4] = std::array::from_fn(column);
+        let has_band = lows.iter().chain(&highs).all(|value| value.is_finite());
+        curves.push(PercentileCurve {
+            label: style.map(|style| style.name.clone()).unwrap_or_default(),
+            color: style.map_or(ColorName::Text, RunStyle::color),
+            ranks,
+            values,
+            band: has_band.then_some([lows, highs]),
+            style_index: None,
+            max_reliable_rank: max_reliable_rank(curve.count, MIN_TAIL_SAMPLES),
+        });
+    }
+    if curves.is_empty() {
+        return Ok(None);
+    }
+    let title = format!("Latency by percentile, typical period, {operation_group}");
+    let axis = ChartAxis::log("latency", AxisQuantity::Micros);
+    Ok(Some(Arc::new(PercentileChart::new(&title, axis, curves)?)))
+}
+
+/// Why the experiment ended without a verdict, or its most serious failed check, or else its verdict.
+pub fn experiment_headline(view: &ExperimentView) -> Headline {
+    let mut headline = view.headline.clone();
+    if let [comparison] = &view.comparisons[..] {
+        let reason = view.caveats.line(Cause::AssumedDirection).map(String::as_str);
+        let advice = reason.or(stickiness_recommendation(view, comparison)).unwrap_or_default();
+        let open_figures = std::mem::replace(&mut headline.reason, advice.into());
+        headline.add_reason(Some(open_figures).filter(|sentence| !sentence.is_empty()));
+    }
+    let is_outside_verdict = |check: &&Check| {
+        !matches!(
+            check.kind,
+            CheckKind::Comparison | CheckKind::BenchmarkNumbers | CheckKind::LoadCompleted
+        ) && check.waiver != Some(CheckWaiver::Baseline)
+    };
+    let checks = Vec::from_iter(view.checks.iter().filter(is_outside_verdict).cloned());
+    let is_worse =
+        |check: &Check| check.kind == CheckKind::Comparison && check.status == CheckStatus::Failed;
+    let early_end = view.problem.as_deref().filter(|_| !view.checks.iter().any(is_worse));
+    headline.below(early_end.map(condense_problem).or_else(|| check_headline(&checks)))
+}
+
+/// Explains in one line why a build exited: `B has ended (exit status: 3): no such disk.` The
+/// remaining lines of `problem` are the tail of the build's output.
+fn condense_problem(problem: &str) -> String {
+    let mut lines = problem.trim().lines();
+    let first = lines.next().unwrap_or_default();
+    match lines.next_back() {
+        Some(last) => {
+            let first_sentence = first.split(". ").next().unwrap_or(first);
+            format!("{first_sentence}: {}.", last.trim().trim_end_matches('.'))
+        }
+        None => format!("{}.", first.trim_end_matches('.')),
+    }
+}
+
+/// Whether a variant's clients stick to the leader. `None` unless that is all that it sets.
+fn is_sticky_variant(view: &ExperimentView, variant: usize) -> Option<bool> {
+    let changes = &view.variants.get(variant)?.changes;
+    if !changes.iter().all(|(path, _)| STICKINESS_PATHS.contains(&path.as_str())) {
+        return None;
+    }
+    let [disabling_path, _] = STICKINESS_PATHS;
+    let (_, is_disabled) = changes.iter().find(|(path, _)| path == disabling_path)?;
+    Some(is_disabled != "true")
+}
+
+/// Whether sticking to the leader has the lower median. `None` without a proven difference.
+struct StickinessEffect {
+    helps_reads: Option<bool>,
+    helps_writes: Option<bool>,
+}
+
+/// `None` unless the two variants differ only in whether clients stick to the leader.
+fn find_stickiness_effect(
+    view: &ExperimentView,
+    c: &VariantComparison,
+) -> Option<StickinessEffect> {
+    let is_candidate_sticky = is_sticky_variant(view, c.variant as usize)?;
+    if is_sticky_variant(view, 0)? == is_candidate_sticky {
+        return None;
+    }
+    let helps = |id: &str| {
+        let found = c.primaries.iter().find(|m| m.id == id && m.is_relevant_difference());
+        found.map(|m| m.improves == is_candidate_sticky)
+    };
+    Some(StickinessEffect { helps_reads: helps("read.p50"), helps_writes: helps("write.p50") })
+}
+
+/// It says nothing about a kind of operations without a proven difference.
+fn stickiness_recommendation(view: &ExperimentView, c: &VariantComparison) -> Option<&'static str> {
+    let effect = find_stickiness_effect(view, c)?;
+    Some(match (effect.helps_reads, effect.helps_writes) {
+        (Some(true), Some(true)) => "Let clients stick to the leader.",
+        (Some(false), Some(false)) => "Don't let clients stick to the leader.",
+        (Some(false), Some(true)) => "Stick to the leader for writes, but not for reads.",
+        (Some(true), Some(false)) => "Stick to the leader for reads, but not for writes.",
+        (Some(true), None) => "Stick to the leader for reads.",
+        (Some(false), None) => "Don't stick to the leader for reads.",
+        (None, Some(true)) => "Stick to the leader for writes.",
+        (None, Some(false)) => "Don't stick to the leader for writes.",
+        (None, None) => return None,
+    })
+}
+
+/// Summarizes an experiment before its start, in one sentence.
+pub fn describe_experiment_design(experiment: &Experiment) -> String {
+    let design = &experiment.file.design;
+    let variants: Vec<&str> = experiment.variants.iter().map(|a| a.name.as_str()).collect();
+    let order = match (design.extendable, variants.len()) {
+        (true, _) => "random order",
+        (false, 2) => "balanced random order",
+        (false, _) => "the order of a Latin square",
+    };
+    format!(
+        "{}: {} {} of {} s periods in {order}, the first {} s of each excluded; {}.",
+        variants.join(" against "),
+        experiment.pair_count(),
+        if variants.len() == 2 { "pairs" } else { "rounds" },
+        design.period_s,
+        design.settle_s,
+        describe_experiment_duration(experiment)
+    )
+}
+
+/// How long an experiment takes if no pair is repeated.
+fn describe_experiment_duration(experiment: &Experiment) -> String {
+    let duration = format_whole_seconds(experiment.estimated_duration());
+    let is_simulated = experiment.file.base.cluster.sim.is_some();
+    if is_simulated { format!("{duration} of simulated time") } else { format!("about {duration}") }
+}
+
+/// Conclusions that are valid at any time during the experiment. Empty if there are none yet.
+pub fn anytime_valid_claims(p: &ExperimentProgress) -> Vec<String> {
+    let decided = p.claims.iter().filter(|c| c.verdict != ReportedVerdict::Inconclusive);
+    decided.map(|c| fwit_quantities::units::capitalize(&c.description)).collect()
+}
+
+/// The current pair and variant, and the number of valid pairs.
+pub fn experiment_progress_message(p: &ExperimentProgress, variants: &[String]) -> String {
+    format!(
+        "{} of {} pairs finished; now pair {}: {}",
+        p.finished_pairs,
+        p.pairs,
+        p.pair + 1,
+        variants.get(p.variant as usize).map_or("", String::as_str)
+    )
 }
 
 #[cfg(test)]
@@ -122,8 +336,6 @@ mod tests {
 
     use super::*;
     use crate::charts::OptionalChart;
-    use crate::experiment::charts::{pairs_chart, variant_percentile_chart};
-    use crate::experiment::stickiness::stickiness_recommendation;
 
     fn sample_experiment_view() -> ExperimentView {
         let shift = |p, ratio| VariantPercentileRatio {
@@ -290,5 +502,27 @@ mod tests {
         let about = describe_experiment_design(&experiment);
         assert!(about.contains("not sticky against sticky: 10 pairs of 8 s"), "{about}");
         assert!(about.contains("about 3 min"), "{about}");
+    }
+
+    #[test]
+    fn condenses_a_problem_to_one_line() {
+        let text =
+            "B has exited (exit status: 3). Its output is in /b.log, and ends with:\none\ntwo.";
+        assert_eq!(condense_problem(text), "B has exited (exit status: 3): two.");
+        let silent = "B has exited. It printed nothing.";
+        assert_eq!(condense_problem(silent), silent);
+    }
+
+    fn experiment_for_preset(preset_name: &str) -> Experiment {
+        Experiment::from_file(&stickiness_experiment(&preset_plan(preset_name).unwrap())).unwrap()
+    }
+
+    #[test]
+    fn simulated_time_is_not_called_a_wait() {
+        assert_eq!(
+            describe_experiment_duration(&experiment_for_preset("three regions")),
+            "3 min of simulated time"
+        );
+        assert_eq!(describe_experiment_duration(&experiment_for_preset("quick")), "about 3 min");
     }
 }

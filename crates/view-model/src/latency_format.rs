@@ -24,7 +24,7 @@ pub struct FormattedValue {
 
 impl FormattedValue {
     /// A cell that is always shown in full.
-    pub fn without_caveat(text: String) -> FormattedValue {
+    pub(crate) fn without_caveat(text: String) -> FormattedValue {
         FormattedValue { text, visibility: PercentileVisibility::Full, caveat: None }
     }
 }
@@ -96,13 +96,13 @@ fn describe_lower_bound(summary: &LatencySummary, percentile: Percentile) -> Opt
 }
 
 /// In milliseconds. A dash if there are no samples.
-pub fn format_mean(summary: &LatencySummary) -> String {
+pub(crate) fn format_mean(summary: &LatencySummary) -> String {
     let is_known = summary.count > 0 && summary.has_mean();
     mark_if_approximate(summary, if is_known { format_ms(summary.mean_us) } else { "–".into() })
 }
 
 /// In milliseconds. A dash if there are no samples.
-pub fn format_max(summary: &LatencySummary) -> String {
+pub(crate) fn format_max(summary: &LatencySummary) -> String {
     let text = if summary.count_including_censored() > 0 && summary.has_max() {
         format_ms_or_lower_bound(summary.is_max_lower_bound(), summary.max_us)
     } else {
@@ -116,7 +116,7 @@ fn mark_if_approximate(summary: &LatencySummary, text: String) -> String {
 }
 
 /// A lower bound already says that the value is not exact.
-pub fn mark_as_rough(value: String) -> String {
+pub(crate) fn mark_as_rough(value: String) -> String {
     if value.starts_with('>') { value } else { format!("{ROUGH_MARK}{value}") }
 }
 
@@ -127,7 +127,7 @@ fn format_ms_or_lower_bound(is_lower_bound: bool, us: u64) -> String {
 
 /// Explains censored requests, which were abandoned without a response, and lists the percentiles
 /// of successful requests only. `None` if no request was censored.
-pub fn censored_requests_note(summary: &LatencySummary) -> Option<String> {
+pub(crate) fn censored_requests_note(summary: &LatencySummary) -> Option<String> {
     let censored = summary.censored?;
     let describe_percentile = |percentile: Percentile| {
         let p = percentile.quantile();

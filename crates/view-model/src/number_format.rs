@@ -1,6 +1,7 @@
 //! Formats plain numbers with the precision that suits their unit.
 
 use fwit_quantities::units::format_three_significant_digits;
+
 pub use fwit_run_file::text_format::{
     format_count_with_noun, format_integer, format_percent, join_some_with_and, join_with_and,
 };
@@ -40,7 +41,7 @@ pub fn format_bytes(n: u64) -> String {
 }
 
 /// A time since the start.
-pub fn format_elapsed(s: f64) -> String {
+pub(crate) fn format_elapsed(s: f64) -> String {
     format_stopwatch_time(1_000_000 * (s.max(0.0) as u64))
 }
 

@@ -3,7 +3,7 @@
 use fwit_analysis::experiment::{MAX_VARIANTS, experiment_from_plans};
 use fwit_view_model::comparison::compared_runs::RunSource;
 use fwit_view_model::page::route::{Route, TrendQuery};
-use fwit_view_model::run::browser_limit::plans_of;
+use fwit_view_model::run::browser::plans_of;
 use leptos::prelude::*;
 
 use super::model::{ComparisonModel, run_views};

@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunStyle};
-use fwit_view_model::document::frame_html::render_keys;
+use fwit_view_model::document::html::render_keys;
 use leptos::prelude::*;
 
 use self::body::ComparisonBody;

@@ -1,6 +1,6 @@
 //! The popover that lists a result's caveats, each with its remedy.
 
-use fwit_view_model::document::{Document, PageControl, frame_html};
+use fwit_view_model::document::{Document, PageControl, html as frame_html};
 use leptos::prelude::*;
 
 use crate::page::blocks::DocumentInteraction;

@@ -3,7 +3,7 @@
 use fwit_analysis::run::view::RunEndReason;
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_view_model::document::Headline;
-use fwit_view_model::document::frame_html::render_headline_text;
+use fwit_view_model::document::html::render_headline_text;
 use fwit_view_model::library::{LibraryCard, LibraryCardKind};
 use fwit_view_model::number_format;
 use fwit_view_model::run::import_source::has_start_time;

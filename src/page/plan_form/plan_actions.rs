@@ -1,7 +1,7 @@
 //! The row of buttons that act on the plan, under More settings.
 
 use fwit_plan::plan::{Plan, PlanDraft, serialization};
-use fwit_view_model::run::{browser_overhead, messages};
+use fwit_view_model::run::{browser as browser_overhead, messages};
 use leptos::prelude::*;
 
 use super::k6_export::{K6ExportNote, export_k6_script};

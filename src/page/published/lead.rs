@@ -1,6 +1,6 @@
 //! Shows the first screen of the leading published result.
 
-use fwit_view_model::document::{Document, caveats_line, frame_html};
+use fwit_view_model::document::{Document, caveats_line, html as frame_html};
 use fwit_view_model::library::published::PublishedRunEntry;
 use fwit_view_model::page::view_state::{EnlargedView, ResultViewState};
 use leptos::prelude::*;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use fwit_view_model::comparison::compared_runs::RunStyle;
-use fwit_view_model::document::frame_html::render_keys;
+use fwit_view_model::document::html::render_keys;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 

@@ -7,7 +7,7 @@ use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_view_model::page::plan_form::{
     DISABLE_STICKINESS_FIELD, automatic_plan_name, select_protocol,
 };
-use fwit_view_model::run::browser_limit::with_default_browser_load;
+use fwit_view_model::run::browser::with_default_browser_load;
 
 use super::DURATION_FIELD;
 use super::levels::level_field;

@@ -12,7 +12,7 @@ use fwit_plan::plan::threshold::{Threshold, ThresholdMetric, parse_threshold};
 
 use super::value_axis::{extent_of, latency_axis};
 use super::{OptionalChart, some_chart};
-use crate::run::capacity::rate_format::format_rate;
+use crate::run::capacity::format_rate;
 
 /// Keeps the point of the highest rate away from the edge.
 const X_AXIS_HEADROOM: f64 = 1.05;

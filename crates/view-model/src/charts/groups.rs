@@ -34,7 +34,7 @@ impl ChartedGroups<'_> {
     }
 
     /// Of the typical values of a metric.
-    pub fn extent(&self, metric: &Metric) -> Option<[f64; 2]> {
+    pub(crate) fn extent(&self, metric: &Metric) -> Option<[f64; 2]> {
         let cells =
             self.rows.iter().flat_map(|row| self.groups.iter().map(move |group| (*row, *group)));
         extent_of(cells.filter_map(|(row, group)| self.figures.value(row, group, metric).typical))
@@ -88,7 +88,7 @@ impl ChartedGroups<'_> {
         })
     }
 
-    pub fn against_throughput(
+    pub(crate) fn against_throughput(
         &self,
         metric: &Metric,
         throughput: &Metric,
@@ -103,7 +103,7 @@ impl ChartedGroups<'_> {
     }
 
     /// The steps of the capacity searches in the first row.
-    pub fn capacity_curves(&self, runs: &[&RunView]) -> Result<OptionalChart, ChartError> {
+    pub(crate) fn capacity_curves(&self, runs: &[&RunView]) -> Result<OptionalChart, ChartError> {
         let curve = |group: &usize| {
             let members = self.table().grouping.rows[self.rows[0]].runs[*group].iter();
             let steps = members

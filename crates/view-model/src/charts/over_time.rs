@@ -1,27 +1,31 @@
 //! The common time axis on which results and comparisons draw their charts over time.
 
-mod annotations;
-mod client_groups;
 mod explore;
-mod explore_latency;
-mod explore_rates;
 mod latency;
-mod line;
-mod rates;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::time_buckets::{
     BucketLatency, CommonTimeAxis, TimeBucket, end_of_complete_seconds,
 };
-use fwit_analysis::run::view::{Measure, Percentile, RunView};
+use fwit_analysis::run::view::{HealthVerdict, Measure, Percentile, RunView};
+use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{LineChart, LineSeries, SeriesStyle};
+use fwit_chart::number::AxisQuantity;
 
-use self::line::{Line, Point, Points, merge_repeats};
 use super::measure::time_series_measure;
+use super::timeline_marks::{MIN_MARK_DURATION_S, TimelineMarks, WARMUP_ROW};
+use super::{ChartWithNote, some_chart};
 use crate::comparison::compared_runs::RunStyle;
 use crate::run::time_origin::time_origin_s;
+
+const THROUGHPUT_TITLE: &str = "Throughput";
+const ERRORS_TITLE: &str = "Errors per second";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ChartedQuantity {
@@ -44,7 +48,7 @@ struct ChartedRun<'a> {
 
 /// One run, or several on a common time axis.
 #[derive(Debug)]
-pub struct TimeCharts<'a> {
+pub(crate) struct TimeCharts<'a> {
     runs: Vec<ChartedRun<'a>>,
     measure: Measure,
     percentile: Percentile,
@@ -210,4 +214,184 @@ impl<'a> TimeCharts<'a> {
         }
         Ok(chart)
     }
+}
+
+struct Line {
+    label: String,
+    color: ColorName,
+    line_style: usize,
+    is_secondary: bool,
+    points: Points,
+}
+
+#[derive(Clone, Copy)]
+struct Point {
+    value: f64,
+    has_idle_second: bool,
+}
+
+impl Line {
+    fn values(&self) -> impl Iterator<Item = f64> {
+        self.points.values().map(|point| point.value)
+    }
+
+    /// NaN where there is no point, or no value of it.
+    fn values_at(&self, times: &[u32], value_of: fn(&Point) -> Option<f64>) -> Arc<[f64]> {
+        times.iter().map(|t| self.points.get(t).and_then(value_of).unwrap_or(f64::NAN)).collect()
+    }
+
+    /// The ends of bars down to 0, in the buckets in which a second had no success.
+    fn idle_bars(&self, times: &[u32]) -> Option<[Arc<[f64]>; 2]> {
+        if !self.points.values().any(|point| point.has_idle_second) {
+            return None;
+        }
+        let lower = self.values_at(times, |point| point.has_idle_second.then_some(0.0));
+        let upper = self.values_at(times, |point| point.has_idle_second.then_some(point.value));
+        Some([lower, upper])
+    }
+}
+
+/// Repeats have the same style. Their lines become one at the median.
+fn merge_repeats(lines: &[Line]) -> Vec<Line> {
+    let is_alike = |a: &Line, b: &Line| (&a.label, a.color) == (&b.label, b.color);
+    let mut merged = Vec::<Line>::new();
+    for line in lines {
+        if merged.iter().any(|known| is_alike(known, line)) {
+            continue;
+        }
+        let repeats = lines.iter().filter(|other| is_alike(other, line));
+        let points = median_points(&Vec::from_iter(repeats.map(|repeat| &repeat.points)));
+        merged.push(Line { label: line.label.clone(), points, ..*line });
+    }
+    merged
+}
+
+/// By the start of the bucket on the time axis, s.
+type Points = BTreeMap<u32, Point>;
+
+/// At each time, the median of the repeats that have a point there.
+fn median_points(repeats: &[&Points]) -> Points {
+    let mut points = Points::new();
+    for (t_s, point) in repeats.iter().flat_map(|repeat| repeat.iter()) {
+        points.entry(*t_s).or_insert_with(|| {
+            let mut values =
+                Vec::from_iter(repeats.iter().filter_map(|repeat| Some(repeat.get(t_s)?.value)));
+            values.sort_unstable_by(f64::total_cmp);
+            let last = values.len() - 1;
+            Point { value: f64::midpoint(values[last / 2], values[last.div_ceil(2)]), ..*point }
+        });
+    }
+    points
+}
+
+impl TimeCharts<'_> {
+    /// In a comparison, each mark is named after its run.
+    fn annotations(&self) -> TimeAnnotations {
+        let is_alone = self.runs.len() == 1;
+        let mut highlights = Vec::new();
+        for (index, run) in self.runs.iter().enumerate() {
+            let origin_s = f64::from(run.origin_s);
+            let marks = TimelineMarks::from_run(run.whole);
+            for mut range in marks.to_time_annotations().highlights {
+                range.from = (range.from - origin_s).max(0.0);
+                range.to -= origin_s;
+                if range.to <= f64::from(self.from_s) {
+                    continue;
+                }
+                let is_shown = if range.row == WARMUP_ROW {
+                    // The runs share one warm-up on the time axis.
+                    index == 0
+                } else if range.row == marks.disturbance_row() {
+                    // Brief delays that did not affect the result are marked only in Details.
+                    is_alone && run.whole.file.health.verdict != HealthVerdict::Healthy
+                } else {
+                    is_alone || range.kind != HighlightKind::State
+                };
+                if !is_shown {
+                    continue;
+                }
+                if !is_alone && range.row != WARMUP_ROW {
+                    range.label = format!("{}: {}", run.style.name, range.label);
+                }
+                highlights.push(range);
+            }
+            if !is_alone {
+                highlights.extend(leader_changes(run));
+            }
+        }
+        TimeAnnotations { highlights }
+    }
+
+    pub fn throughput(&self) -> ChartWithNote {
+        self.rate_chart(THROUGHPUT_TITLE, ChartedQuantity::Throughput, &self.throughput_lines())
+    }
+
+    /// Successful requests per second. A single run also has its failed and its planned requests.
+    fn throughput_lines(&self) -> Vec<Line> {
+        let successes = |run, label| self.line(run, label, &|bucket| Some(bucket.successes_per_s));
+        let [run] = &self.runs[..] else {
+            let lines = self.runs.iter().map(|run| successes(run, &run.style.name));
+            return lines.collect();
+        };
+        let mut lines = vec![successes(run, "successful")];
+        let errors = self.line(run, "errors", &|bucket| Some(bucket.errors_per_s));
+        if errors.values().any(|per_s| per_s > 0.0) {
+            lines.push(Line { color: ColorName::Bad, ..errors });
+        }
+        if run.whole.file.plan.load.is_open() && run.selected.total.issued == run.whole.total.issued
+        {
+            let target = |bucket: &TimeBucket| {
+                let middle_s = bucket.from_s + bucket.length_s / 2;
+                let index =
+                    run.whole.seconds.binary_search_by_key(&middle_s, |second| second.t_s).ok()?;
+                run.whole.seconds[index].target.map(f64::from)
+            };
+            let planned = Line {
+                color: ColorName::Muted,
+                is_secondary: true,
+                ..self.line(run, "planned", &target)
+            };
+            lines.extend(Some(planned).filter(|line| !line.points.is_empty()));
+        }
+        lines
+    }
+
+    pub fn errors(&self) -> ChartWithNote {
+        self.rate_chart(ERRORS_TITLE, ChartedQuantity::Errors, &self.error_lines())
+    }
+
+    fn error_lines(&self) -> Vec<Line> {
+        let lines = self
+            .runs
+            .iter()
+            .map(|run| self.line(run, &run.style.name, &|bucket| Some(bucket.errors_per_s)));
+        lines.collect()
+    }
+
+    fn rate_chart(&self, title: &str, quantity: ChartedQuantity, lines: &[Line]) -> ChartWithNote {
+        if lines.iter().all(|line| line.points.is_empty()) {
+            return ChartWithNote::missing("No complete second was measured.");
+        }
+        let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
+        let chart = self.build_chart(title, quantity, axis, lines);
+        ChartWithNote::new(chart.map(some_chart), self.ignored_filter_notes().join(" "))
+    }
+}
+
+/// A comparison has no room for the times of all leaders.
+fn leader_changes(run: &ChartedRun) -> Vec<HighlightedRange> {
+    let elections = run.whole.file.leadership.iter().flat_map(|history| history.elections());
+    let changes = elections.filter_map(|election| {
+        let leader = election.to.filter(|to| *to != election.from)?;
+        let from = election.at_s + election.no_leader_s - f64::from(run.origin_s);
+        let label = format!("{}: {leader}", run.style.name);
+        Some(HighlightedRange {
+            from,
+            to: from + MIN_MARK_DURATION_S,
+            row: "New leader",
+            label,
+            kind: HighlightKind::Event,
+        })
+    });
+    changes.collect()
 }

@@ -9,7 +9,7 @@ use fwit_chart::line::LineChart;
 use super::timeline_marks::TimelineMarks;
 
 /// A chart over the seconds of a run, with its marks.
-pub(crate) fn new_time_series_chart(
+pub(super) fn new_time_series_chart(
     title: &str,
     y: ChartAxis,
     seconds: &[PerSecondView],

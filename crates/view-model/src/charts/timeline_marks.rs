@@ -5,11 +5,10 @@ use fwit_analysis::run::view::{
     DisturbanceSpan, LeadershipHistory, Outage, PerSecondView, RunView, TimelineEvent,
     TimelineEventKind,
 };
-use fwit_chart::annotations;
-use fwit_chart::annotations::{HighlightKind, HighlightedRange};
+use fwit_chart::annotations::{self, HighlightKind, HighlightedRange};
 use fwit_chart::axis::ChartAxis;
 
-use crate::run::disturbances::is_marked_in_charts;
+use crate::run::faults::is_marked_in_charts;
 use crate::run::time_origin::time_origin_s;
 
 /// What time series charts mark: the warm-up, periods of inaccurate timing, faults and other
@@ -128,8 +127,8 @@ mod tests {
 
     use super::*;
     use crate::charts::concurrency::concurrency_chart;
+    use crate::charts::distributions::latency_heatmap;
     use crate::charts::errors::run_errors_chart;
-    use crate::charts::heat_map::latency_heatmap;
     use crate::run::server_metrics::{ServerMetric, server_metric_chart};
 
     #[test]

@@ -1,27 +1,37 @@
 //! Finds the caveats of compared runs. Each cause keeps the first sentence that it gets.
 
-mod client_delay;
-mod runs;
-mod setup;
-mod table;
-mod work;
+use std::collections::BTreeSet;
 
 use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
-use fwit_analysis::run::view::RunView;
+use fwit_analysis::judgement::generator_error::LoadGenerator;
+use fwit_analysis::judgement::groups::{GroupCell, GroupTable};
+use fwit_analysis::judgement::single_run::median_client_delay;
+use fwit_analysis::judgement::{Basis, JudgedMetric, Reason, ResponseClass, Statistic};
+use fwit_analysis::run::compare::have_different_clocks;
+use fwit_analysis::run::view::{HealthVerdict, OperationKind, RunEndReason, RunView};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::capitalize;
+use fwit_run_file::import_source::{
+    ASSUMED_DURATION, LATENCY_STEP_US, UNCOUNTED_FAILURES, UNREAD_DATA,
+};
+use fwit_run_file::traffic_notes::describe_redirects;
+use fwit_stats::repeats::MIN_REPEATS_FOR_INTERVAL;
 
-use self::client_delay::describe_client_delay;
-use self::runs::{add_problems_of_runs, describe_unread_data};
-use self::setup::add_differences_of_setup;
-use self::table::{add_limits_of_table, add_runs_left_out};
-use self::work::add_differences_of_work;
+use super::change::{format_number, format_value};
+use super::changes::{SideEffect, side_effects};
 use super::input::HeadlineInput;
-use crate::number_format::format_count_with_noun;
+use crate::number_format::{format_count_with_noun, format_percent};
+use crate::page::share_link_messages::omitted_data_message;
+use crate::run::browser::describe_browser_limit;
+use crate::run::facts::late_responses_note;
+use crate::run::stickiness::stickiness_note;
+use crate::run::verdict::describe_added_delay;
 
 /// Fewer failed requests than this share are only in the tables.
 pub(super) const NOTABLE_ERROR_SHARE: f64 = 0.01;
 
-pub fn list_caveats(input: HeadlineInput) -> Caveats {
+pub(crate) fn list_caveats(input: HeadlineInput) -> Caveats {
     let mut caveats = Caveats::default();
     add_problems_of_runs(&mut caveats, input);
     add_differences_of_setup(&mut caveats, input);
@@ -32,7 +42,7 @@ pub fn list_caveats(input: HeadlineInput) -> Caveats {
 }
 
 /// Only what the figures of single runs lack, because nothing is compared.
-pub fn caveats_of_list(grouping: &Grouping, runs: &[&RunView]) -> Caveats {
+pub(crate) fn caveats_of_list(grouping: &Grouping, runs: &[&RunView]) -> Caveats {
     let mut caveats = Caveats::default();
     add_runs_left_out(&mut caveats, grouping);
     for (run, name) in grouping.rows.iter().flat_map(|row| &row.runs).flatten().zip(&grouping.names)
@@ -46,4 +56,457 @@ pub fn caveats_of_list(grouping: &Grouping, runs: &[&RunView]) -> Caveats {
         (count > 0).then(|| format!("Latencies include failed requests in {affected}.")),
     );
     caveats
+}
+
+/// A run that sent a smaller share of its planned rate has fallen behind.
+const MIN_SENT_SHARE: f64 = 0.8;
+/// With no more planned requests than this, random arrivals may miss the rate by chance.
+const MIN_PLANNED_REQUESTS: f64 = 200.0;
+
+fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
+    let sentence = |start: &str, has_problem: fn(&RunView) -> bool| {
+        names_where(input, has_problem).map(|names| format!("{start} {names}."))
+    };
+    caveats.add(Cause::EndedEarly, sentence("The load ended early in", has_ended_early));
+    caveats.add(
+        Cause::UselessResponses,
+        sentence("Nearly all responses to an operation were useless in", has_useless_responses),
+    );
+    caveats.add(Cause::Timing, sentence("The load generator was delayed in", was_delayed));
+    caveats.add(
+        Cause::FailuresInLatency,
+        sentence("Latencies include failed requests in", RunView::latencies_include_failures),
+    );
+    caveats.add(Cause::IncompleteFiles, describe_imprecise_files(input));
+    caveats.add(Cause::Browser, describe_browser_limit(input.whole_runs));
+
+    for (name, run) in input.names.iter().zip(input.whole_runs) {
+        add_notes_of_run(caveats, name, run);
+    }
+    // Older files don't count their unsent requests.
+    caveats.add(Cause::UnsentLoad, sentence("The load fell behind its rate in", has_fallen_behind));
+}
+
+fn has_ended_early(run: &RunView) -> bool {
+    run.file.ended != RunEndReason::Completed && run.file.capacity.is_none()
+}
+
+fn has_useless_responses(run: &RunView) -> bool {
+    run.inconclusive_reason.is_some()
+}
+
+fn was_delayed(run: &RunView) -> bool {
+    let verdict = run.file.health.verdict;
+    !run.is_simulated() && matches!(verdict, HealthVerdict::Doubtful | HealthVerdict::ClientLimited)
+}
+
+fn has_fallen_behind(RunView { file, total, .. }: &RunView) -> bool {
+    let Some(planned_per_s) = file.plan.load.rate_per_s else { return false };
+    let has_one_rate = file.capacity.is_none() && file.plan.load.stages.is_empty();
+    let sent_per_s = total.rate_per_s / (1.0 - total.error_share());
+    has_one_rate
+        && sent_per_s < MIN_SENT_SHARE * planned_per_s
+        && planned_per_s * file.window.measured_s > MIN_PLANNED_REQUESTS
+}
+
+/// What the files of other tools only assume, round or leave out.
+fn describe_imprecise_files(input: HeadlineInput) -> Option<String> {
+    let names_with = |key: &str| names_where(input, |run| run.file.environment.contains_key(key));
+    let mut clauses = Vec::new();
+    if let Some(names) = names_with(ASSUMED_DURATION) {
+        clauses.push(format!("the count and the duration are assumed in {names}"));
+    }
+    if let Some(names) = names_with(LATENCY_STEP_US) {
+        clauses.push(format!("latencies are coarsely rounded in {names}"));
+    }
+
+    let uncounted = |run: &RunView| run.file.environment.get(UNCOUNTED_FAILURES).cloned();
+    for kind in BTreeSet::from_iter(input.whole_runs.iter().filter_map(|run| uncounted(run))) {
+        if let Some(names) = names_where(input, |run| uncounted(run).as_ref() == Some(&kind)) {
+            clauses.push(format!("{kind} are not counted as errors in {names}"));
+        }
+    }
+    (!clauses.is_empty()).then(|| capitalize(&clauses.join("; ")) + ".")
+}
+
+fn add_notes_of_run(caveats: &mut Caveats, name: &str, run: &RunView) {
+    let file = &run.file;
+    if let Some(unsent) = file.describe_unsent_load() {
+        let cause = &file.traffic.unsent_cause;
+        caveats.add(Cause::UnsentLoad, format!("In “{name}”, {unsent}: {cause}."));
+    }
+
+    let in_run = |note: String| format!("In “{name}”: {note}");
+    caveats.add(Cause::Stickiness, stickiness_note(run).map(in_run));
+    caveats.add(Cause::LateResponses, late_responses_note(run).map(in_run));
+    caveats.add(Cause::UnreadData, describe_unread_data(name, run));
+    caveats.add(Cause::Redirects, describe_redirects(name, &[file]));
+    if !file.left_out.is_empty() {
+        let omitted = omitted_data_message(&file.left_out);
+        caveats.add(Cause::Link, format!("“{name}” is from a link. {omitted}"));
+    }
+}
+
+fn describe_unread_data(name: &str, run: &RunView) -> Option<String> {
+    let loss = run.file.environment.get(UNREAD_DATA)?;
+    Some(format!("In “{name}”: {loss}"))
+}
+
+/// The quoted names of the whole runs that match, or their number if that is shorter. `None` if
+/// there are none.
+fn names_where(input: HeadlineInput, matches: impl Fn(&RunView) -> bool) -> Option<String> {
+    let matching = input.whole_runs.iter().zip(input.names).filter(|(run, _)| matches(run));
+    let names = Vec::from_iter(matching.map(|(_, name)| format!("“{name}”")));
+    match names.len() {
+        0 => None,
+        count @ 3.. if count == input.names.len() => Some(format!("all {count} runs")),
+        count @ 5.. => Some(format!("{count} of {} runs", input.names.len())),
+        _ => Some(names.join(", ")),
+    }
+}
+
+/// Words the caveats about differences in how the compared runs were made.
+fn add_differences_of_setup(caveats: &mut Caveats, input: HeadlineInput) {
+    for finding in find_differences(input) {
+        caveats.add(finding.cause(), finding.describe());
+    }
+}
+
+impl SetupFinding {
+    fn cause(&self) -> Cause {
+        match self {
+            Self::SimulatedAndReal => Cause::SimulatedAndReal,
+            Self::AllSimulated => Cause::Simulated,
+            Self::OtherCorrections | Self::OtherTools | Self::BrowserAndNative => Cause::OtherTools,
+            Self::OtherTests => Cause::OtherTests,
+            Self::OtherClocks => Cause::Clocks,
+            Self::OtherFailover => Cause::EarlierVersion,
+            Self::Redirects => Cause::FirstNode,
+            Self::OtherDurations { .. } => Cause::Durations,
+            Self::OtherLoad { .. } => Cause::OtherLoad,
+        }
+    }
+
+    fn describe(&self) -> String {
+        let sentence = match self {
+            Self::SimulatedAndReal => {
+                "A difference shows how far the simulation is from the cluster."
+            }
+            Self::AllSimulated => "The runs say nothing of a real cluster.",
+            Self::OtherCorrections => {
+                "The runs come from different tools, of which only some correct for coordinated \
+                 omission."
+            }
+            Self::OtherTools => {
+                "The runs come from different tools or formats, which count and time requests \
+                 differently."
+            }
+            Self::BrowserAndNative => {
+                "Only some runs were sent by a browser. It adds time to each request, and sends \
+                 GETs with “Cache-Control: no-cache”, which may bypass a server's cache."
+            }
+            Self::OtherTests => "The runs are different tests, which do different work.",
+            Self::OtherClocks => {
+                "The runs were not timed by the same clock, so response times are compared."
+            }
+            Self::OtherFailover => {
+                "In earlier versions, clients stayed on a node that they could not reach."
+            }
+            Self::Redirects => "A redirected request counts at the node that it was sent to first.",
+            Self::OtherDurations { shortest_s, longest_s } => {
+                return format!("The runs last from {shortest_s:.1} to {longest_s:.1} s.");
+            }
+            Self::OtherLoad { dimension, values } => {
+                return format!("The groups also differ in {dimension}: {values}.");
+            }
+        };
+        sentence.into()
+    }
+}
+
+/// Runs count as equally long up to this ratio of the longest to the shortest.
+const MAX_DURATION_RATIO: f64 = 1.5;
+
+enum SetupFinding {
+    SimulatedAndReal,
+    AllSimulated,
+    /// Only some tools correct for coordinated omission.
+    OtherCorrections,
+    OtherTools,
+    BrowserAndNative,
+    OtherTests,
+    OtherClocks,
+    /// Connections were lost, and only some runs are of a version with failover.
+    OtherFailover,
+    Redirects,
+    OtherDurations {
+        shortest_s: f64,
+        longest_s: f64,
+    },
+    OtherLoad {
+        dimension: String,
+        values: String,
+    },
+}
+
+/// Of findings with the same cause, the most important comes first.
+fn find_differences(input: HeadlineInput) -> Vec<SetupFinding> {
+    let runs = input.whole_runs;
+    let mut findings = Vec::new();
+    if differ_in(input, |run| Some(run.is_simulated())) {
+        findings.push(SetupFinding::SimulatedAndReal);
+    }
+    if runs.iter().all(|run| run.is_simulated()) {
+        findings.push(SetupFinding::AllSimulated);
+    }
+    if differ_in(input, |run| run.file.source.as_ref().map(|source| source.corrected)) {
+        findings.push(SetupFinding::OtherCorrections);
+    }
+    if differ_in(input, |run| Some(tool_and_format(run))) {
+        findings.push(SetupFinding::OtherTools);
+    }
+    if differ_in(input, |run| is_sent_by_fwit(run).then(|| run.is_native())) {
+        findings.push(SetupFinding::BrowserAndNative);
+    }
+    if differ_in(input, |run| run.file.environment.get("test").cloned()) {
+        findings.push(SetupFinding::OtherTests);
+    }
+    if have_different_clocks(input.runs) {
+        findings.push(SetupFinding::OtherClocks);
+    }
+    if runs.iter().any(|run| has_lost_connections(run)) && differ_in(input, knows_failover) {
+        findings.push(SetupFinding::OtherFailover);
+    }
+    if input.runs.iter().any(|run| run.total.last_hop_outcomes.is_some()) {
+        findings.push(SetupFinding::Redirects);
+    }
+    findings.extend(find_other_durations(runs));
+    findings.extend(find_other_load(input));
+    findings
+}
+
+/// Whether runs that are compared with each other have different values. Runs without a value are
+/// ignored.
+fn differ_in<T: PartialEq>(input: HeadlineInput, value_of: impl Fn(&RunView) -> Option<T>) -> bool {
+    input.table.grouping.rows.iter().any(|row| {
+        let runs = row.runs.iter().flatten();
+        let values = Vec::from_iter(runs.filter_map(|run| value_of(input.whole_runs[*run])));
+        values.windows(2).any(|pair| pair[0] != pair[1])
+    })
+}
+
+/// `None` for fwit's own runs.
+fn tool_and_format(run: &RunView) -> Option<(String, String)> {
+    let source = run.file.source.as_ref()?;
+    Some((source.tool.clone(), source.form.clone()))
+}
+
+fn is_sent_by_fwit(run: &RunView) -> bool {
+    run.file.source.is_none() && !run.is_simulated()
+}
+
+fn has_lost_connections(run: &RunView) -> bool {
+    run.total.outcome_count(RequestOutcome::Network) > 0
+        || run.total.outcome_count(RequestOutcome::Timeout) > 0
+}
+
+/// Whether the run's version of fwit has the setting. `None` for other tools.
+fn knows_failover(run: &RunView) -> Option<bool> {
+    run.file.source.is_none().then_some(run.file.plan.load.failover.is_some())
+}
+
+fn find_other_durations(runs: &[&RunView]) -> Option<SetupFinding> {
+    let has_open_duration =
+        |run: &&RunView| run.file.plan.load.requests > 0 || run.file.capacity.is_some();
+    if runs.iter().all(has_open_duration) {
+        return None;
+    }
+    let lengths = || runs.iter().map(|run| run.file.window.measured_s);
+    let shortest_s = lengths().fold(f64::MAX, f64::min);
+    let longest_s = lengths().fold(0.0, f64::max);
+    (longest_s > MAX_DURATION_RATIO * shortest_s)
+        .then_some(SetupFinding::OtherDurations { shortest_s, longest_s })
+}
+
+fn find_other_load(input: HeadlineInput) -> Option<SetupFinding> {
+    let effect = side_effects(input.table.grouping).find(SideEffect::changes_load_or_path)?;
+    Some(SetupFinding::OtherLoad { dimension: effect.name.into(), values: effect.values })
+}
+
+/// Caveats about compared runs that did different work.
+fn add_differences_of_work(caveats: &mut Caveats, input: HeadlineInput) {
+    let cells = || input.table.cells.iter().flatten();
+    if cells().any(|cell| cell.judgement.work.mix_differs) {
+        caveats.add(Cause::Mix, "Only single operations are comparable.".to_string());
+    }
+    let miss = cells()
+        .flat_map(|cell| &cell.judgement.responses)
+        .find(|judged| judged.estimate.metric.statistic != Statistic::Share(ResponseClass::Errors));
+    if let Some(miss) = miss {
+        if leave_keys_to_each_other(input.whole_runs) {
+            let line = "Each run finds the keys of the earlier ones, which changes “not \
+                        found” and conflicts. Use --cleanup.";
+            caveats.add(Cause::LeftoverKeys, line.to_string());
+        } else {
+            caveats.add(
+                Cause::OtherResponses,
+                format!("Such responses are usually cheaper: {}.", miss.describe("")),
+            );
+        }
+    }
+    let errors = cells().filter_map(|cell| cell.error_share).fold(0.0, f64::max);
+    if errors > NOTABLE_ERROR_SHARE && caveats.line(Cause::FailuresInLatency).is_none() {
+        caveats.add(
+            Cause::Errors,
+            format!("Up to {} of the requests failed.", format_percent(errors)),
+        );
+    }
+}
+
+/// Whether a run has written to the nodes of a later one, and has not deleted its keys.
+fn leave_keys_to_each_other(runs: &[&RunView]) -> bool {
+    let urls = |run: &RunView| {
+        Vec::from_iter(run.file.plan.cluster.nodes.iter().map(|node| node.url.clone()))
+    };
+    runs.iter().any(|earlier| {
+        let is_later = |run: &&RunView| {
+            run.file.started_at > earlier.file.started_at && urls(run) == urls(earlier)
+        };
+        earlier.file.source.is_none()
+            && !earlier.is_simulated()
+            && !earlier.file.plan.cleanup
+            && earlier.ops.iter().any(|(_, kind)| *kind == OperationKind::Write)
+            && runs.iter().any(is_later)
+    })
+}
+
+/// Repeats disagree above this ratio of their highest value to their lowest.
+const MAX_REPEAT_RATIO: f64 = 2.0;
+
+fn add_limits_of_table(caveats: &mut Caveats, table: &GroupTable) {
+    add_runs_left_out(caveats, table.grouping);
+    caveats.add(Cause::Outliers, describe_disagreeing_repeats(table));
+    caveats.add(Cause::MissingValues, describe_empty_cells(table.grouping));
+    caveats.add(Cause::MissingValues, describe_too_few_samples(table));
+    if lacks_repeats(table.grouping) {
+        caveats.add(Cause::Unrepeated, advice_on_repeats(table.grouping));
+    }
+}
+
+fn add_runs_left_out(caveats: &mut Caveats, Grouping { copies, left_out, note, .. }: &Grouping) {
+    caveats.add(Cause::RunsLeftOut, left_out.clone());
+    caveats.add(Cause::MissingValues, note.clone());
+    let duplicates = format_count_with_noun(*copies as u64, "duplicate run");
+    caveats.add(Cause::Duplicates, (*copies > 0).then(|| format!("{duplicates} left out.")));
+}
+
+/// `sticky at 48 clients`, without the part that all cells share.
+fn cell_name(grouping: &Grouping, row: usize, group: usize) -> String {
+    let name = &grouping.names[group];
+    let label = &grouping.rows[row].label;
+    if label.is_empty() {
+        name.clone()
+    } else if grouping.names.len() == 1 {
+        label.clone()
+    } else {
+        format!("{name} at {label}")
+    }
+}
+
+/// The lowest and the highest value of the first metric, if the cell's repeats disagree.
+fn disagreeing_range(cell: &GroupCell) -> Option<[f64; 2]> {
+    let [low, high] = cell.metrics[0].range()?;
+    (cell.is_disturbed || high > MAX_REPEAT_RATIO * low).then_some([low, high])
+}
+
+/// Names only the first such cell.
+fn describe_disagreeing_repeats(table: &GroupTable) -> Option<String> {
+    for (row, cells) in table.cells.iter().enumerate() {
+        for (group, cell) in cells.iter().enumerate() {
+            let Some([low, high]) = disagreeing_range(cell) else { continue };
+            let metric = &table.metrics[0];
+            return Some(format!(
+                "The repeats of {} disagree, with {} from {} to {}.",
+                cell_name(table.grouping, row, group),
+                metric.name,
+                format_number(metric, low),
+                format_value(metric, high)
+            ));
+        }
+    }
+    None
+}
+
+fn describe_empty_cells(grouping: &Grouping) -> Option<String> {
+    let mut empty = Vec::new();
+    for (index, row) in grouping.rows.iter().enumerate() {
+        for (group, runs) in row.runs.iter().enumerate() {
+            if runs.is_empty() {
+                empty.push(cell_name(grouping, index, group));
+            }
+        }
+    }
+    match &empty[..] {
+        [] => None,
+        [name] => Some(format!("There is no run of {name}.")),
+        _ => Some(format!("{} cells have no run.", empty.len())),
+    }
+}
+
+fn describe_too_few_samples(table: &GroupTable) -> Option<String> {
+    let displayed = table.metrics.iter().find(|metric| metric.statistic == table.displayed);
+    let main = displayed.unwrap_or(&table.metrics[0]);
+    let mut changes = table.cells.iter().flatten().filter_map(|cell| cell.judged(main));
+    let has_too_few = changes.any(|judged| judged.estimate.basis == Basis::TooFewSamples);
+    has_too_few.then(|| format!("There are too few requests for a verdict on {}.", main.name))
+}
+
+fn lacks_repeats(grouping: &Grouping) -> bool {
+    let mut sizes = grouping.rows.iter().flat_map(|row| &row.runs).map(Vec::len);
+    grouping.names.len() > 1 && sizes.any(|size| (1..MIN_REPEATS_FOR_INTERVAL).contains(&size))
+}
+
+/// The dimension of the rows, if they are named by bare numbers and so may be repeats.
+fn possible_repeats_dimension(grouping: &Grouping) -> Option<&String> {
+    grouping.across.as_ref().filter(|across| {
+        grouping.rows.iter().all(|row| row.label.parse::<u32>().is_ok())
+            && grouping.repeats_options().any(|name| name == *across)
+    })
+}
+
+fn advice_on_repeats(grouping: &Grouping) -> String {
+    match possible_repeats_dimension(grouping) {
+        Some(name) => {
+            format!("If the rows are repeats, choose that under Repeats (--repeats {name}).")
+        }
+        None => format!(
+            "A difference may be drift between the runs. Repeat each {MIN_REPEATS_FOR_INTERVAL} \
+             times to confirm it."
+        ),
+    }
+}
+
+/// The largest delay of a typical request, if it has affected a figure.
+fn describe_client_delay(
+    HeadlineInput { table, runs, measure, .. }: HeadlineInput,
+) -> Option<String> {
+    let mut changes = table.cells.iter().flatten().flat_map(|cell| &cell.judgement.metrics);
+    if !changes.any(is_affected_by_delay) {
+        return None;
+    }
+    let delays = runs.iter().map(|run| median_client_delay(run, measure));
+    let (generator, delay_us) = delays.max_by(|(_, a), (_, b)| a.total_cmp(b))?;
+    let delay = capitalize(&describe_added_delay(generator, delay_us));
+    let advice = match generator {
+        LoadGenerator::Browser => " “fwit serve --native” measures more precisely.",
+        _ => "",
+    };
+    Some(format!("{delay} to a typical request.{advice}"))
+}
+
+/// Whether the load generator's delay has masked or bounded a main figure.
+fn is_affected_by_delay(judged: &JudgedMetric) -> bool {
+    let is_masked = matches!(judged.verdict.masked_by(), Some(Reason::GeneratorDelay(_)));
+    let is_bounded = judged.verdict.bound().is_some() && !judged.estimate.error.has_wait();
+    judged.is_broad() && !judged.estimate.metric.is_tail() && (is_masked || is_bounded)
 }

@@ -9,18 +9,18 @@ use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
 use crate::document::TableCell;
 use crate::number_format::format_ms;
-use crate::run::capacity::rate_format::format_sustained_rate;
+use crate::run::capacity::format_sustained_rate;
 use crate::tone::ColorTone;
 
 /// For a change that the load generator's own error could explain.
-pub const CANT_TELL: &str = "can't tell";
+pub(crate) const CANT_TELL: &str = "can't tell";
 /// For a change that different work could explain.
-pub const NOT_COMPARABLE: &str = "not comparable";
+pub(crate) const NOT_COMPARABLE: &str = "not comparable";
 /// Precedes a size that is a bound.
-pub const AT_LEAST: &str = "≥\u{202f}";
+pub(crate) const AT_LEAST: &str = "≥\u{202f}";
 
 /// A value without its unit, which is [`unit_label`].
-pub fn format_number(metric: &Metric, value: f64) -> String {
+pub(crate) fn format_number(metric: &Metric, value: f64) -> String {
     match metric.unit {
         _ if metric.statistic == Statistic::Capacity => format_sustained_rate(value),
         ValueUnit::Micros => format_ms(value),
@@ -29,7 +29,7 @@ pub fn format_number(metric: &Metric, value: f64) -> String {
     }
 }
 
-pub fn unit_label(metric: &Metric) -> &'static str {
+pub(crate) fn unit_label(metric: &Metric) -> &'static str {
     match metric.unit {
         ValueUnit::Micros => "ms",
         ValueUnit::Share => "%",
@@ -37,7 +37,7 @@ pub fn unit_label(metric: &Metric) -> &'static str {
     }
 }
 
-pub fn format_value(metric: &Metric, value: f64) -> String {
+pub(crate) fn format_value(metric: &Metric, value: f64) -> String {
     format!("{} {}", format_number(metric, value), unit_label(metric)).replace(" /", "/")
 }
 
@@ -83,12 +83,12 @@ impl ChangeDescription {
         }
     }
 
-    pub fn tone_and_text(self) -> (ColorTone, String) {
+    pub(crate) fn tone_and_text(self) -> (ColorTone, String) {
         (self.tone, self.text)
     }
 
     /// The cells of the change and of its confidence interval.
-    pub fn cells(judged: Option<&JudgedMetric>) -> [TableCell; 2] {
+    pub(crate) fn cells(judged: Option<&JudgedMetric>) -> [TableCell; 2] {
         let Some(judged) = judged else {
             return [(); 2].map(|()| TableCell::with_tone("–", ColorTone::Faint));
         };
@@ -142,7 +142,7 @@ fn describe_certainty(judged: &JudgedMetric, confidence_interval: Option<&str>) 
 }
 
 /// `Read p50`, but `p99`.
-pub fn capitalize_metric(metric: &Metric) -> String {
+pub(crate) fn capitalize_metric(metric: &Metric) -> String {
     if metric.is_latency() && metric.name.starts_with('p') {
         metric.name.clone()
     } else {

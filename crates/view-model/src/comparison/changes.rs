@@ -1,23 +1,21 @@
 //! The line that says what was changed between two runs or groups: commits, tags and settings.
 
-mod setting;
+use std::collections::{BTreeMap, BTreeSet};
 
-use std::collections::BTreeMap;
-
-use fwit_analysis::run::view::RunView;
+use fwit_analysis::grouping::settings::{
+    DifferingSetting, differing_settings, load_generator_name,
+};
+use fwit_analysis::grouping::{Dimension, Grouping};
+use fwit_analysis::run::view::{RunView, UserLabels};
 use fwit_quantities::sides::Sides;
 
-use self::setting::describe_changed_setting;
-use super::differences::{changed_requests, listed_settings};
-use super::setting_labels::is_seed;
-use super::tags::{COMMIT, tags_by_key};
 use crate::name_parts::is_part_of_name;
 
 const MAX_NAMED_CHANGES: usize = 3;
 
 /// A run, or the repeats of a group.
 #[derive(Debug)]
-pub struct ChangedSide<'a> {
+pub(crate) struct ChangedSide<'a> {
     pub name: &'a str,
     pub runs: Vec<&'a RunView>,
 }
@@ -34,7 +32,7 @@ fn values_by_side<'v>(sides: &Sides<ChangedSide>, values: &'v [String]) -> Optio
 }
 
 /// `Changed: commit 4143d3a → 9c01e2f, clients 20 → 5.` What the names say is left out.
-pub fn describe_changes(sides: &Sides<ChangedSide>) -> Option<String> {
+pub(crate) fn describe_changes(sides: &Sides<ChangedSide>) -> Option<String> {
     let runs = Vec::from_iter(sides.iter().flat_map(|side| side.runs.iter().copied()));
     let mut changes = changed_tags(sides, &runs);
     let among_repeats =
@@ -87,6 +85,232 @@ fn changed_settings(sides: &Sides<ChangedSide>, runs: &[&RunView]) -> Vec<String
         }
     }
     changes
+}
+
+const SHORT_HASH_CHARS: usize = 7;
+/// The length of a SHA-256 hash.
+const MAX_HASH_CHARS: usize = 64;
+const COMMIT: &str = "commit";
+const COMMIT_TAG_KEYS: [&str; 5] = [COMMIT, "sha", "rev", "revision", "git"];
+/// They only count or date the runs.
+const IGNORED_TAG_KEYS: [&str; 7] = ["seed", "date", "time", "run", "repeat", "rep", "round"];
+
+/// A hash has both letters and digits, which tells it from a word and from a date.
+fn is_commit_hash(text: &str) -> bool {
+    (SHORT_HASH_CHARS..=MAX_HASH_CHARS).contains(&text.len())
+        && text.bytes().all(|byte| byte.is_ascii_hexdigit())
+        && text.contains(|c: char| c.is_ascii_digit())
+        && text.contains(|c: char| c.is_ascii_alphabetic())
+}
+
+/// The values of a run's tags by their keys. Tags without a key have `tag`, or `commit` if they are
+/// hashes.
+fn tags_by_key(labels: &UserLabels) -> BTreeMap<String, String> {
+    let mut tags = BTreeMap::<String, String>::new();
+    for tag in &labels.tags {
+        let plain_key = if is_commit_hash(tag) { COMMIT } else { "tag" };
+        let (key, value) = tag
+            .split_once('=')
+            .map_or((plain_key, &**tag), |(key, value)| (key.trim(), value.trim()));
+        let key = if COMMIT_TAG_KEYS.contains(&&*key.to_lowercase()) { COMMIT } else { key };
+        let value =
+            if key == COMMIT && is_commit_hash(value) { &value[..SHORT_HASH_CHARS] } else { value };
+        tags.entry(key.into())
+            .and_modify(|all| *all += &format!(" {value}"))
+            .or_insert(value.into());
+    }
+    tags.retain(|key, _| !IGNORED_TAG_KEYS.contains(&key.as_str()));
+    tags
+}
+
+/// The commit that a run is tagged with.
+pub(crate) fn commit_of(labels: &UserLabels) -> Option<String> {
+    tags_by_key(labels).remove(COMMIT)
+}
+
+// Interprets the label of a differing setting. The settings come from plans, measurements and other
+// tools, so a label is the only identity that all of them have.
+
+fn is_seed(setting: &DifferingSetting) -> bool {
+    setting.label == "Seed"
+}
+
+/// The label of such a field is only a path, such as `outages.0.at_s`.
+fn is_field_of_list_entry(setting: &DifferingSetting) -> bool {
+    setting.label.split('.').any(|part| part.parse::<usize>().is_ok())
+}
+
+/// What a setting is about, in words that fit within a sentence.
+enum Subject {
+    WeightOf { operation: String },
+    Other(String),
+}
+
+const WEIGHT_PREFIX: &str = "weight of ";
+
+impl Subject {
+    fn of(setting: &DifferingSetting) -> Subject {
+        let label = label_within_sentence(&setting.label);
+        match label.strip_prefix(WEIGHT_PREFIX) {
+            Some(operation) => Subject::WeightOf { operation: operation.into() },
+            None => Subject::Other(label),
+        }
+    }
+
+    fn label(&self) -> String {
+        match self {
+            Subject::WeightOf { operation } => format!("{WEIGHT_PREFIX}{operation}"),
+            Subject::Other(label) => label.clone(),
+        }
+    }
+}
+
+/// An abbreviation such as `RTT` keeps its capital.
+fn label_within_sentence(label: &str) -> String {
+    let label = label.trim_start_matches("Simulated cluster, ").replace(", ", " ");
+    let is_word = label.chars().nth(1).is_some_and(char::is_lowercase);
+    if is_word { lowercase_first(&label) } else { label }
+}
+
+fn lowercase_first(text: &str) -> String {
+    let mut chars = text.chars();
+    chars.next().into_iter().flat_map(char::to_lowercase).chain(chars).collect()
+}
+
+/// The value of what a plan omits: an operation that it lacks, or a switch that is off.
+const OMITTED: &str = "–";
+/// The value of a switch that is on.
+const ON: &str = "yes";
+
+/// Words the change of one setting.
+fn describe_changed_setting(setting: &DifferingSetting, values: Sides<&str>) -> String {
+    let Sides { baseline: before, candidate: after } = values;
+    let subject = Subject::of(setting);
+    let label = subject.label();
+    match (subject, before, after) {
+        (Subject::WeightOf { operation }, OMITTED, _) => format!("“{operation}” added"),
+        (Subject::WeightOf { operation }, _, OMITTED) => format!("“{operation}” removed"),
+        (_, OMITTED, ON) => format!("{label} no → yes"),
+        (_, ON, OMITTED) => format!("{label} yes → no"),
+        _ if setting.has_short_values() => format!("{label} {before} → {after}"),
+        _ => label,
+    }
+}
+
+/// Longer values would not leave room for a sentence on the headline's second line.
+const MAX_VALUES_BYTES: usize = 70;
+
+pub(super) struct SideEffect<'a> {
+    /// The dimension's name, which is also its identity in a grouping.
+    pub name: &'a str,
+    /// `50 → 20`.
+    pub values: String,
+}
+
+impl SideEffect<'_> {
+    pub fn changes_load_level(&self) -> bool {
+        matches!(self.name, "clients" | "rate")
+    }
+
+    pub fn changes_load_or_path(&self) -> bool {
+        self.changes_load_level() || self.name == "path"
+    }
+}
+
+pub(super) fn side_effects(grouping: &Grouping) -> impl Iterator<Item = SideEffect<'_>> {
+    let dimensions = grouping.dimensions.iter().flat_map(Dimension::members);
+    dimensions.filter(|dimension| dimension.name != grouping.by).filter_map(|dimension| {
+        let text = join_values(&differing_values(grouping, dimension)?);
+        let values = if text.len() <= MAX_VALUES_BYTES { text } else { "differs".into() };
+        Some(SideEffect { name: &dimension.name, values })
+    })
+}
+
+/// The value of each group, in the first row in which they differ.
+fn differing_values(grouping: &Grouping, dimension: &Dimension) -> Option<Vec<String>> {
+    for row in &grouping.rows {
+        let first_runs = row.runs.iter().filter_map(|group| group.first());
+        let values = Vec::from_iter(first_runs.map(|run| dimension.values[*run].clone()));
+        if values.iter().any(|value| *value != values[0]) {
+            return Some(values);
+        }
+    }
+    None
+}
+
+const MAX_LISTED_LEADERS: usize = 3;
+
+/// `None` unless the runs that have a leader had different ones.
+pub(crate) fn describe_other_leaders(runs: &[&RunView]) -> Option<String> {
+    let leaders = Vec::from_iter(runs.iter().filter_map(|run| describe_leaders(run)));
+    Some(format!("The leaders were {}.", join_if_different(&leaders)?))
+}
+
+/// `n1`, or `n1, then n3`.
+fn describe_leaders(run: &RunView) -> Option<String> {
+    let spans = run.file.leadership.iter().flat_map(|leadership| &leadership.spans);
+    let measured = spans.filter(|span| span.until_s >= run.file.window.warmup_s);
+    let mut names: Vec<&str> = measured.filter_map(|span| span.node.as_deref()).collect();
+    names.dedup();
+    if names.is_empty() {
+        names
+            .extend(run.file.nodes.iter().find(|n| n.leads == Some(true)).map(|n| n.name.as_str()));
+    }
+    match names.len() {
+        0 => None,
+        1..=MAX_LISTED_LEADERS => Some(names.join(", then ")),
+        count => Some(format!("{count} in turn")),
+    }
+}
+
+/// With more runs, only the distinct values are listed.
+const MAX_RUNS_WITH_VALUES: usize = 2;
+/// Long enough for an address.
+const MAX_VALUE_CHARS: usize = 48;
+
+/// The label and the values of each setting that differs between whole runs.
+pub(crate) fn list_differences(runs: &[&RunView]) -> Vec<(String, String)> {
+    let generators = Vec::from_iter(runs.iter().map(|run| load_generator_name(run)));
+    let generators = join_if_different(&generators).map(|values| ("Measured by".into(), values));
+    let settings = listed_settings(runs).map(|setting| {
+        let fits = setting.values.iter().all(|value| value.chars().count() <= MAX_VALUE_CHARS);
+        let values = if fits { join_values(&setting.values) } else { "differs".into() };
+        (setting.label, values)
+    });
+    let requests =
+        changed_requests(runs).into_iter().map(|op| (format!("Request “{op}”"), "differs".into()));
+    generators.into_iter().chain(settings).chain(requests).collect()
+}
+
+/// Without the fields of list entries, which have no readable labels.
+fn listed_settings(runs: &[&RunView]) -> impl Iterator<Item = DifferingSetting> + use<> {
+    differing_settings(runs).into_iter().filter(|setting| !is_field_of_list_entry(setting))
+}
+
+/// The operations that have the same name in another run, but another request. Runs of plain URLs
+/// are left out, because their names show the requests.
+fn changed_requests<'a>(runs: &[&'a RunView]) -> BTreeSet<&'a str> {
+    let protocols = runs.iter().flat_map(|run| &run.file.plan.cluster.custom);
+    let operations = protocols
+        .filter(|protocol| !protocol.no_status_requests)
+        .flat_map(|protocol| &protocol.operations);
+    let mut first_requests = BTreeMap::new();
+    let changed = operations
+        .filter(|spec| **first_requests.entry(&spec.name).or_insert(&spec.request) != spec.request);
+    changed.map(|spec| spec.name.as_str()).collect()
+}
+
+fn join_if_different(values: &[String]) -> Option<String> {
+    values.windows(2).any(|pair| pair[0] != pair[1]).then(|| join_values(values))
+}
+
+/// `50 → 20` for two runs; for more, their distinct values.
+fn join_values(values: &[String]) -> String {
+    if values.len() <= MAX_RUNS_WITH_VALUES {
+        return values.join(" → ");
+    }
+    let distinct = values.iter().enumerate().filter(|(i, value)| !values[..*i].contains(value));
+    distinct.map(|(_, value)| value.as_str()).collect::<Vec<_>>().join(" / ")
 }
 
 #[cfg(test)]

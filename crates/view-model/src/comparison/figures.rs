@@ -21,7 +21,7 @@ pub struct Figures<'a> {
     pub styles: Vec<RunStyle>,
 }
 
-pub fn error_metric() -> Metric {
+pub(crate) fn error_metric() -> Metric {
     Metric::new(Statistic::Share(ResponseClass::Errors), Scope::All)
 }
 
@@ -36,7 +36,7 @@ impl Figures<'_> {
         })
     }
 
-    pub fn value(&self, row: usize, group: usize, metric: &Metric) -> GroupValue {
+    pub(crate) fn value(&self, row: usize, group: usize, metric: &Metric) -> GroupValue {
         if *metric == error_metric() {
             let typical = self.table.cells[row][group].error_share;
             return GroupValue { typical, has_enough_samples: true, ..GroupValue::default() };
@@ -66,7 +66,12 @@ impl Figures<'_> {
         }
     }
 
-    pub fn judged(&self, row: usize, group: usize, metric: &Metric) -> Option<&JudgedMetric> {
+    pub(crate) fn judged(
+        &self,
+        row: usize,
+        group: usize,
+        metric: &Metric,
+    ) -> Option<&JudgedMetric> {
         let (table, metric) = self
             .find(metric)
             .map_or((self.table, metric), |(table, index)| (table, &table.metrics[index]));
@@ -74,13 +79,13 @@ impl Figures<'_> {
     }
 
     /// Whether [`Figures::text`] has a number.
-    pub fn has_value(&self, row: usize, group: usize, metric: &Metric) -> bool {
+    pub(crate) fn has_value(&self, row: usize, group: usize, metric: &Metric) -> bool {
         let value = self.value(row, group, metric);
         value.typical.or(value.of_failed_runs).map_or(value.is_rounded_to_zero, f64::is_finite)
     }
 
     /// Without its unit. `≈` marks a rough value, as in the tables of a run.
-    pub fn text(&self, row: usize, group: usize, metric: &Metric) -> String {
+    pub(crate) fn text(&self, row: usize, group: usize, metric: &Metric) -> String {
         let value = self.value(row, group, metric);
         let Some(typical) = value.typical.or(value.of_failed_runs) else {
             return if value.is_rounded_to_zero { "≈0" } else { "–" }.into();
@@ -94,7 +99,7 @@ impl Figures<'_> {
         format!("{mark}{}", format_number(metric, typical))
     }
 
-    pub fn value_cell(&self, row: usize, group: usize, metric: &Metric) -> TableCell {
+    pub(crate) fn value_cell(&self, row: usize, group: usize, metric: &Metric) -> TableCell {
         let GroupValue { typical, values, .. } = self.value(row, group, metric);
         let each = Vec::from_iter(values.iter().map(|value| format_number(metric, *value)));
         let tooltip = (each.len() > 1).then(|| format!("Each run: {}", each.join(", ")));
@@ -102,12 +107,17 @@ impl Figures<'_> {
     }
 
     /// The change and its confidence interval.
-    pub fn change_cells(&self, row: usize, group: usize, metric: &Metric) -> [TableCell; 2] {
+    pub(crate) fn change_cells(&self, row: usize, group: usize, metric: &Metric) -> [TableCell; 2] {
         ChangeDescription::cells(self.judged(row, group, metric))
     }
 
     /// Like [`Figures::change_cells`], for output that has neither grey nor tooltips.
-    pub fn text_change_cells(&self, row: usize, group: usize, metric: &Metric) -> [TableCell; 2] {
+    pub(crate) fn text_change_cells(
+        &self,
+        row: usize,
+        group: usize,
+        metric: &Metric,
+    ) -> [TableCell; 2] {
         let [mut change, interval] = self.change_cells(row, group, metric);
         if self
             .judged(row, group, metric)
@@ -119,7 +129,7 @@ impl Figures<'_> {
     }
 
     /// A group with materially more failures than the baseline only looks fast.
-    pub fn is_ranked(&self, row: usize, group: usize) -> bool {
+    pub(crate) fn is_ranked(&self, row: usize, group: usize) -> bool {
         let cell = &self.table.cells[row][group];
         !cell.judgement.work.has_rise() && cell.failed_runs == 0
     }

@@ -1,28 +1,35 @@
 //! Chooses the headline of a comparison.
 
-mod curve;
-mod errors;
-pub(crate) mod list;
-mod problems;
-pub(crate) mod steps;
-mod stickiness;
-mod sweep;
-
-use fwit_analysis::grouping::Grouping;
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::grouping::{GroupRow, Grouping, ListReason};
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
+use fwit_analysis::judgement::failures::has_mostly_failed;
 use fwit_analysis::judgement::groups::GroupTable;
-use fwit_analysis::judgement::sentence::{Headline, describe_open_figures, describe_variants};
-use fwit_analysis::judgement::{Conclusion, JudgedMetric, Ranking};
+use fwit_analysis::judgement::sentence::{
+    Headline, describe_conclusion, describe_open_figures, describe_variant, describe_variants,
+    sentence_end,
+};
+use fwit_analysis::judgement::series::{
+    JudgedStep, RunFigures, find_series, judge_steps, main_step,
+};
+use fwit_analysis::judgement::single_run::saturated_leader_rate;
+use fwit_analysis::judgement::{
+    Conclusion, JudgedMetric, Judgement, Outcome, Ranking, Reason, ResponseClass, Statistic,
+};
+use fwit_analysis::run::view::{Outage, RunView};
+use fwit_quantities::sides::Sides;
+use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
-use self::curve::{curve_headline, peak_row};
-use self::errors::describe_failing_operations;
-use self::problems::describe_worst_problem;
-use self::steps::step_answer;
-use self::stickiness::describe_stickiness;
-use self::sweep::sweep_headline;
+use super::caveats::NOTABLE_ERROR_SHARE;
 use super::change::format_value;
+use super::changes::{SideEffect, side_effects};
 use super::input::HeadlineInput;
-use super::side_effects::{SideEffect, side_effects};
+use crate::library::trend::RunTrend;
+use crate::number_format::{format_percent, join_some_with_and};
+use crate::run::checks::check_headline;
+use crate::run::stickiness::{
+    describe_cause, describe_client_groups, dividing_kind, nothing_redirects,
+};
 
 /// The index of the baseline among the groups.
 const BASELINE: usize = 0;
@@ -175,4 +182,433 @@ fn explain_conclusion(
 
 fn row_of(table: &GroupTable, group: usize, finding: &JudgedMetric) -> Option<usize> {
     table.cells.iter().position(|cells| cells[group].judgement.all().any(|other| other == finding))
+}
+
+/// The main step with the change of the plan at it, and the latest other step. `name_of` names a
+/// run of the trend.
+pub(crate) fn steps_headline(
+    trend: &RunTrend,
+    steps: &[JudgedStep],
+    name_of: impl Fn(usize) -> String,
+) -> Option<Headline> {
+    let main = main_step(steps)?;
+    let other = steps.iter().rfind(|step| step.run_after != main.run_after);
+    let describe = |step: &JudgedStep| {
+        describe_step(step, &name_of(step.run_after), steps.last() == Some(step))
+    };
+    let mut headline = Headline::new(describe(main));
+    headline.add_reason(trend.describe_plan_change_at(main));
+    headline.add_reason(other.map(describe));
+    headline.add_reason(other.and_then(|other| trend.describe_plan_change_at(other)));
+    Some(headline)
+}
+
+/// `Since “night 10”: p50 40 % slower.` Only the last step's level lasts to the end.
+pub(crate) fn describe_step(step: &JudgedStep, run_name: &str, is_last: bool) -> String {
+    let changes = match step.conclusion() {
+        Conclusion::Masked(_, judged) => {
+            let reason = judged.verdict.masked_by().map(Reason::describe).unwrap_or_default();
+            format!("{} changed, but {reason}", judged.estimate.metric.name)
+        }
+        Conclusion::NotComparable(reason, judged) if !judged.estimate.metric.counts_failures() => {
+            reason.describe()
+        }
+        conclusion => {
+            Vec::from_iter(conclusion.findings().map(|judged| judged.describe(""))).join(", ")
+        }
+    };
+    format!("{} “{run_name}”: {changes}.", if is_last { "Since" } else { "At" })
+}
+
+/// For the single runs of one series, if they step to a new level in the order of their times.
+fn step_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
+    let HeadlineInput { table, runs, names, measure, .. } = input;
+    let order = find_series(table.grouping, runs)?;
+    let figures = Vec::from_iter(order.iter().map(|run| RunFigures::new(runs[*run], measure)));
+    let steps = judge_steps(&Vec::from_iter(&figures), measure);
+    let step = main_step(&steps)?;
+    let in_order = Vec::from_iter(order.iter().map(|run| runs[*run]));
+    let trend = RunTrend::from_compared_runs(&in_order, names);
+    Some(ComparisonAnswer {
+        headline: steps_headline(&trend, &steps, |run| names[order[run]].clone())?,
+        findings: step.conclusion().findings().cloned().collect(),
+        is_of_step: true,
+        row: 0,
+        group: 0,
+    })
+}
+
+/// `findings` are those that the verdict names.
+fn describe_worst_problem(input: HeadlineInput, findings: &[JudgedMetric]) -> Option<String> {
+    describe_empty_run(input)
+        .or_else(|| describe_failed_check(input, findings))
+        .or_else(|| describe_outage(input))
+}
+
+fn describe_empty_run(HeadlineInput { table, runs, names, .. }: HeadlineInput) -> Option<String> {
+    let is_empty = |run: &&RunView| {
+        run.total.issued == 0 && (run.total.completed == 0 || run.file.source.is_none())
+    };
+    let run = runs.iter().position(is_empty).filter(|_| table.grouping.is_by_single_run)?;
+    Some(format!("“{}” has no requests to compare.", names[run]))
+}
+
+/// The longest of single runs, unless the baseline had one too.
+fn describe_outage(
+    HeadlineInput { table, whole_runs, names, .. }: HeadlineInput,
+) -> Option<String> {
+    if !table.grouping.is_by_single_run || !whole_runs.first()?.outages.is_empty() {
+        return None;
+    }
+    let outages =
+        names.iter().zip(whole_runs).filter_map(|(name, run)| Some((name, longest_outage(run)?)));
+    let (name, outage) = outages.max_by_key(|(_, outage)| outage.duration())?;
+    let article = if outage.is_writes_only { "a" } else { "an" };
+    Some(format!("“{name}” had {article} {} of {}.", outage.label(), outage.describe_duration()))
+}
+
+fn describe_failed_check(input: HeadlineInput, findings: &[JudgedMetric]) -> Option<String> {
+    let mut failed = Vec::new();
+    for (run, name) in input.whole_runs.iter().zip(input.names) {
+        for check in &run.file.checks {
+            if check.status == CheckStatus::Failed && !is_covered(check, run, findings) {
+                failed.push(Check { variant: Some(name.clone()), ..check.clone() });
+            }
+        }
+    }
+    check_headline(&failed)
+}
+
+/// A finding about errors says more than the checks that they have failed, unless only the check
+/// names the operation.
+fn is_covered(check: &Check, run: &RunView, findings: &[JudgedMetric]) -> bool {
+    let metrics = findings.iter().map(|finding| &finding.estimate.metric);
+    let mut of_errors = metrics.filter(|metric| metric.counts_failures());
+    match check.kind {
+        CheckKind::Requests => of_errors.next().is_some(),
+        CheckKind::Operations => {
+            of_errors.any(|metric| metric.operation().is_some() || run.total.successes() == 0)
+        }
+        _ => false,
+    }
+}
+
+fn longest_outage(run: &RunView) -> Option<&Outage> {
+    run.outages.iter().max_by_key(|outage| outage.duration())
+}
+
+const ONLY_GROUP: usize = 0;
+/// The index of the typical latency among the metrics, if the table has latencies.
+const TYPICAL_LATENCY: usize = 0;
+
+/// The index of the throughput or the capacity among the metrics.
+fn rate_metric(table: &GroupTable) -> usize {
+    table.metrics.iter().position(|metric| !metric.is_latency()).unwrap_or_default()
+}
+
+/// The row with the highest throughput or capacity.
+fn peak_row(table: &GroupTable) -> usize {
+    let rate = rate_metric(table);
+    let rate_in =
+        |row: &usize| table.cells[*row][ONLY_GROUP].metrics[rate].typical.unwrap_or_default();
+    (0..table.cells.len()).max_by(|a, b| rate_in(a).total_cmp(&rate_in(b))).unwrap_or_default()
+}
+
+/// The row with the highest load on the curve through `peak`. `None` if rows have no position.
+fn last_row_of_curve(table: &GroupTable, peak: usize) -> Option<usize> {
+    let rows = &table.grouping.rows;
+    rows.iter().rposition(|row| row.position.is_some() && row.facet == rows[peak].facet)
+}
+
+/// Whether another row differs from this one only in a number. Otherwise there is no peak.
+fn is_on_curve(table: &GroupTable, row: usize) -> bool {
+    let rows = &table.grouping.rows;
+    rows.iter().filter(|other| other.position.is_some() && other.facet == rows[row].facet).count()
+        > 1
+}
+
+/// The row with the highest share of errors, and that share if it is notable.
+fn find_most_errors(table: &GroupTable) -> Option<(usize, f64)> {
+    let rows = table.cells.iter().enumerate();
+    let shares = rows.filter_map(|(row, cells)| Some((row, cells[ONLY_GROUP].error_share?)));
+    let (row, share) = shares.max_by(|(_, a), (_, b)| a.total_cmp(b))?;
+    (share > NOTABLE_ERROR_SHARE).then_some((row, share))
+}
+
+fn curve_headline(table: &GroupTable) -> Headline {
+    let errors = find_most_errors(table).map(|(row, share)| {
+        format!("{} of the requests failed{}.", format_percent(share), at_row(table, row))
+    });
+    let rate = rate_metric(table);
+    let peak = peak_row(table);
+    let Some(peak_value) = describe_value(table, peak, rate) else {
+        return Headline::new(errors.unwrap_or("There are no values to compare.".into()));
+    };
+
+    if table.grouping.rows.len() > 1
+        && !is_on_curve(table, peak)
+        && let Some(range) = describe_range(table, peak)
+    {
+        return Headline::new(range).below(errors);
+    }
+
+    let last = last_row_of_curve(table, peak);
+    let verb = if table.grouping.rows.len() == 1 {
+        "is typically"
+    } else if last == Some(peak) {
+        // A higher load may give more.
+        "reaches"
+    } else {
+        "peaks at"
+    };
+    let latency = match describe_value(table, peak, TYPICAL_LATENCY) {
+        Some(value) if rate != TYPICAL_LATENCY => {
+            format!(", with {} {value}", table.metrics[TYPICAL_LATENCY].name)
+        }
+        _ => String::new(),
+    };
+    let name = capitalize(&table.metrics[rate].name);
+    let place = at_row(table, peak);
+    let mut headline = Headline::new(format!("{name} {verb} {peak_value}{place}{latency}."));
+
+    if let Some(last) = last.filter(|last| *last != peak)
+        && let Some(value) = describe_value(table, last, rate)
+    {
+        headline.reason = format!("It is {value}{}.", at_row(table, last));
+    }
+    headline.below(errors)
+}
+
+/// `None` if only the row `highest` has a throughput or capacity.
+fn describe_range(table: &GroupTable, highest: usize) -> Option<String> {
+    let rate = rate_metric(table);
+    let rate_in = |row: usize| Some((row, table.cells[row][ONLY_GROUP].metrics[rate].typical?));
+    let others = (0..table.cells.len()).filter(|row| *row != highest).filter_map(rate_in);
+    let (lowest, _) = others.min_by(|(_, a), (_, b)| a.total_cmp(b))?;
+    let describe = |row: usize| {
+        Some(format!("{} ({})", describe_value(table, row, rate)?, table.grouping.rows[row].label))
+    };
+    let name = capitalize(&table.metrics[rate].name);
+    Some(format!("{name} ranges from {} to {}.", describe(lowest)?, describe(highest)?))
+}
+
+/// ` at 48 clients`. Empty for the only row.
+fn at_row(table: &GroupTable, row: usize) -> String {
+    let rows = &table.grouping.rows;
+    if rows.len() > 1 { format!(" at {}", rows[row].label) } else { String::new() }
+}
+
+fn describe_value(table: &GroupTable, row: usize, metric: usize) -> Option<String> {
+    let value = &table.cells[row][ONLY_GROUP].metrics[metric];
+    let bound = if value.is_lower_bound { "at least " } else { "" };
+    Some(format!("{bound}{}", format_value(&table.metrics[metric], value.typical?)))
+}
+
+/// The rows that a headline attributes a change to.
+#[derive(Clone, Copy)]
+enum Extent {
+    /// The row of the finding, if the table has it.
+    OneRow(Option<usize>),
+    AllRows,
+    /// This row and those with a higher load.
+    FromRow(usize),
+    /// Exactly the rows with the facet of this one.
+    FacetOfRow(usize),
+    /// Some of the rows in which both groups have runs, without a pattern.
+    Scattered {
+        count: usize,
+        compared: usize,
+    },
+}
+
+impl Extent {
+    fn find(table: &GroupTable, group: usize, finding: &JudgedMetric) -> Extent {
+        let rows = &table.grouping.rows;
+        let found = table.rows_with(group, finding);
+        let metric = &finding.estimate.metric;
+        if found.len() < 2 || metric.counts_failures() || finding.verdict.bound().is_some() {
+            return Extent::OneRow(row_of(table, group, finding));
+        }
+
+        let first = found[0];
+        let has_facet = |row: usize| rows[row].facet == rows[first].facet;
+        let has_both =
+            |row: &&GroupRow| !row.runs[BASELINE].is_empty() && !row.runs[group].is_empty();
+        let compared = rows.iter().filter(has_both).count();
+        if found.len() == compared {
+            Extent::AllRows
+        } else if table.begins_at_first_row(group, metric, &found) {
+            Extent::FromRow(first)
+        } else if (0..rows.len()).all(|row| found.contains(&row) == has_facet(row)) {
+            Extent::FacetOfRow(first)
+        } else {
+            Extent::Scattered { count: found.len(), compared }
+        }
+    }
+
+    /// Precedes the size of the change. That is of one row, so it is an upper bound for several.
+    fn qualifier(self) -> &'static str {
+        if matches!(self, Extent::OneRow(_)) { "" } else { "up to " }
+    }
+
+    /// Follows the change, and begins with a space unless it is empty.
+    fn describe(self, table: &GroupTable) -> String {
+        let rows = &table.grouping.rows;
+        match self {
+            Extent::OneRow(None) => String::new(),
+            Extent::OneRow(Some(row)) => format!(" at {}", rows[row].label),
+            Extent::AllRows => " throughout".into(),
+            Extent::FromRow(row) => format!(" from {} on", rows[row].label),
+            Extent::FacetOfRow(row) => format!(" with {}", rows[row].facet),
+            Extent::Scattered { count, compared } => format!(" in {count} of {compared} rows"),
+        }
+    }
+}
+
+/// The headline of a sweep: how one group differs from the baseline, and in which rows.
+fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> Headline {
+    let Conclusion::Changed { first, second } = conclusion else {
+        return Headline::new(describe_lack_of_change(table, group, conclusion));
+    };
+    let extent = Extent::find(table, group, first);
+    let change = describe_variant(&table.grouping.names[group], first, extent.qualifier());
+    let mut headline = Headline::new(change + &extent.describe(table));
+
+    if let Some(second) = second.filter(|second| second.verdict.outcome() != Outcome::Undecided) {
+        let extent = Extent::find(table, group, second);
+        headline.reason = format!(
+            "Also: {}{}{}",
+            second.describe(extent.qualifier()),
+            extent.describe(table),
+            sentence_end([second].into_iter())
+        );
+        if second.verdict.outcome() != first.verdict.outcome() {
+            headline.text += &describe_trade_off(table, group, first, second);
+        }
+    }
+    headline.text += sentence_end([first].into_iter());
+    headline
+}
+
+fn describe_lack_of_change(table: &GroupTable, group: usize, conclusion: Conclusion) -> String {
+    let all_names = &table.grouping.names;
+    let names = Sides::new(all_names[BASELINE].as_str(), all_names[group].as_str());
+    match conclusion {
+        Conclusion::Equivalent | Conclusion::PartlyEquivalent(_) | Conclusion::Undecided
+            if all_names.len() > 2 =>
+        {
+            format!("No clear difference among all {}.", all_names.len())
+        }
+        Conclusion::NoValues => {
+            format!("No row has values of both {} and {}.", names.baseline, names.candidate)
+        }
+        _ => {
+            let row =
+                conclusion.findings().next().and_then(|finding| row_of(table, group, finding));
+            describe_conclusion(conclusion, names, &Extent::OneRow(row).describe(table))
+        }
+    }
+}
+
+/// `, but slower elsewhere`, for a second finding that points the other way.
+fn describe_trade_off(
+    table: &GroupTable,
+    group: usize,
+    first: &JudgedMetric,
+    second: &JudgedMetric,
+) -> String {
+    let metric = &second.estimate.metric;
+    let change = metric.unit.ratio_wording().comparative(second.estimate.ratio);
+    let subject = if *metric == first.estimate.metric {
+        String::new()
+    } else {
+        format!("{} ", metric.subject())
+    };
+    let first_rows = table.rows_with(group, first);
+    let shares_row = table.rows_with(group, second).iter().any(|row| first_rows.contains(row));
+    let place = if shares_row { "" } else { " elsewhere" };
+    format!(", but {subject}{change}{place}")
+}
+
+const MAX_NAMED_OPERATIONS: usize = 4;
+
+/// The largest rise comes first. `None` if the headline's `findings` name them all, or if all of
+/// the run's operations are affected.
+fn describe_failing_operations(
+    judgement: &Judgement,
+    findings: &[JudgedMetric],
+    operation_count: usize,
+) -> Option<String> {
+    let rises =
+        Vec::from_iter(judgement.responses.iter().filter(|judged| is_rise_in_operation(judged)));
+    if rises.len() >= operation_count || rises.iter().all(|rise| findings.contains(rise)) {
+        return None;
+    }
+    let operations = rises.iter().filter_map(|rise| rise.estimate.metric.operation());
+    let names = Vec::from_iter(operations.map(|op| format!("“{op}”")));
+    Some(format!("Errors rose in {}.", join_some_with_and(&names, MAX_NAMED_OPERATIONS)))
+}
+
+fn is_rise_in_operation(judged: &JudgedMetric) -> bool {
+    let metric = &judged.estimate.metric;
+    metric.statistic == Statistic::Share(ResponseClass::Errors)
+        && metric.operation().is_some()
+        && judged.verdict.outcome() == Outcome::Worse
+}
+
+/// The groups of clients in one of two whole runs or groups of repeats, or that stickiness had no effect.
+fn describe_stickiness(
+    HeadlineInput { runs, whole_runs, table, .. }: HeadlineInput,
+) -> Option<String> {
+    let [row] = &table.grouping.rows[..] else { return None };
+    let [baseline, candidate] = &row.runs[..] else { return None };
+    let a = whole_runs[*baseline.first()?];
+    let b = whole_runs[*candidate.first()?];
+    if runs.iter().zip(whole_runs).any(|(part, whole)| part.total.issued != whole.total.issued) {
+        return None;
+    }
+    if a.is_sticky() != b.is_sticky() && whole_runs.iter().all(|run| nothing_redirects(run)) {
+        return Some("Nothing redirected, so stickiness had no effect.".into());
+    }
+    table.grouping.names.iter().zip(&row.runs).rev().find_map(|(name, repeats)| {
+        let run = whole_runs[*repeats.first()?];
+        let kind = dividing_kind(run)?;
+        if repeats.iter().any(|repeat| dividing_kind(whole_runs[*repeat]) != Some(kind)) {
+            return None;
+        }
+        let scope = if repeats.len() > 1 { "one run of " } else { "" };
+        let groups = format!("In {scope}“{name}”, {} (means).", describe_client_groups(run, kind)?);
+        let cause =
+            describe_saturated_leader(Sides::new(a, b)).or_else(|| describe_cause(run, kind));
+        Some(cause.map_or(groups.clone(), |cause| format!("{groups} {cause}")))
+    })
+}
+
+fn describe_saturated_leader(runs: Sides<&RunView>) -> Option<String> {
+    let rate = format_three_significant_digits(saturated_leader_rate(runs)?);
+    Some(format!(
+        "The leader is saturated at {rate} requests/s, so more clients there only wait longer."
+    ))
+}
+
+/// It names no winner.
+pub(crate) fn list_headline(grouping: &Grouping, runs: &[&RunView]) -> Headline {
+    let count = runs.len();
+    let list = grouping.list.as_ref();
+    let mut headline = Headline::new(match list.map(|list| list.reason) {
+        Some(ListReason::OneRun) => "All files have the same run.".into(),
+        Some(ListReason::DifferentLoads) => {
+            format!("These {count} runs have different loads, so they are listed and not ranked.")
+        }
+        _ => {
+            format!("These {count} runs form no regular groups, so they are listed and not ranked.")
+        }
+    });
+    let failed = runs.iter().filter(|run| has_mostly_failed(run)).count();
+    headline.add_reason((failed > 0).then(|| format!("Most requests failed in {failed} of them.")));
+    let pattern = list.and_then(|list| list.pattern.as_ref());
+    headline.add_reason(
+        pattern.map(|pattern| format!("To group them, try the pattern {pattern} (--pattern).")),
+    );
+    headline
 }

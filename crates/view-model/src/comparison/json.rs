@@ -7,8 +7,7 @@ use fwit_analysis::run::view::{Percentile, RunView};
 use serde::Serialize;
 
 use super::caveats::{caveats_of_list, list_caveats};
-use super::headline::comparison_answer;
-use super::headline::list::list_headline;
+use super::headline::{comparison_answer, list_headline};
 use super::input::HeadlineInput;
 
 #[derive(Serialize)]

@@ -75,7 +75,7 @@ impl RunStyle {
     }
 
     /// For a second line of the same run: navy beside blue, and brown beside orange.
-    pub fn second_tone(&self) -> ColorName {
+    pub(crate) fn second_tone(&self) -> ColorName {
         const OFFSET_TO_DARK_TONES: usize = 6;
         ColorName::for_series(if self.color < 2 {
             self.color + OFFSET_TO_DARK_TONES
@@ -84,7 +84,7 @@ impl RunStyle {
         })
     }
 
-    pub fn marker(&self) -> MarkerShape {
+    pub(crate) fn marker(&self) -> MarkerShape {
         MarkerShape::for_series(self.line_style)
     }
 

@@ -1,12 +1,22 @@
 //! The blocks that a document's sections consist of.
 
+use std::sync::Arc;
+
 use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::judgement::caveat::Cause;
+use fwit_analysis::judgement::{JudgedMetric, Metric, Scope};
+use fwit_analysis::run::view::OperationKind;
+use fwit_quantities::sides::Sides;
+use fwit_quantities::units::capitalize;
 
 use super::table::DocumentTable;
-use super::{ChartPanel, MetricTile};
+use crate::charts::explorer::{ExploredChart, TimeExplorer};
+use crate::charts::{ChartWithNote, OptionalChart};
+use crate::comparison::change::{ChangeDescription, format_number, unit_label};
+use crate::page::view_state::ResultTab;
 use crate::run::latency_breakdown::LatencyBreakdownBar;
-use crate::run::node_status::NodeStatusRow;
+use crate::run::nodes::NodeStatusRow;
+use crate::statistical_methods::StatisticalMethod;
 use crate::tone::ColorTone;
 
 #[derive(Clone, Debug)]
@@ -137,5 +147,255 @@ pub(super) fn note_block(tone: ColorTone, line: impl Into<String>, reasons: Vec<
 impl DocumentTable {
     pub fn into_block(self) -> Block {
         Block::Table(self)
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MetricTile {
+    pub name: String,
+    /// `p50`, `at 48 clients`.
+    pub qualifier: String,
+    /// The baseline's value.
+    pub before: Option<String>,
+    pub value: String,
+    pub unit: String,
+    pub tone: ColorTone,
+    pub change: Option<(ColorTone, String)>,
+}
+
+impl MetricTile {
+    pub fn new(name: &str, qualifier: &str, value: String, unit: &str) -> MetricTile {
+        let name = name.into();
+        let qualifier = qualifier.into();
+        let unit = unit.into();
+        MetricTile { name, qualifier, value, unit, ..MetricTile::default() }
+    }
+
+    /// A count of failures among `total`, which is highlighted unless it is zero.
+    pub(super) fn from_failures(name: &str, count: u64, total: &str) -> MetricTile {
+        let value = crate::number_format::format_integer(count);
+        let tone = if count > 0 { ColorTone::Bad } else { ColorTone::Plain };
+        MetricTile { tone, ..MetricTile::new(name, "", value, &format!("of {total}")) }
+    }
+
+    /// Without a value yet.
+    pub(super) fn from_metric(metric: &Metric) -> MetricTile {
+        let statistic = Metric::new(metric.statistic, Scope::All).name;
+        let (name, qualifier) = match &metric.scope {
+            Scope::All if !metric.is_latency() => (capitalize(&metric.name), ""),
+            Scope::All => ("Latency".into(), &*statistic),
+            Scope::Kind(kind) => (kind_heading(*kind).into(), &*statistic),
+            Scope::Operation(op) => (op.clone(), &*statistic),
+        };
+        MetricTile::new(&name, qualifier, "–".into(), unit_label(metric))
+    }
+
+    pub(super) fn from_change(judged: &JudgedMetric) -> MetricTile {
+        let metric = &judged.estimate.metric;
+        let Sides { baseline: before, candidate: value } =
+            judged.estimate.values.map(|value| format_number(metric, value));
+        let change = Some(ChangeDescription::new(judged).tone_and_text());
+        MetricTile { before: Some(before), value, change, ..MetricTile::from_metric(metric) }
+    }
+
+    #[must_use]
+    pub(super) fn qualified(self, text: &str) -> MetricTile {
+        MetricTile { qualifier: format!("{} {text}", self.qualifier).trim().into(), ..self }
+    }
+
+    /// `Reads p50` and `424 → 42.6 ms (10× faster)`.
+    pub fn label_and_value(&self) -> (String, String) {
+        let before = self.before.as_ref().map(|before| format!("{before} → ")).unwrap_or_default();
+        let change = self.change.as_ref().map(|(_, text)| format!(" ({text})")).unwrap_or_default();
+        let unit = if self.value == "–" { "" } else { &self.unit };
+        let value = format!("{before}{} {unit}", self.value).replace(" /", "/");
+        let label = format!("{} {}", self.name, self.qualifier);
+        (label.trim_end().into(), value.trim_end().to_owned() + &change)
+    }
+}
+
+pub(super) fn kind_heading(kind: OperationKind) -> &'static str {
+    if kind == OperationKind::Read { "Reads" } else { "Writes" }
+}
+
+/// A chart with the place that it takes in a document.
+#[derive(Clone)]
+pub struct ChartPanel {
+    pub chart: Result<OptionalChart, String>,
+    /// The least height of the chart in CSS pixels. The page adds the free height of its window.
+    pub height: f64,
+    pub link: ChartSync,
+    /// Where the chart deviates from the filter, or why there is none.
+    pub note: String,
+}
+
+impl std::fmt::Debug for ChartPanel {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("ChartPanel").field("height", &self.height).finish_non_exhaustive()
+    }
+}
+
+/// The state that a chart shares with the rest of the page.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum ChartSync {
+    None,
+    /// The cursor and the selected seconds.
+    Time,
+    /// Its points are runs, which a click opens.
+    Runs,
+}
+
+impl ChartPanel {
+    /// The style sheet sets the free height where charts take it.
+    pub fn css_height(&self) -> String {
+        let grown = format!("calc({}px + var(--free-height, 0px))", self.height);
+        match self.chart.iter().flatten().find_map(|chart| chart.max_height()) {
+            Some(max) => format!("min({grown}, {}px)", max.max(self.height)),
+            None => grown,
+        }
+    }
+
+    pub(super) fn new(
+        height: f64,
+        link: ChartSync,
+        ChartWithNote { chart, note }: ChartWithNote,
+    ) -> ChartPanel {
+        let drawn = chart.iter().flatten().next();
+        let height = height + drawn.map_or(0.0, |chart| chart.extra_height());
+        ChartPanel { chart: chart.map_err(|error| error.to_string()), height, link, note }
+    }
+}
+
+/// How a section is set within its tab.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SectionLayout {
+    /// The main content, whose heading only screen readers get.
+    Main,
+    /// Beside the main content.
+    Aside,
+    Titled,
+    /// Closed until it is clicked.
+    Folded,
+}
+
+impl SectionLayout {
+    pub fn css_class(self) -> &'static str {
+        match self {
+            SectionLayout::Main => "section-main",
+            SectionLayout::Aside => "section-aside",
+            SectionLayout::Titled => "section-titled",
+            SectionLayout::Folded => "section-folded",
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct Section {
+    /// The anchor in the HTML report. External links use it, so it must not change.
+    pub id: &'static str,
+    pub tab: ResultTab,
+    pub heading: &'static str,
+    pub layout: SectionLayout,
+    pub method: Option<StatisticalMethod>,
+    /// Whether Markdown and the terminal have it.
+    pub is_brief: bool,
+    /// Whether the section shows the whole run even when a part of it is selected.
+    pub ignores_selection: bool,
+    pub blocks: Vec<Block>,
+}
+
+pub(super) fn new_section(
+    layout: SectionLayout,
+    id: &'static str,
+    heading: &'static str,
+    blocks: Vec<Block>,
+) -> Section {
+    let tab = ResultTab::default();
+    Section {
+        id,
+        tab,
+        heading,
+        layout,
+        method: None,
+        is_brief: false,
+        ignores_selection: false,
+        blocks,
+    }
+}
+
+impl Section {
+    pub(super) fn in_text_if(self, is_brief: bool) -> Section {
+        Section { is_brief, ..self }
+    }
+
+    pub(super) fn ignoring_selection(self) -> Section {
+        Section { ignores_selection: true, ..self }
+    }
+
+    pub(super) fn with_method(self, method: StatisticalMethod) -> Section {
+        Section { method: Some(method), ..self }
+    }
+}
+
+/// With these heights in CSS pixels, a result fits into a window of 1280 × 800.
+pub(super) const BOARD_CHART_HEIGHT: f64 = 172.0;
+const ENLARGED_CHART_HEIGHT: f64 = 372.0;
+/// Leaves room for the traffic diagram.
+pub(super) const LIVE_CHART_HEIGHT: f64 = 116.0;
+
+/// A column of the board of a result: a chart below the tiles that title it.
+#[derive(Clone, Debug, Default)]
+pub struct BoardColumn {
+    pub tiles: Vec<MetricTile>,
+    /// `None` if the files lack the data. A panel without a chart keeps its place instead.
+    pub chart: Option<ChartPanel>,
+    pub is_wide: bool,
+    /// The data of its enlarged chart. Without any, that is the same chart.
+    pub explorer: Option<Arc<TimeExplorer>>,
+}
+
+impl BoardColumn {
+    pub(super) fn new(
+        tiles: Vec<MetricTile>,
+        link: ChartSync,
+        chart: ChartWithNote,
+    ) -> BoardColumn {
+        let has_place = !chart.is_missing() || !chart.note.is_empty();
+        let chart = has_place.then(|| ChartPanel::new(BOARD_CHART_HEIGHT, link, chart));
+        BoardColumn { tiles, chart, is_wide: false, explorer: None }
+    }
+
+    /// Its part of the width of `board`, for renderers without CSS layout.
+    pub fn width_in(&self, board: &[BoardColumn], board_width: f64) -> f64 {
+        let share = |column: &BoardColumn| if column.is_wide { 2.0 } else { 1.0 };
+        board_width / board.iter().map(share).sum::<f64>() * share(self)
+    }
+
+    #[must_use]
+    pub fn has_chart(&self) -> bool {
+        self.chart.as_ref().is_some_and(|panel| matches!(panel.chart, Ok(Some(_))))
+    }
+
+    /// Its chart at the height of an enlarged one, or else the `explored` chart of its data.
+    pub fn enlarged_panel(&self, explored: Option<&ExploredChart>) -> Option<ChartPanel> {
+        let mut panel = self.chart.clone()?;
+        if let Some(explored) = explored {
+            panel.chart = Ok(Some(explored.chart.clone()));
+        }
+        let chart = panel.chart.iter().flatten().next();
+        let max_height = chart.and_then(|chart| chart.max_height());
+        panel.height = max_height
+            .map_or(ENLARGED_CHART_HEIGHT, |max| max.min(ENLARGED_CHART_HEIGHT).max(panel.height));
+        Some(panel)
+    }
+
+    pub(super) fn with_explorer(self, explorer: Option<TimeExplorer>) -> BoardColumn {
+        BoardColumn { explorer: explorer.map(Arc::new), ..self }
+    }
+
+    /// In place of [`BOARD_CHART_HEIGHT`].
+    pub(super) fn with_height(mut self, height: f64) -> BoardColumn {
+        self.chart.iter_mut().for_each(|panel| panel.height += height - BOARD_CHART_HEIGHT);
+        self
     }
 }

@@ -3,8 +3,7 @@
 use fwit_chart::bars::BarChart;
 use fwit_chart::figure::ChartError;
 
-use super::block::Block;
-use super::chart_panel::{ChartPanel, ChartSync};
+use super::block::{Block, ChartPanel, ChartSync};
 use crate::charts::{ChartWithNote, OptionalChart, some_chart};
 
 /// Of the charts in tabs, CSS pixels.

@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use fwit_analysis::checks::{CheckStatus, overall_status};
 use fwit_analysis::run::view::{
-    ReadVerification, RunView, VerificationFinding, VerificationResult,
+    EventImpact, ReadVerification, RunView, VerificationFinding, VerificationResult,
 };
-use fwit_quantities::units::Micros;
+use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_run_file::faults::RollingStep;
 
+use super::block::note_block;
 use super::chart_blocks::chart_block;
 use super::table::table_row;
 use super::{
@@ -15,7 +17,10 @@ use super::{
     text_block, text_column,
 };
 use crate::number_format::{format_count_with_noun, format_integer};
-use crate::run::{contradiction, verification};
+use crate::run::facts::describe_memory_growth;
+use crate::run::faults::{self, rolling_steps};
+use crate::run::nodes::describe_leadership;
+use crate::run::{subscribers, verification};
 use crate::tone::ColorTone;
 
 /// Of the timeline of a contradiction, CSS pixels.
@@ -64,11 +69,9 @@ fn contradiction_blocks(run: &RunView, results: &VerificationResult) -> Vec<Bloc
         let rows = if elections.is_empty() { clients } else { clients + 1 };
         let height = TIMELINE_AXIS_HEIGHT + TIMELINE_ROW_HEIGHT * rows as f64;
         let blocks = if index == 0 { &mut first } else { &mut others };
-        blocks.push(text_block(contradiction::describe_contradiction(history)));
-        blocks.push(chart_block(
-            height,
-            contradiction::operation_timeline_chart(history, &elections),
-        ));
+        blocks.push(text_block(verification::describe_contradiction(history)));
+        blocks
+            .push(chart_block(height, verification::operation_timeline_chart(history, &elections)));
         blocks.push(Block::Control(PageControl::Contradiction(index)));
     }
     first.push(Block::Collapsible("More contradictions".into(), others));
@@ -149,4 +152,97 @@ fn findings_table(label: &str, findings: &[&VerificationFinding]) -> Block {
         ..DocumentTable::new(label, heads.into(), rows.collect())
     }
     .into_block()
+}
+
+/// The blocks that show what happened in the cluster during a run.
+pub(super) fn cluster_event_blocks(run: &RunView) -> Vec<Block> {
+    let sentences = run.file.leadership.iter().flat_map(describe_leadership);
+    let memory = run.file.vitals.iter().flat_map(describe_memory_growth);
+    let mut blocks: Vec<Block> = sentences.chain(memory).map(text_block).collect();
+    if !run.event_impacts.is_empty() {
+        blocks.push(event_impacts_table(&run.event_impacts));
+        blocks.push(hint_block(
+            "Before and after are up to 30 s each. The cluster has recovered when three seconds \
+             together reach 90 % of the rate before.",
+        ));
+    }
+    blocks
+}
+
+fn event_impacts_table(events: &[EventImpact]) -> Block {
+    let row = |event: &EventImpact| {
+        table_row![
+            &event.description,
+            faults::format_event_time_range(event),
+            faults::format_range_metrics(event.before.as_ref()),
+            faults::format_range_metrics(event.during.as_ref()),
+            faults::format_range_metrics(event.after.as_ref()),
+            faults::recovery_label(event),
+        ]
+    };
+    let headers = vec![
+        text_column("what"),
+        text_column("when"),
+        text_column("before").with_hide_priority(2),
+        text_column("during").with_hide_priority(1),
+        text_column("after").with_hide_priority(3),
+        text_column("recovered"),
+    ];
+    DocumentTable::new("What happened", headers, events.iter().map(row).collect()).into_block()
+}
+
+/// The blocks that show what a run's subscribers received.
+pub(super) fn subscriber_blocks(run: &RunView) -> Vec<Block> {
+    let mut blocks = Vec::new();
+    // Files of other tools can't show whether events were lost.
+    if run.file.source.is_none() && !run.file.subscribers.list.is_empty() {
+        blocks.extend(subscribers::event_delivery_summary(run).map(|delivery| {
+            let tone = if delivery.has_problem { ColorTone::Warn } else { ColorTone::Plain };
+            note_block(tone, delivery.line, Vec::new())
+        }));
+        blocks.extend(
+            subscribers::describe_event_delivery(&run.file.subscribers).into_iter().map(text_block),
+        );
+    }
+    let rows = run.file.subscribers.list.iter().map(|s| {
+        table_row![
+            &s.node,
+            format_integer(s.received),
+            TableCell::from_failure_count(s.lost),
+            format_integer(s.duplicates),
+            format_integer(s.reordered),
+            format_integer(s.disconnects.into()),
+            format_three_significant_digits(s.down_s),
+            s.last_error.as_deref().unwrap_or("none"),
+        ]
+    });
+    let mut heads = vec![text_column("node")];
+    heads.extend(["received", "lost", "duplicates", "reordered", "disconnects"].map(number_column));
+    heads.extend([number_column("down").with_unit("s"), text_column("last error")]);
+    blocks.push(DocumentTable::new("Events by subscriber", heads, rows.collect()).into_block());
+    blocks
+}
+
+/// A row per node.
+pub(super) fn rolling_table(run: &RunView) -> Option<Block> {
+    let time = |us: Option<u64>| us.map_or_else(|| "–".into(), |us| Micros(us).to_string());
+    let row = |step: &RollingStep| {
+        let role = if step.was_leader { " (leader)" } else { "" };
+        let downtime = Some(step.downtime_us).filter(|us| *us > 0);
+        let cells = [
+            time(downtime),
+            time(step.outage_us),
+            format_integer(step.errors),
+            time(step.p50_before_us),
+            time(step.p50_after_us),
+        ];
+        (format!("{}{role}", step.node), cells.into())
+    };
+    let rows: Vec<_> = rolling_steps(run).map(row).collect();
+    let headers =
+        ["downtime", "write outage", "errors", "p50 before", "p50 after"].map(|name| (name, ""));
+    (!rows.is_empty()).then(|| {
+        DocumentTable::from_named_rows("Steps of the rolling fault", "node", &headers, rows)
+            .into_block()
+    })
 }

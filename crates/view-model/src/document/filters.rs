@@ -1,9 +1,13 @@
 //! The filters that a run's document is built with.
 
-use fwit_analysis::run::select::SelectionView;
-use fwit_analysis::run::view::{Measure, Percentile};
+use fwit_analysis::judgement::sentence::Headline;
+use fwit_analysis::run::select::{RunSelection, SelectionView};
+use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
-use super::BuiltTabs;
+use super::{BuiltTabs, Document};
+use crate::run::endpoints::EndpointLabels;
+use crate::run::selection::selection_label;
+use crate::run::time_origin::time_origin_s;
 
 /// What the reader has selected in the page.
 #[derive(Clone, Copy, Debug, Default)]
@@ -18,4 +22,48 @@ pub struct RunFilters<'a> {
     pub tabs: BuiltTabs,
     /// The index of the fault whose phases are shown; `None` for the worst.
     pub fault: Option<usize>,
+}
+
+fn label_of_selection(selection: &RunSelection, whole_runs: &[&RunView]) -> String {
+    let labels = EndpointLabels::new(whole_runs);
+    let ops = selection.ops.iter().map(|op| labels.short_label_of(op)).collect();
+    selection_label(&RunSelection { ops, ..selection.clone() }, time_origin_s(whole_runs))
+}
+
+/// People quote headlines, so they name the filter. Checks are of whole runs.
+pub(super) fn name_filter(
+    headline: &mut Headline,
+    selection: &RunSelection,
+    whole_runs: &[&RunView],
+) {
+    if !selection.is_whole_run() && headline.failure().is_none() {
+        let label = label_of_selection(selection, whole_runs);
+        headline.text =
+            format!("{} {}.", headline.text.trim_end_matches('.'), headline_suffix(&label));
+    }
+}
+
+impl Document {
+    /// The facts name the filter if the headline does not.
+    pub(super) fn with_selection(
+        mut self,
+        selection: &RunSelection,
+        whole_runs: &[&RunView],
+    ) -> Document {
+        let label = label_of_selection(selection, whole_runs);
+        let is_in_headline = self.headline.text.contains(&headline_suffix(&label));
+        if !selection.is_whole_run() && !is_in_headline {
+            self.facts.push(format!("showing {label}"));
+        }
+        Document {
+            time_range: selection.seconds.map(|(from, to)| [from, to].map(f64::from)),
+            ..self
+        }
+    }
+}
+
+/// Later steps may replace a headline that got this suffix, so only its final text tells whether
+/// the reader sees the filter.
+fn headline_suffix(label: &str) -> String {
+    format!("({label})")
 }

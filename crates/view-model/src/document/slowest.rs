@@ -3,9 +3,10 @@
 use fwit_analysis::run::view::RunView;
 
 use super::{Block, ColumnHeader, DocumentTable, PageControl, RunFilters, TableCell, text_column};
-use crate::run::slowest_requests::{SlowRequestColumn, slowest_requests};
+use crate::run::slowest_requests::{
+    SlowRequestColumn, extract_trace_id, slowest_requests, trace_viewer_url,
+};
 use crate::run::time_origin::time_origin_s;
-use crate::run::trace_links::{extract_trace_id, trace_viewer_url};
 
 const MAX_SLOWEST_ROWS: usize = 20;
 const MAX_SLOWEST_ROWS_IN_TEXT: usize = 5;

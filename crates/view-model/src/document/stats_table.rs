@@ -1,15 +1,31 @@
 //! A table with the statistics of a run's operations or nodes.
 
-use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
-use fwit_quantities::sample::RequestOutcome;
+use std::collections::BTreeMap;
 
+use fwit_analysis::run::columns::StatColumn;
+use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow, available_measures};
+use fwit_chart::stacked_bars::{BarPart, StackedBar, StackedBarChart};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::capitalize;
+use fwit_run_file::text_format::format_count_with_noun;
+
+use super::block::new_section;
+use super::chart_blocks::chart_block;
+use super::errors::describe_status_counts;
+use super::table::table_row;
 use super::{
-    Block, ColumnHeader, DocumentTable, TableCell, hint_block, number_column, text_column,
+    Block, ColumnHeader, DocumentTable, RowKind, RunFilters, Section, SectionLayout, TableCell,
+    TextStyle, hint_block, number_column, text_block, text_column,
 };
+use crate::charts::some_chart;
+use crate::comparison::compared_runs::RunStyle;
+use crate::latency_format::censored_requests_note;
 use crate::number_format::format_integer;
-use crate::run::browser_overhead;
-use crate::run::browser_overhead::{OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
-use crate::run::table_cells::{StatColumn, latency_table_cell};
+use crate::run::api::is_api;
+use crate::run::browser::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
+use crate::run::endpoints::EndpointLabels;
+use crate::run::latency_breakdown::{LatencyBreakdownBar, LatencySegment, format_segment_ms};
+use crate::run::table_cells::latency_table_cell;
 use crate::tone::ColorTone;
 
 /// A hide priority above all those of [`column_header`].
@@ -80,7 +96,7 @@ pub(super) fn latency_table_with_columns(
     columns: &[StatColumn],
     header_of: &dyn Fn(StatColumn) -> ColumnHeader,
 ) -> DocumentTable {
-    let overhead = browser_overhead::run_browser_overhead(run);
+    let overhead = browser::run_browser_overhead(run);
     let value_cell = |column: StatColumn, row: &StatsRow| {
         let mut cell = value_cell(column, row, measure);
         if overhead.is_some_and(|overhead| overhead.is_significant_for_cell(column, row, measure)) {
@@ -119,14 +135,212 @@ pub(super) fn latency_table_with_columns(
 }
 
 /// Explains the browser overhead mark of [`latency_table`], if any of these rows has it.
-pub(super) fn overhead_mark_legend(
-    run: &RunView,
-    rows: &[StatsRow],
-    measure: Measure,
-) -> Option<Block> {
-    let overhead = browser_overhead::run_browser_overhead(run)?;
+fn overhead_mark_legend(run: &RunView, rows: &[StatsRow], measure: Measure) -> Option<Block> {
+    let overhead = browser::run_browser_overhead(run)?;
     let is_marked = |row: &StatsRow| {
         StatColumn::ALL.iter().any(|column| overhead.is_significant_for_cell(*column, row, measure))
     };
     rows.iter().chain([&run.total]).any(is_marked).then(|| hint_block(overhead.legend_text()))
+}
+
+const PERCENTILES: [Percentile; 3] = [Percentile::P50, Percentile::P95, Percentile::P99];
+/// The steps of a longer flow are hidden at first, unless one is notable.
+const MAX_OPEN_STEPS: usize = 6;
+
+pub(super) fn flow_heading(name: &str, steps: usize, is_notable: bool) -> TableCell {
+    let text = format!("{name} ({})", format_count_with_noun(steps as u64, "step"));
+    TableCell::heading(text, RowKind::Parent { is_open: is_notable || steps <= MAX_OPEN_STEPS })
+}
+
+pub(super) fn step_heading(index: usize, op: &str, labels: &EndpointLabels) -> TableCell {
+    let endpoint = TableCell::endpoint(op, labels);
+    TableCell { text: format!("{}. {}", index + 1, endpoint.text), row: RowKind::Child, ..endpoint }
+}
+
+/// Empty if the run has no flows.
+pub(super) fn flow_blocks(run: &RunView) -> Vec<Block> {
+    if run.flows.is_empty() {
+        return Vec::new();
+    }
+    let mut headers = vec![text_column("Flow")];
+    headers.extend(["completed", "failed", "cut off"].map(number_column));
+    // The highest percentile is hidden first.
+    for (percentile, hide_priority) in PERCENTILES.into_iter().zip(0..) {
+        let heading = StatColumn::Percentile(percentile).heading();
+        headers.push(number_column(&heading).with_unit("ms").with_hide_priority(hide_priority));
+    }
+
+    let mut note =
+        "A flow's time is the sum of its steps' response times, without think times.".to_owned();
+    if run.file.plan.load.is_open() {
+        note += " The plan's rate counts arrivals: each starts a pass through a flow, or a lone \
+                 request.";
+    }
+    vec![
+        DocumentTable::new("Flows", headers, flow_rows(run)).into_block(),
+        Block::Text(TextStyle::Hint, note),
+    ]
+}
+
+fn flow_rows(run: &RunView) -> Vec<Vec<TableCell>> {
+    let labels = EndpointLabels::new(&[run]);
+    let no_requests = StatsRow::default();
+    let mut rows = Vec::new();
+    for (flow, passes) in run.file.flows.iter().zip(&run.flows) {
+        let mut cells = table_row![
+            flow_heading(&flow.name, flow.steps.len(), flow.failed() > 0),
+            format_integer(flow.completed),
+            TableCell::from_failure_count(flow.failed()),
+            format_integer(flow.cut_off),
+        ];
+        cells.extend(time_cells(passes));
+        rows.push(cells);
+
+        for (index, step) in flow.steps.iter().enumerate() {
+            let heading = step_heading(index, &step.op, &labels);
+            let mut cells = table_row![heading, "", TableCell::from_failure_count(step.failed), ""];
+            cells.extend(time_cells(run.row(Some(&step.op)).unwrap_or(&no_requests)));
+            rows.push(cells);
+        }
+    }
+    rows
+}
+
+fn time_cells(row: &StatsRow) -> [TableCell; 3] {
+    PERCENTILES
+        .map(|percentile| value_cell(StatColumn::Percentile(percentile), row, Measure::Response))
+}
+
+/// More unused nodes are only counted.
+const MAX_NAMED_NODES: usize = 6;
+
+/// The section with a run's statistics by node.
+pub(super) fn by_node_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
+    if run.file.source.is_some() && run.file.nodes.len() < 2 {
+        return Vec::new();
+    }
+    let (rows, unused_note) = used_nodes_and_unused_note(&run.by_node);
+    let mut blocks = Vec::new();
+    if rows.iter().any(|row| row.last_hop_outcomes.is_some()) {
+        blocks.push(load_by_node_table(&rows));
+    }
+    blocks.push(latency_table(run, &["node"], &rows, measure).into_block());
+    if run.total.redirected > 0 {
+        blocks.push(hint_block(
+            "Latencies, and the filter by node, count a request at the node that it contacted \
+             first.",
+        ));
+    }
+    let both = latency_table(run, &["operation", "node"], &run.by_op_node, measure);
+    blocks.push(Block::Collapsible("By operation and node".into(), vec![both.into_block()]));
+    blocks.extend(unused_note.map(hint_block));
+    blocks.extend(overhead_mark_legend(run, &run.by_op_node, measure));
+    blocks
+}
+
+fn load_by_node_table(rows: &[StatsRow]) -> Block {
+    let cells = |row: &StatsRow| {
+        let last = row.at_last_hop();
+        table_row![
+            row.node.clone().unwrap_or_default(),
+            format_integer(last.successes()),
+            format_integer(last.errors()),
+            format_integer(row.issued)
+        ]
+    };
+    let mut headers = vec![text_column("node")];
+    headers.extend(["served", "failed there", "contacted first"].map(number_column));
+    DocumentTable::new("Load by node", headers, rows.iter().map(cells).collect()).into_block()
+}
+
+/// The nodes that received requests, and a sentence about the others.
+fn used_nodes_and_unused_note(nodes: &[StatsRow]) -> (Vec<StatsRow>, Option<String>) {
+    let was_requested =
+        |row: &&StatsRow| row.issued + row.completed > 0 || row.at_last_hop().issued > 0;
+    let (requested, others): (Vec<&StatsRow>, Vec<&StatsRow>) =
+        nodes.iter().partition(was_requested);
+    let names: Vec<&str> = others.iter().filter_map(|row| row.node.as_deref()).collect();
+    let note = match names.len() {
+        0 => None,
+        1..=MAX_NAMED_NODES => Some(format!("No requests went to {}.", names.join(", "))),
+        n => Some(format!("{n} other nodes got no requests.")),
+    };
+    (requested.into_iter().cloned().collect(), note)
+}
+
+const HEADING: &str = "Where the time goes (mean, ms)";
+/// A smaller part of a bar is not visible. Details has all parts.
+const MIN_SHARE: f64 = 0.005;
+
+/// One bar for each style, which repeats share. `None` unless all runs have the parts.
+pub(super) fn time_parts_section(runs: &[&RunView], styles: &[RunStyle]) -> Option<Section> {
+    if !runs.iter().all(|run| is_api(run)) {
+        return None;
+    }
+    let styled = Vec::from_iter(runs.iter().copied().zip(styles));
+    let groups = styled.chunk_by(|(_, a), (_, b)| a == b);
+    let bars = groups.map(|repeats| mean_bar(repeats, runs.len() > 1)).collect::<Option<_>>()?;
+    let chart = StackedBarChart { title: HEADING.into(), bars };
+    let block = chart_block(chart.height(), Ok(some_chart(chart)));
+    Some(new_section(SectionLayout::Aside, "time-parts", HEADING, vec![block]))
+}
+
+fn mean_bar(repeats: &[(&RunView, &RunStyle)], is_named: bool) -> Option<StackedBar> {
+    // By the index of the segment, so that they stay in the order of time.
+    let mut means = BTreeMap::<usize, LatencySegment>::new();
+    for (run, _) in repeats {
+        let bar = LatencyBreakdownBar::new("", run.total.parts.as_ref()?, run.is_browser_run());
+        for segment in bar.segments {
+            let mean =
+                means.entry(segment.index).or_insert(LatencySegment { mean_us: 0.0, ..segment });
+            mean.mean_us += segment.mean_us / repeats.len() as f64;
+        }
+    }
+
+    let total_us: f64 = means.values().map(|segment| segment.mean_us).sum();
+    let mut parts = Vec::new();
+    for LatencySegment { name, mean_us, .. } in means.into_values() {
+        if mean_us >= MIN_SHARE * total_us {
+            parts.push(BarPart { name, value: mean_us, text: format_segment_ms(mean_us) });
+        }
+    }
+    let (_, style) = repeats.first()?;
+    Some(StackedBar {
+        name: if is_named { style.name.clone() } else { String::new() },
+        color: style.color(),
+        parts,
+        total_text: format_segment_ms(total_us),
+    })
+}
+
+/// The section with a run's statistics by operation.
+pub(super) fn by_operation_blocks(whole_run: &RunView, filters: RunFilters) -> Vec<Block> {
+    let run = filters.selection.map_or(whole_run, |part| &part.run);
+    let measure = filters.measure.unwrap_or(Measure::Cluster);
+    let by_fwit = whole_run.file.source.is_none();
+    let mut table = latency_table(run, &["operation"], &run.by_op, measure);
+    if filters.selection.is_some_and(|part| part.selection.seconds.is_some()) {
+        // Redirects are not recorded per second, so drop their column, which is the last.
+        table.headers.pop();
+    }
+    let mut blocks = vec![table.into_block()];
+    blocks.extend(
+        describe_status_counts(run).filter(|_| filters.selection.is_none()).map(text_block),
+    );
+    blocks.push(hint_block(
+        "Latencies in ms. ≈ is a rough value, – means too few samples or no value. Counts are of \
+         requests sent in the measured time, and rates of responses that arrived in it.",
+    ));
+    blocks.extend(overhead_mark_legend(run, &run.by_op, measure));
+    blocks
+        .extend(browser::describe_browser_overhead(whole_run).filter(|_| by_fwit).map(hint_block));
+    blocks.extend(censored_requests_note(run.total.latency(measure)).map(hint_block));
+    if filters.measure.is_none() && by_fwit {
+        blocks.extend(available_measures(&[&run.total]).into_iter().skip(1).map(|measure| {
+            let label = format!("{} time: {}", capitalize(measure.label()), measure.description());
+            let table = latency_table(run, &["operation"], &run.by_op, measure);
+            Block::Collapsible(label.clone(), vec![DocumentTable { label, ..table }.into_block()])
+        }));
+    }
+    blocks
 }

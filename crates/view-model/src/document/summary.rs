@@ -1,20 +1,27 @@
 //! A run's result for one screen of a terminal. Each figure appears once, and the verdict is last.
 
-mod figures;
-mod remarks;
-mod verdict;
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus, overall_status};
+use fwit_analysis::run::view::{
+    HealthVerdict, Measure, Percentile, PercentileVisibility, RunView, StatsRow,
+    percentile_visibility,
+};
+use fwit_run_file::warning::WarningKind;
 
-use fwit_analysis::run::view::RunView;
-
-use self::figures::figure_blocks;
-use self::remarks::{list_notes, list_warnings};
-pub use self::verdict::verdict_blocks;
 use super::block::note_block;
-use super::rolling_table::rolling_table;
-use super::{Block, Document, text_block};
-use crate::run::browser_limit::describe_browser_limit;
-use crate::run::setup_facts::run_setup_facts;
-use crate::run::verdict::run_verdict;
+use super::correctness::rolling_table;
+use super::errors::{describe_status_counts, error_messages_table};
+use super::rough_legend::add_rough_value_legend;
+use super::run::board::node_status_blocks;
+use super::stats_table::{column_header, flow_blocks, latency_table_with_columns};
+use super::{Block, ColumnHeader, Document, TextStyle, hint_block, text_block};
+use crate::run::browser::describe_browser_limit;
+use crate::run::checks::{self, SeriousFailure};
+use crate::run::errors::{UnlimitedFailures, advice_for_run};
+use crate::run::facts::{late_responses_note, run_setup_facts};
+use crate::run::table_cells::StatColumn;
+use crate::run::verdict::{problems_beside_verdict, run_verdict};
+use crate::run::verification::RemainingData;
+use crate::run::{messages, stickiness, subscribers};
 use crate::tone::ColorTone;
 
 /// The parts of a summary, in order. A histogram may go between the first two.
@@ -52,4 +59,140 @@ fn finding_blocks(run: &RunView) -> Vec<Block> {
     blocks.extend(verdict.cause.map(text_block));
     blocks.extend(rolling_table(run));
     blocks
+}
+
+const COLUMNS: [StatColumn; 8] = [
+    StatColumn::Count,
+    StatColumn::Rate,
+    StatColumn::Mean,
+    StatColumn::Percentile(Percentile::P50),
+    StatColumn::Percentile(Percentile::P95),
+    StatColumn::Percentile(Percentile::P99),
+    StatColumn::Max,
+    StatColumn::Errors,
+];
+
+/// The figures of a run's summary in the terminal.
+fn figure_blocks(run: &RunView) -> Vec<Block> {
+    let table = latency_table_with_columns(
+        run,
+        &["operation"],
+        &run.by_op,
+        Measure::Cluster,
+        &COLUMNS,
+        &terminal_header,
+    );
+    let mut blocks = vec![table.into_block()];
+    blocks.extend(run.by_op.iter().any(lacks_p99).then(min_samples_hint));
+    blocks.extend(flow_blocks(run));
+    add_rough_value_legend(&mut blocks);
+    blocks.extend(describe_status_counts(run).map(text_block));
+    let nodes =
+        node_status_blocks(run, false).into_iter().flat_map(|block| block.to_label_value_pairs());
+    blocks.extend(nodes.map(|(name, text)| text_block(format!("{name}: {text}"))));
+    if !run.file.errors.is_empty() {
+        blocks.push(error_messages_table(&Vec::from_iter(&run.file.errors), 0));
+        blocks.extend(advice_for_run(&run.file).into_iter().map(text_block));
+    }
+    blocks
+}
+
+/// A narrow terminal keeps the throughput, the percentiles and the errors.
+fn terminal_header(column: StatColumn) -> ColumnHeader {
+    column_header(column).with_hide_priority(match column {
+        StatColumn::Mean => 3,
+        StatColumn::Count => 2,
+        StatColumn::Max => 1,
+        _ => 0,
+    })
+}
+
+fn lacks_p99(row: &StatsRow) -> bool {
+    row.cluster.count > 0 && row.cluster.percentile_us_if_enough_samples(Percentile::P99).is_none()
+}
+
+fn min_samples_hint() -> Block {
+    let [p99, p95] = [Percentile::P99, Percentile::P95].map(min_samples_for);
+    hint_block(format!("A p99 needs {p99} successful requests, and a p95 needs {p95}."))
+}
+
+/// The smallest number of samples with which a percentile is shown.
+fn min_samples_for(percentile: Percentile) -> u64 {
+    let mut samples = 1;
+    while percentile_visibility(percentile.quantile(), samples) == PercentileVisibility::Hidden {
+        samples += 1;
+    }
+    samples
+}
+
+fn list_warnings(run: &RunView) -> Vec<String> {
+    let health = &run.file.health;
+    let mut warnings = problems_beside_verdict(run);
+    warnings.extend(run.warnings.iter().cloned());
+    for warning in &health.warnings {
+        // These say that the load was not sent as planned.
+        if matches!(warning.kind, WarningKind::UnclearNumber | WarningKind::RequestsWithheld) {
+            warnings.push(warning.text.clone());
+        }
+    }
+    if health.verdict != HealthVerdict::Healthy || run.is_simulated() {
+        let (label, reason) = messages::run_health_label_and_reason(run);
+        warnings.push(format!("{label} {reason}"));
+    }
+    warnings
+}
+
+fn list_notes(run: &RunView) -> Vec<String> {
+    let hint = |kind: WarningKind| run.file.health.warning(kind).map(|hint| hint.text.clone());
+    let passed = |kind: CheckKind| {
+        let mut checks = run.file.checks.iter();
+        checks.find(|check| check.kind == kind && check.status == CheckStatus::Passed)
+    };
+    let notes = [
+        late_responses_note(run),
+        hint(WarningKind::ClientsPaused),
+        hint(WarningKind::ConnectTime),
+        stickiness::stickiness_note(run),
+        subscribers::event_delivery_summary(run).map(|delivery| delivery.line),
+        hint(WarningKind::RowsRepeated),
+        passed(CheckKind::Revocation).map(|check| format!("Revocation: {}.", check.detail)),
+        passed(CheckKind::Cleanup).map(|check| format!("Cleanup: {}.", check.detail)),
+        RemainingData::find(run).map(|data| data.describe()),
+    ];
+    notes.into_iter().flatten().collect()
+}
+
+/// The thresholds that were met, the verdict, and the checks that did not pass, worst first.
+pub fn verdict_blocks(run: &RunView) -> Vec<Block> {
+    let (mut met, mut open): (Vec<&Check>, Vec<&Check>) =
+        run.file.checks.iter().partition(|check| check.status == CheckStatus::Passed);
+    met.retain(|check| check.kind == CheckKind::Threshold);
+    open.sort_by_key(|check| std::cmp::Reverse(check.status));
+
+    let item = |check: &Check| Block::Check(check.status, checks::describe_check(check));
+    let mut blocks = Vec::from_iter(met.into_iter().map(item));
+    blocks.push(verdict_line(run));
+    blocks.extend(open.into_iter().map(item));
+    blocks
+}
+
+fn verdict_line(run: &RunView) -> Block {
+    let all = &run.file.checks;
+    let status = overall_status(all);
+    let label = match status {
+        CheckStatus::Passed => "Passed",
+        CheckStatus::Inconclusive => "Inconclusive",
+        CheckStatus::NotChecked => "Not fully checked",
+        CheckStatus::Failed => "Failed",
+    };
+    let mut line = format!("{label}. {}", checks::summarize_checks(all));
+    if let Some(failure) = SeriousFailure::find(all) {
+        line += &format!(" {}", failure.describe());
+    } else if status == CheckStatus::Passed
+        && let Some(failures) = UnlimitedFailures::find(run)
+    {
+        line += &format!(" {}", failures.describe());
+    }
+    let style = if status == CheckStatus::Failed { TextStyle::Error } else { TextStyle::Verdict };
+    Block::Text(style, line)
 }

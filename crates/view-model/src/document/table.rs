@@ -1,11 +1,12 @@
 //! The tables of a document.
 
-mod cell;
-pub(super) mod column;
-mod text;
+use fwit_analysis::run::view::PercentileVisibility;
+use fwit_chart::color::ColorName;
 
-pub use self::cell::{IntervalPlot, RowKind, TableCell};
-pub use self::column::{ColumnHeader, number_column, text_column};
+use crate::latency_format::{FormattedValue, ROUGH_MARK, mark_as_rough};
+use crate::number_format;
+use crate::run::endpoints::EndpointLabels;
+use crate::tone::ColorTone;
 
 const HEADING_COLUMN: usize = 0;
 
@@ -31,7 +32,7 @@ impl DocumentTable {
     }
 
     /// A column of names, then columns of numbers with these headings and units.
-    pub fn from_named_rows(
+    pub(super) fn from_named_rows(
         label: &str,
         name_header: &str,
         headers: &[(&str, &'static str)],
@@ -55,7 +56,7 @@ impl DocumentTable {
 
     /// Without the columns of numbers in which no row has a value.
     #[must_use]
-    pub fn without_empty_columns(self) -> DocumentTable {
+    pub(super) fn without_empty_columns(self) -> DocumentTable {
         let is_kept = |column: &usize| *column == HEADING_COLUMN || self.has_value_in(*column);
         self.with_columns(&Vec::from_iter((0..self.headers.len()).filter(is_kept)))
     }
@@ -89,14 +90,220 @@ impl DocumentTable {
         };
         self.rows.sort_by(|a, b| key(a).total_cmp(&key(b)));
     }
+
+    /// For Markdown and the terminal: one table for each group of columns, and a sentence about the
+    /// rows that are omitted.
+    pub fn to_text_tables(&self) -> (Vec<DocumentTable>, Option<String>) {
+        let columns =
+            Vec::from_iter((1..self.headers.len()).filter(|column| self.is_in_text(*column)));
+        let groups = columns.chunk_by(|a, b| self.headers[*a].group == self.headers[*b].group);
+        let shown = self.max_brief_rows.unwrap_or(usize::MAX).min(self.rows.len());
+        let tables = groups.map(|group| self.text_table(group, shown)).collect();
+        let omitted = self.rows.len() - shown;
+        (tables, (omitted > 0).then(|| format!("{omitted} more are in the page.")))
+    }
+
+    fn is_in_text(&self, column: usize) -> bool {
+        let mut cells = self.rows.iter().filter_map(|row| row.get(column));
+        !self.headers[column].is_wide_only && cells.all(|cell| cell.plot.is_none())
+    }
+
+    /// The rows' headings and one group of columns. The group's title heads the first column.
+    fn text_table(&self, group: &[usize], row_count: usize) -> DocumentTable {
+        let mut table = self.with_columns(&[&[0], group].concat());
+        if let Some((name, unit)) = &self.headers[group[0]].group {
+            table.headers[0].text = format!("{name} {unit}");
+        }
+        for header in table.headers.iter_mut().filter(|header| !header.unit.is_empty()) {
+            header.text = format!("{} {}", header.text, header.unit);
+        }
+        table.rows.truncate(row_count);
+        for heading in table.rows.iter_mut().filter_map(|row| row.first_mut()) {
+            if heading.row == RowKind::Child {
+                heading.text.insert_str(0, "· ");
+            }
+        }
+        table
+    }
 }
 
 /// A row of anything that converts to cells.
 macro_rules! table_row {
     ($($cell:expr),+ $(,)?) => { vec![$($crate::document::TableCell::from($cell)),+] };
 }
-
 pub(super) use table_row;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ColumnHeader {
+    pub text: String,
+    pub unit: &'static str,
+    pub is_number: bool,
+    pub is_sortable: bool,
+    /// The name and the unit above it, which neighbouring columns share.
+    pub group: Option<(String, String)>,
+    /// Of the run whose values it has.
+    pub color: Option<ColorName>,
+    /// Whether the page shows it only on request.
+    pub is_interval: bool,
+    /// Whether only a wide window shows it. Text has no such columns.
+    pub is_wide_only: bool,
+    /// Whether the terminal keeps its texts whole, even if the lines get too long.
+    pub is_never_cut: bool,
+    /// A narrow terminal hides the column with the highest value first, and a phone hides all with
+    /// a nonzero value. Columns with 0 are always shown.
+    pub hide_priority: u8,
+}
+
+impl ColumnHeader {
+    pub fn with_hide_priority(self, hide_priority: u8) -> ColumnHeader {
+        ColumnHeader { hide_priority, ..self }
+    }
+
+    pub(super) fn with_unit(self, unit: &'static str) -> ColumnHeader {
+        ColumnHeader { unit, ..self }
+    }
+}
+
+pub(super) fn interval_column(text: &str) -> ColumnHeader {
+    ColumnHeader { is_interval: true, hide_priority: 1, ..number_column(text) }
+}
+
+pub fn text_column(text: &str) -> ColumnHeader {
+    ColumnHeader { text: text.into(), ..ColumnHeader::default() }
+}
+
+pub fn number_column(text: &str) -> ColumnHeader {
+    ColumnHeader { is_number: true, ..text_column(text) }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum RowKind {
+    #[default]
+    Plain,
+    /// The row whose figures the tiles show.
+    Highlighted,
+    /// Shows or hides the children that follow it.
+    Parent {
+        is_open: bool,
+    },
+    Child,
+}
+
+/// Positions from −1 to 1 across a cell, with no change at 0.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct IntervalPlot {
+    pub estimate: f64,
+    pub interval: [f64; 2],
+    pub margin: f64,
+}
+
+/// A cell of a table.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct TableCell {
+    pub text: String,
+    pub tone: ColorTone,
+    pub tooltip: Option<String>,
+    /// Only in the first cell of a row.
+    pub row: RowKind,
+    /// Keeps a child row visible while its parent is closed.
+    pub is_pinned: bool,
+    pub plot: Option<IntervalPlot>,
+    /// Lines that the reader can expand.
+    pub details: Vec<String>,
+    /// An inline bar: its length from 0 to 1, and its colour index.
+    pub bar: Option<(f64, usize)>,
+    /// An HTTP URL or an address within the page, with more information about the cell.
+    pub link: Option<String>,
+    /// The row of grouped runs that a click opens in the page.
+    pub opens_row: Option<usize>,
+    /// The operation that a click selects in the page.
+    pub selects_operation: Option<String>,
+    /// The sort key.
+    pub value: Option<f64>,
+}
+
+impl TableCell {
+    pub fn with_tone(text: impl Into<String>, tone: ColorTone) -> TableCell {
+        TableCell { text: text.into(), tone, ..TableCell::default() }
+    }
+
+    pub(super) fn heading(text: impl Into<String>, row: RowKind) -> TableCell {
+        TableCell { text: text.into(), row, ..TableCell::default() }
+    }
+
+    /// The heading of an endpoint's row. Its tooltip has the name that thresholds use.
+    pub(super) fn endpoint(operation: &str, labels: &EndpointLabels) -> TableCell {
+        let label = labels.of(operation);
+        TableCell {
+            tooltip: (label != operation).then(|| format!("Operation “{operation}”")),
+            selects_operation: Some(operation.into()),
+            ..label.into()
+        }
+    }
+
+    pub(super) fn passed_if(has_passed: bool) -> TableCell {
+        let (text, tone) = if has_passed {
+            ("✓ passed", ColorTone::Good)
+        } else {
+            ("✗ failed", ColorTone::Bad)
+        };
+        TableCell::with_tone(text, tone)
+    }
+
+    /// A count that is highlighted unless it is zero.
+    pub(super) fn from_failure_count(n: u64) -> TableCell {
+        TableCell::with_tone(
+            number_format::format_integer(n),
+            if n > 0 { ColorTone::Bad } else { ColorTone::Plain },
+        )
+    }
+
+    /// Whether it has the dash that formatters write for a missing value. Most cells are made from
+    /// formatted text, so the text is all that tells.
+    pub(super) fn is_dash(&self) -> bool {
+        self.text == "–"
+    }
+
+    /// Whether it has neither a value nor a plot.
+    fn is_blank(&self) -> bool {
+        self.plot.is_none() && (self.text.is_empty() || self.is_dash())
+    }
+
+    /// Whether the reader sees the mark of a rough value.
+    pub(super) fn shows_rough_mark(&self) -> bool {
+        self.text.starts_with(ROUGH_MARK)
+    }
+}
+
+impl From<String> for TableCell {
+    fn from(text: String) -> TableCell {
+        TableCell::with_tone(text, ColorTone::Plain)
+    }
+}
+
+impl From<&str> for TableCell {
+    fn from(text: &str) -> TableCell {
+        text.to_owned().into()
+    }
+}
+
+impl From<&String> for TableCell {
+    fn from(text: &String) -> TableCell {
+        text.clone().into()
+    }
+}
+
+impl From<FormattedValue> for TableCell {
+    /// Prefixes an uncertain value with `≈`, so that colour is not the only cue.
+    fn from(figure: FormattedValue) -> TableCell {
+        let (text, tone) = match figure.visibility {
+            PercentileVisibility::Full => (figure.text, ColorTone::Plain),
+            PercentileVisibility::Greyed => (mark_as_rough(figure.text), ColorTone::Faint),
+            PercentileVisibility::Hidden => (figure.text, ColorTone::Faint),
+        };
+        TableCell { tooltip: figure.caveat, ..TableCell::with_tone(text, tone) }
+    }
+}
 
 #[cfg(test)]
 mod tests {

@@ -1,20 +1,27 @@
-//! The diagrams that show which nodes the requests went to.
+//! The blocks about a run's traffic: which nodes got the requests, who sent them, and their bytes.
 
 use fwit_analysis::judgement::single_run::is_unresponsive;
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::view::{LiveSnapshot, NodeRecord, RunView};
+use fwit_analysis::run::view::{LiveSnapshot, NodeRecord, RunView, StatsRow};
+use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::traffic::{TrafficChart, TrafficNode};
 use fwit_quantities::units::Micros;
 
-use super::chart_blocks::annotated_charts_block;
-use super::{Block, ChartSync};
+use super::block::new_section;
+use super::chart_blocks::{annotated_charts_block, bars_block, padded_height};
+use super::table::table_row;
+use super::{
+    Block, ChartSync, DocumentTable, Section, SectionLayout, TableCell, hint_block, number_column,
+    text_block, text_column,
+};
 use crate::charts::{ChartWithNote, some_chart};
 use crate::comparison::compared_runs::RunStyle;
-use crate::number_format::format_percent;
-use crate::run::node_names::shorten_name;
-use crate::run::node_traffic::{
-    NodeTraffic, contacted_row, has_last_hops, may_forward, traffic_by_node,
+use crate::number_format::{format_bytes, format_percent};
+use crate::run::browser;
+use crate::run::nodes::{
+    NodeTraffic, contacted_row, has_last_hops, may_forward, shorten_name, traffic_by_node,
 };
+use crate::tone::ColorTone;
 
 /// A diagram names a node's errors above this share.
 const NOTABLE_ERROR_SHARE: f64 = 0.01;
@@ -144,4 +151,151 @@ pub(super) fn live_traffic_block(
     };
     let diagram = traffic_diagram(run, style, &traffic, now_s - from_s, &clients_at)?;
     Some(diagram_block(TrafficChart { title: "Traffic in the last second".into(), ..diagram }, ""))
+}
+
+/// The room beside the main table, CSS pixels. The shares of more nodes are only in the diagram.
+const MAX_ASIDE_HEIGHT: f64 = 190.0;
+
+/// Each node's share of the successful requests. Repeats have the same style, and count together.
+pub(super) fn served_section(
+    runs: &[&RunView],
+    styles: &[RunStyle],
+    selection: &RunSelection,
+) -> Section {
+    let heading = if runs.iter().any(|run| may_forward(run)) {
+        "Requests received"
+    } else {
+        "Requests served"
+    };
+    let bars = served_bars(runs, styles).filter(|rows| rows.len() > 1 && has_last_hops(selection));
+    let chart = bars.map(|rows| BarChart { title: heading.into(), rows });
+    let block = chart.filter(|chart| padded_height(chart) <= MAX_ASIDE_HEIGHT).map(bars_block);
+    new_section(SectionLayout::Aside, "served", heading, Vec::from_iter(block))
+}
+
+/// One row for each node, with one bar for each style. `None` unless all runs have the same nodes.
+fn served_bars(runs: &[&RunView], styles: &[RunStyle]) -> Option<Vec<BarRow>> {
+    let nodes = &runs.first()?.file.nodes;
+    let has_same_nodes = |run: &&RunView| {
+        run.file.nodes.iter().map(|node| &node.name).eq(nodes.iter().map(|node| &node.name))
+    };
+    if !runs.iter().all(has_same_nodes) {
+        return None;
+    }
+
+    let mut rows = Vec::new();
+    for (index, node) in nodes.iter().enumerate() {
+        let leads_in_all = runs.iter().all(|run| run.file.nodes[index].leads == Some(true));
+        let role = if leads_in_all { " (leader)" } else { "" };
+        rows.push(BarRow { name: format!("{}{role}", shorten_name(&node.name)), bars: Vec::new() });
+    }
+
+    let styled = Vec::from_iter(runs.iter().zip(styles));
+    for repeats in styled.chunk_by(|(_, a), (_, b)| a == b) {
+        let mut served = vec![0.0; nodes.len()];
+        for (run, _) in repeats {
+            for (sum, traffic) in served.iter_mut().zip(traffic_by_node(run)?) {
+                *sum += traffic.served;
+            }
+        }
+        let total = Some(served.iter().sum::<f64>()).filter(|total| *total > 0.0)?;
+        let (_, style) = repeats[0];
+        for (row, count) in rows.iter_mut().zip(served) {
+            row.bars.push(Bar {
+                series: if runs.len() > 1 { style.name.clone() } else { String::new() },
+                value: count / total,
+                text: format!("{:.0}\u{202f}%", 100.0 * count / total),
+                color: style.color(),
+                style: BarStyle::Solid,
+            });
+        }
+    }
+    Some(rows)
+}
+
+/// The section with the bytes that a run sent and received.
+pub(super) fn bytes_transferred_blocks(run: &RunView) -> Vec<Block> {
+    let is_uncompressed = run.total.bytes.is_some_and(|bytes| bytes.received.is_some());
+    let cells = |row: &StatsRow| {
+        let per = |n: u64, divisor: f64| {
+            if divisor > 0.0 {
+                format_bytes((n as f64 / divisor).round() as u64)
+            } else {
+                "–".into()
+            }
+        };
+        let sizes = |n| {
+            table_row![
+                format_bytes(n),
+                per(n, run.file.window.measured_s),
+                per(n, row.completed as f64)
+            ]
+        };
+        let name = table_row![row.op.as_deref().unwrap_or("all")];
+        let bytes = row.bytes?;
+        let of_responses = if is_uncompressed { bytes.received } else { bytes.transferred };
+        Some([name, sizes(bytes.sent), sizes(of_responses?)].concat())
+    };
+    let total @ Some(_) = cells(&run.total) else { return Vec::new() };
+    let (responses, encoding) = if is_uncompressed {
+        ("received", "uncompressed")
+    } else {
+        ("transferred", "compressed as they arrived")
+    };
+    let sizes = ["sent", "per second", "per request", responses, "per second", "per response"];
+    let heads = [text_column("operation")].into_iter().chain(sizes.map(number_column)).collect();
+    let table = DocumentTable::new(
+        "Bytes by operation",
+        heads,
+        run.by_op.iter().filter_map(cells).collect(),
+    );
+    vec![
+        DocumentTable { total, ..table }.into_block(),
+        hint_block(format!(
+            "Bodies of successful requests and their responses, {encoding}, on all hops, without headers."
+        )),
+    ]
+}
+
+/// Empty unless the run was joined from parts.
+pub fn part_blocks(run: &RunView) -> Vec<Block> {
+    if run.file.joined.is_some() { load_generator_blocks(run, "Parts") } else { Vec::new() }
+}
+
+pub(super) fn browser_blocks(run: &RunView) -> Vec<Block> {
+    if run.file.joined.is_none() { load_generator_blocks(run, "Browsers") } else { Vec::new() }
+}
+
+fn load_generator_blocks(run: &RunView, title: &str) -> Vec<Block> {
+    let rows = browser::browser_rows(run).into_iter().map(|b| {
+        let name = TableCell { tooltip: Some(b.environment), ..b.name.into() };
+        let notes = TableCell::with_tone(
+            b.status,
+            if b.is_warning { ColorTone::Bad } else { ColorTone::Plain },
+        );
+        table_row![
+            name,
+            b.rate,
+            b.errors,
+            b.in_flight,
+            b.service_p50,
+            b.service_p99,
+            b.start_offset,
+            notes
+        ]
+    });
+    let mut heads = vec![
+        text_column(run.file.part_kind().noun()),
+        number_column("successful/s"),
+        number_column("errors"),
+        number_column("in flight"),
+    ];
+    heads.extend(["service p50", "p99"].map(|name| number_column(name).with_unit("ms")));
+    heads.extend([number_column("began").with_unit("s"), text_column("notes")]);
+    let table = DocumentTable::new(title, heads, rows.collect());
+    browser::browser_table_notes(run)
+        .into_iter()
+        .map(text_block)
+        .chain([table.into_block()])
+        .collect()
 }

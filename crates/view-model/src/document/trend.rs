@@ -6,7 +6,7 @@ use fwit_analysis::run::view::Percentile;
 use fwit_quantities::units::format_three_significant_digits;
 
 use super::SectionLayout::{Main, Titled};
-use super::section::new_section;
+use super::block::new_section;
 use super::table::table_row;
 use super::{
     Block, BoardColumn, BuiltTabs, Cause, Caveats, ChartSync, Document, DocumentTable, Headline,
@@ -15,7 +15,7 @@ use super::{
 use crate::charts::ChartWithNote;
 use crate::comparison::change::format_number;
 use crate::comparison::figures::error_metric;
-use crate::comparison::headline::steps::{describe_step, steps_headline};
+use crate::comparison::headline::{describe_step, steps_headline};
 use crate::library::trend::{RunTrend, TrendRun};
 use crate::number_format::{format_count_with_noun, format_ms};
 use crate::page::route::Route;

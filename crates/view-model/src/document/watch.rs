@@ -3,7 +3,7 @@
 use fwit_analysis::run::remote_progress::RemoteProgressWithHistory;
 use fwit_quantities::units::capitalize;
 
-use super::section::new_section;
+use super::block::new_section;
 use super::{
     BoardColumn, BuiltTabs, ChartSync, Document, DocumentTable, Headline, MetricTile,
     SectionLayout, TableCell, number_column, text_column,

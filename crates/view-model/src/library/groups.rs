@@ -1,18 +1,14 @@
 //! Runs that the library lists as one row: a sweep, or a folder that was opened.
 
-mod folders;
-mod list;
-mod sweep_files;
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use fwit_analysis::run::view::RunEndReason;
+use fwit_run_file::run_id::time_of_id_us;
+use fwit_run_file::timestamp::parse_rfc3339_to_epoch_us;
 use serde::{Deserialize, Serialize};
 
-pub use self::folders::{folder_path, group_by_folder};
-pub use self::list::{ListEntry, list_entries};
-pub use self::sweep_files::group_sweep_files;
-use super::card::{CARD_VERSION, LibraryCard};
+use super::card::{CARD_VERSION, LibraryCard, UNKNOWN_SETTINGS};
 use super::labels::run_count_label;
 
 /// It is stored apart from its runs, which need not all exist any more.
@@ -69,6 +65,207 @@ impl RunGroup {
     }
 }
 
+/// The runs of a sweep follow each other. A gap ends it if it exceeds the usual one by both of these.
+const PAUSE_FACTOR: i64 = 10;
+const MIN_PAUSE_US: i64 = 60_000_000;
+
+/// A file named like `07-name-ID.fwit.json`. The number is that of its combination of settings,
+/// which a sweep runs in a random order, and may repeat.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct NumberedFile<'a> {
+    started_us: i64,
+    number: usize,
+    name: &'a str,
+    id: String,
+}
+
+impl NumberedFile<'_> {
+    fn parse(id: String, file_name: &str) -> Option<NumberedFile<'_>> {
+        const MIN_DIGITS: usize = 2;
+        let (digits, name) =
+            file_name.strip_suffix(&format!("-{id}.fwit.json"))?.split_once('-')?;
+        let number = digits.parse().ok().filter(|_| digits.len() >= MIN_DIGITS)?;
+        Some(NumberedFile { started_us: time_of_id_us(&id)?, number, name, id })
+    }
+}
+
+/// One group for each sweep whose files are among these. `runs` are IDs with the names of their
+/// files.
+pub fn group_sweep_files<'a>(runs: impl Iterator<Item = (String, &'a str)>) -> Vec<RunGroup> {
+    let mut files =
+        Vec::from_iter(runs.filter_map(|(id, file_name)| NumberedFile::parse(id, file_name)));
+    // A run's own name may begin with a number too, but hardly with 0 or with the next one.
+    let numbers = BTreeSet::from_iter(files.iter().map(|file| file.number));
+    files.retain(|file| file.number < 10 || numbers.contains(&(file.number - 1)));
+    files.sort();
+
+    let mut groups = Vec::new();
+    let mut pending = vec![&mut files[..]];
+    while let Some(files) = pending.pop() {
+        if let Some(index) = start_of_another_sweep(files) {
+            let (earlier, later) = files.split_at_mut(index);
+            pending.extend([later, earlier]);
+        } else if files.len() > 1 {
+            files.sort_by_key(|file| file.number);
+            let ids = files.iter().map(|file| file.id.clone()).collect();
+            groups.push(RunGroup { ids, ..RunGroup::default() });
+        }
+    }
+    groups
+}
+
+/// `files` are in the order of time. `None` if they are all of one sweep.
+fn start_of_another_sweep(files: &[NumberedFile]) -> Option<usize> {
+    let gap_before = |index: &usize| files[*index].started_us - files[index - 1].started_us;
+    let mut by_gap = Vec::from_iter(1..files.len());
+    by_gap.sort_by_key(gap_before);
+    let longest = *by_gap.last()?;
+    let usual_gap_us = gap_before(&by_gap[(by_gap.len() - 1) / 2]);
+    if gap_before(&longest) > PAUSE_FACTOR * usual_gap_us + MIN_PAUSE_US {
+        return Some(longest);
+    }
+    // Within a sweep, a number always has the same name.
+    let mut latest = BTreeMap::new();
+    files.iter().enumerate().find_map(|(index, file)| {
+        let earlier = latest
+            .insert(file.number, index)
+            .filter(|earlier| files[*earlier].name != file.name)?;
+        (earlier + 1..=index).max_by_key(gap_before)
+    })
+}
+
+/// One group for each top-level folder, named after the deepest folder that has all its runs.
+/// `runs` are IDs with the paths of their folders.
+pub fn group_by_folder<'a>(runs: impl Iterator<Item = (String, &'a str)>) -> Vec<RunGroup> {
+    let mut by_top_folder = BTreeMap::<&str, Vec<RunInFolder>>::new();
+    for (id, path) in runs {
+        let path = Vec::from_iter(path.split('/').filter(|part| !["", ".", ".."].contains(part)));
+        if let Some(&top) = path.first() {
+            by_top_folder.entry(top).or_default().push(RunInFolder { id, path });
+        }
+    }
+    by_top_folder.values().map(|runs| folder_group(runs)).collect()
+}
+
+struct RunInFolder<'a> {
+    id: String,
+    /// The folders from the top down.
+    path: Vec<&'a str>,
+}
+
+/// There is at least one run, and all have the same top-level folder.
+fn folder_group(runs: &[RunInFolder]) -> RunGroup {
+    let first = &runs[0].path;
+    let is_common =
+        |depth: &usize| runs.iter().all(|run| run.path.get(*depth) == first.get(*depth));
+    let depth = (0..first.len()).take_while(is_common).count();
+    RunGroup {
+        folder: Some(first[depth - 1].into()),
+        ids: runs.iter().map(|run| run.id.clone()).collect(),
+        subfolders: runs.iter().map(|run| (run.id.clone(), run.path[depth..].join("/"))).collect(),
+        headline: None,
+    }
+}
+
+/// The path from its group's folder on; empty for other runs.
+pub fn folder_path(groups: &[RunGroup], id: &str) -> String {
+    let path = |group: &RunGroup| {
+        Some(format!("{}/{}", group.folder.as_ref()?, group.subfolders.get(id)?))
+    };
+    groups.iter().rev().find_map(path).unwrap_or_default().trim_end_matches('/').into()
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum ListEntry {
+    Run(String),
+    /// The IDs of its runs, in the list's order.
+    Group(Vec<String>),
+}
+
+impl ListEntry {
+    pub fn ids(&self) -> &[String] {
+        match self {
+            ListEntry::Run(id) => std::slice::from_ref(id),
+            ListEntry::Group(ids) => ids,
+        }
+    }
+}
+
+/// A group takes the place of its first run in `sorted_ids`.
+pub fn list_entries(sorted_ids: Vec<String>, groups: &[RunGroup]) -> Vec<ListEntry> {
+    let members = Vec::from_iter(groups.iter().map(|group| BTreeSet::from_iter(&group.ids)));
+    let mut lists = Vec::<(Option<usize>, Vec<String>)>::new();
+    for id in sorted_ids {
+        let group = members.iter().position(|ids| ids.contains(&id));
+        match group.and_then(|_| lists.iter_mut().find(|(known, _)| *known == group)) {
+            Some((_, ids)) => ids.push(id),
+            None => lists.push((group, vec![id])),
+        }
+    }
+    let entry = |(_, mut ids): (_, Vec<String>)| match ids.len() {
+        1 => ListEntry::Run(ids.remove(0)),
+        _ => ListEntry::Group(ids),
+    };
+    lists.into_iter().map(entry).collect()
+}
+
+// Normalizes text, so that searching and sorting ignore case and accents.
+
+/// Converts to lower case, and removes the accents of European alphabets.
+pub(super) fn fold_case_and_accents(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    for c in text.chars().flat_map(char::to_lowercase) {
+        match c {
+            // Combining accents, which follow their letter.
+            '\u{300}'..='\u{36f}' => {}
+            'à'..='å' | 'ā' | 'ă' | 'ą' => out.push('a'),
+            'ç' | 'ć' | 'ĉ' | 'ċ' | 'č' => out.push('c'),
+            'ď' | 'đ' => out.push('d'),
+            'è'..='ë' | 'ē' | 'ĕ' | 'ė' | 'ę' | 'ě' => out.push('e'),
+            'ĝ' | 'ğ' | 'ġ' | 'ģ' => out.push('g'),
+            'ì'..='ï' | 'ĩ' | 'ī' | 'ĭ' | 'į' | 'ı' => out.push('i'),
+            'ĺ' | 'ļ' | 'ľ' | 'ł' => out.push('l'),
+            'ñ' | 'ń' | 'ņ' | 'ň' => out.push('n'),
+            'ò'..='ö' | 'ø' | 'ō' | 'ŏ' | 'ő' => out.push('o'),
+            'ŕ' | 'ŗ' | 'ř' => out.push('r'),
+            'ś' | 'ŝ' | 'ş' | 'š' | 'ș' => out.push('s'),
+            'ţ' | 'ť' | 'ț' => out.push('t'),
+            'ù'..='ü' | 'ũ' | 'ū' | 'ŭ' | 'ů' | 'ű' | 'ų' => out.push('u'),
+            'ý' | 'ÿ' => out.push('y'),
+            'ź' | 'ż' | 'ž' => out.push('z'),
+            'ß' => out.push_str("ss"),
+            'æ' => out.push_str("ae"),
+            'œ' => out.push_str("oe"),
+            c => out.push(c),
+        }
+    }
+    out
+}
+
+/// The ID of the run with this setting that started closest to `started_at`, skipping `excluded`.
+/// Completed runs are preferred.
+pub fn nearest_run_with_settings_hash(
+    cards: &[LibraryCard],
+    settings_hash: u64,
+    excluded: &[&str],
+    started_at: &str,
+) -> Option<String> {
+    if settings_hash == UNKNOWN_SETTINGS {
+        return None;
+    }
+    let matching = cards
+        .iter()
+        .filter(|card| card.setting == settings_hash && !excluded.contains(&card.id.as_str()));
+    let started_at = parse_rfc3339_to_epoch_us(started_at).unwrap_or_default();
+    let time_difference = |c: &LibraryCard| {
+        parse_rfc3339_to_epoch_us(&c.started_at)
+            .map_or(u64::MAX, |started| started.abs_diff(started_at))
+    };
+    matching
+        .min_by_key(|c| (c.ended != RunEndReason::Completed, time_difference(c)))
+        .map(|c| c.id.clone())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -85,5 +282,56 @@ mod tests {
             Vec::from_iter(entries.iter().map(|entry| entry.ids().concat())),
             ["f", "dc", "ba", "e"]
         );
+    }
+
+    #[test]
+    fn the_files_of_each_sweep_form_a_group() {
+        let files = [
+            (2, "100001-b"),
+            (1, "100001-z"),
+            (3, "100009-c"),
+            (1, "110000-d"),
+            (2, "110005-e"),
+            (50, "120000-f"),
+        ]
+        .map(|(number, id)| {
+            (format!("20261230-{id}"), format!("{number:02}-clients-20261230-{id}.fwit.json"))
+        });
+        let groups = group_sweep_files(files.iter().map(|(id, name)| (id.clone(), name.as_str())));
+        let ends = |group: &RunGroup| {
+            String::from_iter(group.ids.iter().filter_map(|id| id.chars().last()))
+        };
+        assert_eq!(Vec::from_iter(groups.iter().map(ends)), ["zbc", "de"]);
+    }
+
+    #[test]
+    fn shuffled_and_repeated_runs_stay_together() {
+        let runs = [
+            (0, "03-a"),
+            (5, "01-a"),
+            (10, "02-a"),
+            (15, "02-a"),
+            (20, "03-a"),
+            (25, "01-a"),
+            (35, "04-b"),
+            (40, "02-b"),
+            (45, "01-b"),
+            (50, "03-b"),
+        ];
+        let files = runs.map(|(second, name)| {
+            let id = format!("20261230-1000{second:02}-x");
+            (format!("{name}-{id}.fwit.json"), id)
+        });
+        let groups = group_sweep_files(files.iter().map(|(name, id)| (id.clone(), name.as_str())));
+        assert_eq!(Vec::from_iter(groups.iter().map(|group| group.ids.len())), [6, 4]);
+    }
+
+    #[test]
+    fn each_opened_folder_is_a_group() {
+        let paths = ["/tmp/v1/a", "", "/tmp/v1/b", "./v2", "", "./v2/x"];
+        let groups = group_by_folder(paths.into_iter().map(|path| (path.into(), path)));
+        let found = groups.iter().map(|group| (group.folder.as_deref().unwrap(), group.ids.len()));
+        assert_eq!(Vec::from_iter(found), [("v1", 2), ("v2", 2)]);
+        assert_eq!(folder_path(&groups, "/tmp/v1/b"), "v1/b");
     }
 }

@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use super::card::LibraryCard;
-use super::folding::fold_case_and_accents;
+use super::groups::fold_case_and_accents;
 
 /// A column that the list can be sorted by.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,15 +1,11 @@
 //! Searches the library. A query consists of terms, which must all match, and filters, as in
 //! `sticky tag:"base line" is:experiment`. Case and accents are ignored.
 
-mod free_text;
-mod property;
-mod terms;
+use fwit_analysis::run::view::RunEndReason;
 
-use self::free_text::has_all_terms;
-use self::property::CardProperty;
-use self::terms::split_query_terms;
-use super::card::LibraryCard;
-use super::folding::fold_case_and_accents;
+use super::card::{LibraryCard, LibraryCardKind};
+use super::groups::fold_case_and_accents;
+use super::labels;
 
 /// A parsed search.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -67,6 +63,120 @@ pub fn add_tag_filter(search: &str, tag: &str) -> String {
     }
     let quoted = if tag.contains(char::is_whitespace) { format!("\"{tag}\"") } else { tag };
     format!("{search} tag:{quoted}").trim().to_string()
+}
+
+/// The properties that the filter `is:` selects by.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum CardProperty {
+    Experiment,
+    Run,
+    Simulated,
+    Imported,
+    Doubtful,
+    Stopped,
+    Recovered,
+}
+
+impl CardProperty {
+    const ALL: [Self; 7] = [
+        Self::Experiment,
+        Self::Run,
+        Self::Simulated,
+        Self::Imported,
+        Self::Doubtful,
+        Self::Stopped,
+        Self::Recovered,
+    ];
+
+    fn from_keyword(keyword: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|property| property.keyword() == keyword)
+    }
+
+    /// What follows `is:`.
+    fn keyword(self) -> &'static str {
+        match self {
+            Self::Experiment => "experiment",
+            Self::Run => "run",
+            Self::Simulated => "simulated",
+            Self::Imported => "imported",
+            Self::Doubtful => "doubtful",
+            Self::Stopped => "stopped",
+            Self::Recovered => "recovered",
+        }
+    }
+
+    fn applies_to(self, card: &LibraryCard) -> bool {
+        match self {
+            Self::Experiment => card.kind == LibraryCardKind::Experiment,
+            Self::Run => card.kind == LibraryCardKind::Run,
+            Self::Simulated => card.simulated,
+            Self::Imported => card.imported_from().is_some(),
+            Self::Doubtful => card.warning_count > 0,
+            Self::Stopped => card.ended == RunEndReason::Stopped,
+            Self::Recovered => card.ended == RunEndReason::Recovered,
+        }
+    }
+}
+
+/// Splits at spaces outside quotes, and removes the quotes.
+fn split_query_terms(text: &str) -> Vec<String> {
+    let mut terms = Vec::new();
+    let mut term = String::new();
+    let mut quoted = false;
+    for c in text.chars().chain([' ']) {
+        match c {
+            '"' => quoted = !quoted,
+            c if c.is_whitespace() && !quoted => terms.push(std::mem::take(&mut term)),
+            c => term.push(c),
+        }
+    }
+    // A quote that is not closed extends to the end.
+    terms.push(term.trim_end().to_string());
+    terms.retain(|term| !term.is_empty());
+    terms
+}
+
+const MAX_SHORT_NUMBER_DIGITS: usize = 3;
+
+/// Whether the card or the path of its folder has each of the terms, which must be folded.
+fn has_all_terms(card: &LibraryCard, folder: &str, terms: &[String]) -> bool {
+    if terms.is_empty() {
+        return true;
+    }
+    let text = searchable_text(card) + "\n" + &fold_case_and_accents(folder);
+    terms.iter().all(|term| contains_term(&text, term))
+}
+
+/// A short number matches only as a word, because IDs, times and figures have every digit.
+fn contains_term(text: &str, term: &str) -> bool {
+    let is_short_number =
+        term.len() <= MAX_SHORT_NUMBER_DIGITS && term.bytes().all(|byte| byte.is_ascii_digit());
+    if is_short_number {
+        text.split(|c: char| c.is_whitespace() || ",/=_".contains(c)).any(|word| word == term)
+    } else {
+        text.contains(term)
+    }
+}
+
+/// The text in which terms are searched. Its parts are separated by line breaks, so that no match
+/// spans two of them.
+fn searchable_text(card: &LibraryCard) -> String {
+    let parts = [
+        card.name.as_str(),
+        &card.labels.tags.join("\n"),
+        &card.labels.note,
+        &card.tool,
+        &card.search_text,
+        &labels::card_plan_summary(card),
+        &card.id,
+        &card.headline,
+        &card.started_at,
+        // The badges.
+        if card.kind == LibraryCardKind::Experiment { "experiment" } else { "" },
+        if card.simulated { "simulated" } else { "" },
+        if card.warning_count > 0 { "warnings" } else { "" },
+    ];
+    fold_case_and_accents(&parts.join("\n"))
 }
 
 #[cfg(test)]
@@ -167,5 +277,10 @@ mod tests {
             ..sample_card()
         };
         assert!(LibraryQuery::parse(&add_tag_filter("", "a\"b")).matches(&quotes));
+    }
+
+    #[test]
+    fn short_numbers_match_only_whole_words() {
+        assert!(contains_term("a, 8 clients", "8") && !contains_term("18 clients, 4.8 ms", "8"));
     }
 }

@@ -3,22 +3,39 @@
 //! Only library cards are read, not run files, so that hundreds of runs can be shown at once. No
 //! line connects runs of different plans or tools, or a real run with a simulated one.
 
-mod card_metric;
-mod chart;
-mod setup_changes;
-mod steps;
+use std::ops::Range;
 
-use fwit_analysis::judgement::Metric;
-use fwit_analysis::judgement::series::{JudgedStep, MIN_SERIES_LENGTH};
-use fwit_analysis::run::view::RunView;
+use fwit_analysis::grouping::settings::is_generated_field;
+use fwit_analysis::judgement::series::{
+    JudgedStep, MIN_SERIES_LENGTH, RunSetup, judge_steps, split_into_series,
+};
+use fwit_analysis::judgement::{Metric, Outcome, ResponseClass, Scope, Statistic};
+use fwit_analysis::run::columns::ValueUnit;
+use fwit_analysis::run::compare::diff_plan_json;
+use fwit_analysis::run::view::{Measure, Percentile, RunView};
+use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
+use fwit_chart::axis::ChartAxis;
+use fwit_chart::color::ColorName;
+use fwit_chart::figure::ChartError;
+use fwit_chart::line::{LineChart, LineSeries};
+use fwit_chart::number::AxisQuantity;
+use fwit_plan::plan::fields::{field_label, format_field_value};
 
-use self::card_metric::CardMetric;
-use self::setup_changes::{describe_setup_changes, summarize_changes};
-use self::steps::{find_steps, list_series};
 use super::card::{LibraryCard, LibraryCardKind};
-use crate::comparison::tags::commit_of;
+use crate::charts::value_axis::{extent_of, latency_axis};
+use crate::charts::{OptionalChart, some_chart};
+use crate::comparison::change::capitalize_metric;
+use crate::comparison::changes::commit_of;
 use crate::run::import_source::has_start_time;
 use crate::run::start_time::format_utc;
+
+/// The bytes of `2026-12-18` and of `14:03:10` in [`LocalTime::text`].
+const DAY_IN_TEXT: Range<usize> = 0..10;
+const TIME_OF_DAY_IN_TEXT: Range<usize> = 11..19;
+/// In units of the x axis, on which two runs are at least 1 apart.
+const MARK_WIDTH: f64 = 0.01;
+/// How far before its first run a step is marked, in the same units.
+const STEP_MARK_OFFSET: f64 = 0.5;
 
 /// A time in the user's time zone.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -44,24 +61,24 @@ pub struct TrendRun {
 
 impl TrendRun {
     /// Its name, with its commit if it is tagged with one.
-    pub fn name_and_commit(&self) -> String {
+    pub(crate) fn name_and_commit(&self) -> String {
         let name = &self.card.name;
         let commit = commit_of(&self.card.labels).filter(|commit| !name.contains(commit));
         commit.map_or_else(|| name.clone(), |commit| format!("{name} ({commit})"))
     }
 
     /// Its name and start time.
-    pub fn label(&self) -> String {
+    fn label(&self) -> String {
         format!("{}, {}", self.name_and_commit(), self.start_time.text)
     }
 
     /// `None` if cards lack the metric.
-    pub fn value_of(&self, metric: &Metric) -> Option<f64> {
+    pub(crate) fn value_of(&self, metric: &Metric) -> Option<f64> {
         CardMetric::from_metric(metric)?.value_in(&self.card)
     }
 
     /// What changed, in short: `Clients: 50 → 100 and 2 more`. Empty if nothing changed.
-    pub fn summarize_plan_changes(&self) -> String {
+    pub(crate) fn summarize_plan_changes(&self) -> String {
         summarize_changes(&self.plan_changes)
     }
 }
@@ -120,7 +137,7 @@ impl RunTrend {
     }
 
     /// Runs without a start time keep their order.
-    pub fn from_compared_runs(runs: &[&RunView], names: &[String]) -> RunTrend {
+    pub(crate) fn from_compared_runs(runs: &[&RunView], names: &[String]) -> RunTrend {
         let card = |(index, (run, name)): (usize, (&&RunView, &String))| LibraryCard {
             id: format!("{index:06}"),
             name: name.clone(),
@@ -132,7 +149,7 @@ impl RunTrend {
     }
 
     /// The runs in series that are long enough to have a step.
-    pub fn examined_run_count(&self) -> usize {
+    pub(crate) fn examined_run_count(&self) -> usize {
         list_series(&self.runs)
             .iter()
             .map(Vec::len)
@@ -141,7 +158,7 @@ impl RunTrend {
     }
 
     /// `None` if both levels of the step have the same plan.
-    pub fn describe_plan_change_at(&self, step: &JudgedStep) -> Option<String> {
+    pub(crate) fn describe_plan_change_at(&self, step: &JudgedStep) -> Option<String> {
         let [before, after] = [step.run_before, step.run_after].map(|run| &self.runs[run].card);
         let changes = summarize_changes(&describe_setup_changes(before, after));
         // The runs between the levels lack the value that has stepped.
@@ -153,7 +170,7 @@ impl RunTrend {
     }
 
     /// A run's name. If another has the same, its commit, or else its name and start time.
-    pub fn short_label(&self, run: usize) -> String {
+    pub(crate) fn short_label(&self, run: usize) -> String {
         let name = &self.runs[run].card.name;
         let is_unique = self.runs.iter().filter(|other| other.card.name == *name).count() == 1;
         if is_unique {
@@ -166,9 +183,230 @@ impl RunTrend {
     }
 
     /// Number of different plans.
-    pub fn distinct_plan_count(&self) -> usize {
+    pub(crate) fn distinct_plan_count(&self) -> usize {
         self.runs.iter().map(|run| run.group + 1).max().unwrap_or_default()
     }
+
+    /// What tells the runs apart: their commits, days or times of day, or else their names.
+    fn axis_names(&self) -> Vec<String> {
+        let started = |run: &TrendRun, part: Range<usize>| {
+            run.start_time
+                .text
+                .get(part)
+                .filter(|_| has_start_time(&run.card.started_at))
+                .map(String::from)
+        };
+        let commit = |run: &TrendRun| commit_of(&run.card.labels);
+        let day = |run: &TrendRun| started(run, DAY_IN_TEXT);
+        let time = |run: &TrendRun| started(run, TIME_OF_DAY_IN_TEXT);
+        let varying_names = |name_of: &dyn Fn(&TrendRun) -> Option<String>| {
+            let names: Vec<String> = self.runs.iter().map(name_of).collect::<Option<_>>()?;
+            names.iter().any(|name| *name != names[0]).then_some(names)
+        };
+        let varying =
+            varying_names(&commit).or_else(|| varying_names(&day)).or_else(|| varying_names(&time));
+        varying.unwrap_or_else(|| self.runs.iter().map(|run| run.card.name.clone()).collect())
+    }
+
+    /// One metric from run to run, with its steps. Runs with confidence intervals get error bars.
+    pub(crate) fn metric_chart(&self, metric: &Metric) -> Result<OptionalChart, ChartError> {
+        let values =
+            Vec::from_iter(self.runs.iter().map(|run| run.value_of(metric).unwrap_or(f64::NAN)));
+        let (Some(of_card), extent @ Some(_)) =
+            (CardMetric::from_metric(metric), extent_of(values.iter().copied()))
+        else {
+            return Ok(None);
+        };
+        let x_axis = if self.by_time {
+            ChartAxis::linear("began", AxisQuantity::Date)
+        } else {
+            ChartAxis {
+                ticks: self.runs.iter().map(|run| run.x).collect(),
+                tick_names: self.axis_names(),
+                preferred_ticks: self.steps.iter().map(|step| step.run_after).collect(),
+                ..ChartAxis::linear("runs", AxisQuantity::Count)
+            }
+        };
+        let y_axis = match metric.unit {
+            ValueUnit::Micros => latency_axis(extent),
+            ValueUnit::Share => ChartAxis::linear("failed", AxisQuantity::Fraction),
+            _ => ChartAxis::linear("requests", AxisQuantity::PerSecond),
+        };
+        let ends = |run: &TrendRun| of_card.interval_in(&run.card);
+        let edge = |side: usize| {
+            self.runs.iter().map(|run| ends(run).map_or(f64::NAN, |ends| ends[side])).collect()
+        };
+        let band = self.runs.iter().any(|run| ends(run).is_some()).then(|| [edge(0), edge(1)]);
+        let series = LineSeries {
+            label: metric.name.clone(),
+            color: ColorName::for_series(0),
+            y: values.into(),
+            band,
+        };
+        let title = format!("{} from run to run", capitalize_metric(metric));
+        let chart =
+            LineChart::new(&title, x_axis, y_axis, self.runs.iter().map(|run| run.x).collect())?
+                .with_y_from_zero(true)
+                .with_x_labels(self.runs.iter().map(TrendRun::label).collect())?
+                .with_annotations(self.marks(metric))
+                .with_breaks(self.plan_change_points().map(|(n, _)| n).collect())
+                .with_error_bars();
+        chart.with_series(series).map(some_chart)
+    }
+
+    /// A line between two runs where the plan changes, or where this metric steps.
+    fn marks(&self, metric: &Metric) -> TimeAnnotations {
+        let mark = |row, at: f64, label, color| HighlightedRange {
+            from: at,
+            to: at + MARK_WIDTH,
+            row,
+            label,
+            kind: HighlightKind::Moment(color),
+        };
+        let changes = self
+            .plan_change_points()
+            .map(|(_, at)| mark("New plan", at, String::new(), ColorName::Muted));
+        let steps = self.steps.iter().filter_map(|step| {
+            let judged = step.judgement.all().find(|judged| judged.estimate.metric == *metric)?;
+            let color = match judged.verdict.outcome() {
+                Outcome::Worse => ColorName::Bad,
+                Outcome::Better => ColorName::Good,
+                _ => ColorName::Muted,
+            };
+            Some(mark(
+                "Step",
+                self.runs[step.run_after].x - STEP_MARK_OFFSET,
+                judged.describe(""),
+                color,
+            ))
+        });
+        TimeAnnotations { highlights: changes.chain(steps).collect() }
+    }
+
+    /// Where the plan changes: the index of the run, and the middle between its position and that
+    /// of the run before.
+    fn plan_change_points(&self) -> impl Iterator<Item = (usize, f64)> {
+        let pairs = self.runs.iter().zip(self.runs.iter().skip(1)).enumerate();
+        pairs
+            .filter(|(_, (a, b))| a.group != b.group)
+            .map(|(n, (a, b))| (n + 1, f64::midpoint(a.x, b.x)))
+    }
+}
+
+/// The metrics that a card has.
+#[derive(Clone, Copy)]
+enum CardMetric {
+    Throughput,
+    P50,
+    P95,
+    P99,
+    ErrorShare,
+}
+
+impl CardMetric {
+    fn from_metric(metric: &Metric) -> Option<CardMetric> {
+        match metric.statistic {
+            _ if metric.scope != Scope::All => None,
+            Statistic::Throughput => Some(CardMetric::Throughput),
+            Statistic::Share(ResponseClass::Errors) => Some(CardMetric::ErrorShare),
+            Statistic::Percentile(quantile) => match Percentile::from_quantile(quantile)? {
+                Percentile::P50 => Some(CardMetric::P50),
+                Percentile::P95 => Some(CardMetric::P95),
+                Percentile::P99 => Some(CardMetric::P99),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    /// `None` if the run lacks the samples.
+    fn value_in(self, card: &LibraryCard) -> Option<f64> {
+        let has_requests = card.rate_per_s > 0.0 || card.errors > 0;
+        match self {
+            CardMetric::Throughput => Some(card.rate_per_s),
+            CardMetric::P50 => card.p50_us.map(|us| us as f64),
+            CardMetric::P95 => card.p95_us.map(|us| us as f64),
+            CardMetric::P99 => card.p99_us.map(|us| us as f64),
+            CardMetric::ErrorShare => has_requests.then_some(card.error_share),
+        }
+    }
+
+    /// The ends of the 95 % confidence interval, if the card has one.
+    fn interval_in(self, card: &LibraryCard) -> Option<[f64; 2]> {
+        let [rate, p50, p95, p99] = card.intervals;
+        match self {
+            CardMetric::Throughput => rate,
+            CardMetric::P50 => p50,
+            CardMetric::P95 => p95,
+            CardMetric::P99 => p99,
+            CardMetric::ErrorShare => None,
+        }
+    }
+}
+
+fn summarize_changes(changes: &[String]) -> String {
+    match changes {
+        [] => String::new(),
+        [one] => one.clone(),
+        [first, more @ ..] => format!("{first} and {} more", more.len()),
+    }
+}
+
+/// The differences between two runs that are not due to chance or the cluster.
+fn describe_setup_changes(before: &LibraryCard, card: &LibraryCard) -> Vec<String> {
+    let mut changes = Vec::new();
+    if measured_by(before) != measured_by(card) {
+        changes.push(format!("Measured by: {} → {}", measured_by(before), measured_by(card)));
+    }
+    let has_plans = before.imported_from().is_none() && card.imported_from().is_none();
+    // An imported run has no plan, but may have a number of clients.
+    let has_other_clients = before.clients != card.clients && before.clients.min(card.clients) > 0;
+    if !has_plans && has_other_clients {
+        changes.push(format!("Clients: {} → {}", before.clients, card.clients));
+    }
+    if has_plans && before.setting != card.setting {
+        for difference in diff_plan_json(&[&before.plan, &card.plan]) {
+            let field = &difference.field;
+            if field != "seed" && !is_generated_field(field) {
+                let values = difference.values.iter().map(|value| format_field_value(field, value));
+                changes.push(format!(
+                    "{}: {}",
+                    field_label(field),
+                    Vec::from_iter(values).join(" → ")
+                ));
+            }
+        }
+    }
+    changes
+}
+
+fn measured_by(card: &LibraryCard) -> &str {
+    card.imported_from().unwrap_or(if card.simulated { "simulated" } else { "fwit" })
+}
+
+/// The indexes of the runs of each series.
+fn list_series(runs: &[TrendRun]) -> Vec<Vec<usize>> {
+    let setups = runs.iter().map(|TrendRun { card, .. }| RunSetup {
+        tool: &card.tool,
+        is_simulated: card.simulated,
+        settings_hash: card.setting,
+    });
+    split_into_series(&Vec::from_iter(setups))
+}
+
+/// The steps of all series, in the order of the runs.
+fn find_steps(runs: &[TrendRun]) -> Vec<JudgedStep> {
+    let mut steps = Vec::new();
+    for members in list_series(runs) {
+        let figures = Vec::from_iter(members.iter().map(|run| &runs[*run].card.figures));
+        steps.extend(judge_steps(&figures, Measure::Cluster).into_iter().map(|step| JudgedStep {
+            run_before: members[step.run_before],
+            run_after: members[step.run_after],
+            ..step
+        }));
+    }
+    steps.sort_by_key(|step| step.run_after);
+    steps
 }
 
 #[cfg(test)]

@@ -1,29 +1,274 @@
 //! The logic of the plan form, which works on drafts that need not be valid plans yet.
 
-mod automatic_name;
-mod controls;
-mod leader;
-mod nodes;
-mod presets;
-mod problems;
-mod protocol;
-mod scenario;
+use fwit_plan::plan::fields::field_label;
+use fwit_plan::plan::name::{self, GeneratedNameParts};
+use fwit_plan::plan::{
+    NodeConfig, NodeDraft, PlanDraft, PlanFieldKind, SIM_PRESETS, ValidationProblem, default_nodes,
+    preset_mix_for_protocol, preset_sim_cluster, sim_cluster_to_json, sim_node_index, stages,
+};
+use fwit_plan::protocol::file::ProtocolFile;
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, LEADERLESS_PROTOCOLS};
+use fwit_quantities::units::capitalize;
 
-pub use self::automatic_name::{automatic_plan_name, edit_draft_updating_name};
-pub use self::controls::{control_id, control_path_for_field, input_mode};
-pub use self::leader::has_leader;
-pub use self::nodes::{draft_with_nodes, next_unused_node_name, use_own_cluster};
-pub use self::presets::{apply_preset, matches_preset};
-pub use self::problems::{problem_messages_for_field, sort_problems_in_form_order};
-pub use self::protocol::select_protocol;
-pub use self::scenario::simulated_cluster_preset_name;
 pub use super::host::is_loopback_host;
 
 pub const DISABLE_STICKINESS_FIELD: &str = "disable_leader_stickiness";
 
+/// Sorts problems in the order of the form's fields.
+pub fn sort_problems_in_form_order(problems: &mut [ValidationProblem]) {
+    const FIELD_ORDER: [&str; 16] = [
+        "",
+        "cluster.dialect",
+        "cluster.custom",
+        "cluster.nodes",
+        "cluster.trusted_origins",
+        "cluster.sim",
+        "name",
+        "load.entities",
+        "load.duration_s",
+        "load.",
+        "thresholds",
+        "chaos",
+        "mix",
+        "keys.",
+        "subscribers",
+        "seed",
+    ];
+    let rank = |problem: &ValidationProblem| {
+        let field = control_path_for_field(&problem.field);
+        let exact = FIELD_ORDER.iter().position(|prefix| *prefix == field);
+        let begins = || {
+            FIELD_ORDER.iter().skip(1).position(|prefix| field.starts_with(prefix)).map(|i| i + 1)
+        };
+        exact.or_else(begins).unwrap_or(FIELD_ORDER.len())
+    };
+    problems.sort_by_key(|a| rank(a));
+}
+
+/// The messages to show at a control.
+pub fn problem_messages_for_field(problems: &[ValidationProblem], field: &str) -> Vec<String> {
+    let target = control_path_for_field(field);
+    let mut list = Vec::new();
+    for problem in problems.iter().filter(|p| control_path_for_field(&p.field) == target) {
+        let text = if problem.field == target {
+            problem.message.clone()
+        } else {
+            format!("{} {}", field_label(&problem.field), problem.message)
+        };
+        list.push(capitalize(&text));
+    }
+    list
+}
+
+/// The control that shows a problem of this field. Problems of a single extra address are shown at
+/// the node's list of extra addresses. Problems of fields without a control are shown at the form.
+pub fn control_path_for_field(field: &str) -> String {
+    let parts: Vec<&str> = field.split('.').collect();
+    match parts.as_slice() {
+        ["cluster", "nodes", i, "lanes", _] => format!("cluster.nodes.{i}.lanes"),
+        ["cluster", "nodes", _, "url"] => "cluster.nodes".into(),
+        ["format" | "version"] => String::new(),
+        ["thresholds", ..] => "thresholds".into(),
+        ["chaos", ..] => "chaos".into(),
+        ["cluster", "sim", ..] => "cluster.sim".into(),
+        ["cluster", "custom", ..] => "cluster.custom".into(),
+        ["cluster", "trusted_origins", ..] => "cluster.trusted_origins".into(),
+        _ => field.to_string(),
+    }
+}
+
+/// The ID of a control in the page.
+pub fn control_id(field: &str) -> String {
+    let mut id = String::from("f");
+    for part in control_path_for_field(field).split('.').filter(|p| !p.is_empty()) {
+        id.push('-');
+        id.extend(
+            part.chars().map(|c| if c.is_ascii_alphanumeric() || c == '_' { c } else { '-' }),
+        );
+    }
+    id
+}
+
+/// The HTML `inputmode`, which selects the on-screen keyboard.
+pub fn input_mode(kind: PlanFieldKind) -> &'static str {
+    match kind {
+        PlanFieldKind::Integer => "numeric",
+        PlanFieldKind::Number | PlanFieldKind::Seconds => "decimal",
+        _ => "text",
+    }
+}
+
+/// Switches a draft back to the user's cluster: to its previous addresses, or to those of the local
+/// cluster.
+pub fn use_own_cluster(draft: &mut PlanDraft) {
+    edit_draft_updating_name(draft, |draft| {
+        select_protocol(draft, "insi");
+        draft.nodes.retain(|n| sim_node_index(&n.url).is_none());
+        if draft.nodes.is_empty() {
+            let node = |n: NodeConfig| NodeDraft {
+                raft: None,
+                admin: None,
+                name: n.name,
+                url: n.url.to_string(),
+                extra_addresses: String::new(),
+            };
+            draft.nodes = default_nodes().into_iter().map(node).collect();
+        }
+    });
+}
+
+/// Replaces the nodes of a draft. Nodes without a name get one.
+pub fn draft_with_nodes(mut draft: PlanDraft, nodes: &[(String, String)]) -> PlanDraft {
+    edit_draft_updating_name(&mut draft, |draft| {
+        draft.nodes.clear();
+        for (name, url) in nodes {
+            let name = if name.is_empty() { next_unused_node_name(draft) } else { name.clone() };
+            draft.nodes.push(NodeDraft {
+                raft: None,
+                admin: None,
+                name,
+                url: url.clone(),
+                extra_addresses: String::new(),
+            });
+        }
+    });
+    draft
+}
+
+/// The first unused name for a node: `n1`, `n2` …
+pub fn next_unused_node_name(draft: &PlanDraft) -> String {
+    let taken = |name: &str| draft.nodes.iter().any(|n| n.name.trim() == name);
+    (1..).map(|i| format!("n{i}")).find(|name| !taken(name)).unwrap_or_default()
+}
+
+/// The draft of a preset. It keeps the nodes of `draft`, if there are any.
+pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
+    let preset = fwit_plan::plan::preset_plan(preset_name)?;
+    let mut new = PlanDraft::from_plan(&preset);
+    if draft.nodes.iter().any(|n| !n.url.trim().is_empty()) {
+        new.nodes.clone_from(&draft.nodes);
+    }
+    new.trusted_origins.clone_from(&draft.trusted_origins);
+    // A preset for a simulated cluster has its own protocol and parameters.
+    if !new.is_simulated() {
+        new.protocol = draft.protocol.clone();
+        new.sim = draft.sim.clone();
+        new.custom.clone_from(&draft.custom);
+        new.adapt_to_new_protocol();
+        new.data.clone_from(&draft.data);
+        if draft.sends_sticky_clients_to_leader() {
+            new.send_sticky_clients_to_leader();
+        }
+        new.set_field_text("cleanup", draft.is_switch_on("cleanup").to_string());
+        if preset.keys.preload {
+            apply_preset_mix(&mut new, preset_name)?;
+        }
+    }
+    new.set_field_text(
+        DISABLE_STICKINESS_FIELD,
+        draft.field_text(DISABLE_STICKINESS_FIELD).unwrap_or_default(),
+    );
+    if name::is_default_name(&new.name) {
+        new.name = automatic_plan_name(&new);
+    }
+    Some(new)
+}
+
+/// Whether a draft equals the preset, apart from nodes, stickiness and name.
+pub fn matches_preset(draft: &PlanDraft, preset_name: &str) -> bool {
+    apply_preset(draft, preset_name).is_some_and(|mut preset| {
+        preset.name.clone_from(&draft.name);
+        preset == *draft
+    })
+}
+
+/// Chooses another protocol. A YCSB workload keeps its shares of reads and updates.
+pub fn select_protocol(draft: &mut PlanDraft, protocol: &str) {
+    draft.protocol = protocol.into();
+    draft.adapt_to_new_protocol();
+    draft.reset_cleanup_to_default();
+    if let Some(preset_name) = ycsb_preset_name(draft) {
+        // If the protocol can't run the workload, the adapted mix stays.
+        apply_preset_mix(draft, &preset_name);
+    }
+}
+
+/// A draft does not record its preset. A YCSB workload shows in its name and its preloaded keys.
+fn ycsb_preset_name(draft: &PlanDraft) -> Option<String> {
+    let is_ycsb = draft.is_switch_on("keys.preload") && draft.name.starts_with("YCSB");
+    is_ycsb.then(|| draft.name.to_lowercase())
+}
+
+/// `None` if the draft's protocol can't run the preset.
+fn apply_preset_mix(draft: &mut PlanDraft, preset_name: &str) -> Option<()> {
+    let mix = preset_mix_for_protocol(preset_name, &*draft.resolve_protocol()?)?;
+    draft.mix = mix.into_iter().map(|(op, weight)| (op, weight.to_string())).collect();
+    Some(())
+}
+
+/// The automatic name of a draft, which is the name that its plan would get. It also works for
+/// drafts that are not valid plans yet.
+pub fn automatic_plan_name(draft: &PlanDraft) -> String {
+    // Plain URLs are named as in `fwit run URL`.
+    if draft.protocol == CUSTOM_PROTOCOL
+        && let Ok(plan) = draft.to_plan()
+        && !plan.cluster.protocol.sends_status_requests()
+    {
+        return plan.name_from_urls();
+    }
+    let level = if draft.is_open_model() { "load.rate_per_s" } else { "load.entities" };
+    let level = draft.field_text(level).unwrap_or_default();
+    let stages = stages::parse_stages(&draft.stages).unwrap_or_default();
+    let scenario =
+        || simulated_cluster_preset_name(draft).unwrap_or(name::CUSTOM_SCENARIO_NAME).to_string();
+    let parts = GeneratedNameParts {
+        scenario: draft.is_simulated().then(scenario),
+        load_label: name::format_load_label(draft.is_open_model(), level.trim(), &stages),
+        sticky: has_leader(draft).then(|| !draft.is_switch_on(DISABLE_STICKINESS_FIELD)),
+        nodes: draft.nodes.iter().filter(|n| !n.url.trim().is_empty()).count(),
+    };
+    parts.name_with_stickiness()
+}
+
+/// Changes a draft. If its name is automatic, it is updated.
+pub fn edit_draft_updating_name(draft: &mut PlanDraft, change: impl FnOnce(&mut PlanDraft)) {
+    let automatic = current_name_if_automatic(draft);
+    change(draft);
+    if automatic.is_some_and(|name| draft.name == name) {
+        draft.name = automatic_plan_name(draft);
+    }
+}
+
+fn current_name_if_automatic(draft: &PlanDraft) -> Option<String> {
+    let name = name::upgrade_legacy_name(&draft.name);
+    // Earlier releases named the stickiness even without a leader.
+    let spellings = [name.replace(", sticky", ""), name];
+    let is_automatic =
+        name::is_default_name(&draft.name) || spellings.contains(&automatic_plan_name(draft));
+    is_automatic.then(|| draft.name.clone())
+}
+
+/// The name of the simulated cluster in a draft. `None` if its parameters are not those of a
+/// preset.
+pub fn simulated_cluster_preset_name(draft: &PlanDraft) -> Option<&'static str> {
+    SIM_PRESETS
+        .iter()
+        .map(|p| p.name)
+        .find(|name| preset_sim_cluster(name).is_some_and(|s| sim_cluster_to_json(&s) == draft.sim))
+}
+
+/// Whether the nodes of a draft's protocol report a leader. It also works for invalid drafts.
+pub fn has_leader(draft: &PlanDraft) -> bool {
+    match draft.protocol.as_str() {
+        CUSTOM_PROTOCOL => fwit_plan::json::parse_object::<ProtocolFile>(draft.custom.as_bytes())
+            .is_ok_and(|file| file.has_leader()),
+        name => !LEADERLESS_PROTOCOLS.contains(&name),
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use fwit_plan::plan::fields::format_field_value;
+    use fwit_plan::plan::fields::{field_label, format_field_value};
     use fwit_plan::plan::{Plan, PlanDraft, default_nodes, preset_plan};
 
     use super::*;
@@ -112,5 +357,55 @@ mod tests {
         assert_eq!(format_field_value("disable_leader_stickiness", "true"), "no");
         assert_eq!(format_field_value("disable_leader_stickiness", "false"), "yes");
         assert_eq!(format_field_value("verify", "true") + &format_field_value("seed", "7"), "yes7");
+    }
+
+    #[test]
+    fn sorts_problems_in_form_order() {
+        let fields = [
+            "seed",
+            "load.timeout_ms",
+            "mix.get",
+            "load.entities",
+            "cluster.nodes.1.url",
+            "format",
+        ];
+        let mut problems = fields.map(|f| ValidationProblem::new(f, "is wrong")).to_vec();
+        sort_problems_in_form_order(&mut problems);
+        let sorted: Vec<String> = problems.into_iter().map(|p| p.field).collect();
+        assert_eq!(
+            sorted,
+            [
+                "format",
+                "cluster.nodes.1.url",
+                "load.entities",
+                "load.timeout_ms",
+                "mix.get",
+                "seed"
+            ]
+        );
+    }
+
+    #[test]
+    fn field_shows_only_its_own_problems() {
+        let problems = [
+            ValidationProblem::new("cluster.nodes.0.lanes.1", "is empty"),
+            ValidationProblem::new("cluster.nodes.0.name", "is empty"),
+        ];
+        assert_eq!(problem_messages_for_field(&problems, "cluster.nodes.0.name"), ["Is empty"]);
+        assert_eq!(
+            problem_messages_for_field(&problems, "cluster.nodes.0.lanes"),
+            ["Node 1, extra address 2 is empty"]
+        );
+        assert!(problem_messages_for_field(&problems, "name").is_empty());
+    }
+
+    #[test]
+    fn maps_fields_to_controls_and_labels() {
+        assert_eq!(control_path_for_field("cluster.nodes.0.lanes.3"), "cluster.nodes.0.lanes");
+        assert_eq!(control_id("cluster.nodes.0.lanes.3"), "f-cluster-nodes-0-lanes");
+        assert_eq!(control_id("mix.fly \"<"), "f-mix-fly---");
+        assert_eq!(control_id(""), "f");
+        assert_eq!(field_label("cluster.nodes.1.url"), "Node 2, address");
+        assert_eq!(field_label("cluster.nodes.0.lanes.3"), "Node 1, extra address 4");
     }
 }

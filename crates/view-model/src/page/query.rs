@@ -3,7 +3,7 @@
 use fwit_plan::protocol::percent_decode;
 
 /// All values of a parameter in a query.
-pub(crate) fn query_values(query: &str, key: &str) -> Vec<String> {
+pub(super) fn query_values(query: &str, key: &str) -> Vec<String> {
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
     let matching = pairs.filter(|(name, _)| *name == key);
     matching.map(|(_, value)| percent_decode(&value.replace('+', " "))).collect()

@@ -58,7 +58,7 @@ pub fn inexact_link_warning(url: &str) -> Option<&'static str> {
 }
 
 /// What was left out of a link, as a sentence.
-pub fn omitted_data_message(list: &[String]) -> String {
+pub(crate) fn omitted_data_message(list: &[String]) -> String {
     format!("Omitted to keep the link short: {}.", list.join("; "))
 }
 

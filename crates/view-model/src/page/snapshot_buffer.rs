@@ -3,7 +3,7 @@
 use fwit_analysis::run::view::{LiveSnapshot, PerSecondView};
 
 /// The live charts show at most one day. The run itself retains older data.
-pub const MAX_HISTORY_SECONDS: usize = 86_400;
+const MAX_HISTORY_SECONDS: usize = 86_400;
 
 /// The data since the last frame: the last snapshot, and the seconds of all snapshots.
 #[derive(Debug, Default)]

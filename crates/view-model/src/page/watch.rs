@@ -1,18 +1,17 @@
 //! Presents the progress of a run that other browsers are executing.
 
-mod figure;
-mod label;
-
 use fwit_analysis::run::remote_progress::{
     BrowserProgress, ProgressStats, RemoteBrowserState, RemoteProgressSnapshot,
 };
+use fwit_analysis::run::view::LiveRunPhase;
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 
-pub use self::figure::ProgressFigure;
-pub use self::label::{period_prefix, progress_label};
+use crate::number_format::{format_integer, format_ms, format_stopwatch_time};
+use crate::run::messages;
 
 /// One browser's cells.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct WatchedBrowserRow {
+pub(crate) struct WatchedBrowserRow {
     pub name: String,
     /// What it is doing, or why it left.
     pub status: String,
@@ -22,7 +21,7 @@ pub struct WatchedBrowserRow {
     pub cells: [String; 6],
 }
 
-pub fn watched_browser_rows(progress: &RemoteProgressSnapshot) -> Vec<WatchedBrowserRow> {
+pub(crate) fn watched_browser_rows(progress: &RemoteProgressSnapshot) -> Vec<WatchedBrowserRow> {
     progress.browsers.iter().map(watched_browser_row).collect()
 }
 
@@ -52,6 +51,72 @@ fn watched_browser_row(browser: &BrowserProgress) -> WatchedBrowserRow {
 /// The figures of one browser, or of all together, in the order of [`ProgressFigure::ALL`].
 fn progress_cells(numbers: &ProgressStats) -> [String; 6] {
     ProgressFigure::ALL.map(|figure| figure.format(numbers))
+}
+
+/// The figures that a browser reports during a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ProgressFigure {
+    Successes,
+    Rate,
+    Errors,
+    P50,
+    P99,
+    InFlight,
+}
+
+impl ProgressFigure {
+    pub(crate) const ALL: [Self; 6] =
+        [Self::Successes, Self::Rate, Self::Errors, Self::P50, Self::P99, Self::InFlight];
+
+    pub(crate) fn heading(self) -> &'static str {
+        match self {
+            Self::Successes => "successful",
+            Self::Rate => "per s",
+            Self::Errors => "errors",
+            Self::P50 => "p50, ms",
+            Self::P99 => "p99, ms",
+            Self::InFlight => "in flight",
+        }
+    }
+
+    /// Without the unit, which the heading has.
+    pub fn format(self, numbers: &ProgressStats) -> String {
+        match self {
+            Self::Successes => format_integer(numbers.successes),
+            Self::Rate => format_three_significant_digits(numbers.rate_per_s),
+            Self::Errors => format_integer(numbers.errors),
+            Self::P50 => format_latency(numbers.p50),
+            Self::P99 => format_latency(numbers.p99),
+            Self::InFlight => format_integer(numbers.in_flight.into()),
+        }
+    }
+}
+
+fn format_latency(latency: Option<Micros>) -> String {
+    latency.map_or_else(|| "–".into(), |latency| format_ms(latency.0 as f64))
+}
+
+/// The current period of an experiment, as a prefix: `pair 2 of 6, sticky: `. Empty for a plan.
+pub fn period_prefix(progress: &RemoteProgressSnapshot) -> String {
+    progress.period.as_ref().map_or_else(String::new, |period| {
+        format!("pair {} of {}, {}: ", period.pair, period.pairs, period.variant)
+    })
+}
+
+/// The progress: `measuring, 0:12 of 0:30`. For an experiment, the pair and the variant come first.
+pub(crate) fn progress_label(progress: &RemoteProgressSnapshot) -> String {
+    let period = period_prefix(progress);
+    let phase = messages::phase_label(progress.phase, false);
+    if progress.phase == LiveRunPhase::Starting {
+        return format!("{period}{phase}");
+    }
+    let elapsed = progress.elapsed.min(progress.total);
+    let total = progress.total;
+    format!(
+        "{period}{phase}, {} of {}",
+        format_stopwatch_time(elapsed.0),
+        format_stopwatch_time(total.0)
+    )
 }
 
 #[cfg(test)]

@@ -1,13 +1,10 @@
 //! Describes the result of a capacity search.
 
-mod progress;
-pub(crate) mod rate_format;
-
 use fwit_analysis::run::view::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
-use fwit_quantities::units::Micros;
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 
-pub use self::progress::{capacity_search_load_warning, capacity_search_progress_message};
-use self::rate_format::{format_failed_rate, format_rate, format_sustained_rate};
+use super::messages::format_planned_duration;
+use crate::number_format::{format_integer, join_some_with_and};
 
 /// The result in one sentence.
 pub fn capacity_headline(capacity: &CapacityResult) -> String {
@@ -31,7 +28,7 @@ pub fn capacity_headline(capacity: &CapacityResult) -> String {
 }
 
 /// The line below the headline.
-pub fn capacity_reason(capacity: &CapacityResult) -> String {
+pub(super) fn capacity_reason(capacity: &CapacityResult) -> String {
     if capacity.found == CapacityFinding::Nothing {
         return "If most requests failed at once, begin with a lower rate. Otherwise give the search more time.".into();
     }
@@ -86,10 +83,86 @@ fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
 }
 
 /// The step that the headline names, or else the one with the lowest rate.
-pub fn step_near_capacity(capacity: &CapacityResult) -> Option<&CapacityStep> {
+pub(crate) fn step_near_capacity(capacity: &CapacityResult) -> Option<&CapacityStep> {
     capacity
         .sustained_step()
         .or_else(|| capacity.steps.iter().min_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s)))
+}
+
+/// A search with a lower target is pausing between two steps.
+const MAX_IDLE_RATE_PER_S: f64 = 0.1;
+
+const MAX_NAMED_NODES: usize = 5;
+
+/// The load that a search will send, shown before it starts.
+pub fn capacity_search_load_warning(at_most_per_s: f64, nodes: &[&str], length: Micros) -> String {
+    format!(
+        "Sends up to {} requests/s to {}, for at most {}.",
+        format_rate(at_most_per_s),
+        join_some_with_and(nodes, MAX_NAMED_NODES),
+        format_planned_duration(length)
+    )
+}
+
+/// What the search is doing.
+pub fn capacity_search_progress_message(capacity: &CapacityResult, target_per_s: f64) -> String {
+    let now = if target_per_s < MAX_IDLE_RATE_PER_S {
+        "Waiting for the cluster to recover".to_string()
+    } else {
+        format!("Trying {} requests/s", format_rate(target_per_s))
+    };
+    match capacity.interval_per_s {
+        Some([low, high]) => {
+            format!(
+                "{now}. The capacity is between {} and {}.",
+                format_rate(low),
+                format_rate(high)
+            )
+        }
+        None if capacity.found == CapacityFinding::AtLeast => {
+            format!(
+                "{now}. {} is met up to {}.",
+                capacity.limit,
+                format_sustained_rate(capacity.per_s)
+            )
+        }
+        None => format!("{now}."),
+    }
+}
+
+// Formats the rates of a capacity search, so that rounding never contradicts its result.
+
+/// A rate such as 12.3 has no exact binary form, and must not lose its last digit to that.
+const BINARY_ERROR: f64 = 1e-9;
+
+/// A rate with three digits, or as a whole number from 100 on.
+pub(crate) fn format_rate(per_s: f64) -> String {
+    if per_s >= 100.0 {
+        format_integer(per_s.round() as u64)
+    } else {
+        format_three_significant_digits(per_s)
+    }
+}
+
+/// The number of digits of [`format_rate`], as a factor.
+fn digit_scale(per_s: f64) -> f64 {
+    match per_s {
+        100.0.. => 1.0,
+        10.0.. => 10.0,
+        _ => 100.0,
+    }
+}
+
+/// Rounded down, while [`format_failed_rate`] rounds up. So a capacity never reads as a rate that
+/// has failed.
+pub(crate) fn format_sustained_rate(per_s: f64) -> String {
+    let scale = digit_scale(per_s);
+    format_rate((per_s * scale + BINARY_ERROR).floor() / scale)
+}
+
+pub(crate) fn format_failed_rate(per_s: f64) -> String {
+    let scale = digit_scale(per_s);
+    format_rate((per_s * scale - BINARY_ERROR).ceil() / scale)
 }
 
 #[cfg(test)]
@@ -168,5 +241,15 @@ mod tests {
         let chart = latency_by_rate_chart(&capacity).unwrap().unwrap();
         let is_failed = Vec::from_iter(chart.data_table().rows(0, 9).map(|row| row[2] != "–"));
         assert_eq!(is_failed, [false, false, true, false, true]);
+    }
+
+    #[test]
+    fn a_sustained_rate_never_reads_as_a_higher_one_that_failed() {
+        for (sustained, failed) in [(299.6, 300.0), (300.0, 300.2), (12.3, 12.31), (9.999, 10.0)] {
+            let shown = [format_sustained_rate(sustained), format_failed_rate(failed)];
+            let [low, high] = shown.each_ref().map(|text| text.parse::<f64>().unwrap());
+            assert!(low <= sustained && high >= failed, "{shown:?}");
+        }
+        assert_eq!(format_sustained_rate(12.3), "12.3");
     }
 }

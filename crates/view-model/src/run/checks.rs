@@ -1,11 +1,8 @@
 //! Describes the status of a run's checks.
 
-pub(crate) mod serious_failure;
-pub(crate) mod worst;
-
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_quantities::units::capitalize;
 
-pub use self::worst::describe_worst_problem;
 use crate::number_format::{format_count_with_noun, format_integer};
 
 /// How many checks have each status: `1 of 7 checks failed, 2 not checked.`
@@ -26,7 +23,7 @@ pub fn summarize_checks(checks: &[Check]) -> String {
 }
 
 /// JSON and JUnit keep the released names.
-pub fn display_name(check: &Check) -> &str {
+pub(crate) fn display_name(check: &Check) -> &str {
     match check.kind {
         CheckKind::Requests => "requests succeed",
         CheckKind::WritesKept => "no acknowledged write is lost",
@@ -43,12 +40,95 @@ pub fn describe_check(check: &Check) -> String {
     format!("{variant}{name}: {}{waiver}", check.detail)
 }
 
+/// What each failed check says about the cluster, the most serious first.
+const DATA_FAILURES: [(CheckKind, &str); 8] = [
+    (CheckKind::WritesKept, "the cluster loses acknowledged writes"),
+    (CheckKind::Linearizable, "the cluster rolls values back"),
+    (CheckKind::Counters, "the cluster loses or repeats increments"),
+    (CheckKind::RefusedWrites, "the cluster returns wrong data"),
+    (CheckKind::ValuesMatch, "the cluster returns wrong data"),
+    // A node may only have been behind.
+    (CheckKind::NodesAgree, "the nodes still had different data at the end"),
+    (CheckKind::ReadsAreFresh, "the cluster returns stale values"),
+    (CheckKind::EventsDelivered, "the cluster loses events"),
+];
+
+/// Finds the failed check that matters more than a run's latency.
+pub(crate) enum SeriousFailure<'a> {
+    FaultNotInjected(&'a Check),
+    /// With its clause from [`DATA_FAILURES`].
+    IncorrectData(&'static str),
+}
+
+impl<'a> SeriousFailure<'a> {
+    pub fn find(checks: &'a [Check]) -> Option<SeriousFailure<'a>> {
+        if let Some(fault) = checks.iter().find(|check| check.is_failed_fault_injection()) {
+            return Some(SeriousFailure::FaultNotInjected(fault));
+        }
+        let has_failed = |kind| {
+            checks.iter().any(|check| check.kind == kind && check.status == CheckStatus::Failed)
+        };
+        let (_, clause) = DATA_FAILURES.into_iter().find(|(kind, _)| has_failed(*kind))?;
+        Some(SeriousFailure::IncorrectData(clause))
+    }
+
+    /// A sentence to follow a verdict.
+    pub fn describe(&self) -> String {
+        match self {
+            SeriousFailure::FaultNotInjected(fault) => {
+                format!("“{}”: {}.", fault.name, fault.detail)
+            }
+            SeriousFailure::IncorrectData(clause) => capitalize(clause) + ".",
+        }
+    }
+
+    /// A sentence that stands alone.
+    pub fn headline(&self) -> String {
+        match self {
+            SeriousFailure::FaultNotInjected(_) => self.describe(),
+            SeriousFailure::IncorrectData(clause) => format!("Failed: {clause}."),
+        }
+    }
+}
+
+/// The most serious check that failed or was not checked. Checks that are not waived take priority,
+/// and among those, fault checks. Of equal status, correctness comes first.
+fn worst_problem<'a>(checks: impl DoubleEndedIterator<Item = &'a Check>) -> Option<&'a Check> {
+    let problems = checks.filter(|check| check.is_failed_or_unchecked()).rev();
+    problems.max_by_key(|c| {
+        (c.waiver.is_none(), c.kind == CheckKind::Fault, c.status, c.kind.is_correctness())
+    })
+}
+
+pub fn describe_worst_problem<'a>(
+    checks: impl DoubleEndedIterator<Item = &'a Check>,
+) -> Option<String> {
+    let worst = worst_problem(checks)?;
+    Some(format!("{}: {}.", capitalize(worst.status.label()), describe_check(worst)))
+}
+
+/// The headline of a comparison whose runs or variants have these checks, if one has a problem.
+pub(crate) fn check_headline(checks: &[Check]) -> Option<String> {
+    let worst = worst_problem(checks.iter())?;
+    let is_same = |check: &&Check| (&check.name, check.status) == (&worst.name, worst.status);
+    let count = checks.iter().filter(is_same).count();
+    let times = if count > 1 { format!(", {count} times") } else { String::new() };
+    let place = match &worst.variant {
+        Some(variant) if worst.kind == CheckKind::Threshold => {
+            format!(" ({variant}: {})", worst.detail)
+        }
+        Some(variant) if count == 1 => format!(" with {variant}"),
+        _ => String::new(),
+    };
+    let status = capitalize(worst.status.label());
+    Some(format!("{status}: the check “{}”{times}{place}.", display_name(worst)))
+}
+
 #[cfg(test)]
 mod tests {
     use fwit_analysis::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 
     use super::*;
-    use crate::run::checks::serious_failure::SeriousFailure;
 
     #[test]
     fn only_passed_checks_are_summarized_as_passed() {

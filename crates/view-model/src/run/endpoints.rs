@@ -8,7 +8,6 @@ use fwit_plan::protocol::file::OperationSpec;
 use fwit_plan::secret::redact_path;
 
 use super::api::is_api;
-use super::short_names::shorten_distinctly;
 
 const MAX_LABEL_CHARS: usize = 80;
 
@@ -22,7 +21,7 @@ pub struct EndpointLabels {
 
 impl EndpointLabels {
     /// An operation that is another request in another run keeps its name.
-    pub fn new(runs: &[&RunView]) -> EndpointLabels {
+    pub(crate) fn new(runs: &[&RunView]) -> EndpointLabels {
         let protocols =
             runs.iter().filter(|run| is_api(run)).flat_map(|run| &run.file.plan.cluster.custom);
         let mut found = BTreeMap::<&String, BTreeSet<Option<String>>>::new();
@@ -47,13 +46,13 @@ impl EndpointLabels {
     }
 
     /// For a sentence. Tables have the whole label.
-    pub fn short_label_of(&self, operation: &str) -> String {
+    pub(crate) fn short_label_of(&self, operation: &str) -> String {
         let all = Vec::from_iter(self.operations.iter().map(|other| self.of(other)));
         shorten_distinctly(self.of(operation), &all)
     }
 
     /// Replaces the quoted names of operations with their short labels.
-    pub fn apply_to(&self, text: &str) -> String {
+    pub(crate) fn apply_to(&self, text: &str) -> String {
         let mut text = text.to_owned();
         for operation in &self.operations {
             let quoted = format!("“{operation}”");
@@ -96,8 +95,44 @@ fn simplify_placeholders(path: &str) -> String {
     simplified
 }
 
+/// A name up to this length is never shortened.
+const MAX_WHOLE_CHARS: usize = 48;
+/// The lengths to try, until a name differs from the others.
+const SHORT_LENGTHS: [usize; 3] = [36, 60, 90];
+const SEPARATORS: [char; 4] = ['/', ' ', '?', '&'];
+
+/// `GET /…/machines/{id}/sizes`. The result fits no other name of `all`.
+fn shorten_distinctly(name: &str, all: &[&str]) -> String {
+    let length = name.chars().count();
+    if length <= MAX_WHOLE_CHARS {
+        return name.into();
+    }
+    for short_length in SHORT_LENGTHS.into_iter().filter(|short| *short < length) {
+        let (start, end) = ends_of(name, short_length);
+        let fits =
+            |other: &&str| *other != name && other.starts_with(start) && other.ends_with(end);
+        if !all.iter().any(fits) {
+            return format!("{start}…{end}");
+        }
+    }
+    name.into()
+}
+
+/// Whole words if possible, with at most `length` bytes together. The end of a path says more.
+fn ends_of(name: &str, length: usize) -> (&str, &str) {
+    let start_length = length / 3;
+    let start = &name[..name.floor_char_boundary(start_length)];
+    let end = &name[name.ceil_char_boundary(name.len() - (length - start_length))..];
+    (
+        start.rfind(SEPARATORS).map_or(start, |last| &start[..=last]),
+        end.trim_end_matches(SEPARATORS).find(SEPARATORS).map_or(end, |first| &end[first..]),
+    )
+}
+
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use fwit_analysis::run::sample::sample_run_view;
     use serde_json::json;
 
@@ -151,5 +186,19 @@ mod tests {
             labels.apply_to(&format!("“{name}” rose")),
             "“GET /…/segment/segment/sizes” rose"
         );
+    }
+
+    #[test]
+    fn names_stay_distinct_wherever_they_differ() {
+        let name_with_mark_at = |position| {
+            String::from_iter(
+                (0..20).map(|index| if index == position { "/größe" } else { "/änderung" }),
+            )
+        };
+        let names = Vec::from_iter((0..20).map(name_with_mark_at));
+        let all = Vec::from_iter(names.iter().map(String::as_str));
+        let short = BTreeSet::from_iter(all.iter().map(|name| shorten_distinctly(name, &all)));
+        assert_eq!(short.len(), names.len());
+        assert!(short.contains("/änderung/…/änderung/größe"), "{short:?}");
     }
 }

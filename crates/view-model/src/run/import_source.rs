@@ -1,21 +1,17 @@
 //! Describes the file that a run was imported from.
 
-pub(crate) mod missing_views;
-mod reimport;
+use fwit_analysis::run::view::{ImportSource, LatencyDetail, OmissionCorrection, RunView};
 
-use fwit_analysis::run::view::{ImportSource, LatencyDetail, OmissionCorrection};
-
-pub use self::reimport::reimport_button_label;
 pub use super::start_time::has_start_time;
 
 /// One fact about an imported file.
 #[derive(Debug)]
-pub struct SourceBadge {
+pub(crate) struct SourceBadge {
     pub text: String,
     pub explanation: &'static str,
 }
 
-pub fn source_badges(source: &ImportSource) -> Vec<SourceBadge> {
+pub(crate) fn source_badges(source: &ImportSource) -> Vec<SourceBadge> {
     let tool = match &source.version {
         Some(version) => format!("{} {version}, {}", source.tool, source.form),
         None => format!("{}, {}", source.tool, source.form),
@@ -68,8 +64,62 @@ fn omission_correction_badge(corrected: OmissionCorrection) -> SourceBadge {
 }
 
 /// What the tool measures as latency, in one sentence.
-pub fn describe_latency_definition(source: &ImportSource) -> String {
+pub(crate) fn describe_latency_definition(source: &ImportSource) -> String {
     format!("What {} measures as latency: {}.", source.tool, source.latency)
+}
+
+/// Views that the file has no data for, each with the reason.
+pub(crate) fn unavailable_views(view: &RunView) -> Vec<(&'static str, String)> {
+    let Some(source) = &view.file.source else { return Vec::new() };
+    let file = "This file";
+    let mut list = vec![(
+        "Where the time goes",
+        format!("{file} does not split waiting, redirects and service as fwit does."),
+    )];
+    if view.seconds.is_empty() {
+        list.push(("Over time", format!("{file} has no times of single requests or seconds.")));
+    } else if view.seconds.iter().all(|s| s.cluster_us.is_none()) {
+        list.push(("Latency over time", format!("{file} has counts by second, no latencies.")));
+    }
+    match source.carries {
+        LatencyDetail::Samples | LatencyDetail::Histogram => {}
+        LatencyDetail::Percentiles => {
+            list.push(("Histogram and heat map", format!("{file} has percentiles only.")));
+        }
+        LatencyDetail::Means => {
+            list.push((
+                "Percentiles, histogram and heat map",
+                format!("{file} has counts and means only."),
+            ));
+        }
+    }
+    if view.clients.is_empty() {
+        list.push(("Clients", format!("{file} does not say who sent a request.")));
+    }
+    if view.total.issued == 0 {
+        list.push(("Throughput and errors", format!("{file} does not count requests.")));
+    }
+    list.push((
+        "Load generator health",
+        format!("{} does not say whether it was itself the bottleneck.", source.tool),
+    ));
+    list
+}
+
+/// The label of the button that imports a file again with another interpretation, identified by
+/// `interpretation`.
+pub fn reimport_button_label(interpretation: &str) -> Option<&'static str> {
+    Some(match interpretation {
+        "s" => "Read times as seconds",
+        "ms" => "Read times as milliseconds",
+        "us" => "Read times as microseconds",
+        "ns" => "Read times as nanoseconds",
+        "day-first" => "Read dates as day/month",
+        "month-first" => "Read dates as month/day",
+        "decimal-comma" => "Read 1,234 as 1.234",
+        "decimal-point" => "Read 1,234 as 1234",
+        _ => return None,
+    })
 }
 
 #[cfg(test)]
@@ -78,7 +128,6 @@ mod tests {
     use fwit_analysis::run::view::RunView;
 
     use super::*;
-    use crate::run::import_source::missing_views::unavailable_views;
 
     fn imported_run(detail: LatencyDetail) -> RunView {
         let source = ImportSource {

@@ -1,14 +1,10 @@
 //! "Where the time goes": the components of the mean response time, as stacked bars.
 
-mod component;
-
 use fwit_analysis::run::view::{LatencyBreakdown, RunView, StatsRow};
 use fwit_quantities::units::format_three_significant_digits;
 
-use self::component::Component;
-
 /// Explains why the bars are longer than the mean in the tables.
-pub const TOTAL_NOTE: &str = "Each bar is the mean response time, end to end. Unlike the cluster latency, it \
+pub(crate) const TOTAL_NOTE: &str = "Each bar is the mean response time, end to end. Unlike the cluster latency, it \
     includes the time that a request spends in the load generator.";
 
 /// One component of a stacked bar.
@@ -34,7 +30,7 @@ pub struct LatencyBreakdownBar {
 }
 
 impl LatencyBreakdownBar {
-    pub fn new(
+    pub(crate) fn new(
         label: impl Into<String>,
         view: &LatencyBreakdown,
         has_browser: bool,
@@ -54,12 +50,12 @@ impl LatencyBreakdownBar {
     }
 
     /// The part's share of the response time.
-    pub fn segment_fraction(&self, part: &LatencySegment) -> f64 {
+    pub(crate) fn segment_fraction(&self, part: &LatencySegment) -> f64 {
         if self.response_us > 0.0 { part.mean_us / self.response_us } else { 0.0 }
     }
 
     /// Describes the bar for screen readers.
-    pub fn accessible_label(&self) -> String {
+    pub(crate) fn accessible_label(&self) -> String {
         let parts: Vec<String> = self
             .segments
             .iter()
@@ -75,13 +71,13 @@ impl LatencyBreakdownBar {
 }
 
 /// Milliseconds with three digits.
-pub fn format_segment_ms(us: f64) -> String {
+pub(crate) fn format_segment_ms(us: f64) -> String {
     format_three_significant_digits(us / 1e3)
 }
 
 /// One segment for each of the bars' colours, in order of time. If the runs name a component
 /// differently, the name is that of a browser's run.
-pub fn legend_entries(bars: &[LatencyBreakdownBar]) -> Vec<&LatencySegment> {
+pub(crate) fn legend_entries(bars: &[LatencyBreakdownBar]) -> Vec<&LatencySegment> {
     let parts = || bars.iter().flat_map(|bar| &bar.segments);
     let entries = Component::ALL.into_iter().enumerate().filter_map(|(index, component)| {
         let here = || parts().filter(|part| part.index == index);
@@ -92,7 +88,7 @@ pub fn legend_entries(bars: &[LatencyBreakdownBar]) -> Vec<&LatencySegment> {
 
 /// The bars of a run: one for all operations, then one for each. Empty if no request has a
 /// breakdown.
-pub fn operation_breakdown_bars(
+pub(crate) fn operation_breakdown_bars(
     total: &StatsRow,
     by_op: &[StatsRow],
     has_browser: bool,
@@ -106,7 +102,7 @@ pub fn operation_breakdown_bars(
 }
 
 /// One bar per run, for all its operations.
-pub fn run_breakdown_bars<'a>(
+pub(crate) fn run_breakdown_bars<'a>(
     runs: impl IntoIterator<Item = (String, &'a RunView)>,
 ) -> Vec<LatencyBreakdownBar> {
     let bar = |(label, run): (String, &RunView)| {
@@ -116,6 +112,85 @@ pub fn run_breakdown_bars<'a>(
             .map(|parts| LatencyBreakdownBar::new(label, parts, run.is_browser_run()))
     };
     runs.into_iter().filter_map(bar).collect()
+}
+
+/// If nodes report their processing time, `Network` and `Node` replace `Service`.
+#[derive(Clone, Copy)]
+enum Component {
+    Wait,
+    Redirect,
+    BeforeSending,
+    Service,
+    Network,
+    Node,
+    AfterLastByte,
+}
+
+impl Component {
+    /// In chronological order.
+    const ALL: [Self; 7] = [
+        Self::Wait,
+        Self::Redirect,
+        Self::BeforeSending,
+        Self::Service,
+        Self::Network,
+        Self::Node,
+        Self::AfterLastByte,
+    ];
+
+    fn mean_us(self, parts: &LatencyBreakdown) -> f64 {
+        // The node's clock may show more than the service time.
+        let node_us = parts.server_us.map(|us| us.min(parts.service_us));
+        match self {
+            Self::Wait => parts.wait_us,
+            Self::Redirect => parts.redirect_us,
+            Self::BeforeSending => parts.browser_us,
+            Self::Service if node_us.is_some() => 0.0,
+            Self::Service => parts.service_us,
+            Self::Network => node_us.map_or(0.0, |us| parts.service_us - us),
+            Self::Node => node_us.unwrap_or(0.0),
+            Self::AfterLastByte => parts.page_us,
+        }
+    }
+
+    fn name(self, has_browser: bool) -> &'static str {
+        match self {
+            Self::Wait => "wait",
+            Self::Redirect => "redirect",
+            Self::BeforeSending if has_browser => "browser",
+            Self::BeforeSending => "connection",
+            Self::Service => "service",
+            Self::Network => "network",
+            Self::Node => "node",
+            Self::AfterLastByte if has_browser => "page",
+            Self::AfterLastByte => "rest",
+        }
+    }
+
+    /// The name that is used if there are runs with and without a browser.
+    fn preferred_name(self) -> &'static str {
+        self.name(true)
+    }
+
+    fn description(self, has_browser: bool) -> &'static str {
+        match self {
+            Self::Wait => "waiting for a connection",
+            Self::Redirect => "following redirects and finding the right node",
+            Self::BeforeSending if has_browser => {
+                "in the browser before it was sent: its queue, a connection, a preflight"
+            }
+            Self::BeforeSending => "setting up a connection",
+            Self::Service => "request start to last byte",
+            Self::Network if has_browser => {
+                "service time minus the time that the node reports: network and sockets"
+            }
+            Self::Network => "round trip between client and node",
+            Self::Node if has_browser => "processing time reported by the node (Server-Timing)",
+            Self::Node => "in the node: queue, work, replication",
+            Self::AfterLastByte if has_browser => "last byte to this page's code",
+            Self::AfterLastByte => "last byte to the end of the request",
+        }
+    }
 }
 
 #[cfg(test)]

@@ -1,23 +1,311 @@
-//! The messages about a run that the page and the CLI share, with one file for each subject.
+//! The messages about a run that the page and the CLI share.
 
-mod before_start;
-mod calibration;
-mod health;
-mod planned_load;
-mod progress;
-mod trial;
+use fwit_analysis::run::view::{
+    BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
+    LiveRunPhase, LiveSnapshot, RunEndReason, RunView,
+};
+use fwit_analysis::sweep::{SweepRun, total_duration};
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::Operation;
+use fwit_quantities::units::{Micros, capitalize, format_three_significant_digits};
+use fwit_run_file::warning::WarningKind;
+
+use super::browser::find_browser_limit;
+use crate::number_format::{format_bytes, format_count_with_noun};
 
 pub use fwit_quantities::units::format_planned_duration;
 
-pub use self::before_start::{
-    existing_records_warning, literal_secrets_warning, other_tab_running_warning,
-    trust_origins_prompt,
-};
-pub use self::calibration::describe_calibration;
-pub use self::health::{
-    describe_client_side_cause, health_label_and_meaning, health_label_and_reason,
-    run_health_label_and_reason,
-};
-pub use self::planned_load::{describe_sweep, describe_unmeasured_requests};
-pub use self::progress::{accessible_progress_message, end_reason_label, phase_label};
-pub use self::trial::describe_trial;
+/// A simulation has no measurement to evaluate, but its model may have reached a limit.
+fn health_label_and_meaning(
+    verdict: HealthVerdict,
+    simulated: bool,
+) -> (&'static str, &'static str) {
+    match verdict {
+        HealthVerdict::Healthy if simulated => {
+            ("Simulated.", "Nothing was sent: these are the model's numbers.")
+        }
+        _ if simulated => {
+            ("Simulated.", "Nothing was sent: these are the model's numbers. To keep in mind:")
+        }
+        HealthVerdict::Healthy => ("Healthy.", "The load generator did not distort these results."),
+        HealthVerdict::Doubtful => {
+            ("Timing may be inaccurate.", "One thing may have distorted these results:")
+        }
+        HealthVerdict::NotJudged => ("Not checked.", "Nothing was measured."),
+        HealthVerdict::ClientLimited => {
+            ("Limited by the load generator.", "It could not send the planned load:")
+        }
+    }
+}
+
+/// The health of a measurement in one line: its label and the first reason.
+fn health_label_and_reason(health: &GeneratorHealth, simulated: bool) -> (&'static str, String) {
+    let short = health.warnings.iter().find(|warning| warning.kind == WarningKind::TooShort);
+    if let (HealthVerdict::Healthy, Some(hint)) = (health.verdict, short) {
+        return ("Too short.", hint.text.clone());
+    }
+    let (label, meaning) = match health.verdict {
+        // Several warnings give this verdict too, although none of them limits the load.
+        HealthVerdict::ClientLimited if health.limits.is_empty() => {
+            health_label_and_meaning(HealthVerdict::Doubtful, simulated)
+        }
+        other => health_label_and_meaning(other, simulated),
+    };
+    if let Some(cause) =
+        describe_client_side_cause(health).filter(|_| health.limits.is_empty() && !simulated)
+    {
+        return (label, cause.into());
+    }
+    let first = health.limits.iter().chain(&health.timing_warnings).next();
+    (label, first.map_or(meaning, |warning| first_sentence(warning)).to_string())
+}
+
+/// One cause and one action for all warnings about the load generator's own delays, which a busy
+/// computer triggers together.
+fn describe_client_side_cause(health: &GeneratorHealth) -> Option<&'static str> {
+    let is_hidden = |span: &DisturbanceSpan| {
+        matches!(span.kind, DisturbanceKind::Hidden | DisturbanceKind::Frozen)
+    };
+    if health.client_side_warnings.is_empty() {
+        None
+    } else if health.annotations.iter().any(is_hidden) {
+        Some("The tab was hidden during the run. Keep it visible and run again.")
+    } else {
+        Some(
+            "The computer that sent the load was busy or paused. Close other programs. If the load \
+             is high, lower it.",
+        )
+    }
+}
+
+/// Like [`health_label_and_reason`]. Closing other programs does not help a browser at its limit.
+pub(crate) fn run_health_label_and_reason(run: &RunView) -> (&'static str, String) {
+    let (label, reason) = health_label_and_reason(&run.file.health, run.is_simulated());
+    if run.file.health.limits.is_empty() && find_browser_limit(run).is_some() {
+        return (label, "Requests were delayed on the computer that sent them.".into());
+    }
+    (label, reason)
+}
+
+/// With its full stop. A file stores a warning as one text, whose first sentence names the problem.
+fn first_sentence(text: &str) -> &str {
+    text.find(". ").map_or(text, |end| &text[..=end])
+}
+
+/// Asks whether to send the API key to these origins, where the nodes report a leader. Returns the
+/// question, and the label of the button that allows it.
+pub fn trust_origins_prompt(origins: &[String], is_login: bool) -> [String; 2] {
+    if is_login {
+        let text = format!(
+            "The login is at {}, which is not one of the plan's nodes. Send your credentials there?",
+            origins.join(" ")
+        );
+        return [text, "Trust it and start".into()];
+    }
+    let them = if origins.len() == 1 { "it" } else { "them" };
+    let text = format!(
+        "The nodes report a leader at {}. The plan does not name {them}, so nothing was sent \
+         there. Send this run's API key there?",
+        origins.join(" and at ")
+    );
+    [text, format!("Trust {them} and start")]
+}
+
+/// Names the operations of these plans that may update or delete existing records.
+pub fn existing_records_warning(plans: &[&Plan]) -> Option<String> {
+    let operations = plans.iter().flat_map(|plan| plan.operations_changing_existing_records());
+    let mut names: Vec<String> =
+        operations.map(|(name, records)| format!("“{name}” ({})", records.label())).collect();
+    names.sort_unstable();
+    names.dedup();
+    (!names.is_empty()).then(|| {
+        format!(
+            "The load may update or delete records that it did not create: {}.",
+            names.join(", ")
+        )
+    })
+}
+
+/// Names the headers and fields of these plans that seem to have a credential, except the headers
+/// that are not saved.
+pub fn literal_secrets_warning(plans: &[&Plan], unsaved_headers: &[&str]) -> Option<String> {
+    let secrets = plans.iter().flat_map(|plan| plan.cluster.protocol.literal_secrets());
+    let secrets = secrets.filter(|secret| !unsaved_headers.contains(&secret.name.as_str()));
+    let mut names: Vec<String> =
+        secrets.map(|secret| format!("“{}”", secret.name.escape_debug())).collect();
+    names.sort_unstable();
+    names.dedup();
+    if names.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "The value of {} looks like a credential. Saved plans and runs contain it; reports and \
+         links don't. Supply it as the API key or in a data file instead.",
+        names.join(", ")
+    ))
+}
+
+/// The warning that another tab of this browser runs a load, with the consequences.
+pub fn other_tab_running_warning(name: &str) -> String {
+    format!(
+        "Another tab of this browser runs “{name}”. Two loads would share this browser's \
+         connections and CPU, and both results would be wrong."
+    )
+}
+
+/// The requests that are sent before and after the load, one line for each of the two. Users see
+/// them before the start.
+pub fn describe_unmeasured_requests(plan: &Plan) -> Vec<String> {
+    let protocol = &plan.cluster.protocol;
+    let login = protocol.login().map(|login| match login.origin() {
+        Some(origin) => format!("log in with {} at {origin}", login.label()),
+        None => format!("log in with {}", login.label()),
+    });
+    let preload = plan.keys.preload.then(|| {
+        let size = format_bytes(u64::from(plan.keys.space) * u64::from(plan.keys.value_bytes));
+        format!("preload {} ({size})", format_count_with_noun(plan.keys.space.into(), "key"))
+    });
+    let setup = protocol.setup_requests().iter().map(|step| step.name.clone());
+    let teardown = protocol.teardown_requests().iter().map(|step| step.name.clone());
+    let of_each_client = |step: &Operation| format!("{} for each client", step.name);
+    let client_setup = protocol.client_steps().setup.iter().map(of_each_client);
+    let client_teardown =
+        protocol.client_steps().teardown.iter().map(|step| of_each_client(&step.operation));
+    let login_position = match plan.steps_before_login() {
+        0 => 0,
+        client_steps => setup.len() + client_steps,
+    };
+    let mut before = Vec::from_iter(setup.chain(client_setup).chain(preload));
+    if let Some(login) = login {
+        before.insert(login_position, login);
+    }
+    let lists: [(&str, Vec<String>); 2] =
+        [("Before", before), ("After", client_teardown.chain(teardown).collect())];
+    lists
+        .into_iter()
+        .filter(|(_, list)| !list.is_empty())
+        .map(|(when, list)| format!("{when} the load: {}.", list.join("; ")))
+        .collect()
+}
+
+pub fn describe_sweep(runs: &[SweepRun]) -> String {
+    let kind = if runs.iter().all(|run| run.plan.cluster.sim.is_some()) {
+        "simulated load"
+    } else {
+        "load"
+    };
+    // The duration of a run with a number of requests is only a limit.
+    let requests: Option<u64> = runs.iter().map(|run| run.plan.load.requests.map(u64::from)).sum();
+    let total = match requests {
+        Some(count) => {
+            format!("at most {}", format_count_with_noun(count, "request"))
+        }
+        None => format!("{} of {kind}", format_planned_duration(total_duration(runs))),
+    };
+    format!(
+        "A sweep of {}, with {total} in total.",
+        format_count_with_noun(runs.len() as u64, "run")
+    )
+}
+
+pub fn end_reason_label(ended: RunEndReason) -> &'static str {
+    match ended {
+        RunEndReason::Completed => "completed",
+        RunEndReason::Stopped => "stopped early",
+        RunEndReason::Recovered => "recovered",
+    }
+}
+
+/// What a run is currently doing. `verify`: whether it checks correctness.
+pub fn phase_label(phase: LiveRunPhase, verify: bool) -> &'static str {
+    match phase {
+        LiveRunPhase::Starting => "starting",
+        LiveRunPhase::Warmup => "warming up",
+        LiveRunPhase::Measuring => "measuring",
+        LiveRunPhase::Draining if verify => "reading every key back, to check correctness",
+        LiveRunPhase::Draining => "waiting for the last responses and events",
+    }
+}
+
+/// The state of a running test for screen readers: short, and rarely changing.
+pub fn accessible_progress_message(live: &LiveSnapshot) -> String {
+    // Rounded down to tens, so that a screen reader does not announce every percent.
+    let done =
+        (10 * live.elapsed_us.min(live.total_us)).checked_div(live.total_us).unwrap_or(0) * 10;
+    let errors = match live.view.total.errors() {
+        0 => "no errors".to_string(),
+        n => format!("{n} errors"),
+    };
+    let phase = capitalize(phase_label(live.phase, live.view.file.plan.verify));
+    format!("{phase}, {done} percent done, {errors}.")
+}
+
+/// The speed of the browser, in a sentence.
+pub fn describe_calibration(c: &BrowserCalibration) -> String {
+    let service = c.service_p50_us.map(|us| {
+        format!(
+            " With that many requests at once, the browser adds about {} to each \
+                 (median).",
+            Micros(us)
+        )
+    });
+    format!(
+        "This browser: {}/s at most, {} at a time on one address, against a server that does \
+         nothing.{} One request alone takes {} with JavaScript timing (p99 {}). This is saved with \
+         your next runs. Keep the load below half of that rate.",
+        format_three_significant_digits(c.requests_per_s),
+        c.in_flight,
+        service.unwrap_or_default(),
+        Micros(c.overhead_p50_us),
+        Micros(c.overhead_p99_us)
+    )
+}
+
+/// `count` includes the logins, the setup and each step of a flow.
+pub fn describe_trial(count: usize, failed: usize, not_found: usize) -> String {
+    let all = if count == 1 { "The request".into() } else { format!("All {count} requests") };
+    match (failed, not_found) {
+        (0, 0) => format!("{all} received the response that the protocol expects."),
+        (0, _) => format!("{all} received a response, {not_found} of them with “not found”."),
+        _ if count == 1 => "The request failed.".into(),
+        _ => format!("{failed} of {count} requests failed."),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn simulated_health_makes_no_claims_about_real_runs() {
+        for health in
+            [HealthVerdict::Healthy, HealthVerdict::Doubtful, HealthVerdict::ClientLimited]
+        {
+            let (label, meaning) = health_label_and_meaning(health, true);
+            assert_eq!(label, "Simulated.");
+            assert!(!meaning.contains("browser") && !meaning.contains("cluster"), "{meaning}");
+            assert_ne!(
+                health_label_and_meaning(health, false),
+                health_label_and_meaning(health, true)
+            );
+        }
+    }
+
+    #[test]
+    fn progress_changes_in_steps_of_ten() {
+        let at = |elapsed_us| {
+            accessible_progress_message(&LiveSnapshot {
+                elapsed_us,
+                total_us: 100,
+                phase: LiveRunPhase::Measuring,
+                ..LiveSnapshot::default()
+            })
+        };
+        assert_eq!(at(31), "Measuring, 30 percent done, no errors.");
+        assert_eq!(at(31), at(39));
+        assert_eq!(
+            accessible_progress_message(&LiveSnapshot::default()),
+            "Starting, 0 percent done, no errors."
+        );
+    }
+}

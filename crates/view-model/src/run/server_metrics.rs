@@ -10,7 +10,7 @@ use crate::charts::timeline_marks::TimelineMarks;
 use crate::charts::{OptionalChart, some_chart};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ServerMetric {
+pub(crate) enum ServerMetric {
     /// CPU cores in use.
     Cpu,
     /// Resident memory.
@@ -54,7 +54,7 @@ impl ServerMetric {
 }
 
 /// A metric over the time of a run. `None` if no node reports it.
-pub fn server_metric_chart(
+pub(crate) fn server_metric_chart(
     vitals: Option<&ServerMetrics>,
     marks: TimelineMarks,
     metric: ServerMetric,

@@ -1,16 +1,13 @@
-//! Recognizes runs in which leader stickiness had no effect.
+//! Describes what leader stickiness did in a run, and offers the opposite plan.
 
-mod client_groups;
-mod group_sentences;
-mod opposite_plan;
-mod place;
-mod slowness_cause;
+use fwit_analysis::run::latency_groups::view::LatencyGroup;
+use fwit_analysis::run::view::{OperationKind, RunView, VirtualClientView};
+use fwit_plan::plan::Plan;
+use fwit_quantities::units::Micros;
 
-use fwit_analysis::run::view::{RunView, VirtualClientView};
-
-pub use self::client_groups::{dividing_kind, mean_of_kind_us};
-pub use self::group_sentences::{describe_cause, describe_client_groups};
-pub use self::opposite_plan::opposite_stickiness;
+use super::browser::find_browser_limit;
+use crate::filter_names::OPERATION_KINDS;
+use crate::number_format::{format_count_with_noun, join_with_and};
 
 fn has_known_leader(run: &RunView) -> bool {
     run.file.nodes.iter().any(|node| node.leads == Some(true))
@@ -41,7 +38,7 @@ pub(crate) fn nothing_redirects(run: &RunView) -> bool {
     has_written_to_followers || run.total.errors() == 0 && run.clients.iter().all(is_at_home)
 }
 
-pub fn stickiness_note(run: &RunView) -> Option<String> {
+pub(crate) fn stickiness_note(run: &RunView) -> Option<String> {
     let remedy = if has_known_leader(run) {
         "With `send_to_leader`, all clients use the leader."
     } else {
@@ -49,4 +46,241 @@ pub fn stickiness_note(run: &RunView) -> Option<String> {
     };
     (run.is_sticky() && nothing_redirects(run))
         .then(|| format!("Nothing redirected, so stickiness had no effect. {remedy}"))
+}
+
+/// `9 clients on followers read in 66.0 ms, and 6 on the leader in 206 ms`. These are means.
+pub(crate) fn describe_client_groups(run: &RunView, kind: OperationKind) -> Option<String> {
+    let groups = &run.latency_groups.groups;
+    let has_all_clients = run.latency_groups.of_client.iter().all(Option::is_some);
+    if groups.is_empty()
+        || groups.len() > MAX_DESCRIBED_GROUPS
+        || !is_steady(run)
+        || !has_all_clients
+    {
+        return None;
+    }
+
+    let mut text = String::new();
+    for (index, group) in groups.iter().enumerate() {
+        let count = group.clients.len();
+        let place = Place::find(run, group).map(|place| place.describe()).unwrap_or_default();
+        let time = Micros(mean_of_kind_us(group, kind)? as u64);
+        if index == 0 {
+            let all = if count == run.clients.len() && count > 1 { "all " } else { "" };
+            let clients = format_count_with_noun(count as u64, "client");
+            let verb = if kind == OperationKind::Read { "read" } else { "write" };
+            let ending = if count == 1 { "s" } else { "" };
+            text += &format!("{all}{clients}{place} {verb}{ending} in {time}");
+        } else {
+            let separator = if index + 1 == groups.len() { ", and " } else { ", " };
+            text += &format!("{separator}{count}{place} in {time}");
+        }
+    }
+    Some(text)
+}
+
+/// Why the slowest clients are slow: their nodes' distance, a redirect, or the nodes themselves.
+pub(crate) fn describe_cause(run: &RunView, kind: OperationKind) -> Option<String> {
+    let cause = find_slowness_cause(run, kind)?;
+    let slow = run.latency_groups.groups.last()?;
+    let (subject, bound) = match &slow.nodes[..] {
+        _ if is_on_leader(slow) => ("The leader".into(), ""),
+        [(name, _)] => (format!("Node {name}"), ""),
+        _ => ("Each of the slow clients' nodes".into(), "at least "),
+    };
+    let compare = |RoundTrips { of_slow, of_fast }: RoundTrips| {
+        format!("round-trip time is {bound}{of_slow}, against {of_fast}")
+    };
+    Some(match cause {
+        SlownessCause::RedirectToLeader => {
+            "Followers redirect these requests to the leader, which adds a round trip.".into()
+        }
+        SlownessCause::Distance(rtts) => {
+            format!("{subject} is farther away: its {}.", compare(rtts))
+        }
+        SlownessCause::DistanceOfSomeNodes => {
+            "Only some of the slow clients' nodes are farther away.".into()
+        }
+        SlownessCause::SlowNodes(rtts) => format!(
+            "{subject} responds more slowly; distance does not explain it. Its {}.",
+            compare(rtts)
+        ),
+    })
+}
+
+const MAX_NAMED_NODES: usize = 4;
+
+/// The analysis exports a group's role only as its label.
+fn is_on_leader(group: &LatencyGroup) -> bool {
+    group.role.as_deref() == Some("leader")
+}
+
+/// The nodes that only one group's clients use.
+enum Place<'a> {
+    Leader,
+    /// All other groups are on the leader.
+    Followers,
+    /// Sorted by name.
+    Nodes(Vec<&'a str>),
+}
+
+impl<'a> Place<'a> {
+    /// `None` if the group's nodes have clients of other groups too, and so explain nothing.
+    fn find(run: &RunView, group: &'a LatencyGroup) -> Option<Place<'a>> {
+        let names = group.nodes.iter().map(|(name, _)| name.as_str());
+        let mut names = Vec::from_iter(names.filter(|name| !name.is_empty()));
+        let others = || run.latency_groups.groups.iter().filter(|other| *other != group);
+        let is_shared =
+            others().flat_map(|other| &other.nodes).any(|(name, _)| names.contains(&name.as_str()));
+        if names.is_empty() || is_shared {
+            return None;
+        }
+
+        if is_on_leader(group) {
+            return Some(Place::Leader);
+        }
+        if group.role.is_some() && others().all(is_on_leader) {
+            return Some(Place::Followers);
+        }
+        names.sort_unstable();
+        Some(Place::Nodes(names))
+    }
+
+    /// ` on the leader`.
+    fn describe(&self) -> String {
+        match self {
+            Place::Leader => " on the leader".into(),
+            Place::Followers => " on followers".into(),
+            Place::Nodes(names) if names.len() > MAX_NAMED_NODES => {
+                format!(" on {} nodes", names.len())
+            }
+            Place::Nodes(names) => format!(" on {}", join_with_and(names)),
+        }
+    }
+}
+
+/// Why the slowest clients are slow.
+enum SlownessCause {
+    RedirectToLeader,
+    /// All their nodes are far away.
+    Distance(RoundTrips),
+    DistanceOfSomeNodes,
+    /// None of their nodes is far away.
+    SlowNodes(RoundTrips),
+}
+
+#[derive(Clone, Copy)]
+struct RoundTrips {
+    /// The shortest among the nodes of the slowest clients.
+    of_slow: Micros,
+    /// The longest among the nodes of the fastest clients.
+    of_fast: Micros,
+}
+
+/// One for each of the group's nodes. `None` if one is unknown.
+fn round_trips_of(run: &RunView, group: &LatencyGroup) -> Option<Vec<Micros>> {
+    let round_trip = |(name, _): &(String, u32)| {
+        run.file.nodes.iter().find(|node| *name == node.name)?.round_trip_us().map(Micros)
+    };
+    group.nodes.iter().map(round_trip).collect()
+}
+
+fn is_often_redirected(run: &RunView, kind: OperationKind) -> bool {
+    let mut operations = run.by_op.iter().zip(&run.ops);
+    operations.any(|(row, (_, op_kind))| *op_kind == kind && row.is_often_redirected())
+}
+
+fn find_slowness_cause(run: &RunView, kind: OperationKind) -> Option<SlownessCause> {
+    let fast = run.latency_groups.groups.first()?;
+    let slow = run.latency_groups.groups.last()?;
+    // Nodes explain nothing unless the slow clients have their own.
+    Place::find(run, slow)?;
+
+    let of_slow_nodes = round_trips_of(run, slow)?;
+    let round_trips = RoundTrips {
+        of_slow: *of_slow_nodes.iter().min()?,
+        of_fast: round_trips_of(run, fast)?.into_iter().max()?,
+    };
+    // A node is far away if its longer round trip explains more than half of the gap.
+    let gap_us = mean_of_kind_us(slow, kind)? - mean_of_kind_us(fast, kind)?;
+    let is_far = |rtt: &Micros| 2.0 * rtt.since(round_trips.of_fast).0 as f64 > gap_us;
+    let are_all_far = of_slow_nodes.iter().all(is_far);
+    let is_redirected = !is_on_leader(slow) && is_often_redirected(run, kind);
+
+    // Only distance can't come from a browser that is the limit.
+    if find_browser_limit(run).is_some() && (is_redirected || !are_all_far) {
+        None
+    } else if is_redirected && is_on_leader(fast) {
+        Some(SlownessCause::RedirectToLeader)
+    } else if are_all_far {
+        Some(SlownessCause::Distance(round_trips))
+    } else if of_slow_nodes.iter().any(is_far) {
+        Some(SlownessCause::DistanceOfSomeNodes)
+    } else if is_redirected {
+        None
+    } else {
+        Some(SlownessCause::SlowNodes(round_trips))
+    }
+}
+
+/// Groups that differ by less are left to the tab Clients.
+const MIN_GROUP_RATIO: f64 = 1.5;
+const MAX_DESCRIBED_GROUPS: usize = 3;
+/// From this share of errors on, the means of successful requests are not representative.
+const MAX_STEADY_ERROR_SHARE: f64 = 0.01;
+
+pub(crate) fn mean_of_kind_us(group: &LatencyGroup, kind: OperationKind) -> Option<f64> {
+    if kind == OperationKind::Read { group.read_us } else { group.write_us }
+}
+
+/// The means of clients are for the whole run, and leave out failures.
+fn is_steady(run: &RunView) -> bool {
+    run.outages.is_empty()
+        && run.total.error_share() < MAX_STEADY_ERROR_SHARE
+        && run.file.capacity.is_none()
+        && run.file.plan.load.stages.is_empty()
+        && run.file.leadership.iter().all(|history| history.elections().is_empty())
+}
+
+/// The kind of operations in which groups of clients differ clearly.
+pub(crate) fn dividing_kind(run: &RunView) -> Option<OperationKind> {
+    let by = run.latency_groups.by.as_deref()?;
+    let (kind, _) = OPERATION_KINDS.into_iter().find(|(_, name)| *name == by)?;
+    let groups = &run.latency_groups.groups;
+    if !is_steady(run) || groups.len() > MAX_DESCRIBED_GROUPS {
+        return None;
+    }
+    let fastest_us = mean_of_kind_us(groups.first()?, kind)?;
+    let slowest_us = mean_of_kind_us(groups.last()?, kind)?;
+    (slowest_us >= MIN_GROUP_RATIO * fastest_us).then_some(kind)
+}
+
+/// A longer name is cut, so that it stays valid with a suffix.
+const MAX_KEPT_NAME_CHARS: usize = 80;
+
+/// A button's label, and the plan that differs from the run in where the clients go. `None` if
+/// there is no such plan.
+pub fn opposite_stickiness(run: &RunView, plan: Plan) -> Option<(&'static str, Plan)> {
+    let toggle_label = if run.is_sticky() {
+        "Run again with stickiness off"
+    } else {
+        "Run again with stickiness on"
+    };
+    if !nothing_redirects(run) {
+        return Some((toggle_label, plan.with_stickiness_toggled()));
+    }
+
+    // Without redirects, clients reach the leader only if fwit sends them there.
+    if !has_known_leader(run) {
+        return None;
+    }
+    if !run.is_sticky() {
+        return Some((
+            toggle_label,
+            Plan { send_to_leader: true, ..plan.with_stickiness_toggled() },
+        ));
+    }
+    let name =
+        String::from_iter(plan.name.chars().take(MAX_KEPT_NAME_CHARS)) + ", all on the leader";
+    Some(("Run again with all clients on the leader", Plan { send_to_leader: true, name, ..plan }))
 }

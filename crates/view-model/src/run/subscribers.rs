@@ -6,7 +6,7 @@ use crate::latency_format::percentile_cell;
 use crate::number_format::format_integer;
 
 #[derive(Debug)]
-pub struct DeliverySummary {
+pub(crate) struct DeliverySummary {
     pub line: String,
     /// Whether events were lost, none arrived, or a subscriber never connected.
     pub has_problem: bool,
@@ -14,7 +14,7 @@ pub struct DeliverySummary {
 
 /// The delivered and the lost events in one line. `None` without subscribers, or if the run
 /// publishes nothing.
-pub fn event_delivery_summary(run: &RunView) -> Option<DeliverySummary> {
+pub(crate) fn event_delivery_summary(run: &RunView) -> Option<DeliverySummary> {
     let events = &run.file.subscribers;
     let publishes = run.ops.iter().any(|(_, kind)| *kind == OperationKind::Publish);
     if run.file.source.is_some() || events.list.is_empty() || !publishes {
@@ -65,7 +65,7 @@ impl EventLoss {
 }
 
 /// Received and lost events, and their latency; one sentence each.
-pub fn describe_event_delivery(events: &SubscriberResults) -> Vec<String> {
+pub(crate) fn describe_event_delivery(events: &SubscriberResults) -> Vec<String> {
     let mut sentences = vec![describe_loss(events)];
     sentences.extend(describe_disconnects(events));
     sentences.extend(describe_delivery_latency(events));

@@ -58,12 +58,12 @@ pub fn format_compared_metric(metric: &MetricAcrossRuns, run_index: usize) -> St
 }
 
 /// The share of failed requests, and their numbers by outcome: `2.00 %: timeout 2`.
-pub fn format_error_summary(row: &StatsRow) -> String {
+fn format_error_summary(row: &StatsRow) -> String {
     format!("{}: {}", number_format::format_percent(row.error_share()), format_error_outcomes(row))
 }
 
 /// The failed requests by outcome: `timeout 3, network 2`.
-pub fn format_error_outcomes(row: &StatsRow) -> String {
+pub(super) fn format_error_outcomes(row: &StatsRow) -> String {
     let failed =
         RequestOutcome::ALL.into_iter().filter(|o| o.is_error() && row.outcome_count(*o) > 0);
     failed

@@ -1,15 +1,19 @@
 //! The verdict at the top of a run's result.
 
-mod problems;
-pub(crate) mod sentences;
-mod speed;
-mod unusual;
+use fwit_analysis::judgement::failures;
+use fwit_analysis::judgement::generator_error::LoadGenerator;
+use fwit_analysis::judgement::single_run::{
+    self, DistantLeader, FailingNodes, LatencyCause, LatencyExplanation, LatencyShift, Medians,
+    RoundTripShare,
+};
+use fwit_analysis::run::view::{NodeRecord, OperationKind, RunView};
+use fwit_quantities::units::{Micros, capitalize};
 
-use fwit_analysis::run::view::RunView;
-
-pub(crate) use self::problems::problems_beside_verdict;
-use self::speed::verdict_on_speed;
-use self::unusual::unusual_findings;
+use super::capacity;
+use super::faults::{self, describe_faults};
+use super::nodes::{Slowness, describe_election_outcome, find_slowness, format_node_names};
+use super::stickiness::{describe_cause, describe_client_groups, dividing_kind};
+use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunVerdict {
@@ -41,6 +45,211 @@ impl RunVerdict {
 /// Summarizes a run in a headline and its likely cause.
 pub fn run_verdict(run: &RunView) -> RunVerdict {
     unusual_findings(run).map_or_else(|| verdict_on_speed(run), RunVerdict::from_sentences)
+}
+
+/// The most important comes first. `None` for a usual run.
+fn unusual_findings(run: &RunView) -> Option<Vec<String>> {
+    if let Some(sentences) = faults::describe_rolling_fault(run).and(describe_faults(run)) {
+        return Some(sentences);
+    }
+    if failures::has_mostly_failed(run) {
+        // The latency of the few successful requests is not representative.
+        let nodes = FailingNodes::find(run).map(describe_failing_nodes);
+        return Some([describe_error_share(run)].into_iter().chain(nodes).collect());
+    }
+    if let Some(redirects) = &run.common_page {
+        // The latencies are those of the redirects and of that page.
+        let medians = Medians::find(run).map(describe_medians);
+        return Some([describe_common_page(redirects)].into_iter().chain(medians).collect());
+    }
+    if let Some(reason) = &run.inconclusive_reason {
+        return Some(vec![describe_inconclusive(reason)]);
+    }
+    if run.total.successes() == 0 {
+        return Some(Vec::new());
+    }
+    let found = run.file.capacity.as_ref()?;
+    Some(vec![capacity::capacity_headline(found), capacity::capacity_reason(found)])
+}
+
+/// Chooses the findings for a run whose main result is its latency.
+fn verdict_on_speed(run: &RunView) -> RunVerdict {
+    let shift = LatencyShift::find(run);
+    let delay = single_run::large_client_delay(run)
+        .map(|(generator, delay_us)| describe_added_delay(generator, delay_us));
+    let speed = describe_speed(run, shift, delay.as_deref());
+    let failing_nodes = FailingNodes::find(run).map(describe_failing_nodes);
+    if let Some(faults) = describe_faults(run) {
+        // A new leader explains why the medians before and after differ.
+        let sentences = faults.into_iter().chain(describe_last_election(run));
+        return RunVerdict::from_sentences(sentences.chain(failing_nodes).chain([speed]));
+    }
+    let has_notable_errors = failures::are_notable(run.total.error_share());
+    let errors = failing_nodes.or_else(|| has_notable_errors.then(|| describe_error_share(run)));
+    let mut followers = run.file.nodes.iter().filter(|node| node.leads != Some(true));
+    let slow_node = followers.find_map(|node| describe_slow_node(run, node));
+    // The final leader does not explain the latency before an event.
+    let explanation =
+        LatencyExplanation::find(run).filter(|_| slow_node.is_none() && shift.is_none());
+    let cause = slow_node.or_else(|| Some(describe_explanation(run, explanation.as_ref()?)));
+    let states_only_medians = shift.is_none() && errors.is_none() && delay.is_none();
+
+    if let Some(kind) = dividing_kind(run).filter(|_| errors.is_none())
+        && let Some(groups) = describe_group_means(run, kind)
+    {
+        let cause = describe_cause(run, kind).or(cause);
+        let sentences = [speed, groups].into_iter().chain(cause);
+        return RunVerdict { states_only_medians, ..RunVerdict::from_sentences(sentences) };
+    }
+    RunVerdict {
+        has_distant_leader: explanation.as_ref().is_some_and(has_nearer_nodes) && run.is_sticky(),
+        states_only_medians,
+        ..RunVerdict::from_sentences(errors.into_iter().chain([speed]).chain(cause))
+    }
+}
+
+fn has_nearer_nodes(explanation: &LatencyExplanation) -> bool {
+    matches!(explanation, LatencyExplanation::DistantLeader(leader) if !leader.nearer_nodes.is_empty())
+}
+
+fn describe_speed(
+    run: &RunView,
+    shift: Option<LatencyShift>,
+    client_delay: Option<&str>,
+) -> String {
+    let speed = match shift {
+        Some(LatencyShift { event, before, after }) => {
+            format!("Requests took {before} before “{event}”, and {after} after it (medians).")
+        }
+        None => Medians::find(run).map_or_else(|| describe_successes(run), describe_medians),
+    };
+    match client_delay {
+        Some(delay) => format!("{}; {delay}.", speed.trim_end_matches('.')),
+        None => speed,
+    }
+}
+
+fn describe_error_share(run: &RunView) -> String {
+    format!("{} of the requests failed.", format_percent(run.total.error_share()))
+}
+
+fn describe_common_page(redirects: &str) -> String {
+    capitalize(redirects) + "."
+}
+
+fn describe_inconclusive(reason: &str) -> String {
+    format!("Inconclusive: {reason}.")
+}
+
+fn describe_last_election(run: &RunView) -> Option<String> {
+    let elections = run.file.leadership.iter().flat_map(|leadership| leadership.elections());
+    elections.last().map(|last| describe_election_outcome(&last) + ".")
+}
+
+fn describe_group_means(run: &RunView, kind: OperationKind) -> Option<String> {
+    describe_client_groups(run, kind).map(|groups| format!("{groups} (means)."))
+}
+
+pub(crate) fn describe_added_delay(generator: LoadGenerator, delay_us: f64) -> String {
+    let subject =
+        if generator == LoadGenerator::Browser { "the browser" } else { "the load generator" };
+    format!("{subject} added up to {} ms", format_ms(delay_us))
+}
+
+/// For a run whose medians are unknown.
+fn describe_successes(run: &RunView) -> String {
+    format!("{} succeeded.", format_count_with_noun(run.total.successes(), "request"))
+}
+
+fn describe_failing_nodes(failing: FailingNodes) -> String {
+    match failing {
+        FailingNodes::Unresponsive(nodes) => {
+            format!("{} did not respond.", format_node_names(&nodes))
+        }
+        FailingNodes::MostErrors { node, errors, requests } => format!(
+            "Most errors are at {node}: {} of its {} requests failed.",
+            format_integer(errors),
+            format_integer(requests)
+        ),
+    }
+}
+
+fn describe_medians(medians: Medians) -> String {
+    match medians {
+        Medians::OfAll(median) => format!("Requests take {median} (median)."),
+        Medians::SameForBothKinds(median) => format!("Reads and writes take {median} (median)."),
+        Medians::ByKind { read, write } => format!("Reads take {read}, writes {write} (medians)."),
+    }
+}
+
+fn describe_explanation(run: &RunView, explanation: &LatencyExplanation) -> String {
+    let (cause, all) = match explanation {
+        LatencyExplanation::DistantLeader(leader) => return describe_distant_leader(leader),
+        LatencyExplanation::Component { cause, mean_latency } => (*cause, mean_latency),
+    };
+    let micros = |us: f64| Micros(us as u64);
+    match cause {
+        // At a fixed rate, the wait also includes the lateness of timers.
+        LatencyCause::Wait(us) if run.file.plan.load.is_open() => {
+            format!("Requests were sent {} after they were due (mean).", micros(us))
+        }
+        LatencyCause::Wait(us) => {
+            format!("Requests waited {} for a connection before they were sent (mean).", micros(us))
+        }
+        LatencyCause::Redirects(us) => {
+            let target = if run.file.plan.has_leader() { " to the leader" } else { "" };
+            format!("Redirects{target} take {} of the mean latency of {all}.", micros(us))
+        }
+        LatencyCause::Nodes(us) => {
+            format!("The nodes themselves take {} of the mean latency of {all}.", micros(us))
+        }
+    }
+}
+
+fn describe_distant_leader(
+    DistantLeader { name, rtt, nearer_nodes, included_in }: &DistantLeader,
+) -> String {
+    let others = describe_nearer_nodes(nearer_nodes).unwrap_or_default();
+    let whole = match included_in {
+        RoundTripShare::NoMedian => {
+            return format!("The leader, {name}, has a round-trip time of {rtt}{others}.");
+        }
+        RoundTripShare::Reads => "a read",
+        RoundTripShare::Writes => "a write",
+        RoundTripShare::AllRequests => "the median latency",
+    };
+    format!("Of {whole}, {rtt} is the round trip to {name}, the leader{others}.")
+}
+
+/// `; n2 and n3 have an RTT of up to 5.10 ms`.
+fn describe_nearer_nodes(nodes: &[&NodeRecord]) -> Option<String> {
+    let rtts_us = || nodes.iter().filter_map(|node| node.rtt_us);
+    let (shortest_us, longest_us) = rtts_us().min().zip(rtts_us().max())?;
+    let verb = if nodes.len() == 1 { "has" } else { "have" };
+    let bound = if longest_us > shortest_us { "up to " } else { "" };
+    Some(format!("; {} {verb} an RTT of {bound}{}", format_node_names(nodes), Micros(longest_us)))
+}
+
+/// A warning if a node that received requests has a much higher RTT or latency than another.
+fn describe_slow_node(run: &RunView, node: &NodeRecord) -> Option<String> {
+    let name = &node.name;
+    Some(match find_slowness(run, node)? {
+        Slowness::RoundTrip(times) => {
+            format!("{name} has {times} times the round-trip time of the nearest node.")
+        }
+        Slowness::Latency(times) => {
+            format!("{name} takes {times} times as long as the fastest node.")
+        }
+    })
+}
+
+/// The run's main warnings, without the outages that the verdict on a fault already reports.
+pub(crate) fn problems_beside_verdict(run: &RunView) -> Vec<String> {
+    let mut problems = run.headlines.clone();
+    if describe_faults(run).is_some() {
+        problems.retain(|line| run.outages.iter().all(|outage| outage.to_warning() != *line));
+    }
+    problems
 }
 
 #[cfg(test)]

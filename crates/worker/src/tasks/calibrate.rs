@@ -18,7 +18,7 @@ use fwit_plan::protocol::ProtocolRequest;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
 use fwit_stats::histogram::new_latency_histogram;
-use fwit_view_model::run::browser_overhead;
+use fwit_view_model::run::browser as browser_overhead;
 use hdrhistogram::Histogram;
 
 use super::PagePort;

@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::view::BrowserCalibration;
 use fwit_plan::plan::{Plan, serialization};
-use fwit_view_model::run::browser_overhead;
+use fwit_view_model::run::browser as browser_overhead;
 use fwit_worker_protocol::CalibrateBrowser;
 use leptos::prelude::*;
 

@@ -4,7 +4,7 @@ use fwit_plan::plan::{Plan, PlanDraft, preset_plan};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_view_model::page::plan_form::{edit_draft_updating_name, select_protocol};
 use fwit_view_model::page::route::Route;
-use fwit_view_model::run::browser_limit::with_default_browser_load;
+use fwit_view_model::run::browser::with_default_browser_load;
 
 use crate::browser::{document, location, native_token};
 

@@ -15,9 +15,9 @@ use fwit_chart::tooltip::{SeriesKey, Tooltip, TooltipCell, TooltipRow};
 use fwit_quantities::sides::Sides;
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 
-use super::change_limits::{ChangeLimits, Limits};
-use super::samples::{Reading, Samples, SideSamples, values_of};
-use super::{ExploredQuantity, TimeExplorer};
+use super::{
+    ChangeLimits, ExploredQuantity, Limits, Reading, Samples, SideSamples, TimeExplorer, values_of,
+};
 use crate::number_format::{format_count_with_noun, format_integer};
 use crate::page::view_state::percentile_label;
 

@@ -12,10 +12,11 @@ use fwit_chart::readout::{LegendEntry, LegendSymbol};
 use fwit_chart::scale::ScaleKind;
 use fwit_chart::scene::DashPattern;
 
-use super::change_limits::ChangeLimits;
 use super::details::Details;
-use super::samples::{PercentileWindows, Reading, Samples, SideSamples, values_of};
-use super::{ExploredQuantity, ExploredSide, TimeExplorer};
+use super::{
+    ChangeLimits, ExploredQuantity, ExploredSide, PercentileWindows, Reading, Samples, SideSamples,
+    TimeExplorer, values_of,
+};
 use crate::charts::value_axis::{extent_of, latency_axis};
 use crate::page::view_state::{EnlargedView, percentile_label};
 

@@ -1,17 +1,19 @@
 //! The charts of latency over time.
 
-use fwit_analysis::run::time_buckets::{BucketLatency, TimeBucket, first_measured_second};
+use fwit_analysis::run::time_buckets::{
+    BucketLatency, ClientGap, TimeBucket, first_measured_second,
+};
 use fwit_analysis::run::view::{
     OperationKind, Percentile, PercentileVisibility, percentile_visibility,
 };
 use fwit_chart::line::Level;
 
-use super::line::Line;
-use super::{ChartedQuantity, ChartedRun, TimeCharts};
+use super::{ChartedQuantity, ChartedRun, Line, TimeCharts};
 use crate::charts::value_axis::{extent_of, latency_axis};
 use crate::charts::{ChartWithNote, some_chart};
 use crate::filter_names::OPERATION_KINDS;
 use crate::page::view_state::percentile_label;
+use crate::run::stickiness::{dividing_kind, mean_of_kind_us};
 
 /// The histograms of seconds round a latency by less than this factor.
 const HISTOGRAM_TOLERANCE: f64 = 1.05;
@@ -176,6 +178,33 @@ impl TimeCharts<'_> {
             notes.join(" "),
         )
     }
+
+    /// More than two runs or groups would have too many lines. All repeats must agree.
+    pub(super) fn shows_client_groups(
+        &self,
+        run: &ChartedRun,
+        kind: Option<OperationKind>,
+    ) -> bool {
+        let mut repeats = self.runs.iter().filter(|other| other.style == run.style);
+        self.groups().count() <= 2
+            && kind.is_some()
+            && repeats.all(|repeat| group_cut(repeat) == kind)
+    }
+}
+
+/// The kind of operations whose requests the buckets split between the run's two groups of clients.
+fn group_cut(run: &ChartedRun) -> Option<OperationKind> {
+    let buckets = &run.selected.buckets;
+    let ClientGap { kind, cut_us } = buckets.client_gap?;
+    let [fast, slow] = &run.whole.latency_groups.groups[..] else { return None };
+    let is_selected = buckets.list.iter().any(|bucket| bucket.group_medians_us != [None; 2]);
+    // With stages, the clients ran at different times.
+    let has_stages = !run.whole.file.plan.load.stages.is_empty();
+    if !is_selected || has_stages || dividing_kind(run.whole)? != kind {
+        return None;
+    }
+    let between_groups_us = mean_of_kind_us(fast, kind)?..mean_of_kind_us(slow, kind)?;
+    between_groups_us.contains(&(cut_us as f64)).then_some(kind)
 }
 
 #[cfg(test)]

@@ -1,14 +1,24 @@
 //! The tables of a comparison in Markdown and the terminal. They fit 80 columns.
 
-use fwit_analysis::judgement::{Metric, Scope, Statistic};
+use fwit_analysis::grouping::{Grouping, RunApart};
+use fwit_analysis::judgement::series::find_series;
+use fwit_analysis::judgement::{Conclusion, Metric, Scope, Statistic};
+use fwit_analysis::run::columns::StatColumn;
+use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
 use super::metrics::tails_of;
-use super::{BASELINE, CANDIDATE, Compared, ONLY_ROW, Shape, list};
+use super::{BASELINE, CANDIDATE, Compared, ONLY_ROW, Shape};
 use crate::comparison::change::{format_number, unit_label};
 use crate::comparison::figures::error_metric;
-use crate::document::table::column::interval_column;
-use crate::document::{Block, ColumnHeader, DocumentTable, TableCell, number_column, text_column};
+use crate::document::stats_table::value_cell;
+use crate::document::table::interval_column;
+use crate::document::{
+    Block, ColumnHeader, DocumentTable, RowKind, TableCell, TextStyle, number_column, text_column,
+};
+use crate::number_format::format_percent;
 use crate::run::endpoints::EndpointLabels;
+use crate::run::import_source::has_start_time;
+use crate::tone::ColorTone;
 
 /// With more groups, a sweep gets one line for each.
 const MAX_GROUP_COLUMNS: usize = 5;
@@ -185,8 +195,8 @@ pub(super) fn brief_blocks(compared: &Compared) -> Vec<Block> {
     let mut blocks = vec![with_endpoint_labels(table, &compared.labels)];
     blocks.extend(throughput_table(compared).map(DocumentTable::into_block));
     let grouping = compared.grouping();
-    if grouping.apart.len() <= list::MAX_RUNS_APART_IN_TEXT {
-        blocks.extend(list::runs_apart_blocks(grouping, compared.input.comparison.measure));
+    if grouping.apart.len() <= MAX_RUNS_APART_IN_TEXT {
+        blocks.extend(runs_apart_blocks(grouping, compared.input.comparison.measure));
     }
     blocks
 }
@@ -199,4 +209,131 @@ fn with_endpoint_labels(mut block: Block, labels: &EndpointLabels) -> Block {
         }
     }
     block
+}
+
+/// More runs beside a grid are only counted, unless the reader asks for details.
+const MAX_RUNS_APART_IN_TEXT: usize = 24;
+
+/// `runs` are the selected parts of the listed runs.
+pub(super) fn list_table(
+    grouping: &Grouping,
+    runs: &[&RunView],
+    measure: Measure,
+) -> DocumentTable {
+    let listed = grouping.rows.iter().flat_map(|row| &row.runs).flatten().zip(&grouping.names);
+    let listed =
+        Vec::from_iter(listed.map(|(run, label)| RunApart::new(label.clone(), runs[*run])));
+    runs_table("Runs", &listed, measure)
+}
+
+/// Empty if all runs are in groups.
+pub(super) fn runs_apart_blocks(grouping: &Grouping, measure: Measure) -> Vec<Block> {
+    if grouping.apart.is_empty() {
+        return Vec::new();
+    }
+    vec![
+        Block::Text(TextStyle::Hint, "These runs fit no group, and are not compared:".into()),
+        runs_table("Other runs", &grouping.apart, measure).into_block(),
+    ]
+}
+
+fn runs_table(label: &str, runs: &[RunApart], measure: Measure) -> DocumentTable {
+    let latencies = latency_columns(runs, measure);
+    let sortable = |header: ColumnHeader| ColumnHeader { is_sortable: true, ..header };
+    let mut headers =
+        vec![ColumnHeader { is_never_cut: true, ..text_column("Run") }, number_column("load")];
+    headers.push(sortable(number_column("per second")));
+    for column in &latencies {
+        headers.push(sortable(number_column(&column.heading()).with_unit("ms")));
+    }
+    headers.extend([sortable(number_column("errors")), number_column("checks")]);
+
+    let rows = runs.iter().map(|run| run_row(run, &latencies, measure));
+    DocumentTable::new(label, headers, rows.collect()).without_empty_columns()
+}
+
+/// The median and the tail that most runs have. The mean is added if a run has only that.
+fn latency_columns(runs: &[RunApart], measure: Measure) -> Vec<StatColumn> {
+    let [median, p95, p99] =
+        [Percentile::P50, Percentile::P95, Percentile::P99].map(StatColumn::Percentile);
+    let has =
+        |run: &RunApart, column: StatColumn| column.table_value(&run.total, measure).is_some();
+    let count_with = |column: StatColumn| runs.iter().filter(|run| has(run, column)).count();
+    let tail = if count_with(p99) >= count_with(p95) { p99 } else { p95 };
+    if runs.iter().any(|run| has(run, StatColumn::Mean) && !has(run, median)) {
+        vec![StatColumn::Mean, median, tail]
+    } else {
+        vec![median, tail]
+    }
+}
+
+fn run_row(run: &RunApart, latencies: &[StatColumn], measure: Measure) -> Vec<TableCell> {
+    let mut cells = vec![
+        TableCell::heading(&run.label, RowKind::Plain),
+        run.load.clone().into(),
+        value_cell(StatColumn::Rate, &run.total, measure),
+    ];
+    // Without a success, a tool's latencies are those of its errors, or zeros.
+    let has_latencies = run.total.successes() > 0;
+    for column in latencies {
+        cells.push(if has_latencies {
+            value_cell(*column, &run.total, measure)
+        } else {
+            "–".into()
+        });
+    }
+    cells.push(errors_cell(run));
+    cells.push(if run.has_failed_check { TableCell::passed_if(false) } else { "".into() });
+    cells
+}
+
+fn errors_cell(RunApart { total, .. }: &RunApart) -> TableCell {
+    let tone = if total.errors() > 0 { ColorTone::Bad } else { ColorTone::Faint };
+    TableCell {
+        value: Some(total.error_share()),
+        ..TableCell::with_tone(format_percent(total.error_share()), tone)
+    }
+}
+
+/// `None` unless each group is one run of a series, with a start time of its own.
+fn groups_of_dated_series(compared: &Compared) -> Option<Vec<usize>> {
+    let grouping = compared.grouping();
+    let runs = compared.input.whole_runs;
+    let order = find_series(grouping, runs)?;
+    let start_of = |run: usize| &runs[run].file.started_at;
+    let is_dated = order
+        .windows(2)
+        .all(|pair| has_start_time(start_of(pair[0])) && start_of(pair[0]) != start_of(pair[1]));
+    let group_of = |run: &usize| grouping.rows[0].runs.iter().position(|group| group[..] == [*run]);
+    order.iter().map(group_of).collect::<Option<_>>().filter(|_| is_dated)
+}
+
+/// The groups of a row, the best first, by the metric that the headline names. Those with
+/// materially more failures come last. A series keeps the order of time.
+pub(super) fn ranked_groups(compared: &Compared, row: usize) -> Vec<usize> {
+    let figures = &compared.figures;
+    let mut groups = Vec::from_iter(0..figures.styles.len());
+    if compared.shape != Shape::Ranking {
+        return groups;
+    }
+    if let Some(in_time_order) = groups_of_dated_series(compared) {
+        return in_time_order;
+    }
+    let is_of_focus = |metric: &&Metric| {
+        let judged = figures.judged(row, compared.answer.group, metric);
+        !metric.counts_failures()
+            && judged.is_some_and(|judged| compared.answer.findings.contains(judged))
+    };
+    let metric = compared.named_metrics().find(is_of_focus).unwrap_or(&compared.board_metrics[0]);
+    let cost = |group: usize| {
+        let value = figures.value(row, group, metric).typical;
+        value.map_or(f64::INFINITY, |value| if metric.is_higher_better() { -value } else { value })
+    };
+    // The group that the headline calls best may not lead in this one metric.
+    let conclusion = Conclusion::new(&figures.table.judgements_of(compared.answer.group));
+    let is_best = matches!(conclusion, Conclusion::Changed { .. }) && !conclusion.has_cost();
+    let class =
+        |group: usize| (!figures.is_ranked(row, group), !is_best || group != compared.answer.group);
+    groups.sort_by(|a, b| class(*a).cmp(&class(*b)).then(cost(*a).total_cmp(&cost(*b))));
+    groups
 }

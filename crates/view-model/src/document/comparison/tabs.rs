@@ -1,29 +1,38 @@
 //! The tabs of a comparison.
 
+use fwit_analysis::grouping::settings::is_generated_field;
 use fwit_analysis::judgement::{Metric, Scope, Statistic};
-use fwit_analysis::run::view::RunView;
+use fwit_analysis::run::compare::{MetricAcrossRuns, PlanDifference, RunComparison};
+use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
+use fwit_plan::plan::fields::{field_label, format_field_value};
 
-use super::by_operation::{operation_metrics, operation_tables};
-use super::details_tab::detail_sections;
-use super::distribution_tab::distribution_charts;
-use super::list::runs_apart_blocks;
-use super::main_table::main_table;
+use super::brief::runs_apart_blocks;
+use super::main_table::{main_table, metrics_table};
 use super::metrics::tails_of;
-use super::over_time::time_charts;
-use super::pages::chart_pages;
-use super::styled_runs::StyledRuns;
-use super::{Compared, Shape};
+use super::{Compared, ComparisonInput, Shape, StyledRuns, chart_pages, run_metadata_table};
+use crate::charts::ChartWithNote;
+use crate::charts::distributions::{comparison_histogram, comparison_percentile_chart};
+use crate::charts::explorer::TimeExplorer;
 use crate::charts::groups::ChartedGroups;
+use crate::charts::over_time::TimeCharts;
+use crate::comparison::changes::list_differences;
 use crate::comparison::compared_runs::MAX_COMPARED_RUNS;
-use crate::document::SectionLayout::Main;
+use crate::document::SectionLayout::{Folded, Main, Titled};
+use crate::document::block::new_section;
 use crate::document::chart_blocks::{TAB_CHART_HEIGHT, annotated_charts_block};
 use crate::document::client_dots::clients_block;
-use crate::document::section::new_section;
-use crate::document::served::served_section;
-use crate::document::time_parts::time_parts_section;
-use crate::document::{Block, ChartSync, PageControl, Section, charts_block, traffic, trend};
+use crate::document::errors::error_messages_table;
+use crate::document::stats_table::time_parts_section;
+use crate::document::traffic::{self, served_section};
+use crate::document::{
+    Block, ChartSync, DocumentTable, PageControl, Section, TableCell, TextStyle, charts_block,
+    hint_block, latency_groups, text_block, text_column, trend,
+};
 use crate::library::trend::RunTrend;
 use crate::page::view_state::ResultTab;
+use crate::run::time_origin::time_origin_s;
+use crate::run::{checks, latency_breakdown};
+use crate::statistical_methods;
 
 pub(super) fn list_tabs(compared: &Compared) -> Vec<ResultTab> {
     let is_of_capacities = compared.figures.table.is_of_capacities();
@@ -172,4 +181,268 @@ fn further_curves(compared: &Compared) -> Block {
         )
     };
     Block::Alternatives("Groups in the charts", pages.iter().map(option).collect())
+}
+
+/// The tab Details of a comparison.
+fn detail_sections(compared: &Compared) -> Vec<Section> {
+    let input = compared.input;
+    let is_by_single_run = compared.grouping().is_by_single_run;
+    let fields =
+        if is_by_single_run { plan_difference_blocks(input.comparison) } else { Vec::new() };
+    let differences = vec![
+        Block::Facts(list_differences(input.whole_runs)),
+        Block::Collapsible("All fields of the plans".into(), fields),
+    ];
+    let mut sections = vec![
+        new_section(Titled, "errors", "Errors", error_blocks(input)).ignoring_selection(),
+        new_section(Titled, "checks", "Checks that did not pass", open_check_blocks(input))
+            .in_text_if(is_by_single_run)
+            .ignoring_selection(),
+        new_section(Folded, "plans", "Changed settings", differences)
+            .in_text_if(is_by_single_run)
+            .ignoring_selection(),
+    ];
+
+    if is_by_single_run {
+        sections.extend(single_run_sections(input));
+    } else if compared.shape == Shape::Ranking {
+        let tables = vec![operation_tables(compared)];
+        sections.push(new_section(Folded, "operations", "By operation", tables));
+    }
+
+    let runs = run_metadata_table(input.whole_runs, &input.names());
+    sections.push(
+        new_section(Folded, "runs", "Runs", vec![runs])
+            .in_text_if(is_by_single_run)
+            .ignoring_selection(),
+    );
+    sections
+}
+
+/// A heading and a table for each run with errors.
+fn error_blocks(input: ComparisonInput) -> Vec<Block> {
+    let counts_from_warmup_end = time_origin_s(input.whole_runs) > 0;
+    let mut blocks = Vec::new();
+    for (name, run) in input.names().into_iter().zip(input.whole_runs) {
+        if run.file.errors.is_empty() {
+            continue;
+        }
+        let origin_s = if counts_from_warmup_end { time_origin_s(&[run]) } else { 0 };
+        let mut table = error_messages_table(&Vec::from_iter(&run.file.errors), origin_s);
+        if let Block::Table(table) = &mut table {
+            table.label = format!("Errors of {name}");
+        }
+        blocks.extend([Block::Text(TextStyle::Heading, name), table]);
+    }
+    blocks
+}
+
+/// The checks that failed or were not made.
+fn open_check_blocks(input: ComparisonInput) -> Vec<Block> {
+    let mut blocks = Vec::new();
+    for (name, run) in input.names().iter().zip(input.whole_runs) {
+        for check in run.file.checks.iter().filter(|check| check.is_failed_or_unchecked()) {
+            let text = format!("“{name}”: {}", checks::describe_check(check));
+            blocks.push(Block::Check(check.status, text));
+        }
+    }
+    blocks
+}
+
+/// The prefix of the paths of a simulation's parameters in a plan.
+const SIMULATION_FIELDS: &str = "cluster.sim.";
+
+/// The tables of the fields in which the compared plans differ.
+fn plan_difference_blocks(c: &RunComparison) -> Vec<Block> {
+    let table = |name: &str, differences: Vec<&PlanDifference>| {
+        let heads = [text_column("setting")]
+            .into_iter()
+            .chain(c.runs.iter().map(|run| text_column(&run.label)));
+        let rows = differences.into_iter().filter(|d| !is_generated_field(&d.field)).map(|d| {
+            let values = d.values.iter().map(|value| format_field_value(&d.field, value));
+            [field_label(&d.field)].into_iter().chain(values).map(TableCell::from).collect()
+        });
+        DocumentTable::new(name, heads.collect(), rows.collect()).into_block()
+    };
+    let (parameters, settings) = collapsed_and_visible_differences(c);
+    let name = "Parameters of the simulation";
+    vec![
+        table("Settings", settings),
+        Block::Collapsible(name.into(), vec![table(name, parameters)]),
+    ]
+}
+
+/// The differences between plans: first those that are collapsed, then those that are shown. If
+/// simulated runs are compared with real ones, the parameters of the simulation are collapsed,
+/// because real runs have none.
+fn collapsed_and_visible_differences(
+    c: &RunComparison,
+) -> (Vec<&PlanDifference>, Vec<&PlanDifference>) {
+    let both = c.runs.iter().any(|run| run.simulated) && c.runs.iter().any(|run| !run.simulated);
+    c.plan_differences.iter().partition(|d| both && d.field.starts_with(SIMULATION_FIELDS))
+}
+
+/// The stable IDs of the metrics in the table of confidence intervals.
+const INTERVAL_METRIC_IDS: [&str; 3] = ["throughput", "p50", "p99"];
+
+/// The details that have a column or a bar for each run.
+fn single_run_sections(input: ComparisonInput) -> Vec<Section> {
+    let ComparisonInput { comparison, runs, whole_runs, .. } = input;
+    let names = input.names();
+    let of_all = super::metrics_table(comparison, "All operations", |metric| metric.op.is_none());
+    let of_each = super::metrics_table(comparison, "Each operation", |metric| metric.op.is_some());
+    let named_runs = names.iter().cloned().zip(runs.iter().copied());
+    let bars = Block::LatencyBreakdown(latency_breakdown::run_breakdown_bars(named_runs));
+    let note = hint_block(if bars.is_empty() { "" } else { latency_breakdown::TOTAL_NOTE });
+    let mut groups = Vec::new();
+    for (name, run) in names.iter().zip(whole_runs) {
+        groups.extend(latency_groups::group_blocks_with_heading(name, run));
+    }
+    vec![
+        new_section(Folded, "says", "Confidence intervals", interval_blocks(input))
+            .with_method(statistical_methods::SECTIONS)
+            .in_text_if(true),
+        new_section(Folded, "numbers", "All metrics", vec![of_all])
+            .with_method(statistical_methods::PERCENTILES),
+        new_section(Folded, "operations", "All metrics by operation", vec![of_each]),
+        new_section(Folded, "parts", "Where the time goes", vec![bars, note]),
+        new_section(Folded, "camps", "Latency groups", groups)
+            .with_method(statistical_methods::GROUPS)
+            .ignoring_selection(),
+    ]
+}
+
+fn interval_blocks(input: ComparisonInput) -> Vec<Block> {
+    let ComparisonInput { comparison, selection, .. } = input;
+    if !selection.nodes.is_empty() {
+        return vec![text_block(
+            "There are none for single nodes, because files have no distribution by node and second.",
+        )];
+    }
+    let label = "Changes with 95 % confidence intervals";
+    let table = super::metrics_table(comparison, label, is_in_interval_table);
+    let lines = comparison.interval_problems.iter().chain(&comparison.control_findings);
+    [table].into_iter().chain(lines.map(text_block)).collect()
+}
+
+fn is_in_interval_table(metric: &MetricAcrossRuns) -> bool {
+    metric.op.is_none()
+        && INTERVAL_METRIC_IDS.contains(&metric.id.as_str())
+        && metric.changes.iter().flatten().any(|change| change.interval.is_some())
+}
+
+fn operation_metrics<'a>(compared: &'a Compared) -> impl Iterator<Item = &'a Metric> {
+    compared.figures.table.metrics.iter().filter(|metric| metric.operation().is_some())
+}
+
+fn operation_tables(compared: &Compared) -> Block {
+    let option = |metric: &Metric| {
+        let table = metrics_table(compared, &metric.name, std::slice::from_ref(metric));
+        (metric.name.clone(), vec![table.into_block()])
+    };
+    Block::Alternatives("Operation", operation_metrics(compared).map(option).collect())
+}
+
+/// More histograms hide each other.
+const MAX_OVERLAID_HISTOGRAMS: usize = 3;
+
+/// Histograms of repeats are added up. Their percentile curves can't be merged.
+fn distribution_charts(compared: &Compared, runs: &StyledRuns) -> Block {
+    let ComparisonInput { comparison, intervals, .. } = compared.input;
+    let StyledRuns { selected, whole, styles } = runs;
+    let has_repeats = selected.len() > compared.figures.styles.len();
+    let mut list = Vec::new();
+    if has_repeats || selected.len() <= MAX_OVERLAID_HISTOGRAMS {
+        let note = histogram_note(whole, comparison.measure, has_repeats);
+        list.push(ChartWithNote::new(comparison_histogram(selected, styles), note));
+    }
+    if !has_repeats {
+        let intervals = intervals.filter(|_| compared.grouping().is_by_single_run);
+        let curves = comparison_percentile_chart(selected, styles, comparison.measure, intervals);
+        list.push(ChartWithNote::without_note(curves));
+    }
+    annotated_charts_block(TAB_CHART_HEIGHT, ChartSync::None, list)
+}
+
+fn histogram_note(whole_runs: &[&RunView], measure: Measure, has_repeats: bool) -> String {
+    let mut sentences = Vec::new();
+    if has_repeats {
+        sentences.push("All repeats together.".to_owned());
+    }
+    if measure != Measure::Cluster {
+        sentences.push("This chart shows the cluster latency.".to_owned());
+    }
+    let lacking = whole_runs
+        .iter()
+        .filter(|run| run.histograms.is_empty() && run.total.successes() > 0)
+        .count();
+    if lacking > 0 {
+        sentences.push(format!("There is no distribution for {lacking} of the runs."));
+    }
+    sentences.join(" ")
+}
+
+fn kind_of(metric: &Metric) -> Option<OperationKind> {
+    if let Scope::Kind(kind) = metric.scope { Some(kind) } else { None }
+}
+
+pub(super) fn time_chart(charts: &TimeCharts, metric: &Metric) -> ChartWithNote {
+    match metric.statistic {
+        Statistic::Throughput => charts.throughput(),
+        Statistic::Share(_) => charts.errors(),
+        Statistic::Percentile(quantile) => charts.latency(
+            kind_of(metric),
+            Percentile::from_quantile(quantile).unwrap_or(Percentile::P50),
+        ),
+        _ => charts.latency(kind_of(metric), Percentile::P50),
+    }
+}
+
+pub(super) fn explorer_of(charts: &TimeCharts, metric: &Metric) -> Option<TimeExplorer> {
+    match metric.statistic {
+        Statistic::Throughput => charts.explore_throughput(),
+        Statistic::Share(_) => charts.explore_errors(),
+        _ => charts.explore_latency(kind_of(metric)),
+    }
+}
+
+/// One chart for each of the board's metrics.
+pub(super) fn time_charts(charts: &TimeCharts, metrics: &[Metric]) -> Vec<ChartWithNote> {
+    metrics.iter().map(|metric| time_chart(charts, metric)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn collapses_simulation_parameters_only_next_to_real_runs() {
+        use fwit_analysis::run::compare::build_run_comparison;
+        use fwit_analysis::run::{sample::sample_run_view, view::Measure};
+        let simulated = |name: &str| {
+            let mut run = sample_run_view(name, 1.0);
+            run.file.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
+            run.file.plan = fwit_plan::plan::serialization::to_plan_file(
+                &fwit_plan::plan::preset_plan(name).unwrap(),
+            );
+            run
+        };
+        let real = sample_run_view("a", 1.0);
+        let sim = simulated("three regions");
+        let other = simulated("busy leader");
+        let both = build_run_comparison(&[&real, &sim], &[], Measure::Cluster);
+        let (hidden, visible) = collapsed_and_visible_differences(&both);
+        assert!(hidden.len() > 50 && visible.iter().any(|d| d.field == "cluster.dialect"));
+        assert!(visible.iter().all(|d| !d.field.starts_with("cluster.sim.")), "{visible:?}");
+        assert_eq!(
+            collapsed_and_visible_differences(&build_run_comparison(
+                &[&sim, &other],
+                &[],
+                Measure::Cluster
+            ))
+            .0
+            .len(),
+            0
+        );
+    }
 }

@@ -17,7 +17,7 @@ use fwit_run_file::format::OperationRecord;
 use fwit_run_file::import_source::LATENCY_STEP_US;
 
 use super::*;
-use crate::comparison::differences::list_differences;
+use crate::comparison::changes::list_differences;
 use crate::document::{Block, Cause, DocumentTable, RowKind};
 use crate::page::view_state::ResultTab;
 use crate::run::selection::NODES_IGNORED_NOTE;

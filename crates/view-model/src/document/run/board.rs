@@ -7,14 +7,15 @@ use fwit_quantities::units::Micros;
 use super::ShownRun;
 use super::tiles::{errors_tile, percentile_tile, tail_tile};
 use crate::charts::ChartWithNote;
+use crate::charts::distributions::{CurveGrouping, run_percentile_chart};
 use crate::charts::over_time::TimeCharts;
-use crate::charts::percentiles::{CurveGrouping, run_percentile_chart};
-use crate::document::tile::kind_heading;
-use crate::document::{BoardColumn, ChartSync, MetricTile};
+use crate::document::block::kind_heading;
+use crate::document::{Block, BoardColumn, ChartSync, MetricTile, hint_block};
 use crate::filter_names::OPERATION_KINDS;
 use crate::latency_format::{format_max, format_mean};
 use crate::number_format::format_count_with_noun;
 use crate::run::latency_choice::{best_tail, has_reads_and_writes};
+use crate::run::nodes::{NodeStatusList, list_node_statuses};
 use crate::run::table_cells::{StatColumn, latency_table_cell};
 use crate::run::verdict::run_verdict;
 use crate::tone::ColorTone;
@@ -32,7 +33,7 @@ pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
     let search = whole.file.capacity.as_ref();
     if let Some(board) = search
         .filter(|_| selection.is_whole_run())
-        .and_then(|search| super::capacity::capacity_board(shown, search, &charts))
+        .and_then(|search| super::capacity_board(shown, search, &charts))
     {
         return board;
     }
@@ -134,4 +135,15 @@ fn rollback_tile(run: &RunView) -> Option<MetricTile> {
     let found = run.file.verification.as_ref()?.linearizable.as_ref()?;
     let keys = format_count_with_noun(found.keys, "key");
     (found.broken > 0).then(|| MetricTile::from_failures("Rolled back", found.broken, &keys))
+}
+
+/// One line per node; nothing for a run with one node.
+pub(in crate::document) fn node_status_blocks(run: &RunView, is_starting: bool) -> Vec<Block> {
+    let NodeStatusList { rows, omitted } = list_node_statuses(run, is_starting);
+    if rows.len() < 2 {
+        return Vec::new();
+    }
+    let mut blocks = vec![Block::Nodes(rows)];
+    blocks.extend((omitted > 0).then(|| hint_block(format!("and {omitted} more nodes"))));
+    blocks
 }

@@ -1,20 +1,23 @@
 //! Shows a run's figures before, during and after a fault.
 
 use fwit_analysis::run::fault_phases::{FaultPhases, FigureValue, Phase, PhaseChange, PhaseFigure};
-use fwit_analysis::run::view::Outage;
+use fwit_analysis::run::view::{Measure, Outage, RunView};
 use fwit_chart::number::format_time_range;
-use fwit_quantities::ratio::format_ratio_short;
+use fwit_quantities::ratio::{ChangeWording, describe_ratio, format_ratio_short};
 use fwit_quantities::units::format_three_significant_digits;
 
 use super::ShownRun;
-use super::after_fault::{describe_change, lasting_change};
-use super::fault_selection::latency_figures;
 use super::tiles::errors_tile;
+use crate::charts::time_series_measure;
+use crate::document::block::kind_heading;
 use crate::document::{
     Block, ColumnHeader, DocumentTable, MetricTile, TableCell, number_column, text_column,
 };
+use crate::filter_names::OPERATION_KINDS;
 use crate::number_format::{format_elapsed, format_ms};
 use crate::page::view_state::percentile_label;
+use crate::run::faults::find_worst_fault;
+use crate::run::latency_choice::has_reads_and_writes;
 use crate::tone::ColorTone;
 
 fn name_of(fault: &FaultPhases) -> String {
@@ -141,6 +144,61 @@ pub(super) fn phase_blocks(shown: &ShownRun, includes_others: bool) -> Vec<Block
         others.map(|other| phases_table(shown, other)).collect(),
     );
     vec![phases_table(shown, fault), others]
+}
+
+/// From before a fault to after it.
+fn lasting_change(fault: &FaultPhases, figure: PhaseFigure) -> Option<PhaseChange> {
+    fault.after.as_ref()?.change_from(fault.before.as_ref()?, figure)
+}
+
+fn describe_change(ratio: f64, figure: PhaseFigure) -> (String, ColorTone) {
+    let (wording, is_better) = match figure {
+        PhaseFigure::Throughput => (ChangeWording::Magnitude, ratio > 1.0),
+        PhaseFigure::Latency { .. } => (ChangeWording::Latency, ratio < 1.0),
+    };
+    (describe_ratio(ratio, wording), if is_better { ColorTone::Good } else { ColorTone::Bad })
+}
+
+/// The figure and the ratio of the largest clear change of a latency that remains after a fault.
+fn find_lasting_change(shown: &ShownRun, fault: &FaultPhases) -> Option<(PhaseFigure, f64)> {
+    let changes = latency_figures(shown).into_iter().filter_map(|(_, figure)| {
+        let change = lasting_change(fault, figure).filter(|change| change.is_clear)?;
+        Some((figure, change.ratio))
+    });
+    changes.max_by(|(_, a), (_, b)| a.ln().abs().total_cmp(&b.ln().abs()))
+}
+
+/// What remains after the headline's fault.
+pub(super) fn describe_lasting_change(shown: &ShownRun) -> Option<String> {
+    let fault = shown.selected.faults.get(shown_fault(shown.whole, None))?;
+    let (figure, ratio) = find_lasting_change(shown, fault)?;
+    let subject = match figure {
+        PhaseFigure::Latency { kind: Some(kind), .. } => kind_heading(kind).to_lowercase(),
+        _ => "requests".into(),
+    };
+    let (change, _) = describe_change(ratio, figure);
+    Some(format!("Afterwards, {subject} are {change} ({}).", percentile_label(shown.percentile)))
+}
+
+/// The index of the chosen fault, or else of the one that the headline is about.
+pub(super) fn shown_fault(whole: &RunView, chosen: Option<usize>) -> usize {
+    let worst = || {
+        let at_s = find_worst_fault(whole)?.at_s;
+        whole.faults.iter().rposition(|fault| fault.at_s <= at_s)
+    };
+    chosen.filter(|index| *index < whole.faults.len()).or_else(worst).unwrap_or_default()
+}
+
+/// Reads and writes, or all operations.
+fn latency_figures(shown: &ShownRun) -> Vec<(&'static str, PhaseFigure)> {
+    let percentile = shown.percentile;
+    if !has_reads_and_writes(shown.whole, shown.measure) {
+        let measure = time_series_measure(shown.measure);
+        return vec![("Latency", PhaseFigure::Latency { measure, kind: None, percentile })];
+    }
+    let figure =
+        |kind| PhaseFigure::Latency { measure: Measure::Cluster, kind: Some(kind), percentile };
+    OPERATION_KINDS.map(|(kind, _)| (kind_heading(kind), figure(kind))).into()
 }
 
 #[cfg(test)]

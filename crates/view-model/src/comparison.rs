@@ -1,0 +1,14 @@
+//! The runs of a comparison, and the wording of its judgement.
+
+pub mod caveats;
+pub mod change;
+pub mod changes;
+pub mod compared_runs;
+pub mod figures;
+pub mod headline;
+pub mod input;
+pub mod json;
+mod run_style;
+
+#[cfg(test)]
+mod tests;

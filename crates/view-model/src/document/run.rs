@@ -1,0 +1,619 @@
+//! Builds the document of a run, which may be an fwit run, an imported run or a capacity search.
+
+pub(super) mod board;
+mod faults;
+pub(super) mod tabs;
+pub(super) mod tiles;
+
+use std::collections::BTreeMap;
+
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::run::select::RunSelection;
+use fwit_analysis::run::view::{
+    CapacityResult, CapacityStep, ErrorGroup, Measure, Percentile, RunView,
+};
+use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
+use fwit_chart::color::ColorName;
+use fwit_quantities::units::capitalize;
+use fwit_run_file::warning::WarningKind;
+
+use self::faults::{describe_lasting_change, shown_fault};
+use self::tabs::{
+    detail_sections, distribution_sections, facts_beside_name, has_distribution, is_doubtful,
+    node_sections, operations_table,
+};
+use self::tiles::errors_tile;
+use super::SectionLayout::Folded;
+use super::block::new_section;
+use super::chart_blocks::bars_block;
+use super::filters::name_filter;
+use super::plan_block::plan_json_block;
+use super::stats_table::flow_blocks;
+use super::table::table_row;
+use super::{
+    Block, BoardColumn, Cause, Caveats, ChartSync, Document, DocumentTable, FaultChoice, Headline,
+    MetricTile, RowKind, RunFilters, Section, StatusNote, TableCell, hint_block, number_column,
+    part_blocks, text_block, text_column,
+};
+use crate::charts::ChartWithNote;
+use crate::charts::capacity::latency_by_rate_chart;
+use crate::charts::over_time::TimeCharts;
+use crate::charts::timeline_marks::TimelineMarks;
+use crate::comparison::compared_runs::RunStyle;
+use crate::latency_format::percentile_cell;
+use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
+use crate::page::share_link_messages::omitted_data_message;
+use crate::page::view_state::ResultTab;
+use crate::run::browser::describe_browser_limit;
+use crate::run::capacity::{format_failed_rate, format_sustained_rate, step_near_capacity};
+use crate::run::checks::{self, SeriousFailure, check_headline};
+use crate::run::endpoints::EndpointLabels;
+use crate::run::facts::{late_responses_note, relevant_health_facts};
+use crate::run::faults::describe_rolling_fault;
+use crate::run::import_source::{self, unavailable_views};
+use crate::run::nodes::shorten_name;
+use crate::run::selection::NODES_IGNORED_NOTE;
+use crate::run::stickiness::stickiness_note;
+use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict};
+use crate::run::{messages, subscribers, verification};
+use crate::tone::ColorTone;
+
+/// A run as the filters show it.
+#[derive(Debug)]
+pub(super) struct ShownRun<'a> {
+    whole: &'a RunView,
+    selected: &'a RunView,
+    selection: RunSelection,
+    measure: Measure,
+    percentile: Percentile,
+    style: RunStyle,
+    /// The index of the fault whose phases are shown, if the selection has any.
+    fault: usize,
+}
+
+impl<'a> ShownRun<'a> {
+    fn timeline_marks(&self) -> TimelineMarks<'a> {
+        TimelineMarks::for_selection(self.whole, &self.selection)
+    }
+
+    pub(super) fn new(whole: &'a RunView, filters: RunFilters<'a>) -> ShownRun<'a> {
+        ShownRun {
+            whole,
+            selected: filters.selection.map_or(whole, |part| &part.run),
+            selection: filters.selection.map(|part| part.selection.clone()).unwrap_or_default(),
+            measure: filters.measure.unwrap_or(Measure::Cluster),
+            percentile: filters.percentile.unwrap_or(Percentile::P50),
+            style: RunStyle::for_run(whole),
+            fault: shown_fault(whole, filters.fault),
+        }
+    }
+}
+
+pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
+    let shown = ShownRun::new(run, filters);
+    let brief =
+        if filters.tabs == super::BuiltTabs::All { brief_blocks(&shown) } else { Vec::new() };
+    let document = Document { brief, ..first_screen_document(run, filters) };
+    let tabs = [
+        Some(ResultTab::Summary),
+        has_distribution(run).then_some(ResultTab::Distribution),
+        (run.file.nodes.len() > 1 || run.file.source.is_none()).then_some(ResultTab::Nodes),
+        Some(ResultTab::Details),
+    ];
+    document.with_tabs(tabs.into_iter().flatten().collect(), filters.tabs, &|tab| match tab {
+        ResultTab::Distribution => distribution_sections(&shown),
+        ResultTab::Nodes => node_sections(&shown),
+        ResultTab::Details => detail_sections(&shown, filters),
+        _ => tabs::summary_sections(&shown, filters.tabs),
+    })
+}
+
+/// The document without its tabs.
+pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
+    let shown = ShownRun::new(run, filters);
+    let mut sentences = answer_sentences(&shown).into_iter();
+    let labels = EndpointLabels::new(&[run]);
+    let text = labels.apply_to(&sentences.next().unwrap_or_default());
+    let reason = labels.apply_to(&sentences.next().unwrap_or_default());
+    let mut caveats = list_caveats(run);
+    let other_problems = sentences.filter(|sentence| run.headlines.contains(sentence));
+    caveats.add(Cause::OtherProblems, other_problems.reduce(|line, next| line + " " + &next));
+    if shown.selection.seconds.is_some() && !shown.selection.nodes.is_empty() {
+        caveats.add(Cause::MissingValues, NODES_IGNORED_NOTE.to_owned());
+    }
+    Document {
+        keys: vec![shown.style.clone()],
+        headline: Headline { text, reason },
+        caveats,
+        board: board::run_board(&shown),
+        faults: FaultChoice { names: faults::list_choices(&shown), shown: shown.fault },
+        ..Document::new(&run.file.name, facts_beside_name(run), &run.file.started_at)
+    }
+    .with_selection(&shown.selection, &[run])
+}
+
+/// For Markdown and the terminal: the main table without its folded rows, the thresholds, and the
+/// checks that did not pass.
+fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
+    const MAX_ROWS: usize = 10;
+    const MAX_CHECKS: usize = 8;
+    let run = shown.whole;
+    let search = run.file.capacity.as_ref().filter(|search| !search.steps.is_empty());
+    let mut table = search.map_or_else(|| operations_table(shown), steps_table);
+    table.rows.retain(|row| row.first().is_none_or(|cell| cell.row != RowKind::Child));
+    table.max_brief_rows = Some(MAX_ROWS);
+    let mut blocks = vec![table.into_block()];
+    blocks.extend(flow_blocks(run));
+    blocks.extend(part_blocks(run));
+
+    let all = &run.file.checks;
+    let (mut listed, unlisted): (Vec<&Check>, Vec<&Check>) = all.iter().partition(|check| {
+        check.kind == CheckKind::Threshold || check.status != CheckStatus::Passed
+    });
+    listed.sort_by_key(|check| std::cmp::Reverse(check.status));
+    for check in listed.iter().take(MAX_CHECKS) {
+        blocks.push(Block::Check(check.status, checks::describe_check(check)));
+    }
+
+    let has_more = listed.len() > MAX_CHECKS
+        || unlisted.iter().any(|check| !check.kind.applies_to_every_run());
+    // A search expects some of its steps to fail.
+    if has_more && search.is_none() {
+        blocks.push(text_block(checks::summarize_checks(all)));
+    }
+    blocks
+}
+
+// The board and the table of a capacity search. Its totals would mix all rates, so both show its
+// steps.
+
+/// `None` without a finished step.
+fn capacity_board(
+    shown: &ShownRun,
+    search: &CapacityResult,
+    charts: &TimeCharts,
+) -> Option<Vec<BoardColumn>> {
+    let step = step_near_capacity(search)?;
+    let rate = format_step_rate(search, step, step.delivered_per_s());
+    let latency =
+        MetricTile::new("Latency", &format!("p99 at {rate}/s"), format_latency(step.p99_us), "ms");
+    let qualifier =
+        if search.sustained_step().is_some() { "sustained" } else { "of the lowest step" };
+    let tiles =
+        vec![MetricTile::new("Throughput", qualifier, rate, "/s"), errors_tile(shown.whole)];
+    let latency = BoardColumn::new(
+        vec![latency],
+        ChartSync::None,
+        ChartWithNote::without_note(latency_by_rate_chart(search)),
+    );
+    Some(vec![
+        BoardColumn { is_wide: true, ..latency },
+        BoardColumn::new(tiles, ChartSync::Time, charts.throughput())
+            .with_explorer(charts.explore_throughput()),
+    ])
+}
+
+fn format_step_rate(search: &CapacityResult, step: &CapacityStep, per_s: f64) -> String {
+    if search.has_passed(step) { format_sustained_rate(per_s) } else { format_failed_rate(per_s) }
+}
+
+/// A step without a response has 0.
+fn format_latency(us: u64) -> String {
+    if us == 0 { "–".into() } else { format_ms(us as f64) }
+}
+
+/// The step that the headline names and its neighbours. The others are folded.
+fn steps_table(search: &CapacityResult) -> DocumentTable {
+    let mut steps = Vec::from_iter(&search.steps);
+    steps.sort_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s));
+    let named = step_near_capacity(search)
+        .and_then(|named| steps.iter().position(|step| *step == named))
+        .unwrap_or_default();
+    let row = |step: &CapacityStep, kind| {
+        table_row![
+            TableCell::heading(format_step_rate(search, step, step.rate_per_s), kind),
+            format_step_rate(search, step, step.successes_per_s),
+            format_latency(step.p50_us),
+            format_latency(step.p99_us),
+            format_percent(step.late),
+            TableCell::passed_if(search.has_passed(step)),
+        ]
+    };
+    let folded = |steps: &[&CapacityStep], side: &str| {
+        if steps.len() < 2 {
+            return Vec::from_iter(steps.iter().map(|step| row(step, RowKind::Plain)));
+        }
+        let result = match steps.iter().filter(|step| search.has_passed(step)).count() {
+            0 => TableCell::passed_if(false),
+            passed if passed == steps.len() => TableCell::passed_if(true),
+            passed => format!("{passed} passed").into(),
+        };
+        let heading = TableCell::heading(
+            format!("{} {side} rates", steps.len()),
+            RowKind::Parent { is_open: false },
+        );
+        let children = steps.iter().map(|step| row(step, RowKind::Child));
+        [table_row![heading, "", "", "", "", result]].into_iter().chain(children).collect()
+    };
+    let near = named.saturating_sub(1)..steps.len().min(named + 2);
+    let mut rows = folded(&steps[..near.start], "lower");
+    rows.extend(near.clone().map(|index| {
+        row(steps[index], if index == named { RowKind::Highlighted } else { RowKind::Plain })
+    }));
+    rows.extend(folded(&steps[near.end..], "higher"));
+    let headers = vec![
+        text_column("Sent per second"),
+        number_column("successful").with_unit("/s").with_hide_priority(2),
+        number_column("p50").with_unit("ms").with_hide_priority(1),
+        number_column("p99").with_unit("ms"),
+        number_column("late or failed").with_hide_priority(3),
+        number_column("result"),
+    ];
+    DocumentTable::new("Steps of the search", headers, rows)
+}
+
+/// The first sentence of the document.
+pub fn run_headline(run: &RunView) -> String {
+    answer_sentences(&ShownRun::new(run, RunFilters::default()))
+        .into_iter()
+        .next()
+        .unwrap_or_default()
+}
+
+/// What there is to say, the most important first: a failed check, the verdict, problems, and the
+/// verdict's cause.
+fn answer_sentences(shown: &ShownRun) -> Vec<String> {
+    let whole = shown.whole;
+    let verdict = run_verdict(shown.selected);
+    let mut sentences = Vec::new();
+    if let Some(failure) = describe_failed_check(whole) {
+        sentences.extend([failure.text, failure.reason]);
+    }
+    // A search has its result only as a whole.
+    if whole.file.capacity.is_some() && !shown.selection.is_whole_run() {
+        sentences.push(run_verdict(whole).headline);
+    }
+    sentences.push(headline_of_selection(shown, &verdict));
+    sentences.extend(problems_beside_verdict(whole));
+
+    let causes = verdict.cause.into_iter().chain(describe_lasting_change(shown));
+    sentences.push(Vec::from_iter(causes).join(" "));
+    sentences.retain(|sentence| !sentence.is_empty());
+    sentences
+}
+
+/// The verdict on the selected part, for the selected latency, with the name of the filter.
+fn headline_of_selection(shown: &ShownRun, verdict: &RunVerdict) -> String {
+    let ShownRun { whole, selected, measure, .. } = *shown;
+    let text = if measure != Measure::Cluster && verdict.states_only_medians {
+        let median = percentile_cell(selected.total.latency(measure), Percentile::P50).text;
+        format!("The {} time is {median} ms (median).", measure.label())
+    } else if !verdict.headline.is_empty() || shown.selection.is_whole_run() {
+        verdict.headline.clone()
+    } else if selected.total.issued == 0 {
+        "No request was sent.".into()
+    } else {
+        "No request succeeded.".into()
+    };
+    let mut headline = Headline::new(text);
+    name_filter(&mut headline, &shown.selection, &[whole]);
+    headline.text
+}
+
+/// The verdict itself names a rolling fault's check, and that most requests have failed.
+fn describe_failed_check(run: &RunView) -> Option<Headline> {
+    if describe_rolling_fault(run).is_some() {
+        return None;
+    }
+    if let Some(failure) = SeriousFailure::find(&run.file.checks) {
+        let linearizable =
+            run.file.verification.as_ref().and_then(|found| found.linearizable.as_ref());
+        let first = linearizable.and_then(|found| found.contradictions.first());
+        return Some(Headline {
+            text: failure.headline(),
+            reason: first.map(verification::describe_contradiction).unwrap_or_default(),
+        });
+    }
+    let is_news = |check: &&Check| {
+        check.status == CheckStatus::Failed
+            && !matches!(check.kind, CheckKind::Requests | CheckKind::CapacityLimit)
+            && (check.kind == CheckKind::Threshold || run.total.successes() > 0)
+    };
+    let failed = run.file.checks.iter().find(is_news)?;
+    let text = check_headline(std::slice::from_ref(failed))?;
+    let reason = match failed.kind {
+        CheckKind::Threshold => format!("Measured: {}.", failed.detail),
+        _ => capitalize(&failed.detail) + ".",
+    };
+    Some(Headline { text, reason })
+}
+
+/// Lists the caveats that qualify a run's figures.
+pub(super) fn list_caveats(run: &RunView) -> Caveats {
+    let health = &run.file.health;
+    let mut caveats = Caveats::default();
+    caveats.add(Cause::Browser, describe_browser_limit(&[run]));
+    if is_doubtful(health.verdict) && run.file.source.is_none() {
+        let (_, reason) = messages::run_health_label_and_reason(run);
+        caveats.add(Cause::Timing, reason);
+    }
+    let import_warnings = run.file.source.iter().flat_map(|source| &source.warnings);
+    caveats
+        .add(Cause::IncompleteFiles, join_sentences(import_warnings.chain(&run.warnings).cloned()));
+    caveats.add(Cause::UndecidedChecks, describe_undecided_checks(run));
+    caveats.add(Cause::StaleReads, describe_allowed_stale_reads(run));
+    caveats.add(Cause::Events, describe_delivery_problem(run));
+    caveats.add(Cause::Stickiness, stickiness_note(run));
+    caveats.add(Cause::LateResponses, late_responses_note(run));
+    if let Some(hint) = health.warning(WarningKind::ConnectTime) {
+        caveats.add(Cause::ConnectTime, hint.text.clone());
+    }
+    if !run.file.left_out.is_empty() {
+        caveats.add(Cause::Link, omitted_data_message(&run.file.left_out));
+    }
+    caveats
+}
+
+fn join_sentences(sentences: impl Iterator<Item = String>) -> Option<String> {
+    sentences.reduce(|line, next| line + " " + &next)
+}
+
+fn describe_undecided_checks(run: &RunView) -> Option<String> {
+    let unchecked = run.file.checks.iter().filter(|check| check.status == CheckStatus::NotChecked);
+    let unchecked =
+        unchecked.take(MAX_EXPANDED_CHECKS).map(|check| checks::describe_check(check) + ".");
+    join_sentences(unchecked.chain(describe_skipped_checks(run)))
+}
+
+fn describe_skipped_checks(run: &RunView) -> Option<String> {
+    let skipped = &run.file.capacity.as_ref()?.skipped_checks;
+    let names = Vec::from_iter(skipped.iter().map(|name| format!("“{name}”")));
+    (!names.is_empty())
+        .then(|| format!("A capacity search skips these checks: {}.", names.join(", ")))
+}
+
+fn describe_allowed_stale_reads(run: &RunView) -> Option<String> {
+    let results = run.file.verification.as_ref()?;
+    let allowed = results.stale_read_count().saturating_sub(results.forbidden_stale_read_count());
+    let reads = format_count_with_noun(allowed, "read");
+    (allowed > 0).then(|| format!("{reads} returned a stale value where the protocol allows that."))
+}
+
+fn describe_delivery_problem(run: &RunView) -> Option<String> {
+    // With `verify`, the list of checks has the events.
+    if run.file.checks.iter().any(|check| check.kind == CheckKind::EventsDelivered) {
+        return None;
+    }
+    let delivery = subscribers::event_delivery_summary(run)?;
+    delivery.has_problem.then_some(delivery.line)
+}
+
+/// Limits the list because GitHub rejects comments of more than 65,536 characters.
+const MAX_LISTED_CHECKS: usize = 70;
+/// A longer list is folded.
+const MAX_EXPANDED_CHECKS: usize = 3;
+
+/// A summary of the checks, with each check as a reason, worst first. `None` if there are only
+/// default checks and all of them passed.
+pub fn checks_summary_note(all: &[Check]) -> Option<Block> {
+    if all
+        .iter()
+        .all(|check| check.kind.applies_to_every_run() && check.status == CheckStatus::Passed)
+    {
+        return None;
+    }
+    let mut sorted: Vec<&Check> = all.iter().collect();
+    sorted
+        .sort_by_key(|check| std::cmp::Reverse((check.is_failed_fault_injection(), check.status)));
+    let item = |check: &&Check| Block::Check(check.status, checks::describe_check(check));
+    let mut reasons: Vec<Block> = sorted.iter().take(MAX_LISTED_CHECKS).map(item).collect();
+    if let Some(more @ 1..) = all.len().checked_sub(MAX_LISTED_CHECKS) {
+        reasons.push(hint_block(format!("and {more} more")));
+    }
+    let worst = all.iter().map(|check| check.status).max()?;
+    let line = checks::summarize_checks(all);
+    let is_expanded = matches!(worst, CheckStatus::NotChecked | CheckStatus::Failed)
+        && all.len() <= MAX_EXPANDED_CHECKS;
+    Some(Block::Note(StatusNote {
+        tone: worst.into(),
+        line,
+        reasons,
+        is_expanded,
+        ..StatusNote::default()
+    }))
+}
+
+impl From<CheckStatus> for ColorTone {
+    fn from(status: CheckStatus) -> ColorTone {
+        match status {
+            CheckStatus::Passed => ColorTone::Good,
+            CheckStatus::Inconclusive => ColorTone::Plain,
+            CheckStatus::NotChecked => ColorTone::Warn,
+            CheckStatus::Failed => ColorTone::Bad,
+        }
+    }
+}
+
+const MAX_FINDINGS_PER_CHECK: usize = 3;
+
+/// The failed checks with their first findings. `None` if no more than the requests have failed.
+fn checks_table(run: &RunView) -> Option<Block> {
+    let (failed, others): (Vec<&Check>, Vec<&Check>) =
+        run.file.checks.iter().partition(|check| check.status == CheckStatus::Failed);
+    if failed.iter().all(|check| check.kind.applies_to_every_run()) {
+        return None;
+    }
+
+    let mut rows = Vec::new();
+    for check in failed {
+        let findings =
+            if check.kind == CheckKind::WritesKept { lost_write_rows(run) } else { Vec::new() };
+        let kind =
+            if findings.is_empty() { RowKind::Plain } else { RowKind::Parent { is_open: true } };
+        rows.push(check_row(check, kind));
+        rows.extend(findings);
+    }
+    if !others.is_empty() {
+        rows.push(other_checks_row(&others));
+        rows.extend(others.iter().map(|check| check_row(check, RowKind::Child)));
+    }
+    let headers = vec![
+        text_column("Check"),
+        text_column("found").with_hide_priority(1),
+        number_column("result"),
+    ];
+    Some(DocumentTable::new("Checks", headers, rows).into_block())
+}
+
+fn check_row(check: &Check, kind: RowKind) -> Vec<TableCell> {
+    let result = match check.status {
+        CheckStatus::Passed => TableCell::passed_if(true),
+        CheckStatus::Failed => TableCell::passed_if(false),
+        other => other.label().into(),
+    };
+    table_row![TableCell::heading(checks::display_name(check), kind), &check.detail, result]
+}
+
+/// The first acknowledged writes that were not found after the load. Findings of clients are from
+/// during the load.
+fn lost_write_rows(run: &RunView) -> Vec<Vec<TableCell>> {
+    let findings = run.file.verification.iter().flat_map(|results| &results.findings);
+    let lost =
+        findings.filter(|finding| finding.client.is_none() && finding.acknowledged.is_some());
+    let mut rows = Vec::new();
+    for finding in lost.take(MAX_FINDINGS_PER_CHECK) {
+        let key = TableCell::heading(&finding.key, RowKind::Child);
+        rows.push(table_row![key, &finding.message, verification::violation_label(finding.kind)]);
+    }
+    rows
+}
+
+/// The folded row above the checks that did not fail.
+fn other_checks_row(others: &[&Check]) -> Vec<TableCell> {
+    let name = format_count_with_noun(others.len() as u64, "other check");
+    let passed = others.iter().filter(|check| check.status == CheckStatus::Passed).count();
+    let result = if passed == others.len() {
+        TableCell::passed_if(true)
+    } else {
+        TableCell::with_tone(format!("{passed} passed"), ColorTone::Faint)
+    };
+    table_row![TableCell::heading(name, RowKind::Parent { is_open: false }), "", result]
+}
+
+/// Where the run comes from.
+fn origin_sections(run: &RunView) -> Vec<Section> {
+    let missing = unavailable_views(run).into_iter();
+    let missing = Block::Facts(missing.map(|(view, reason)| (view.into(), reason)).collect());
+    vec![
+        new_section(Folded, "source", "About this file", import_source_blocks(run))
+            .in_text_if(true),
+        new_section(Folded, "missing", "What this file can't show", vec![missing]),
+        new_section(Folded, "environment", "Environment", vec![environment_block(run)]),
+        new_section(Folded, "plan", "Plan", plan_blocks(run)),
+    ]
+}
+
+fn environment_block(run: &RunView) -> Block {
+    let RunView { file, .. } = run;
+    let mut facts = vec![("id".into(), file.id.clone())];
+    facts.extend(
+        import_source::has_start_time(&file.started_at)
+            .then(|| ("started".into(), file.started_at.clone())),
+    );
+    let is_of_browser = file.source.is_none() && !run.is_simulated() && !run.is_native();
+    facts.extend(is_of_browser.then(|| {
+        let text = "A browser sends GETs with “Cache-Control: no-cache”, which may bypass a server's cache.";
+        ("caching".to_string(), text.to_string())
+    }));
+    facts.extend(relevant_health_facts(run).into_iter().chain(file.environment.clone()));
+    Block::Facts(facts)
+}
+
+fn import_source_blocks(run: &RunView) -> Vec<Block> {
+    let Some(file) = &run.file.source else { return Vec::new() };
+    let facts = import_source::source_badges(file)
+        .into_iter()
+        .map(|badge| (badge.text, badge.explanation.into()));
+    vec![
+        text_block(import_source::describe_latency_definition(file)),
+        Block::Facts(facts.collect()),
+    ]
+}
+
+fn plan_blocks(run: &RunView) -> Vec<Block> {
+    if run.file.source.is_some() {
+        return Vec::new();
+    }
+    vec![plan_json_block(&run.file.plan)]
+}
+
+/// A lower HTTP status does not explain a failure.
+const FIRST_ERROR_STATUS: u16 = 400;
+
+const MAX_ERROR_BARS: usize = 5;
+
+/// The most frequent errors by node and kind.
+fn error_bars(groups: &[&ErrorGroup], names_nodes: bool) -> Block {
+    let mut counts = BTreeMap::<String, u64>::new();
+    for group in groups {
+        let status = group
+            .samples
+            .first()
+            .map(|sample| sample.status)
+            .filter(|status| *status >= FIRST_ERROR_STATUS);
+        let kind = status.map_or(group.kind_label().into(), |status| format!("HTTP {status}"));
+        let name = match group.failing_node() {
+            node if names_nodes && !node.is_empty() => {
+                format!("{} {kind}", shorten_name(node))
+            }
+            _ => capitalize(&kind),
+        };
+        let count = counts.entry(name).or_default();
+        *count = count.saturating_add(group.count);
+    }
+    let mut counts = Vec::from_iter(counts);
+    counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+    let row = |(name, count): (String, u64)| {
+        let text = format_integer(count);
+        let value = count as f64;
+        BarRow {
+            name,
+            bars: vec![Bar {
+                series: String::new(),
+                value,
+                text,
+                color: ColorName::Bad,
+                style: BarStyle::Solid,
+            }],
+        }
+    };
+    bars_block(BarChart {
+        title: "Errors".into(),
+        rows: counts.into_iter().take(MAX_ERROR_BARS).map(row).collect(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+    use fwit_analysis::run::sample::sample_run_view;
+    use fwit_analysis::run::select::SelectionView;
+
+    use super::*;
+
+    #[test]
+    fn the_facts_name_a_filter_that_the_headline_ignores() {
+        let mut run = sample_run_view("a", 1.0);
+        let selection = RunSelection { ops: vec!["get".into()], ..RunSelection::default() };
+        let part = SelectionView { selection, run: run.clone() };
+        let filters = RunFilters { selection: Some(&part), ..RunFilters::default() };
+        let names_filter = |run: &RunView| {
+            let Document { headline, facts, .. } = first_screen_document(run, filters);
+            [headline.text.ends_with("(get)."), facts.contains(&"showing get".into())]
+        };
+        assert_eq!(names_filter(&run), [true, false]);
+        let check = Check::new(CheckKind::Threshold, "p99 < 1ms");
+        run.file.checks.push(check.with_result(CheckStatus::Failed, "90 ms"));
+        assert_eq!(names_filter(&run), [false, true]);
+    }
+}

@@ -1,0 +1,262 @@
+//! Describes a run's faults and disturbances, and their effects.
+
+use fwit_analysis::checks::{CheckKind, CheckStatus, overall_status};
+use fwit_analysis::run::fault_phases::MAX_FAULT_EFFECT_DELAY_S;
+use fwit_analysis::run::view::{
+    DisturbanceKind, DisturbanceSpan, EventImpact, LiveSnapshot, PerSecondView, RunView,
+    ThroughputRecovery, TimeRangeStats, TimelineEventKind,
+};
+use fwit_quantities::units::{Micros, capitalize, format_three_significant_digits};
+use fwit_run_file::faults::{FaultResult, RollingStep};
+
+use super::duration_format::{format_approximate_duration, format_duration};
+use crate::number_format::{format_count_with_noun, format_elapsed, format_integer};
+
+/// Describes the effect of the worst fault.
+fn describe_worst_fault(run: &RunView) -> Option<Vec<String>> {
+    let faults = list_faults(run);
+    let worst = find_worst_fault(run)?;
+    let writes = longest_write_gap_s(run, worst)
+        .map(|s| format!("no write was acknowledged for {}", format_duration(s)));
+    let throughput = match worst.recovery {
+        ThroughputRecovery::Unknown => None,
+        ThroughputRecovery::Undisturbed => {
+            writes.is_none().then(|| "throughput stayed above 90 %".into())
+        }
+        ThroughputRecovery::After(s) => {
+            Some(format!("throughput recovered in {}", format_approximate_duration(s)))
+        }
+        ThroughputRecovery::Never => Some("throughput did not recover by the end".into()),
+    };
+    let mut effects = writes.into_iter().chain(throughput);
+    let fault = &worst.description;
+    let time = format_elapsed(worst.at_s);
+    let mut sentences = vec![format!("After “{fault}” at {time}, {}.", effects.next()?)];
+    sentences.extend(effects.map(|effect| capitalize(&effect) + "."));
+    sentences.extend(
+        (faults.len() > 1).then(|| format!("This was the worst of {} faults.", faults.len())),
+    );
+    Some(sentences)
+}
+
+/// The effects of the worst fault, the most important first. If a fault was not injected, its
+/// apparent effect is coincidence.
+pub(super) fn describe_faults(run: &RunView) -> Option<Vec<String>> {
+    let is_injected = run.file.faults.iter().all(|fault| fault.failed == 0);
+    let mut sentences = describe_rolling_fault(run)
+        .or_else(|| describe_worst_fault(run).filter(|_| is_injected))
+        .unwrap_or_default();
+    if let Some(overlap) = describe_overlapping_faults(run) {
+        sentences.insert(sentences.len().min(1), overlap);
+    }
+    (!sentences.is_empty()).then_some(sentences)
+}
+
+/// Two nodes that are down at once may explain an outage that one would not cause.
+fn describe_overlapping_faults(run: &RunView) -> Option<String> {
+    let planned = run.file.faults.iter().find_map(|fault| {
+        let node = fault.overlapped.as_ref()?;
+        Some(format!(
+            "Faults overlapped: “{}” began while {node} still had one.",
+            action_text(fault)
+        ))
+    });
+    planned.or_else(|| {
+        let step = rolling_steps(run).find(|step| !step.also_down.is_empty())?;
+        Some(format!(
+            "During the step at {}, {} also stopped responding.",
+            step.node,
+            step.also_down.join(", ")
+        ))
+    })
+}
+
+/// The faults in the measured window. If the run injected none, elections count as faults.
+fn list_faults(run: &RunView) -> Vec<&EventImpact> {
+    let of_kind = |kind| {
+        let measured = run.event_impacts.iter().filter(|e| e.until_s >= run.file.window.warmup_s);
+        Vec::from_iter(measured.filter(|e| e.kind == kind))
+    };
+    let injected = of_kind(Some(TimelineEventKind::Fault));
+    if injected.is_empty() { of_kind(None) } else { injected }
+}
+
+fn longest_write_gap_s(run: &RunView, fault: &EventImpact) -> Option<f64> {
+    let gaps = run.file.leadership.iter().flat_map(|leadership| &leadership.gaps);
+    let near = gaps.filter(|gap| {
+        gap.until_s >= fault.at_s && gap.from_s <= fault.until_s + MAX_FAULT_EFFECT_DELAY_S
+    });
+    near.map(|gap| gap.until_s - gap.from_s).reduce(f64::max)
+}
+
+/// The one whose effect lasted longest.
+pub(crate) fn find_worst_fault(run: &RunView) -> Option<&EventImpact> {
+    let effect_s = |fault: &EventImpact| {
+        let gap_s = longest_write_gap_s(run, fault).unwrap_or_default();
+        match fault.recovery {
+            ThroughputRecovery::Never => f64::INFINITY,
+            ThroughputRecovery::After(s) => s.max(gap_s),
+            ThroughputRecovery::Undisturbed | ThroughputRecovery::Unknown => gap_s,
+        }
+    };
+    list_faults(run).into_iter().max_by(|a, b| effect_s(a).total_cmp(&effect_s(b)))
+}
+
+/// `cut n1` of `at 1s: cut n1`. A file has a fault only as the text of its plan.
+fn action_text(fault: &FaultResult) -> &str {
+    fault.text.split_once(':').map_or(&*fault.text, |(_, action)| action.trim())
+}
+
+pub(crate) fn rolling_steps(run: &RunView) -> impl Iterator<Item = &RollingStep> {
+    run.file
+        .faults
+        .iter()
+        .filter_map(|fault| fault.rolling.as_ref())
+        .flat_map(|rolling| &rolling.steps)
+}
+
+/// One verdict for the whole run, followed by the effects. It passes only if all its checks do.
+pub(crate) fn describe_rolling_fault(run: &RunView) -> Option<Vec<String>> {
+    let fault = run.file.faults.iter().find(|fault| fault.rolling.is_some())?;
+    let checks = &run.file.checks;
+    let own =
+        checks.iter().find(|check| check.kind == CheckKind::Fault && check.name == fault.text)?;
+    let action = action_text(fault);
+    let status = overall_status(checks);
+    let verdict = match status {
+        CheckStatus::Passed => "passed",
+        CheckStatus::Inconclusive => "is inconclusive",
+        CheckStatus::NotChecked => "was not checked",
+        CheckStatus::Failed => "failed",
+    };
+    let reason = match checks.iter().find(|check| check.status == status) {
+        Some(other) if own.status != status => format!("“{}”: {}", other.name, other.detail),
+        _ => own.detail.clone(),
+    };
+    let errors =
+        format_count_with_noun(rolling_steps(run).map(|step| step.errors).sum(), "request");
+    let effects = rolling_steps(run).filter_map(|step| step.outage_us).max().map(|outage| {
+        format!("The longest write outage was {}, and {errors} failed.", Micros(outage))
+    });
+    let headline = format!("“{action}” {verdict}: {}.", reason.trim_end_matches('.'));
+    Some([headline].into_iter().chain(effects).collect())
+}
+
+/// A shorter event gets one time instead of two, because times are in whole seconds.
+const MIN_EVENT_SPAN_S: f64 = 0.5;
+
+/// The time of an episode: `0:08 to 0:11`.
+pub fn format_event_time_range(e: &EventImpact) -> String {
+    if e.until_s - e.at_s < MIN_EVENT_SPAN_S {
+        format_elapsed(e.at_s)
+    } else {
+        format!("{} to {}", format_elapsed(e.at_s), format_elapsed(e.until_s))
+    }
+}
+
+/// Formats the throughput, p50, p99 and error count of a time range for a table cell.
+pub fn format_range_metrics(s: Option<&TimeRangeStats>) -> String {
+    let Some(s) = s else { return "–".into() };
+    let latency = s.cluster_us.map(|[p50, p99]| {
+        format!(", p50 {}, p99 {}", Micros(u64::from(p50)), Micros(u64::from(p99)))
+    });
+    let errors = match s.errors {
+        0 => String::new(),
+        1 => ", 1 error".into(),
+        n => format!(", {} errors", format_integer(n)),
+    };
+    format!(
+        "{}/s{}{errors}",
+        format_three_significant_digits(s.rate_per_s),
+        latency.unwrap_or_default()
+    )
+}
+
+/// How the throughput recovered, for a table.
+pub fn recovery_label(e: &EventImpact) -> String {
+    match e.recovery {
+        ThroughputRecovery::Unknown => "–".into(),
+        ThroughputRecovery::Undisturbed => "no dip below 90 %".into(),
+        ThroughputRecovery::After(s) => format!("after {}", format_approximate_duration(s)),
+        ThroughputRecovery::Never => "not by the end".into(),
+    }
+}
+
+const MAX_LISTED_DISTURBANCES: usize = 8;
+/// A shorter disturbance gets one time instead of two, because times have one decimal.
+const MIN_DISTURBANCE_SPAN_S: f64 = 0.05;
+
+/// Whether charts mark a disturbance. CPU pressure is not marked, because it usually lasts for most
+/// of a run.
+pub fn is_marked_in_charts(annotation: &DisturbanceSpan) -> bool {
+    annotation.kind != DisturbanceKind::Pressure
+}
+
+/// The disturbances that charts over time mark, in a sentence. `None` if there are none.
+pub fn describe_marked_disturbances(
+    annotations: &[DisturbanceSpan],
+    origin_s: u32,
+) -> Option<String> {
+    let marked = Vec::from_iter(annotations.iter().filter(|span| is_marked_in_charts(span)));
+    if marked.is_empty() {
+        return None;
+    }
+    let listed = marked.iter().take(MAX_LISTED_DISTURBANCES);
+    let mut phrases = Vec::from_iter(listed.map(|span| describe_disturbance(span, origin_s)));
+    if marked.len() > MAX_LISTED_DISTURBANCES {
+        phrases.push(format!("{} more", marked.len() - MAX_LISTED_DISTURBANCES));
+    }
+    Some(format!("Marked in the charts: {}.", phrases.join("; ")))
+}
+
+fn describe_disturbance(span: &DisturbanceSpan, origin_s: u32) -> String {
+    let from_s = span.at_s - f64::from(origin_s);
+    let to_s = span.until_s - f64::from(origin_s);
+    if span.until_s - span.at_s < MIN_DISTURBANCE_SPAN_S {
+        format!("{} at {from_s:.1} s", span.description)
+    } else {
+        format!("{} {from_s:.1} to {to_s:.1} s", span.description)
+    }
+}
+
+/// Seconds without a success are shown as an outage once this many requests are missing, judging by
+/// the [`USUAL_RATE_SECONDS`] before them.
+const MIN_MISSING_REQUESTS: f64 = 10.0;
+const USUAL_RATE_SECONDS: usize = 10;
+
+/// The number of `seconds` at the end without a success, if they are an outage.
+pub(crate) fn find_ongoing_outage_s(
+    live: &LiveSnapshot,
+    seconds: &[PerSecondView],
+) -> Option<usize> {
+    let idle_s = seconds.iter().rev().take_while(|second| second.successes == 0).count();
+    let before = seconds.iter().rev().skip(idle_s).take(USUAL_RATE_SECONDS);
+    let usual_per_s =
+        before.clone().map(|s| f64::from(s.successes)).sum::<f64>() / before.count().max(1) as f64;
+    let is_trying = live.in_flight + live.waiting > 0 || seconds.last()?.errors > 0;
+    (is_trying && usual_per_s * idle_s as f64 >= MIN_MISSING_REQUESTS).then_some(idle_s)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn formats_range_metrics_and_recovery_for_cells() {
+        let s = TimeRangeStats {
+            seconds: 10,
+            rate_per_s: 123.4,
+            errors: 2,
+            cluster_us: Some([5_000, 12_000]),
+        };
+        assert_eq!(format_range_metrics(Some(&s)), "123/s, p50 5.00 ms, p99 12.0 ms, 2 errors");
+        assert_eq!(format_range_metrics(None), "–");
+        let mut e = EventImpact { at_s: 8.0, until_s: 11.0, ..EventImpact::default() };
+        assert_eq!(
+            (format_event_time_range(&e).as_str(), recovery_label(&e).as_str()),
+            ("0:08 to 0:11", "–")
+        );
+        e.recovery = ThroughputRecovery::After(3.5);
+        assert_eq!(recovery_label(&e), "after about 4 s");
+    }
+}
