@@ -6,7 +6,7 @@ use std::cell::Cell;
 use std::io::Read;
 use std::rc::Rc;
 
-use crate::chunk_reader::{ChunkReader, ChunkSource};
+use crate::input::{ChunkReader, ChunkSource};
 
 const CHUNK_BYTES: usize = 64 * 1024;
 /// The warning for a file that was converted.

@@ -79,7 +79,7 @@ impl ImportError {
         ))
     }
 
-    pub fn malformed_at_line(
+    pub(crate) fn malformed_at_line(
         file_format: &str,
         line: u64,
         reason: impl Into<String>,
@@ -88,7 +88,7 @@ impl ImportError {
     }
 
     /// An error for a file that is malformed at `location`.
-    pub fn malformed(
+    pub(crate) fn malformed(
         format: &str,
         location: impl Into<String>,
         reason: impl Into<String>,
@@ -101,7 +101,36 @@ impl ImportError {
     }
 
     /// An error for a file without any data.
-    pub fn no_requests(format: &str, reason: impl Into<String>) -> ImportError {
+    pub(crate) fn no_requests(format: &str, reason: impl Into<String>) -> ImportError {
         ImportError::Empty { format: format.into(), reason: reason.into() }
     }
+}
+
+const CANCELLED_MESSAGE: &str = "cancelled by the user";
+
+/// The error that a reader returns when the user has cancelled.
+pub(crate) fn cancellation_error() -> std::io::Error {
+    std::io::Error::other(CANCELLED_MESSAGE)
+}
+
+/// Converts an I/O error. [`cancellation_error`] becomes [`ImportError::Cancelled`].
+pub(crate) fn convert_io_error(error: &std::io::Error) -> ImportError {
+    if is_cancellation(error) {
+        ImportError::Cancelled
+    } else if is_early_end(error) {
+        ImportError::Read("it is cut off. Copy or download it again".into())
+    } else {
+        ImportError::Read(truncate_to_line(&error.to_string()))
+    }
+}
+
+/// Compares the message, which survives if a decoder wraps the error in its own type.
+fn is_cancellation(error: &std::io::Error) -> bool {
+    error.kind() == std::io::ErrorKind::Interrupted || error.to_string() == CANCELLED_MESSAGE
+}
+
+/// An inflater may report a truncated stream only in its message.
+fn is_early_end(error: &std::io::Error) -> bool {
+    error.kind() == std::io::ErrorKind::UnexpectedEof
+        || error.to_string().contains("incomplete deflate")
 }

@@ -5,7 +5,7 @@
 
 use std::io::Read;
 
-use crate::chunk_reader::ChunkSource;
+use crate::input::ChunkSource;
 
 const CHUNK_BYTES: usize = 64 * 1024;
 
@@ -148,7 +148,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::chunk_reader::ChunkReader;
+    use crate::input::ChunkReader;
 
     fn extract_json_lines(text: &str) -> String {
         let mut all = String::new();

@@ -11,8 +11,6 @@
 //! The integration tests in `tests/` use fixtures that the real tools produced.
 
 pub mod benchmark;
-mod chunk_reader;
-mod csv_cells;
 mod csv_normalization;
 pub mod csv_rows;
 pub mod detection;
@@ -26,8 +24,6 @@ mod json_extraction;
 mod log_cleanup;
 mod open;
 mod overrides;
-mod read_error;
-mod record_limit;
 mod request_classification;
 mod script_results;
 pub mod skipped_files;
@@ -40,12 +36,10 @@ mod unsupported_formats;
 mod url;
 pub mod zip_export;
 
-pub use error::ImportError;
-pub use error::MAX_RESULT_FILES;
-pub use overrides::{ImportOverrides, ValueInterpretation};
-pub use unpack::MAX_SCANNED_FILES;
-
-pub use open::{
+pub use self::error::{ImportError, MAX_RESULT_FILES};
+pub use self::open::{
     ImportEntry, ImportedItem, MAX_IMPORTED_ITEMS, begins_like_result, import_file,
     import_file_with_overrides,
 };
+pub use self::overrides::{ImportOverrides, ValueInterpretation};
+pub use self::unpack::MAX_SCANNED_FILES;

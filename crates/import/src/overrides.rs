@@ -34,7 +34,7 @@ impl ValueInterpretation {
             .map(|(_, interpretation)| interpretation)
     }
 
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         ValueInterpretation::ALL
             .into_iter()
             .find(|(_, interpretation)| *interpretation == self)
@@ -42,7 +42,7 @@ impl ValueInterpretation {
     }
 
     /// The other interpretations of the same ambiguity.
-    pub fn alternatives(self) -> Vec<ValueInterpretation> {
+    pub(crate) fn alternatives(self) -> Vec<ValueInterpretation> {
         let same = |other: &ValueInterpretation| {
             *other != self && std::mem::discriminant(other) == std::mem::discriminant(&self)
         };

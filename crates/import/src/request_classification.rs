@@ -63,7 +63,6 @@ fn is_among(word: &str, methods: &[&str]) -> bool {
 
 #[cfg(test)]
 mod tests {
-
     use super::*;
 
     #[test]

@@ -12,37 +12,37 @@ pub struct TimeUnit {
     pub length_us: f64,
 }
 
-pub const SECONDS: TimeUnit = TimeUnit { name: "s", length_us: 1e6 };
-pub const MILLISECONDS: TimeUnit = TimeUnit { name: "ms", length_us: 1e3 };
-pub const MICROSECONDS: TimeUnit = TimeUnit { name: "µs", length_us: 1.0 };
-pub const NANOSECONDS: TimeUnit = TimeUnit { name: "ns", length_us: 1e-3 };
+pub(crate) const SECONDS: TimeUnit = TimeUnit { name: "s", length_us: 1e6 };
+pub(crate) const MILLISECONDS: TimeUnit = TimeUnit { name: "ms", length_us: 1e3 };
+pub(crate) const MICROSECONDS: TimeUnit = TimeUnit { name: "µs", length_us: 1.0 };
+pub(crate) const NANOSECONDS: TimeUnit = TimeUnit { name: "ns", length_us: 1e-3 };
 
 /// Longest accepted run, s: a year.
 pub(crate) const MAX_DURATION_S: f64 = 366.0 * 86_400.0;
 /// One week.
-pub const MAX_LATENCY_US: f64 = 7.0 * 86_400.0 * 1e6;
+pub(crate) const MAX_LATENCY_US: f64 = 7.0 * 86_400.0 * 1e6;
 
 /// Converts a duration to whole µs. `unit_us` is the value's unit in µs. Returns `None` if the
 /// value is invalid.
-pub fn to_micros(value: f64, unit_us: f64) -> Option<u64> {
+pub(crate) fn to_micros(value: f64, unit_us: f64) -> Option<u64> {
     let us = value * unit_us;
     (us.is_finite() && (0.0..=MAX_LATENCY_US).contains(&us)).then_some(us.round() as u64)
 }
 
-pub fn secs_to_micros(s: f64) -> Option<u64> {
+pub(crate) fn secs_to_micros(s: f64) -> Option<u64> {
     to_micros(s, 1e6)
 }
 
-pub fn millis_to_micros(ms: f64) -> Option<u64> {
+pub(crate) fn millis_to_micros(ms: f64) -> Option<u64> {
     to_micros(ms, 1e3)
 }
 
-pub fn nanos_to_micros(ns: f64) -> Option<u64> {
+pub(crate) fn nanos_to_micros(ns: f64) -> Option<u64> {
     to_micros(ns, 1e-3)
 }
 
 /// A duration as Go prints it (`1h2m3.5s`, `535.11µs`, `12ms`), in µs.
-pub fn parse_go_duration_us(text: &str) -> Option<f64> {
+pub(crate) fn parse_go_duration_us(text: &str) -> Option<f64> {
     let mut rest = text.trim();
     if rest == "0" {
         return Some(0.0);
@@ -71,7 +71,7 @@ pub fn parse_go_duration_us(text: &str) -> Option<f64> {
 }
 
 /// Converts seconds since 1970 (with a fraction) to µs, if the time is between 1970 and 2200.
-pub fn epoch_secs_to_micros(s: f64) -> Option<i64> {
+pub(crate) fn epoch_secs_to_micros(s: f64) -> Option<i64> {
     (s.is_finite() && (0.0..7.3e9).contains(&s)).then_some((s * 1e6) as i64)
 }
 

@@ -2,7 +2,7 @@
 
 use super::line::{Line, split_lines};
 use super::pattern::Pattern;
-use super::split::split_runs;
+use super::runs::split_runs;
 use super::tools::{TOOLS, ToolNumbers, WRK};
 
 /// An output, without the lines that are compared or are known to be settings.

@@ -1,11 +1,14 @@
 //! Parses `name: value unit` lines in the output of an unknown tool.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use fwit_analysis::experiment::format::BenchmarkMetricKind;
 use fwit_analysis::experiment::view::MetricUnit;
 use regex_lite::Regex;
 
+use super::line::{Line, LineUse};
 use super::metric::MetricValue;
-use super::occurrences::{Occurrence, SectionHeadings, last_values_with_distinct_names};
+use super::pattern::Pattern;
 use super::terms::{is_failure_term, is_throughput_term};
 use super::units::{
     parse_clock_duration_us, parse_duration_us, parse_number, per_second_factor, split_first_word,
@@ -178,4 +181,180 @@ impl MetricLineParser {
 /// Whether a banner is a progress line, such as `[ 2s ] 40% done`, and so starts no section.
 fn is_progress_line(title: &str) -> bool {
     title.contains(['%', ']']) || !title.contains(char::is_alphabetic)
+}
+
+/// The headings above a line; empty if there is none.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+struct SectionHeadings<'a> {
+    /// The last banner, such as `== SET ==`.
+    banner: &'a str,
+    /// The last plain heading after it.
+    heading: &'a str,
+}
+
+/// A metric's value, and where it was found.
+struct Occurrence<'a> {
+    /// Among all values of the text.
+    position: usize,
+    section: SectionHeadings<'a>,
+    value: MetricValue,
+}
+
+/// The values are in the order of their first occurrence.
+fn last_values_with_distinct_names(
+    found: Vec<Occurrence<'_>>,
+    warnings: &mut Vec<String>,
+) -> Vec<MetricValue> {
+    let mut kept = Vec::new();
+    for mut same_name in group_last_values_by_name(found, warnings).into_values() {
+        make_names_distinct(&mut same_name);
+        kept.append(&mut same_name);
+    }
+    kept.sort_by_key(|occurrence| occurrence.position);
+    kept.into_iter().map(|occurrence| occurrence.value).collect()
+}
+
+/// A metric that is repeated within a section keeps its first position, and gets its last value.
+fn group_last_values_by_name<'a>(
+    found: Vec<Occurrence<'a>>,
+    warnings: &mut Vec<String>,
+) -> BTreeMap<String, Vec<Occurrence<'a>>> {
+    let mut by_name: BTreeMap<String, Vec<Occurrence<'a>>> = BTreeMap::new();
+    for new in found {
+        let name = &new.value.number.name;
+        let list = by_name.entry(name.clone()).or_default();
+        let same = list.iter().rposition(|known| {
+            known.section == new.section && known.value.number == new.value.number
+        });
+        let Some(index) = same else {
+            list.push(new);
+            continue;
+        };
+        let warning = format!("“{name}” appears several times. Only its last value is compared.");
+        if !warnings.contains(&warning) {
+            warnings.push(warning);
+        }
+        list[index].value = new.value;
+    }
+    by_name
+}
+
+/// Adds the headings that differ between metrics of one name, and the units that differ from the
+/// last one's.
+fn make_names_distinct(same_name: &mut [Occurrence<'_>]) {
+    let Some(last) = same_name.last() else { return };
+    let last_unit = last.value.number.unit;
+    let banners_differ = same_name.iter().any(|other| other.section.banner != last.section.banner);
+    let headings_differ =
+        same_name.iter().any(|other| other.section.heading != last.section.heading);
+    for Occurrence { section, value, .. } in same_name {
+        let mut prefix = String::new();
+        for (title, differs) in
+            [(section.banner, banners_differ), (section.heading, headings_differ)]
+        {
+            if differs && !title.is_empty() {
+                prefix.extend([title, ": "]);
+            }
+        }
+        let suffix = match value.number.unit {
+            unit if unit == last_unit => "",
+            MetricUnit::Micros => " (time)",
+            MetricUnit::PerSecond => " (rate)",
+            MetricUnit::Plain => " (count)",
+        };
+        value.number.name = format!("{prefix}{}{suffix}", value.number.name);
+    }
+}
+
+/// From the outermost level to the innermost.
+const HEADINGS: [&str; 9] = [
+    r"# ?(\w.{0,60}?) ?#*$",
+    r"## ?(\w.{0,60}?) ?#*$",
+    r"### ?(\w.{0,60}?) ?#*$",
+    r"####+ ?(\w.{0,60}?) ?#*$",
+    r"==+>? ?(\w.{0,60}?) ?<?=*$",
+    r"--+ ?(\w.{0,60}?) ?-*$",
+    r"\*\*(\w.{0,60}?):?\*\*:?$",
+    r"(\w[\w .=-]{0,40}):$",
+    r"((?i)before|after|old|new|baseline)$",
+];
+
+/// A short line directly above an output. It counts only if each output has its own.
+const PLAIN_TITLE: &str = r"\w[\w .()+-]{0,40}$";
+
+/// The current title at each level; empty if there is none.
+type Outline<'a> = [&'a str; HEADINGS.len()];
+
+/// One name per run; empty without a heading. Each list has the lines from the start of the
+/// previous run, which must have been read.
+pub(super) fn name_by_headings<'a>(lines_above: impl Iterator<Item = &'a [Line]>) -> Vec<String> {
+    let patterns = HEADINGS.map(Pattern::new);
+    let mut outline = Outline::default();
+    let mut outlines = Vec::new();
+    let mut titles = Vec::new();
+    let plain_title = Pattern::new(PLAIN_TITLE);
+    for above in lines_above {
+        let after_results = above.rsplit(|line| line.usage.get() != LineUse::Ignored).next();
+        for line in after_results.unwrap_or_default() {
+            if let Some((level, title)) = parse_heading(&patterns, line) {
+                outline[level..].fill("");
+                outline[level] = title;
+            }
+        }
+        outlines.push(outline);
+        let last_line = after_results.and_then(<[Line]>::last);
+        titles.extend(
+            last_line.filter(|line| plain_title.matches(line)).map(|line| line.text.clone()),
+        );
+    }
+    let has_no_headings = outlines.iter().all(|outline| *outline == outlines[0]);
+    if has_no_headings && titles.len() > 1 && BTreeSet::from_iter(&titles).len() == outlines.len() {
+        return without_common_start(titles);
+    }
+    let levels = distinguishing_levels(&outlines);
+    without_common_start(outlines.iter().map(|outline| name_of(outline, &levels)).collect())
+}
+
+/// The level and the title. The tools' own headings, such as `Latency distribution:`, don't count.
+fn parse_heading<'a>(patterns: &[Pattern], line: &'a Line) -> Option<(usize, &'a str)> {
+    let (level, title) = patterns
+        .iter()
+        .enumerate()
+        .find_map(|(level, pattern)| Some((level, *pattern.groups(line)?.first()?)))?;
+    (!title.ends_with("distribution")).then_some((level, title))
+}
+
+/// The levels at which the runs' headings differ. Inner ones count only if they tell further runs
+/// apart.
+fn distinguishing_levels(outlines: &[Outline<'_>]) -> Vec<usize> {
+    let distinct =
+        |depth: usize| BTreeSet::from_iter(outlines.iter().map(|outline| &outline[..depth])).len();
+    let depth = (1..HEADINGS.len()).find(|depth| distinct(*depth) == distinct(HEADINGS.len()));
+    let differs = |level: &usize| outlines.iter().any(|other| other[*level] != outlines[0][*level]);
+    (0..depth.unwrap_or(HEADINGS.len())).filter(differs).collect()
+}
+
+/// The titles at these levels, or else the innermost title.
+fn name_of(outline: &Outline<'_>, levels: &[usize]) -> String {
+    let titles = levels.iter().map(|level| outline[*level]).filter(|title| !title.is_empty());
+    let name = Vec::from_iter(titles).join(", ");
+    if !name.is_empty() {
+        return name;
+    }
+    outline.iter().rfind(|title| !title.is_empty()).copied().unwrap_or_default().into()
+}
+
+/// `For oak` and `For pine` become `oak` and `pine`. A number keeps the word before it.
+fn without_common_start(mut names: Vec<String>) -> Vec<String> {
+    while let Some((word, _)) = names.first().and_then(|name| name.split_once(' ')) {
+        let rest = |name: &String| {
+            let rest = name.strip_prefix(word)?.strip_prefix(' ')?;
+            rest.starts_with(char::is_alphabetic).then(|| rest.to_string())
+        };
+        match names.iter().map(rest).collect::<Option<Vec<_>>>() {
+            Some(shorter) if shorter.iter().any(|name| *name != shorter[0]) => names = shorter,
+            _ => break,
+        }
+    }
+    names
 }

@@ -18,7 +18,7 @@ pub struct MetricValue {
 }
 
 impl MetricValue {
-    pub fn new(name: impl Into<String>, unit: MetricUnit, value: f64) -> MetricValue {
+    pub(super) fn new(name: impl Into<String>, unit: MetricUnit, value: f64) -> MetricValue {
         let number = BenchmarkMetric {
             name: name.into(),
             unit,
@@ -42,7 +42,7 @@ impl MetricValue {
         value
     }
 
-    pub fn into_failure_metric(mut self) -> MetricValue {
+    pub(super) fn into_failure_metric(mut self) -> MetricValue {
         self.number.kind = BenchmarkMetricKind::Failures;
         self.number.higher_is_better = false;
         self

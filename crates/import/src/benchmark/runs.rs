@@ -1,13 +1,15 @@
 //! Imports the output of benchmark programs as runs. A text may have several.
 
+use std::collections::BTreeSet;
+
 use fwit_run_file::import_source::file_stem;
 
-use super::headings::name_by_headings;
-use super::line::split_lines;
-use super::list_markup::without_list_markup;
-use super::split::split_runs;
+use super::line::{Line, LineUse, split_lines};
+use super::lines::name_by_headings;
+use super::pattern::Pattern;
 use super::terminal_codes::strip_terminal_codes;
-use super::tools::Tool;
+use super::text::Lines;
+use super::tools::{TOOLS, Tool, indexes_outside_checkpoints, is_after_k6_results};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::importer::MAX_RUNS_PER_FILE;
@@ -78,4 +80,184 @@ pub(super) fn read_runs(
         without_results.iter().for_each(|loss| draft.warn_of_loss(loss));
     }
     Ok(drafts)
+}
+
+/// People turn the lines of an output into a Markdown list or headings, and make some of them bold.
+fn without_list_markup(text: &str) -> String {
+    let plain = text.lines().map(|line| {
+        let item =
+            ["- ", "* ", "<!-- "].iter().find_map(|bullet| line.trim_start().strip_prefix(bullet));
+        let heading = line.trim_start_matches(['#', ' ']);
+        let is_output = ["This is ApacheBench", "Finished ", "Percentage of the requests"]
+            .iter()
+            .any(|start| heading.starts_with(start));
+        let item = item.or(is_output.then_some(heading));
+        item.map_or_else(|| line.into(), |item| item.replace("**", ""))
+    });
+    Vec::<String>::from_iter(plain).join("\n")
+}
+
+pub(super) struct TextRun<'a> {
+    pub tool: &'static Tool,
+    /// The index of the line with which it begins.
+    pub start: usize,
+    /// Up to the next run, after the earlier lines that apply to it.
+    pub lines: Lines<'a>,
+    /// Whether it was shortened, and has the settings of the run before it.
+    pub inherits_settings: bool,
+}
+
+/// The settings that the run before has printed above the line with which this one begins.
+fn inherited_settings<'a>(before: &TextRun<'a>, first: &Line) -> Vec<&'a Line> {
+    let header = Pattern::new(before.tool.header);
+    let lines = &before.lines.all;
+    let end = lines.iter().position(|line| line.label() == first.label()).unwrap_or_default();
+    lines[..end].iter().copied().filter(|line| header.matches(line)).collect()
+}
+
+pub(super) fn split_runs<'a>(text: &str, lines: &'a [Line], limit: usize) -> Vec<TextRun<'a>> {
+    let starts = find_starts(text, lines);
+    let ends = starts.iter().skip(1).map(|start| start.line).chain([lines.len()]);
+    let mut runs = Vec::<TextRun>::new();
+    for (&RunStart { tool, line: start }, end) in starts.iter().zip(ends).take(limit) {
+        let own = &lines[start..end];
+        let before = runs.last();
+        let mut all = match before {
+            // Errors may come before the first banner.
+            None => {
+                let labels = BTreeSet::from_iter(own.iter().map(Line::label));
+                lines[..start].iter().filter(|line| !labels.contains(line.label())).collect()
+            }
+            Some(before) if before.tool.name == tool.name => inherited_settings(before, &own[0]),
+            Some(_) => Vec::new(),
+        };
+        let inherits_settings = before.is_some() && !all.is_empty();
+        all.extend(own);
+        let above = &lines[before.map_or(0, |before| before.start)..start];
+        runs.push(TextRun { tool, start, lines: Lines::new(all, above), inherits_settings });
+    }
+    runs
+}
+
+// Finds the lines at which the runs of the known programs begin.
+//
+// A run begins at a banner, or where a field of its signature is repeated outside of a known
+// section.
+
+/// A field is identified by this many of its lower-case letters, which leaves out its value.
+const FIELD_KEY_LETTERS: usize = 12;
+
+#[derive(Clone, Copy)]
+struct RunStart {
+    tool: &'static Tool,
+    /// The index of the run's first line.
+    line: usize,
+}
+
+/// Follows one program through a text.
+struct ToolScanner {
+    tool: &'static Tool,
+    signature: Pattern,
+    starts: Pattern,
+    sections: Pattern,
+    settings: Pattern,
+    /// Where its next run begins, if its results follow.
+    pending: Option<usize>,
+}
+
+impl ToolScanner {
+    fn new(tool: &'static Tool) -> ToolScanner {
+        let [signature, starts, sections, settings] =
+            [tool.signature, tool.starts, tool.sections, tool.settings].map(Pattern::new);
+        ToolScanner { tool, signature, starts, sections, settings, pending: None }
+    }
+}
+
+struct StartFinder<'a> {
+    lines: &'a [Line],
+    scanners: Vec<ToolScanner>,
+    starts: Vec<RunStart>,
+    /// The index of the current run's scanner.
+    current: Option<usize>,
+    /// The fields of its signature that the current run has had.
+    seen_fields: BTreeSet<String>,
+    /// Whether the current run has reached a section, in which it may repeat its fields.
+    is_in_section: bool,
+}
+
+impl StartFinder<'_> {
+    /// The first program whose signature matches the line claims it.
+    fn read_line(&mut self, index: usize) {
+        let lines = self.lines;
+        let line = &lines[index];
+        self.is_in_section |=
+            self.current.is_some_and(|current| self.scanners[current].sections.matches(line));
+        for scanner in 0..self.scanners.len() {
+            if self.is_banner(scanner, line) {
+                self.record_banner(scanner, index);
+            }
+            if let Some((field, _)) = self.scanners[scanner].signature.split(line) {
+                self.record_field(scanner, field, index);
+                line.usage.set(LineUse::Read);
+                return;
+            }
+        }
+    }
+
+    /// A setting of the current program is no banner of another.
+    fn is_banner(&self, scanner: usize, line: &Line) -> bool {
+        let is_foreign_setting =
+            |current: usize| current != scanner && self.scanners[current].settings.matches(line);
+        let can_start = self.scanners[scanner].starts.matches(line) && !is_after_k6_results(line);
+        can_start && !self.current.is_some_and(is_foreign_setting)
+    }
+
+    /// The first banner counts, unless it comes again: then it had no results.
+    fn record_banner(&mut self, scanner: usize, index: usize) {
+        let lines = self.lines;
+        let pending = &mut self.scanners[scanner].pending;
+        if pending.is_none_or(|first| lines[first].label() == lines[index].label()) {
+            *pending = Some(index);
+        }
+    }
+
+    fn record_field(&mut self, scanner: usize, field: &str, index: usize) {
+        let key = field_key(field);
+        let is_repeated = !self.is_in_section && self.seen_fields.contains(&key);
+        let is_other_program = self.current != Some(scanner);
+        if self.scanners[scanner].pending.is_some() || is_other_program || is_repeated {
+            self.start_run(scanner, index);
+        }
+        self.seen_fields.insert(key);
+    }
+
+    /// `index` is the line of the run's first field.
+    fn start_run(&mut self, scanner: usize, index: usize) {
+        let ToolScanner { tool, pending, .. } = self.scanners[scanner];
+        self.starts.push(RunStart { tool, line: pending.unwrap_or(index) });
+        self.is_in_section = self.scanners[scanner].sections.matches(&self.lines[index]);
+        self.current = Some(scanner);
+        self.seen_fields.clear();
+        self.scanners.iter_mut().for_each(|scanner| scanner.pending = None);
+    }
+}
+
+/// Identifies a field of a signature, whatever its value.
+fn field_key(field: &str) -> String {
+    field.chars().filter(char::is_ascii_lowercase).take(FIELD_KEY_LETTERS).collect()
+}
+
+/// `lines` are those of `text`. Marks the lines of signatures as read.
+fn find_starts(text: &str, lines: &[Line]) -> Vec<RunStart> {
+    let tools = TOOLS.into_iter().filter(|tool| tool.has_marker_in(text));
+    let mut finder = StartFinder {
+        lines,
+        scanners: tools.map(ToolScanner::new).collect(),
+        starts: Vec::new(),
+        current: None,
+        seen_fields: BTreeSet::new(),
+        is_in_section: false,
+    };
+    indexes_outside_checkpoints(lines).for_each(|index| finder.read_line(index));
+    finder.starts
 }

@@ -5,9 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use super::field_values::{first_number, parse_time_us};
 use super::line::{Line, LineUse};
 use super::pattern::Pattern;
+use super::units::{first_number, parse_time_us};
 
 /// The lines of a run, or of one of its sections. A `label` is the pattern of a field's name.
 #[derive(Clone, Debug)]

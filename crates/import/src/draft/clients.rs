@@ -104,7 +104,7 @@ impl RunDraft {
 
     /// Adds a client's number of successful requests and their mean latency for one operation, for
     /// tools that report nothing more.
-    pub fn add_client_summary(
+    pub(crate) fn add_client_summary(
         &mut self,
         client_name: &str,
         (op, kind): (&str, Option<OperationKind>),
@@ -117,7 +117,7 @@ impl RunDraft {
         }
     }
 
-    pub fn add_errors_for_client(&mut self, client_name: &str, error_count: u64) {
+    pub(crate) fn add_errors_for_client(&mut self, client_name: &str, error_count: u64) {
         if let Some((_, client)) = self.client_entry(client_name) {
             client.errors = client.errors.saturating_add(error_count);
         }

@@ -28,7 +28,7 @@ pub struct OpNodeIndex {
 impl RunDraft {
     /// Returns the index of an operation on a node, registering both if they are new. Only the
     /// origin of `url` is used; it is empty if unknown. `kind` is `None` unless the file shows it.
-    pub fn op_node_index(
+    pub(crate) fn op_node_index(
         &mut self,
         op: &str,
         kind: Option<OperationKind>,
@@ -105,7 +105,7 @@ impl RunDraft {
         self.op_name_at(op_node.op)
     }
 
-    pub(crate) fn op_name_at(&self, index: usize) -> String {
+    pub(super) fn op_name_at(&self, index: usize) -> String {
         self.ops.get(index).map(|op| op.name.clone()).unwrap_or_default()
     }
 }

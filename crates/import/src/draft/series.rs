@@ -19,7 +19,7 @@ pub(super) struct SecondBucket {
 
 impl RunDraft {
     /// Extends the run to include this time range.
-    pub fn extend_time_range(&mut self, from_us: i64, to_us: i64) {
+    pub(crate) fn extend_time_range(&mut self, from_us: i64, to_us: i64) {
         if self.base_us.is_none() {
             self.base_us = Some(from_us);
             self.first_us = from_us;
@@ -44,7 +44,7 @@ impl RunDraft {
 
     /// Adds one second from a tool that reports aggregates: its start (µs, on the same clock as the
     /// samples), an operation's successes and errors, and the requests in flight or users.
-    pub fn add_counts_to_second(
+    pub(crate) fn add_counts_to_second(
         &mut self,
         began_us: i64,
         op: (&str, Option<OperationKind>),
@@ -67,7 +67,7 @@ impl RunDraft {
     }
 
     /// Adds `n` latencies of an operation to the second that began at `began_us`.
-    pub fn add_latencies_to_second(
+    pub(crate) fn add_latencies_to_second(
         &mut self,
         began_us: i64,
         op: (&str, Option<OperationKind>),
@@ -84,7 +84,7 @@ impl RunDraft {
     }
 
     /// Sets p50 and p99 of a second, µs, for tools that report only percentiles.
-    pub fn set_percentiles_for_second(&mut self, began_us: i64, p50: u64, p99: u64) {
+    pub(crate) fn set_percentiles_for_second(&mut self, began_us: i64, p50: u64, p99: u64) {
         let second = self.second_index(began_us);
         let saturate = |us: u64| u32::try_from(us).unwrap_or(u32::MAX);
         if let Some(entry) = self.second_bucket_mut(second) {
@@ -94,7 +94,7 @@ impl RunDraft {
 
     /// Sets the number of users at a timestamp (µs, on the same clock as the samples). A timestamp
     /// before the first sample, or more than a minute after the last, is ignored.
-    pub fn set_users_at_time(&mut self, at_us: i64, n: f64) {
+    pub(crate) fn set_users_at_time(&mut self, at_us: i64, n: f64) {
         let near = self.first_us..=self.last_us.saturating_add(60_000_000);
         if self.base_us.is_none() || !near.contains(&at_us) || !(0.0..=MAX_USERS).contains(&n) {
             return;

@@ -1,6 +1,6 @@
 //! Finds columns in the header of a CSV file.
 
-use crate::csv_cells::is_same_column_name;
+use crate::csv_rows::is_same_column_name;
 
 /// Whether the first line names all of these columns.
 pub(super) fn header_has_columns(head: &[u8], names: &[&str]) -> bool {

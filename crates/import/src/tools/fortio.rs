@@ -17,10 +17,9 @@ use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::json_document::{is_json_object_containing, parse_json_document};
-use super::json_numbers::{
-    parse_count, parse_duration_s, parse_finite_number, parse_latency_us, parse_rate,
-    parse_rounded_latency_us,
+use super::json_document::{
+    is_json_object_containing, parse_count, parse_duration_s, parse_finite_number,
+    parse_json_document, parse_latency_us, parse_rate, parse_rounded_latency_us,
 };
 use super::reported_latency::ReportedLatency;
 use super::status_counts::{add_status_count, add_transport_failures};

@@ -1,5 +1,8 @@
 //! How Gatling's requests map to those of a run, whichever of its files they come from.
 
+pub(super) mod log;
+pub(super) mod stats;
+
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
@@ -7,7 +10,7 @@ use crate::draft::{LatencyDefinition, RequestSample, RunDraft, SourceInfo};
 use crate::request_classification::{UNNAMED_OPERATION, classify_failure, kind_from_op_name};
 use crate::units::millis_to_micros;
 
-pub(super) fn gatling_source_info(format: &'static str, carries: LatencyDetail) -> SourceInfo {
+fn gatling_source_info(format: &'static str, carries: LatencyDetail) -> SourceInfo {
     SourceInfo {
         tool: "Gatling",
         format,
@@ -23,29 +26,29 @@ pub(super) fn gatling_source_info(format: &'static str, carries: LatencyDetail) 
 }
 
 /// Converts ms since 1970 to µs. `None` before 2001 and after 2201.
-pub(super) fn plausible_epoch_ms_to_us(ms: i64) -> Option<i64> {
+fn plausible_epoch_ms_to_us(ms: i64) -> Option<i64> {
     (1_000_000_000_000..7_300_000_000_000).contains(&ms).then(|| ms * 1_000)
 }
 
 /// The operation of a request: its groups and its name. A request may have no name.
-pub(super) fn operation_name<'a>(groups: impl Iterator<Item = &'a str>, name: &'a str) -> String {
+fn operation_name<'a>(groups: impl Iterator<Item = &'a str>, name: &'a str) -> String {
     let name = if name.trim().is_empty() { UNNAMED_OPERATION } else { name };
     groups.filter(|group| !group.is_empty()).chain([name]).collect::<Vec<_>>().join(" / ")
 }
 
 /// One request in a log.
-pub(super) struct LoggedRequest<'a> {
+struct LoggedRequest<'a> {
     /// Its groups and its name.
-    pub(super) op: &'a str,
+    op: &'a str,
     /// Start, µs since 1970.
-    pub(super) began_us: i64,
-    pub(super) took_ms: u32,
-    pub(super) ok: bool,
+    began_us: i64,
+    took_ms: u32,
+    ok: bool,
 }
 
 impl LoggedRequest<'_> {
     /// `message` is Gatling's failure message.
-    pub(super) fn add_to_draft(&self, draft: &mut RunDraft, message: &str) {
+    fn add_to_draft(&self, draft: &mut RunDraft, message: &str) {
         // `status.find.in(200,201), found 404`
         let found = message.rsplit_once("found ").and_then(|(_, n)| n.get(..3)?.parse().ok());
         let status = found.filter(|n| (100..600).contains(n)).unwrap_or_default();

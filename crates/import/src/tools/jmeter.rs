@@ -14,18 +14,24 @@
 //!   not. A transaction whose samples are not in the file counts as one request.
 //! - Not in the file: the method, unless the label begins with it; redirects that JMeter followed.
 
-use super::jmeter_columns::{default_columns, parse_header_row};
-use super::jmeter_profile::JtlFileProfile;
-use super::jmeter_run::{JmeterRun, JtlFormat, runs_into_drafts, try_start_next_run};
-use super::jmeter_sample::JtlSample;
+mod run;
+mod sample;
+mod transactions;
+pub(super) mod xml;
+
+use std::io::BufRead;
+
+use self::run::{JmeterRun, JtlFileProfile, JtlFormat, runs_into_drafts, try_start_next_run};
+use self::sample::JtlSample;
 use super::skipped_rows::SkippedRows;
-use super::timestamps::DayMonthOrder;
-use super::{Importer, RecordLayout, timestamps};
-use crate::csv_rows::CsvRowReader;
+use super::timestamps::{self, DayMonthOrder, ParsedTimestamp, TimestampUnwrapper};
+use super::{Importer, RecordLayout};
+use crate::csv_rows::{CsvRowReader, is_same_column_name};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::overrides::{ValueInterpretation, chosen_time_unit_warning};
+use crate::truncation::truncate_to_line;
 use crate::units::MILLISECONDS;
 
 pub const CSV_IMPORTER: Importer = Importer {
@@ -198,6 +204,178 @@ fn apply_latency_unit(draft: &mut RunDraft, profile: &JtlFileProfile) {
         return;
     }
     draft.alternatives.extend(ValueInterpretation::TimeUnit(profile.unit).alternatives());
+}
+
+/// `times` has the parsed timestamp of each row.
+fn describe_unusable_timestamps(
+    rows: &[JtlSample],
+    times: &[Option<ParsedTimestamp>],
+) -> Option<String> {
+    if let Some(row) = rows.first()
+        && times.iter().all(Option::is_none)
+    {
+        return Some(format!(
+            "Its times, such as “{}”, can't be read: the run has no charts over time.",
+            truncate_to_line(&row.started)
+        ));
+    }
+    are_wrapping_timestamps_unordered(times).then(|| {
+        "Its times repeat, and the rows are not in their order: the run has no charts over time.".into()
+    })
+}
+
+/// The date order under which the rows cover a much shorter time. `03/04` and `04/04` are
+/// consecutive days, not a month apart.
+fn date_order_with_shorter_span(rows: &[JtlSample]) -> Option<DayMonthOrder> {
+    let length = |order| {
+        let times = rows.iter().map(|row| {
+            timestamps::parse_timestamp(&row.started, Some(order)).and_then(|time| time.epoch_us)
+        });
+        let times = times.collect::<Option<Vec<i64>>>()?;
+        Some(times.iter().max()? - times.iter().min()?)
+    };
+    let day = length(DayMonthOrder::DayFirst)?;
+    let month = length(DayMonthOrder::MonthFirst)?;
+    if day < month / 2 {
+        Some(DayMonthOrder::DayFirst)
+    } else if month < day / 2 {
+        Some(DayMonthOrder::MonthFirst)
+    } else {
+        None
+    }
+}
+
+/// Whether the timestamps wrap around, and jump so often that the rows must have been sorted by
+/// something else.
+fn are_wrapping_timestamps_unordered(times: &[Option<ParsedTimestamp>]) -> bool {
+    let mut cycle = TimestampUnwrapper::default();
+    let mut before = None;
+    let mut jumps = 0;
+    let mut rows = 0;
+    for ParsedTimestamp { epoch_us: at, quality: kind } in times.iter().flatten() {
+        let (Some(at), 1..) = (at, kind.wraparound_us()) else { continue };
+        let round = cycle.make_continuous(*at, kind.wraparound_us()) - at;
+        jumps += usize::from(before.replace(round).is_some_and(|before| before != round));
+        rows += 1;
+    }
+    // A few jumps are those at midnight or at the full hour.
+    jumps > 2 && jumps * 10 > rows
+}
+
+/// A sample at the beginning of the file.
+struct FileHeadSample {
+    thread: String,
+    label: String,
+    /// `timeStamp`, µs; `None` if it is not exact.
+    at_us: Option<i64>,
+    took_us: i64,
+    /// Pauses within it, which `took_us` does not include.
+    idle_us: i64,
+    is_transaction: bool,
+    /// Number of samples of a transaction; 0 if unknown.
+    samples: usize,
+}
+
+struct HeadRows {
+    rows: Vec<JtlSample>,
+    /// The size of each row's response; 0 if unknown.
+    response_bytes: Vec<u64>,
+}
+
+fn read_head_rows(head: &[u8]) -> HeadRows {
+    let mut rows = CsvRowReader::new(head, b',');
+    let mut names = None;
+    let mut head_rows = Vec::new();
+    let mut bytes = Vec::new();
+    // The last row may be cut off.
+    while rows.advance_row().unwrap_or(false) {
+        if let Some(header) = parse_header_row(&rows) {
+            names = Some(header);
+        } else {
+            let mut row = JtlSample::default();
+            let names = names.get_or_insert_with(|| default_columns(rows.column_count()));
+            row.fill_from_csv_row(names, &rows);
+            head_rows.push(row);
+            let at = names.iter().position(|name| name == "bytes");
+            bytes.push(rows.cell_text(at).parse().unwrap_or_default());
+        }
+    }
+    HeadRows { rows: head_rows, response_bytes: bytes }
+}
+
+/// The first columns are the same in both defaults.
+const COMMON_COLUMN_COUNT: usize = 8;
+
+/// The default columns of JMeter up to 2.13, which writes no header.
+const LEGACY_COLUMNS: [&str; 12] = [
+    "timeStamp",
+    "elapsed",
+    "label",
+    "responseCode",
+    "responseMessage",
+    "threadName",
+    "dataType",
+    "success",
+    "bytes",
+    "grpThreads",
+    "allThreads",
+    "Latency",
+];
+
+/// The default columns of JMeter since 5.0.
+const CURRENT_COLUMNS: [&str; 17] = [
+    "timeStamp",
+    "elapsed",
+    "label",
+    "responseCode",
+    "responseMessage",
+    "threadName",
+    "dataType",
+    "success",
+    "failureMessage",
+    "bytes",
+    "sentBytes",
+    "grpThreads",
+    "allThreads",
+    "URL",
+    "Latency",
+    "IdleTime",
+    "Connect",
+];
+
+/// The canonical column names of a header row, which may also be spelled `response_code` or
+/// `Response Code`. Returns `None` if the row is not a header.
+fn parse_header_row<R: BufRead>(rows: &CsvRowReader<R>) -> Option<Vec<String>> {
+    let all = rows.all_cells();
+    if !all.iter().any(|name| is_same_column_name(name, "elapsed")) {
+        return None;
+    }
+    let all: Vec<String> = all.iter().map(|name| canonical_column_name(name)).collect();
+    let has = |names: &[&str]| names.iter().all(|name| all.iter().any(|known| known == name));
+    let is_header = has(&["elapsed", "timeStamp"])
+        || has(&["elapsed", "label", "success"])
+        || has(&["elapsed", "label", "responseCode"]);
+    is_header.then_some(all)
+}
+
+/// A column's name as JMeter writes it.
+fn canonical_column_name(name: &str) -> String {
+    let known = [&LEGACY_COLUMNS[..], &CURRENT_COLUMNS[..]]
+        .concat()
+        .into_iter()
+        .find(|known| is_same_column_name(known, name));
+    known.unwrap_or(name).to_string()
+}
+
+/// The column names of a file without a header, inferred from the number of columns.
+fn default_columns(column_count: usize) -> Vec<String> {
+    let plain = if column_count == CURRENT_COLUMNS.len() {
+        &CURRENT_COLUMNS[..]
+    } else {
+        &LEGACY_COLUMNS[..]
+    };
+    let known = if column_count == plain.len() { plain.len() } else { COMMON_COLUMN_COUNT };
+    plain.iter().take(known).map(ToString::to_string).collect()
 }
 
 #[cfg(test)]

@@ -10,21 +10,33 @@
 //!   two significant digits from 100 ms.
 //! - Not in the file: failure reasons, per-second latencies, URLs and users.
 
+pub(super) mod csv_files;
+mod history;
+mod rows;
+
 use std::collections::BTreeMap;
 
 use fwit_plan::protocol::OperationKind;
-use fwit_run_file::import_source::LatencyDetail;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::format::UNEXPLAINED_LOCUST_FAILURE;
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::locust_entries::{MAX_COUNT, add_ok_and_failed_counts, new_locust_draft, op_name};
+use self::rows::{AGGREGATE_NAME, LocustRowStats};
+use super::csv_header::{find_column, header_has_columns};
+use super::skipped_rows::SkippedRows;
 use super::{Importer, RecordLayout};
-use crate::draft::{OpNodeIndex, RunDraft};
+use crate::csv_rows::{csv_error, is_same_column_name};
+use crate::draft::{LatencyDefinition, OpNodeIndex, RoutineWarning, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::request_classification::kind_from_method;
+use crate::request_classification::{classify_failure, kind_from_method};
 use crate::time_span::TimeSpan;
-use crate::units::{MAX_LATENCY_US, epoch_secs_to_micros, millis_to_micros};
+use crate::truncation::truncate_to_line;
+use crate::units::{
+    MAX_LATENCY_US, epoch_secs_to_micros, millis_to_micros, parse_rfc3339_to_epoch_us,
+};
 
 pub const JSON_IMPORTER: Importer = Importer {
     tool: "Locust",
@@ -214,6 +226,343 @@ fn add_per_second_counts(
     }
 }
 
+// Separates the rows of Locust's stats table: single request names, the aggregate row, and sum
+// rows that someone added in a spreadsheet.
+//
+// Invariant: each request is counted once, whatever the sum rows are called and wherever they are.
+
+/// The name of the row that sums up all names, in old versions.
+const LEGACY_AGGREGATE_NAME: &str = "Total";
+
+/// Maximum number of distinct request names while parsing.
+const MAX_NAMES: usize = 5_000;
+
+/// The totals of one request name.
+struct OperationTotals {
+    name: String,
+    kind: Option<OperationKind>,
+    stats: LocustRowStats,
+}
+
+struct StatsRow {
+    /// Empty for a sum.
+    method: String,
+    name: String,
+    rate: Option<f64>,
+    stats: LocustRowStats,
+}
+
+#[derive(Default)]
+struct StatsTable {
+    names: Vec<StatsRow>,
+    /// Rows without a method.
+    sums: Vec<StatsRow>,
+}
+
+impl StatsTable {
+    /// Adds a row. Returns `false` if there are too many.
+    fn add_row(&mut self, row: StatsRow) -> bool {
+        let rows = if row.method.is_empty() { &mut self.sums } else { &mut self.names };
+        let has_capacity = rows.len() < MAX_NAMES;
+        if has_capacity {
+            rows.push(row);
+        }
+        has_capacity
+    }
+
+    /// Returns the rows of single names, and the aggregate row. Other sum rows are dropped with a
+    /// warning.
+    fn into_operations_and_aggregate(
+        mut self,
+        draft: &mut RunDraft,
+    ) -> (Vec<OperationTotals>, Option<StatsRow>) {
+        self.include_failures_in_legacy_counts();
+        let aggregate = self.take_aggregate_row();
+        if let Some(requests @ 1..) = aggregate.as_ref().map(|row| row.stats.requests) {
+            self.move_named_sums(requests);
+        }
+        if let Some(first) = self.sums.first() {
+            let name = op_name(&first.method, &first.name);
+            draft.warn(format!("Rows that sum up others were left out, such as “{name}”."));
+        }
+        let operations = self.names.into_iter().map(|row| OperationTotals {
+            name: op_name(&row.method, &row.name),
+            kind: Some(kind_from_method(&row.method)),
+            stats: row.stats,
+        });
+        (operations.collect(), aggregate)
+    }
+
+    fn requests_of_names(&self) -> u64 {
+        self.names.iter().fold(0, |sum: u64, row| sum.saturating_add(row.stats.requests))
+    }
+
+    /// The aggregate row's name may have been translated, or moved to the method column.
+    fn take_aggregate_row(&mut self) -> Option<StatsRow> {
+        let requests = self.requests_of_names();
+        let named = |name| self.sums.iter().position(|row| is_same_column_name(&row.name, name));
+        let among_sums = named(AGGREGATE_NAME)
+            .or_else(|| named(LEGACY_AGGREGATE_NAME))
+            .or_else(|| self.sums.iter().position(|row| row.stats.requests == requests));
+        if let Some(at) = among_sums {
+            return Some(self.sums.remove(at));
+        }
+        // Among the names, it has as many requests as all other rows together.
+        let is_aggregate =
+            |row: &StatsRow| row.name.is_empty() && 2 * row.stats.requests == requests;
+        let at = self.names.iter().position(is_aggregate)?;
+        Some(self.names.remove(at))
+    }
+
+    /// While the names add up to more than the aggregate, one of them is a sum row.
+    fn move_named_sums(&mut self, aggregate_requests: u64) {
+        while let excess @ 1.. = self.requests_of_names().saturating_sub(aggregate_requests) {
+            let is_sum = |row: &StatsRow| {
+                row.stats.requests >= aggregate_requests || row.stats.requests == excess
+            };
+            let Some(at) = self.names.iter().rposition(is_sum) else { return };
+            self.sums.push(self.names.remove(at));
+        }
+    }
+
+    /// Up to version 0.12, Locust's requests are those that succeeded. If a row has more failures
+    /// than requests, the file is of such a version.
+    fn include_failures_in_legacy_counts(&mut self) {
+        let rows = || self.names.iter().chain(&self.sums);
+        if rows().any(|row| row.stats.failures > row.stats.requests) {
+            for row in self.names.iter_mut().chain(&mut self.sums) {
+                row.stats.requests = row.stats.requests.saturating_add(row.stats.failures);
+            }
+        }
+    }
+}
+
+/// The tool whose files belong together.
+pub(crate) const LOCUST_TOOL_NAME: &str = JSON_IMPORTER.tool;
+
+pub(crate) fn has_only_failures(draft: &RunDraft) -> bool {
+    draft.source_info.format == FAILURES_IMPORTER.format
+}
+
+pub(crate) fn is_history(draft: &RunDraft) -> bool {
+    draft.source_info.format == csv_files::HISTORY_IMPORTER.format
+}
+
+/// The share of a run's requests that a file may lack and still count as complete. Locust writes
+/// its CSV files once per second, so the last requests may be missing there.
+pub(crate) fn tolerated_missing_share(draft: &RunDraft, duration_s: f64) -> f64 {
+    const UNWRITTEN_S: f64 = 2.0;
+    const SLACK: f64 = 0.05;
+    if draft.source_info.tool == LOCUST_TOOL_NAME { UNWRITTEN_S / duration_s + SLACK } else { 0.0 }
+}
+
+/// Adds another file of the same run. Returns `false` if it has nothing to add.
+pub(crate) fn try_merge(run: &mut RunDraft, other: RunDraft) -> bool {
+    if has_only_failures(&other) {
+        run.merge_warnings(&other);
+        if other.has_errors() {
+            merge_failure_reasons(run, &other);
+        }
+        return other.has_errors();
+    }
+    if other.source_info.tool != LOCUST_TOOL_NAME {
+        return false;
+    }
+    if is_history(&other) {
+        merge_history(run, &other);
+    }
+    run.merge_warnings(&other);
+    run.alternatives.extend(other.alternatives);
+    true
+}
+
+fn merge_history(run: &mut RunDraft, history: &RunDraft) {
+    if !history.has_time_range() {
+        return;
+    }
+    if !run.has_series() {
+        run.started_us = history.started_us;
+        // The history has whole seconds only.
+        run.duration_s = run.duration_s.or(history.duration_s);
+        run.withdraw_warning(NO_START_TIME_WARNING);
+    }
+    let has_percentiles = run.merge_series(history);
+    run.clients_planned = history.clients_planned;
+    if has_percentiles {
+        run.warn_routinely(TEN_SECOND_WINDOW_WARNING);
+    }
+}
+
+/// Replaces unexplained failures with those from the failures file.
+fn merge_failure_reasons(run: &mut RunDraft, failures: &RunDraft) {
+    let left = run.explain_failures(UNEXPLAINED_FAILURE_MESSAGE, failures);
+    run.withdraw_warning(NO_FAILURE_REASONS_WARNING);
+    if left > 0 {
+        run.warn(format!(
+            "The files do not say why {left} of the requests failed: they count as network errors."
+        ));
+    }
+}
+
+// Imports Locust's `_failures.csv`, which has the failure reasons. It does not count requests, so
+// it can only be imported together with another file of the same run. `_exceptions.csv` and the
+// old percentile file are recognized, but add nothing.
+//
+// Imported: method, name, error, occurrences, and first and last timestamp (RFC 3339, since 2.43).
+
+pub const FAILURES_IMPORTER: Importer = Importer {
+    tool: "Locust",
+    format: "failures CSV",
+    layout: RecordLayout::Table,
+    recognizes: is_auxiliary_locust_csv,
+    read: parse_failures_csv,
+};
+
+const MAX_ROWS: usize = 5_000;
+
+fn is_auxiliary_locust_csv(head: &[u8]) -> bool {
+    let is_old_percentile_file = header_has_columns(head, &["Name", "# requests", "50%", "100%"])
+        && !(csv_files::STATS_IMPORTER.recognizes)(head);
+    is_old_percentile_file
+        || header_has_columns(head, &["Method", "Name", "Error", "Occurrences"])
+        || header_has_columns(head, &["Count", "Message", "Traceback", "Nodes"])
+}
+
+/// The error if this is the only file of a run.
+pub(crate) fn missing_main_file_error() -> ImportError {
+    ImportError::Unsupported(
+        "This file of Locust lists failures, exceptions or percentiles only. Drop it on the page \
+         together with the other files of its run, such as NAME_stats.csv, or put them in one \
+         archive."
+            .into(),
+    )
+}
+
+fn parse_failures_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let mut draft = csv_files::new_locust_csv_draft(FAILURES_IMPORTER.format);
+    let mut csv = csv::ReaderBuilder::new().flexible(true).from_reader(input.reader_mut());
+    let header = csv.headers().map_err(|e| csv_error("Locust failures CSV", &e))?.clone();
+    let header: Vec<String> = header.iter().map(Into::into).collect();
+    let column = |name: &str| find_column(&header, name);
+    let columns = [column("Method"), column("Name"), column("Error"), column("Occurrences")];
+    let [Some(method), Some(name), Some(error), Some(count)] = columns else {
+        return Ok(vec![draft]);
+    };
+    let times = [column("First Seen"), column("Last Seen")];
+    let mut invalid = SkippedRows::default();
+    let mut rows = csv.records();
+    let line_of = |position: Option<&csv::Position>| position.map_or(1, csv::Position::line);
+    for row in rows.by_ref().take(MAX_ROWS) {
+        let row = match row {
+            Ok(row) => row,
+            Err(error) => {
+                invalid.record_skipped_line(line_of(error.position()));
+                continue;
+            }
+        };
+        let cell = |at| row.get(at).unwrap_or_default().trim();
+        let Some(n) = cell(count).parse().ok().filter(|n| (1..=MAX_COUNT).contains(n)) else {
+            invalid.record_skipped_line(line_of(row.position()));
+            continue;
+        };
+        let [first, last] = times.map(|at| parse_rfc3339_to_epoch_us(cell(at?)));
+        let op_node = draft.op_node_index(
+            &op_name(cell(method), cell(name)),
+            Some(kind_from_method(cell(method))),
+            "",
+        );
+        let outcome = classify_failure(http_status_from_error(cell(error)), cell(error));
+        let span = first.zip(last).map(|(first_us, last_us)| TimeSpan { first_us, last_us });
+        draft.add_error_details(op_node, outcome, cell(error), n, span);
+    }
+    // The warnings name the file, because they are shown with a run that has several.
+    invalid.warn_with_subject(&mut draft, "Invalid rows of the failures file", "line");
+    if rows.next().is_some() {
+        draft.warn_of_loss(format!(
+            "The failures file has more than {MAX_ROWS} rows: the rest were left out."
+        ));
+    }
+    Ok(vec![draft])
+}
+
+/// The status in `HTTPError('404 Client Error: …')` or `BadStatusCode('…', code=404)`; 0 if
+/// there is none.
+fn http_status_from_error(error: &str) -> u16 {
+    let after = ["HTTPError('", "code="].iter().find_map(|mark| Some(error.split_once(mark)?.1));
+    let digits = after.and_then(|text| text.get(..3)).and_then(|text| text.parse().ok());
+    digits.filter(|status| (400..600).contains(status)).unwrap_or(0)
+}
+
+/// What Locust measures as latency.
+const LATENCY_DEFINITION: LatencyDefinition = LatencyDefinition::new(
+    "from the start of a request to the end of its response, ms rounded to two \
+                  digits from 100 ms on",
+    "failed requests too",
+);
+const UNEXPLAINED_FAILURE_MESSAGE: &str = UNEXPLAINED_LOCUST_FAILURE;
+const MAX_COUNT: u64 = 1 << 39;
+
+fn new_locust_draft(format: &'static str, carries: LatencyDetail) -> RunDraft {
+    RunDraft::new(SourceInfo {
+        tool: "Locust",
+        format,
+        unit: "ms, two digits from 100 ms on",
+        carries,
+        corrected: OmissionCorrection::Uncorrected,
+        latency: LATENCY_DEFINITION,
+    })
+}
+
+/// The name of a request as in Locust's tables: `GET /kv`.
+fn op_name(method: &str, name: &str) -> String {
+    truncate_to_line(format!("{} {}", method.trim(), name.trim()).trim())
+}
+
+/// Counts `requests` requests, of which `failures` failed.
+fn add_ok_and_failed_counts(
+    draft: &mut RunDraft,
+    op_node: OpNodeIndex,
+    requests: u64,
+    failures: u64,
+) {
+    draft.add_requests(op_node, RequestOutcome::Ok, requests.saturating_sub(failures));
+    if failures > 0 {
+        let outcome = classify_failure(0, "");
+        draft.add_requests(op_node, outcome, failures);
+        draft.add_error_details(op_node, outcome, UNEXPLAINED_FAILURE_MESSAGE, failures, None);
+        draft.warn_routinely(NO_FAILURE_REASONS_WARNING);
+    }
+}
+
+// What each kind of Locust's files always lacks. Another file of the same run may have it.
+
+/// The warning for every file with percentiles.
+const PERCENTILES_ONLY_WARNING: RoutineWarning =
+    RoutineWarning("It has percentiles only: Locust's --json-file has the latencies themselves.");
+
+/// The warning for a full history.
+const MEDIAN_ONLY_WARNING: RoutineWarning =
+    RoutineWarning("Of the whole run it has the median only.");
+/// The warning for a short history.
+const SHORT_HISTORY_WARNING: RoutineWarning = RoutineWarning(
+    "It was written without --csv-full-history: it has no single names, and no \
+     percentiles by second.",
+);
+
+/// The warning for a short history of versions up to 1, which has percentiles by second.
+const NO_NAMES_WARNING: RoutineWarning =
+    RoutineWarning("It was written without --csv-full-history: it has no single names.");
+/// The warning for a table of totals.
+const NO_START_TIME_WARNING: RoutineWarning =
+    RoutineWarning("It does not say when the run was; how long it took follows from its rate.");
+
+const NO_FAILURE_REASONS_WARNING: RoutineWarning =
+    RoutineWarning("The file does not say why requests failed: they count as network errors.");
+
+/// A note on the percentiles of a full history.
+const TEN_SECOND_WINDOW_WARNING: RoutineWarning =
+    RoutineWarning("Percentiles by second are those of the ten seconds before.");
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -251,5 +600,39 @@ mod tests {
             panic!("not broken")
         };
         assert!(location.starts_with("line 2, column"), "{location}");
+    }
+
+    #[test]
+    fn the_run_warns_of_rows_that_were_left_out() {
+        let valid = "GET,/a,refused,1\n";
+        let invalid = "GET,/a,refused,many\n";
+        for (rows, expected) in [
+            (valid.repeat(MAX_ROWS), None),
+            (valid.repeat(MAX_ROWS + 1), Some("more than 5000 rows")),
+            (format!("{valid}{invalid}"), Some("left out: 1, the first in line 3")),
+            (invalid.to_string(), Some("left out: 1, the first in line 2")),
+        ] {
+            let text = format!("Method,Name,Error,Occurrences\n{rows}");
+            let mut input = ImportInput::new("x", text.as_bytes()).unwrap();
+            let failures = parse_failures_csv(&mut input).unwrap().remove(0);
+            let mut run = csv_files::new_locust_csv_draft("stats CSV");
+            try_merge(&mut run, failures);
+            let warnings = run.warnings().join("\n");
+            assert_eq!(warnings.contains("left out"), expected.is_some(), "{warnings}");
+            assert!(expected.is_none_or(|part| warnings.contains(part)), "{warnings}");
+        }
+    }
+
+    #[test]
+    fn the_status_is_found_in_the_text_of_an_error() {
+        for (text, expected) in [
+            ("HTTPError('404 Client Error: Not Found for url: /a/503')", 404),
+            ("BadStatusCode('http://10.0.0.1:450/a', code=503)", 503),
+            ("ConnectionRefusedError(111, 'Connection refused')", 0),
+            ("HTTPSConnectionPool(host='x', port=443): Max retries exceeded", 0),
+            ("CatchResponseError('slower than 500 ms')", 0),
+        ] {
+            assert_eq!(http_status_from_error(text), expected, "{text}");
+        }
     }
 }

@@ -18,14 +18,14 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::csv_header::header_has_columns;
-use super::json_document::{is_json_object_containing, parse_json_document};
-use super::json_numbers::{
-    parse_count, parse_duration_s, parse_latency_us, parse_rounded_latency_us,
+use super::json_document::{
+    is_json_object_containing, parse_count, parse_duration_s, parse_json_document,
+    parse_latency_us, parse_rounded_latency_us,
 };
 use super::reported_latency::ReportedLatency;
-use super::response_csv::ResponseColumnNames;
+use super::response_csv::{self, ResponseColumnNames};
 use super::status_counts::{add_status_counts, add_transport_failures};
-use super::{Importer, MAX_LIST_ENTRIES, RecordLayout, response_csv};
+use super::{Importer, MAX_LIST_ENTRIES, RecordLayout};
 use crate::draft::{LatencyDefinition, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;

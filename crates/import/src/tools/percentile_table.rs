@@ -4,7 +4,7 @@ use super::skipped_rows::SkippedRows;
 use crate::draft::{OpNodeIndex, RunDraft};
 use crate::units::{MAX_LATENCY_US, to_micros};
 
-pub(crate) const HEADER_COLUMNS: [&str; 4] =
+pub(super) const HEADER_COLUMNS: [&str; 4] =
     ["Value", "Percentile", "TotalCount", "1/(1-Percentile)"];
 
 /// Real files have a few hundred rows.

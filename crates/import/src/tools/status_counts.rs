@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::MAX_LIST_ENTRIES;
-use super::json_numbers::parse_count;
+use super::json_document::parse_count;
 use crate::draft::{OpNodeIndex, RunDraft};
 use crate::request_classification::{classify_failure, outcome_from_status};
 

@@ -7,9 +7,9 @@ use super::drafts::{
     check_duration, mean_us, new_draft, note_coarse_latencies, whole_percentiles, whole_us,
 };
 use super::{Tool, ToolRun, US_PER_MS, failed_fraction};
-use crate::benchmark::field_values::first_number;
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
 use crate::benchmark::text::Lines;
+use crate::benchmark::units::first_number;
 use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft};
 use crate::tools::reported_latency::ReportedLatency;
 use crate::truncation::truncate_to_line;

@@ -3,12 +3,11 @@
 use fwit_analysis::experiment::view::MetricUnit;
 
 use super::{Tool, ToolRun};
-use crate::benchmark::field_values::parse_decimal;
 use crate::benchmark::metric::MetricValue;
 use crate::benchmark::pattern::Pattern;
 use crate::benchmark::terms::{is_failure_term, is_throughput_term};
 use crate::benchmark::text::Lines;
-use crate::benchmark::units::{per_second_factor, time_unit_us};
+use crate::benchmark::units::{parse_decimal, per_second_factor, time_unit_us};
 
 pub(super) const GO_TEST: Tool = Tool {
     name: "go test",

@@ -1,10 +1,10 @@
 //! The tables that Locust prints. Runs are imported from its files instead.
 
 use super::{Tool, ToolRun, US_PER_MS, failed_fraction};
-use crate::benchmark::field_values::parse_decimal;
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
 use crate::benchmark::pattern::Pattern;
 use crate::benchmark::text::Lines;
+use crate::benchmark::units::parse_decimal;
 
 pub(super) const LOCUST: Tool = Tool {
     name: "Locust",

@@ -6,9 +6,9 @@ use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::drafts::{check_duration, mean_us, new_draft};
 use super::{Tool, ToolRun, failed_fraction};
-use crate::benchmark::field_values::first_number;
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
 use crate::benchmark::text::Lines;
+use crate::benchmark::units::first_number;
 use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft};
 use crate::tools::reported_latency::ReportedLatency;
 use crate::truncation::truncate_to_line;

@@ -7,10 +7,10 @@ use fwit_run_file::import_source::ASSUMED_DURATION;
 
 use super::drafts::{mean_us, new_draft, note_coarse_latencies, whole_percentiles, whole_us};
 use super::{Tool, ToolRun, US_PER_MS};
-use crate::benchmark::field_values::{first_number, parse_decimal, parse_time_us};
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
 use crate::benchmark::pattern::Pattern;
 use crate::benchmark::text::Lines;
+use crate::benchmark::units::{first_number, parse_decimal, parse_time_us};
 use crate::draft::{LatencyDefinition, RunDraft};
 use crate::tools::reported_latency::ReportedLatency;
 use crate::truncation::truncate_to_line;

@@ -6,10 +6,10 @@ use fwit_run_file::import_source::OmissionCorrection;
 
 use super::drafts::{mean_us, new_draft, whole_percentiles, whole_us};
 use super::{Tool, ToolRun};
-use crate::benchmark::field_values::{first_number, parse_time_us};
 use crate::benchmark::line::Line;
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
 use crate::benchmark::text::Lines;
+use crate::benchmark::units::{first_number, parse_time_us};
 use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft};
 use crate::tools::reported_latency::ReportedLatency;
 
