@@ -1,8 +1,5 @@
 //! Runs a whole experiment with the in-process engine.
 
-mod leader_checks;
-mod sessions;
-
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -19,12 +16,11 @@ use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::run_state::SharedRunState;
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::data::RunInputs;
-use fwit_plan::plan::Plan;
+use fwit_plan::plan::{ClusterConfig, Plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::health::BrowserCalibration;
+use fwit_run_file::workload::CleanupResult;
 
-use self::leader_checks::{check_leaders_are_trusted, require_leader_for_stickiness};
-use self::sessions::{clean_up_sessions, create_sessions};
 use crate::period::{self, PeriodEnvironment};
 
 /// What an experiment needs besides its periods.
@@ -118,4 +114,121 @@ fn state_outside_periods<T: Transport, C: Clock + Clone>(
         env.id.clone(),
         session,
     )
+}
+
+/// Leader discovery is retried because an election may be in progress.
+const LEADER_DISCOVERY_ATTEMPTS: u32 = 10;
+const LEADER_RETRY_INTERVAL: Micros = Micros(500_000);
+
+/// If the experiment compares leader stickiness, checks that there is a leader to stick to.
+async fn require_leader_for_stickiness<T: Transport, C: Clock + Clone>(
+    experiment: &Experiment,
+    env: &ExperimentEnvironment<'_, T, C>,
+) -> Result<(), RunStartError> {
+    let Some(variant) =
+        experiment.variants.first().filter(|_| experiment.compares_only_stickiness())
+    else {
+        return Ok(());
+    };
+    let cluster = &variant.plan.cluster;
+    let same_variants_error = |reason: &str| Err(RunStartError::IdenticalVariants(reason.into()));
+    if !cluster.protocol.supports_leader_discovery() {
+        return same_variants_error("nodes of this protocol do not name a leader");
+    }
+    // Before the login, nodes may not report their status.
+    if cluster.sim.is_some() || cluster.protocol.login_for_key(env.api_key.as_deref()).is_some() {
+        return Ok(());
+    }
+
+    let shared = state_outside_periods(env, 0, &variant.plan, new_session(env));
+    for _ in 0..LEADER_DISCOVERY_ATTEMPTS {
+        let leader = shared.find_initial_leader().await?;
+        // If no node responds, the first period reports the cause.
+        if !shared.routing.status_responses.has_any_node_responded() || env.stop.is_stop_requested()
+        {
+            return Ok(());
+        }
+        match leader {
+            Some(_) if shared.routing.topology.borrow().nodes.len() == 1 => {
+                return same_variants_error("the plan has one node, and that is the leader");
+            }
+            Some(_) => return Ok(()),
+            None => env.clock.sleep_until(env.clock.now() + LEADER_RETRY_INTERVAL).await,
+        }
+    }
+    if shared.routing.node_reports.is_leader_unidentified() {
+        return Err(RunStartError::UnidentifiedLeader);
+    }
+    same_variants_error("no node names the leader")
+}
+
+/// Checks, once for each cluster of the variants, that the API key may be sent to its leader.
+async fn check_leaders_are_trusted<T: Transport, C: Clock + Clone>(
+    experiment: &Experiment,
+    env: &ExperimentEnvironment<'_, T, C>,
+) -> Result<(), RunStartError> {
+    if env.api_key.is_none() {
+        return Ok(());
+    }
+    let mut seen = Vec::new();
+    for (i, variant) in experiment.variants.iter().enumerate() {
+        if seen.contains(&&variant.plan.cluster) || env.stop.is_stop_requested() {
+            continue;
+        }
+        seen.push(&variant.plan.cluster);
+        let shared = state_outside_periods(env, i, &variant.plan, new_session(env));
+        shared.find_initial_leader().await?;
+    }
+    Ok(())
+}
+
+/// A session for each variant. Variants with the same nodes and protocol share one.
+fn create_sessions<T, C>(
+    experiment: &Experiment,
+    env: &ExperimentEnvironment<'_, T, C>,
+) -> Vec<Rc<WorkloadSession>> {
+    let mut sessions: Vec<Rc<WorkloadSession>> = Vec::new();
+    for variant in &experiment.variants {
+        let cluster = &variant.plan.cluster;
+        let is_same = |other: &ClusterConfig| {
+            (&other.nodes, &other.protocol, &other.sim)
+                == (&cluster.nodes, &cluster.protocol, &cluster.sim)
+        };
+        let shared = experiment.variants.iter().zip(&sessions).find(|(other, _)| {
+            is_same(&other.plan.cluster)
+                && other.plan.has_identity_per_client() == variant.plan.has_identity_per_client()
+        });
+        let session = shared.map_or_else(|| new_session(env), |(_, session)| session.clone());
+        session.expect_clients(variant.plan.load.clients);
+        sessions.push(session);
+    }
+    sessions
+}
+
+fn new_session<T, C>(env: &ExperimentEnvironment<'_, T, C>) -> Rc<WorkloadSession> {
+    let session = WorkloadSession::new(&env.id, env.api_key.clone(), env.inputs.clone());
+    session.expect_periods();
+    session
+}
+
+/// Cleans up each session once. `None` if no variant has anything to clean up.
+async fn clean_up_sessions<T: Transport, C: Clock + Clone>(
+    experiment: &Experiment,
+    sessions: &[Rc<WorkloadSession>],
+    env: &ExperimentEnvironment<'_, T, C>,
+) -> Option<CleanupResult> {
+    let mut cleanup: Option<CleanupResult> = None;
+    let mut cleaned: Vec<&Rc<WorkloadSession>> = Vec::new();
+    for (index, (variant, session)) in experiment.variants.iter().zip(sessions).enumerate() {
+        let is_cleaned = cleaned.iter().any(|other| Rc::ptr_eq(other, session));
+        if is_cleaned || !variant.plan.has_cleanup_or_teardown() {
+            continue;
+        }
+        cleaned.push(session);
+        let shared = state_outside_periods(env, index, &variant.plan, session.clone());
+        if let Some(result) = Box::pin(shared.clean_up_session()).await {
+            cleanup.get_or_insert_default().merge(result);
+        }
+    }
+    cleanup
 }

@@ -6,17 +6,31 @@ use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{ErrorGroup, SubscriberResults, SubscriberStats};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::events::ledger::EventStreamStatus;
+use fwit_engine::live_run::LiveRun;
 use fwit_engine::load::client::VirtualClient;
-use fwit_engine::recorder::{ClientTally, Recorder};
+use fwit_engine::monitoring::server_metrics::ServerMetricsSample;
+use fwit_engine::monitoring::timeline::RunTimelineEntry;
+use fwit_engine::recorder::{ClientTally, Recorder, SecondTally, SlowestSample};
+use fwit_engine::run_windows::{RunWindows, TimeWindow};
+use fwit_plan::plan::LoadModel;
 use fwit_quantities::sample::HttpVersion;
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::{ClientOperationStats, ClientRecord, NodeRecord};
+use fwit_run_file::format::{
+    ClientOperationStats, ClientRecord, ConcurrencyStats, FlowSecondStats, NodeRecord,
+    PerSecondRecord,
+};
 use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_run_file::leadership::{LeaderSpan, LeadershipHistory, WriteGap};
 use fwit_run_file::measurements::Measurements;
+use fwit_run_file::server_metrics::{NodeMetricSeries, ServerMetrics};
 use fwit_run_file::slowest::SlowRequest;
+use fwit_run_file::timeline::TimelineEvent;
+use fwit_run_file::traffic::TrafficCounts;
 use fwit_stats::slowest::SlowRequestRecord;
 
 use super::RunReporter;
+use crate::connection_limit::ConnectionLimit;
+use crate::littles_law;
 
 impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     pub(super) fn to_slow_request(&self, slow: &SlowRequestRecord) -> SlowRequest {
@@ -146,6 +160,123 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         }
         records
     }
+
+    /// The run file's entry for one second.
+    pub(super) fn record_for_second(&self, recorder: &Recorder, second: usize) -> PerSecondRecord {
+        let empty = SecondTally::default();
+        let measured = recorder.measurements();
+        let cell = recorder.second_tallies().get(second).unwrap_or(&empty);
+        let (in_flight, waiting) = (recorder.in_flight_gauge(), recorder.waiting_gauge());
+        let ops = measured.operations.iter().cloned().zip(cell.ops.iter().cloned());
+        let nodes = measured.nodes.iter().zip(&cell.nodes);
+        let flows = self.run.shared.protocol.flows().iter().zip(&cell.flows);
+        let slowest = || {
+            let SlowestSample { latency: took, op, node } = cell.slowest;
+            let op = measured.operations.get(usize::from(op))?.clone();
+            let node = measured.nodes.get(usize::from(node))?.clone();
+            let took = u32::try_from(took.0).unwrap_or(u32::MAX);
+            (took > 0).then_some((op, node, took))
+        };
+        PerSecondRecord {
+            t_s: second as u32,
+            in_flight: round_to_three_decimals(in_flight.mean_in_second(second)) as f32,
+            waiting: round_to_three_decimals(waiting.mean_in_second(second)) as f32,
+            littles_law_ratio: self.littles_law_ratio_at_second(recorder, second),
+            target: self.staged_load_at_second(second),
+            reported_us: None,
+            flows: flows
+                .filter(|(_, durations)| !durations.is_empty())
+                .map(|(flow, durations)| {
+                    (flow.name.clone(), FlowSecondStats { durations: durations.clone() })
+                })
+                .collect(),
+            ops: ops.filter(|(_, op)| !op.is_empty()).collect(),
+            nodes: nodes
+                .filter(|(_, node)| node.successes + node.errors > 0)
+                .map(|(name, node)| (name.clone(), node.to_array()))
+                .collect(),
+            slowest: slowest(),
+            parts: cell.parts.to_array(),
+        }
+    }
+
+    /// `None` while requests are in flight.
+    fn littles_law_ratio_at_second(&self, recorder: &Recorder, second: usize) -> Option<f32> {
+        if !self.is_drained_and_recorded() {
+            return None;
+        }
+        let ratio = littles_law::ratio_ending_at_second(recorder, second)?;
+        Some(round_to_three_decimals(ratio) as f32)
+    }
+
+    /// The planned load in the middle of a second. `None` if the load has no stages.
+    fn staged_load_at_second(&self, second: usize) -> Option<f32> {
+        let load = &self.run.shared.plan.load;
+        let middle = Micros(second as u64 * 1_000_000 + 500_000);
+        (!load.stages.is_empty())
+            .then(|| round_to_three_decimals(load.target_load_at(middle)) as f32)
+    }
+
+    pub(super) fn concurrency_stats(&self, recorder: &Recorder, to: Micros) -> ConcurrencyStats {
+        let load = &self.run.shared.plan.load;
+
+        ConcurrencyStats {
+            clients: load.clients,
+            effective: round_to_three_decimals(recorder.mean_in_flight(to)),
+            waiting: round_to_three_decimals(recorder.mean_waiting(to)),
+            littles_law_ratio: self.littles_law_ratio(recorder, to).map(round_to_three_decimals),
+            offered_per_s: self.offered_load_per_s(recorder, to).map(round_to_three_decimals),
+            dropped: self.run.shared.workload.dropped.total(),
+            due: matches!(load.model, LoadModel::Open { .. })
+                .then(|| self.run.shared.workload.due.total()),
+        }
+    }
+
+    /// The ratio of Little's law over the measured window; `None` while requests are in flight.
+    fn littles_law_ratio(&self, recorder: &Recorder, now: Micros) -> Option<f64> {
+        recorder.littles_law_ratio(now).filter(|_| self.is_drained_and_recorded())
+    }
+
+    /// Arrivals per second that were due in the measured window so far; `None` in the closed model.
+    fn offered_load_per_s(&self, recorder: &Recorder, now: Micros) -> Option<f64> {
+        let RunWindows { measured_from: from, measured_to: to, .. } = recorder.window_bounds();
+        let seconds = now.min(to).since(from).as_secs();
+        let open = matches!(self.run.shared.plan.load.model, LoadModel::Open { .. });
+        (open && seconds > 0.0).then(|| self.run.shared.workload.due.measured() as f64 / seconds)
+    }
+
+    /// What was sent, and what a fixed rate scheduled in vain.
+    pub(super) fn traffic_counts(&self, now: Micros) -> TrafficCounts {
+        let shared = &self.run.shared;
+        let mut traffic = shared.traffic_counts();
+        let recorder = shared.recording.recorder.borrow();
+        // A closed load has no schedule, but may also fail to send its requests.
+        let is_closed = matches!(shared.plan.load.model, LoadModel::Closed { .. });
+        traffic.scheduled = if is_closed && traffic.unsent > 0 {
+            recorder.issued_count()
+        } else {
+            self.run.shared.workload.due.total()
+        };
+        let never_issued = traffic.scheduled.saturating_sub(recorder.issued_count());
+        let without_resources = traffic.unsent.min(traffic.scheduled);
+        traffic.unsent = never_issued + without_resources;
+        if traffic.unsent == 0 {
+            return traffic;
+        }
+        let waiting = recorder.mean_waiting(now);
+        traffic.unsent_cause =
+            match shared.recording.resource_errors().iter().max_by_key(|(_, count)| **count) {
+                Some((reason, _)) if without_resources >= never_issued => reason.clone(),
+                _ if waiting > 0.0 => {
+                    let limit =
+                        ConnectionLimit::find(&shared.plan, shared.transport.concurrency_limits());
+                    let (limit, remedy) = (limit.name(), limit.remedy());
+                    format!("the others waited because of {limit}. {remedy}, or lower the rate")
+                }
+                _ => "the others waited for a leader, or in a full queue".into(),
+            };
+        traffic
+    }
 }
 
 fn client_record<T, C>(
@@ -172,4 +303,123 @@ fn client_record<T, C>(
         errors: tally.errors,
         ops,
     }
+}
+
+/// The leadership of a run, up to `to` at the latest. `None` if nothing is known.
+pub(super) fn collect_leadership<T: Transport, C: Clock>(
+    run: &LiveRun<T, C>,
+    to: Micros,
+) -> Option<LeadershipHistory> {
+    let shared = &run.shared;
+    let start = shared.recording.windows.get().start;
+    let roles = shared.recording.leadership.borrow();
+    let end = shared.clock.now().min(to);
+    let seconds = |at: Micros| round_to_three_decimals(at.min(end).since(start).as_secs());
+    let until = roles.leader_spans().iter().skip(1).map(|span| span.from).chain([end]);
+    let spans: Vec<LeaderSpan> = roles
+        .leader_spans()
+        .iter()
+        .zip(until)
+        .filter(|(span, until)| *until > span.from && span.from < end)
+        .map(|(span, until)| LeaderSpan {
+            from_s: seconds(span.from),
+            until_s: seconds(until),
+            node: span.leader.map(|node| shared.node_name(node)),
+            term: span.term,
+        })
+        .collect();
+    // If the load itself changes, a pause in writes does not mean an outage.
+    let load_varies =
+        !shared.plan.load.stages.is_empty() || shared.workload.load_override.get().is_some();
+    let gaps = if load_varies {
+        Vec::new()
+    } else {
+        shared.recording.write_gaps.borrow().significant_write_gaps(end.since(start))
+    };
+    let gaps: Vec<WriteGap> = gaps
+        .into_iter()
+        .map(|TimeWindow { from, to }| {
+            let paused = shared.recording.disturbances.borrow().paused_between(from, to.min(end));
+            WriteGap {
+                paused_s: Some(round_to_three_decimals(paused.as_secs())),
+                ..WriteGap::new(seconds(from), seconds(to))
+            }
+        })
+        .collect();
+    let writes = roles.write_routing();
+    let finds_leader = shared.protocol.supports_leader_discovery();
+    (finds_leader || !gaps.is_empty()).then(|| LeadershipHistory {
+        polls: if finds_leader { roles.polls() } else { 0 },
+        spans,
+        gaps,
+        writes: writes.known,
+        to_leader: writes.to_leader,
+        unknown: writes.unknown,
+    })
+}
+
+/// The server metrics of a run, up to `to` at the latest; `None` if no node reported any.
+pub(super) fn collect_server_metrics<T: Transport, C: Clock>(
+    run: &LiveRun<T, C>,
+    to: Micros,
+) -> Option<ServerMetrics> {
+    let shared = &run.shared;
+    let start = shared.recording.windows.get().start;
+    let metrics = shared.recording.server_metrics.borrow();
+    let rounds = metrics.round_start_times();
+    let finished = rounds.iter().take_while(|at| **at <= to);
+    let t_s = Vec::from_iter(finished.map(|at| round_to_three_decimals(at.since(start).as_secs())));
+    let mut nodes = Vec::new();
+    for (node, samples) in metrics.samples_by_node() {
+        let by_round =
+            Vec::from_iter((0..t_s.len()).map(|round| samples.get(round).copied().flatten()));
+        nodes.push(to_metric_series(shared.node_name(node), &by_round));
+    }
+    (!nodes.is_empty()).then_some(ServerMetrics { t_s, nodes })
+}
+
+/// A sample is `None` in a round in which the node did not respond.
+fn to_metric_series(node: String, samples: &[Option<ServerMetricsSample>]) -> NodeMetricSeries {
+    let column = |metric: fn(&ServerMetricsSample) -> f64| {
+        samples.iter().map(|sample| rounded(metric(sample.as_ref()?))).collect()
+    };
+    let cpu = (0..samples.len())
+        .map(|round| cores_in_use(samples[round.checked_sub(1)?]?, samples[round]?));
+    NodeMetricSeries {
+        node,
+        cpu: cpu.collect(),
+        memory_bytes: column(ServerMetricsSample::memory_bytes),
+        tasks: column(ServerMetricsSample::tasks),
+        open_files: column(ServerMetricsSample::open_files),
+    }
+}
+
+fn cores_in_use(before: ServerMetricsSample, now: ServerMetricsSample) -> Option<f64> {
+    let cpu_s = now.cpu_seconds() - before.cpu_seconds();
+    // The CPU time of a restarted node begins again at 0.
+    rounded(cpu_s / now.at.since(before.at).as_secs()).filter(|cores| *cores >= 0.0)
+}
+
+/// `None` for a metric that the node does not report.
+fn rounded(value: f64) -> Option<f64> {
+    Some(round_to_three_decimals(value)).filter(|value| value.is_finite())
+}
+
+/// The events so far, up to `to`.
+pub(super) fn collect_timeline<T: Transport, C: Clock>(
+    run: &LiveRun<T, C>,
+    to: Micros,
+) -> Vec<TimelineEvent> {
+    let shared = &run.shared;
+    let start = shared.recording.windows.get().start;
+    let end = shared.clock.now().min(to);
+    let seconds = |at: Micros| round_to_three_decimals(at.since(start).as_secs());
+    let timeline = shared.recording.timeline.borrow();
+    let event = |happening: &RunTimelineEntry| TimelineEvent {
+        at_s: seconds(happening.at),
+        until_s: seconds(happening.until.unwrap_or(end).max(happening.at)),
+        kind: happening.kind,
+        description: happening.message.clone(),
+    };
+    timeline.entries().iter().map(event).collect()
 }

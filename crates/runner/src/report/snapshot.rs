@@ -114,7 +114,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     }
 
     /// Warnings to show before all numbers, for the measured window so far.
-    pub(crate) fn headline_warnings(
+    fn headline_warnings(
         &self,
         recorder: &Recorder,
         now: Micros,
