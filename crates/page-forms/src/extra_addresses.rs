@@ -7,21 +7,15 @@
 //! The page sends the probe requests, `fwit_engine::cluster::addresses` computes how many addresses
 //! are needed, and [`address_messages`](super::address_messages) has the messages.
 
-mod loopback;
-
 use std::collections::BTreeMap;
 
 use fwit_engine::cluster::addresses::{
-    ExtraAddressError, ExtraAddressSearchResult, address_probe_plan, address_search_results,
-    addresses_needed_per_node, candidate_addresses,
+    CONNECTIONS_PER_ORIGIN, ExtraAddressError, ExtraAddressSearchResult, address_probe_plan,
+    address_search_results, addresses_needed_per_node, candidate_addresses,
 };
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
-use fwit_plan::plan::{BaseUrl, NodeConfig, Plan, PlanDraft};
-
-pub use self::loopback::{
-    DEFAULT_LOOPBACK_ADDRESS_COUNT, LoopbackAliasKind, add_loopback_addresses,
-    address_count_to_add, can_add_loopback_addresses,
-};
+use fwit_plan::plan::{BaseUrl, NodeConfig, NodeDraft, Plan, PlanDraft};
+use fwit_view_model::number_format::join_some_with_and;
 
 /// What is known about a node's extra addresses, in addition to the form.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -158,171 +152,123 @@ fn real_cluster_plan(draft: &PlanDraft) -> Option<Plan> {
 }
 
 /// Addresses in the form's notation, one per line.
-pub(crate) fn urls_to_lines(urls: &[BaseUrl]) -> String {
+fn urls_to_lines(urls: &[BaseUrl]) -> String {
     urls.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
 }
 
-#[cfg(test)]
-mod tests {
-    use fwit_engine::diagnostics::connection_check::AddressProbeResult;
-    use fwit_plan::plan::preset_plan;
+/// Further nodes are only counted.
+const MAX_NAMED_NODES: usize = 5;
 
-    use super::*;
-    use fwit_plan::plan::NodeDraft;
+/// What the search found for a node.
+#[derive(PartialEq)]
+enum SearchFinding<'a> {
+    /// This many addresses.
+    Found(usize),
+    NotFound(&'a ExtraAddressError),
+}
 
-    fn quick_preset_draft() -> PlanDraft {
-        PlanDraft::from_plan(&preset_plan("quick").unwrap())
-    }
-
-    /// The probe results of all nodes. `aliases_respond` is whether the extra addresses reach them.
-    fn mock_probe_results(probe_plan: &Plan, aliases_respond: bool) -> Vec<NodeConnectionCheck> {
-        let facts = |url: &BaseUrl, readable: bool| AddressProbeResult {
-            url: url.to_string(),
-            status: readable.then_some(200),
-            protocol_fits: readable,
-            readable,
-            ..AddressProbeResult::default()
-        };
-        let check = |node: &NodeConfig| NodeConnectionCheck {
-            name: node.name.clone(),
-            addresses: std::iter::once(facts(&node.url, true))
-                .chain(
-                    node.extra_addresses
-                        .iter()
-                        .map(|extra_address| facts(extra_address, aliases_respond)),
-                )
-                .collect(),
-        };
-        probe_plan.cluster.nodes.iter().map(check).collect()
-    }
-
-    fn run_mock_search(
-        draft: &mut PlanDraft,
-        states: &mut AddressSearchOutcomes,
-        trigger: AddressSearchTrigger,
-        aliases_respond: bool,
-    ) -> bool {
-        let probe_plan = probe_plan_for_eligible_nodes(&draft.to_plan().unwrap(), states, trigger);
-        if let Some(probe_plan) = &probe_plan {
-            apply_search_results(
-                draft,
-                states,
-                trigger,
-                &mock_probe_results(probe_plan, aliases_respond),
-            );
+/// Results of the search for extra addresses, one sentence each. Nodes with the same result share a
+/// sentence.
+pub fn describe_address_search(plan: &Plan, states: &AddressSearchOutcomes) -> Vec<String> {
+    let mut groups: Vec<(SearchFinding, Vec<&str>)> = Vec::new();
+    for node in &plan.cluster.nodes {
+        let Some(finding) = current_finding(node, states) else { continue };
+        match groups.iter_mut().find(|(known, _)| *known == finding) {
+            Some((_, nodes)) => nodes.push(&node.name),
+            None => groups.push((finding, vec![&node.name])),
         }
-        probe_plan.is_some()
     }
+    groups.iter().map(|(finding, nodes)| describe_finding(finding, nodes)).collect()
+}
 
-    fn extra_address_counts(draft: &PlanDraft) -> Vec<usize> {
-        draft.nodes.iter().map(|n| n.extra_addresses.split_whitespace().count()).collect()
-    }
-
-    #[test]
-    fn found_addresses_fill_the_form_and_track_client_count() {
-        let mut draft = quick_preset_draft();
-        let mut states = AddressSearchOutcomes::new();
-        draft.nodes[1].extra_addresses = "http://127.0.0.1:7102\nhttp://a.localhost:7102".into();
-        assert!(run_mock_search(
-            &mut draft,
-            &mut states,
-            AddressSearchTrigger::AddressEntered,
-            true
-        ));
-        assert_eq!(extra_address_counts(&draft), [9, 2, 9]);
-        assert_eq!(draft.nodes[0].extra_addresses.lines().last(), Some("http://l8.localhost:7101"));
-        assert!(
-            !run_mock_search(&mut draft, &mut states, AddressSearchTrigger::BeforeRun, true)
-                && !adjust_found_address_count(&mut draft, &mut states)
-        );
-        draft.set_field_text("load.entities", "20");
-        assert!(adjust_found_address_count(&mut draft, &mut states));
-        assert_eq!(extra_address_counts(&draft), [4, 2, 4]);
-        // Extra addresses that were edited belong to the user.
-        draft.nodes[0].extra_addresses.push_str("\nhttp://other:1");
-        draft.set_field_text("load.entities", "6");
-        assert!(adjust_found_address_count(&mut draft, &mut states));
-        assert_eq!(extra_address_counts(&draft), [5, 2, 0]);
-        draft.set_field_text("load.entities", "1000");
-        adjust_found_address_count(&mut draft, &mut states);
-        assert!(run_mock_search(
-            &mut draft,
-            &mut states,
-            AddressSearchTrigger::AddressEntered,
-            true
-        ));
-        assert_eq!(extra_address_counts(&draft), [5, 2, 14]);
-        // The button adjusts the addresses made by the page, and does not change those of the user.
-        draft.nodes[2].extra_addresses = "http://127.0.0.1:7103".into();
-        assert!(!run_mock_search(&mut draft, &mut states, AddressSearchTrigger::BeforeRun, true));
-        assert!(run_mock_search(&mut draft, &mut states, AddressSearchTrigger::UserRequest, true));
-        assert_eq!(extra_address_counts(&draft), [5, 2, 14]);
-    }
-
-    #[test]
-    fn user_choice_prevents_automatic_search() {
-        let mut draft = quick_preset_draft();
-        let mut states = AddressSearchOutcomes::new();
-        run_mock_search(&mut draft, &mut states, AddressSearchTrigger::AddressEntered, true);
-        draft.nodes[2].url = "http://10.0.0.1:1".into();
-        remove_extra_addresses(&mut draft, &mut states);
-        assert_eq!(extra_address_counts(&draft), [1, 1, 0]);
-        for trigger in [AddressSearchTrigger::AddressEntered, AddressSearchTrigger::BeforeRun] {
-            assert!(!run_mock_search(&mut draft, &mut states, trigger, true));
+/// `None` if there was no search, or if the user has changed the node's addresses since.
+fn current_finding<'a>(
+    node: &NodeConfig,
+    states: &'a AddressSearchOutcomes,
+) -> Option<SearchFinding<'a>> {
+    let count = node.extra_addresses.len();
+    match states.get(&node.url)? {
+        AddressSearchOutcome::Found(text) if *text == urls_to_lines(&node.extra_addresses) => {
+            Some(SearchFinding::Found(count))
         }
-        // This also applies to the saved plan.
-        let mut again = PlanDraft::from_plan(&draft.to_plan().unwrap());
-        assert!(!run_mock_search(
-            &mut again,
-            &mut AddressSearchOutcomes::new(),
-            AddressSearchTrigger::BeforeRun,
-            true
-        ));
-        // A plan that was opened does not change until the user asks for it.
-        let mut opened = self::quick_preset_draft();
-        mark_chosen_by_user(&mut states, &opened.to_plan().unwrap().cluster.nodes);
-        assert!(!run_mock_search(&mut opened, &mut states, AddressSearchTrigger::BeforeRun, true));
-        assert!(run_mock_search(&mut opened, &mut states, AddressSearchTrigger::UserRequest, true));
-        assert_eq!(extra_address_counts(&opened), [9, 9, 9]);
-    }
-
-    #[test]
-    fn failed_search_is_retried_before_a_run() {
-        let mut draft = quick_preset_draft();
-        let mut states = AddressSearchOutcomes::new();
-        assert!(run_mock_search(
-            &mut draft,
-            &mut states,
-            AddressSearchTrigger::AddressEntered,
-            false
-        ));
-        assert_eq!(extra_address_counts(&draft), [0, 0, 0]);
-        assert!(!run_mock_search(
-            &mut draft,
-            &mut states,
-            AddressSearchTrigger::AddressEntered,
-            true
-        ));
-        assert!(run_mock_search(&mut draft, &mut states, AddressSearchTrigger::BeforeRun, true));
-        assert_eq!(extra_address_counts(&draft), [9, 9, 9]);
-    }
-
-    #[test]
-    fn addresses_of_a_loopback_node_are_valid_and_others_get_none() {
-        let mut draft = quick_preset_draft();
-        let mut other = draft.nodes[0].clone();
-        other.extra_addresses.clone_from(&other.url);
-        add_loopback_addresses(&mut other, LoopbackAliasKind::Addresses, 3);
-        assert_eq!(other.extra_addresses.lines().nth(1), Some("http://127.0.0.2:7101"));
-        let count = address_count_to_add(&draft);
-        draft
-            .nodes
-            .iter_mut()
-            .for_each(|n| add_loopback_addresses(n, LoopbackAliasKind::Names, count));
-        assert_eq!(extra_address_counts(&draft), [9, 9, 9]);
-        assert!(draft.to_plan().is_ok());
-        let mut far = NodeDraft { url: "http://10.0.0.1:1".into(), ..NodeDraft::default() };
-        add_loopback_addresses(&mut far, LoopbackAliasKind::Names, 9);
-        assert!(far.extra_addresses.is_empty() && !can_add_loopback_addresses(&draft.nodes[0]));
+        AddressSearchOutcome::NotFound(reason) if count < 2 => {
+            Some(SearchFinding::NotFound(reason))
+        }
+        _ => None,
     }
 }
+
+fn describe_finding(finding: &SearchFinding, nodes: &[&str]) -> String {
+    let names = join_some_with_and(nodes, MAX_NAMED_NODES);
+    let by_number =
+        |one: &'static str, several: &'static str| if nodes.len() > 1 { several } else { one };
+    match finding {
+        SearchFinding::Found(count) => {
+            let connections = *count as u32 * CONNECTIONS_PER_ORIGIN;
+            let each = by_number("", " each");
+            format!("{count} addresses found for {names}: {connections} connections{each}.")
+        }
+        SearchFinding::NotFound(ExtraAddressError::NodeUnreachable) => format!(
+            "{names} {} not respond as a node yet: “Check connections” says why. It is asked again \
+             at the start.",
+            by_number("does", "do")
+        ),
+        SearchFinding::NotFound(ExtraAddressError::NeedsKey) => format!(
+            "{names} {} an API key: type it, and “Find extra addresses” asks with it.",
+            by_number("wants", "want")
+        ),
+        SearchFinding::NotFound(ExtraAddressError::Multiplexed) => {
+            format!("{names} {} HTTP/2 or 3: one address is enough.", by_number("speaks", "speak"))
+        }
+        SearchFinding::NotFound(ExtraAddressError::AliasUnreachable(url)) => {
+            format!("No extra address for {names}: this browser does not reach it at {url}.")
+        }
+        SearchFinding::NotFound(ExtraAddressError::DifferentServer(url)) => {
+            format!("No extra address for {names}: {url} may be another node.")
+        }
+    }
+}
+
+/// Number of extra addresses that one click adds while the form is not a valid plan.
+const DEFAULT_LOOPBACK_ADDRESS_COUNT: usize = 9;
+
+/// How extra addresses of a node on this machine are made.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LoopbackAliasKind {
+    /// `l1.localhost`, `l2.localhost`, …
+    Names,
+    /// `127.0.0.2`, `127.0.0.3`, …
+    Addresses,
+}
+
+/// Whether extra addresses on this machine can be made for a node: it must have no others yet.
+pub fn can_add_loopback_addresses(node: &NodeDraft) -> bool {
+    BaseUrl::parse(&node.url).is_ok_and(|url| {
+        let mut extra_addresses = node.extra_addresses.split_whitespace().map(BaseUrl::parse);
+        url.is_loopback() && extra_addresses.all(|extra_address| extra_address.as_ref() == Ok(&url))
+    })
+}
+
+/// Gives a node on this machine `count` extra addresses, including its own, if it has no others.
+/// Does not check whether they reach the node.
+pub fn add_loopback_addresses(node: &mut NodeDraft, kind: LoopbackAliasKind, count: usize) {
+    if let (true, Ok(url)) = (can_add_loopback_addresses(node), BaseUrl::parse(&node.url)) {
+        let host = |i: usize| match kind {
+            LoopbackAliasKind::Names => format!("l{i}.localhost"),
+            LoopbackAliasKind::Addresses => format!("127.0.0.{}", i + 1),
+        };
+        let more = (1..count).map(|i| url.with_host(&host(i)));
+        node.extra_addresses =
+            urls_to_lines(&std::iter::once(url.clone()).chain(more).collect::<Vec<_>>());
+    }
+}
+
+/// Number of extra addresses that a click adds to a node: what the plan needs, at least two.
+pub fn address_count_to_add(draft: &PlanDraft) -> usize {
+    draft
+        .to_plan()
+        .map_or(DEFAULT_LOOPBACK_ADDRESS_COUNT, |plan| addresses_needed_per_node(&plan).max(2))
+}
+
+#[cfg(test)]
+mod tests;

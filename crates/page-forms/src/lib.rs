@@ -3,7 +3,6 @@
 //!
 //! The browser, Leptos and results are out of scope.
 
-pub mod address_messages;
 pub mod credentials;
 pub mod extra_addresses;
 mod hosts;

@@ -1,20 +1,20 @@
 //! The kind of load that the start screen plans, and the runs that follow from it.
 
-mod changed_settings;
-mod levels;
-
 use fwit_analysis::sweep::{SweepRun, plan_sweep};
 use fwit_engine::load::capacity::{
     CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEARCH_DURATION,
 };
 use fwit_plan::plan::settings::Setting;
-use fwit_plan::plan::{Plan, PlanDraft, PlanField};
-use fwit_view_model::page::plan_form::{DISABLE_STICKINESS_FIELD, has_leader};
+use fwit_plan::plan::{
+    Plan, PlanDraft, PlanField, SECTION_KEYS, SECTION_LOAD, SECTION_LOAD_MODEL, fields_in_section,
+    preset_plan,
+};
+use fwit_plan::protocol::CUSTOM_PROTOCOL;
+use fwit_view_model::page::plan_form::{
+    DISABLE_STICKINESS_FIELD, automatic_plan_name, has_leader, select_protocol,
+};
+use fwit_view_model::run::browser::with_default_browser_load;
 use serde::{Deserialize, Serialize};
-
-pub use self::changed_settings::count_changed_settings;
-pub use self::levels::level_field;
-use self::levels::{highest_level, split_levels};
 
 pub const DURATION_FIELD: &str = "load.duration_s";
 
@@ -144,6 +144,54 @@ pub fn plan_capacity_search(
     let options = CapacityOptions { limit: limit.into(), at_most, length: DEFAULT_SEARCH_DURATION };
     let (plan, search) = options.prepare_search(plan)?;
     Ok(PlannedLoad::Capacity(plan, CapacityOptions { at_most: Some(search.max_rate()), ..options }))
+}
+
+/// How many of the settings under More settings differ from their defaults. The form and links
+/// begin with different think times, and both count as defaults.
+pub fn count_changed_settings(draft: &PlanDraft) -> usize {
+    let Some(quick) = preset_plan("quick") else { return 0 };
+    let defaults = [with_default_browser_load(quick.clone()), quick].map(|plan| {
+        let mut default = PlanDraft::from_plan(&plan);
+        default.custom.clone_from(&draft.custom);
+        select_protocol(&mut default, &draft.protocol);
+        default.name = automatic_plan_name(draft);
+        default
+    });
+    let fields = [SECTION_LOAD, SECTION_LOAD_MODEL, SECTION_KEYS]
+        .into_iter()
+        .flat_map(|section| fields_in_section(section, draft.load_model()));
+    let shown_first = [level_field(draft), DURATION_FIELD, DISABLE_STICKINESS_FIELD];
+    let paths = fields.map(|field| &*field.path).filter(|path| !shown_first.contains(path));
+    let is_changed = |path: &&str| {
+        defaults.iter().all(|default| default.field_text(path) != draft.field_text(path))
+    };
+    let texts = [&draft.stages, &draft.thresholds, &draft.chaos, &draft.trusted_origins];
+    paths.chain(["load.model"]).filter(is_changed).count()
+        + texts.iter().filter(|text| !text.trim().is_empty()).count()
+        + usize::from(draft.protocol != CUSTOM_PROTOCOL && draft.mix != defaults[0].mix)
+}
+
+/// The path of the field that sets the size of the load.
+pub fn level_field(draft: &PlanDraft) -> &'static str {
+    if draft.is_open_model() { "load.rate_per_s" } else { "load.entities" }
+}
+
+/// The rate `2,5` and the number `1,000` are single values.
+fn split_levels<'a>(draft: &PlanDraft, text: &'a str) -> Vec<&'a str> {
+    let is_decimal =
+        draft.is_open_model() && text.matches(',').count() == 1 && !text.contains(", ");
+    if is_decimal || text.contains(",00") {
+        return vec![text];
+    }
+    text.split(',').map(str::trim).filter(|value| !value.is_empty()).collect()
+}
+
+/// The whole text unless it is a list of numbers.
+fn highest_level<'a>(draft: &PlanDraft, text: &'a str) -> &'a str {
+    let parse = |value: &'a str| Some((value.parse::<f64>().ok()?, value));
+    let levels: Option<Vec<_>> = split_levels(draft, text).into_iter().map(parse).collect();
+    let highest = levels.unwrap_or_default().into_iter().max_by(|a, b| a.0.total_cmp(&b.0));
+    highest.map_or(text, |(_, value)| value)
 }
 
 #[cfg(test)]

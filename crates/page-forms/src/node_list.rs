@@ -1,22 +1,17 @@
 //! The results of probing the nodes of the plan form.
 
-mod label;
-mod probe;
-mod problem;
-mod text;
-
 use std::collections::BTreeMap;
 
-use fwit_engine::diagnostics::connection_check::AddressProbeResult;
+use fwit_engine::diagnostics::connection_check::{AddressProbeResult, FindingSeverity};
 use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
+use fwit_quantities::units::Micros;
 use fwit_view_model::number_format::join_with_and;
+use fwit_view_model::tone::ColorTone;
 
-pub use self::label::NodeLabel;
-use self::probe::NodeProbe;
-pub use self::probe::NodeProbeState;
-pub use self::text::format_node_list;
 use crate::hosts::host_and_port;
+use crate::request_rows::parse_draft_protocol;
+use crate::target::is_local_cluster;
 
 struct ListedNode<'a> {
     draft: &'a NodeDraft,
@@ -97,6 +92,176 @@ impl NodeProbeResults {
             causes.into_iter().map(|(cause, names)| format!("{}: {cause}", join_with_and(&names)));
         lines.reduce(|text, line| text + "\n" + &line)
     }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NodeProbeState {
+    Pending,
+    Ready,
+    NeedsKey,
+    Unusable,
+}
+
+/// The latest probe of a node.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct NodeProbe {
+    sequence: u32,
+    with_key: bool,
+    facts: Option<AddressProbeResult>,
+}
+
+impl NodeProbe {
+    /// Returns the sequence number of a new probe. The previous result stays visible, so that the
+    /// form does not jump.
+    fn begin(&mut self) -> u32 {
+        self.sequence += 1;
+        self.sequence
+    }
+
+    /// Ignores the result of any probe but the latest.
+    fn record(&mut self, sequence: u32, with_key: bool, facts: AddressProbeResult) {
+        if self.sequence == sequence {
+            self.with_key = with_key;
+            self.facts = Some(facts);
+        }
+    }
+
+    /// `None` until the first result arrives.
+    fn facts(&self) -> Option<&AddressProbeResult> {
+        self.facts.as_ref()
+    }
+
+    fn state(&self) -> NodeProbeState {
+        match &self.facts {
+            None => NodeProbeState::Pending,
+            // The root of an API is none of its requests, so any response will do.
+            Some(facts) if facts.readable && facts.path == "/" => NodeProbeState::Ready,
+            Some(facts) if matches!(facts.status, Some(401 | 403)) && facts.has_login => {
+                NodeProbeState::Ready
+            }
+            Some(facts) if matches!(facts.status, Some(401 | 403)) => NodeProbeState::NeedsKey,
+            Some(facts) if facts.readable && facts.protocol_fits => NodeProbeState::Ready,
+            Some(_) => NodeProbeState::Unusable,
+        }
+    }
+
+    /// Also if only the root of an API does so, which does not prevent a start.
+    fn asks_for_key(&self) -> bool {
+        let is_unauthorized =
+            self.facts.as_ref().is_some_and(|facts| facts.status == Some(401) && !facts.has_login);
+        self.state() == NodeProbeState::NeedsKey || (is_unauthorized && !self.with_key)
+    }
+
+    /// The error status of `GET /`, if that is all that the draft would send.
+    fn root_error(&self, draft: &PlanDraft) -> Option<u16> {
+        let status = self.facts.as_ref()?.status.filter(|status| *status > 401)?;
+        let file = parse_draft_protocol(draft).filter(|_| draft.protocol == CUSTOM_PROTOCOL)?;
+        file.operations.iter().all(|spec| spec.request.label() == "GET /").then_some(status)
+    }
+
+    fn find_problem(&self, draft: &PlanDraft) -> Option<NodeProblem> {
+        let facts = self.facts.as_ref()?;
+        if let Some(status) = self.root_error(draft) {
+            return Some(NodeProblem::RootFails(status));
+        }
+        match self.state() {
+            NodeProbeState::Pending | NodeProbeState::Ready => return None,
+            NodeProbeState::NeedsKey if self.with_key => return Some(NodeProblem::KeyRefused),
+            NodeProbeState::NeedsKey => return Some(NodeProblem::KeyNeeded),
+            NodeProbeState::Unusable => {}
+        }
+
+        if !facts.reachable && facts.page_is_loopback && is_local_cluster(draft) {
+            Some(NodeProblem::LocalClusterDown)
+        } else if !facts.readable && facts.waited_us.is_some() {
+            Some(NodeProblem::TimedOut)
+        } else if facts.reachable && !facts.readable && !facts.hidden_redirect {
+            Some(NodeProblem::BlockedByCors { with_key: self.with_key })
+        } else {
+            let mut findings = facts.findings().into_iter();
+            let worst = findings.find(|finding| finding.grade == FindingSeverity::Bad)?;
+            Some(NodeProblem::Other(worst.advice))
+        }
+    }
+}
+
+/// Why a node can't be used.
+enum NodeProblem {
+    /// The status of `GET /`, which is all that the draft would send.
+    RootFails(u16),
+    KeyRefused,
+    KeyNeeded,
+    LocalClusterDown,
+    TimedOut,
+    BlockedByCors {
+        with_key: bool,
+    },
+    /// The advice of the connection check.
+    Other(String),
+}
+
+impl NodeProblem {
+    /// What follows the names of the nodes: the cause, and the next step.
+    fn describe(self) -> String {
+        match self {
+            NodeProblem::RootFails(status) => {
+                format!("GET / gives {status}. Add a path, or choose your system under Protocol.")
+            }
+            NodeProblem::KeyRefused => "The API key is refused. Enter another one.".into(),
+            NodeProblem::KeyNeeded => "An API key is needed. Enter it below.".into(),
+            NodeProblem::LocalClusterDown => {
+                "No response. Start the local cluster with “cargo run -p fwit-cluster -- up \
+                 --client-ms 400,5,5”, or enter your own URLs."
+                    .into()
+            }
+            NodeProblem::TimedOut => {
+                "No response in time. Check that it runs, and that no firewall drops the request."
+                    .into()
+            }
+            NodeProblem::BlockedByCors { with_key } => format!(
+                "The browser blocks the responses. Add the CORS header \
+                 “Access-Control-Allow-Origin: *”{}, or use “fwit serve --native”.",
+                if with_key { " and allow the key's header" } else { "" }
+            ),
+            NodeProblem::Other(advice) => advice,
+        }
+    }
+}
+
+/// A node below the box.
+#[derive(Clone, Debug, PartialEq)]
+pub struct NodeLabel {
+    pub name: String,
+    /// Its role and round-trip time; empty before it is probed.
+    pub status: String,
+    pub tone: ColorTone,
+}
+
+impl NodeLabel {
+    fn new(name: String, probe: Option<&NodeProbe>, draft: &PlanDraft) -> NodeLabel {
+        let label = |status: &str, tone| NodeLabel { name, status: status.into(), tone };
+        let Some(probe) = probe else { return label("", ColorTone::Faint) };
+        let Some(facts) = probe.facts() else { return label("connecting…", ColorTone::Faint) };
+        if probe.find_problem(draft).is_some() {
+            return label("failed", ColorTone::Bad);
+        }
+        if probe.asks_for_key() {
+            return label("GET / asks for a key", ColorTone::Warn);
+        }
+        let role = if facts.role.as_deref() == Some("leader") { "leader, " } else { "" };
+        let round_trip = Micros(facts.round_trip_us.unwrap_or_default());
+        label(&format!("{role}{round_trip}"), ColorTone::Good)
+    }
+}
+
+/// The nodes in one text. Names are included only if the user chose them.
+pub fn format_node_list(nodes: &[NodeDraft]) -> String {
+    let entry = |(i, node): (usize, &NodeDraft)| {
+        let has_default_name = node.name.is_empty() || node.name == format!("n{}", i + 1);
+        if has_default_name { node.url.clone() } else { format!("{}={}", node.name, node.url) }
+    };
+    let filled = nodes.iter().enumerate().filter(|(_, node)| !node.url.trim().is_empty());
+    filled.map(entry).collect::<Vec<_>>().join(", ")
 }
 
 #[cfg(test)]

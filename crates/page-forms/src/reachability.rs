@@ -7,14 +7,9 @@
 //! from this machine). Chromium exempts the local network from the rules for mixed content only in
 //! documents, and not in workers, which send the load.
 
-mod address_space;
-mod obstacle;
-
 use fwit_engine::diagnostics::preflights::is_webkit;
 use fwit_plan::plan::BaseUrl;
-
-pub use self::address_space::IpAddressSpace;
-use self::obstacle::{Obstacle, describe_mixed_content};
+use fwit_view_model::number_format::join_some_with_and;
 
 /// The state of a permission in the browser.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -129,6 +124,116 @@ fn other_named_hosts(page: &BaseUrl, addresses: &[BaseUrl]) -> Vec<BaseUrl> {
         }
     }
     found
+}
+
+/// The address space of a host.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum IpAddressSpace {
+    /// This machine.
+    Loopback,
+    /// A private network.
+    Local,
+    /// All other addresses, and host names, which are not resolved here.
+    Public,
+}
+
+impl IpAddressSpace {
+    /// The space of a host, as far as its name shows it.
+    fn from_url(url: &BaseUrl) -> IpAddressSpace {
+        let host = url.host();
+        let ends_like_ip = host.bytes().all(|b| b == b'.' || b.is_ascii_digit());
+        let bytes: Vec<u8> = host.split('.').filter_map(|part| part.parse().ok()).collect();
+        let private = match bytes.as_slice() {
+            [10, ..] | [192, 168, ..] | [169, 254, ..] => ends_like_ip,
+            // Shared addresses of carriers and Tailscale (100.64.0.0/10).
+            [100, second, ..] => ends_like_ip && (64..128).contains(second),
+            [172, second, ..] => ends_like_ip && (16..32).contains(second),
+            _ => {
+                host.ends_with(".local")
+                    || ["[fc", "[fd", "[fe8"].iter().any(|prefix| host.starts_with(prefix))
+            }
+        };
+        match (url.is_loopback(), private) {
+            (true, _) => IpAddressSpace::Loopback,
+            (_, true) => IpAddressSpace::Local,
+            _ => IpAddressSpace::Public,
+        }
+    }
+
+    /// Names of the browser's permission to reach this space, newest first.
+    pub fn browser_permission_names(self) -> &'static [&'static str] {
+        match self {
+            IpAddressSpace::Loopback => &["loopback-network", "local-network-access"],
+            IpAddressSpace::Local => &["local-network", "local-network-access"],
+            IpAddressSpace::Public => &[],
+        }
+    }
+
+    fn label(self) -> &'static str {
+        match self {
+            IpAddressSpace::Loopback => "this machine",
+            IpAddressSpace::Local => "your local network",
+            IpAddressSpace::Public => "the internet",
+        }
+    }
+}
+
+/// What stands between a page and a less public address space.
+#[derive(Clone, Copy)]
+enum Obstacle {
+    /// Only a secure context may ask for the permission.
+    InsecurePage,
+    PermissionDenied,
+    PermissionPrompt,
+}
+
+impl Obstacle {
+    fn find(
+        page_space: IpAddressSpace,
+        is_secure_context: bool,
+        permission: Option<BrowserPermissionState>,
+    ) -> Option<Obstacle> {
+        if !is_secure_context {
+            return (page_space != IpAddressSpace::Local).then_some(Obstacle::InsecurePage);
+        }
+        match permission? {
+            BrowserPermissionState::Denied => Some(Obstacle::PermissionDenied),
+            BrowserPermissionState::Prompt => Some(Obstacle::PermissionPrompt),
+            BrowserPermissionState::Granted => None,
+        }
+    }
+
+    fn describe(self, space: IpAddressSpace, addresses: &[&BaseUrl]) -> String {
+        let target = format!("{} ({})", space.label(), list_addresses(addresses));
+        match self {
+            Obstacle::InsecurePage => format!(
+                "If this page is on the internet, Chromium blocks it from reaching {target}, \
+                 because it uses http. Then open it over https or from this machine."
+            ),
+            Obstacle::PermissionDenied => format!(
+                "This browser does not let this page reach {target}. Allow it with the icon \
+                 beside the address, then reload."
+            ),
+            Obstacle::PermissionPrompt => format!(
+                "The browser will ask whether this page may reach {target}. It asks before the \
+                 load starts, so your choice does not affect the results."
+            ),
+        }
+    }
+}
+
+fn describe_mixed_content(addresses: &[&BaseUrl], example: &BaseUrl) -> String {
+    format!(
+        "This page uses https, so the browser blocks its load to http addresses: {}. Run `fwit \
+         gateway --node n1={example}` on your machine, and use the page that it serves. Or give \
+         the nodes https addresses.",
+        list_addresses(addresses)
+    )
+}
+
+fn list_addresses(addresses: &[&BaseUrl]) -> String {
+    const MAX_LISTED: usize = 4;
+    join_some_with_and(&Vec::from_iter(addresses.iter().map(ToString::to_string)), MAX_LISTED)
 }
 
 #[cfg(test)]

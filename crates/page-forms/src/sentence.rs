@@ -1,16 +1,13 @@
 //! The sentence beside Start: what will be sent, and to which hosts.
 
-mod traffic;
-
 use fwit_analysis::sweep::total_duration;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::chaos::ChaosAction;
-use fwit_plan::protocol::{CUSTOM_PROTOCOL, Operation, OperationKind};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, HttpMethod, Operation, OperationKind};
 use fwit_quantities::units::{Micros, format_planned_duration, format_three_significant_digits};
 use fwit_view_model::number_format::{format_count_with_noun, join_with_and};
 use fwit_view_model::run::messages;
 
-use self::traffic::{CreatedRecords, sent_methods, sent_operations};
 use crate::hosts::describe_hosts;
 use crate::load::PlannedLoad;
 
@@ -111,6 +108,67 @@ fn describe_test_keys(plan: &Plan, operations: &[&Operation]) -> String {
     } else {
         format!("Reads test keys from {hosts}.")
     }
+}
+
+/// Those of the load, and the one that preloads keys.
+fn sent_operations(plan: &Plan) -> Vec<&Operation> {
+    let protocol = &plan.cluster.protocol;
+    let mut operations = Vec::from_iter(plan.operations_in_mix());
+    if let Some((index, _)) = protocol.preload_operation().filter(|_| plan.keys.preload) {
+        operations.push(&protocol.operations()[index]);
+    }
+    operations
+}
+
+/// What becomes of the records that a load creates.
+enum CreatedRecords {
+    None,
+    Kept,
+    PartlyDeleted,
+    Deleted,
+}
+
+impl CreatedRecords {
+    fn find(plan: &Plan, operations: &[&Operation]) -> CreatedRecords {
+        let writers = Vec::from_iter(
+            operations.iter().filter(|op| op.cleanup != CleanupRule::CreatesNothing),
+        );
+        let deleted =
+            writers.iter().filter(|writer| deleting_operation(plan, writer).is_some()).count();
+        if writers.is_empty() {
+            CreatedRecords::None
+        } else if deleted == 0 {
+            CreatedRecords::Kept
+        } else if deleted < writers.len() {
+            CreatedRecords::PartlyDeleted
+        } else {
+            CreatedRecords::Deleted
+        }
+    }
+}
+
+/// The index of the operation with which the plan's cleanup deletes what `writer` creates.
+fn deleting_operation(plan: &Plan, writer: &Operation) -> Option<usize> {
+    match writer.cleanup {
+        CleanupRule::DeleteWith(index) if plan.cleanup => Some(index),
+        _ => None,
+    }
+}
+
+/// Those of the load, of the cleanup, and of reading keys back.
+fn sent_methods(plan: &Plan, operations: &[&Operation]) -> Vec<HttpMethod> {
+    let protocol = &plan.cluster.protocol;
+    let mut indexes = Vec::new();
+    for operation in operations {
+        indexes.extend(protocol.operations().iter().position(|known| known.name == operation.name));
+        indexes.extend(deleting_operation(plan, operation));
+        let pool = operation.written_key_pool().filter(|_| plan.verify);
+        indexes.extend(pool.and_then(|pool| protocol.read_back_operation_index(pool)));
+    }
+    let specs = &protocol.source_file().operations;
+    let is_sent =
+        |method: &HttpMethod| indexes.iter().any(|index| specs[*index].request.method == *method);
+    HttpMethod::ALL.into_iter().filter(is_sent).collect()
 }
 
 #[cfg(test)]

@@ -2,30 +2,25 @@
 //!
 //! Invariant: a URL gets only GET requests, unless a protocol was chosen for that address.
 
-mod addresses;
-mod choice;
-mod local_cluster;
-mod plain_urls;
-mod text_kind;
-
 use fwit_plan::json::to_pretty_string;
-use fwit_plan::plan::address_list::AddressListEntry;
-use fwit_plan::plan::{NodeDraft, PlanDraft, RowOrder};
+use fwit_plan::plan::address_list::{AddressListEntry, parse_address_list};
+use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft, RowOrder, default_nodes};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_request_import::{
-    ImportOptions, ImportedProtocol, PastedCookies, RequestOrder, USERS_FILE, import_requests,
+    ImportOptions, ImportedProtocol, PastedCookies, RequestOrder, TypedUrl, USERS_FILE,
+    auth_spec_from_header, import_requests, import_selected_operations,
 };
 use fwit_view_model::page::plan_form::{
     edit_draft_updating_name, next_unused_node_name, select_protocol,
 };
 use serde::{Deserialize, Serialize};
 
-use self::addresses::{normalize, normalized_addresses, parse_addresses};
-pub use self::choice::{OWN_PROTOCOL, ProtocolChoice};
-use self::local_cluster::are_local_nodes;
-pub use self::local_cluster::{DEFAULT_PROTOCOL, is_local_cluster};
-use self::plain_urls::PlainUrls;
-pub use self::text_kind::{has_requests, is_document};
+use crate::request_rows::parse_draft_protocol;
+
+/// The fields of the form that return with a suspended protocol.
+const PROTOCOL_SETTINGS: [&str; 4] = ["subscribers", "keys.preload", "cleanup", "key_per_client"];
+/// In the protocol menu: the requests of a file or a link.
+pub const OWN_PROTOCOL: &str = "own";
 
 /// What the text in the box changes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -162,6 +157,206 @@ impl Target {
             draft.nodes.push(node);
         }
     }
+
+    // Remembers for which addresses a protocol was chosen, so that no other address gets its writes.
+
+    /// Chooses an item of the protocol menu for the addresses in `text`, which must be applied next.
+    pub fn choose_protocol(&mut self, name: &str, text: &str) {
+        match name {
+            CUSTOM_PROTOCOL => self.suspend_choice(),
+            OWN_PROTOCOL => self.resume_choice(),
+            _ => {
+                self.choice.suspended = None;
+                select_protocol(&mut self.draft, name);
+            }
+        }
+        self.choice.addresses = normalized_addresses(text);
+        self.choice.has_protocol = name != CUSTOM_PROTOCOL;
+    }
+
+    fn suspend_choice(&mut self) {
+        if self.choice.is_active() {
+            self.choice.suspended = Some(self.draft.clone());
+        }
+    }
+
+    fn resume_choice(&mut self) {
+        let Some(chosen) = self.choice.suspended.take() else { return };
+        let draft = &mut self.draft;
+        for path in PROTOCOL_SETTINGS {
+            draft.set_field_text(path, chosen.field_text(path).unwrap_or_default());
+        }
+        draft.protocol = chosen.protocol;
+        draft.custom = chosen.custom;
+        draft.mix = chosen.mix;
+        draft.nodes = chosen.nodes;
+        draft.trusted_origins = chosen.trusted_origins;
+    }
+}
+
+/// The addresses for which the user, a file or a link has chosen a protocol.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProtocolChoice {
+    /// Empty if it is for the next addresses that the user enters.
+    addresses: Vec<String>,
+    /// `false` if the user has chosen plain HTTP requests for them.
+    has_protocol: bool,
+    /// The form with that protocol, while the box has another text. Half-typed addresses must not
+    /// reset its settings.
+    suspended: Option<PlanDraft>,
+}
+
+impl ProtocolChoice {
+    /// The draft's protocol, for its nodes.
+    pub fn from_draft(draft: &PlanDraft) -> ProtocolChoice {
+        let addresses = draft.nodes.iter().map(|node| normalize(&node.url)).collect();
+        ProtocolChoice { addresses, has_protocol: true, suspended: None }
+    }
+
+    /// Limits a choice that was made with an empty box to the addresses that followed.
+    pub fn bind_to_text(&mut self, text: &str) {
+        if self.addresses.is_empty() && self.is_active() {
+            self.addresses = normalized_addresses(text);
+        }
+    }
+
+    /// Whether the form has the chosen protocol, and not the requests of the text.
+    pub fn is_active(&self) -> bool {
+        self.has_protocol && self.suspended.is_none()
+    }
+
+    /// The title of the requests that a file or a link has supplied.
+    pub fn own_protocol_title(&self, draft: &PlanDraft) -> Option<String> {
+        let chosen = self.suspended.as_ref().or(self.has_protocol.then_some(draft))?;
+        let file = parse_draft_protocol(chosen);
+        (chosen.protocol == CUSTOM_PROTOCOL).then(|| file.map_or("JSON".into(), |file| file.title))
+    }
+
+    /// Whether the chosen protocol applies to these addresses.
+    fn has_protocol_for(&self, addresses: &[String]) -> bool {
+        self.has_protocol && (self.is_for(addresses) || self.addresses.is_empty())
+    }
+
+    /// The title of the supplied requests, if they are chosen, but for other addresses.
+    fn lapsed_title(&self, draft: &PlanDraft) -> Option<String> {
+        self.own_protocol_title(draft).filter(|_| self.has_protocol)
+    }
+
+    /// Whether the user has decided about all of these addresses, for a protocol or against one.
+    fn is_for(&self, addresses: &[String]) -> bool {
+        !addresses.is_empty() && addresses.iter().all(|address| self.addresses.contains(address))
+    }
+}
+
+// Guesses what kind of text is in the box. It is not parsed, so that a half-typed command or
+// document is not taken for addresses.
+
+/// Whether a text is a HAR file or an OpenAPI document.
+pub fn is_document(text: &str) -> bool {
+    let has_key = |key: &str| {
+        let in_json = text.trim_start().starts_with('{') && text.contains(&format!("\"{key}\""));
+        in_json || text.lines().any(|line| line.starts_with(&format!("{key}: ")))
+    };
+    ["log", "openapi", "swagger"].into_iter().any(has_key)
+}
+
+/// Whether a text has requests, and not only addresses.
+pub fn has_requests(text: &str) -> bool {
+    let is_command = |word: &str| {
+        let program = word.rsplit(['(', '`', '"']).find(|part| !part.is_empty());
+        program.is_some_and(|name| name == "curl" || name.ends_with("bin/curl"))
+            || ["curl.exe", "Invoke-", "fetch("].iter().any(|start| word.starts_with(start))
+    };
+    is_document(text) || text.split_whitespace().any(is_command)
+}
+
+/// The protocol of fwit's local cluster.
+pub const DEFAULT_PROTOCOL: &str = "insi";
+
+/// Whether all nodes are those of fwit's local cluster.
+pub fn is_local_cluster(draft: &PlanDraft) -> bool {
+    !draft.is_simulated() && are_local_nodes(draft.nodes.iter().map(|node| normalize(&node.url)))
+}
+
+fn are_local_nodes(mut addresses: impl ExactSizeIterator<Item = String>) -> bool {
+    let local = Vec::from_iter(default_nodes().iter().map(|node| node.url.to_string()));
+    addresses.len() > 0 && addresses.all(|address| local.contains(&address))
+}
+
+/// A list in any form. The path and the query of a URL may contain its separators.
+fn parse_addresses(text: &str) -> Vec<AddressListEntry> {
+    let entries_of = |word: &str| {
+        let address = word.trim_end_matches([',', ';']);
+        let is_one_url = address.starts_with("http")
+            && address.matches("://").count() == 1
+            && address.matches(['/', '?']).count() > 2;
+        // A lone word such as `localhost` has neither a dot nor a colon.
+        let is_lone_word = address == text.trim() && address.chars().all(char::is_alphanumeric);
+        if is_one_url || is_lone_word {
+            return vec![AddressListEntry { name: None, address: address.into() }];
+        }
+        parse_address_list(word)
+    };
+    text.split_whitespace().flat_map(entries_of).collect()
+}
+
+fn normalize(address: &str) -> String {
+    BaseUrl::parse(address).map_or_else(|_| address.into(), |url| url.to_string())
+}
+
+fn normalized_addresses(text: &str) -> Vec<String> {
+    parse_addresses(text).iter().map(|entry| normalize(&entry.address)).collect()
+}
+
+/// Makes one GET request for each path of a list of URLs, as `fwit run URL` does.
+struct PlainUrls {
+    /// One for each origin.
+    nodes: Vec<AddressListEntry>,
+    imported: ImportedProtocol,
+}
+
+impl PlainUrls {
+    fn import(entries: &[AddressListEntry]) -> Result<PlainUrls, String> {
+        let mut nodes = Vec::<AddressListEntry>::new();
+        let mut urls = Vec::new();
+        for AddressListEntry { name, address } in entries {
+            let url =
+                TypedUrl::parse(address).ok_or("Only http:// and https:// URLs can be tested.")?;
+            if nodes.iter().all(|node| node.address != url.origin) {
+                nodes.push(AddressListEntry { name: name.clone(), address: url.origin.clone() });
+            }
+            urls.push(url);
+        }
+        if !all_nodes_have_all_paths(&nodes, &urls) {
+            return Err("Every host gets every request, so URLs may differ in their host or in \
+                        their path, but not in both."
+                .into());
+        }
+
+        let mut imported =
+            import_selected_operations(&commands_for_first_host(entries, &urls), &[])?;
+        imported.file.title = "HTTP".into();
+        imported.file.no_status_requests = true;
+        imported.file.auth.get_or_insert(auth_spec_from_header("Authorization", "Bearer key"));
+        imported.nodes = nodes.iter().map(|node| node.address.clone()).collect();
+        Ok(PlainUrls { nodes, imported })
+    }
+}
+
+fn all_nodes_have_all_paths(nodes: &[AddressListEntry], urls: &[TypedUrl]) -> bool {
+    let has_path = |node: &AddressListEntry, path: &str| {
+        urls.iter().any(|url| url.origin == node.address && url.path == path)
+    };
+    urls.iter().all(|url| nodes.iter().all(|node| has_path(node, &url.path)))
+}
+
+/// The URLs as curl commands, whose import removes their secrets. `urls` are the parsed `entries`.
+/// An empty list gives `GET /`.
+fn commands_for_first_host(entries: &[AddressListEntry], urls: &[TypedUrl]) -> String {
+    let command = |address: &str| format!("curl -g '{}'\n", address.replace('\'', "%27"));
+    let Some(first) = urls.first() else { return command("http://localhost") };
+    let of_first_host = entries.iter().zip(urls).filter(|(_, url)| url.origin == first.origin);
+    of_first_host.map(|(entry, _)| command(&entry.address)).collect()
 }
 
 #[cfg(test)]

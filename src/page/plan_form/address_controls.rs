@@ -1,7 +1,7 @@
 //! The form's controls for the search for extra addresses.
 
-use fwit_page_forms::address_messages::describe_address_search;
 use fwit_page_forms::extra_addresses::AddressSearchTrigger;
+use fwit_page_forms::extra_addresses::describe_address_search;
 use leptos::prelude::*;
 
 use super::extra_addresses::find_addresses_on_user_request;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use futures_channel::oneshot;
-use fwit_page_forms::address_messages::describe_address_search;
 use fwit_page_forms::extra_addresses::AddressSearchTrigger;
+use fwit_page_forms::extra_addresses::describe_address_search;
 use fwit_plan::plan::PlanDraft;
 use leptos::leptos_dom::helpers::TimeoutHandle;
 use leptos::prelude::*;
