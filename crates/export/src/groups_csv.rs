@@ -6,8 +6,7 @@ use fwit_analysis::judgement::Metric;
 use fwit_analysis::judgement::groups::{GroupCell, GroupChange, GroupTable, GroupValue};
 
 use crate::control_characters::control_characters_to_symbols;
-use crate::csv_columns::Columns;
-use crate::csv_writer::escape_formula;
+use crate::csv_writer::{Columns, escape_formula};
 use crate::error::ExportError;
 
 /// One metric of one group.

@@ -4,10 +4,10 @@
 use fwit_chart::scene::{ChartSize, estimate_text_width};
 use fwit_chart::viewport::Viewport;
 use fwit_chart::{legend_symbol, svg};
-use fwit_view_model::document::html::{self as block_html, UntrustedText, render_paragraph};
+use fwit_view_model::document::html::{self, UntrustedText, render_paragraph};
 use fwit_view_model::document::{
     Block, BoardColumn, ChartPanel, ChartSync, Document, DocumentTable, Legend, Section,
-    SectionLayout, html as frame_html,
+    SectionLayout, html as block_html,
 };
 use fwit_view_model::page::view_state::ResultTab;
 use maud::{Markup, PreEscaped, html};
@@ -43,14 +43,14 @@ pub fn render_html_report(document: &Document) -> String {
             (render_head(&document.title)) "\n"
             body { "\n"
                 main.frame { "\n"
-                    p.keys { (frame_html::render_keys_or_title(&document.keys, &document.title)) } "\n"
+                    p.keys { (html::render_keys_or_title(&document.keys, &document.title)) } "\n"
                     p.context { (UntrustedText(&document.byline())) } "\n"
-                    h1 class=(frame_html::headline_css_class(headline)) { (frame_html::render_headline_text(headline)) } "\n"
-                    p class=(frame_html::reason_css_class(headline)) { (frame_html::render_reason(headline)) } "\n"
-                    @if let Some(label) = frame_html::caveats_label(caveats) {
+                    h1 class=(html::headline_css_class(headline)) { (html::render_headline_text(headline)) } "\n"
+                    p class=(html::reason_css_class(headline)) { (html::render_reason(headline)) } "\n"
+                    @if let Some(label) = html::caveats_label(caveats) {
                         details.caveats {
                             summary { (label) }
-                            ul { @for (cause, line) in caveats.iter() { li { (frame_html::render_caveat(cause, line)) } } }
+                            ul { @for (cause, line) in caveats.iter() { li { (html::render_caveat(cause, line)) } } }
                         } "\n"
                     }
                     (renderer.render_board(&document.board)) "\n"

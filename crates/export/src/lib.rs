@@ -14,7 +14,6 @@
 //! empty runs.
 
 mod control_characters;
-mod csv_columns;
 mod csv_writer;
 mod embedding;
 mod error;
@@ -33,13 +32,13 @@ mod seconds_csv;
 mod summary_csv;
 mod timestamps;
 
-pub use csv_writer::text_cell;
-pub use embedding::{
+pub use self::csv_writer::text_cell;
+pub use self::embedding::{
     embed_files_in_report, embed_view_state_in_report, pack_file_for_report, view_state_of_report,
 };
-pub use error::ExportError;
-pub use export::export_run;
-pub use format::{ExportFormat, ExportSelection, RunExportFile};
-pub use groups_csv::render_groups_csv;
-pub use html::render_html_report;
-pub use markdown::{escape_markdown, render_markdown_summary};
+pub use self::error::ExportError;
+pub use self::export::export_run;
+pub use self::format::{ExportFormat, ExportSelection, RunExportFile};
+pub use self::groups_csv::render_groups_csv;
+pub use self::html::render_html_report;
+pub use self::markdown::{escape_markdown, render_markdown_summary};
