@@ -5,8 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use fwit_analysis::run::merge::ClockOffset;
 use serde_json::Value;
 
-use crate::command_error::BrowserCommandError;
-use crate::session::{BrowserSession, COMMAND_TIMEOUT};
+use crate::session::{BrowserCommandError, BrowserSession, COMMAND_TIMEOUT};
 
 /// Number of requests for a browser's time.
 const CLOCK_SAMPLES: usize = 9;

@@ -112,7 +112,7 @@ impl WebDriverProcess {
     }
 
     /// The first of these programs that is on PATH.
-    pub fn find_on_path(names: &[&str]) -> Option<PathBuf> {
+    pub(crate) fn find_on_path(names: &[&str]) -> Option<PathBuf> {
         let path = env::var_os("PATH")?;
         let on_path = |name: &&str| {
             let file = format!("{name}{}", env::consts::EXE_SUFFIX);

@@ -32,7 +32,6 @@
 mod addresses;
 mod browser_job;
 mod clock;
-mod command_error;
 mod driver;
 mod error;
 mod experiment;
@@ -40,9 +39,7 @@ mod fleet;
 mod job_request;
 mod outcome;
 mod plan;
-mod progress_reports;
 mod requested_browser;
-mod sandbox;
 mod session;
 mod settings;
 mod states;
@@ -57,16 +54,17 @@ use fwit_plan::plan::split::split_plan;
 use tokio::time::timeout;
 
 use crate::fleet::BrowserFleet;
-pub use driver::WebDriverProcess;
-pub use error::BrowserRunError;
+
+pub use self::driver::WebDriverProcess;
+pub use self::error::BrowserRunError;
+pub use self::outcome::{
+    BrowserCompletion, BrowserExperimentOutcome, BrowserRunOutcome, BrowserSessionResult,
+};
+pub use self::settings::{BrowserSettings, BrowserSource};
+pub use self::stop::BrowserStopHandle;
 pub use fwit_analysis::run::remote_progress::{
     BrowserProgress, PeriodProgress, ProgressStats, RemoteBrowserState, RemoteProgressSnapshot,
 };
-pub use outcome::{
-    BrowserCompletion, BrowserExperimentOutcome, BrowserRunOutcome, BrowserSessionResult,
-};
-pub use settings::{BrowserSettings, BrowserSource};
-pub use stop::BrowserStopHandle;
 
 /// After a stop request, how long to wait for browsers that are still starting, so that they can be
 /// closed properly.

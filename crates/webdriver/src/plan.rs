@@ -1,22 +1,22 @@
 //! Runs a plan that is split between the browsers, so that they start together.
 
-mod assemble;
-
 use futures_util::future::try_join_all;
+use fwit_analysis::run::merge::{MergeError, RunMerger, RunPart};
+use fwit_analysis::run::recovery::recover_run;
 use fwit_analysis::run::remote_progress::RemoteProgressSnapshot;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::split::PlanSplit;
+use fwit_quantities::units::Micros;
+use fwit_run_file::format::RunFile;
 
-use self::assemble::{merged_outcome, single_browser_outcome};
-use crate::browser_job::execute_job;
+use crate::browser_job::{Checkpoint, JobEnd, JobResult, execute_job};
 use crate::clock::unix_time_ms;
 use crate::error::BrowserRunError;
 use crate::fleet::{BrowserFleet, ReadyBrowser};
 use crate::job_request::JobRequest;
-use crate::outcome::BrowserRunOutcome;
-use crate::progress_reports::await_with_progress;
+use crate::outcome::{BrowserCompletion, BrowserRunOutcome, BrowserSessionResult};
 use crate::settings::BrowserSettings;
-use crate::states::BrowserProgressTracker;
+use crate::states::{BrowserProgressTracker, await_with_progress};
 use crate::stop::BrowserStopHandle;
 
 /// Time before the common start of several browsers, s, in which they look for the leader.
@@ -60,4 +60,95 @@ pub(crate) async fn run_split_plan(
         outcome.file.health.add_hint(fwit_run_file::warning::WarningKind::SplitPlan, note);
     }
     Ok(outcome)
+}
+
+/// One browser's run, complete or as far as it was saved.
+struct BrowserRun {
+    run: RunFile,
+    /// The text of its file.
+    json: String,
+    completion: BrowserCompletion,
+}
+
+/// The error is why the browser has no run.
+fn parse_or_recover_run(response: JobResult) -> Result<BrowserRun, String> {
+    let reason = match response.end {
+        JobEnd::Finished(json) => {
+            let run =
+                fwit_run_file::read_run_file(json.as_bytes()).map_err(|error| error.to_string())?;
+            return Ok(BrowserRun { run, json, completion: BrowserCompletion::Complete });
+        }
+        JobEnd::FinishedWithoutFile => "it returned no run.".into(),
+        JobEnd::Lost(reason) => reason,
+    };
+    let Checkpoint::Run { head, parts } = response.checkpoint else { return Err(reason) };
+    let run = recover_run(&head, &parts).map_err(|error| error.to_string())?;
+    let until = Micros::from_secs(run.window.warmup_s + run.window.measured_s);
+    let json = fwit_plan::json::to_compact_string(&run);
+    Ok(BrowserRun { run, json, completion: BrowserCompletion::Recovered { reason, until } })
+}
+
+/// The outcome of a run with a single browser.
+fn single_browser_outcome(
+    plan: &Plan,
+    browser: &ReadyBrowser,
+    responses: Vec<JobResult>,
+) -> Result<BrowserRunOutcome, BrowserRunError> {
+    let response = responses
+        .into_iter()
+        .next()
+        .ok_or_else(|| BrowserRunError::AllBrowsersLost(String::new()))?;
+    let BrowserRun { run: mut file, completion, .. } =
+        parse_or_recover_run(response).map_err(BrowserRunError::AllBrowsersLost)?;
+    // JavaScript can't represent all seeds above 2^53, so the browser may have changed it.
+    file.plan.seed = plan.seed;
+    Ok(BrowserRunOutcome { file, browsers: vec![browser.to_result(completion, None)] })
+}
+
+/// The outcome of a run with several browsers: their merged runs.
+fn merged_outcome(
+    plan: &Plan,
+    browsers: &[ReadyBrowser],
+    responses: Vec<JobResult>,
+) -> Result<BrowserRunOutcome, BrowserRunError> {
+    let failed = |error: MergeError| BrowserRunError::Merge(error.to_string());
+    let mut merger = RunMerger::new(plan, browsers.len() as u32).map_err(failed)?;
+    let mut results = Vec::new();
+    let mut first_run_id = None;
+    for ((number, browser), response) in (0..).zip(browsers).zip(responses) {
+        let added =
+            parse_or_recover_run(response).and_then(|BrowserRun { run, json, completion }| {
+                let run_id = run.id.clone();
+                let part = RunPart {
+                    number,
+                    name: browser.name.clone(),
+                    clock: browser.clock_offset,
+                    error: completion.loss_reason().map(String::from),
+                    run,
+                };
+                merger.add_part(part).map_err(|error| error.to_string())?;
+                first_run_id.get_or_insert(run_id);
+                Ok(browser.to_result(completion, Some(json)))
+            });
+        match added {
+            Ok(result) => results.push(result),
+            Err(reason) => {
+                merger.mark_part_lost(number, &browser.name, &reason).map_err(failed)?;
+                results.push(browser.to_result(BrowserCompletion::Lost(reason), None));
+            }
+        }
+    }
+
+    let Some(id) = first_run_id else {
+        return Err(BrowserRunError::AllBrowsersLost(describe_losses(&results)));
+    };
+    let file = merger.into_merged_run(&format!("{id}-all")).map_err(failed)?;
+    Ok(BrowserRunOutcome { file, browsers: results })
+}
+
+fn describe_losses(results: &[BrowserSessionResult]) -> String {
+    let describe = |result: &BrowserSessionResult| {
+        Some(format!("{}: {}", result.name, result.completion.loss_reason()?))
+    };
+    Vec::from_iter(results.iter().filter_map(describe)).join(" ")
 }

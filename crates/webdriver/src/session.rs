@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use fantoccini::error::CmdError;
+use fantoccini::error::{CmdError, ErrorStatus, NewSessionError, WebDriver};
 use fantoccini::wd::TimeoutConfiguration;
 use fantoccini::{Client, ClientBuilder};
+use fwit_process::format_error_chain;
 use hyper_util::client::legacy::connect::HttpConnector;
 use serde_json::Value;
 use tokio::time::timeout;
 
-use crate::command_error::{BrowserCommandError, classify_command_error, session_error_message};
 use crate::requested_browser::RequestedBrowser;
 
 /// How long a browser may take to start: some grids have to start a machine first. Grids before
@@ -130,4 +130,60 @@ async fn run_command_with_timeout<T>(
             time_limit.as_secs()
         ))),
     }
+}
+
+/// Why a command to a browser failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum BrowserCommandError {
+    /// The page reported errors, one message each.
+    Page(Vec<String>),
+    /// The browser is lost, for this reason.
+    BrowserLost(String),
+    /// The browser did not respond, or gave an unexpected response. It may recover.
+    Unresponsive(String),
+}
+
+impl BrowserCommandError {
+    pub(crate) fn into_message(self) -> String {
+        match self {
+            BrowserCommandError::Page(list) => list.join(" "),
+            BrowserCommandError::BrowserLost(reason)
+            | BrowserCommandError::Unresponsive(reason) => reason,
+        }
+    }
+}
+
+fn classify_command_error(error: CmdError) -> BrowserCommandError {
+    match error {
+        CmdError::Standard(error) => {
+            let reason = driver_error_summary(&error);
+            match error.error {
+                ErrorStatus::InvalidSessionId | ErrorStatus::NoSuchWindow => {
+                    BrowserCommandError::BrowserLost(reason)
+                }
+                _ => BrowserCommandError::Unresponsive(reason),
+            }
+        }
+        CmdError::FailedC(error) => BrowserCommandError::Unresponsive(format_error_chain(&error)),
+        other => BrowserCommandError::Unresponsive(other.to_string()),
+    }
+}
+
+fn session_error_message(error: NewSessionError) -> String {
+    match error {
+        NewSessionError::SessionNotCreated(error) => driver_error_summary(&error),
+        NewSessionError::FailedC(error) => format_error_chain(&error),
+        NewSessionError::UnexpectedError(error) => classify_command_error(error).into_message(),
+        NewSessionError::NotW3C(Value::Object(response)) => {
+            let message = response.get("message").and_then(Value::as_str).unwrap_or_default();
+            message.lines().next().unwrap_or_default().to_string()
+        }
+        other => other.to_string(),
+    }
+}
+
+/// A driver's error message, without the stack trace that some add.
+fn driver_error_summary(error: &WebDriver) -> String {
+    let line = error.message.lines().find(|line| !line.trim().is_empty());
+    line.map_or_else(|| error.error(), |line| line.trim().to_string())
 }

@@ -1,7 +1,9 @@
 //! Combines the states of all browsers into the progress of their load.
 
 use std::cell::RefCell;
+use std::pin::pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use fwit_analysis::experiment::view::ExperimentProgress;
 use fwit_analysis::live_summary::{LiveSummary, p50_and_p99};
@@ -14,6 +16,7 @@ use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::latencies::EncodedHistogram;
+use tokio::time::sleep;
 
 /// One browser's state.
 #[derive(Debug)]
@@ -84,7 +87,7 @@ impl BrowserProgressTracker {
     }
 
     /// The progress to report.
-    pub(crate) fn combined_progress(&self) -> RemoteProgressSnapshot {
+    fn combined_progress(&self) -> RemoteProgressSnapshot {
         let entries = self.browsers.borrow();
         let statuses: Vec<BrowserProgress> =
             entries.iter().map(TrackedBrowser::to_browser_progress).collect();
@@ -165,6 +168,27 @@ pub(crate) fn to_period_progress(
         left: Micros(period.left_us),
     }
 }
+
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Waits for the browsers, and reports their progress meanwhile.
+pub(crate) async fn await_with_progress<T>(
+    work: impl Future<Output = T>,
+    states: &BrowserProgressTracker,
+    on_progress: &mut dyn FnMut(&RemoteProgressSnapshot),
+) -> T {
+    let mut work = pin!(work);
+    loop {
+        tokio::select! {
+            result = &mut work => {
+                on_progress(&states.combined_progress());
+                return result;
+            }
+            () = sleep(PROGRESS_INTERVAL) => on_progress(&states.combined_progress()),
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

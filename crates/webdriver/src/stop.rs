@@ -21,11 +21,11 @@ impl BrowserStopHandle {
         self.requested.send_replace(true);
     }
 
-    pub fn is_stop_requested(&self) -> bool {
+    pub(crate) fn is_stop_requested(&self) -> bool {
         *self.requested.borrow()
     }
 
-    pub async fn wait_for_stop_request(&self) {
+    pub(crate) async fn wait_for_stop_request(&self) {
         // This can't fail: the sender lives as long as `self`.
         let _ = self.requested.subscribe().wait_for(|requested| *requested).await;
     }
