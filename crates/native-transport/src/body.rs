@@ -1,15 +1,13 @@
 //! Reads the text of a response body while it arrives.
 
-mod budget;
-mod decoder;
+use std::io::{self, Write};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use std::io;
-
-use fwit_engine::environment::TransportError;
+use brotli_decompressor::DecompressorWriter;
+use flate2::write::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
+use fwit_engine::environment::{MAX_BODY_BYTES, TransportError};
 use hyper::header::{self, HeaderMap};
-
-pub(crate) use self::budget::{BodyMemoryBudget, BudgetedBuffer, DecodedBytes, ExceededBodyLimit};
-use self::decoder::ContentDecoder;
 
 /// Decodes the text of a response while it arrives.
 pub(crate) struct BodyTextReader {
@@ -83,13 +81,218 @@ impl BodyTextReader {
     }
 }
 
+/// Maximum number of response bytes that all threads buffer at a time.
+const MAX_BUFFERED_BYTES: u64 = 256 * 1024 * 1024;
+
+/// Counts the bytes of all buffered responses. Clones share the count.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct BodyMemoryBudget(Arc<AtomicU64>);
+
+impl BodyMemoryBudget {
+    /// Counts more bytes, unless they exceed [`MAX_BUFFERED_BYTES`].
+    fn reserve(&self, bytes: u64) -> Result<(), ExceededBodyLimit> {
+        if self.0.fetch_add(bytes, Ordering::Relaxed) + bytes > MAX_BUFFERED_BYTES {
+            self.release(bytes);
+            return Err(ExceededBodyLimit::Memory);
+        }
+        Ok(())
+    }
+
+    #[cfg(test)]
+    fn reserved_bytes(&self) -> u64 {
+        self.0.load(Ordering::Relaxed)
+    }
+
+    fn release(&self, bytes: u64) {
+        self.0.fetch_sub(bytes, Ordering::Relaxed);
+    }
+}
+
+/// Why a body was truncated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ExceededBodyLimit {
+    /// It is longer than [`MAX_BODY_BYTES`].
+    TooLong,
+    /// All bodies together need more than [`MAX_BUFFERED_BYTES`].
+    Memory,
+}
+
+/// A buffer that counts against the memory budget until it is dropped.
+#[derive(Debug)]
+pub(crate) struct BudgetedBuffer {
+    bytes: Vec<u8>,
+    reserved_bytes: u64,
+    memory: BodyMemoryBudget,
+    exceeded_limit: Option<ExceededBodyLimit>,
+}
+
+/// The content of a buffer.
+pub(crate) struct DecodedBytes {
+    pub(crate) bytes: Vec<u8>,
+    /// Counts the bytes against the budget until it is dropped.
+    pub(crate) memory_guard: BudgetedBuffer,
+}
+
+impl BudgetedBuffer {
+    fn new(memory: &BodyMemoryBudget) -> BudgetedBuffer {
+        BudgetedBuffer {
+            bytes: Vec::new(),
+            reserved_bytes: 0,
+            memory: memory.clone(),
+            exceeded_limit: None,
+        }
+    }
+
+    fn bytes(&self) -> &[u8] {
+        &self.bytes
+    }
+
+    /// The limit for which a write has failed, if any.
+    fn exceeded_limit(&self) -> Option<ExceededBodyLimit> {
+        self.exceeded_limit
+    }
+
+    fn into_decoded(mut self) -> DecodedBytes {
+        DecodedBytes { bytes: std::mem::take(&mut self.bytes), memory_guard: self }
+    }
+
+    /// Reserves space for more bytes.
+    fn reserve(&mut self, additional: usize) -> Result<(), ExceededBodyLimit> {
+        let needed = self.bytes.len() + additional;
+        if needed as u64 > MAX_BODY_BYTES {
+            return Err(ExceededBodyLimit::TooLong);
+        }
+        if needed > self.bytes.capacity() {
+            let size = needed.max((2 * self.bytes.capacity()).min(MAX_BODY_BYTES as usize));
+            let growth = size as u64 - self.reserved_bytes;
+            self.memory.reserve(growth)?;
+            self.reserved_bytes += growth;
+            self.bytes.reserve_exact(size - self.bytes.len());
+        }
+        Ok(())
+    }
+
+    fn clear(&mut self) {
+        self.bytes = Vec::new();
+        if self.reserved_bytes > 0 {
+            self.memory.release(std::mem::take(&mut self.reserved_bytes));
+        }
+    }
+}
+
+impl Drop for BudgetedBuffer {
+    fn drop(&mut self) {
+        self.clear();
+    }
+}
+
+impl Write for BudgetedBuffer {
+    fn write(&mut self, data: &[u8]) -> io::Result<usize> {
+        if let Err(exceeded_limit) = self.reserve(data.len()) {
+            self.exceeded_limit = Some(exceeded_limit);
+            return Err(io::ErrorKind::OutOfMemory.into());
+        }
+        self.bytes.extend_from_slice(data);
+        Ok(data.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+const DECODER_BUFFER_BYTES: usize = 4096;
+
+/// Decodes a body's content encoding piece by piece.
+enum ContentDecoder {
+    Plain(BudgetedBuffer),
+    Gzip(Box<MultiGzDecoder<BudgetedBuffer>>),
+    Zlib(Box<ZlibDecoder<BudgetedBuffer>>),
+    /// Some servers send `deflate` without the header of zlib. Browsers read both.
+    Deflate(Box<DeflateDecoder<BudgetedBuffer>>),
+    Brotli(Box<DecompressorWriter<BudgetedBuffer>>),
+    /// The compressed bytes, and the text. It is decoded at the end.
+    Zstd(BudgetedBuffer, BudgetedBuffer),
+}
+
+impl ContentDecoder {
+    /// A decoder for a body that begins with these bytes. `None` if the encoding is unknown.
+    fn new(encoding: &str, first: &[u8], memory: &BodyMemoryBudget) -> Option<ContentDecoder> {
+        let buffer = BudgetedBuffer::new(memory);
+        // A zlib header begins with method 8 (deflate), and a window of at most 32 KiB (RFC 1950).
+        let has_header = first.first().is_some_and(|byte| byte & 0x8f == 8);
+        Some(match encoding {
+            "" | "identity" => ContentDecoder::Plain(buffer),
+            "gzip" | "x-gzip" => ContentDecoder::Gzip(Box::new(MultiGzDecoder::new(buffer))),
+            "deflate" if has_header => ContentDecoder::Zlib(Box::new(ZlibDecoder::new(buffer))),
+            "deflate" => ContentDecoder::Deflate(Box::new(DeflateDecoder::new(buffer))),
+            "br" => ContentDecoder::Brotli(Box::new(DecompressorWriter::new(
+                buffer,
+                DECODER_BUFFER_BYTES,
+            ))),
+            "zstd" => ContentDecoder::Zstd(buffer, BudgetedBuffer::new(memory)),
+            _ => return None,
+        })
+    }
+
+    fn decode_chunk(&mut self, data: &[u8]) -> io::Result<()> {
+        let writer: &mut dyn Write = match self {
+            ContentDecoder::Plain(writer) | ContentDecoder::Zstd(writer, _) => writer,
+            ContentDecoder::Gzip(writer) => writer,
+            ContentDecoder::Zlib(writer) => writer,
+            ContentDecoder::Deflate(writer) => writer,
+            ContentDecoder::Brotli(writer) => writer,
+        };
+        writer.write_all(data)?;
+        writer.flush()
+    }
+
+    /// Checks that the body is complete.
+    fn finish(&mut self) -> io::Result<()> {
+        match self {
+            ContentDecoder::Plain(_) => Ok(()),
+            ContentDecoder::Gzip(decoder) => decoder.try_finish(),
+            ContentDecoder::Zlib(decoder) => decoder.try_finish(),
+            ContentDecoder::Deflate(decoder) => decoder.try_finish(),
+            ContentDecoder::Brotli(decoder) => decoder.close(),
+            ContentDecoder::Zstd(compressed, text) => {
+                let mut from = compressed.bytes();
+                while !from.is_empty() {
+                    let frame = ruzstd::decoding::StreamingDecoder::new(&mut from);
+                    io::copy(&mut frame.map_err(io::Error::other)?, text)?;
+                }
+                compressed.clear();
+                Ok(())
+            }
+        }
+    }
+
+    fn output_buffer_mut(&mut self) -> &mut BudgetedBuffer {
+        match self {
+            ContentDecoder::Plain(text) | ContentDecoder::Zstd(_, text) => text,
+            ContentDecoder::Gzip(decoder) => decoder.get_mut(),
+            ContentDecoder::Zlib(decoder) => decoder.get_mut(),
+            ContentDecoder::Deflate(decoder) => decoder.get_mut(),
+            ContentDecoder::Brotli(decoder) => decoder.get_mut(),
+        }
+    }
+
+    fn exceeded_limit(&mut self) -> Option<ExceededBodyLimit> {
+        match self {
+            ContentDecoder::Zstd(compressed, text) => {
+                compressed.exceeded_limit().or(text.exceeded_limit())
+            }
+            _ => self.output_buffer_mut().exceeded_limit(),
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use std::io::Write as _;
 
     use hyper::header::HeaderValue;
 
-    use super::budget::MAX_BUFFERED_BYTES;
     use super::*;
 
     fn reader_for_encoding(encoding: &'static str, memory: &BodyMemoryBudget) -> BodyTextReader {

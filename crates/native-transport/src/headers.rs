@@ -1,7 +1,161 @@
 //! The headers of HTTP messages.
 
-mod request;
-mod response;
+use std::time::SystemTime;
 
-pub(crate) use self::request::{TEXT_CONTENT_TYPE, build_request_headers};
-pub(crate) use self::response::{ResponseHeaders, header_as_string, parse_retry_after};
+use fwit_engine::environment::TransportError;
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::RequestHeaders;
+use fwit_quantities::units::{Micros, parse_decimal};
+use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
+
+pub(crate) fn header_as_string(headers: &HeaderMap, name: &str) -> Option<String> {
+    Some(headers.get(name)?.to_str().ok()?.to_owned())
+}
+
+/// How long `Retry-After` asks to wait: seconds, or until a date.
+pub(crate) fn parse_retry_after(headers: &HeaderMap) -> Option<Micros> {
+    let text = headers.get(header::RETRY_AFTER)?.to_str().ok()?;
+    parse_decimal(text).map(Micros::from_secs).or_else(|| {
+        let until = httpdate::parse_http_date(text).ok()?;
+        let left = until.duration_since(SystemTime::now()).unwrap_or_default();
+        Some(Micros::from_secs(left.as_secs_f64()))
+    })
+}
+
+/// The headers that are read from every response. One pass over a response's few headers costs less
+/// than looking up each name.
+#[derive(Debug, Default)]
+pub(crate) struct ResponseHeaders<'a> {
+    /// How long the node keeps an idle connection open (`Keep-Alive: timeout=5`).
+    pub(crate) keep_alive_timeout: Option<Micros>,
+    /// The longest duration in `Server-Timing`, which is that of the whole handler.
+    pub(crate) server_time: Option<Micros>,
+    pub(crate) is_compressed: bool,
+    pub(crate) served_by: Option<&'a str>,
+    pub(crate) request_id: Option<&'a str>,
+}
+
+impl<'a> ResponseHeaders<'a> {
+    pub(crate) fn read(headers: &'a HeaderMap, request_id_header: &str) -> ResponseHeaders<'a> {
+        let mut found = ResponseHeaders::default();
+        for (name, value) in headers {
+            let text = || value.to_str().ok();
+            let name = name.as_str();
+            match name {
+                "keep-alive" => {
+                    found.keep_alive_timeout =
+                        found.keep_alive_timeout.or_else(|| parse_keep_alive_timeout(text()?));
+                }
+                "server-timing" => {
+                    found.server_time =
+                        found.server_time.max(text().and_then(longest_server_timing));
+                }
+                "content-encoding" => {
+                    found.is_compressed |=
+                        !value.is_empty() && !value.as_bytes().eq_ignore_ascii_case(b"identity");
+                }
+                "x-served-by" => found.served_by = found.served_by.or_else(text),
+                _ => {}
+            }
+            if name.eq_ignore_ascii_case(request_id_header) {
+                found.request_id = found.request_id.or_else(text);
+            }
+        }
+        found
+    }
+}
+
+fn parse_keep_alive_timeout(value: &str) -> Option<Micros> {
+    value
+        .split(',')
+        .find_map(|part| parse_decimal(part.trim().strip_prefix("timeout=")?))
+        .map(Micros::from_secs)
+}
+
+fn longest_server_timing(value: &str) -> Option<Micros> {
+    let parts = value.split([',', ';']);
+    let ms =
+        parts.filter_map(|part| parse_decimal(part.trim().strip_prefix("dur=")?.trim_matches('"')));
+    ms.filter(|ms| *ms > 0.0).reduce(f64::max).map(Micros::from_millis)
+}
+
+const USER_AGENT_VALUE: HeaderValue =
+    HeaderValue::from_static(concat!("fwit/", env!("CARGO_PKG_VERSION")));
+/// The content type that a browser sends with a text body.
+pub(crate) const TEXT_CONTENT_TYPE: HeaderValue =
+    HeaderValue::from_static("text/plain;charset=UTF-8");
+/// The encodings that browsers accept where no proxy can be in between.
+const ALL_ENCODINGS: &str = "gzip, deflate, br, zstd";
+/// Those that they accept over plain HTTP to another machine.
+const PROXY_SAFE_ENCODINGS: &str = "gzip, deflate";
+
+/// The headers of a protocol's requests, as a browser sends them.
+pub(crate) fn build_request_headers(
+    header_set: &RequestHeaders,
+    base: &BaseUrl,
+    host: &HeaderValue,
+    credentials: &[(String, String)],
+) -> Result<HeaderMap, TransportError> {
+    let mut headers = HeaderMap::new();
+    headers.insert(header::HOST, host.clone());
+    headers.insert(header::USER_AGENT, USER_AGENT_VALUE);
+    headers.insert(header::ACCEPT, HeaderValue::from_static("*/*"));
+    let encodings =
+        if base.is_secure() || base.is_loopback() { ALL_ENCODINGS } else { PROXY_SAFE_ENCODINGS };
+    headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static(encodings));
+
+    // A later header replaces an earlier one of the same name.
+    let is_credential = |(name, _): &&(String, String)| header_set.credentials.contains(name);
+    let of_sender = header_set.list.iter().filter(is_credential);
+    let of_protocol = header_set.list.iter().filter(|header| !is_credential(header));
+    for (name, value) in of_protocol.chain(credentials).chain(of_sender) {
+        // The value may be the API key, so it is not shown.
+        let invalid_header =
+            || TransportError::Network(format!("the header {name} contains an invalid character"));
+        let name = HeaderName::try_from(name).map_err(|_| invalid_header())?;
+        // A client's own cookies add to those of the command line.
+        let fixed_cookies = credentials.iter().find(|(other, fixed)| {
+            name == header::COOKIE && other.eq_ignore_ascii_case("cookie") && fixed != value
+        });
+        let value =
+            fixed_cookies.map_or_else(|| value.clone(), |(_, fixed)| format!("{fixed}; {value}"));
+        headers.insert(name, HeaderValue::try_from(value).map_err(|_| invalid_header())?);
+    }
+    Ok(headers)
+}
+
+#[cfg(test)]
+mod tests {
+    use hyper::header::{HeaderName, HeaderValue};
+
+    use super::*;
+
+    fn single_header(name: &'static str, value: &str) -> HeaderMap {
+        HeaderMap::from_iter([(
+            HeaderName::from_static(name),
+            HeaderValue::from_str(value).unwrap(),
+        )])
+    }
+
+    #[test]
+    fn parses_retry_after_keep_alive_and_server_timing() {
+        assert_eq!(parse_retry_after(&single_header("retry-after", "2")), Some(Micros(2_000_000)));
+        let past = single_header("retry-after", "Wed, 21 Oct 2015 07:28:00 GMT");
+        assert_eq!(parse_retry_after(&past), Some(Micros::ZERO));
+        assert_eq!(parse_retry_after(&single_header("retry-after", "soon")), None);
+        let keep_alive = |value| {
+            ResponseHeaders::read(&single_header("keep-alive", value), "id").keep_alive_timeout
+        };
+        assert_eq!(
+            (keep_alive("max=9, timeout=5"), keep_alive("max=9")),
+            (Some(Micros(5_000_000)), None)
+        );
+        let mut headers =
+            single_header("server-timing", "db;dur=2.5, app;desc=\"all\";dur=7, cache");
+        headers.append("server-timing", HeaderValue::from_static("disk;dur=1"));
+        headers.append("x-request-id", HeaderValue::from_static("r1"));
+        let found = ResponseHeaders::read(&headers, "X-Request-Id");
+        assert_eq!((found.server_time, found.request_id), (Some(Micros(7_000)), Some("r1")));
+        assert_eq!(ResponseHeaders::read(&HeaderMap::new(), "id").server_time, None);
+    }
+}

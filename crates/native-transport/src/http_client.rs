@@ -1,36 +1,49 @@
 //! The HTTP client of one thread: takes a request through all its steps.
 
-mod attempts;
-mod failure_advice;
-mod lease;
-mod location;
-mod redirects;
-mod request;
-mod response;
-
 use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::atomic::Ordering;
 
+use bytes::Bytes;
 use fwit_engine::environment::{
-    Clock as _, MAX_BODY_BYTES, TimingAvailability, TransportError, TransportRequest,
+    Clock as _, MAX_BODY_BYTES, RedirectMode, TimingAvailability, TransportError, TransportRequest,
+    TransportResponse,
 };
-use fwit_plan::protocol::RequestHeaders;
-use fwit_quantities::sample::HttpVersion;
-use hyper::Response;
-use hyper::header::HeaderMap;
+use fwit_engine::request::redirect_rules::{method_after_redirect, split_origin_and_path};
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::{self, HttpMethod, RequestHeaders};
+use fwit_quantities::sample::{HttpVersion, NetworkTiming};
+use fwit_quantities::units::Micros;
+use hyper::header::{self, HeaderMap, HeaderValue};
+use hyper::{Request, Response};
+use url::{Origin, Position, Url};
 
-use self::location::redirect_url;
-use self::request::OutgoingRequest;
-pub(crate) use self::response::CompletedResponse;
-use self::response::read_body;
-use crate::body::BodyTextReader;
-use crate::connection::{HttpConnection, ResponseBody};
-use crate::headers::ResponseHeaders;
-use crate::origin::OriginEndpoint;
+use crate::body::{BodyTextReader, BudgetedBuffer, DecodedBytes, ExceededBodyLimit};
+use crate::connection::{HttpConnection, HttpRequest, Processing, ResponseBody, SendFailure};
+use crate::headers::{self, ResponseHeaders};
+use crate::options::HttpVersionChoice;
+use crate::origin::{Grant, IdleConnection, OriginEndpoint, StreamLease, acquire_stream};
 use crate::settings::HttpClientSettings;
 use crate::trace;
+
+/// How often a request is sent again after the server has refused it.
+const MAX_REFUSALS: u32 = 3;
+/// How often it is sent again in total. A server that closes a shared connection after a few requests
+/// postpones all of its other streams.
+const MAX_RESENDS: u32 = 100;
+/// A server closes only a connection that has been idle for this long because it is idle.
+const MIN_IDLE_TIME: Micros = Micros(50_000);
+/// Such a close has crossed the request, so it arrives within a round trip and this time. A later
+/// one means that the server has dropped the request.
+const MAX_CLOSE_DELAY: Micros = Micros(100_000);
+
+const MAX_REDIRECTS: usize = 5;
+
+/// After this time without a request, the runtime may not have noticed yet that the node has closed
+/// a connection.
+const IDLE_RECHECK_THRESHOLD: Micros = Micros(1_000);
 
 /// The HTTP client of one thread, with its connections.
 #[derive(Debug)]
@@ -96,14 +109,14 @@ impl ThreadHttpClient {
     }
 
     /// Returns whether there were idle connections.
-    pub(crate) fn close_idle_connections(&self) -> bool {
+    fn close_idle_connections(&self) -> bool {
         let origins: Vec<Rc<OriginEndpoint>> = self.origins.borrow().values().cloned().collect();
         let closed = origins.iter().map(|origin| origin.idle.close_all());
         closed.sum::<usize>() > 0
     }
 
     /// Sends a request, and reads the response to its last byte. Its connection is idle afterwards.
-    pub(crate) async fn send_single_hop(
+    async fn send_single_hop(
         &self,
         origin: &Rc<OriginEndpoint>,
         path: &str,
@@ -185,6 +198,305 @@ impl ThreadHttpClient {
         // Boxed to keep the future of an ordinary request small.
         Box::pin(self.handle_redirects(call, origin, completed)).await
     }
+
+    /// What a failed attempt means for sending the request again. A read that has crossed the close
+    /// of an idle connection counts as refused.
+    fn classify_failure(
+        &self,
+        outgoing: &OutgoingRequest<'_>,
+        lease: &LeasedConnection,
+        failure: &SendFailure,
+        sent_at: Micros,
+    ) -> Processing {
+        // A new connection that fails at once would fail again.
+        if !failure.was_sent && lease.connect_time.is_some() {
+            return if lease.stream.is_some() { Processing::Refused } else { Processing::Possible };
+        }
+        let has_crossed_close = outgoing.request.safe
+            && lease.idle_since.is_some_and(|since| sent_at.since(since) >= MIN_IDLE_TIME)
+            && self.settings.clock.now().since(sent_at)
+                <= outgoing.origin.last_connect_time() + MAX_CLOSE_DELAY;
+        match failure.processing {
+            Processing::Possible if has_crossed_close => Processing::Refused,
+            processing => processing,
+        }
+    }
+
+    /// Sends a request, and waits for the first byte of the response. It is sent again only if the
+    /// server did not process it. Any other failure is the server's.
+    async fn send_until_first_byte(
+        &self,
+        outgoing: &OutgoingRequest<'_>,
+    ) -> Result<UnreadResponse, TransportError> {
+        let origin = outgoing.origin;
+        let clock = &self.settings.clock;
+        let mut budget = ResendBudget::default();
+        let mut first_sent_at = None;
+        let mut queue_time = Micros::ZERO;
+        let mut ticket = None;
+        loop {
+            let idle = match first_sent_at {
+                None if !outgoing.is_single_use => self.take_idle_connection(origin).await,
+                _ => None,
+            };
+            let mut lease = match idle {
+                Some(idle) => idle,
+                None => Box::pin(self.open_or_share_connection(
+                    origin,
+                    outgoing.is_single_use,
+                    &mut ticket,
+                ))
+                .await
+                .map_err(|error| self.add_certificate_advice(origin, error))?,
+            };
+            if first_sent_at.is_none() {
+                queue_time += lease.queue_time;
+            }
+
+            let mut request = self.build_http_request(outgoing)?;
+            lease.connection.set_request_target(&mut request, &origin.address, outgoing.path)?;
+            let sent_at = clock.now();
+            let failure = match lease.connection.send(request).await {
+                Ok(response) => {
+                    origin.record_response(&lease.connection);
+                    let sent_at = first_sent_at.unwrap_or(sent_at);
+                    return Ok(UnreadResponse {
+                        response,
+                        lease,
+                        sent_at,
+                        queue_time,
+                        first_byte_at: clock.now(),
+                    });
+                }
+                Err(failure) => failure,
+            };
+
+            lease.record_end();
+            // The server had closed the idle connection already, so this was no attempt.
+            if !failure.was_sent && lease.idle_since.is_some() {
+                continue;
+            }
+            let processing = self.classify_failure(outgoing, &lease, &failure, sent_at);
+            if !budget.try_spend(processing) {
+                return Err(self.explain_failure(origin, failure.error));
+            }
+            if failure.was_sent {
+                self.settings.own_requests.retries.fetch_add(1, Ordering::Relaxed);
+                first_sent_at.get_or_insert(sent_at);
+            }
+        }
+    }
+
+    /// Adds the likely cause to the error of a request that got no response.
+    fn explain_failure(&self, origin: &OriginEndpoint, error: TransportError) -> TransportError {
+        // A proxy that forwards requests must respond itself if the node does not.
+        if let Some(proxy) = origin.address.forwarding_proxy() {
+            return proxy.error(&format!("did not respond: {error}"));
+        }
+        if origin.address.base.is_secure() || origin.has_responded() {
+            return self.add_certificate_advice(origin, error);
+        }
+        let advice = match self.settings.options.http_version {
+            HttpVersionChoice::Http2PriorKnowledge => "If it has no HTTP/2, leave out",
+            _ => "If it has only HTTP/2, add",
+        };
+        TransportError::Network(format!(
+            "{error}. If the node has TLS, use https://. {advice} --http2-prior-knowledge"
+        ))
+    }
+
+    /// With TLS 1.3, a rejected client certificate looks like a connection that breaks before the
+    /// first response.
+    fn add_certificate_advice(
+        &self,
+        origin: &OriginEndpoint,
+        error: TransportError,
+    ) -> TransportError {
+        let may_be_rejected = origin.address.base.is_secure()
+            && origin.address.was_reached()
+            && !origin.has_responded()
+            && !error.is_client_side();
+        if may_be_rejected
+            && let Some(source) = &self.settings.certificate_advice
+            && let Some(advice) = source.advice()
+        {
+            return TransportError::Tls(format!("{advice} ({error})"));
+        }
+        error
+    }
+
+    fn build_http_request(
+        &self,
+        outgoing: &OutgoingRequest<'_>,
+    ) -> Result<HttpRequest, TransportError> {
+        let protocol::ProtocolRequest { method, body, binary_body, headers, .. } = outgoing.request;
+        let body = binary_body
+            .clone()
+            .map_or_else(|| Bytes::copy_from_slice(body.as_bytes()), Bytes::from_owner);
+        let has_body = !body.is_empty();
+        let mut request = Request::new(body);
+        *request.method_mut() = match method {
+            HttpMethod::Get => hyper::Method::GET,
+            HttpMethod::Post => hyper::Method::POST,
+            HttpMethod::Put => hyper::Method::PUT,
+            HttpMethod::Delete => hyper::Method::DELETE,
+            HttpMethod::Patch => hyper::Method::PATCH,
+            HttpMethod::Head => hyper::Method::HEAD,
+            HttpMethod::Options => hyper::Method::OPTIONS,
+        };
+        *request.headers_mut() =
+            self.cached_request_headers(outgoing.origin, headers, outgoing.with_key)?;
+        if let Some(trace) = &outgoing.trace {
+            request.headers_mut().insert("traceparent", trace.clone());
+        }
+        if outgoing.is_single_use {
+            request.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+        }
+        if has_body {
+            request.headers_mut().entry(header::CONTENT_TYPE).or_insert(headers::TEXT_CONTENT_TYPE);
+        } else if matches!(method, HttpMethod::Post | HttpMethod::Put | HttpMethod::Patch) {
+            request.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from_static("0"));
+        }
+        Ok(request)
+    }
+
+    /// Follows a response's redirect, or reports its target as the leader.
+    async fn handle_redirects(
+        &self,
+        call: &TransportRequest<'_>,
+        mut origin: Rc<OriginEndpoint>,
+        mut completed: Box<CompletedResponse>,
+    ) -> Result<Box<CompletedResponse>, TransportError> {
+        for _ in 0..MAX_REDIRECTS {
+            let Some(next) = &completed.redirect_url else { return Ok(completed) };
+            let Some((root, path)) = split_origin_and_path(next) else { break };
+            let path = path.to_owned();
+            if call.follows_any_redirect() {
+                let next = next.clone();
+                origin = self.get_allowed_origin(root)?;
+                completed = self.send_single_hop(&origin, &path, call).await?;
+                completed.reply.final_url = Some(next);
+            } else if call.redirects == RedirectMode::SameNode
+                && root == origin.address.root
+                && keeps_method(call, completed.reply.status, next)
+            {
+                completed = self.send_single_hop(&origin, &path, call).await?;
+            } else {
+                break;
+            }
+            self.settings.own_requests.followed_redirects.fetch_add(1, Ordering::Relaxed);
+        }
+        match completed.redirect_url.take() {
+            Some(_) if call.follows_any_redirect() => {
+                Err(TransportError::Network(format!("redirected more than {MAX_REDIRECTS} times")))
+            }
+            Some(to) => {
+                let node = BaseUrl::from_response_url(&to, &call.request.path).ok().flatten();
+                let node = node.map(|node| node.to_string());
+                let root = || split_origin_and_path(&to).map(|(root, _)| root.to_owned());
+                completed.reply.leader = node.or_else(root);
+                completed.reply.redirect = true;
+                completed.reply.location = Some(to);
+                Ok(completed)
+            }
+            None => Ok(completed),
+        }
+    }
+
+    /// Copies the headers that the engine needs for the reply's status.
+    fn copy_response_headers(
+        &self,
+        headers: &HeaderMap,
+        found: &ResponseHeaders<'_>,
+        request: &protocol::ProtocolRequest<'_>,
+        reply: &mut TransportResponse,
+    ) {
+        let header_text = |name: &str| headers::header_as_string(headers, name);
+        if reply.status >= 400 {
+            reply.leader = header_text("fwit-leader");
+        }
+        if matches!(reply.status, 429 | 503) {
+            reply.retry_after = headers::parse_retry_after(headers);
+        }
+        reply.leader_hint = self.settings.leader_hint_header.as_deref().and_then(header_text);
+        reply.served_by = found.served_by.map(str::to_owned);
+        if reply.id.is_none() {
+            reply.id = found.request_id.map(str::to_owned);
+        }
+        for name in &request.headers.captured {
+            let values = headers.get_all(name).into_iter().filter_map(|value| value.to_str().ok());
+            reply.headers.extend(values.map(|value| (name.clone(), value.to_owned())));
+        }
+    }
+
+    /// An idle connection that the node has not closed, as far as is known.
+    async fn take_idle_connection(&self, origin: &OriginEndpoint) -> Option<LeasedConnection> {
+        loop {
+            let idle = origin.idle.pop()?;
+            let now = self.settings.clock.now();
+            if idle.is_expired(now) {
+                continue;
+            }
+            let IdleConnection { mut connection, since, .. } = idle;
+            if now.since(since) > IDLE_RECHECK_THRESHOLD {
+                // Lets the runtime poll all connections before this continues.
+                tokio::task::yield_now().await;
+            }
+            if connection.is_ready().await {
+                return Some(LeasedConnection {
+                    idle_since: Some(since),
+                    ..LeasedConnection::new(connection)
+                });
+            }
+        }
+    }
+
+    /// A new connection, or a shared one if the number of HTTP/2 connections is limited. A request
+    /// keeps its `ticket` when it is sent again.
+    async fn open_or_share_connection(
+        &self,
+        origin: &Rc<OriginEndpoint>,
+        is_single_use: bool,
+        ticket: &mut Option<u64>,
+    ) -> Result<LeasedConnection, TransportError> {
+        let began = self.settings.clock.now();
+        let may_share = !is_single_use && origin.may_share_connections();
+        let grant = match self.settings.connection_limit.filter(|_| may_share) {
+            Some(limit) => acquire_stream(origin, limit as usize, ticket).await?,
+            None => Grant::Nothing,
+        };
+        let mut lease = match grant {
+            Grant::Stream(connection, stream) => LeasedConnection {
+                stream: Some(Box::new(stream)),
+                ..LeasedConnection::new(HttpConnection::Http2(connection))
+            },
+            Grant::Unshared(connection) => LeasedConnection::new(connection),
+            // Boxed, because the state of a TLS handshake would be copied for every shared stream.
+            Grant::Nothing => LeasedConnection::new(Box::pin(self.open_connection(origin)).await?),
+        };
+        let waited = self.settings.clock.now().since(began);
+        if lease.stream.as_ref().is_some_and(|stream| !stream.is_first) {
+            lease.queue_time = waited;
+        } else {
+            lease.connect_time = Some(waited);
+            origin.record_connect_time(waited);
+        }
+        Ok(lease)
+    }
+
+    /// Opens a connection. If this machine allows no more, idle ones are closed for it.
+    async fn open_connection(
+        &self,
+        origin: &OriginEndpoint,
+    ) -> Result<HttpConnection, TransportError> {
+        match HttpConnection::open(&origin.address).await {
+            Err(TransportError::LocalResource(_)) if self.close_idle_connections() => {
+                tokio::task::yield_now().await;
+                HttpConnection::open(&origin.address).await
+            }
+            opened => opened,
+        }
+    }
 }
 
 /// Fails if the response is a forwarding proxy's own error, and not the node's.
@@ -196,5 +508,219 @@ fn check_proxy_error(
     match proxy.own_error(response.status(), response.headers(), &origin.address.host_and_port()) {
         Some(error) => Err(error),
         None => Ok(()),
+    }
+}
+
+/// Counts how often one request is sent again.
+#[derive(Default)]
+struct ResendBudget {
+    resends: u32,
+    refusals: u32,
+}
+
+impl ResendBudget {
+    /// Counts a failed attempt, and returns whether another one may follow.
+    fn try_spend(&mut self, processing: Processing) -> bool {
+        match processing {
+            Processing::Possible => return false,
+            Processing::Refused => self.refusals += 1,
+            Processing::Postponed => {}
+        }
+        self.resends += 1;
+        self.refusals <= MAX_REFUSALS && self.resends <= MAX_RESENDS
+    }
+}
+
+/// The absolute URL to which a response redirects, if it does.
+fn redirect_url(
+    status: u16,
+    headers: &HeaderMap,
+    outgoing: &OutgoingRequest<'_>,
+) -> Option<String> {
+    if !matches!(status, 301 | 302 | 303 | 307 | 308) {
+        return None;
+    }
+    let location = String::from_utf8_lossy(headers.get(header::LOCATION)?.as_bytes());
+    let mut sent_headers = outgoing.request.headers.list.iter();
+    let host = sent_headers.find(|(name, _)| name.eq_ignore_ascii_case("host"));
+    let host = host.map(|(_, host)| host.as_str());
+    Some(resolve_redirect_url(&location, &outgoing.origin.address.base, outgoing.path, host))
+}
+
+/// The absolute URL for the `Location` header of a response, without credentials and fragment. An
+/// invalid one is returned as it is. `host` is the request's own `Host` header, from which servers
+/// build their URLs.
+fn resolve_redirect_url(location: &str, from: &BaseUrl, path: &str, host: Option<&str>) -> String {
+    let requested = Url::parse(&format!("{}{path}", from.origin()));
+    let Ok(url) = requested.and_then(|requested| requested.join(location)) else {
+        return location.into();
+    };
+    let scheme = if from.is_secure() { "https" } else { "http" };
+    let named = host.and_then(|host| Url::parse(&format!("{scheme}://{host}")).ok());
+    let is_named_host = named.is_some_and(|named| {
+        let ports = [named.port_or_known_default(), Some(from.port())];
+        (url.scheme(), url.host()) == (scheme, named.host())
+            && ports.contains(&url.port_or_known_default())
+    });
+    match url.origin() {
+        Origin::Opaque(_) => url[..Position::AfterQuery].into(),
+        _ if is_named_host => {
+            format!("{}{}", from.origin(), &url[Position::BeforePath..Position::AfterQuery])
+        }
+        origin => origin.ascii_serialization() + &url[Position::BeforePath..Position::AfterQuery],
+    }
+}
+
+/// One request, and where it goes.
+struct OutgoingRequest<'a> {
+    origin: &'a Rc<OriginEndpoint>,
+    /// Path and query, with the base's own path.
+    path: &'a str,
+    request: &'a protocol::ProtocolRequest<'a>,
+    with_key: bool,
+    /// Whether it gets a connection of its own, which is closed afterwards.
+    is_single_use: bool,
+    /// The header `traceparent`.
+    trace: Option<HeaderValue>,
+}
+
+/// Whether the same request may be sent to the redirect's target.
+fn keeps_method(call: &TransportRequest<'_>, status: u16, target: &str) -> bool {
+    method_after_redirect(call.base, call.request, status, target) == Some(call.request.method)
+}
+
+/// A response whose body has not been read yet, with its times.
+struct UnreadResponse {
+    response: Response<ResponseBody>,
+    lease: LeasedConnection,
+    /// When the first attempt was sent.
+    sent_at: Micros,
+    /// How long that attempt waited for a free stream.
+    queue_time: Micros,
+    first_byte_at: Micros,
+}
+
+impl UnreadResponse {
+    /// `connect_start` is set if the latency includes the connection's setup.
+    fn network_timing(
+        &self,
+        connect_start: Option<Micros>,
+        response_end: Micros,
+        server_time: Option<Micros>,
+    ) -> NetworkTiming {
+        NetworkTiming {
+            request_start: connect_start.unwrap_or(self.sent_at),
+            queue: self.queue_time,
+            response_start: Some(self.first_byte_at),
+            response_end,
+            connect: self.lease.connect_time.unwrap_or_default(),
+            new_connection: self.lease.connect_time.is_some(),
+            from_cache: false,
+            server: server_time,
+            http_version: self.lease.connection.http_version(),
+        }
+    }
+}
+
+/// A response that was read to its end. It is returned in a box, because each of the nested futures
+/// would copy it.
+#[derive(Debug, Default)]
+pub(crate) struct CompletedResponse {
+    pub(crate) reply: TransportResponse,
+    /// Counts the text against the memory budget.
+    memory_guard: Option<BudgetedBuffer>,
+    /// There was no memory for the text.
+    pub(crate) is_out_of_memory: bool,
+    /// The absolute URL to which the response redirects.
+    redirect_url: Option<String>,
+}
+
+impl CompletedResponse {
+    /// Takes the text of a complete body, or records the limit that it exceeded.
+    fn set_text(&mut self, reader: &mut BodyTextReader) -> Result<(), TransportError> {
+        reader.finish()?;
+        match reader.exceeded_limit() {
+            Some(ExceededBodyLimit::TooLong) => self.reply.too_long = true,
+            Some(ExceededBodyLimit::Memory) => self.is_out_of_memory = true,
+            None => {
+                let DecodedBytes { bytes, memory_guard } = reader.take_decoded();
+                self.reply.bytes = bytes.len() as u64;
+                self.reply.is_compressed = false;
+                let text = String::from_utf8(bytes)
+                    .unwrap_or_else(|invalid| String::from_utf8_lossy(invalid.as_bytes()).into());
+                self.reply.text = Some(text);
+                self.memory_guard = Some(memory_guard);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Reads a body to its end, or until its text exceeds [`MAX_BODY_BYTES`]. Returns the number of bytes.
+async fn read_body(
+    body: &mut ResponseBody,
+    mut text: Option<&mut BodyTextReader>,
+) -> Result<u64, TransportError> {
+    let mut bytes = 0_u64;
+    while let Some(data) = body.next_chunk().await {
+        let data = data?;
+        bytes += data.len() as u64;
+        match &mut text {
+            Some(_) if bytes > MAX_BODY_BYTES => break,
+            Some(text) => text.push_chunk(&data)?,
+            None => {}
+        }
+    }
+    Ok(bytes)
+}
+
+struct LeasedConnection {
+    connection: HttpConnection,
+    /// How long it took to open, if it is new.
+    connect_time: Option<Micros>,
+    /// How long the request waited for a free stream.
+    queue_time: Micros,
+    /// When its last request ended, if it was idle.
+    idle_since: Option<Micros>,
+    /// Set if other requests share it.
+    stream: Option<Box<StreamLease>>,
+}
+
+impl LeasedConnection {
+    fn new(connection: HttpConnection) -> LeasedConnection {
+        LeasedConnection {
+            connection,
+            connect_time: None,
+            queue_time: Micros::ZERO,
+            idle_since: None,
+            stream: None,
+        }
+    }
+
+    /// Records that the server has ended the request, so the connection is not silent.
+    fn record_end(&self) {
+        if let Some(stream) = &self.stream {
+            stream.record_end();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_location_with_the_host_header_stays_at_the_node() {
+        let from = BaseUrl::parse("http://a:81").unwrap();
+        for (location, resolved) in [
+            ("http://shop.test/x?y#z", "http://a:81/x?y"),
+            ("http://shop.test:81/x", "http://a:81/x"),
+            ("http://shop.test:82/x", "http://shop.test:82/x"),
+            ("https://me:pw@shop.test/x", "https://shop.test/x"),
+            ("app:done", "app:done"),
+            ("http://", "http://"),
+        ] {
+            assert_eq!(resolve_redirect_url(location, &from, "/k", Some("shop.test")), resolved);
+        }
     }
 }

@@ -1,21 +1,23 @@
 //! Spreads requests over several threads, so that a load uses more than one core. The engine stays
 //! on its own thread: clients, keys, events and thresholds work as with a single thread.
 
-mod jobs;
-
+use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
+use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::thread;
 
-use fwit_engine::environment::{TransportError, TransportRequest};
-use fwit_plan::protocol::RequestHeaders;
-use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
+use futures_util::future::{Either, select};
+use fwit_engine::environment::{RedirectMode, TransportError, TransportRequest};
+use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders};
+use tokio::runtime::Builder;
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
+use tokio::task::{LocalSet, spawn_local};
 
-use self::jobs::{RequestJob, run_sender_thread};
-use crate::http_client::CompletedResponse;
+use crate::http_client::{CompletedResponse, ThreadHttpClient};
 use crate::settings::HttpClientSettings;
 
 /// The threads. Each has its own connections.
@@ -147,4 +149,68 @@ impl SenderThreadPool {
         }
         Ok(response)
     }
+}
+
+/// A request on its way to a thread.
+#[derive(Debug)]
+struct RequestJob {
+    base: String,
+    method: HttpMethod,
+    path: String,
+    body: String,
+    binary_body: Option<Arc<[u8]>>,
+    headers: Arc<RequestHeaders>,
+    safe: bool,
+    /// The lowest status whose text may be needed.
+    min_status_needing_text: u16,
+    redirects: RedirectMode,
+    response_sender: oneshot::Sender<Result<Box<CompletedResponse>, TransportError>>,
+}
+
+/// Sends the requests that it receives, until the channel is closed.
+fn run_sender_thread(mut jobs: UnboundedReceiver<RequestJob>, settings: HttpClientSettings) {
+    // Without a runtime the jobs are dropped, and their senders get an error.
+    let Ok(runtime) = Builder::new_current_thread().enable_all().build() else { return };
+    LocalSet::new().block_on(&runtime, async move {
+        let inner = Rc::new(ThreadHttpClient::new(settings));
+        while let Some(job) = jobs.recv().await {
+            spawn_local(execute_request_job(inner.clone(), job));
+        }
+    });
+}
+
+async fn execute_request_job(client: Rc<ThreadHttpClient>, job: RequestJob) {
+    let RequestJob {
+        base,
+        method,
+        path,
+        body,
+        binary_body,
+        headers,
+        safe,
+        min_status_needing_text,
+        redirects,
+        mut response_sender,
+    } = job;
+    let request = ProtocolRequest {
+        method,
+        path: path.into(),
+        body: body.into(),
+        binary_body,
+        headers: Cow::Borrowed(&headers),
+        safe,
+    };
+    let wants_text = &|status| status >= min_status_needing_text;
+    let call =
+        TransportRequest { address: 0, base: &base, request: &request, wants_text, redirects };
+    let reply =
+        match select(pin!(client.send_and_handle_redirects(&call)), pin!(response_sender.closed()))
+            .await
+        {
+            Either::Left((reply, _)) => reply,
+            // The request timed out, or the load ended.
+            Either::Right(_) => return,
+        };
+    // The engine may have stopped waiting in the meantime.
+    drop(response_sender.send(reply));
 }

@@ -1,17 +1,26 @@
 //! Opens a byte stream to a node, with the layers that its address needs.
 
-mod close_notify;
-mod tcp;
-mod tls;
+use std::io::{self, ErrorKind};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
 use fwit_engine::environment::TransportError;
 use fwit_quantities::sample::HttpVersion;
-use tokio::io::{AsyncRead, AsyncWrite};
+use rustls::pki_types::ServerName;
+use rustls::{CertificateError, ClientConfig};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+use tokio_rustls::TlsConnector;
 
-use self::tcp::connect_tcp;
-use self::tls::start_tls;
 use crate::address::OriginAddress;
-use crate::options::HttpVersionChoice;
+use crate::options::{ConnectionOptions, HttpVersionChoice};
+use crate::resource_exhaustion::ExhaustedResource;
 
 /// TCP, with or without TLS.
 pub(crate) trait SocketStream: AsyncRead + AsyncWrite + Unpin {}
@@ -51,5 +60,217 @@ pub(crate) async fn connect_socket(
     match settings.options.http_version {
         HttpVersionChoice::Http2PriorKnowledge => Ok((socket, HttpVersion::Http2)),
         _ => Ok((socket, HttpVersion::Http1)),
+    }
+}
+
+/// Time after which the next address of a name is tried, too.
+const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(300);
+
+/// Connects to the proxy if there is one, and otherwise to the node.
+async fn connect_tcp(origin: &OriginAddress) -> Result<TcpStream, TransportError> {
+    let options = &origin.settings.options;
+    let (host, port) = match &options.proxy {
+        Some(proxy) => proxy.host_and_port(),
+        None => (origin.host.as_str(), origin.base.port()),
+    };
+    let failed = |error: &io::Error, message: String| {
+        if let Some(resource) = ExhaustedResource::from_error(error, origin.was_reached()) {
+            return resource.to_transport_error();
+        }
+        match &options.proxy {
+            Some(proxy) => proxy.error(&format!("can't be reached: {error}")),
+            None => TransportError::Network(format!("{message}: {error}")),
+        }
+    };
+    let addresses = resolve_addresses(options, host, port)
+        .await
+        .map_err(|error| failed(&error, format!("the name {host} is unknown")))?;
+    let tcp = connect_to_first_reachable(&addresses)
+        .await
+        .and_then(|tcp| tcp.set_nodelay(true).map(|()| tcp))
+        .map_err(|error| failed(&error, format!("can't connect to {}", origin.root)))?;
+    origin.mark_reached();
+    Ok(tcp)
+}
+
+/// As in a browser, names under `localhost` mean this machine.
+async fn resolve_addresses(
+    options: &ConnectionOptions,
+    host: &str,
+    port: u16,
+) -> io::Result<Vec<SocketAddr>> {
+    let with_port = |ips: &[IpAddr]| ips.iter().map(|ip| SocketAddr::new(*ip, port)).collect();
+    if let Some(rule) = options.resolve_rule(host, port) {
+        return Ok(with_port(rule.addresses()));
+    }
+    if host == "localhost" || host.ends_with(".localhost") {
+        return Ok(with_port(&[Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()]));
+    }
+    if let Ok(ip) = host.parse() {
+        return Ok(with_port(&[ip]));
+    }
+    Ok(tokio::net::lookup_host((host, port)).await?.collect())
+}
+
+/// Connects to the first address that responds. If one takes long, the next one is tried too, as in
+/// a browser.
+async fn connect_to_first_reachable(addresses: &[SocketAddr]) -> io::Result<TcpStream> {
+    let mut rest = addresses.iter();
+    let mut attempts = FuturesUnordered::new();
+    let mut failed: Option<io::Error> = None;
+    loop {
+        match rest.next() {
+            Some(address) => attempts.push(TcpStream::connect(address)),
+            None if attempts.is_empty() => {
+                return Err(failed.unwrap_or_else(|| ErrorKind::NotFound.into()));
+            }
+            None => {}
+        }
+        let delay = if rest.len() > 0 { NEXT_ADDRESS_DELAY } else { Duration::MAX };
+        match timeout(delay, attempts.next()).await {
+            Ok(Some(Ok(connected))) => return Ok(connected),
+            // If this machine has no IPv6, the other address has the better reason.
+            Ok(Some(Err(error))) => {
+                let is_vague = error.kind() == ErrorKind::AddrNotAvailable;
+                failed = Some(failed.filter(|_| is_vague).unwrap_or(error));
+            }
+            Ok(None) | Err(_) => {}
+        }
+    }
+}
+
+/// Starts TLS on a byte stream, or explains why that failed.
+async fn start_tls(
+    origin: &OriginAddress,
+    socket: Box<dyn SocketStream>,
+    tls: Option<Arc<ClientConfig>>,
+) -> Result<(Box<dyn SocketStream>, HttpVersion), TransportError> {
+    let tls =
+        tls.ok_or_else(|| TransportError::Tls("no certificates were loaded for https".into()))?;
+    let name = ServerName::try_from(origin.host.clone()).map_err(|_| {
+        TransportError::Tls(format!("{} is not a valid TLS server name", origin.host))
+    })?;
+    let secure = TlsConnector::from(tls).connect(name, socket).await.map_err(|error| {
+        let cause = describe_handshake_error(&error, origin.host.parse::<IpAddr>().is_ok());
+        TransportError::Tls(format!("no TLS connection to {}: {cause}", origin.root))
+    })?;
+    let version = match secure.get_ref().1.alpn_protocol() {
+        Some(b"h2") => HttpVersion::Http2,
+        _ => HttpVersion::Http1,
+    };
+    Ok((Box::new(OptionalCloseNotify(secure)), version))
+}
+
+/// The cause, and what to do.
+fn describe_handshake_error(error: &io::Error, has_no_name: bool) -> String {
+    match error.get_ref().and_then(|error| error.downcast_ref::<rustls::Error>()) {
+        Some(rustls::Error::InvalidCertificate(problem)) => {
+            describe_certificate_error(problem).into()
+        }
+        Some(rustls::Error::InvalidMessage(_)) => {
+            "it does not respond with TLS. If it has none, use http://".into()
+        }
+        Some(rustls::Error::AlertReceived(_)) if has_no_name => format!(
+            "{error}. If the server needs its name, write that in the URL, and add --resolve NAME:PORT:ADDRESS"
+        ),
+        _ => error.to_string(),
+    }
+}
+
+fn describe_certificate_error(problem: &CertificateError) -> &'static str {
+    match problem {
+        CertificateError::Other(error)
+            if error.0.downcast_ref() == Some(&webpki::Error::UnsupportedCertVersion) =>
+        {
+            "its certificate has X.509 version 1, which fwit can't verify. Issue one with a \
+             subjectAltName, or accept it with --insecure"
+        }
+        CertificateError::UnknownIssuer | CertificateError::Other(_) => {
+            "its certificate is not from an authority that this machine trusts. Give that \
+             authority's, or the node's own, with --ca FILE, or trust any with --insecure"
+        }
+        CertificateError::NotValidForNameContext { .. } => {
+            "its certificate is not valid for that name. Use a name that it lists, with --resolve \
+             if necessary, or --insecure"
+        }
+        CertificateError::ExpiredContext { .. } | CertificateError::NotValidYetContext { .. } => {
+            "its certificate has expired, or is not valid yet. To accept it, add --insecure"
+        }
+        _ => "its certificate is not valid. To accept it, add --insecure",
+    }
+}
+
+/// A TLS stream that may end without `close_notify`, as in curl. HTTP's own framing still reveals a
+/// truncated response, unless that has neither a length nor chunks.
+struct OptionalCloseNotify<S>(S);
+
+impl<S: AsyncRead + Unpin> AsyncRead for OptionalCloseNotify<S> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        Poll::Ready(match ready!(Pin::new(&mut self.0).poll_read(context, buffer)) {
+            Err(error) if error.kind() == ErrorKind::UnexpectedEof => Ok(()),
+            result => result,
+        })
+    }
+}
+
+impl<S: AsyncWrite + Unpin> AsyncWrite for OptionalCloseNotify<S> {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.0).poll_write(context, bytes)
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        slices: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.0).poll_write_vectored(context, slices)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.0.is_write_vectored()
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_flush(context)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_shutdown(context)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::net::TcpSocket;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn falls_back_quickly_from_unresponsive_address() {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+        // Its queue is full after two connections, so the next ones wait for minutes.
+        let listener = socket.listen(0).unwrap();
+        let unresponsive = listener.local_addr().unwrap();
+        let mut waiting = Vec::new();
+        while let Ok(connection) =
+            timeout(Duration::from_secs(1), TcpStream::connect(unresponsive)).await
+        {
+            waiting.push(connection.unwrap());
+        }
+        let good = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let good = good.local_addr().unwrap();
+        let connected =
+            timeout(Duration::from_secs(30), connect_to_first_reachable(&[unresponsive, good]))
+                .await;
+        assert_eq!(connected.unwrap().unwrap().peer_addr().unwrap(), good);
     }
 }
