@@ -1,11 +1,12 @@
 //! Runs an experiment for a host.
 
-mod result;
-
 use std::sync::Arc;
 
-use fwit_analysis::experiment::format::PeriodRecord;
-use fwit_analysis::experiment::{self, Experiment, ExperimentEvent, ExperimentOutcome};
+use fwit_analysis::experiment::format::{ExperimentFile, PeriodRecord};
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::experiment::{
+    self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome,
+};
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_plan::data::RunInputs;
 use fwit_quantities::units::Micros;
@@ -120,5 +121,30 @@ impl ExperimentTask {
                 FromWorker::ExperimentCheckpoint(so_far)
             }
         });
+    }
+
+    pub fn to_result(
+        &self,
+        host: &impl TaskHost,
+        outcome: ExperimentOutcome,
+    ) -> Result<Box<OpenedExperiment>, RunFailure> {
+        let (file, view) = self.assemble_result(outcome, host.timestamp(Micros::ZERO))?;
+        Ok(Box::new(OpenedExperiment { json: fwit_plan::json::to_compact_string(&file), view }))
+    }
+
+    pub fn assemble_result(
+        &self,
+        outcome: ExperimentOutcome,
+        finished_at: String,
+    ) -> Result<(ExperimentFile, ExperimentView), RunFailure> {
+        let metadata = ExperimentMetadata {
+            id: self.start.run_id.clone(),
+            started_at: self.start.started_at.clone(),
+            finished_at,
+            environment: self.start.environment.clone(),
+            calibration: self.calibration_facts.clone(),
+        };
+        experiment::assemble_experiment_result(&self.experiment, outcome, metadata)
+            .map_err(|error| error.to_string().into())
     }
 }
