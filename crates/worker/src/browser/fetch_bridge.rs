@@ -6,21 +6,17 @@
 //!
 //! Tested in tests/e2e/tests/engine.rs.
 
-mod js_urls;
-mod slots;
-
 use std::cell::RefCell;
+use std::collections::HashMap;
 use std::future::Future;
 use std::pin::Pin;
 use std::rc::Rc;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll, Waker, ready};
 
 use fwit_plan::plan::ClusterConfig;
+use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::*;
 use web_sys::Headers;
-
-use self::js_urls::JsUrlCache;
-use self::slots::{RequestSlots, SlotClaim};
 
 #[wasm_bindgen(module = "/src/browser/fetch.js")]
 extern "C" {
@@ -253,5 +249,105 @@ impl Drop for FetchFuture<'_> {
             self.bridge.sender.abort(self.slot);
         }
         self.bridge.slots.borrow_mut().release_slot(self.slot);
+    }
+}
+
+/// The table that takes each response from `fetch.js` to the future that waits for it.
+#[derive(Debug, Default)]
+struct RequestSlots {
+    list: Vec<RequestSlot>,
+    free: Vec<u32>,
+}
+
+#[derive(Debug, Default)]
+struct RequestSlot {
+    /// Number of the slot's current request. It shows which request a response belongs to.
+    generation: u32,
+    waker: Option<Waker>,
+    response: Option<FetchResponse>,
+}
+
+/// Identifies a request to `fetch.js`, which returns both numbers with the response.
+struct SlotClaim {
+    slot: u32,
+    generation: u32,
+}
+
+impl RequestSlots {
+    fn allocate_slot(&mut self) -> SlotClaim {
+        let slot = self.free.pop().unwrap_or_else(|| {
+            self.list.push(RequestSlot::default());
+            (self.list.len() - 1) as u32
+        });
+        let Some(entry) = self.list.get_mut(slot as usize) else {
+            return SlotClaim { slot, generation: 0 };
+        };
+        entry.generation = entry.generation.wrapping_add(1);
+        SlotClaim { slot, generation: entry.generation }
+    }
+
+    fn store_response(
+        &mut self,
+        slot: u32,
+        generation: u32,
+        response: FetchResponse,
+    ) -> Option<Waker> {
+        let entry =
+            self.list.get_mut(slot as usize).filter(|entry| entry.generation == generation)?;
+        entry.response = Some(response);
+        entry.waker.take()
+    }
+
+    fn poll_response(&mut self, slot: u32, cx: &Context<'_>) -> Poll<FetchResponse> {
+        let Some(entry) = self.list.get_mut(slot as usize) else { return Poll::Pending };
+        if let Some(response) = entry.response.take() {
+            return Poll::Ready(response);
+        }
+        match &mut entry.waker {
+            Some(waker) => waker.clone_from(cx.waker()),
+            none => *none = Some(cx.waker().clone()),
+        }
+        Poll::Pending
+    }
+
+    fn release_slot(&mut self, slot: u32) {
+        if let Some(entry) = self.list.get_mut(slot as usize) {
+            // An aborted request may still get a response. The new generation makes it invalid.
+            entry.generation = entry.generation.wrapping_add(1);
+            entry.waker = None;
+            entry.response = None;
+        }
+        self.free.push(slot);
+    }
+}
+
+/// Maximum number of cached URLs: a run has a thousand keys, nine operations and a few extra
+/// addresses.
+const MAX_CACHED_URLS: usize = 8_192;
+const MAX_CACHED_URL_BYTES: usize = 300;
+
+/// Keeps URLs as JavaScript strings. Most URLs are used again, and finding one here is faster than
+/// passing it to JavaScript.
+#[derive(Debug, Default)]
+struct JsUrlCache {
+    urls: RefCell<HashMap<String, JsValue>>,
+}
+
+impl JsUrlCache {
+    fn get_or_create(&self, url: &str) -> JsValue {
+        let mut urls = self.urls.borrow_mut();
+        if let Some(known) = urls.get(url) {
+            return known.clone();
+        }
+        // A long URL contains a value, and is not used again.
+        if url.len() > MAX_CACHED_URL_BYTES {
+            return JsValue::from_str(url);
+        }
+        if urls.len() >= MAX_CACHED_URLS {
+            urls.clear();
+        }
+        let new = JsValue::from_str(url);
+        urls.insert(url.to_string(), new.clone());
+        new
     }
 }

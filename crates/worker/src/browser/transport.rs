@@ -1,15 +1,15 @@
 //! Sends requests with the browser's `fetch`.
 
-mod preflights;
-mod response;
-
 use std::cell::RefCell;
 use std::collections::HashMap;
 use std::rc::Rc;
 
-use fwit_engine::diagnostics::preflights::is_webkit;
+use fwit_engine::diagnostics::preflights::{
+    DEFAULT_PREFLIGHT_AGE, PreflightCache, PreflightCacheLimits, is_webkit,
+};
 use fwit_engine::environment::{
-    TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,
+    RedirectMode, TimingAvailability, Transport, TransportError, TransportRequest,
+    TransportResponse,
 };
 use fwit_plan::plan::{BaseUrl, ClusterConfig};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription, HttpMethod, RequestHeaders};
@@ -18,13 +18,9 @@ use fwit_quantities::units::{Micros, parse_decimal};
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Headers, Performance};
 
-use self::preflights::PreflightModel;
-use self::response::to_transport_response;
-use super::body_events::HttpBodyEventStream;
-use super::event_stream::BrowserEventStream;
-use super::fetch_bridge::{FetchBridge, FetchRequest};
+use super::event_stream::{BrowserEventStream, HttpBodyEventStream, WebSocketEventStream};
+use super::fetch_bridge::{FetchBridge, FetchRequest, FetchResponse};
 use super::resource_timing::{ResourceTimingCollector, TrackedRequest};
-use super::websocket_events::WebSocketEventStream;
 
 /// The browser's network. Clones share its requests and timings.
 #[derive(Clone, Debug)]
@@ -207,4 +203,80 @@ fn timing_availability(tracked: Option<TrackedRequest>) -> TimingAvailability {
 fn transport_error_from_js(error: &JsValue) -> TransportError {
     let message = error.dyn_ref::<js_sys::Error>().map(|e| String::from(e.message()));
     TransportError::Network(message.unwrap_or_else(|| "the browser gave no reason".into()))
+}
+
+/// Predicts the browser's CORS preflights. It does not report them, so a model of its cache
+/// decides.
+#[derive(Debug)]
+struct PreflightModel {
+    /// The page's own origin, which needs no preflights.
+    page_origin: String,
+    cache: PreflightCache,
+    /// How long the responses of each base URL allow a preflight to be cached.
+    max_ages: HashMap<String, Micros>,
+}
+
+impl PreflightModel {
+    fn new(page_origin: String, user_agent: &str) -> PreflightModel {
+        let cache = PreflightCache::new(PreflightCacheLimits::from_user_agent(user_agent));
+        PreflightModel { page_origin, cache, max_ages: HashMap::new() }
+    }
+
+    /// Records a request that needs a preflight, and returns whether the browser sends one.
+    fn predict(&mut self, base: &str, url: &str, now_ms: f64, allows_caching: bool) -> bool {
+        if self.is_page_origin(base) {
+            return false;
+        }
+        let max_age = self.max_ages.get(base).copied().unwrap_or(DEFAULT_PREFLIGHT_AGE);
+        !allows_caching
+            || self.cache.record_request_and_check_miss(url, Micros::from_millis(now_ms), max_age)
+    }
+
+    fn record_max_age(&mut self, base: &str, max_age: Micros) {
+        self.max_ages.insert(base.to_string(), max_age);
+    }
+
+    fn is_page_origin(&self, base: &str) -> bool {
+        let path = base.strip_prefix(self.page_origin.as_str());
+        path.is_some_and(|path| path.is_empty() || path.starts_with('/'))
+    }
+}
+
+/// Converts what the node has sent. The caller adds the timing and the facts about the preflight.
+fn to_transport_response(
+    call: &TransportRequest<'_>,
+    response: FetchResponse,
+) -> TransportResponse {
+    let retry_after_s = response
+        .retry_after
+        .and_then(|text| parse_decimal(&text).or_else(|| seconds_until_http_date(&text)));
+    // A page can't read a redirect, so fwit-gateway replaces it, and reports "STATUS URL".
+    let replaced_redirect =
+        response.replaced_redirect.as_deref().filter(|_| call.redirects == RedirectMode::Manual);
+    let (redirect_status, location) =
+        replaced_redirect.and_then(|text| text.split_once(' ')).unzip();
+    let header_names = call.request.headers.captured.iter().cloned();
+    let headers =
+        header_names.zip(response.captured_headers).filter(|(_, value)| !value.is_empty());
+    TransportResponse {
+        status: redirect_status.and_then(|status| status.parse().ok()).unwrap_or(response.status),
+        location: location.map(Into::into),
+        bytes: response.text.as_ref().map_or(response.bytes, |text| text.len() as u64),
+        text: response.text.filter(|_| (call.wants_text)(response.status)),
+        too_long: response.too_long,
+        leader: response.leader,
+        leader_hint: response.leader_hint,
+        id: response.id,
+        headers: headers.collect(),
+        retry_after: retry_after_s.map(Micros::from_secs),
+        final_url: response.final_url,
+        served_by: response.served_by,
+        ..TransportResponse::default()
+    }
+}
+
+/// Returns the seconds until an HTTP date; 0 if it is in the past.
+fn seconds_until_http_date(date: &str) -> Option<f64> {
+    let ms = js_sys::Date::parse(date) - js_sys::Date::now();
+    ms.is_finite().then(|| (ms / 1e3).max(0.0))
 }

@@ -16,14 +16,13 @@ use fwit_engine::environment::{
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::ProtocolRequest;
 use fwit_quantities::sample::NetworkTiming;
-use fwit_quantities::units::Micros;
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_stats::histogram::new_latency_histogram;
-use fwit_view_model::run::browser as browser_overhead;
+use fwit_view_model::run::browser;
 use hdrhistogram::Histogram;
 
 use super::PagePort;
-use crate::browser::clock::BrowserClock;
-use crate::browser::timestamp::now_rfc3339;
+use crate::browser::clock::{BrowserClock, now_rfc3339};
 use crate::browser::transport::FetchTransport;
 
 /// How long the first requests are sent, to open connections and wake the machine up.
@@ -110,7 +109,7 @@ pub(super) async fn calibrate_browser(
     port: &PagePort,
     plan: &Plan,
 ) -> Result<BrowserCalibration, String> {
-    browser_overhead::check_calibration_allowed(&port.scope.location().host())?;
+    browser::check_calibration_allowed(&port.scope.location().host())?;
     let performance = port.performance.clone();
     let clock = BrowserClock::new(performance.clone());
     // Without the API key, which is not for the page's own server.
@@ -174,4 +173,27 @@ async fn find_small_file(
         }
     }
     Err("The page's own server does not respond, so there is nothing to measure against.".into())
+}
+
+/// Returns labels and values.
+pub(super) fn describe_calibration(
+    calibration: &Result<BrowserCalibration, String>,
+) -> Vec<(String, String)> {
+    let mut facts = Vec::new();
+    let mut add = |label: &str, text: String| facts.push((format!("this browser: {label}"), text));
+    match calibration {
+        Ok(measured) => {
+            add("most requests a second", format_three_significant_digits(measured.requests_per_s));
+            add("requests at a time", measured.in_flight.to_string());
+            if let Some(us) = measured.service_p50_us {
+                add("service time with so many, p50", Micros(us).to_string());
+            }
+            add("one request alone, p50", Micros(measured.overhead_p50_us).to_string());
+            add("one request alone, p99", Micros(measured.overhead_p99_us).to_string());
+            add("asked", measured.url.clone());
+            add("measured at", measured.measured_at.clone());
+        }
+        Err(reason) => add("not measured", reason.clone()),
+    }
+    facts
 }

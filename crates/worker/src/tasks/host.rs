@@ -1,6 +1,7 @@
 //! The browser as the host of the engine's tasks.
 
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
+use std::future::Future;
 
 use fwit_analysis::experiment::{Experiment, ExperimentEvent, ExperimentOutcome};
 use fwit_analysis::run::view::RunEndReason;
@@ -15,15 +16,13 @@ use fwit_tasks::simulation::SimulationHost;
 use fwit_tasks::{HostRun, TaskHost};
 use fwit_worker_protocol::{FromWorker, RunFailure};
 use gloo_net::http::Request;
+use gloo_timers::future::TimeoutFuture;
 use web_sys::{RequestCache, RequestMode, ResponseType};
 
 use super::PagePort;
-use super::disturbance_queue::DisturbanceQueue;
-use super::disturbance_watcher::DisturbanceWatcher;
+use super::disturbances::{DisturbanceQueue, DisturbanceWatcher};
 use super::environment::{WorkerClock, WorkerTransport};
-use super::slices::run_simulation_in_slices;
-use crate::browser::clock::BrowserClock;
-use crate::browser::timestamp::{now_rfc3339, rfc3339_ago};
+use crate::browser::clock::{BrowserClock, now_rfc3339, rfc3339_ago};
 use crate::browser::transport::FetchTransport;
 
 pub(super) struct BrowserHost {
@@ -139,4 +138,26 @@ impl SimulationHost for BrowserHost {
     async fn advance<F: Future>(&self, clock: &VirtualClock, work: F) -> Result<F::Output, String> {
         run_simulation_in_slices(clock, &self.real_clock, work).await
     }
+}
+
+/// Maximum time of simulation before the worker reads messages again.
+const MAX_SLICE_DURATION: Micros = Micros(50_000);
+
+/// Runs simulated work in slices of the browser's time, so that the worker can read a Stop between
+/// them.
+///
+/// # Errors
+/// When the work waits for something that never happens.
+async fn run_simulation_in_slices<F: Future>(
+    virtual_clock: &VirtualClock,
+    clock: &BrowserClock,
+    work: F,
+) -> Result<F::Output, String> {
+    let slice = Cell::new(clock.now());
+    let is_slice_over = || clock.now().since(slice.get()) >= MAX_SLICE_DURATION;
+    let yield_now = async || {
+        TimeoutFuture::new(0).await;
+        slice.set(clock.now());
+    };
+    virtual_clock.run_in_slices(work, is_slice_over, yield_now).await.map_err(|e| e.to_string())
 }

@@ -1,21 +1,26 @@
 //! Passes each query of the page to the code that answers it.
 
+use fwit_analysis::experiment::{ExperimentReadError, read_and_analyze_experiment};
+use fwit_analysis::run::merge::PartJoiner;
+use fwit_analysis::run::read_run_with_view;
 use fwit_analysis::run::recovery::recover_run;
+use fwit_page_forms::target::Target;
+use fwit_plan::data::{RunInputs, SuppliedFile, SuppliedInputs};
+use fwit_plan::json::to_compact_string;
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, parse_protocol};
+use fwit_request_import::RequestOrder;
+use fwit_run_file::{RunFileError, read_run_file};
 use fwit_tasks::{check, to_opened_run, trial};
 use fwit_worker_protocol::{
     ApplyText, CalibrateBrowser, CheckConnections, DescribeDataFile, EncodeLink, ExportK6Script,
-    ExportRun, ExtractComparedPart, FindAddresses, IdentifyNode, JoinParts, ListOperations,
-    OpenFile, PackForReport, QueryRequest, RecoverRun, SummarizeSelection, TryProtocol,
+    ExportRun, ExportedFile, ExtractComparedPart, FindAddresses, IdentifyNode, JoinParts,
+    ListOperations, OpenFile, OpenedExperiment, OpenedItem, OpenedRun, PackForReport, QueryRequest,
+    RecoverRun, RunKey, SummarizeSelection, TryProtocol,
 };
 
-use super::data_file::describe_data_file;
 use super::files::RunFileCache;
 use super::host::BrowserHost;
-use super::k6_script::export_k6_script;
-use super::parts::join_parts;
 use super::run_comparisons::RunComparisonQueue;
-use super::saved_file::open_saved_file;
-use super::target_text::apply_text_to_target;
 use super::{PagePort, calibrate};
 
 /// Queries that send requests run in the background. The others are answered at once.
@@ -88,4 +93,78 @@ pub(super) fn handle_query(
             port.send_reply::<ExportRun>(id, files.export_run(&run, json, &form).map(Box::new));
         }
     }
+}
+
+// Checks a data file that the user adds to the start screen's form. That is done here, so that the
+// page need not download the parsers.
+
+/// Returns the file's entry in a plan, as JSON.
+fn describe_data_file(protocol_json: &str, file: SuppliedFile) -> Result<String, String> {
+    let protocol = parse_protocol(CUSTOM_PROTOCOL, protocol_json)
+        .map_err(|_| "Correct the requests first.")?;
+    let name = file.name.clone();
+    let inputs = RunInputs::load(
+        &[&protocol],
+        SuppliedInputs { files: vec![file], ..SuppliedInputs::default() },
+    )?;
+    Ok(fwit_plan::json::to_compact_string(&inputs.file(&name).map(|file| &file.entry)))
+}
+
+// Applies the text that the user puts into the start screen's box. That is done here, so that the
+// page need not download the parsers.
+
+/// Returns the new target and what was applied, as JSON, because the crate of the messages does not
+/// depend on the form's types.
+fn apply_text_to_target(
+    ApplyText { target_json, text, only, is_native, is_in_order }: &ApplyText,
+) -> Result<String, String> {
+    let mut target: Target =
+        fwit_plan::json::parse_json(target_json.as_bytes()).map_err(|error| error.to_string())?;
+    target.draft.native = is_native.then(Default::default);
+    let order = if *is_in_order { RequestOrder::Kept } else { RequestOrder::Ignored };
+    let applied = target.apply_text(text, only, order)?;
+    Ok(fwit_plan::json::to_compact_string(&(target, applied)))
+}
+
+/// Returns the script, and what it leaves out of the plan.
+fn export_k6_script(plan_json: &str) -> Result<(ExportedFile, Vec<String>), String> {
+    let script = fwit_export::k6::export_k6_script(&fwit_tasks::parse_plan(plan_json)?)
+        .map_err(|error| error.to_string())?;
+    let mime = "text/javascript;charset=utf-8".into();
+    Ok((ExportedFile { name: script.name, mime, text: script.text }, script.limitations))
+}
+
+/// Reads a run's or an experiment's file. If it is neither, the error says why it is not a run.
+fn open_saved_file(comparisons: &RunComparisonQueue, bytes: &[u8]) -> Result<OpenedItem, String> {
+    let not_a_run = match read_run_with_view(bytes) {
+        Ok((file, view)) => {
+            let opened = OpenedRun::new(to_compact_string(&file), view);
+            comparisons.cache_per_second_latencies(RunKey::from_run(&opened), &file);
+            return Ok(OpenedItem::Run(Box::new(opened)));
+        }
+        Err(error @ RunFileError::NotARun(_)) => error,
+        Err(error) => return Err(error.to_string()),
+    };
+    match read_and_analyze_experiment(bytes) {
+        Ok((file, view)) => {
+            let json = to_compact_string(&file);
+            Ok(OpenedItem::Experiment(Box::new(OpenedExperiment { json, view })))
+        }
+        Err(ExperimentReadError::NotAnExperiment(_)) => Err(not_a_run.to_string()),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+/// Returns each run with the index of its first file. Files that are no part are left out.
+fn join_parts(files: Vec<String>) -> Result<Vec<(usize, OpenedRun)>, String> {
+    let mut joiner = PartJoiner::default();
+    let mut first_files = Vec::new();
+    for (index, json) in files.into_iter().enumerate() {
+        let mut file = read_run_file(json.as_bytes()).map_err(|error| error.to_string())?;
+        let Some(part) = file.part_of.take() else { continue };
+        joiner.add(&part, file)?;
+        first_files.resize(joiner.run_count(), index);
+    }
+    let runs = first_files.into_iter().zip(joiner.into_runs());
+    runs.map(|(first_file, run)| Ok((first_file, to_opened_run(&run?)))).collect()
 }

@@ -3,18 +3,18 @@
 //! The per-second histograms of recently opened runs are cached, and other runs are requested from
 //! the page. The work is done in slices, so that the worker can read a message that cancels it.
 
-mod cache;
-
 use std::cell::RefCell;
+use std::collections::VecDeque;
 use std::rc::Rc;
 
-use fwit_analysis::run::intervals::{ComparisonIntervals, ComparisonIntervalsJob};
+use fwit_analysis::run::intervals::{
+    ComparisonIntervals, ComparisonIntervalsJob, PerSecondLatencies,
+};
 use fwit_analysis::run::view::Measure;
 use fwit_run_file::format::RunFile;
 use fwit_worker_protocol::{FromWorker, RunKey};
 use gloo_timers::future::TimeoutFuture;
 
-use self::cache::{LatencyCache, PerSecondLatenciesByMeasure};
 use super::PagePort;
 
 /// Length of a slice before other messages are read, ms.
@@ -196,5 +196,57 @@ impl RunComparisonQueue {
             since = now();
         }
         Some(job.into_results())
+    }
+}
+
+/// Maximum number of cached cells of histograms, 8 bytes each: two dozen runs of ten minutes.
+const MAX_CACHED_CELLS: usize = 16_000_000;
+
+/// A run's per-second histograms, for both kinds of latency that can be compared.
+#[derive(Clone, Debug)]
+pub(super) struct PerSecondLatenciesByMeasure {
+    cluster: Rc<PerSecondLatencies>,
+    response: Rc<PerSecondLatencies>,
+}
+
+impl PerSecondLatenciesByMeasure {
+    fn from_run(file: &RunFile) -> PerSecondLatenciesByMeasure {
+        PerSecondLatenciesByMeasure {
+            cluster: Rc::new(PerSecondLatencies::from_run(file, Measure::Cluster)),
+            response: Rc::new(PerSecondLatencies::from_run(file, Measure::Response)),
+        }
+    }
+
+    fn for_measure(&self, measure: Measure) -> Rc<PerSecondLatencies> {
+        Rc::clone(if measure == Measure::Cluster { &self.cluster } else { &self.response })
+    }
+
+    fn stored_cell_count(&self) -> usize {
+        self.cluster.stored_cell_count() + self.response.stored_cell_count()
+    }
+}
+
+/// The oldest run comes first, and is the first to be dropped. The newest one is always kept.
+#[derive(Debug, Default)]
+struct LatencyCache {
+    runs: VecDeque<(RunKey, PerSecondLatenciesByMeasure)>,
+}
+
+impl LatencyCache {
+    fn get(&self, key: &RunKey) -> Option<PerSecondLatenciesByMeasure> {
+        let (_, seconds) = self.runs.iter().find(|(cached, _)| cached == key)?;
+        Some(seconds.clone())
+    }
+
+    fn insert(&mut self, key: RunKey, seconds: PerSecondLatenciesByMeasure) {
+        self.runs.retain(|(other, _)| *other != key);
+        self.runs.push_back((key, seconds));
+        while self.runs.len() > 1 && self.cell_count() > MAX_CACHED_CELLS {
+            self.runs.pop_front();
+        }
+    }
+
+    fn cell_count(&self) -> usize {
+        self.runs.iter().map(|(_, seconds)| seconds.stored_cell_count()).sum()
     }
 }

@@ -5,16 +5,12 @@
 //! Tested in a real browser, in tests/e2e.
 
 pub mod blob;
-mod body_events;
 pub mod clock;
 pub mod event_stream;
 mod fetch_bridge;
 pub mod pressure;
 mod resource_timing;
-mod shared_timer;
-pub mod timestamp;
 pub mod transport;
-mod websocket_events;
 
 fn js_error_message(error: &wasm_bindgen::JsValue) -> String {
     let message = js_sys::Reflect::get(error, &"message".into()).ok().and_then(|m| m.as_string());

@@ -1,12 +1,12 @@
 //! Reports to a run's monitor what disturbs the page or the machine.
 
 use std::cell::RefCell;
+use std::rc::Rc;
 
 use fwit_analysis::run::view::DisturbanceKind;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_quantities::units::Micros;
 
-use super::disturbance_queue::{DisturbanceChange, DisturbanceQueue};
 use crate::browser::pressure::CpuPressureObserver;
 
 /// Watches until it is dropped. Disturbances that last longer than a run, such as a hidden tab, are
@@ -43,5 +43,27 @@ impl DisturbanceWatcher {
             }
         }
         monitor.detect_clock_step((js_sys::Date::now() * 1e3) as i64, now);
+    }
+}
+
+/// The beginning or the end of a disturbance.
+pub(super) struct DisturbanceChange {
+    pub(super) kind: DisturbanceKind,
+    pub(super) is_active: bool,
+    /// By the worker's clock.
+    pub(super) at_ms: f64,
+}
+
+/// The changes since the last snapshot, in order. Clones share them.
+#[derive(Clone, Default)]
+pub(super) struct DisturbanceQueue(Rc<RefCell<Vec<DisturbanceChange>>>);
+
+impl DisturbanceQueue {
+    pub(super) fn push(&self, change: DisturbanceChange) {
+        self.0.borrow_mut().push(change);
+    }
+
+    fn take_all(&self) -> Vec<DisturbanceChange> {
+        self.0.take()
     }
 }

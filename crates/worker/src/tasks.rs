@@ -7,23 +7,15 @@
 //! Tested in tests/e2e.
 
 mod calibrate;
-mod calibration_facts;
-mod data_file;
-mod disturbance_queue;
-mod disturbance_watcher;
+mod disturbances;
 mod environment;
 mod files;
 mod host;
 mod import;
-mod k6_script;
 mod load;
-mod parts;
 mod port;
 mod queries;
 mod run_comparisons;
-mod saved_file;
-mod slices;
-mod target_text;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -35,7 +27,7 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, MessageEvent};
 
-use self::disturbance_queue::{DisturbanceChange, DisturbanceQueue};
+use self::disturbances::{DisturbanceChange, DisturbanceQueue};
 use self::host::BrowserHost;
 use self::port::PagePort;
 
