@@ -15,7 +15,7 @@ impl Fault {
     const ALL: [Self; 4] = [Self::Pause, Self::Resume, Self::StepDown, Self::Crash];
 
     /// The last segment of its path, `/fault/NAME`.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Pause => "pause",
             Self::Resume => "resume",
@@ -24,7 +24,7 @@ impl Fault {
         }
     }
 
-    pub fn from_name(name: &str) -> Option<Self> {
+    pub(crate) fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|fault| fault.name() == name)
     }
 }

@@ -1,9 +1,7 @@
 //! The command line.
 
-mod node_arguments;
-mod ports;
-mod validation;
-
+use std::ffi::OsString;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -12,7 +10,12 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use crate::raft::NodeId;
 
 /// The environment variable that passes the key to a node, so that it is not in the process list.
-pub const API_KEY_ENV: &str = "FWIT_CLUSTER_API_KEY";
+pub(crate) const API_KEY_ENV: &str = "FWIT_CLUSTER_API_KEY";
+
+/// From `--port` to the first peer port, unless `--peer-port` is given.
+const PEER_PORT_OFFSET: u16 = 1000;
+/// From `--port` to the first additional port.
+const EXTRA_PORT_OFFSET: u16 = 10_000;
 
 /// A local Raft cluster that speaks insi's HTTP protocol.
 #[derive(Debug, Parser)]
@@ -213,20 +216,118 @@ fn parse_millis(text: &str) -> Result<f64, String> {
 }
 
 impl ClusterFlags {
-    pub fn node_ids(&self) -> std::ops::RangeInclusive<NodeId> {
+    pub(crate) fn node_ids(&self) -> std::ops::RangeInclusive<NodeId> {
         1..=NodeId::from(self.nodes)
     }
 
     /// Half of the round trip between a client and the node.
-    pub fn client_one_way_delay(&self, id: NodeId) -> Duration {
+    pub(crate) fn client_one_way_delay(&self, id: NodeId) -> Duration {
         duration_from_millis(
             self.client_ms.get(usize::from(node_index(id))).copied().unwrap_or(0.0),
         ) / 2
     }
+
+    /// Checks combinations of flags.
+    ///
+    /// # Errors
+    /// When ports are out of range or overlap, or there are more client delays than nodes.
+    pub(crate) fn validate(&self) -> anyhow::Result<()> {
+        let nodes = u16::from(self.nodes);
+        let peer = self.first_peer_port()?;
+        for (flag, first) in [("--port", self.port), ("--peer-port", peer)] {
+            anyhow::ensure!(first > 0, "{flag} must not be 0; choose a free port");
+            anyhow::ensure!(
+                first.checked_add(nodes - 1).is_some(),
+                "{flag} {first}: too high for {nodes} nodes"
+            );
+        }
+        anyhow::ensure!(
+            self.port.abs_diff(peer) >= nodes,
+            "public ports from {} and peer ports from {peer} overlap; use --peer-port",
+            self.port
+        );
+        anyhow::ensure!(
+            self.extra_ports == 0
+                || self.port.checked_add(EXTRA_PORT_OFFSET + nodes * self.extra_ports).is_some(),
+            "--port {} is too high for --extra-ports",
+            self.port
+        );
+        anyhow::ensure!(
+            self.client_ms.len() <= usize::from(self.nodes),
+            "--client-ms has {} values for {nodes} nodes",
+            self.client_ms.len()
+        );
+        Ok(())
+    }
+
+    /// The first peer port.
+    ///
+    /// # Errors
+    /// When the public port plus the offset is not a valid port.
+    fn first_peer_port(&self) -> anyhow::Result<u16> {
+        self.peer_port.or_else(|| self.port.checked_add(PEER_PORT_OFFSET)).ok_or_else(|| {
+            anyhow::anyhow!("--port {} leaves no room for peer ports; use --peer-port", self.port)
+        })
+    }
+
+    /// A node's public port.
+    pub(crate) fn public_port(&self, id: NodeId) -> u16 {
+        self.port + node_index(id)
+    }
+
+    /// A node's additional public ports.
+    pub(crate) fn extra_port_range(&self, id: NodeId) -> std::ops::Range<u16> {
+        let first = self.port.saturating_add(EXTRA_PORT_OFFSET + node_index(id) * self.extra_ports);
+        first..first.saturating_add(self.extra_ports)
+    }
+
+    /// The additional ports of all nodes as the page's links have them: `17101-17108,17109-17116`.
+    pub fn extra_port_list(&self) -> Option<String> {
+        let ranges = self.node_ids().map(|id| self.extra_port_range(id));
+        let ranges = ranges.map(|ports| format!("{}-{}", ports.start, ports.end - 1));
+        (self.extra_ports > 0).then(|| ranges.collect::<Vec<_>>().join(","))
+    }
+
+    /// A node's public URL.
+    pub(crate) fn public_url(&self, id: NodeId) -> String {
+        format!("http://127.0.0.1:{}", self.public_port(id))
+    }
+
+    /// A node's peer address.
+    ///
+    /// # Errors
+    /// As [`Self::first_peer_port`].
+    pub(crate) fn peer_address(&self, id: NodeId) -> anyhow::Result<SocketAddr> {
+        Ok(SocketAddr::from((Ipv4Addr::LOCALHOST, self.first_peer_port()? + node_index(id))))
+    }
+
+    /// The flags as arguments for a node. The key is passed in [`API_KEY_ENV`] instead.
+    pub(crate) fn to_args(&self) -> Vec<OsString> {
+        let mut args: Vec<String> = vec![
+            format!("--nodes={}", self.nodes),
+            format!("--port={}", self.port),
+            format!("--writes={}", value_enum_name(&self.writes)),
+            format!("--reads={}", value_enum_name(&self.reads)),
+            format!("--extra-ports={}", self.extra_ports),
+            format!("--rate={}", self.rate),
+            format!("--event-rate={}", self.event_rate),
+            format!("--hop-ms={}", self.hop_ms),
+            format!("--read-ms={}", self.read_ms),
+            format!("--write-ms={}", self.write_ms),
+            format!("--redirect-ms={}", self.redirect_ms),
+            format!("--write-timeout-ms={}", self.write_timeout_ms),
+        ];
+        args.extend(self.peer_port.map(|port| format!("--peer-port={port}")));
+        args.extend(self.client_ms.iter().map(|ms| format!("--client-ms={ms}")));
+        args.extend(self.faults.then(|| "--faults".to_owned()));
+        args.extend(self.page_origin.iter().map(|origin| format!("--page-origin={origin}")));
+        args.extend(self.allow_host.iter().map(|host| format!("--allow-host={host}")));
+        args.into_iter().map(OsString::from).collect()
+    }
 }
 
 /// The value of a flag in milliseconds. The parser admits only values that fit.
-pub fn duration_from_millis(millis: f64) -> Duration {
+pub(crate) fn duration_from_millis(millis: f64) -> Duration {
     Duration::try_from_secs_f64(millis / 1000.0).unwrap_or_default()
 }
 
@@ -242,5 +343,65 @@ fn parse_up_flags(args: &[&str]) -> UpFlags {
     match cli.task {
         ClusterCommand::Up(flags) => *flags,
         other => panic!("{other:?}"),
+    }
+}
+
+/// The value's name on the command line.
+fn value_enum_name(value: &impl ValueEnum) -> String {
+    value.to_possible_value().map(|v| v.get_name().to_owned()).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::flags::parse_up_flags;
+
+    #[test]
+    fn rejects_overlapping_ports_and_excess_delays() {
+        assert!(parse_up_flags(&[]).cluster.validate().is_ok());
+        assert!(
+            parse_up_flags(&["--peer-port=7102"])
+                .cluster
+                .validate()
+                .unwrap_err()
+                .to_string()
+                .contains("overlap")
+        );
+        assert!(
+            parse_up_flags(&["--port=65000"])
+                .cluster
+                .validate()
+                .unwrap_err()
+                .to_string()
+                .contains("--peer-port")
+        );
+        assert!(
+            parse_up_flags(&["--client-ms=1,2,3,4"])
+                .cluster
+                .validate()
+                .unwrap_err()
+                .to_string()
+                .contains("4 values")
+        );
+    }
+
+    #[test]
+    fn cluster_flags_round_trip_through_args() {
+        let flags = parse_up_flags(&[
+            "--nodes=5",
+            "--client-ms=1,2.5,0",
+            "--writes=forward",
+            "--reads=newest",
+            "--faults",
+            "--rate=7",
+            "--page-origin=http://p",
+            "--allow-host=a",
+            "--allow-host=b",
+            "--hop-ms=0.25",
+            "--peer-port=9000",
+        ]);
+        let args: Vec<String> =
+            flags.cluster.to_args().into_iter().map(|a| a.into_string().unwrap()).collect();
+        let again = parse_up_flags(&args.iter().map(String::as_str).collect::<Vec<_>>());
+        assert_eq!(format!("{:?}", flags.cluster), format!("{:?}", again.cluster));
     }
 }

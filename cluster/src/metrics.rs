@@ -1,8 +1,5 @@
 //! A node's metrics, in the Prometheus text format.
 
-mod process_usage;
-mod rejection_reason;
-
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -15,16 +12,13 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::{Metric, Registry};
 
-use self::process_usage::read_process_usage;
 use crate::raft::leader::{LeadershipView, Role};
 use crate::route::PublicRoute;
-
-pub use self::rejection_reason::RejectionReason;
 
 /// Where a request came from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, EncodeLabelValue)]
 #[allow(non_camel_case_types, reason = "the names of the variants are the label values")]
-pub enum RequestSource {
+pub(crate) enum RequestSource {
     client,
     /// Another node that forwarded a client's request.
     peer,
@@ -56,7 +50,7 @@ struct RoleLabels {
 
 /// A request that has been counted, and whose response has not.
 #[derive(Debug, Clone, Copy)]
-pub struct CountedRequest {
+pub(crate) struct CountedRequest {
     route: &'static str,
     method: &'static str,
     is_preflight: bool,
@@ -65,7 +59,7 @@ pub struct CountedRequest {
 
 /// The counters of one node; clones share them.
 #[derive(Debug, Clone)]
-pub struct NodeMetrics {
+pub(crate) struct NodeMetrics {
     registry: Arc<Registry>,
     responses: Family<ResponseLabels, Counter>,
     requests: Family<RequestLabels, Counter>,
@@ -220,4 +214,72 @@ fn method_metric_label(method: &Method) -> &'static str {
         "OPTIONS" => "OPTIONS",
         _ => "OTHER",
     }
+}
+
+/// Why a node refuses a request before it has an effect.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RejectionReason {
+    RateLimited,
+    /// The API key is missing or wrong.
+    Unauthorized,
+    /// The `Host` header is not a name of this node.
+    Host,
+    /// A request to the peer port lacks the cluster's secret.
+    Secret,
+    /// A page of this origin may not inject faults.
+    Origin,
+    NoLeader,
+    /// The leader's process is gone.
+    LeaderDead,
+    /// This node leads, but no majority follows.
+    NoMajority,
+    /// This node's consensus has stopped.
+    Stopped,
+    /// This node has not yet applied what was acknowledged before its start.
+    CatchingUp,
+}
+
+impl RejectionReason {
+    fn metric_label(self) -> &'static str {
+        match self {
+            Self::RateLimited => "ratelimited",
+            Self::Unauthorized => "unauthorized",
+            Self::Host => "host",
+            Self::Secret => "secret",
+            Self::Origin => "origin",
+            Self::NoLeader => "no_leader",
+            Self::LeaderDead => "leader_dead",
+            Self::NoMajority => "no_majority",
+            Self::Stopped => "stopped",
+            Self::CatchingUp => "catching_up",
+        }
+    }
+}
+
+/// Resource usage of this process.
+struct ProcessUsage {
+    cpu_s: f64,
+    memory_bytes: i64,
+    threads: i64,
+    open_files: i64,
+}
+
+/// Reads /proc/self/stat and /proc/self/fd, see proc(5). `None` without /proc.
+#[cfg(unix)]
+fn read_process_usage() -> Option<ProcessUsage> {
+    let stat = fwit_process::ProcessStat::from_file("/proc/self/stat".as_ref())?;
+    let per_second = f64::from(u32::try_from(rustix::param::clock_ticks_per_second()).ok()?);
+    let open_files = std::fs::read_dir("/proc/self/fd").ok()?.count();
+    Some(ProcessUsage {
+        cpu_s: stat.cpu_ticks as f64 / per_second,
+        memory_bytes: i64::from(stat.resident_pages)
+            * i64::try_from(rustix::param::page_size()).ok()?,
+        threads: i64::from(stat.threads),
+        open_files: i64::try_from(open_files).ok()?,
+    })
+}
+
+#[cfg(not(unix))]
+fn read_process_usage() -> Option<ProcessUsage> {
+    None
 }

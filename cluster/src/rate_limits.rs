@@ -15,7 +15,7 @@ const MAX_KEY_LIMITERS: usize = 100_000;
 
 /// Requests per second. 0 means no limit.
 #[derive(Debug, Clone, Copy)]
-pub struct Rates {
+pub(crate) struct Rates {
     pub data: u32,
     pub events: u32,
 }
@@ -29,7 +29,7 @@ struct KeyLimit {
 }
 
 #[derive(Debug)]
-pub struct RateLimiters {
+pub(crate) struct RateLimiters {
     data: Option<DefaultDirectRateLimiter>,
     events: Option<DefaultDirectRateLimiter>,
     /// Each is created by the first request that needs it.

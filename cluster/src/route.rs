@@ -2,7 +2,7 @@
 
 /// The routes of the public port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum PublicRoute {
+pub(crate) enum PublicRoute {
     /// A data route: its name in the metrics, and its kind.
     Data(&'static str, DataRouteKind),
     /// `events/subscribe`.
@@ -21,7 +21,7 @@ pub enum PublicRoute {
 
 /// What a data route does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum DataRouteKind {
+pub(crate) enum DataRouteKind {
     /// Reads the state.
     Read,
     /// Changes the state.

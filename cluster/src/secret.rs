@@ -19,7 +19,7 @@ const SECRET_BYTES: usize = 32;
 
 /// The secret of a cluster.
 #[derive(Debug, Clone)]
-pub struct PeerSecret(HeaderValue);
+pub(crate) struct PeerSecret(HeaderValue);
 
 impl PeerSecret {
     /// Reads the secret of the cluster whose data is in `folder`. The first node creates it.
@@ -73,7 +73,7 @@ impl PeerSecret {
 }
 
 /// Compares two secrets in constant time.
-pub fn constant_time_eq(secret: &[u8], other: &[u8]) -> bool {
+pub(crate) fn constant_time_eq(secret: &[u8], other: &[u8]) -> bool {
     secret.ct_eq(other).into()
 }
 

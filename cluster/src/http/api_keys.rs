@@ -8,7 +8,7 @@ use axum::response::Response;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::api_key_record::{ApiKeyRecord, KEY_PREFIX, StoredRecord, read_record, record_key};
+use super::admission::{ApiKeyRecord, KEY_PREFIX, StoredRecord, read_record, record_key};
 use super::responses;
 use crate::node::ClusterNode;
 use crate::raft::state::{CommandOutcome, Keyspace, WriteCommand};

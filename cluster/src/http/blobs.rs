@@ -10,10 +10,8 @@ use axum::http::header::{ACCEPT_RANGES, CONTENT_RANGE, CONTENT_TYPE, RANGE};
 use axum::http::{HeaderMap, HeaderName, StatusCode};
 use axum::response::{IntoResponse, Response};
 
-use super::byte_range::{ByteRange, parse_byte_range};
-use super::key_queries::{KeyQuery, PrefixQuery};
 use super::namespace::Namespace;
-use super::write_body::parse_write_body;
+use super::request::{KeyQuery, PrefixQuery, parse_write_body};
 use super::{MAX_VALUE_BYTES, responses};
 use crate::node::ClusterNode;
 use crate::raft::state::{CommandOutcome, WriteCommand};
@@ -152,4 +150,47 @@ pub async fn handle_list_keys(
         state.list_blob_keys(&namespace.stored_key(&page.prefix), page.offset, page.limit)
     });
     responses::data_response(namespace.own_keys(&keys))
+}
+
+/// What a `Range` header selects.
+#[derive(Debug, PartialEq, Eq)]
+enum ByteRange {
+    /// Both offsets are included.
+    Part { first: usize, last: usize },
+    /// The blob has none of the requested bytes.
+    Unsatisfiable,
+}
+
+/// Parses a `Range` header (RFC 9110, 14.2) for a blob of this length. `None` if the header is
+/// invalid or has several ranges. The whole blob is sent then.
+fn parse_byte_range(text: &str, length: usize) -> Option<ByteRange> {
+    let (first, last): (usize, usize) = match text.strip_prefix("bytes=")?.split_once('-')? {
+        ("", suffix) => (length.saturating_sub(suffix.parse().ok()?), usize::MAX),
+        (first, "") => (first.parse().ok()?, usize::MAX),
+        (first, last) => (first.parse().ok()?, last.parse().ok()?),
+    };
+    if last < first {
+        return None;
+    }
+    if first >= length {
+        return Some(ByteRange::Unsatisfiable);
+    }
+    Some(ByteRange::Part { first, last: last.min(length - 1) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{ByteRange, parse_byte_range};
+
+    #[test]
+    fn parses_byte_ranges() {
+        assert_eq!(parse_byte_range("bytes=2-4", 10), Some(ByteRange::Part { first: 2, last: 4 }));
+        assert_eq!(parse_byte_range("bytes=2-", 10), Some(ByteRange::Part { first: 2, last: 9 }));
+        assert_eq!(parse_byte_range("bytes=-3", 10), Some(ByteRange::Part { first: 7, last: 9 }));
+        assert_eq!(parse_byte_range("bytes=5-99", 10), Some(ByteRange::Part { first: 5, last: 9 }));
+        assert_eq!(parse_byte_range("bytes=10-", 10), Some(ByteRange::Unsatisfiable));
+        assert_eq!(parse_byte_range("bytes=0-0", 0), Some(ByteRange::Unsatisfiable));
+        assert_eq!(parse_byte_range("bytes=1-2,4-5", 10), None);
+        assert_eq!(parse_byte_range("lines=1-2", 10), None);
+    }
 }

@@ -5,8 +5,8 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 
-use super::key_queries::{KeyQuery, PrefixQuery};
 use super::namespace::Namespace;
+use super::request::{KeyQuery, PrefixQuery};
 use super::{key_value, responses};
 use crate::node::ClusterNode;
 use crate::raft::state::Keyspace;

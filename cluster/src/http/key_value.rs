@@ -4,8 +4,8 @@ use axum::http::StatusCode;
 use axum::response::Response;
 
 use super::namespace::Namespace;
+use super::request::{WriteRequestBody, parse_write_body};
 use super::responses;
-use super::write_body::{WriteRequestBody, parse_write_body};
 use crate::node::ClusterNode;
 use crate::raft::state::{CommandOutcome, Keyspace, WriteCommand};
 

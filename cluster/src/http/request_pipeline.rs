@@ -11,13 +11,14 @@ use axum::middleware::Next;
 use axum::response::Response;
 
 use super::admission::{admit, provided_keys};
-use super::forwarding::forward_to_leader;
-use super::host::{host_header, host_without_port, is_allowed_host};
-use super::leader_routing::{self, RequestDispatch};
-use super::request_body::{BODY_READ_TIMEOUT, buffer_body};
+use super::leader_routing::{self, RequestDispatch, forward_to_leader};
+use super::namespace::Namespace;
+use super::request::{
+    BODY_READ_TIMEOUT, buffer_body, host_header, host_without_port, is_allowed_host,
+};
+use super::responses::{self, add_served_by_and_timing};
 use super::route_table::classify_path;
-use super::served_by::add_served_by_and_timing;
-use super::{cors, fault, responses};
+use super::{cors, fault};
 use crate::metrics::{RejectionReason, RequestSource};
 use crate::node::ClusterNode;
 use crate::route::{DataRouteKind, PublicRoute};
@@ -96,7 +97,7 @@ async fn check_and_dispatch(
 }
 
 /// Waits in the queue of the node's server, and for the service time. Then processes the request.
-pub(super) async fn serve_after_queueing(
+async fn serve_after_queueing(
     node: &ClusterNode,
     route: PublicRoute,
     request: Request,
@@ -129,4 +130,32 @@ fn reject_or_preflight(
         return fault::rejection_or_preflight_response(node, request);
     }
     (request.method() == Method::OPTIONS).then(|| responses::preflight_response(headers))
+}
+
+// The middleware for requests that another node has forwarded. That node has already admitted
+// them.
+
+/// The layer around data routes on the peer port: requests that other nodes forwarded.
+pub async fn forwarded_request_middleware(
+    State(node): State<ClusterNode>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let namespace = Namespace::from_forwarded(request.headers());
+    request.extensions_mut().insert(namespace);
+    let route = classify_path(request.uri().path());
+    let counted = node.metrics.record_request(route, request.method(), RequestSource::peer);
+    let began = Instant::now();
+    let rejection = match route {
+        PublicRoute::Data(_, kind) => leader_routing::reject_forwarded_if_unservable(&node, kind),
+        _ => None,
+    };
+    let mut response = match rejection {
+        Some(rejection) => rejection,
+        None => serve_after_queueing(&node, route, request, next).await,
+    };
+    let took = began.elapsed();
+    add_served_by_and_timing(response.headers_mut(), &node.name_header, took);
+    node.metrics.record_response(counted, response.status(), took);
+    response
 }

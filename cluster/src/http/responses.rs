@@ -1,5 +1,7 @@
 //! Responses in insi's formats: empty, one line of text, JSON with a line end.
 
+use std::time::Duration;
+
 use axum::body::Body;
 use axum::http::header::{CONTENT_TYPE, HeaderValue};
 use axum::http::{HeaderMap, HeaderName, StatusCode};
@@ -7,6 +9,8 @@ use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 
 use super::cors;
+use crate::metrics::RejectionReason;
+use crate::node::ClusterNode;
 use crate::raft::batch::SubmitError;
 
 const TEXT_CONTENT_TYPE: HeaderValue = HeaderValue::from_static("text/plain; charset=utf-8");
@@ -86,5 +90,65 @@ pub fn submit_error_response(error: &SubmitError) -> Response {
             StatusCode::INTERNAL_SERVER_ERROR,
             format!("Internal Server Error: {error}"),
         ),
+    }
+}
+
+// The responses to a request that the cluster can't process at the moment. The 503s are counted as
+// rejections.
+
+/// 503: no node leads.
+pub fn no_leader_response(node: &ClusterNode) -> Response {
+    node.metrics.record_rejection(RejectionReason::NoLeader);
+    let message = "Failed to determine cluster leader for forwarding: no current leader";
+    text_response(StatusCode::SERVICE_UNAVAILABLE, message)
+}
+
+/// 503: this node leads, but can't reach a majority.
+pub fn no_majority_response(node: &ClusterNode) -> Response {
+    node.metrics.record_rejection(RejectionReason::NoMajority);
+    text_response(
+        StatusCode::SERVICE_UNAVAILABLE,
+        "This node is the leader, but no majority of the nodes responds to it; nothing was changed",
+    )
+}
+
+/// 503: this node no longer processes requests, and does not know the leader.
+pub fn consensus_stopped_response(node: &ClusterNode) -> Response {
+    node.metrics.record_rejection(RejectionReason::Stopped);
+    let reason = node.consensus_stop_reason().unwrap_or_default();
+    text_response(
+        StatusCode::SERVICE_UNAVAILABLE,
+        format!("This node's consensus has stopped ({reason}); fix the cause and restart it"),
+    )
+}
+
+/// 503: this node has just started, and has not yet applied everything that was acknowledged.
+pub fn catching_up_response(node: &ClusterNode) -> Response {
+    node.metrics.record_rejection(RejectionReason::CatchingUp);
+    text_response(
+        StatusCode::SERVICE_UNAVAILABLE,
+        "This node is catching up with the cluster; try again",
+    )
+}
+
+/// 502: the leader is gone, or was replaced before it responded.
+pub fn leader_unreachable_response() -> Response {
+    text_response(StatusCode::BAD_GATEWAY, "Failed to forward request to leader")
+}
+
+const SERVER_TIMING: HeaderName = HeaderName::from_static("server-timing");
+/// The node that processed the request.
+pub const SERVED_BY: HeaderName = HeaderName::from_static("x-served-by");
+
+/// Adds the node's name and the time that the request took in the node.
+pub fn add_served_by_and_timing(headers: &mut HeaderMap, node: &HeaderValue, took: Duration) {
+    if !headers.contains_key(SERVED_BY) {
+        headers.insert(SERVED_BY, node.clone());
+    }
+    // Digits and a dot are always valid in a header value.
+    if let Ok(value) =
+        HeaderValue::try_from(format!("handler;dur={:.3}", took.as_secs_f64() * 1000.0))
+    {
+        headers.insert(SERVER_TIMING, value);
     }
 }

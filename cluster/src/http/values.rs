@@ -4,9 +4,8 @@ use axum::body::Bytes;
 use axum::extract::{Query, State};
 use axum::response::Response;
 
-use super::key_queries::{KeyQuery, PrefixQuery};
 use super::namespace::Namespace;
-use super::write_body::{WriteRequestBody, parse_write_body};
+use super::request::{KeyQuery, PrefixQuery, WriteRequestBody, parse_write_body};
 use super::{key_value, responses};
 use crate::node::ClusterNode;
 use crate::raft::state::{Keyspace, WriteCommand};

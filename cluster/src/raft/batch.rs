@@ -26,7 +26,7 @@ const QUEUE_CAPACITY: usize = 4096;
 
 /// Why a command was not acknowledged.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum SubmitError {
+pub(crate) enum SubmitError {
     /// This node does not lead, or no longer does. If it led when the write arrived, the new leader
     /// may still apply the write.
     #[error("leadership has moved; the write may still be applied")]
@@ -50,7 +50,7 @@ struct Submission {
 
 /// Submits commands and returns their outcomes. Clones share the queue.
 #[derive(Debug, Clone)]
-pub struct CommandSubmitter {
+pub(crate) struct CommandSubmitter {
     queue: mpsc::Sender<Submission>,
     timeout: Duration,
 }

@@ -29,7 +29,7 @@ type StorageResult<T> = Result<T, StorageError<NodeId>>;
 
 /// Why the log could not be opened, read or written.
 #[derive(Debug, thiserror::Error)]
-pub enum LogError {
+pub(crate) enum LogError {
     /// The store failed: disk full, file locked by another process, or damaged file.
     #[error(transparent)]
     Store(#[from] redb::Error),
@@ -50,7 +50,7 @@ impl_from_redb_errors!(DatabaseError, TransactionError, TableError, StorageError
 
 /// The log store of one node; clones share the file.
 #[derive(Debug, Clone)]
-pub struct LogStore {
+pub(crate) struct LogStore {
     database: Arc<Database>,
 }
 

@@ -23,14 +23,14 @@ use crate::secret::PeerSecret;
 use crate::shape::{PreciseTimer, TrafficGate};
 
 /// Paths of the peer port that Raft's messages go to.
-pub const APPEND_PATH: &str = "/raft/append";
-pub const VOTE_PATH: &str = "/raft/vote";
-pub const SNAPSHOT_PATH: &str = "/raft/snapshot";
+pub(crate) const APPEND_PATH: &str = "/raft/append";
+pub(crate) const VOTE_PATH: &str = "/raft/vote";
+pub(crate) const SNAPSHOT_PATH: &str = "/raft/snapshot";
 /// The path that asks a node to start an election.
-pub const ELECT_PATH: &str = "/raft/elect";
+pub(crate) const ELECT_PATH: &str = "/raft/elect";
 /// The path that returns a log index. A node that has applied the log up to it has every
 /// acknowledged write. Nodes that don't lead respond with 503.
-pub const READ_INDEX_PATH: &str = "/raft/read-index";
+pub(crate) const READ_INDEX_PATH: &str = "/raft/read-index";
 
 /// Idle connections to other nodes are closed after this time, before those nodes would close them.
 const PEER_IDLE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -42,7 +42,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The connections to all nodes. Clones share them.
 #[derive(Debug, Clone)]
-pub struct PeerNetwork {
+pub(crate) struct PeerNetwork {
     /// The HTTP client. It sends the cluster's secret with each request.
     pub client: reqwest::Client,
     /// One-way delay between two nodes.
@@ -107,7 +107,7 @@ impl RaftNetworkFactory<TypeConfig> for PeerNetwork {
 
 /// The connection to one other node.
 #[derive(Debug)]
-pub struct PeerConnection {
+pub(crate) struct PeerConnection {
     target: NodeId,
     peers: PeerNetwork,
 }

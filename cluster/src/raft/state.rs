@@ -77,7 +77,7 @@ pub enum CommandOutcome {
 
 /// The whole replicated state. Cloning is O(1): the maps share their trees.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct ReplicatedState {
+pub(crate) struct ReplicatedState {
     values: OrdMap<Arc<str>, Arc<str>>,
     cache: OrdMap<Arc<str>, Arc<str>>,
     blobs: OrdMap<Arc<str>, Bytes>,
@@ -210,7 +210,7 @@ impl ReplicatedState {
 
 /// The size of the state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct StorageUsage {
+pub(crate) struct StorageUsage {
     /// Keys and contents of values and blobs, in bytes.
     pub bytes_on_disk: usize,
     /// Keys and contents of the cache, in bytes.

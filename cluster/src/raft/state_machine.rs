@@ -2,8 +2,8 @@
 //!
 //! The state is in memory. On disk, it is the last snapshot plus the log after it.
 
-use std::io::Cursor;
-use std::path::Path;
+use std::io::{self, Cursor, Write};
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use openraft::storage::{RaftStateMachine, Snapshot};
@@ -14,7 +14,6 @@ use openraft::{
 use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
 
-use super::snapshot_file::{SnapshotError, SnapshotFile};
 use super::state::{ReplicatedState, WriteCommand};
 use super::{BatchOutcomes, NodeId, TypeConfig};
 
@@ -25,7 +24,7 @@ type StorageResult<T> = Result<T, StorageError<NodeId>>;
 
 /// An event as subscribers of this node get it.
 #[derive(Debug, Clone)]
-pub struct PublishedEvent {
+pub(crate) struct PublishedEvent {
     /// The topic under which it was published.
     pub topic: Arc<str>,
     /// Its data: JSON text.
@@ -50,7 +49,7 @@ struct AppliedStateWithBacklogSize {
 
 /// What was applied since the last snapshot. A restart has to replay it.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct LogBacklogSize {
+pub(crate) struct LogBacklogSize {
     /// Log entries.
     pub entries: u64,
     /// Approximate size of their commands, in bytes.
@@ -59,7 +58,7 @@ pub struct LogBacklogSize {
 
 /// The state machine of one node; clones share the state.
 #[derive(Debug, Clone)]
-pub struct StateMachine {
+pub(crate) struct StateMachine {
     data: Arc<RwLock<AppliedStateWithBacklogSize>>,
     snapshot_file: SnapshotFile,
     events: broadcast::Sender<PublishedEvent>,
@@ -231,5 +230,80 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let applied: AppliedState =
             postcard::from_bytes(&bytes).map_err(|e| to_storage_error(&e.into()))?;
         Ok(Some(Snapshot { meta: snapshot_meta(&applied), snapshot: Box::new(Cursor::new(bytes)) }))
+    }
+}
+
+const SNAPSHOT_FILE_NAME: &str = "snapshot";
+
+/// Why a snapshot could not be read or written.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SnapshotError {
+    /// A file system operation failed.
+    #[error("snapshot {path}: {source}")]
+    File { path: PathBuf, source: io::Error },
+    /// The bytes are not a snapshot of this version.
+    #[error("snapshot does not decode: {0}; remove the data folder of this node to start it anew")]
+    Decode(#[from] postcard::Error),
+    /// The task that wrote the snapshot did not finish.
+    #[error("the snapshot writer stopped: {0}")]
+    Writer(#[from] tokio::task::JoinError),
+}
+
+/// The file that holds a node's last snapshot, in postcard's format.
+#[derive(Debug, Clone)]
+struct SnapshotFile {
+    folder: PathBuf,
+}
+
+impl SnapshotFile {
+    fn in_folder(folder: &Path) -> Self {
+        Self { folder: folder.to_path_buf() }
+    }
+
+    /// The encoded snapshot. `None` if there is none yet.
+    async fn read(&self) -> Result<Option<Vec<u8>>, SnapshotError> {
+        self.allow_missing(tokio::fs::read(self.path()).await)
+    }
+
+    /// Like [`Self::read`], for the start of a node.
+    fn read_blocking(&self) -> Result<Option<Vec<u8>>, SnapshotError> {
+        self.allow_missing(std::fs::read(self.path()))
+    }
+
+    /// Encodes and writes a snapshot, off the async threads. Returns its bytes.
+    async fn save(
+        &self,
+        snapshot: impl Serialize + Send + 'static,
+    ) -> Result<Vec<u8>, SnapshotError> {
+        let file = self.clone();
+        tokio::task::spawn_blocking(move || {
+            let bytes = postcard::to_stdvec(&snapshot)?;
+            file.replace_atomically(&bytes)
+                .map_err(|source| SnapshotError::File { path: file.path(), source })?;
+            Ok(bytes)
+        })
+        .await?
+    }
+
+    fn path(&self) -> PathBuf {
+        self.folder.join(SNAPSHOT_FILE_NAME)
+    }
+
+    fn allow_missing(&self, read: io::Result<Vec<u8>>) -> Result<Option<Vec<u8>>, SnapshotError> {
+        match read {
+            Ok(bytes) => Ok(Some(bytes)),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(source) => Err(SnapshotError::File { path: self.path(), source }),
+        }
+    }
+
+    /// Writes a temporary file, forces it to disk, and then replaces the old snapshot.
+    fn replace_atomically(&self, bytes: &[u8]) -> io::Result<()> {
+        let mut file = tempfile::NamedTempFile::new_in(&self.folder)?;
+        file.write_all(bytes)?;
+        file.as_file().sync_all()?;
+        file.persist(self.path()).map_err(|e| e.error)?;
+        // Makes the rename durable. Windows can't open a folder as a file.
+        if cfg!(unix) { std::fs::File::open(&self.folder)?.sync_all() } else { Ok(()) }
     }
 }

@@ -6,11 +6,8 @@
 
 pub mod batch;
 pub mod leader;
-mod leader_probe;
-pub mod leader_watcher;
 pub mod log;
 pub mod network;
-pub mod snapshot_file;
 pub mod state;
 pub mod state_machine;
 
@@ -39,6 +36,6 @@ openraft::declare_raft_types!(
 );
 
 /// openraft's handle, with our types.
-pub type Raft = openraft::Raft<TypeConfig>;
+pub(crate) type Raft = openraft::Raft<TypeConfig>;
 /// openraft's metrics, with our types.
-pub type RaftMetrics = openraft::RaftMetrics<NodeId, openraft::BasicNode>;
+type RaftMetrics = openraft::RaftMetrics<NodeId, openraft::BasicNode>;

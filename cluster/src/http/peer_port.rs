@@ -1,14 +1,17 @@
-//! The routes of the peer port that receive Raft's messages.
+//! The peer port, which receives Raft's messages, and only from the nodes of this cluster.
 
 use axum::Router;
 use axum::body::Bytes;
-use axum::extract::{DefaultBodyLimit, State};
-use axum::http::StatusCode;
+use axum::extract::{DefaultBodyLimit, Request, State};
+use axum::http::{HeaderMap, StatusCode};
+use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::{request, responses};
+use crate::metrics::RejectionReason;
 use crate::node::ClusterNode;
 use crate::raft::network::{APPEND_PATH, ELECT_PATH, READ_INDEX_PATH, SNAPSHOT_PATH, VOTE_PATH};
 
@@ -67,4 +70,34 @@ async fn handle_read_index(State(node): State<ClusterNode>) -> Response {
         Ok((read, _)) => read.map_or(0, |id| id.index).to_string().into_response(),
         Err(error) => (StatusCode::SERVICE_UNAVAILABLE, error.to_string()).into_response(),
     }
+}
+
+/// Delays all requests while the node is paused, and rejects those that don't come from a node of
+/// the cluster. Without this check, any web page could get requests processed on this port.
+pub async fn peer_access_middleware(
+    State(node): State<ClusterNode>,
+    request: Request,
+    next: Next,
+) -> Response {
+    node.peers.pause_gate.wait_until_open().await;
+    let response = match reject_unless_peer(&node, request.headers()) {
+        Some(rejection) => rejection,
+        None => next.run(request).await,
+    };
+    node.peers.pause_gate.wait_until_open().await;
+    response
+}
+
+fn reject_unless_peer(node: &ClusterNode, headers: &HeaderMap) -> Option<Response> {
+    if !request::is_allowed_host(request::host_without_port(request::host_header(headers)), &[]) {
+        node.metrics.record_rejection(RejectionReason::Host);
+        let message = "The peer port accepts only requests to a loopback address";
+        return Some(responses::text_response(StatusCode::MISDIRECTED_REQUEST, message));
+    }
+    if !node.secret.matches_headers(headers) {
+        node.metrics.record_rejection(RejectionReason::Secret);
+        let message = "The peer port is for the nodes of this cluster only";
+        return Some(responses::text_response(StatusCode::FORBIDDEN, message));
+    }
+    None
 }
