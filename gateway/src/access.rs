@@ -6,9 +6,6 @@
 //! origin with every request whose response a script can read, and with every POST. A request
 //! without an origin needs the token, and must not come from a page.
 
-mod host;
-mod token;
-
 use std::net::IpAddr;
 
 use axum::http::header::{self, HeaderMap, HeaderName, HeaderValue};
@@ -16,15 +13,13 @@ use axum::http::request::Parts;
 use axum::http::uri::PathAndQuery;
 use axum::http::{Method, StatusCode};
 
-use crate::url_host::{http_origin, ip_as_url_host};
-
-pub use self::token::PathToken;
+use crate::url_host::{http_origin, ip_as_url_host, strip_port};
 
 const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 
 /// Why a request is not forwarded.
 #[derive(Debug, PartialEq, Eq)]
-pub struct AccessDenial {
+pub(crate) struct AccessDenial {
     /// The status of the response.
     pub status: StatusCode,
     /// The body of the response.
@@ -33,7 +28,7 @@ pub struct AccessDenial {
 
 /// Who may use the gateway.
 #[derive(Debug, Clone, Default)]
-pub struct AccessPolicy {
+pub(crate) struct AccessPolicy {
     /// Origins of pages, in the form that browsers send.
     pub origins: Vec<String>,
     /// The port of the page that the gateway serves.
@@ -95,6 +90,34 @@ impl AccessPolicy {
         let served = self.page_port.is_some_and(|port| is_own_page(origin, port, local_ip));
         served || self.origins.iter().any(|allowed| allowed == origin)
     }
+
+    /// Checks that the request's host is a name of this machine, which a foreign site can't have.
+    fn check_host(&self, head: &Parts, local_ip: IpAddr) -> Result<(), AccessDenial> {
+        let mut values = head.headers.get_all(header::HOST).iter();
+        let host = values.next().and_then(|host| host.to_str().ok()).unwrap_or("");
+        // If the request line has a whole URL, its host is checked too.
+        let of_uri = head.uri.authority().map(|authority| authority.as_str());
+        let is_allowed = values.next().is_none()
+            && self.is_allowed_host(strip_port(host), local_ip)
+            && of_uri.is_none_or(|name| self.is_allowed_host(strip_port(name), local_ip));
+        if is_allowed {
+            return Ok(());
+        }
+        Err(AccessDenial {
+            status: StatusCode::MISDIRECTED_REQUEST,
+            message: format!(
+                "{host:?} is not a name of this gateway; use 127.0.0.1, or start it with \
+                 --allow-host"
+            ),
+        })
+    }
+
+    fn is_allowed_host(&self, name: &str, local_ip: IpAddr) -> bool {
+        let lower = name.to_ascii_lowercase();
+        let lower = lower.strip_suffix('.').unwrap_or(&lower);
+        names_local_address(lower, local_ip)
+            || self.hosts.iter().any(|allowed| allowed.eq_ignore_ascii_case(lower))
+    }
 }
 
 /// `OPTIONS *` has no path, and counts as a request for `/`.
@@ -118,6 +141,53 @@ fn is_own_page(origin: &str, port: u16, local_ip: IpAddr) -> bool {
 
 fn forbidden_denial(text: impl Into<String>) -> AccessDenial {
     AccessDenial { status: StatusCode::FORBIDDEN, message: text.into() }
+}
+
+/// `/` and the token. Every path must begin with it.
+#[derive(Debug, Clone)]
+pub(crate) struct PathToken(String);
+
+impl PathToken {
+    /// A token of 128 random bits.
+    pub fn generate() -> anyhow::Result<Self> {
+        let mut bytes = [0; 16];
+        getrandom::fill(&mut bytes)
+            .map_err(|error| anyhow::anyhow!("no random numbers: {error}"))?;
+        Ok(Self(bytes.iter().fold("/".to_owned(), |text, byte| format!("{text}{byte:02x}"))))
+    }
+
+    pub fn as_path_prefix(&self) -> &str {
+        &self.0
+    }
+
+    /// The path without the token, or `None` if it does not begin with the token.
+    fn strip_from(&self, path: &PathAndQuery) -> Option<PathAndQuery> {
+        let token = self.as_path_prefix();
+        let (prefix, rest) = path.as_str().split_at_checked(token.len())?;
+        // Constant time, so that the duration reveals nothing about the token.
+        let differs = prefix.bytes().zip(token.bytes()).fold(0, |sum, (a, b)| sum | (a ^ b));
+        if differs != 0 {
+            return None;
+        }
+        match rest.bytes().next() {
+            Some(b'/') => rest.parse().ok(),
+            None | Some(b'?') => format!("/{rest}").parse().ok(),
+            Some(_) => None,
+        }
+    }
+}
+
+/// Whether a name in lower case means the address on which a request arrived, independent of DNS.
+/// On loopback, every name of loopback counts.
+fn names_local_address(name: &str, local_ip: IpAddr) -> bool {
+    let bare = name.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(name);
+    let address: Option<IpAddr> = bare.parse().ok();
+    if !local_ip.is_loopback() {
+        return address == Some(local_ip);
+    }
+    address.is_some_and(|ip| ip.is_loopback())
+        || name == "localhost"
+        || name.ends_with(".localhost")
 }
 
 #[cfg(test)]

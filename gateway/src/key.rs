@@ -8,7 +8,7 @@ use fwit_plan::secret::SecretMask;
 
 /// A key and the header that carries it.
 #[derive(Clone)]
-pub struct GatewayApiKey {
+pub(crate) struct GatewayApiKey {
     name: HeaderName,
     value: HeaderValue,
     mask: SecretMask,

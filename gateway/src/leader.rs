@@ -5,7 +5,7 @@ use axum::http::{HeaderMap, StatusCode, header};
 use url::Url;
 
 #[derive(Debug, PartialEq, Eq)]
-pub enum RedirectTarget {
+pub(crate) enum RedirectTarget {
     /// A node of the gateway, by its index.
     Node(usize),
     /// Another server, by its origin.
@@ -13,13 +13,16 @@ pub enum RedirectTarget {
 }
 
 /// The `Location` of a response, if the response is a redirect.
-pub fn redirect_location(status: StatusCode, headers: &HeaderMap) -> Option<&header::HeaderValue> {
+pub(crate) fn redirect_location(
+    status: StatusCode,
+    headers: &HeaderMap,
+) -> Option<&header::HeaderValue> {
     let redirects = status.is_redirection() && status != StatusCode::NOT_MODIFIED;
     headers.get(header::LOCATION).filter(|_| redirects)
 }
 
 /// Resolves a `Location` against the requested URL. `None` if the result is not an HTTP address.
-pub fn resolve_redirect_target<'a>(
+pub(crate) fn resolve_redirect_target<'a>(
     nodes: impl Iterator<Item = &'a Url>,
     request_url: &str,
     location: &str,
@@ -37,7 +40,7 @@ pub fn resolve_redirect_target<'a>(
 }
 
 /// A node's base path, without a slash at its end.
-pub fn base_path(node: &Url) -> &str {
+pub(crate) fn base_path(node: &Url) -> &str {
     node.path().trim_end_matches('/')
 }
 
@@ -48,7 +51,7 @@ fn is_under_node_url(node: &Url, destination: &Url) -> bool {
 }
 
 /// The path and query of a `Location`, below a node's URL.
-pub fn path_at_node(node: &Url, request_url: &str, location: &str) -> Option<String> {
+pub(crate) fn path_at_node(node: &Url, request_url: &str, location: &str) -> Option<String> {
     let destination = Url::parse(request_url).ok()?.join(location).ok()?;
     destination.as_str().strip_prefix(node.as_str().trim_end_matches('/')).map(Into::into)
 }

@@ -12,18 +12,13 @@
 //! `tests/gateway` tests the behaviour described in the README, with real sockets.
 
 pub mod access;
-pub mod client_certificate;
 mod complete_body;
 pub mod flags;
-mod hop_by_hop;
 pub mod key;
 pub mod leader;
-mod pem_file;
 pub mod proxy;
 pub mod response;
-pub mod response_headers;
 pub mod run;
 pub mod tls;
-pub mod upgrade;
 pub mod upstream;
 mod url_host;

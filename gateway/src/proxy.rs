@@ -4,22 +4,24 @@ use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
 use axum::body::{Body, HttpBody};
-use axum::http::header::{self, HeaderName, HeaderValue};
+use axum::http::header::{self, CONNECTION, HeaderName, HeaderValue, UPGRADE};
 use axum::http::request::Parts;
 use axum::http::uri::PathAndQuery;
-use axum::http::{Method, Request, Response, StatusCode, Uri};
+use axum::http::{HeaderMap, Method, Request, Response, StatusCode, Uri};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper::Version;
 use hyper::body::Incoming;
+use hyper::upgrade::OnUpgrade;
+use hyper_util::rt::TokioIo;
 
 use crate::access::{AccessDenial, AccessPolicy, PathToken};
 use crate::complete_body::CompleteHttp2Body;
 use crate::flags::NodeConfig;
 use crate::key::GatewayApiKey;
 use crate::leader::{self, RedirectTarget};
+use crate::response;
 use crate::upstream::{self, UpstreamClient};
 use crate::url_host::{http_origin, strip_port};
-use crate::{hop_by_hop, response, response_headers, upgrade};
 
 /// Maximum size of a request's path and headers.
 const MAX_HEADER_BYTES: usize = 32 << 10;
@@ -47,7 +49,7 @@ const BLOCKED_REQUEST_HEADERS: [HeaderName; 11] = [
 
 /// A node and its port on the gateway.
 #[derive(Debug, Clone)]
-pub struct ProxiedNode {
+pub(crate) struct ProxiedNode {
     pub node: NodeConfig,
     /// The port at which the gateway serves it.
     pub port: u16,
@@ -72,7 +74,7 @@ impl ProxiedNode {
 
 /// The state that all requests share.
 #[derive(Debug)]
-pub struct GatewayState {
+pub(crate) struct GatewayState {
     /// The nodes, in the order of their flags.
     pub nodes: Vec<ProxiedNode>,
     /// Who may use it.
@@ -115,7 +117,7 @@ impl GatewayState {
         if let Some(key) = &self.key {
             key.remove_headers_containing_key(response.headers_mut());
         }
-        response_headers::add_common_headers(response.headers_mut(), allowed_origin, upstream_time);
+        response::add_common_headers(response.headers_mut(), allowed_origin, upstream_time);
         response
     }
 
@@ -165,7 +167,7 @@ impl GatewayState {
             return Err(AccessDenial { status: StatusCode::BAD_REQUEST, message: text });
         };
         let request_host = request.headers().get(header::HOST).cloned();
-        let is_websocket = hop_by_hop::is_websocket_request(request.headers());
+        let is_websocket = is_websocket_request(request.headers());
         let page = is_websocket.then(|| hyper::upgrade::on(&mut request));
         let sent = Instant::now();
         let result = self
@@ -188,7 +190,7 @@ impl GatewayState {
         }
         let switched = status == StatusCode::SWITCHING_PROTOCOLS;
         match page {
-            Some(page) if switched => upgrade::spawn_tunnel(page, &mut response),
+            Some(page) if switched => spawn_tunnel(page, &mut response),
             _ if switched => {
                 let text = format!("{} switched protocols unexpectedly", proxied.node.name);
                 return Err(AccessDenial { status: StatusCode::BAD_GATEWAY, message: text });
@@ -202,8 +204,8 @@ impl GatewayState {
         });
         *out.status_mut() = status;
         *out.headers_mut() = head.headers;
-        hop_by_hop::strip_hop_by_hop_headers(out.headers_mut(), switched);
-        response_headers::remove_blocked_upstream_headers(out.headers_mut());
+        strip_hop_by_hop_headers(out.headers_mut(), switched);
+        response::remove_blocked_upstream_headers(out.headers_mut());
         Ok(out)
     }
 
@@ -225,7 +227,7 @@ impl GatewayState {
         *request.uri_mut() = uri;
         let headers = request.headers_mut();
         *headers = head.headers;
-        hop_by_hop::strip_hop_by_hop_headers(headers, is_websocket);
+        strip_hop_by_hop_headers(headers, is_websocket);
         for name in BLOCKED_REQUEST_HEADERS {
             headers.remove(name);
         }
@@ -332,4 +334,95 @@ async fn drain_body(mut body: Incoming, max_bytes: usize) {
     };
     // A body that is too slow only costs the reuse of its connection.
     let _ = tokio::time::timeout(DRAIN_TIMEOUT, read).await;
+}
+
+// The headers that apply to one connection, such as those that ask for a WebSocket. A proxy must
+// not pass them on.
+
+/// Headers that apply to one connection, not to the request.
+const HOP_BY_HOP_HEADERS: [HeaderName; 8] = [
+    CONNECTION,
+    UPGRADE,
+    HeaderName::from_static("keep-alive"),
+    HeaderName::from_static("proxy-authorization"),
+    HeaderName::from_static("proxy-connection"),
+    HeaderName::from_static("te"),
+    HeaderName::from_static("trailer"),
+    HeaderName::from_static("transfer-encoding"),
+];
+
+fn is_websocket_request(headers: &HeaderMap) -> bool {
+    let websocket = headers.get(UPGRADE).map(HeaderValue::as_bytes);
+    connection_header_names(headers).any(|name| name == UPGRADE)
+        && websocket.is_some_and(|kind| kind.eq_ignore_ascii_case(b"websocket"))
+}
+
+/// Removes the hop-by-hop headers. For a WebSocket, the two upgrade headers are set again.
+fn strip_hop_by_hop_headers(headers: &mut HeaderMap, is_websocket: bool) {
+    let named: Vec<HeaderName> = connection_header_names(headers).collect();
+    for name in named.iter().chain(&HOP_BY_HOP_HEADERS) {
+        headers.remove(name);
+    }
+    if is_websocket {
+        headers.insert(CONNECTION, HeaderValue::from_static("upgrade"));
+        headers.insert(UPGRADE, HeaderValue::from_static("websocket"));
+    }
+}
+
+/// The headers that `Connection` names.
+fn connection_header_names(headers: &HeaderMap) -> impl Iterator<Item = HeaderName> {
+    let lists = headers.get_all(CONNECTION).iter().filter_map(|list| list.to_str().ok());
+    lists.flat_map(|list| list.split(',')).filter_map(|name| name.trim().parse().ok())
+}
+
+/// Copies bytes between the page and the node until both have closed, or one side fails.
+fn spawn_tunnel(page: OnUpgrade, response: &mut Response<Incoming>) {
+    let node = hyper::upgrade::on(response);
+    tokio::spawn(async move {
+        if let Ok((page, node)) = tokio::try_join!(page, node) {
+            let mut page = TokioIo::new(page);
+            let mut node = TokioIo::new(node);
+            // If one side fails, the other is closed too.
+            let _ = tokio::io::copy_bidirectional(&mut page, &mut node).await;
+        }
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn header_map(list: &[(&'static str, &'static str)]) -> HeaderMap {
+        list.iter()
+            .map(|(name, value)| (name.parse().unwrap(), HeaderValue::from_static(value)))
+            .collect()
+    }
+
+    #[test]
+    fn strips_hop_by_hop_headers() {
+        let mut all = header_map(&[
+            ("connection", "close, X-One"),
+            ("x-one", "1"),
+            ("x-two", "2"),
+            ("te", "trailers"),
+            ("upgrade", "h2c"),
+        ]);
+        assert!(!is_websocket_request(&all));
+        strip_hop_by_hop_headers(&mut all, false);
+        assert_eq!(all, header_map(&[("x-two", "2")]));
+    }
+
+    #[test]
+    fn websocket_upgrade_needs_both_headers() {
+        let mut all =
+            header_map(&[("connection", "keep-alive, Upgrade"), ("upgrade", "WebSocket")]);
+        assert!(is_websocket_request(&all));
+        assert!(!is_websocket_request(&header_map(&[("upgrade", "websocket")])));
+        assert!(!is_websocket_request(&header_map(&[
+            ("connection", "upgrade"),
+            ("upgrade", "h2c")
+        ])));
+        strip_hop_by_hop_headers(&mut all, true);
+        assert_eq!(all, header_map(&[("connection", "upgrade"), ("upgrade", "websocket")]));
+    }
 }

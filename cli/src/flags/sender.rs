@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use fwit_gateway::client_certificate::ClientCertificateFlags;
+use fwit_gateway::tls::ClientCertificateFlags;
 
 use super::ConnectionFlags;
 use super::browser::BrowserFlags;

@@ -10,8 +10,8 @@ use std::thread::available_parallelism;
 
 use anyhow::Result;
 use fwit_engine::environment::FaultInjector;
-use fwit_gateway::client_certificate::ClientCertificate;
 use fwit_gateway::tls;
+use fwit_gateway::tls::ClientCertificate;
 use fwit_native_transport::clock::NativeClock;
 use fwit_native_transport::open_file_limit::raise_and_get_connection_limit;
 use fwit_native_transport::options::Proxy;
