@@ -32,7 +32,7 @@ pub fn evaluate_saved_run_checks(flags: &CheckFlags) -> Result<ExitOutcome> {
         ),
     }
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
-    show::document::write_blocks(&mut sheet, &blocks);
+    show::write_blocks(&mut sheet, &blocks);
     baselines.warn_about_plan_mismatch(&run, &mut sheet);
     if flags.gate.json {
         terminal::print_stderr_line(sheet.into_text().trim_end());

@@ -4,7 +4,7 @@ use anyhow::Result;
 
 use crate::flags::{ExportCommand, ScriptExportFlags};
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
-use crate::{announce, files};
+use crate::{files, progress};
 
 /// Writes a plan as a script, and lists what the script leaves out.
 ///
@@ -14,7 +14,7 @@ pub fn export_plan_as_script(task: &ExportCommand) -> Result<()> {
     let ExportCommand::K6(ScriptExportFlags { plan, output }) = task;
     let plan = crate::targets::load_plan_or_preset(plan)?;
     let script = fwit_export::k6::export_k6_script(&plan)?;
-    announce::warn_of_literal_secrets(&plan, &[]);
+    progress::warn_of_literal_secrets(&plan, &[]);
     files::write_to_file_or_stdout(output.as_deref(), &script.text)?;
 
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());

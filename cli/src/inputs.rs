@@ -1,4 +1,5 @@
-//! Reads the data files that the command line names. A plan never makes the CLI read a file.
+//! Reads what the command line supplies beside a plan: data files, the API key and trusted origins.
+//! A plan never makes the CLI read a file.
 
 use std::fs::File;
 use std::io::Read;
@@ -6,7 +7,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use fwit_plan::data::{MAX_DATA_FILE_BYTES, RunInputs, SuppliedFile, SuppliedInputs};
-use fwit_plan::plan::Plan;
+use fwit_plan::plan::{ClusterConfig, Plan};
 
 use crate::files::STDIO_PATH;
 use crate::flags::BrowserFlags;
@@ -55,4 +56,23 @@ pub fn load_plan_inputs(plan: &mut Plan, supplied: SuppliedInputs) -> Result<Run
     inputs.missing_file_message(protocol).map_or(Ok(()), |message| Err(anyhow!(message)))?;
     inputs.describe_files(protocol, &mut plan.data);
     Ok(inputs)
+}
+
+/// The nodes' API key.
+pub fn read_api_key_from_env(flags: &BrowserFlags) -> Result<Option<String>> {
+    let Some(name) = &flags.key_env else { return Ok(None) };
+    let key = std::env::var(name).map_err(|_| {
+        anyhow::anyhow!(
+            "--key-env: no such environment variable is set. Pass the variable's name, not the key"
+        )
+    });
+    key.map(Some)
+}
+
+/// Applies `--trust` to a cluster.
+pub fn add_trusted_origins(cluster: &mut ClusterConfig, origins: &[String]) -> Result<()> {
+    cluster.add_trusted_origins(origins).map_err(|problems| {
+        let problems: Vec<String> = problems.iter().map(ToString::to_string).collect();
+        anyhow!("--trust: {}", problems.join("; "))
+    })
 }

@@ -10,7 +10,10 @@ use std::{io, thread};
 use anyhow::{Context as _, Result};
 use tokio::runtime::Builder;
 
+use crate::browsers::BrowserStopHandle;
 use crate::exit::ExitOutcome;
+use crate::faults::ShellFaultInjector;
+use crate::progress::ProgressReporter;
 
 /// A SIGINT that follows another one this quickly is a copy, forwarded by a wrapper such as
 /// `timeout` or `npm`.
@@ -128,4 +131,19 @@ impl InterruptSignals {
         let _ = tokio::signal::ctrl_c().await;
         StopSignal::CtrlC
     }
+}
+
+/// The first Ctrl-C stops the browsers. The second one undoes the faults, before the process exits.
+pub fn stop_load_on_interrupt(
+    progress: &ProgressReporter,
+    browsers: &BrowserStopHandle,
+    faults: &ShellFaultInjector,
+) -> Result<InterruptFlag> {
+    let browsers = browsers.clone();
+    let faults = faults.clone();
+    InterruptFlag::install_handler(
+        progress.line_printer(),
+        move || browsers.request_stop(),
+        move || faults.undo_all_detached(),
+    )
 }

@@ -4,7 +4,6 @@
 //! This crate is responsible for the command line, terminal output, the embedded page and exit
 //! codes. Statistics, result texts and comparisons are in the library crates. The tests in
 //! tests/cli/ run the binary.
-
 #![cfg_attr(
     not(unix),
     allow(dead_code, unused_imports, reason = "`ab` and `bisect` exist only on Unix")
@@ -12,15 +11,12 @@
 
 #[cfg(unix)]
 mod ab;
-mod announce;
-mod api_key;
 mod browsers;
 mod capacity;
 mod check;
 mod checkpoint;
 mod compare;
 mod convert;
-mod cpu_monitor;
 #[cfg(feature = "cluster")]
 mod demo;
 mod exit;
@@ -32,15 +28,11 @@ mod files;
 mod flags;
 mod gate;
 mod gateway;
-#[cfg(test)]
-mod generated_docs_tests;
 mod inputs;
 mod interrupt;
-mod load_interrupt;
 mod metrics;
 mod native;
 mod native_engine;
-mod native_host;
 mod native_load;
 mod node_probe;
 mod open;
@@ -62,19 +54,15 @@ mod run_metadata;
 mod run_totals;
 mod runtime;
 mod save;
-mod scheduler;
 mod serve;
 mod show;
 mod simulate;
 mod skipped_files;
 mod start_error;
-mod status_line;
 mod sweep;
-mod sweep_end;
 mod targets;
 mod terminal;
 mod trial;
-mod trust;
 mod unavailable;
 mod user_browser;
 mod validation;
@@ -82,8 +70,9 @@ mod validation;
 use std::process::ExitCode;
 
 use anyhow::Result;
-use exit::ExitOutcome;
-use flags::CliCommand;
+
+use self::exit::ExitOutcome;
+use self::flags::CliCommand;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -165,4 +154,87 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
         }
     }
     .map(|()| ExitOutcome::Success)
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{Arg, Command};
+
+    use crate::flags::command_definition;
+
+    // Checks the generated tables of the manual. `UPDATE_GOLDEN=1` writes them.
+
+    fn assert_docs_table_current(page: &str, table: &str) {
+        const GENERATED_MARKER: &str = "<!-- generated -->\n";
+        let path = format!("{}/../docs/reference/{page}", env!("CARGO_MANIFEST_DIR"));
+        let text = std::fs::read_to_string(&path).unwrap();
+        let (before, old) = text.split_once(GENERATED_MARKER).unwrap();
+        if std::env::var_os("UPDATE_GOLDEN").is_some() {
+            std::fs::write(path, [before, GENERATED_MARKER, table].concat()).unwrap();
+        } else {
+            assert_eq!(old, table, "UPDATE_GOLDEN=1 cargo test --workspace the_manual_has");
+        }
+    }
+
+    fn flag_table_row(flag: &Arg) -> String {
+        let takes_value = flag.get_action().takes_values();
+        let default = flag.get_default_values().first().filter(|_| takes_value);
+        let default =
+            default.map(|value| format!(" [default: {}]", value.display())).unwrap_or_default();
+        let values: Vec<_> =
+            flag.get_possible_values().iter().map(|v| v.get_name().to_owned()).collect();
+        let values =
+            if values.is_empty() { String::new() } else { format!(" [{}]", values.join(", ")) };
+        let short = flag.get_short().map(|letter| format!("-{letter}, ")).unwrap_or_default();
+        let help = flag
+            .get_long_help()
+            .or(flag.get_help())
+            .map(ToString::to_string)
+            .unwrap_or_default()
+            .replace('<', "\\<")
+            .replace('*', "\\*");
+        let aliases = flag.get_visible_aliases().unwrap_or_default();
+        let aliases = String::from_iter(aliases.iter().flat_map(|alias| [", `--", alias, "`"]));
+        let cells = [format!("`{short}{flag}`{aliases}"), help + &values + &default];
+        format!("| {} |\n", cells.map(|cell| cell.replace('|', "\\|")).join(" | "))
+    }
+
+    fn render_subcommand_sections(command: &Command, path: &str) -> String {
+        let mut text = String::new();
+        for command in
+            command.get_subcommands().filter(|c| !c.is_hide_set() && c.get_name() != "help")
+        {
+            let path = format!("{path} {}", command.get_name());
+            text += &format!("\n## {path}\n\n{}.\n", command.get_about().unwrap());
+            let flags = command.get_arguments().filter(|flag| {
+                !flag.is_hide_set() && !["help", "version"].contains(&flag.get_id().as_str())
+            });
+            let rows = String::from_iter(flags.map(flag_table_row));
+            if !rows.is_empty() {
+                text += &format!("\n| flag | meaning |\n| --- | --- |\n{rows}");
+            }
+            text += &render_subcommand_sections(command, &path);
+        }
+        text
+    }
+
+    #[test]
+    fn the_manual_has_every_flag() {
+        let mut cli = command_definition();
+        cli.build();
+        assert_docs_table_current("flags.md", &render_subcommand_sections(&cli, "fwit"));
+    }
+
+    #[test]
+    fn the_manual_has_every_metric() {
+        let row = |family: fwit_export::openmetrics::MetricFamily| {
+            let labels = family.labels.join(", ");
+            format!("| `{}` | {} | {labels} | {} |\n", family.name, family.kind.name(), family.help)
+        };
+        let rows = fwit_export::openmetrics::METRIC_FAMILIES.map(row).concat();
+        assert_docs_table_current(
+            "export.md",
+            &format!("\n| name | type | labels | meaning |\n| --- | --- | --- | --- |\n{rows}"),
+        );
+    }
 }

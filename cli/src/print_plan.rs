@@ -4,8 +4,8 @@ use anyhow::Result;
 use fwit_plan::plan::serialization;
 use fwit_plan::plan::written_yaml::plan_to_yaml;
 
-use crate::announce::warn_of_literal_secrets;
 use crate::flags::PlanFlags;
+use crate::progress::warn_of_literal_secrets;
 use crate::targets::Target;
 use crate::terminal;
 use crate::validation::validation_error;

@@ -24,11 +24,10 @@ use fwit_tasks::simulation::{SimulatedRun, SimulationHost};
 use crate::checkpoint::CheckpointFile;
 use crate::interrupt::InterruptFlag;
 use crate::periods::{PeriodObserver, new_experiment_task};
-use crate::progress::ProgressReporter;
+use crate::progress::{ProgressReporter, StatusLine};
 use crate::run_metadata;
 use crate::runtime::block_on_local;
 use crate::start_error::start_error_with_trust_hint;
-use crate::status_line::StatusLine;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 

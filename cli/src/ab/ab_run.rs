@@ -11,12 +11,10 @@ use fwit_analysis::experiment::view::ExperimentView;
 use fwit_plan::plan::ClusterConfig;
 use fwit_quantities::sides::Sides;
 
-use super::benchmark::BenchmarkRunner;
-use super::decimal_comma::DecimalCommaResolver;
+use super::benchmark::{self, BenchmarkRunner, DecimalCommaResolver};
+use super::builds::{self, VariantBuild};
+use super::keeps_state_on_nodes;
 use super::output::BenchmarkOutputParser;
-use super::plan::keeps_state_on_nodes;
-use super::variant_build::VariantBuild;
-use super::{command, process_faults, readiness};
 use crate::faults::has_external_faults;
 use crate::flags::BenchmarkFlags;
 use crate::interrupt::InterruptFlag;
@@ -106,7 +104,7 @@ impl<'a> AbRun<'a> {
                 build.stop();
                 continue;
             }
-            if self.has_process_faults && !process_faults::all_nodes_listening(cluster) {
+            if self.has_process_faults && !builds::all_nodes_listening(cluster) {
                 // The plan has killed a node.
                 build.stop();
             }
@@ -130,16 +128,16 @@ impl<'a> AbRun<'a> {
         let host = build.host().to_owned();
         let port = build.port();
         let is_ready = || match (&self.load.ready, &self.load.load) {
-            (Some(ready), _) => command::run_shell_command(
+            (Some(ready), _) => benchmark::run_shell_command(
                 ready,
                 &variables,
-                readiness::PROBE_TIMEOUT,
+                builds::PROBE_TIMEOUT,
                 self.interrupt,
             )
             .map(drop)
             .context("--ready"),
-            (None, Some(_)) => readiness::check_port_accepts_connections(&host, port),
-            (None, None) => readiness::check_cluster_ready(cluster, self.client_config),
+            (None, Some(_)) => builds::check_port_accepts_connections(&host, port),
+            (None, None) => builds::check_cluster_ready(cluster, self.client_config),
         };
         if build.is_started_by_fwit() || self.load.ready.is_some() {
             self.progress.announce_step(&format!("{} starts", build.name));
@@ -147,14 +145,19 @@ impl<'a> AbRun<'a> {
                 ensure!(!self.interrupt.is_interrupted(), "stopped while {} started", build.name);
                 build.check_still_running()
             };
-            readiness::wait_until_ready(is_alive, is_ready)?;
+            builds::wait_until_ready(is_alive, is_ready)?;
         } else {
             is_ready()?;
         }
         if let Some(prepare) = &self.load.prepare {
             self.progress.announce_step(&format!("Preparing {}", build.name));
-            command::run_shell_command(prepare, &variables, self.command_timeout(), self.interrupt)
-                .context("--prepare")?;
+            benchmark::run_shell_command(
+                prepare,
+                &variables,
+                self.command_timeout(),
+                self.interrupt,
+            )
+            .context("--prepare")?;
         }
         Ok(())
     }
@@ -193,7 +196,7 @@ impl<'a> AbRun<'a> {
             variables.push(("FWIT_PERIOD", file.design.period_s.to_string()));
             variables
                 .extend(self.variables.iter().map(|(name, value)| (name.as_str(), value.clone())));
-            command::run_shell_command(load, &variables, self.command_timeout(), self.interrupt)?
+            benchmark::run_shell_command(load, &variables, self.command_timeout(), self.interrupt)?
                 .parse_metrics(&reader)
         };
         let mut commas = self.decimal_commas.borrow_mut();

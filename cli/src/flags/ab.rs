@@ -5,10 +5,9 @@ use std::path::PathBuf;
 use clap::Args;
 use fwit_plan::plan::settings::Setting;
 
-use super::seconds::whole_seconds;
 use super::{
     BrowserFlags, DataFlags, ExperimentGateFlags, MetricsEndpointFlags, NetworkFlags, SaveFlags,
-    TextFlags,
+    TextFlags, whole_seconds,
 };
 
 #[derive(Debug, Args)]

@@ -13,8 +13,8 @@ use fwit_worker_protocol::native::NativeStatus;
 
 use crate::faults::{ShellFaultInjector, has_external_faults};
 use crate::flags::{BrowserFlags, NativeEngineFlags};
+use crate::inputs::add_trusted_origins;
 use crate::native::NativeClientConfig;
-use crate::trust::add_trusted_origins;
 
 pub struct EngineCredentials {
     pub faults: ShellFaultInjector,

@@ -13,13 +13,11 @@ use fwit_worker_protocol::native::{NativeLoad, QueuedRun};
 use fwit_worker_protocol::{FromWorker, RunFailure, StartRequest, ToWorker};
 
 use super::credentials::EngineCredentials;
-use super::delivery::{Delivery, EndedRun};
-use super::frontend::host_for_page;
-use super::isolate::isolate;
-use super::output_folder::{checkpoint_in, save_and_announce};
-use super::socket::PageConnection;
+use super::{
+    Delivery, EndedRun, PageConnection, checkpoint_in, host_for_page, isolate, save_and_announce,
+};
 use crate::checkpoint::CheckpointFile;
-use crate::native_host::NativeHost;
+use crate::native_load::NativeHost;
 
 const MAX_ID_BYTES: usize = 64;
 

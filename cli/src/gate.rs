@@ -1,0 +1,486 @@
+//! Turns the list of checks into an exit code. The child modules report the same checks.
+//!
+//! Invariants: the checks come from `fwit_analysis::checks`, as in the page. Flags only add
+//! baseline rules and select which results count. Noise never fails a check.
+//!
+//! End-to-end tests are in tests/cli/checks.rs.
+
+use std::fs::OpenOptions;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, anyhow};
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::run::columns::StatColumn;
+use fwit_analysis::run::intervals::regression::{self, BaselineRule, RunWithView};
+use fwit_analysis::run::intervals::{MIN_SECONDS_FOR_INTERVAL, settings_hash};
+use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
+use fwit_export::{ExportFormat, ExportSelection, export_run};
+use fwit_plan::plan::serialization::PlanFile;
+use fwit_quantities::sample::RequestOutcome::{Conflict, NotFound};
+use fwit_quantities::units::Micros;
+use fwit_run_file::flows::FlowResult;
+use fwit_view_model::document::{BuiltTabs, Document};
+use fwit_view_model::run::checks::describe_check;
+use fwit_view_model::run::messages;
+use quick_xml::escape::escape;
+use serde_json::{Map, Value, json};
+
+use crate::exit::ExitOutcome;
+use crate::files::{self, LoadedRun};
+use crate::flags::{ExitPolicyFlags, ExperimentGateFlags, ReportPaths, RunGateFlags};
+use crate::opened_runs;
+use crate::terminal::{self, TerminalTextBuilder, TerminalTone, replace_control_chars_with_spaces};
+
+impl ExitPolicyFlags {
+    /// Marks the checks that do not count.
+    pub fn apply_waivers(self, checks: &mut [Check]) {
+        for check in checks.iter_mut().filter(|c| self.allow_findings && c.kind.is_correctness()) {
+            check.waiver.get_or_insert(CheckWaiver::AllowFindings);
+        }
+    }
+
+    pub fn exit_outcome<'a>(self, checks: impl IntoIterator<Item = &'a Check>) -> ExitOutcome {
+        match overall_status(checks) {
+            CheckStatus::Failed => ExitOutcome::Failed,
+            CheckStatus::NotChecked => ExitOutcome::NotChecked,
+            CheckStatus::Inconclusive if self.strict => ExitOutcome::NotChecked,
+            CheckStatus::Inconclusive | CheckStatus::Passed => ExitOutcome::Success,
+        }
+    }
+}
+
+impl RunGateFlags {
+    /// Completes the run's checks with the rules and waivers of the command line.
+    pub fn apply_gate_to_run(&self, baselines: &BaselineRules, run: &mut LoadedRun) -> ExitOutcome {
+        let rules = baselines.evaluate(run);
+        run.view.file.checks.extend(rules);
+        self.policy.apply_waivers(&mut run.view.file.checks);
+        self.policy.exit_outcome(&run.view.file.checks)
+    }
+
+    /// Writes the files that the flags name.
+    pub fn write_reports(&self, run: &LoadedRun) -> Result<()> {
+        let view = &run.view;
+        if let Some(path) = &self.junit {
+            let suite = render_junit_xml(
+                &view.file.name,
+                view.file.window.measured_s,
+                &view.file.checks,
+                self.policy,
+            );
+            files::write_output(path, &suite)?;
+        }
+        let text =
+            export_run(ExportFormat::Markdown, &run.file, view, &ExportSelection::default())?.text;
+        write_report_and_step_summary(self.markdown.as_deref(), &text)
+    }
+}
+
+impl ExperimentGateFlags {
+    /// Applies the command line's waivers to the experiment's checks. Without `--fail-if-worse`,
+    /// only the checks of the comparison's own validity count.
+    pub fn apply_gate_to_experiment(&self, view: &mut ExperimentView) -> ExitOutcome {
+        self.policy.apply_waivers(&mut view.checks);
+        let is_about_validity = |kind| {
+            matches!(
+                kind,
+                CheckKind::Fault | CheckKind::LoadCompleted | CheckKind::BenchmarkNumbers
+            )
+        };
+        let checks = view.checks.iter();
+        self.policy.exit_outcome(checks.filter(|c| self.fail_if_worse || is_about_validity(c.kind)))
+    }
+
+    /// Writes the files that the flags name.
+    pub fn write_reports(&self, view: &ExperimentView) -> Result<()> {
+        write_document_reports(
+            self.report_paths(),
+            &view.name,
+            &fwit_view_model::document::experiment::experiment_document(
+                view,
+                Percentile::P50,
+                BuiltTabs::All,
+            ),
+            &view.checks,
+            self.policy,
+        )
+    }
+}
+
+/// The rules and baselines for a run, read before it begins.
+#[derive(Debug, Default)]
+pub struct BaselineRules {
+    rules: Vec<BaselineRule>,
+    runs: Vec<LoadedRun>,
+    /// Baselines that do not exist yet.
+    missing: Vec<PathBuf>,
+}
+
+impl BaselineRules {
+    pub fn load(flags: &RunGateFlags, ops: &[&str]) -> Result<BaselineRules> {
+        let rule = |text: &String| {
+            regression::parse_baseline_rule(text, ops)
+                .map_err(|reason| anyhow!("--fail-on {reason}"))
+        };
+        let baseline = |path: &&PathBuf| {
+            opened_runs::open_single_run(std::slice::from_ref(*path)).context("--baseline")
+        };
+        let (existing, missing): (Vec<_>, Vec<_>) = flags.baseline.iter().partition(|p| p.exists());
+        Ok(BaselineRules {
+            rules: flags.fail_on.iter().map(rule).collect::<Result<_>>()?,
+            runs: existing.iter().map(baseline).collect::<Result<_>>()?,
+            missing: missing.into_iter().cloned().collect(),
+        })
+    }
+
+    /// A warning before the run, if its measured time is too short for the rules.
+    pub fn short_run_warning(&self, measured: Micros) -> Option<String> {
+        let needed = Micros::from_secs(MIN_SECONDS_FOR_INTERVAL as f64);
+        (!self.rules.is_empty() && measured < needed).then(|| {
+            format!(
+                "--fail-on can't evaluate this run: it needs {} of measured time, and the plan \
+                 has {}. Set the duration to {MIN_SECONDS_FOR_INTERVAL} s or more.",
+                messages::format_planned_duration(needed),
+                messages::format_planned_duration(measured)
+            )
+        })
+    }
+
+    /// One check per rule. It fails only if the run is worse than each baseline.
+    fn evaluate(&self, run: &LoadedRun) -> Vec<Check> {
+        let mut checks_by_baseline: Vec<Vec<Check>> = Vec::new();
+        for baseline in &self.runs {
+            checks_by_baseline.push(regression::evaluate_baseline_rules(
+                &self.rules,
+                as_comparison_side(baseline),
+                as_comparison_side(run),
+            ));
+        }
+
+        let mut checks = Vec::new();
+        for (index, rule) in self.rules.iter().enumerate() {
+            let of_rule = checks_by_baseline.iter().filter_map(|list| list.get(index));
+            checks.push(match of_rule.min_by_key(|check| check.status) {
+                Some(best) => best.clone(),
+                None => self.check_without_baseline(rule),
+            });
+        }
+        checks
+    }
+
+    fn check_without_baseline(&self, rule: &BaselineRule) -> Check {
+        let reason = match self.missing.first() {
+            Some(path) => format!(
+                "{} does not exist yet. Save this run there as the first baseline",
+                path.display()
+            ),
+            None => String::new(),
+        };
+        Check::new(CheckKind::BaselineRule, &rule.text).with_result(CheckStatus::NotChecked, reason)
+    }
+
+    /// Adds a warning for each baseline whose plan differs from the run's.
+    pub fn warn_about_plan_mismatch(&self, run: &LoadedRun, sheet: &mut TerminalTextBuilder) {
+        // Thresholds do not change the load. The plans of other tools are not known.
+        let load_hash = |run: &LoadedRun| {
+            settings_hash(&PlanFile { thresholds: Vec::new(), ..run.view.file.plan.clone() })
+        };
+        let differs = |baseline: &&LoadedRun| load_hash(baseline) != load_hash(run);
+        for baseline in self.runs.iter().filter(differs) {
+            let name = &baseline.source_name;
+            let text = format!("{name} used a different plan, which may explain the difference.");
+            sheet.add_list_item("!", TerminalTone::Warn, &text);
+        }
+    }
+}
+
+/// Why this run can't be a baseline for rules; `None` if it can.
+pub fn unusable_baseline_reason(run: &LoadedRun) -> Option<String> {
+    regression::unusable_as_baseline_reason(as_comparison_side(run))
+}
+
+fn as_comparison_side(run: &LoadedRun) -> RunWithView<'_> {
+    RunWithView { file: &run.file, view: &run.view }
+}
+
+// The results of `--json`. docs/reference/checks.md describes them.
+
+pub fn with_checks(mut fields: Value, checks: &[Check]) -> Value {
+    fields["status"] = json!(overall_status(checks));
+    fields["checks"] = json!(checks);
+    fields
+}
+
+/// Prints the result of `--json`: a command's own fields, and those that all commands have.
+pub fn print_json_result(mut fields: Value, checks: &[Check], exit: ExitOutcome) -> Result<()> {
+    fields["exit_code"] = json!(exit.exit_code());
+    let fields = with_checks(fields, checks);
+    Ok(terminal::print_stdout(&format!("{fields}\n"))?)
+}
+
+/// The fields of `--json` for a run. `file` is where it was saved.
+pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
+    let result = match &run.file.capacity {
+        Some(capacity) => fwit_view_model::run::capacity::capacity_headline(capacity),
+        None => fwit_view_model::run::verdict::run_verdict(run).headline,
+    };
+    let problem = fwit_view_model::run::checks::describe_worst_problem(run.file.checks.iter());
+    let total = &run.total;
+    let events = &run.file.subscribers;
+    let events = (!events.list.is_empty())
+        .then(|| json!({ "delivered": events.total_delivered(), "lost": events.total_lost() }));
+    json!({
+        "answer": problem.into_iter().chain([result]).collect::<Vec<_>>().join(" "),
+        "requests": {
+            "issued": total.issued,
+            "errors": total.errors(),
+            "not_found": total.outcome_count(NotFound),
+            "conflict": total.outcome_count(Conflict),
+        },
+        "summary": summary_json(run),
+        "events": events,
+        "file": file.map(|path| path.display().to_string()),
+    })
+}
+
+pub fn experiment_json_fields(view: &ExperimentView, file: Option<&Path>) -> Value {
+    json!({
+        "answer": fwit_view_model::experiment::experiment_headline(view).text,
+        "comparisons": view.comparisons,
+        "file": file.map(|path| path.display().to_string()),
+    })
+}
+
+fn summary_json(run: &RunView) -> Value {
+    let operations = run.by_op.iter().filter_map(|row| Some((row.op.clone()?, figures_json(row))));
+    let mut summary = figures_json(&run.total);
+    summary["status_codes"] = json!(Some(&run.file.statuses).filter(|counts| !counts.is_empty()));
+    summary["operations"] = Map::from_iter(operations).into();
+    if !run.flows.is_empty() {
+        let flows = run.file.flows.iter().zip(&run.flows);
+        summary["flows"] =
+            Map::from_iter(flows.map(|(flow, row)| (flow.name.clone(), flow_json(flow, row))))
+                .into();
+    }
+    summary
+}
+
+fn flow_json(flow: &FlowResult, row: &StatsRow) -> Value {
+    json!({
+        "completed": flow.completed,
+        "failed": flow.failed(),
+        "cut_off": flow.cut_off,
+        "passes_per_s": row.rate_per_s,
+        "duration_ms": figures_json(row)["latency_ms"],
+        "steps": flow.steps,
+    })
+}
+
+/// A latency is null if there are too few samples, or if timeouts leave only a lower bound.
+fn figures_json(row: &StatsRow) -> Value {
+    use Percentile::{P50, P90, P95, P99, P999};
+    let value = |column: StatColumn| column.comparison_value(row, Measure::Cluster);
+    let ms =
+        |column, is_bound: bool| value(column).filter(|_| !is_bound).map(|us| us.round() / 1e3);
+    let censored = row.cluster.censored.unwrap_or_default();
+    let at = |percentile| ms(StatColumn::Percentile(percentile), censored.beyond[percentile]);
+    json!({
+        "requests_per_s": value(StatColumn::Rate),
+        "error_share": value(StatColumn::Errors),
+        // A run counts them only for all operations together.
+        "status_codes": null,
+        "latency_ms": {
+            "mean": ms(StatColumn::Mean, false),
+            "p50": at(P50), "p90": at(P90), "p95": at(P95), "p99": at(P99), "p99_9": at(P999),
+            "max": ms(StatColumn::Max, censored.max_beyond),
+        },
+    })
+}
+
+/// Writes the files of `--junit` and `--markdown`.
+pub fn write_document_reports(
+    paths: ReportPaths<'_>,
+    name: &str,
+    document: &Document,
+    checks: &[Check],
+    policy: ExitPolicyFlags,
+) -> Result<()> {
+    if let Some(path) = paths.junit {
+        files::write_output(path, &render_junit_xml(name, 0.0, checks, policy))?;
+    }
+    write_report_and_step_summary(paths.markdown, &fwit_export::render_markdown_summary(document))
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum JunitStatus {
+    Passed,
+    Skipped,
+    Error,
+    Failure,
+}
+
+/// Only a check that makes the exit code nonzero is an error or a failure.
+fn junit_status(check: &Check, policy: ExitPolicyFlags) -> JunitStatus {
+    match check.status {
+        CheckStatus::Passed => JunitStatus::Passed,
+        _ if check.waiver.is_some() => JunitStatus::Skipped,
+        CheckStatus::Inconclusive if !policy.strict => JunitStatus::Skipped,
+        CheckStatus::Inconclusive | CheckStatus::NotChecked => JunitStatus::Error,
+        CheckStatus::Failed => JunitStatus::Failure,
+    }
+}
+
+/// A test suite with one case per check. Without checks, it contains one error.
+fn render_junit_xml(name: &str, seconds: f64, checks: &[Check], policy: ExitPolicyFlags) -> String {
+    let nothing = Check::new(CheckKind::Requests, "something was measured")
+        .with_result(CheckStatus::NotChecked, "there was nothing to check");
+    let checks = if checks.is_empty() { std::slice::from_ref(&nothing) } else { checks };
+    let count = |result| checks.iter().filter(|c| junit_status(c, policy) == result).count();
+    let failures = count(JunitStatus::Failure);
+    let errors = count(JunitStatus::Error);
+    let skipped = count(JunitStatus::Skipped);
+    // The schema of Jenkins's xUnit plugin allows `skipped` only on a suite.
+    let totals = format!(
+        "name=\"{}\" tests=\"{}\" failures=\"{failures}\" errors=\"{errors}\"",
+        escape_xml(name),
+        checks.len()
+    );
+    let time = format!("time=\"{seconds:.3}\"");
+    let cases: String = checks
+        .iter()
+        .map(|check| render_test_case(name, check, junit_status(check, policy)))
+        .collect();
+    format!(
+        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {totals} {time}>\n<testsuite \
+         {totals} skipped=\"{skipped}\" {time}>\n{cases}</testsuite>\n</testsuites>\n"
+    )
+}
+
+/// Some CI servers show a failure's attribute and others its text, so the message is in both. Some
+/// keep only the first of several cases with the same name and class, so the class is the run's
+/// name.
+fn render_test_case(run_name: &str, check: &Check, result: JunitStatus) -> String {
+    let name = escape_xml(&check.name_with_variant());
+    let detail = escape_xml(&check.detail);
+    let status = check.status.label();
+    let message = escape_xml(&describe_check(check));
+    let body = match result {
+        JunitStatus::Passed => format!("<system-out>{detail}</system-out>"),
+        JunitStatus::Skipped => format!("<skipped message=\"{status}: {message}\"/>"),
+        JunitStatus::Error => {
+            format!("<error message=\"{status}: {detail}\">{status}: {detail}</error>")
+        }
+        JunitStatus::Failure => format!("<failure message=\"{message}\">{message}</failure>"),
+    };
+    let class = Some(escape_xml(run_name))
+        .filter(|run_name| !run_name.is_empty())
+        .unwrap_or_else(|| "fwit".into());
+    format!("<testcase classname=\"{class}\" name=\"{name}\">{body}</testcase>\n")
+}
+
+/// Escapes a text for XML, without the characters that XML does not allow.
+fn escape_xml(text: &str) -> String {
+    let allowed = |c: &char| !matches!(c, '\u{fffe}' | '\u{ffff}');
+    escape(replace_control_chars_with_spaces(text).chars().filter(allowed).collect::<String>())
+        .into_owned()
+}
+
+/// The environment variable with the path of the step summary file.
+const STEP_SUMMARY_ENV_VAR: &str = "GITHUB_STEP_SUMMARY";
+
+/// Writes the text to `path`. Also appends it to the step's summary, if this is a step on GitHub.
+fn write_report_and_step_summary(path: Option<&Path>, text: &str) -> Result<()> {
+    if let Some(path) = path {
+        files::write_output(path, text)?;
+    }
+    let Some(path) = std::env::var_os(STEP_SUMMARY_ENV_VAR).filter(|path| !path.is_empty()) else {
+        return Ok(());
+    };
+    let mut file =
+        OpenOptions::new().append(true).create(true).open(&path).context(STEP_SUMMARY_ENV_VAR)?;
+    writeln!(file, "{text}").context(STEP_SUMMARY_ENV_VAR)
+}
+
+#[cfg(test)]
+mod tests {
+    use CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+
+    use super::*;
+
+    #[test]
+    fn exit_code_depends_on_checks_and_policy() {
+        let exit = |policy: ExitPolicyFlags, kind, status| {
+            let mut checks = [Check::new(kind, "x").with_result(status, "")];
+            policy.apply_waivers(&mut checks);
+            policy.exit_outcome(&checks).exit_code()
+        };
+        let plain = ExitPolicyFlags::default();
+        let codes = |policy, kind| {
+            [Passed, Inconclusive, NotChecked, Failed].map(|s| exit(policy, kind, s))
+        };
+        assert_eq!(codes(plain, CheckKind::WritesKept), [0, 0, 4, 99]);
+        assert_eq!(
+            codes(ExitPolicyFlags { strict: true, ..plain }, CheckKind::WritesKept),
+            [0, 4, 4, 99]
+        );
+        let allowing = ExitPolicyFlags { allow_findings: true, ..plain };
+        assert_eq!(codes(allowing, CheckKind::EventsDelivered), [0; 4]);
+        assert_eq!(codes(allowing, CheckKind::Threshold), [0, 0, 4, 99]);
+    }
+
+    #[test]
+    fn writes_well_formed_junit_xml() {
+        let check =
+            |name: &str, status| Check::new(CheckKind::Threshold, name).with_result(status, "a\"b");
+        let policy = ExitPolicyFlags::default();
+        let report = render_junit_xml(
+            "<run> \u{1}& co",
+            20.0,
+            &[
+                check("p95 < 5ms", CheckStatus::Failed),
+                check("rate > 1/s", CheckStatus::NotChecked),
+                check("ok", CheckStatus::Passed),
+            ],
+            policy,
+        );
+        let mut reader = quick_xml::Reader::from_str(&report);
+        let mut names = Vec::new();
+        loop {
+            use quick_xml::events::Event;
+            match reader.read_event().unwrap() {
+                Event::Start(tag) | Event::Empty(tag) => {
+                    assert!(tag.attributes().all(|a| a.unwrap().unescape_value().is_ok()));
+                    names.push(String::from_utf8(tag.name().as_ref().to_vec()).unwrap());
+                }
+                Event::Eof => break,
+                _ => {}
+            }
+        }
+        assert_eq!(
+            names.join(" "),
+            "testsuites testsuite testcase failure testcase error testcase system-out"
+        );
+        assert!(
+            report
+                .contains("name=\"&lt;run&gt;  &amp; co\" tests=\"3\" failures=\"1\" errors=\"1\"")
+        );
+        assert!(report.contains(">p95 &lt; 5ms: a&quot;b</failure>"), "{report}");
+        assert!(report.contains("<testcase classname=\"&lt;run&gt;  &amp; co\""), "{report}");
+        assert!(
+            render_junit_xml("x", 0.0, &[], policy)
+                .contains("tests=\"1\" failures=\"0\" errors=\"1\"")
+        );
+        let inconclusive = [check("rule", CheckStatus::Inconclusive)];
+        assert!(
+            render_junit_xml("x", 0.0, &inconclusive, policy)
+                .contains("errors=\"0\" skipped=\"1\"")
+        );
+        let strict = ExitPolicyFlags { strict: true, ..policy };
+        assert!(
+            render_junit_xml("x", 0.0, &inconclusive, strict)
+                .contains("errors=\"1\" skipped=\"0\"")
+        );
+    }
+}
