@@ -1,10 +1,15 @@
-//! A file that the user has given to the page. Its content stays in the browser until it is read.
+//! The files that the user gives to the page, and those that it offers as downloads.
 
 use fwit_import::MAX_SCANNED_FILES;
 use fwit_import::file_groups::{group_files_by_run, tar_header_and_padding};
 use js_sys::{Array, Uint8Array};
+use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{Blob, File, FileList};
+use web_sys::{
+    Blob, BlobPropertyBag, DataTransfer, File, FileList, HtmlAnchorElement, HtmlCanvasElement, Url,
+};
+
+// A file that the user has given to the page. Its content stays in the browser until it is read.
 
 const BEGINNING_BYTES: i32 = 8_192;
 
@@ -104,4 +109,116 @@ impl From<File> for InputFile {
         let path = path.and_then(|path| path.as_string()).filter(|path| !path.is_empty());
         InputFile::from_blob(&path.unwrap_or_else(|| file.name()), file.into())
     }
+}
+
+// Offers data in memory as a download. The object URL is revoked afterwards.
+
+/// An object URL for data in memory. Dropping it revokes the URL, which frees the data.
+#[derive(Debug)]
+struct ObjectUrl(String);
+
+impl ObjectUrl {
+    fn new(blob: &Blob) -> Result<Self, JsValue> {
+        Url::create_object_url_with_blob(blob).map(Self)
+    }
+
+    fn as_str(&self) -> &str {
+        &self.0
+    }
+}
+
+impl Drop for ObjectUrl {
+    fn drop(&mut self) {
+        let _ = Url::revoke_object_url(&self.0);
+    }
+}
+
+/// Offers the blob as a download called `name`.
+fn download_blob(name: &str, blob: &Blob) -> Result<(), JsValue> {
+    download_url(name, ObjectUrl::new(blob)?.as_str())
+}
+
+fn download_url(name: &str, url: &str) -> Result<(), JsValue> {
+    let document =
+        web_sys::window().and_then(|w| w.document()).ok_or("this thread has no document")?;
+    let anchor: HtmlAnchorElement = document.create_element("a")?.unchecked_into();
+    anchor.set_href(url);
+    anchor.set_download(name);
+    anchor.click();
+    Ok(())
+}
+
+/// A download that is assembled from chunks. The chunks are stored in JavaScript memory.
+#[derive(Debug, Default)]
+pub struct ChunkedDownload(js_sys::Array);
+
+impl ChunkedDownload {
+    /// Appends a chunk.
+    pub fn push(&self, bytes: &[u8]) {
+        if !bytes.is_empty() {
+            self.0.push(&js_sys::Uint8Array::from(bytes));
+        }
+    }
+
+    /// Offers the file as a download called `name`.
+    pub fn download(&self, name: &str, media_type: &str) -> Result<(), JsValue> {
+        let options = BlobPropertyBag::new();
+        options.set_type(media_type);
+        download_blob(name, &Blob::new_with_u8_array_sequence_and_options(&self.0, &options)?)
+    }
+}
+
+/// Offers text as a download called `name`, of a media type such as `image/svg+xml`.
+pub fn download_text(name: &str, text: &str, media_type: &str) -> Result<(), JsValue> {
+    let options = BlobPropertyBag::new();
+    options.set_type(media_type);
+    let parts = js_sys::Array::of1(&JsValue::from_str(text));
+    download_blob(name, &Blob::new_with_str_sequence_and_options(&parts, &options)?)
+}
+
+/// Offers the canvas's content as a PNG download called `name`.
+///
+/// # Errors
+/// If the browser cannot create the image.
+pub fn download_png(name: &str, canvas: &HtmlCanvasElement) -> Result<(), JsValue> {
+    let url = canvas.to_data_url()?;
+    // The result for a canvas that is empty or too large.
+    if url == "data:," {
+        return Err("the browser could not encode it".into());
+    }
+    download_url(name, &url)
+}
+
+/// Saves text as a file, as if the user had clicked a download link.
+pub fn download_text_file(name: &str, mime: &str, text: &str) -> Result<(), String> {
+    download_text(name, text, mime).map_err(|error| {
+        format!("The browser could not save “{name}”: {}.", super::describe_js_error(&error))
+    })
+}
+
+/// Returns the dropped files, including those in folders. Must be called during the drop event,
+/// because the browser discards the transfer's data afterwards.
+pub fn collect_dropped_files(
+    transfer: &DataTransfer,
+) -> impl Future<Output = Vec<InputFile>> + use<> {
+    let entries = entries_of(transfer);
+    async move {
+        // If listing a folder fails, the files found so far are returned.
+        let list = files_of(&entries, MAX_SCANNED_FILES as u32).await;
+        list.iter()
+            .filter_map(|pair| {
+                let pair = pair.dyn_into::<Array>().ok()?;
+                let blob = pair.get(1).dyn_into::<Blob>().ok()?;
+                Some(InputFile::from_blob(&pair.get(0).as_string()?, blob))
+            })
+            .collect()
+    }
+}
+
+#[wasm_bindgen(module = "/src/browser/folder.js")]
+extern "C" {
+    #[wasm_bindgen(js_name = entriesOf)]
+    fn entries_of(transfer: &DataTransfer) -> Array;
+    #[wasm_bindgen(js_name = filesOf)]
+    async fn files_of(entries: &Array, max_files: u32) -> Array;
 }

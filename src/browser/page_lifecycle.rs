@@ -11,7 +11,7 @@ pub struct PageLifecycleWatcher {
 }
 
 /// Returns whether the tab is hidden now.
-pub fn is_tab_hidden() -> bool {
+fn is_tab_hidden() -> bool {
     web_sys::window().and_then(|w| w.document()).is_some_and(|d| d.hidden())
 }
 

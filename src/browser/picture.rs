@@ -1,21 +1,19 @@
 //! Draws the first screen of a result on one canvas, to be copied as a picture.
 
-mod columns;
-mod heading;
-mod pen;
-mod tiles;
-
+use fwit_chart::caption::append_legend;
 use fwit_chart::color::ColorName;
+use fwit_chart::readout::LegendEntry;
 use fwit_chart::scene::{ChartSize, Scene};
-use fwit_view_model::document::{Document, MetricTile};
+use fwit_chart::viewport::Viewport;
+use fwit_view_model::charts::explorer::explore;
+use fwit_view_model::document::{
+    BoardColumn, ChartSync, Document, Headline, MetricTile, caveats_line,
+};
 use fwit_view_model::page::view_state::EnlargedView;
+use fwit_view_model::tone::ColorTone;
 use wasm_bindgen::{JsCast as _, JsValue};
-use web_sys::HtmlCanvasElement;
+use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 
-use self::columns::{Column, draw_chart, list_columns};
-use self::heading::{lay_out_text, write_line};
-use self::pen::Pen;
-use self::tiles::write_tiles;
 use super::canvas::{CanvasPainter, CanvasSurface};
 
 /// Lengths are in CSS pixels.
@@ -106,4 +104,230 @@ fn paint_board(
         left += column.width;
     }
     Ok(())
+}
+
+/// A column of the picture.
+struct Column {
+    board: BoardColumn,
+    /// Those of an enlarged chart.
+    keys: Vec<LegendEntry>,
+    range: Option<[f64; 2]>,
+    zoom: Option<[f64; 2]>,
+}
+
+/// All columns of the board, or the enlarged one.
+fn list_columns(document: &Document, enlarged: Option<EnlargedView>) -> Vec<Column> {
+    let Some((view, column)) =
+        enlarged.and_then(|view| Some((view, document.board.get(view.column)?)))
+    else {
+        let plain = |board: &BoardColumn| Column {
+            board: board.clone(),
+            keys: Vec::new(),
+            range: None,
+            zoom: None,
+        };
+        return document.board.iter().map(plain).collect();
+    };
+    let explored = column.explorer.as_ref().and_then(|explorer| explore(explorer, &view).ok());
+    vec![Column {
+        board: BoardColumn { chart: column.enlarged_panel(explored.as_ref()), ..column.clone() },
+        keys: explored.map(|explored| explored.keys).unwrap_or_default(),
+        zoom: view.zoom,
+        range: view.range.map(|(from, to)| [from, to].map(f64::from)),
+    }]
+}
+
+fn draw_chart(
+    document: &Document,
+    column: &Column,
+    width: f64,
+    painter: &CanvasPainter,
+) -> Option<Scene> {
+    let panel = column.board.chart.as_ref()?;
+    let chart = panel.chart.as_ref().ok()?.as_ref()?;
+    let view = Viewport {
+        x_range: if panel.link == ChartSync::Time { document.time_range } else { column.zoom },
+        range: column.range,
+        ..Viewport::default()
+    };
+    let measure = |text: &str, size| painter.measure_text_width(text, size);
+    let mut scene = chart.draw(&view, ChartSize::new(width, panel.height), &measure).scene;
+    let series = chart.legend().into_iter().filter(|_| !chart.has_direct_labels());
+    append_legend(&mut scene, series.chain(column.keys.clone()).collect(), &measure);
+    Some(scene)
+}
+
+#[derive(Clone, Copy)]
+struct Font {
+    weight: u16,
+    /// CSS pixels.
+    size: f64,
+}
+
+const HEADLINE: Font = Font { weight: 700, size: 30.0 };
+
+const EARLIER_VALUE: Font = Font { weight: 400, size: 20.0 };
+
+const REASON: Font = Font { weight: 400, size: 16.0 };
+
+const STRONG: Font = Font { weight: 600, size: 14.0 };
+
+const PLAIN: Font = Font { weight: 400, size: 14.0 };
+
+/// Writes text on the picture.
+struct Pen<'a> {
+    painter: &'a CanvasPainter,
+    context: &'a CanvasRenderingContext2d,
+}
+
+impl Pen<'_> {
+    fn width(&self, Font { weight, size }: Font, text: &str) -> f64 {
+        self.context.set_font(&format!("{weight} {size}px {}", self.painter.font_family()));
+        self.context.measure_text(text).map_or(0.0, |metrics| metrics.width())
+    }
+
+    /// Returns where the text ends.
+    fn write(
+        &self,
+        font: Font,
+        color: ColorName,
+        text: &str,
+        x: f64,
+        y: f64,
+    ) -> Result<f64, JsValue> {
+        let end = x + self.width(font, text);
+        self.context.set_fill_style_str(&self.painter.palette().color(color).to_css_hex());
+        self.context.fill_text(text, x, y).map(|()| end)
+    }
+
+    fn wrap(&self, font: Font, text: &str, max_width: f64) -> Vec<String> {
+        let mut lines = Vec::<String>::new();
+        for word in text.split_inclusive(' ') {
+            match lines.last_mut() {
+                Some(line) if self.width(font, &format!("{line}{word}")) <= max_width => {
+                    *line += word;
+                }
+                _ => lines.push(word.into()),
+            }
+        }
+        lines
+    }
+}
+
+struct Paragraph {
+    font: Font,
+    color: ColorName,
+    text: String,
+    is_headline: bool,
+}
+
+/// A line of the text above the board.
+struct TextLine {
+    font: Font,
+    color: ColorName,
+    text: String,
+    baseline: f64,
+    is_headline: bool,
+}
+
+/// The context, the headline, its reason and the caveats.
+fn lay_out_text(pen: &Pen<'_>, document: &Document) -> Vec<TextLine> {
+    let plain = |font, color, text| Paragraph { font, color, text, is_headline: false };
+    let headline = plain(HEADLINE, ColorName::Text, document.headline.text.clone());
+    let paragraphs = [
+        plain(PLAIN, ColorName::Muted, format!("{} · {}", document.title, document.byline())),
+        Paragraph { is_headline: true, ..headline },
+        plain(REASON, ColorName::Muted, document.headline.reason.clone()),
+        plain(PLAIN, ColorName::Warn, caveats_line(&document.caveats).unwrap_or_default()),
+    ];
+    let mut lines = Vec::new();
+    let mut baseline = COLUMN_PADDING;
+    for Paragraph { font, color, text: paragraph, is_headline } in paragraphs {
+        for text in pen.wrap(font, &paragraph, WIDTH - 2.0 * MARGIN) {
+            baseline += font.size + LINE_GAP;
+            lines.push(TextLine { font, color, text, baseline, is_headline });
+        }
+    }
+    lines
+}
+
+/// The word that begins a failed headline has a colour of its own.
+fn write_line(pen: &Pen<'_>, line: &TextLine) -> Result<(), JsValue> {
+    let mut x = MARGIN;
+    let mut text = line.text.as_str();
+    if line.is_headline
+        && let Some(rest) = text.strip_prefix(Headline::FAILED)
+    {
+        x = pen.write(line.font, ColorName::Bad, Headline::FAILED, x, line.baseline)?;
+        text = rest;
+    }
+    pen.write(line.font, line.color, text, x, line.baseline)?;
+    Ok(())
+}
+
+const TILE_GAP: f64 = 48.0;
+
+/// From the top of the board to the baselines of a tile's two lines.
+const TILE_NAME_BASELINE: f64 = 32.0;
+
+const TILE_VALUE_BASELINE: f64 = 68.0;
+
+/// The space before these parts of a tile.
+const QUALIFIER_GAP: f64 = 6.0;
+
+const UNIT_GAP: f64 = 4.0;
+
+const CHANGE_GAP: f64 = 12.0;
+
+/// The tiles of the picture. Lengths are in CSS pixels.
+fn write_tiles(
+    pen: &Pen<'_>,
+    tiles: &[MetricTile],
+    mut x: f64,
+    top: f64,
+    right: f64,
+) -> Result<(), JsValue> {
+    for tile in tiles {
+        x = write_tile(pen, tile, x, top, right)? + TILE_GAP;
+    }
+    Ok(())
+}
+
+/// Returns where the tile ends. A change that would cross `right` follows the name instead.
+fn write_tile(
+    pen: &Pen<'_>,
+    tile: &MetricTile,
+    x: f64,
+    top: f64,
+    right: f64,
+) -> Result<f64, JsValue> {
+    let name_end = pen.write(STRONG, ColorName::Text, &tile.name, x, top + TILE_NAME_BASELINE)?;
+    let title_end = pen.write(
+        PLAIN,
+        ColorName::Muted,
+        &tile.qualifier,
+        name_end + QUALIFIER_GAP,
+        top + TILE_NAME_BASELINE,
+    )?;
+    let before = tile.before.as_ref().map(|before| format!("{before} → ")).unwrap_or_default();
+    let y = top + TILE_VALUE_BASELINE;
+    let mut end = pen.write(EARLIER_VALUE, ColorName::Muted, &before, x, y)?;
+    end = pen.write(HEADLINE, color_of(tile.tone), &tile.value, end, y)?;
+    end = pen.write(PLAIN, ColorName::Muted, &tile.unit, end + UNIT_GAP, y)?;
+    if let Some((tone, change)) = &tile.change {
+        let fits = end + pen.width(STRONG, change) + 2.0 * CHANGE_GAP <= right;
+        let (left, y) = if fits { (end, y) } else { (title_end, top + TILE_NAME_BASELINE) };
+        end = end.max(pen.write(STRONG, color_of(*tone), change, left + CHANGE_GAP, y)?);
+    }
+    Ok(end.max(title_end))
+}
+
+fn color_of(tone: ColorTone) -> ColorName {
+    match tone {
+        ColorTone::Plain => ColorName::Text,
+        ColorTone::Faint => ColorName::Muted,
+        ColorTone::Good => ColorName::Good,
+        ColorTone::Warn => ColorName::Warn,
+        ColorTone::Bad => ColorName::Bad,
+    }
 }

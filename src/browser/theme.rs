@@ -1,12 +1,14 @@
 //! The page's colours and font for the painter, read from CSS.
 
-use fwit_chart::color::RgbColor;
-use fwit_chart::color::{ColorName, ColorPalette};
+use fwit_chart::color::{ColorName, ColorPalette, RgbColor};
 use wasm_bindgen::prelude::*;
 use web_sys::{CanvasRenderingContext2d, Element, HtmlCanvasElement, HtmlElement};
 
+use super::listener::EventListener;
+use super::observers::MutationWatcher;
+
 /// Returns whether the user prefers a dark colour scheme.
-pub fn prefers_dark() -> bool {
+fn prefers_dark() -> bool {
     web_sys::window()
         .and_then(|w| w.match_media("(prefers-color-scheme: dark)").ok().flatten())
         .is_some_and(|m| m.matches())
@@ -59,4 +61,31 @@ pub fn read_font_family(host: &Element) -> String {
         .and_then(|s| s.get_property_value("font-family").ok())
         .filter(|f| !f.is_empty())
         .unwrap_or_else(|| "system-ui, sans-serif".to_owned())
+}
+
+/// Reports when the colours may have changed: on a change of the system's colour scheme or of the
+/// root element's attributes.
+#[derive(Debug)]
+pub struct ThemeWatcher {
+    _scheme: EventListener,
+    _attributes: MutationWatcher,
+}
+
+impl ThemeWatcher {
+    /// Calls `on_change` after each change, until dropped.
+    pub fn new(on_change: impl Fn() + Clone + 'static) -> Result<Self, JsValue> {
+        let window = web_sys::window().ok_or("this thread has no window")?;
+        let media =
+            window.match_media("(prefers-color-scheme: dark)")?.ok_or("no media queries")?;
+        let root = window.document().and_then(|d| d.document_element()).ok_or("no document")?;
+        let on_scheme_change = on_change.clone();
+        Ok(Self {
+            _scheme: EventListener::new(&media, "change", move |_| on_scheme_change()),
+            _attributes: MutationWatcher::watch_attributes(
+                &root,
+                &["class", "style", "data-theme", "data-scheme"],
+                on_change,
+            )?,
+        })
+    }
 }

@@ -7,22 +7,17 @@
 //!
 //! The native engine gets the same messages over a WebSocket. Its load outlives the link.
 
-mod channel;
-mod error;
-
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::rc::{Rc, Weak};
 
 use futures_channel::{mpsc, oneshot};
-use fwit_worker_protocol::{FromWorker, QueryReply, ToWorker, WorkerQuery};
-use js_sys::Uint8Array;
+use fwit_worker_protocol::native::MAX_MESSAGE_BYTES;
+use fwit_worker_protocol::{FromWorker, MessageCodecError, QueryReply, ToWorker, WorkerQuery};
+use js_sys::{Array, Uint8Array};
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Blob, ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
 
-use self::channel::Channel;
-pub use self::channel::terminate_all_workers;
-pub use self::error::WorkerLinkError;
 use super::listener::EventListener;
 use super::{native_socket, worker_module};
 
@@ -266,4 +261,102 @@ impl WorkerLinkInner {
 fn error_event_message(event: &Event) -> String {
     let text = event.dyn_ref::<ErrorEvent>().map(ErrorEvent::message).unwrap_or_default();
     if text.is_empty() { "its script could not be loaded (worker_loader.js)".into() } else { text }
+}
+
+/// A failure to start a worker or to communicate with it.
+#[derive(Debug, thiserror::Error)]
+pub enum WorkerLinkError {
+    /// The browser could not create the worker.
+    #[error("The browser could not start fwit's worker: {0}. Reload the page.")]
+    Spawn(String),
+    /// The worker's module could not be loaded, or it stopped with an error.
+    #[error(
+        "fwit's worker stopped: {0}. Reload the page. If that does not help, some of its files may \
+         be of another build: publish all files of one build again."
+    )]
+    Died(String),
+    /// A message could not be encoded or decoded.
+    #[error(transparent)]
+    Message(#[from] MessageCodecError),
+    /// The browser could not transfer a message.
+    #[error("The browser could not hand a message over between page and worker. Reload the page.")]
+    Transfer,
+    #[error(
+        "The page can't connect to fwit on this machine. If fwit was started again, open the \
+         address that it has printed."
+    )]
+    NotConnected,
+    #[error(
+        "The connection to fwit on this machine was lost. If fwit is still running, so is its \
+         load: reload the page to reconnect."
+    )]
+    Disconnected,
+    #[error("The plan is too large for fwit on this machine: move long bodies into data files.")]
+    TooLarge,
+}
+
+thread_local! {
+    /// All workers, so that a panic in the page can stop a running load.
+    static LIVE_WORKERS: RefCell<Vec<Worker>> = const { RefCell::new(Vec::new()) };
+}
+
+enum Channel {
+    Worker(Worker),
+    Socket(mpsc::UnboundedSender<Vec<u8>>),
+}
+
+impl Channel {
+    /// The worker is registered for [`terminate_all_workers`] until the channel is closed.
+    fn for_worker(worker: &Worker) -> Channel {
+        LIVE_WORKERS.with(|alive| alive.borrow_mut().push(worker.clone()));
+        Channel::Worker(worker.clone())
+    }
+
+    /// Only a worker gets the file.
+    fn post(&self, message: ToWorker, file: Option<&Blob>) -> Result<(), WorkerLinkError> {
+        match self {
+            Channel::Worker(worker) => post_to_worker(worker, &message, file),
+            Channel::Socket(sender) => message.into_chunks().into_iter().try_for_each(|part| {
+                let bytes = fwit_worker_protocol::encode_message(&part)?;
+                if bytes.len() > MAX_MESSAGE_BYTES {
+                    return Err(WorkerLinkError::TooLarge);
+                }
+                sender.unbounded_send(bytes).map_err(|_| WorkerLinkError::Disconnected)
+            }),
+        }
+    }
+
+    fn close(&self) {
+        match self {
+            Channel::Worker(worker) => {
+                LIVE_WORKERS.with(|alive| alive.borrow_mut().retain(|other| other != worker));
+                worker.terminate();
+            }
+            Channel::Socket(sender) => sender.close_channel(),
+        }
+    }
+}
+
+fn post_to_worker(
+    worker: &Worker,
+    message: &ToWorker,
+    file: Option<&Blob>,
+) -> Result<(), WorkerLinkError> {
+    let buffer =
+        Uint8Array::from(fwit_worker_protocol::encode_message(message)?.as_slice()).buffer();
+    let transferred = Array::of1(&buffer);
+    let sent = match file {
+        Some(file) => worker.post_message_with_transfer(&Array::of2(&buffer, file), &transferred),
+        None => worker.post_message_with_transfer(&buffer, &transferred),
+    };
+    sent.map_err(|_| WorkerLinkError::Transfer)
+}
+
+/// Terminates every worker. Called after a panic in the page.
+pub fn terminate_all_workers() {
+    LIVE_WORKERS.with(|alive| {
+        if let Ok(alive) = alive.try_borrow() {
+            alive.iter().for_each(Worker::terminate);
+        }
+    });
 }

@@ -6,9 +6,9 @@ use wasm_bindgen::JsCast;
 use web_sys::{ClipboardEvent, DragEvent};
 
 use super::actions::PageActions;
-use crate::browser::files::InputFile;
+use crate::browser::files::{self, InputFile};
+use crate::browser::focus;
 use crate::browser::listener::EventListener;
-use crate::browser::{dropped_files, focus};
 
 #[component]
 pub fn DropZone() -> impl IntoView {
@@ -45,7 +45,7 @@ pub fn DropZone() -> impl IntoView {
         let Some(transfer) = event.dyn_ref::<DragEvent>().and_then(DragEvent::data_transfer) else {
             return;
         };
-        let files = dropped_files::collect_dropped_files(&transfer);
+        let files = files::collect_dropped_files(&transfer);
         leptos::task::spawn_local(async move { actions.import_and_show(files.await) });
     });
     let pasted_runs = StoredValue::new(Vec::new());

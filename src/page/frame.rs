@@ -1,24 +1,27 @@
 //! The frame that arranges the document of every result in the same way.
 
-mod caveats;
-mod free_height;
-mod tabs;
+use std::sync::Arc;
 
-use fwit_view_model::document::{BuiltTabs, Document, html as frame_html};
-use fwit_view_model::page::view_state::EnlargedView;
+use fwit_view_model::document::{
+    BuiltTabs, Document, Legend, PageControl, Section, SectionLayout, html,
+};
+use fwit_view_model::page::view_state::{EnlargedView, ResultTab};
+use leptos::html::Div;
 use leptos::prelude::*;
+use wasm_bindgen::JsCast;
+use web_sys::HtmlElement;
 
-use self::caveats::render_caveats;
-use self::free_height::measure_needed_height;
-use self::tabs::render_tabs;
-use super::blocks::DocumentInteraction;
+use super::blocks::{DocumentInteraction, render_blocks};
 use super::board::{pick_button_id, render_board};
+use super::components::{Popover, StatisticalMethodLink};
 use super::memo::memo_without_eq;
 use super::printing::watch_printing;
 use super::select_menu::select_menu;
 use super::stage::render_stage;
 use super::state::ResultFilters;
 use crate::browser::focus::focus_when_rendered;
+use crate::browser::frame_scheduler::FrameScheduler;
+use crate::browser::listener::EventListener;
 
 /// Builds a view's document, and tracks what it depends on.
 pub type DocumentSource = Callback<BuiltTabs, Document>;
@@ -73,12 +76,12 @@ fn render_headline(document: Memo<Document>) -> AnyView {
     view! {
         <p class="context">{move || document.read().facts.join(" · ")}</p>
         <h1
-            class=move || headline.with(frame_html::headline_css_class)
-            inner_html=move || headline.with(frame_html::render_headline_text).into_string()
+            class=move || headline.with(html::headline_css_class)
+            inner_html=move || headline.with(html::render_headline_text).into_string()
         ></h1>
         <p
-            class=move || headline.with(frame_html::reason_css_class)
-            inner_html=move || headline.with(frame_html::render_reason).into_string()
+            class=move || headline.with(html::reason_css_class)
+            inner_html=move || headline.with(html::render_reason).into_string()
         ></p>
     }
     .into_any()
@@ -87,7 +90,7 @@ fn render_headline(document: Memo<Document>) -> AnyView {
 fn render_keys(document: Memo<Document>) -> AnyView {
     let html = move || {
         let Document { keys, title, .. } = &*document.read();
-        frame_html::render_keys_or_title(keys, title).into_string()
+        html::render_keys_or_title(keys, title).into_string()
     };
     view! { <p class="keys" inner_html=html></p> }.into_any()
 }
@@ -111,4 +114,181 @@ fn render_fault_menu(document: Memo<Document>, fault: RwSignal<Option<usize>>) -
         view! { <div class="filter-bar fault-menu">{select_menu("filter-fault".into(), "Fault", options, chosen, choose)}</div> }
     };
     (move || has_choice.get().then(menu)).into_any()
+}
+
+// Measures the height that a result needs, so that its plots can take the rest of the window.
+//
+// A flexible layout could do that alone, but it would resize the plots for each tab, filter and
+// opened row, and so move the control that the user has just clicked.
+
+/// The height of the page with its smallest plots. `explore.css` derives the free height from it.
+const NEEDED_HEIGHT_PROPERTY: &str = "--needed-height";
+/// A longer result scrolls, so that its plots still grow in a high window. CSS pixels.
+const MAX_NEEDED_HEIGHT: f64 = 800.0;
+
+/// Measures the unfiltered summary as its parts arrive, until the first click.
+/// `sibling_of_board` is any element with the same parent.
+fn measure_needed_height(
+    sibling_of_board: NodeRef<Div>,
+    document: Memo<Document>,
+    filters: ResultFilters,
+) {
+    let is_final = StoredValue::new(false);
+    StoredValue::new_local(EventListener::on_window("click", move |_| is_final.set_value(true)));
+
+    let frame =
+        move || sibling_of_board.get_untracked()?.parent_element()?.dyn_into::<HtmlElement>().ok();
+    // A comparison of other runs may have used the same element.
+    Effect::new(move |_| frame().map(|frame| set_needed_height(&frame, "")));
+
+    let mut needed_height = 0.0;
+    let scheduler = FrameScheduler::new(move || {
+        if is_final.try_get_value() != Some(false) {
+            return;
+        }
+        let Some(frame) = frame().filter(|_| untrack(|| is_first_view(filters))) else { return };
+        needed_height = update_needed_height(&frame, needed_height);
+        is_final.set_value(needed_height >= MAX_NEEDED_HEIGHT);
+    });
+    Effect::new(move |_| {
+        document.track();
+        if is_first_view(filters) {
+            scheduler.request_frame();
+        }
+    });
+}
+
+fn is_first_view(filters: ResultFilters) -> bool {
+    filters.tab.get() == ResultTab::Summary
+        && filters.selection().is_whole_run()
+        && filters.enlarged.read().is_none()
+}
+
+/// The height never falls below `previous`, so that a live view does not jump back and forth.
+fn update_needed_height(frame: &HtmlElement, previous: f64) -> f64 {
+    // No height is free while the page is measured.
+    set_needed_height(frame, "100vh");
+    let page_height = document()
+        .body()
+        .map_or(MAX_NEEDED_HEIGHT, |body| body.get_bounding_client_rect().height());
+    let needed = page_height.ceil().clamp(previous, MAX_NEEDED_HEIGHT);
+    set_needed_height(frame, &format!("{needed}px"));
+    needed
+}
+
+/// An empty value or a failure leaves the style sheet's default.
+fn set_needed_height(frame: &HtmlElement, value: &str) {
+    drop(HtmlElement::style(frame).set_property(NEEDED_HEIGHT_PROPERTY, value));
+}
+
+/// The popover that lists a result's caveats, each with its remedy.
+fn render_caveats(document: Memo<Document>, interaction: DocumentInteraction) -> AnyView {
+    let caveats = Memo::new(move |_| document.read().caveats.clone());
+    let item = move |cause| {
+        let html = move || {
+            caveats.read().line(cause).map(|line| html::render_caveat(cause, line).into_string())
+        };
+        let remedy = interaction.control.map(|control| control.run(PageControl::Remedy(cause)));
+        view! { <li><div inner_html=html></div> {remedy}</li> }
+    };
+    let label = move || caveats.with(html::caveats_label);
+    let has_caveats = Memo::new(move |_| label().is_some());
+    let popover = move || {
+        view! {
+            <Popover class="caveats" summary=view! { <span>{label}</span> }.into_any()>
+                <ul><For each=move || Vec::from_iter(caveats.read().causes()) key=|cause| *cause children=item /></ul>
+            </Popover>
+        }
+    };
+    (move || has_caveats.get().then(popover)).into_any()
+}
+
+/// The tabs below the board of a result.
+fn render_tabs(
+    document: Memo<Document>,
+    filters: ResultFilters,
+    is_printing: RwSignal<bool>,
+    interaction: DocumentInteraction,
+) -> AnyView {
+    let tab = filters.tab;
+    let tabs = Memo::new(move |_| document.read().tabs.clone());
+    let open = Memo::new(move |_| tab.get().nearest_of(&tabs.read()));
+    let button = move |value: ResultTab| {
+        let pressed = move || (open.get() == value).to_string();
+        view! { <button type="button" class="tab" aria-pressed=pressed on:click=move |_| tab.set(value)>{value.label()}</button> }
+    };
+    let has_intervals = Memo::new(move |_| document.read().has_intervals());
+    let legend = Memo::new(move |_| document.read().legend);
+    let shows_intervals = RwSignal::new(legend.get_untracked() == Legend::Margins);
+    let part = move |part_tab: ResultTab| {
+        let outline = move || {
+            let document = document.read();
+            let sections = document.sections.iter().filter(|section| section.tab == part_tab);
+            Vec::from_iter(sections.map(|section| Section { blocks: Vec::new(), ..*section }))
+        };
+        let children = move |section| render_section(section, document, is_printing, interaction);
+        view! {
+            <div class="tab-part" class:tab-off=move || open.get() != part_tab>
+                <h2>{part_tab.label()}</h2>
+                <For each=outline key=|section| (section.id, section.layout.css_class()) children />
+            </div>
+        }
+    };
+    let built = move || if is_printing.get() { tabs.get() } else { vec![open.get()] };
+    view! {
+        <nav class="tabs" aria-label="Parts of the result" hidden=move || tabs.read().is_empty()>
+            {move || tabs.get().into_iter().map(button).collect_view()}
+            <span hidden=move || open.get() != ResultTab::Summary>{move || legend.get().text()}</span>
+            <label hidden=move || !has_intervals.get()>
+                <input type="checkbox" prop:checked=shows_intervals on:change:target=move |event| shows_intervals.set(event.target().checked()) />
+                "Show intervals"
+            </label>
+        </nav>
+        <div class="tab-parts" class:hides-intervals=move || !shows_intervals.get() on:click=move |event| { select_clicked_operation(&event, filters); }>
+            <For each=built key=|tab| tab.label() children=part />
+        </div>
+    }
+    .into_any()
+}
+
+/// The content of a folded section is built when it is opened.
+fn render_section(
+    section: Section,
+    document: Memo<Document>,
+    is_printing: RwSignal<bool>,
+    interaction: DocumentInteraction,
+) -> AnyView {
+    let Section { id, heading, layout, method, ignores_selection, .. } = section;
+    let content = move || {
+        let document = document.read();
+        let section = document.sections.iter().find(|section| section.id == id);
+        section.map(|section| section.blocks.clone()).unwrap_or_default()
+    };
+    let heading = view! { <h3 class:of-run=ignores_selection>{heading}</h3> };
+    let method = method.map(|method| view! { <StatisticalMethodLink method /> });
+    let body = move || render_blocks(Arc::new(content), interaction);
+    if layout != SectionLayout::Folded {
+        return view! { <section class=layout.css_class() id=id>{heading} {method} {body()}</section> }.into_any();
+    }
+    let was_opened = RwSignal::new(false);
+    let is_built = Memo::new(move |_| was_opened.get() || is_printing.get());
+    view! {
+        <details class=layout.css_class() id=id open=is_printing on:toggle=move |_| was_opened.set(true)>
+            <summary>{heading}</summary>
+            {method}
+            {move || is_built.get().then(body)}
+        </details>
+    }
+    .into_any()
+}
+
+/// A click on an endpoint's row shows only that endpoint, and the next click shows all again.
+fn select_clicked_operation(event: &leptos::ev::MouseEvent, filters: ResultFilters) -> Option<()> {
+    let row = event_target::<web_sys::Element>(event).closest("tr").ok()??;
+    let operation =
+        row.query_selector(".selects-operation").ok()??.get_attribute("data-operation")?;
+    let was_selected = *filters.ops.read_untracked() == [operation.as_str()];
+    filters.kind.set(None);
+    filters.ops.set(Vec::from_iter((!was_selected).then_some(operation)));
+    Some(())
 }

@@ -1,35 +1,22 @@
 //! The library view, which lists this browser's runs.
 
 mod bulk_actions;
-mod cells;
-mod compare_buttons;
-mod entries;
-mod group_headline;
-mod group_row;
-mod row;
-mod search;
-mod select_all;
-mod storage;
 mod table;
 
 use fwit_view_model::library::groups::ListEntry;
-use fwit_view_model::library::labels::describe_library;
+use fwit_view_model::library::labels::{self, describe_library};
+use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 
-use self::bulk_actions::BulkActionBar;
-use self::compare_buttons::{CompareOrCombineButton, TrendButton};
-use self::entries::{deselect_hidden_rows, find_entries};
-pub(super) use self::search::SEARCH_FIELD_ID;
-use self::search::{LibrarySearchBar, NoSearchResults};
-use self::storage::{StorageItem, StorageWarnings};
-use self::table::LibraryTable;
+use self::bulk_actions::{BulkActionBar, CompareOrCombineButton, TrendButton};
+use self::table::{LibraryTable, deselect_hidden_rows, find_entries};
 use super::actions::PageActions;
 use super::components::{DropdownMenu, FilePicker, MenuItem};
 use super::labels::TagsAndNoteDialog;
 use super::published::PublishedRunsSection;
 use super::row_id::library_row_id;
-use super::state::{CurrentRoute, LibraryListState, RunLibrary};
-use crate::browser::focus;
+use super::state::{CurrentRoute, LibraryListState, NoticeQueue, RunLibrary, navigate_to};
+use crate::browser::{focus, location, storage_quota};
 
 #[component]
 pub fn LibraryView() -> impl IntoView {
@@ -106,6 +93,110 @@ fn EmptyLibraryMessage() -> impl IntoView {
             <h2>"No runs yet"</h2>
             <p>
                 <a class="button button-main" href="#/">"New run"</a>
+            </p>
+        </section>
+    }
+}
+
+#[component]
+fn StorageItem() -> impl IntoView {
+    let notices = expect_context::<NoticeQueue>();
+    let is_persistent = RwSignal::new(None);
+    leptos::task::spawn_local(async move {
+        // The view may no longer exist.
+        is_persistent.try_set(storage_quota::is_persistent().await);
+    });
+    let request_persistence = move |_| {
+        leptos::task::spawn_local(async move {
+            let granted = storage_quota::request_persistence().await;
+            let message = labels::persistence_request_message(granted);
+            match granted {
+                Some(true) => notices.show_success(message),
+                _ => notices.show_error(message),
+            }
+            is_persistent.try_set(granted);
+        });
+    };
+    move || {
+        let state = is_persistent.get();
+        let about = labels::describe_storage_persistence(state, location::is_secure_context());
+        view! { <MenuItem label="Protect saved runs" about disabled=state != Some(false) on_click=request_persistence /> }
+    }
+}
+/// Shows storage errors, and the runs that were deleted to free space.
+#[component]
+fn StorageWarnings() -> impl IntoView {
+    let library = expect_context::<RunLibrary>();
+    let eviction_message = move || {
+        let names = library.evicted_names.get();
+        (!names.is_empty()).then(|| {
+            let names = names.join("”, “");
+            format!("Deleted old recovered runs to free space: “{names}”.")
+        })
+    };
+    view! {
+        <div role="status">
+            {move || library.store_error.get().map(|text| view! { <p class="note note-warn">{text}</p> })}
+            {move || eviction_message().map(|text| view! { <p class="note note-warn">{text}</p> })}
+        </div>
+    }
+}
+
+// The library's search field. The query is stored in the URL.
+
+pub(super) const SEARCH_FIELD_ID: &str = "runs-search";
+
+#[component]
+fn LibrarySearchBar(search: Memo<String>) -> impl IntoView {
+    let route = expect_context::<CurrentRoute>();
+    // Typing creates no entries in the browser's history.
+    let set_query = move |text: String| route.replace_route(Route::Library(text));
+    let escape = move |event: leptos::ev::KeyboardEvent| {
+        if event.key() == "Escape" && !search.with_untracked(String::is_empty) {
+            event.prevent_default();
+            set_query(String::new());
+        }
+    };
+    view! {
+        <form class="search" role="search" on:submit=|event| event.prevent_default()>
+            <input
+                type="search"
+                id=SEARCH_FIELD_ID
+                aria-label="Search runs"
+                placeholder="Search names, tags and notes"
+                title="Filters: tag:x, tool:k6, is:experiment, is:simulated, is:doubtful"
+                autocomplete="off"
+                spellcheck="false"
+                maxlength="500"
+                prop:value=move || search.get()
+                on:input:target=move |event| set_query(event.target().value())
+                on:keydown=escape
+            />
+        </form>
+    }
+}
+
+#[component]
+fn NoSearchResults() -> impl IntoView {
+    let route = expect_context::<CurrentRoute>();
+    view! {
+        <section class="empty empty-found">
+            <h2>"No run matches"</h2>
+            <p class="wrap">
+                "None has all of “"{move || route.library_search_text()}
+                "”. Words are looked for in names, tags, notes, tools, nodes and plans."
+            </p>
+            <p>
+                <button
+                    type="button"
+                    class="button"
+                    on:click=move |_| {
+                        navigate_to(&Route::LIBRARY);
+                        focus::try_focus(SEARCH_FIELD_ID);
+                    }
+                >
+                    "Clear the search"
+                </button>
             </p>
         </section>
     }

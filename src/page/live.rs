@@ -1,21 +1,29 @@
 //! The live view, which follows the state of the engine.
 
-mod frame;
-mod no_run;
-mod progress;
-mod sweep;
-
+use fwit_analysis::grouping::GroupingChoice;
+use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Measure, Percentile};
+use fwit_plan::plan::PlanDraft;
 use fwit_view_model::comparison::compared_runs::RunStyle;
+use fwit_view_model::document::Block;
+use fwit_view_model::document::comparison::sweep_charts_block;
+use fwit_view_model::document::live::{LiveInput, live_document};
+use fwit_view_model::number_format;
+use fwit_view_model::page::filter_options::{FilterOptions, MAIN_PERCENTILES};
+use fwit_view_model::page::view_state::ResultTab;
+use fwit_view_model::run::messages;
+use fwit_view_model::run::simulated::{self, SimulationProgress};
 use leptos::prelude::*;
 
-pub use self::frame::render_live_frame;
-use self::no_run::{NoRunMessage, RunFailedMessage, RunFinishedMessage};
-use self::progress::RunProgressBar;
-pub use self::progress::render_progress;
-use self::sweep::sweep_progress_blocks;
 use super::actions::PageActions;
+use super::blocks::DocumentInteraction;
+use super::compare::group_runs;
+use super::components::{Icon, IconName, render_error_list};
+use super::filter_bar::FilterBar;
+use super::frame::{FrameParts, render_frame};
+use super::live_controls::{LiveControls, ManualSteps};
 use super::memo::memo_without_eq;
-use super::state::{EngineClient, EngineStatus};
+use super::state::{EngineClient, EngineStatus, PlanFormState, ResultFilters};
 
 /// The live view. Without a run, it shows what to do next.
 #[component]
@@ -73,4 +81,263 @@ fn RunningView(engine: EngineClient) -> impl IntoView {
         }
     });
     render_live_frame(engine, style, findings, view! { <RunProgressBar engine /> }.into_any())
+}
+
+#[component]
+fn NoRunMessage() -> impl IntoView {
+    view! {
+        <section class="empty">
+            <h1>"No run is in progress"</h1>
+            <p>"Plan one, start it, and watch it here."</p>
+            <p>
+                <a class="button button-main" href="#/">"Plan a run"</a>
+                " "
+                <a class="button" href="#/runs">"See your runs"</a>
+            </p>
+        </section>
+    }
+}
+
+#[component]
+fn RunFinishedMessage(id: String, kind_label: &'static str) -> impl IntoView {
+    view! {
+        <section class="empty">
+            <h1>{format!("The {kind_label} is over")}</h1>
+            <p>
+                <a class="button button-main" href=format!("#/{kind_label}/{id}")>"See its result"</a>
+                " "
+                <a class="button" href="#/">"Plan another"</a>
+            </p>
+        </section>
+    }
+}
+
+#[component]
+fn RunFailedMessage(messages: Vec<String>) -> impl IntoView {
+    let engine = expect_context::<EngineClient>();
+    let form = expect_context::<PlanFormState>();
+    // The link leads to the form, which shows the report.
+    let check = move |_| {
+        if let Ok(plan) = form.draft.with_untracked(PlanDraft::to_plan) {
+            engine.check_connections(&plan, form.entered_api_key());
+        }
+    };
+    view! {
+        <section class="empty">
+            <h1>"The run did not start, or was interrupted"</h1>
+            {render_error_list(messages)}
+            <p>
+                <a class="button button-main" href="#/" on:click=check>"Check connections"</a>
+                " "
+                <a class="button" href="#/">"Back to the plan"</a>
+            </p>
+        </section>
+    }
+}
+
+/// Its values become separate curves, and never the x axis.
+const STICKINESS_SETTING: &str = "sticky";
+
+/// The curves of the runs that a sweep has finished.
+fn sweep_progress_blocks(actions: PageActions) -> Vec<Block> {
+    let Some(sweep) = actions.sweep.get().filter(|sweep| sweep.finished_runs().len() > 1) else {
+        return Vec::new();
+    };
+    let runs = sweep.finished_runs();
+    let varied = sweep.planned.first().map_or(&[][..], |run| &run.settings);
+    let across = varied
+        .iter()
+        .find(|setting| setting.name != STICKINESS_SETTING)
+        .map(|setting| setting.name.clone())
+        .unwrap_or_default();
+    let by = varied
+        .iter()
+        .rfind(|setting| setting.name != across)
+        .map(|setting| setting.name.clone())
+        .unwrap_or_default();
+    let grouping = group_runs(&runs, &GroupingChoice { by, across, ..GroupingChoice::default() });
+    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
+    vec![sweep_charts_block(&GroupTable::new(
+        &grouping,
+        &views,
+        Measure::Cluster,
+        Percentile::P50,
+        None,
+    ))]
+}
+
+/// `findings` are those of a sweep or an experiment so far.
+pub fn render_live_frame(
+    engine: EngineClient,
+    style: Signal<RunStyle>,
+    findings: Memo<Vec<Block>>,
+    progress: AnyView,
+) -> AnyView {
+    let plan = engine.plan.get_untracked();
+    let is_alone = expect_context::<PageActions>().sweep.read_untracked().is_none()
+        && engine.experiment.read_untracked().is_none();
+    let is_cluster = plan.as_ref().is_some_and(|plan| plan.cluster.nodes.len() > 1);
+    let view_state = ResultFilters::unset();
+    view_state.tab.set(if is_alone && is_cluster { ResultTab::Nodes } else { ResultTab::Summary });
+    let last_two = Memo::new(move |before: Option<&[LiveSnapshot; 2]>| {
+        [before.map(|[_, last]| last.clone()).unwrap_or_default(), engine.live.get()]
+    });
+    let source = Callback::new(move |tabs| {
+        let [previous, live] = &*last_two.read();
+        let total_s =
+            engine.plan.read().as_ref().map_or(0.0, |plan| plan.load.total_duration().as_secs());
+        let seconds = engine.history.read();
+        let style = style.get();
+        let findings = findings.read();
+        live_document(
+            LiveInput {
+                live,
+                previous,
+                seconds: &seconds,
+                total_s,
+                style: &style,
+                findings: &findings,
+            },
+            tabs,
+        )
+    });
+    // The filters wait for the result, in the place that they will have there.
+    let options = FilterOptions {
+        operations: vec!["…".into()],
+        percentiles: MAIN_PERCENTILES.into(),
+        ..FilterOptions::default()
+    };
+    let filters = view! {
+        <FilterBar filters=ResultFilters::unset() options is_disabled=true>""</FilterBar>
+        {(is_alone && !engine.is_simulated()).then(|| view! { <LiveControls engine /> })}
+    };
+    let interaction =
+        DocumentInteraction { cursor: Some(RwSignal::new(None)), ..DocumentInteraction::default() };
+    let parts = FrameParts { keys: None, actions: progress, filters: filters.into_any() };
+    view! {
+        <UnresponsiveWorkerWarning engine />
+        <ManualSteps engine />
+        <article class="frame live">{render_frame(source, view_state, interaction, parts)}</article>
+    }
+    .into_any()
+}
+
+/// Warns when the worker has stopped responding, and offers to terminate it.
+#[component]
+fn UnresponsiveWorkerWarning(engine: EngineClient) -> impl IntoView {
+    move || {
+        engine.unresponsive_s.get().map(|s| {
+            view! {
+                <div class="note note-warn" role="alert">
+                    <p>
+                        {format!(
+                            "The load generator has not responded for {s} s. What was saved \
+                             until then is not lost.",
+                        )}
+                    </p>
+                    <button type="button" class="button" on:click=move |_| engine.force_stop()>
+                        <Icon name=IconName::Stop />
+                        "End it now"
+                    </button>
+                </div>
+            }
+        })
+    }
+}
+
+#[component]
+fn RunProgressBar(engine: EngineClient) -> impl IntoView {
+    let stopping = Memo::new(move |_| engine.status.get() == EngineStatus::Stopping);
+    let phase = Memo::new(move |_| engine.live.with(|l| l.phase));
+    let actions = expect_context::<PageActions>();
+    let label = move || match (actions.sweep.read().as_ref(), phase.get()) {
+        _ if stopping.get() => "stopping".into(),
+        (Some(sweep), _) => {
+            format!("Run {} of {}", sweep.finished_runs().len() + 1, sweep.planned.len())
+        }
+        (None, LiveRunPhase::Warmup | LiveRunPhase::Measuring) => String::new(),
+        (None, phase) => {
+            messages::phase_label(phase, engine.live.read_untracked().view.file.plan.verify).into()
+        }
+    };
+    let is_simulated = engine.is_simulated();
+    // In a simulated experiment, do not show the remaining time of a single period: it says little
+    // about the total.
+    let is_experiment = engine.experiment.with_untracked(Option::is_some);
+    let time_left = Memo::new(move |_| {
+        engine.live.with(|live| match (is_simulated, is_experiment) {
+            (true, true) => String::new(),
+            (true, false) => describe_simulation_time_left(live, engine.elapsed_s()),
+            (false, _) => describe_time_left(live),
+        })
+    });
+    let progress_permille = Memo::new(move |_| {
+        engine.live.with(|l| {
+            (1_000 * l.elapsed_us.min(l.total_us)).checked_div(l.total_us).unwrap_or(0) as u32
+        })
+    });
+    // For screen readers: a message that changes after each tenth of the run.
+    let announcement = Memo::new(move |_| engine.live.with(messages::accessible_progress_message));
+    let label = view! { <span class="progress-phase" data-phase=move || phase_attribute(phase.get())>{label}</span> };
+    render_progress(engine, label.into_any(), progress_permille, time_left, announcement)
+}
+
+fn describe_simulation_time_left(live: &LiveSnapshot, wall_time_s: f64) -> String {
+    let progress =
+        SimulationProgress { elapsed_us: live.elapsed_us, total_us: live.total_us, wall_time_s };
+    simulated::describe_time_remaining(progress).unwrap_or_default()
+}
+
+fn describe_time_left(live: &LiveSnapshot) -> String {
+    if let Some(progress) = &live.progress {
+        return progress.clone();
+    }
+    match live.phase {
+        LiveRunPhase::Starting => String::new(),
+        LiveRunPhase::Warmup | LiveRunPhase::Measuring => {
+            let left_us = live.total_us.saturating_sub(live.elapsed_us);
+            format!("{} left", number_format::format_stopwatch_time(left_us))
+        }
+        LiveRunPhase::Draining if live.view.file.plan.verify => "up to two minutes left".into(),
+        LiveRunPhase::Draining => "a few seconds left".into(),
+    }
+}
+
+/// The progress bar and the Stop button. `announcement` is for screen readers.
+pub fn render_progress(
+    engine: EngineClient,
+    label: AnyView,
+    permille: Memo<u32>,
+    time_left: Memo<String>,
+    announcement: Memo<String>,
+) -> AnyView {
+    view! {
+        <div class="progress">
+            {label}
+            <progress max="1000" prop:value=permille aria-label="Progress"></progress>
+            <span class="progress-left">{time_left}</span>
+            <button
+                type="button"
+                class="button button-main"
+                disabled=move || engine.status.get() == EngineStatus::Stopping
+                title="End it now; what is finished counts (s)"
+                on:click=move |_| engine.stop()
+            >
+                <Icon name=IconName::Stop />
+                "Stop"
+            </button>
+            <p class="visually-hidden" aria-live="polite">{announcement}</p>
+        </div>
+    }
+    .into_any()
+}
+
+/// The value of `data-phase`, by which styles and scripts select the phase.
+fn phase_attribute(phase: LiveRunPhase) -> &'static str {
+    match phase {
+        LiveRunPhase::Starting => "starting",
+        LiveRunPhase::Warmup => "warmup",
+        LiveRunPhase::Measuring => "measuring",
+        LiveRunPhase::Draining => "draining",
+    }
 }

@@ -15,9 +15,7 @@ use fwit_chart::viewport::Viewport;
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource};
 use fwit_view_model::document::comparison::preview_board;
 use fwit_view_model::document::run::first_screen_document;
-use fwit_view_model::document::{
-    ChartSync, Document, Headline, MetricTile, RunFilters, html as frame_html,
-};
+use fwit_view_model::document::{ChartSync, Document, Headline, MetricTile, RunFilters, html};
 use fwit_view_model::page::route::Route;
 use fwit_view_model::page::view_state::ResultViewState;
 
@@ -39,7 +37,7 @@ pub fn show_link_preview() -> Option<()> {
         _ => return None,
     };
     let main = document::clear_element("#start main")?;
-    main.set_inner_html(&frame_html::render_preview(&preview).into_string());
+    main.set_inner_html(&html::render_preview(&preview).into_string());
     let time_range = state.selection.seconds.map(|(from, to)| [from, to].map(f64::from));
     for (index, column) in preview.board.iter().enumerate() {
         let Some(panel) = &column.chart else { continue };

@@ -16,7 +16,7 @@ use super::filter_bar::percentile_switch;
 use super::frame::{FrameParts, render_frame};
 use super::share::ShareButton;
 use super::state::{CurrentRoute, ResultFilters, RunLibrary, navigate_to};
-use crate::browser::local_time::{format_local_date_time, local_epoch_seconds};
+use crate::browser::clock::{format_local_date_time, local_epoch_seconds};
 
 /// The trend of the runs that the URL lists, or that its search query finds.
 #[component]

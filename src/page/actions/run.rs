@@ -1,16 +1,34 @@
-//! Starts a run or a capacity search.
+//! Starts runs, sweeps and experiments, and saves their results.
 
+use std::rc::Rc;
 use std::sync::Arc;
 
+use fwit_analysis::experiment::format::{ExperimentFile, PeriodRecord};
+use fwit_analysis::experiment::{self, Experiment, read_experiment};
+use fwit_analysis::run::view::RunEndReason;
+use fwit_analysis::sweep::{SweepProgress, SweepRun, in_typed_order};
 use fwit_page_forms::load::PlannedLoad;
-use fwit_plan::plan::Plan;
+use fwit_plan::plan::serialization::{parse_plan, plan_to_json};
+use fwit_plan::plan::{Plan, PlanDraft};
+use fwit_plan::secret::invalid_api_key_message;
+use fwit_view_model::comparison::compared_runs::ComparedRuns;
+use fwit_view_model::library::groups::{RunGroup, add_group};
+use fwit_view_model::library::run_file_name;
 use fwit_view_model::page::route::Route;
-use fwit_view_model::run::messages::existing_records_warning;
+use fwit_view_model::run::messages::{existing_records_warning, trust_origins_prompt};
+use fwit_worker_protocol::native::QueuedRun;
+use fwit_worker_protocol::{OpenedRun, RunFailure, SerializedRunCheckpoint};
+use leptos::prelude::*;
 
-use super::confirm::StartGuard;
-use super::run_options::validate_api_key;
-use super::{PageActions, RetryWithTrustedOrigins, RunOptions};
-use crate::page::state::{ProgressCheckpoint, RunStartOptions, navigate_to};
+use super::{PageActions, RetryWithTrustedOrigins, StartGuard};
+use crate::browser::files;
+use crate::browser::run_id::new_run_id;
+use crate::page::state::{
+    EngineStatus, LibraryItem, NativeStart, ProgressCheckpoint, RunOutcome, RunStartOptions,
+    navigate_to,
+};
+
+const UNREADABLE_LOAD: &str = "The page can't read the last load of fwit on this machine.";
 
 impl PageActions {
     pub fn start_load(self, load: PlannedLoad, api_key: Option<String>) -> Result<(), String> {
@@ -67,7 +85,7 @@ impl PageActions {
     }
 
     /// Sends the plan to the engine, without any question to the user.
-    pub(super) fn start_engine(
+    fn start_engine(
         self,
         plan: Plan,
         options: RunOptions,
@@ -82,4 +100,545 @@ impl PageActions {
         self.notices.withdraw_question();
         Ok(())
     }
+
+    /// Starts no load.
+    pub(super) async fn reconnect_to_native_load(self) -> Result<(), String> {
+        let Some(load) = self.engine.connect_to_native_engine().await? else { return Ok(()) };
+        let route = match &load.runs[..] {
+            [only] if load.is_experiment => {
+                let (_, experiment) =
+                    read_experiment(only.plan_json.as_bytes()).map_err(|_| UNREADABLE_LOAD)?;
+                self.launch_experiment(&experiment, Vec::new(), RunOptions::following(&only.id))?;
+                Route::Experiment(None)
+            }
+            runs => self.follow_runs(runs).await.map(|()| Route::Live)?,
+        };
+        if self.route.matches_untracked(|route| matches!(route, Route::Plan(_))) {
+            self.route.replace_route(route);
+        }
+        Ok(())
+    }
+
+    /// Follows the first run whose result this page has not saved, or else the last one.
+    async fn follow_runs(self, runs: &[QueuedRun]) -> Result<(), String> {
+        let planned: Vec<_> =
+            runs.iter().map(read_queued_run).collect::<Option<_>>().ok_or(UNREADABLE_LOAD)?;
+        let (_, earlier_runs) = runs.split_last().ok_or(UNREADABLE_LOAD)?;
+        let ids = runs.iter().map(|run| run.id.clone()).collect();
+        let mut sweep = RunningSweep::followed(planned, ids);
+        for run in earlier_runs {
+            let Ok(saved) = self.library.open_run(&run.id).await else { break };
+            // A run that has ended the sweep is fetched again, so that the page says why.
+            let mut advanced = sweep.clone();
+            if !advanced.record_run(&saved) {
+                break;
+            }
+            sweep = advanced;
+        }
+
+        let id = &runs[sweep.finished_runs().len()].id;
+        let checkpoint = self.library.load_checkpoint(id, 0).await.ok().flatten();
+        if let [only] = &sweep.planned[..] {
+            let no_retry = Arc::new(|_: &[String]| ());
+            self.start_engine(only.plan.clone(), RunOptions::following(id), no_retry)?;
+        } else {
+            self.start_next_run(sweep)?;
+        }
+        let saved_parts = checkpoint.map_or(0, |saved| saved.parts.len() as u32);
+        self.library.reset_checkpoint_counters(saved_parts);
+        Ok(())
+    }
+
+    /// Starts an experiment and shows its progress.
+    pub fn start_experiment(
+        self,
+        experiment: &Experiment,
+        options: RunOptions,
+    ) -> Result<(), String> {
+        self.resume_experiment(experiment.clone().with_default_name(), Vec::new(), options)
+    }
+
+    /// Runs the periods that follow `done`.
+    pub(super) fn resume_experiment(
+        self,
+        experiment: Experiment,
+        done: Vec<PeriodRecord>,
+        options: RunOptions,
+    ) -> Result<(), String> {
+        let RunOptions { api_key, on_end, allows_other_tabs, .. } = options;
+        self.engine.ensure_idle()?;
+        validate_api_key(api_key.as_deref())?;
+        let is_simulated = experiment.plans().iter().any(|plan| plan.cluster.sim.is_some());
+        let guard = StartGuard {
+            allows_other_tabs: allows_other_tabs || is_simulated,
+            warning: existing_records_warning(&experiment.plans()),
+            on_end,
+        };
+        self.start_or_ask(guard, move |on_end| {
+            let options = RunOptions { on_end, ..RunOptions::with_key(api_key.clone()) };
+            self.launch_experiment(&experiment, done.clone(), options)?;
+            navigate_to(&Route::Experiment(None));
+            Ok(())
+        });
+        Ok(())
+    }
+
+    /// Sends the experiment to the engine, without any question to the user.
+    fn launch_experiment(
+        self,
+        experiment: &Experiment,
+        done: Vec<PeriodRecord>,
+        options: RunOptions,
+    ) -> Result<(), String> {
+        let RunOptions { api_key, engine, on_end, .. } = options;
+        let retry = self.retry_of_experiment(experiment.clone(), done.clone(), api_key.clone());
+        let on_finished = Box::new(move |outcome| self.handle_run_end(outcome, on_end, retry));
+        let on_checkpoint =
+            Box::new(move |checkpoint: &ProgressCheckpoint| self.save_checkpoint(checkpoint));
+        self.engine.start_experiment(
+            experiment,
+            done,
+            engine.native,
+            api_key,
+            on_checkpoint,
+            on_finished,
+        )?;
+        self.notices.withdraw_question();
+        Ok(())
+    }
+
+    fn retry_of_experiment(
+        self,
+        experiment: Experiment,
+        done: Vec<PeriodRecord>,
+        api_key: Option<String>,
+    ) -> RetryWithTrustedOrigins {
+        Arc::new(move |origins| {
+            let Ok(experiment) = experiment.with_trusted_origins(origins) else { return };
+            self.plan_form.add_trusted_origins(origins);
+            let options = RunOptions::with_key(api_key.clone());
+            self.notices.ok_or_show_error(self.resume_experiment(
+                experiment,
+                done.clone(),
+                options,
+            ));
+        })
+    }
+
+    /// Saves the result, shows it, and calls `on_end`. Without `on_end`, a user who has not trusted
+    /// the origin of the leader or the login is offered `retry`.
+    fn handle_run_end(
+        self,
+        outcome: RunOutcome,
+        on_end: Option<RunEndCallback>,
+        retry: RetryWithTrustedOrigins,
+    ) {
+        leptos::task::spawn_local(async move {
+            let kept = match outcome {
+                Ok(item) => Ok(self.keep_result(item).await),
+                Err(failure) => self.recover_result(failure).await,
+            };
+            let was_stopped = self.engine.status.get_untracked() == EngineStatus::Stopping;
+            match &kept {
+                Ok(kept) => self.engine.mark_run_finished(kept.item.id(), kept.is_stored),
+                Err(failure) => self.engine.mark_run_failed(failure.messages.clone()),
+            }
+            let outcome = kept.map(|kept| kept.item);
+            if let Err(failure) = &outcome
+                && !failure.untrusted_origins.is_empty()
+                && on_end.is_none()
+            {
+                self.ask_to_trust_origins(failure, retry);
+            }
+            self.show_result_or_continue(&outcome, was_stopped);
+            if let Some(on_end) = on_end {
+                on_end(outcome);
+            }
+        });
+    }
+
+    /// A run that can't be stored keeps its checkpoint.
+    async fn keep_result(self, item: LibraryItem) -> KeptResult {
+        let is_stored = self.add_and_try_to_persist(item.clone()).await;
+        if is_stored {
+            self.library.delete_checkpoint(item.id()).await;
+        }
+        KeptResult { item, is_stored }
+    }
+
+    /// Adds an item to the library. Returns whether it was saved in the browser's store.
+    async fn add_and_try_to_persist(self, item: LibraryItem) -> bool {
+        let added = self.library.save_item(item).await;
+        if let Err(error) = &added {
+            self.notices.show_error(format!("The run is not kept in this browser. {error}"));
+        }
+        added.is_ok()
+    }
+
+    /// The run up to its last checkpoint, if it got that far.
+    async fn recover_result(self, failure: RunFailure) -> Result<KeptResult, RunFailure> {
+        if !failure.untrusted_origins.is_empty() {
+            return Err(failure);
+        }
+        let recovered = self.recover_after_worker_crash(&failure.messages.join(" ")).await;
+        recovered.map(|item| KeptResult { item, is_stored: true }).ok_or(failure)
+    }
+
+    fn ask_to_trust_origins(self, failure: &RunFailure, retry: RetryWithTrustedOrigins) {
+        let origins = failure.untrusted_origins.clone();
+        let [question, label] = trust_origins_prompt(&origins, failure.is_untrusted_login);
+        let trust = Callback::new(move |()| {
+            self.engine.confirm_origins(&origins);
+            retry(&origins);
+        });
+        let cancel = Callback::new(|()| {});
+        self.notices.show_question(question, vec![(label, trust), ("Cancel".into(), cancel)]);
+    }
+
+    /// A user who has left the live view stays where they are.
+    fn show_result_or_continue(self, outcome: &RunOutcome, was_stopped: bool) {
+        let result = match self.sweep.try_update(Option::take).flatten() {
+            Some(sweep) => self.continue_sweep(sweep, outcome, was_stopped),
+            None => outcome.as_ref().ok().map(|item| self.route_after_run(item)),
+        };
+        let is_live = matches!(self.route.get_untracked(), Route::Live | Route::Experiment(None));
+        if let Some(result) = result
+            && is_live
+        {
+            self.route.replace_route(result);
+        }
+    }
+
+    pub fn start_sweep(
+        self,
+        planned: Vec<SweepRun>,
+        api_key: Option<String>,
+    ) -> Result<(), String> {
+        self.engine.ensure_idle()?;
+        validate_api_key(api_key.as_deref())?;
+        let guard = StartGuard {
+            allows_other_tabs: planned.iter().all(|run| run.plan.cluster.sim.is_some()),
+            warning: planned.first().and_then(|run| existing_records_warning(&[&run.plan])),
+            on_end: None,
+        };
+        let sweep = RunningSweep::new(planned, api_key);
+        self.pending_baseline.set(None);
+        self.start_or_ask(guard, move |_| {
+            self.start_next_run(sweep.clone())?;
+            navigate_to(&Route::Live);
+            Ok(())
+        });
+        Ok(())
+    }
+
+    fn start_next_run(self, mut sweep: RunningSweep) -> Result<(), String> {
+        let index = sweep.progress.next_run().ok_or("The sweep has no more runs.")?;
+        let plan = sweep.planned[index].plan.clone();
+        let mut options = RunOptions::with_key(sweep.api_key.clone());
+        options.engine.native = match sweep.native_ids.get(index) {
+            Some(id) => NativeStart::Follow(id.clone()),
+            None if self.engine.runs_natively(&plan) => {
+                NativeStart::Sweep(sweep.queue_for_native_engine())
+            }
+            None => NativeStart::IfSelected,
+        };
+        let retried = sweep.clone();
+        let retry = Arc::new(move |origins: &[String]| self.restart_sweep(&retried, origins));
+        self.start_engine(plan, options, retry)?;
+        self.sweep.set(Some(sweep));
+        Ok(())
+    }
+
+    /// Starts again from the first run, with plans that trust these origins.
+    fn restart_sweep(self, sweep: &RunningSweep, origins: &[String]) {
+        let mut planned = sweep.planned.to_vec();
+        if planned.iter_mut().all(|run| run.plan.cluster.add_trusted_origins(origins).is_ok()) {
+            self.plan_form.add_trusted_origins(origins);
+            self.notices.ok_or_show_error(self.start_sweep(planned, sweep.api_key.clone()));
+        }
+    }
+
+    /// Starts the next run, or returns the view of the result.
+    fn continue_sweep(
+        self,
+        mut sweep: RunningSweep,
+        outcome: &RunOutcome,
+        was_stopped: bool,
+    ) -> Option<Route> {
+        let counts = match outcome {
+            Ok(LibraryItem::Run(run)) => sweep.record_run(run),
+            _ => false,
+        };
+        if !counts || was_stopped {
+            sweep.progress.stop();
+        }
+        let ids = Vec::from_iter(sweep.finished_runs().iter().map(|run| run.view.file.id.clone()));
+        let group = RunGroup { ids: ids.clone(), ..RunGroup::default() };
+        self.list.edit_groups(|groups| add_group(groups, group));
+
+        if sweep.progress.next_run().is_some() {
+            match self.start_next_run(sweep.clone()) {
+                Ok(()) => return None,
+                Err(message) => self.notices.show_error(message),
+            }
+        }
+        if !sweep.progress.is_complete() {
+            self.announce_early_end(&sweep, outcome);
+        }
+        match &ids[..] {
+            [] => outcome.as_ref().ok().map(LibraryItem::route),
+            [only] => Some(Route::Result(only.clone())),
+            _ => Some(Route::Compare(ids.into())),
+        }
+    }
+
+    fn announce_early_end(self, sweep: &RunningSweep, last_outcome: &RunOutcome) {
+        let done = sweep.finished.len();
+        let message = format!("The sweep ended after {done} of {} runs.", sweep.planned.len());
+        match (last_outcome, sweep.progress.full_store_report()) {
+            (Ok(_), Some(report)) => self.notices.show_error(format!("{message} {report}")),
+            (Ok(_), None) => self.notices.show_success(message),
+            // The live view shows why the first run has failed.
+            (Err(_), _) if done == 0 => {}
+            (Err(failure), _) => {
+                self.notices.show_error(format!("{message} {}", failure.messages.join(" ")));
+            }
+        }
+    }
+
+    /// Runs `plan` and then compares it with `baseline`. If the baseline is from a file or a link,
+    /// the form opens first, because it may name nodes that this user does not want to load.
+    pub fn run_and_compare(self, baseline: Arc<OpenedRun>, plan: Plan) {
+        leptos::task::spawn_local(async move {
+            let Some(id) = self.notices.ok_or_show_error(self.ensure_saved(&baseline).await) else {
+                return;
+            };
+            let was_run_here = self.engine.was_run_in_this_tab(&id);
+            let name = baseline.view.file.name.clone();
+            self.pending_baseline.set(Some(PendingBaseline { id, name }));
+            if !was_run_here {
+                return self.plan_form.open_with_plan(&plan);
+            }
+            self.plan_form.fill_from_plan(&plan);
+            let options = RunOptions::with_key(self.plan_form.entered_api_key());
+            self.notices.ok_or_show_error(self.start_run(plan, options));
+        });
+    }
+
+    /// Runs two plans in turn, and then compares them.
+    pub fn run_both_and_compare(self, baseline: Plan, other: Plan) -> Result<(), String> {
+        let drafts = [&baseline, &other].map(PlanDraft::from_plan);
+        let api_key = self.plan_form.credentials.read_untracked().key_for(&drafts);
+        let other_key = api_key.clone();
+        let run_other = move |outcome: RunOutcome| {
+            // The live view shows a failure, and the result of a stopped run.
+            let Ok(LibraryItem::Run(run)) = outcome else { return };
+            let file = &run.view.file;
+            if file.ended != RunEndReason::Completed {
+                return;
+            }
+            self.pending_baseline
+                .set(Some(PendingBaseline { id: file.id.clone(), name: file.name.clone() }));
+            let options = RunOptions::with_key(other_key.clone());
+            self.notices.ok_or_show_error(self.start_run(other.clone(), options));
+        };
+        self.start_run(
+            baseline,
+            RunOptions { on_end: Some(Rc::new(run_other)), ..RunOptions::with_key(api_key) },
+        )
+    }
+
+    /// The view for a run or experiment that has just ended.
+    fn route_after_run(self, item: &LibraryItem) -> Route {
+        match (self.pending_baseline.try_update(Option::take).flatten(), item) {
+            (Some(baseline), LibraryItem::Run(run)) if self.library.contains_id(&baseline.id) => {
+                Route::Compare(ComparedRuns::from(vec![baseline.id, run.view.file.id.clone()]))
+            }
+            _ => item.route(),
+        }
+    }
+
+    // Keeps the results of the run in progress, so that an interruption does not lose them.
+
+    /// Saves a checkpoint of the run or experiment in progress.
+    fn save_checkpoint(self, checkpoint: &ProgressCheckpoint) {
+        match checkpoint {
+            ProgressCheckpoint::Experiment(item) => {
+                let item = item.clone();
+                leptos::task::spawn_local(async move {
+                    // Ignore errors: the complete experiment is saved at its end, which reports
+                    // them.
+                    let _ = self.library.save_item(item).await;
+                });
+            }
+            ProgressCheckpoint::Run(checkpoint) => {
+                if checkpoint.starts_at_first_second && self.download_requested.get_value() {
+                    self.download_requested.set_value(false);
+                    leptos::task::spawn_local(self.download_partial_run(checkpoint.clone()));
+                }
+                let id = self.engine.run_id();
+                leptos::task::spawn_local(self.store_run_checkpoint(id, checkpoint.clone()));
+            }
+        }
+    }
+
+    /// If the store fails, offers the results so far as a download.
+    async fn store_run_checkpoint(self, id: String, checkpoint: SerializedRunCheckpoint) {
+        let Err(error) = self.library.save_checkpoint(&id, &checkpoint).await else { return };
+        let save = Callback::new(move |()| {
+            self.download_requested.set_value(true);
+            self.engine.request_full_checkpoint();
+        });
+        self.notices.show_error_with_action(
+            format!(
+                "The run in progress can't be kept: it is lost if this page closes before its \
+                 end. {error}"
+            ),
+            ("Save partial results".into(), save),
+        );
+    }
+
+    async fn download_partial_run(self, checkpoint: SerializedRunCheckpoint) {
+        let item = self.library.build_run_from_full_checkpoint(checkpoint).await;
+        let Some(item) = self.notices.ok_or_show_error(item) else { return };
+        let name = run_file_name(&item.summary_card().name, item.id());
+        self.notices.ok_or_show_error(files::download_text_file(
+            &name,
+            "application/json",
+            item.file_json(),
+        ));
+    }
+
+    /// Keeps the settings of an experiment, without its results, for the next start.
+    pub fn set_up_experiment(self, file: &ExperimentFile) {
+        self.experiment_text.set(file.to_setup_json());
+        // Data files are picked for the form's plan.
+        if let Some(plan) =
+            fwit_plan::plan::validate_plan(&file.base).ok().filter(|plan| !plan.data.is_empty())
+        {
+            self.plan_form.fill_from_plan(&plan);
+        }
+    }
+
+    /// Shows the settings of an experiment file, so that the user can edit and start it.
+    pub fn open_experiment_setup(self, json: &str) -> Result<(), String> {
+        let (file, _) =
+            experiment::read_experiment(json.as_bytes()).map_err(|error| error.to_string())?;
+        self.set_up_experiment(&file);
+        navigate_to(&Route::Experiment(None));
+        Ok(())
+    }
+}
+
+/// Called with the result of a run.
+pub type RunEndCallback = Rc<dyn Fn(RunOutcome)>;
+
+/// How a run or an experiment is started.
+#[derive(Clone, Default)]
+pub struct RunOptions {
+    pub api_key: Option<String>,
+    pub engine: RunStartOptions,
+    pub on_end: Option<RunEndCallback>,
+    /// Otherwise, if another tab is running a load, a user must confirm the start, and a script gets
+    /// an error.
+    pub allows_other_tabs: bool,
+}
+
+impl RunOptions {
+    pub fn with_key(api_key: Option<String>) -> RunOptions {
+        RunOptions { api_key, ..RunOptions::default() }
+    }
+
+    /// Shows a load that the native engine has begun, and starts none.
+    fn following(run_id: &str) -> RunOptions {
+        let native = NativeStart::Follow(run_id.into());
+        RunOptions {
+            engine: RunStartOptions { native, ..RunStartOptions::default() },
+            ..RunOptions::default()
+        }
+    }
+}
+
+/// Rejects an API key that cannot be sent in a header.
+fn validate_api_key(key: Option<&str>) -> Result<(), String> {
+    match key.and_then(invalid_api_key_message) {
+        Some(problem) => Err(format!("The API key {problem}.")),
+        None => Ok(()),
+    }
+}
+
+fn read_queued_run(run: &QueuedRun) -> Option<SweepRun> {
+    Some(SweepRun {
+        plan: parse_plan(&run.plan_json).ok()?,
+        settings: run.settings.clone(),
+        combination: run.combination,
+    })
+}
+
+struct KeptResult {
+    item: LibraryItem,
+    /// Otherwise it is only in memory, and the browser warns before the user leaves the page.
+    is_stored: bool,
+}
+
+#[derive(Clone)]
+pub struct RunningSweep {
+    pub planned: Arc<[SweepRun]>,
+    progress: SweepProgress,
+    /// In the order of execution.
+    finished: Vec<Arc<OpenedRun>>,
+    api_key: Option<String>,
+    /// The IDs of all runs, if the native engine executes the sweep and the page only follows it.
+    native_ids: Vec<String>,
+}
+
+impl RunningSweep {
+    fn new(planned: Vec<SweepRun>, api_key: Option<String>) -> RunningSweep {
+        RunningSweep {
+            progress: SweepProgress::new(planned.len()),
+            planned: planned.into(),
+            finished: Vec::new(),
+            api_key,
+            native_ids: Vec::new(),
+        }
+    }
+
+    /// A sweep that the native engine has begun.
+    fn followed(planned: Vec<SweepRun>, native_ids: Vec<String>) -> RunningSweep {
+        RunningSweep { native_ids, ..RunningSweep::new(planned, None) }
+    }
+
+    /// In the order in which the values were typed.
+    pub fn finished_runs(&self) -> Vec<Arc<OpenedRun>> {
+        in_typed_order(&self.planned, self.finished.iter().cloned())
+    }
+
+    /// Takes the result of the current run, and returns whether it counts.
+    fn record_run(&mut self, run: &Arc<OpenedRun>) -> bool {
+        let counts = self.progress.record_run(&run.view.file);
+        if counts {
+            self.finished.push(run.clone());
+        }
+        counts
+    }
+
+    /// Gives each run an ID, by which the page follows it in the native engine.
+    fn queue_for_native_engine(&mut self) -> Vec<QueuedRun> {
+        let queue = |run: &SweepRun| QueuedRun {
+            id: new_run_id(),
+            plan_json: plan_to_json(&run.plan),
+            combination: run.combination,
+            settings: run.settings.clone(),
+        };
+        let runs = Vec::from_iter(self.planned.iter().map(queue));
+        self.native_ids = runs.iter().map(|run| run.id.clone()).collect();
+        runs
+    }
+}
+
+/// The saved run that the next run is compared with when it ends.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PendingBaseline {
+    pub id: String,
+    pub name: String,
 }

@@ -1,14 +1,15 @@
 //! Draws a figure on its two canvases: one for the data, and an overlay for the cursor.
 
-mod export;
-
 use std::cell::RefCell;
 use std::sync::Arc;
 
 use fwit_chart::figure::{Chart, DrawnChart};
 use fwit_chart::scale::PlotFrame;
-use fwit_chart::scene::ChartSize;
+use fwit_chart::scene::{ChartSize, Scene};
+use fwit_chart::svg;
 use fwit_chart::viewport::Viewport;
+use fwit_view_model::document::html::render_tooltip;
+use leptos::html;
 use leptos::prelude::*;
 use wasm_bindgen::JsValue;
 use web_sys::{Element, HtmlCanvasElement};
@@ -16,13 +17,18 @@ use web_sys::{Element, HtmlCanvasElement};
 use crate::browser::canvas::{CanvasPainter, CanvasSurface, device_pixel_ratio};
 use crate::browser::frame_scheduler::FrameScheduler;
 use crate::browser::observers::ResizeWatcher;
-use crate::browser::theme_watcher;
+use crate::browser::{describe_js_error, files, theme};
+
+/// Pixels of a PNG per CSS pixel.
+const PNG_PIXEL_RATIO: f64 = 2.0;
+
+const MAX_FILE_STEM_CHARS: usize = 80;
 
 /// The size of the plot's element, in CSS pixels.
 #[derive(Clone, Copy)]
 pub struct PlotSize {
-    pub width: f64,
-    pub height: f64,
+    width: f64,
+    height: f64,
 }
 
 /// The state of a figure, as signals.
@@ -49,7 +55,7 @@ pub struct CanvasPlot {
     overlay: CanvasSurface,
     scheduler: FrameScheduler,
     _resize: ResizeWatcher,
-    _theme: theme_watcher::ThemeWatcher,
+    _theme: theme::ThemeWatcher,
     last_drawing: RefCell<Option<CachedDrawing>>,
 }
 
@@ -64,7 +70,7 @@ struct CachedDrawing {
 }
 
 /// Holds the plot of a figure once it is mounted.
-pub type MountedPlotHolder = StoredValue<Option<CanvasPlot>, LocalStorage>;
+type MountedPlotHolder = StoredValue<Option<CanvasPlot>, LocalStorage>;
 
 impl CanvasPlot {
     /// Sets up the canvases in `host` and draws them. [`CanvasPlot::request_redraw`] draws them
@@ -72,7 +78,7 @@ impl CanvasPlot {
     ///
     /// # Errors
     /// If the browser provides no 2D canvas or no observers.
-    pub fn mount(
+    fn mount(
         host: &Element,
         data: &HtmlCanvasElement,
         overlay: &HtmlCanvasElement,
@@ -86,7 +92,7 @@ impl CanvasPlot {
         let resize = ResizeWatcher::new(host, move |width, height| {
             signals.size.try_set(Some(PlotSize { width, height }));
         })?;
-        let watch = theme_watcher::ThemeWatcher::new(move || {
+        let watch = theme::ThemeWatcher::new(move || {
             signals.theme_version.try_update(|n| *n = n.wrapping_add(1));
             // Printing changes the theme, and no frame follows.
             draw();
@@ -111,7 +117,7 @@ impl CanvasPlot {
     }
 
     /// Requests a redraw in the next frame.
-    pub fn request_redraw(&self) {
+    fn request_redraw(&self) {
         self.scheduler.request_frame();
     }
 
@@ -159,4 +165,157 @@ impl CanvasPlot {
             self.painter.paint(&self.overlay, &overlay, ratio);
         }
     }
+
+    /// Saves the picture without its cursor as SVG.
+    pub fn save_svg(&self, signals: FigureSignals) -> Result<(), JsValue> {
+        let scene = self.build_scene(signals).ok_or("the chart has no size yet")?;
+        let chart = signals.chart.get_untracked();
+        let text = svg::render_document(
+            &scene,
+            &self.painter.palette(),
+            chart.title(),
+            &chart.summary_text(),
+        );
+        files::download_text(&file_name_from_title(chart.title(), "svg"), &text, "image/svg+xml")
+    }
+
+    /// Saves the picture without its cursor as PNG.
+    pub fn save_png(&self, signals: FigureSignals) -> Result<(), JsValue> {
+        let scene = self.build_scene(signals).ok_or("the chart has no size yet")?;
+        let document = self.host.owner_document().ok_or("no document")?;
+        let canvas: HtmlCanvasElement =
+            wasm_bindgen::JsCast::unchecked_into(document.create_element("canvas")?);
+        let surface = CanvasSurface::new(&canvas)?;
+        self.painter.paint_opaque(&surface, &scene, PNG_PIXEL_RATIO);
+        files::download_png(
+            &file_name_from_title(signals.chart.get_untracked().title(), "png"),
+            surface.canvas(),
+        )
+    }
+
+    fn build_scene(&self, signals: FigureSignals) -> Option<Scene> {
+        let size = signals.size.get_untracked()?;
+        let chart = signals.chart.get_untracked();
+        let view = signals.view.get_untracked();
+        Some(
+            chart
+                .draw(&view, ChartSize::new(size.width, size.height), &|text, size| {
+                    self.painter.measure_text_width(text, size)
+                })
+                .scene,
+        )
+    }
+}
+
+/// The plot's elements, and the drawing on them once they are in the page.
+#[derive(Clone, Copy)]
+pub(super) struct PlotCanvases {
+    pub host: NodeRef<html::Div>,
+    pub data: NodeRef<html::Canvas>,
+    pub overlay: NodeRef<html::Canvas>,
+    signals: FigureSignals,
+    plot: MountedPlotHolder,
+    /// Why the chart could not be drawn or saved.
+    pub failure: RwSignal<Option<String>>,
+}
+
+impl PlotCanvases {
+    pub(super) fn new(signals: FigureSignals) -> PlotCanvases {
+        let canvases = PlotCanvases {
+            host: NodeRef::new(),
+            data: NodeRef::new(),
+            overlay: NodeRef::new(),
+            signals,
+            plot: StoredValue::new_local(None),
+            failure: RwSignal::new(None),
+        };
+        Effect::new(move |_| canvases.mount());
+        Effect::new(move |_| canvases.request_redraw());
+        canvases
+    }
+
+    /// Tracks the elements.
+    fn mount(self) {
+        let (Some(host), Some(data), Some(overlay)) =
+            (self.host.get(), self.data.get(), self.overlay.get())
+        else {
+            return;
+        };
+        match untrack(|| CanvasPlot::mount(&host, &data, &overlay, self.signals, self.plot)) {
+            Ok(plot) => self.plot.set_value(Some(plot)),
+            Err(error) => {
+                let reason = describe_js_error(&error);
+                self.failure.set(Some(format!("The chart cannot be drawn: {reason}")));
+            }
+        }
+    }
+
+    /// Tracks everything that the picture depends on.
+    fn request_redraw(self) {
+        self.signals.chart.track();
+        self.signals.view.track();
+        self.signals.size.track();
+        self.signals.theme_version.track();
+        self.plot.with_value(|plot| {
+            if let Some(plot) = plot {
+                plot.request_redraw();
+            }
+        });
+    }
+
+    pub(super) fn export(self, save: fn(&CanvasPlot, FigureSignals) -> Result<(), JsValue>) {
+        let result =
+            self.plot.with_value(|plot| plot.as_ref().map(|plot| save(plot, self.signals)));
+        if let Some(Err(error)) = result {
+            let reason = describe_js_error(&error);
+            self.failure.set(Some(format!("The picture could not be saved: {reason}")));
+        }
+    }
+}
+
+/// Returns a file name for a title: lower case, with words joined by hyphens.
+fn file_name_from_title(title: &str, extension: &str) -> String {
+    let title_parts: Vec<String> = title
+        .split(|c: char| !c.is_alphanumeric())
+        .filter(|w| !w.is_empty())
+        .map(str::to_ascii_lowercase)
+        .collect();
+    let name = if title_parts.is_empty() { "chart".to_owned() } else { title_parts.join("-") };
+    format!("{}.{extension}", name.chars().take(MAX_FILE_STEM_CHARS).collect::<String>())
+}
+
+/// In a narrower chart, a tooltip does not fit on either side of the cursor.
+const MIN_WIDTH_FOR_SIDES_PX: f64 = 640.0;
+
+/// `own_view` has no cursor if the chart only follows that of another chart. There is no tooltip
+/// then.
+pub(super) fn render_cursor_tooltip(
+    signals: FigureSignals,
+    own_view: RwSignal<Viewport>,
+) -> Option<impl IntoView> {
+    let cursor = own_view.read().cursor?;
+    let frame = signals.frame.get()?;
+    let PlotSize { width, height } = signals.size.get()?;
+    let tooltip = signals.chart.read().tooltip(&signals.view.read(), &frame);
+    if tooltip.heading.is_empty() && tooltip.rows.is_empty() {
+        return None;
+    }
+    let x = frame.x.to_px(cursor.x).clamp(0.0, width);
+    let y = cursor.y.map_or(frame.plot.y, |y| frame.y.to_px(y));
+    let side = |is_before: bool| if is_before { "calc(-100% - 14px)" } else { "14px" };
+    let translate = if width >= MIN_WIDTH_FOR_SIDES_PX {
+        format!("{} {:.0}%", side(x > width / 2.0), -100.0 * y / height)
+    } else {
+        format!("{:.0}% {}", -100.0 * x / width, side(y > height / 2.0))
+    };
+    Some(view! {
+        <div
+            class="chart-place"
+            aria-hidden="true"
+            style:left=format!("{x:.0}px")
+            style:top=format!("{y:.0}px")
+            style:translate=translate
+            inner_html=render_tooltip(&tooltip).into_string()
+        ></div>
+    })
 }

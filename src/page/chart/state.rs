@@ -8,7 +8,7 @@ use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKeyboardKey, Viewport, 
 use fwit_view_model::run::selection::round_out_to_seconds;
 use leptos::prelude::*;
 
-use super::hidden_series::HiddenSeries;
+use super::HiddenSeries;
 use super::plot::FigureSignals;
 
 /// The range that a chart keeps selected, and how to change it.

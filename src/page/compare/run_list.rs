@@ -1,26 +1,25 @@
 //! The editable list of compared runs. Every change is stored in the URL.
 
-mod add_run;
-mod style_pickers;
-
+use fwit_chart::color::ColorName;
 use fwit_chart::legend_symbol;
+use fwit_chart::readout::LegendSymbol;
 use fwit_view_model::comparison::compared_runs::{
-    ComparedRuns, MAX_NAME_CHARS, RunSource, RunStyle,
+    COLOR_NAMES, ComparedRuns, MAX_COMPARED_RUNS, MAX_NAME_CHARS, RunSource, RunStyle,
+    line_style_label,
 };
+use fwit_view_model::library::LibraryCardKind;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::import_source::has_start_time;
 use leptos::prelude::*;
 
-use self::add_run::AddRunMenu;
-use self::style_pickers::render_style_pickers;
-use crate::browser::local_time::format_local_date_time;
+use crate::browser::clock::format_local_date_time;
 use crate::browser::{focus, location};
 use crate::page::components::{Icon, IconName, SimulatedBadge};
 use crate::page::intervals::OpenedComparisonRuns;
-use crate::page::state::{CurrentRoute, with_current_filters};
+use crate::page::state::{CurrentRoute, RunLibrary, with_current_filters};
 
 /// Renders a run's symbol, as in the chart legends.
-pub(super) fn run_legend_symbol(run_style: &RunStyle) -> impl IntoView + use<> {
+fn run_legend_symbol(run_style: &RunStyle) -> impl IntoView + use<> {
     let svg = legend_symbol::render_symbol_svg(run_style.legend_symbol(), run_style.color());
     view! { <span class="run-sign" aria-hidden="true" inner_html=svg></span> }
 }
@@ -235,5 +234,102 @@ fn render_order_buttons(row: RunRow) -> impl IntoView {
                 <Icon name=IconName::Close />
             </button>
         </span>
+    }
+}
+
+/// Adds one of the library's other runs to the comparison.
+#[component]
+fn AddRunMenu(compared_runs: Memo<ComparedRuns>) -> impl IntoView {
+    let library = expect_context::<RunLibrary>();
+    let others = Memo::new(move |_| {
+        let ids = compared_runs.with(ComparedRuns::ids);
+        let cards = library.cards.read();
+        let runs = cards.iter().flatten().filter(|card| card.kind == LibraryCardKind::Run);
+        let others = runs.filter(|card| !ids.contains(&card.id));
+        others.map(|card| (card.id.clone(), card.name.clone())).collect::<Vec<_>>()
+    });
+    let add = move |id: String| {
+        let runs = compared_runs.with_untracked(|runs| runs.with_run_added(id));
+        location::navigate_to_hash(&with_current_filters(&Route::Compare(runs)));
+    };
+    move || {
+        let options =
+            others.get().into_iter().map(|(id, name)| view! { <option value=id>{name}</option> });
+        (options.len() > 0).then(|| view! {
+            <select class="button" aria-label="Add a run" on:change:target=move |event| add(event.target().value())>
+                <option value="">"Add a run…"</option>
+                {options.collect_view()}
+            </select>
+        })
+    }
+}
+
+struct SymbolOption {
+    svg: String,
+    label: String,
+}
+
+/// Lets the user choose how a compared run is drawn.
+fn render_style_pickers(row: RunRow) -> impl IntoView {
+    let RunRow { position, run_style, .. } = row;
+    let color_option = |index: usize| {
+        let svg =
+            legend_symbol::render_symbol_svg(LegendSymbol::Patch, ColorName::for_series(index));
+        SymbolOption { svg, label: COLOR_NAMES[index].to_string() }
+    };
+    let line_option = |index: usize| {
+        let style = RunStyle { line_style: index, ..RunStyle::default_for_index(index) };
+        let svg = legend_symbol::render_symbol_svg(style.legend_symbol(), ColorName::Text);
+        SymbolOption { svg, label: line_style_label(index) }
+    };
+    view! {
+        <div class="side-looks">
+            <SymbolPicker
+                legend="Colour"
+                name=format!("color-{position}")
+                options=(0..MAX_COMPARED_RUNS).map(color_option).collect()
+                chosen=Signal::derive(move || run_style.with(|style| style.color))
+                on_choice=Callback::new(move |index| row.update_style(&|style| style.color = index))
+            />
+            <SymbolPicker
+                legend="Line"
+                name=format!("line-{position}")
+                options=(0..MAX_COMPARED_RUNS).map(line_option).collect()
+                chosen=Signal::derive(move || run_style.with(|style| style.line_style))
+                on_choice=Callback::new(move |index| row.update_style(&|style| style.line_style = index))
+            />
+        </div>
+    }
+}
+
+/// A radio group of colour or line symbols.
+#[component]
+fn SymbolPicker(
+    legend: &'static str,
+    name: String,
+    options: Vec<SymbolOption>,
+    chosen: Signal<usize>,
+    on_choice: Callback<usize>,
+) -> impl IntoView {
+    let option = |(n, SymbolOption { svg, label: description }): (usize, SymbolOption)| {
+        let title = description.clone();
+        view! {
+            <label title=title>
+                <input
+                    type="radio"
+                    name=name.clone()
+                    aria-label=description
+                    prop:checked=move || chosen.get() == n
+                    on:change=move |_| on_choice.run(n)
+                />
+                <span aria-hidden="true" inner_html=svg></span>
+            </label>
+        }
+    };
+    view! {
+        <fieldset class="signs">
+            <legend>{legend}</legend>
+            {options.into_iter().enumerate().map(option).collect_view()}
+        </fieldset>
     }
 }

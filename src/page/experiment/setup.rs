@@ -1,6 +1,8 @@
 //! The form that starts an experiment. The text of the experiment's file is its only state.
 
-use fwit_analysis::experiment::{Experiment, min_pairs_for_period_order, read_experiment};
+use fwit_analysis::experiment::{
+    Experiment, min_pairs_for_period_order, read_experiment, stickiness_experiment,
+};
 use fwit_page_forms::credentials::expects_key;
 use fwit_page_forms::sentence::describe_traffic;
 use fwit_plan::plan::PlanDraft;
@@ -9,9 +11,11 @@ use fwit_view_model::library::run_file_name;
 use leptos::prelude::*;
 
 use super::number_fields::render_number_fields;
-use crate::browser::{download, focus};
+use crate::browser::{files, focus};
 use crate::page::actions::{PageActions, RunOptions};
+use crate::page::components::render_error_list;
 use crate::page::plan_form::{ApiKeyField, EngineSwitch, HttpApiInputs, check_nodes_then};
+use crate::page::state::EngineStatus;
 
 fn describe_experiment(experiment: &Experiment) -> String {
     let needed =
@@ -74,7 +78,7 @@ pub(super) fn ExperimentSetup(shows_text: bool, on_start: Callback<()>) -> impl 
     let save = move |_| {
         let name = experiment.get_untracked().map(|experiment| experiment.file.name);
         let name = run_file_name(&name.unwrap_or_default(), "experiment");
-        let saved = download::download_text_file(&name, "application/json", &text.get_untracked());
+        let saved = files::download_text_file(&name, "application/json", &text.get_untracked());
         notices.ok_or_show_error(saved);
     };
     view! {
@@ -120,4 +124,30 @@ fn check_and_start(
         let options = RunOptions::with_key(key.clone());
         actions.notices.ok_or_show_error(actions.start_experiment(&experiment, options));
     }));
+}
+
+/// The view for setting up an experiment.
+#[component]
+pub fn ExperimentSetupView() -> impl IntoView {
+    let actions = expect_context::<PageActions>();
+    let PageActions { engine, plan_form, .. } = actions;
+    if actions.experiment_text.read_untracked().is_empty()
+        && let Ok(plan) = plan_form.draft.with_untracked(PlanDraft::to_plan)
+    {
+        actions.set_up_experiment(&stickiness_experiment(&plan));
+    }
+    let failure = move || match engine.status.get() {
+        EngineStatus::Failed(messages) if engine.experiment.read_untracked().is_some() => {
+            Some(render_error_list(messages))
+        }
+        _ => None,
+    };
+    view! {
+        <div class="start">
+            <h1>"Experiment"</h1>
+            <p class="lead">"Runs the variants in turn, so that drift does not look like a difference."</p>
+            {failure}
+            <ExperimentSetup shows_text=true on_start=Callback::new(|()| {}) />
+        </div>
+    }
 }

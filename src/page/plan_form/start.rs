@@ -2,17 +2,18 @@
 
 use fwit_page_forms::load::PlannedLoad;
 use fwit_plan::plan::fields::field_label;
+use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 
-use super::node_check::check_nodes_then;
+use super::nodes::check_nodes_then;
 use super::plan_or_show_problems;
 use crate::browser::focus;
 use crate::page::actions::PageActions;
-use crate::page::state::{BoxStatus, NoticeQueue, PlanFormState};
+use crate::page::state::{BoxStatus, EngineClient, NoticeQueue, PlanFormState};
 
 #[derive(Clone, Copy)]
 pub(super) struct RunStarter {
-    pub actions: PageActions,
+    actions: PageActions,
     /// What Start would send, or why it can't.
     pub sentence: Memo<Result<String, String>>,
     /// Ignores further clicks during the preparation. It is disposed with the form's view.
@@ -114,5 +115,29 @@ impl RunStarter {
         };
         form.save_as_last_plan(&plan);
         actions.notices.ok_or_show_error(actions.start_load(load, form.entered_api_key()));
+    }
+}
+
+/// `sentence` says what Start would send, or why it can't.
+#[component]
+pub(super) fn StartBar(sentence: Memo<Result<String, String>>) -> impl IntoView {
+    let engine = expect_context::<EngineClient>();
+    let form = expect_context::<PlanFormState>();
+    let is_busy = Memo::new(move |_| engine.status.read().is_busy());
+    let is_wrong = move || sentence.read().is_err() && form.validation.submit_attempted.get();
+    let text = move || match is_busy.get() {
+        true => {
+            view! { "A run is in progress. " <a href=Route::Live.to_string()>"See it live"</a> }
+                .into_any()
+        }
+        false => sentence.get().unwrap_or_else(|problem| problem).into_any(),
+    };
+    view! {
+        <div class="start-bar">
+            <button type="submit" class="button button-main" disabled=move || is_busy.get() || engine.calibration.read().running title="Ctrl + Enter" aria-describedby="start-sentence">
+                "Start"
+            </button>
+            <p id="start-sentence" tabindex="-1" class:wrong=is_wrong>{text}</p>
+        </div>
     }
 }

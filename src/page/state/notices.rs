@@ -79,7 +79,7 @@ impl NoticeQueue {
     }
 
     /// Shows a success notice with a button.
-    pub fn show_success_with_action(self, text: impl Into<String>, action: NoticeAction) {
+    fn show_success_with_action(self, text: impl Into<String>, action: NoticeAction) {
         self.push_notice(NoticeKind::Success, text.into(), vec![action]);
     }
 

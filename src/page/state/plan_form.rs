@@ -1,24 +1,50 @@
 //! The state of the plan form.
 
-mod addresses;
-mod default_draft;
-mod prefill;
-mod storage;
-pub mod target_box;
+use std::sync::Arc;
 
-use fwit_page_forms::credentials::Credentials;
-use fwit_page_forms::extra_addresses::{self, AddressSearchOutcomes};
+use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
+use fwit_page_forms::credentials::{Credentials, cookies_for};
+use fwit_page_forms::extra_addresses::{
+    self, AddressSearchOutcome, AddressSearchOutcomes, AddressSearchTrigger,
+};
 use fwit_page_forms::load::LoadDraft;
-use fwit_page_forms::node_list::NodeProbeResults;
-use fwit_plan::plan::{Plan, PlanDraft};
-use fwit_view_model::page::plan_form::{apply_preset, edit_draft_updating_name, use_own_cluster};
+use fwit_page_forms::node_list::{NodeProbeResults, format_node_list};
+use fwit_page_forms::target::{
+    AppliedText, DEFAULT_PROTOCOL, ProtocolChoice, Target, has_requests, is_document,
+    is_local_cluster,
+};
+use fwit_plan::json;
+use fwit_plan::plan::{BaseUrl, Plan, PlanDraft, decode_plan_link, preset_plan, serialization};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, MAX_OPERATIONS, SIMULATED_PROTOCOL, built_in_protocol};
+use fwit_request_import::{OperationChoice, SECRET_MASK};
+use fwit_view_model::page::plan_form::{
+    apply_preset, draft_with_nodes, edit_draft_updating_name, select_protocol,
+    sort_problems_in_form_order, use_own_cluster,
+};
 use fwit_view_model::page::route::{PlanPrefill, Route};
+use fwit_view_model::run::browser::with_default_browser_load;
+use fwit_worker_protocol::{ApplyText, ListOperations};
 use leptos::prelude::*;
 
-use self::target_box::TargetBox;
+use super::NoticeQueue;
 use super::engine::EngineClient;
 use super::form_validation::FormValidation;
 use super::navigation::navigate_to;
+use crate::browser::click_guard::after_click;
+use crate::browser::{document, location, native_socket, prefs};
+
+/// The keys of what survives a reload in the session storage. The local storage has the plan and
+/// the box of the last start.
+const DRAFT_KEY: &str = "draft";
+
+const LOAD_KEY: &str = "load";
+
+const BOX_KEY: &str = "box";
+
+const PLAN_KEY: &str = "plan";
+
+/// The path under which the box shows problems.
+pub const BOX_FIELD: &str = "cluster.nodes";
 
 #[derive(Clone, Copy)]
 pub struct PlanFormState {
@@ -39,7 +65,7 @@ pub struct PlanFormState {
     pub may_probe: RwSignal<bool>,
     /// The URL of the node that the demo slows down.
     pub slow_demo_node: RwSignal<Option<String>>,
-    pub(super) engine: StoredValue<EngineClient>,
+    engine: StoredValue<EngineClient>,
     /// The draft from before a simulated cluster replaced it.
     own_cluster: StoredValue<Option<PlanDraft>>,
     /// The settings in the address that `fwit demo --native` has printed.
@@ -48,7 +74,7 @@ pub struct PlanFormState {
 
 impl PlanFormState {
     /// Returns from a simulated cluster to the user's own.
-    pub(super) fn restore_own_cluster(self) {
+    fn restore_own_cluster(self) {
         let mut draft = self.draft.get_untracked();
         if !draft.is_simulated() {
             return;
@@ -78,7 +104,7 @@ impl PlanFormState {
         let draft = PlanDraft::from_plan(plan);
         let fits_box = (&before.nodes, &before.protocol, &before.custom)
             == (&draft.nodes, &draft.protocol, &draft.custom)
-            && self.target.status.get_untracked() == super::BoxStatus::Applied;
+            && self.target.status.get_untracked() == BoxStatus::Applied;
         // A plan from a file may name nodes that this user does not want to contact.
         self.may_probe.set(false);
         self.load.set(LoadDraft::default());
@@ -135,7 +161,7 @@ impl PlanFormState {
             .key_for(std::slice::from_ref(&self.draft.read_untracked()))
     }
 
-    pub(super) fn replace_draft(self, mut draft: PlanDraft) {
+    fn replace_draft(self, mut draft: PlanDraft) {
         draft.native = self.draft.read_untracked().native.clone();
         self.validation.reset();
         self.draft.set(draft);
@@ -145,10 +171,499 @@ impl PlanFormState {
         self.edit_draft(|draft| draft.nodes.retain(|node| !names.contains(&node.name)));
         self.show_nodes_in_box();
     }
+
+    /// Fills the form with the settings in the URL, and removes them from the URL.
+    pub fn apply_url_prefill(self, prefill: &PlanPrefill, notices: NoticeQueue) {
+        if prefill.is_empty() {
+            return;
+        }
+        self.load.set(LoadDraft::default());
+        match prefill.plan.as_deref().map(decode_plan_link) {
+            Some(Ok(plan)) => self.fill_from_plan(&plan),
+            Some(Err(problems)) => {
+                problems
+                    .iter()
+                    .for_each(|p| notices.show_error(format!("The plan in the link: {p}")));
+            }
+            None => {}
+        }
+        if let Some(name) = &prefill.preset {
+            if preset_plan(name).is_some() {
+                self.apply_preset(name);
+            } else {
+                notices.show_error(format!("The link names an unknown preset: “{name}”."));
+            }
+        }
+        prefill.node_problems().into_iter().for_each(|problem| notices.show_error(problem));
+        if !prefill.nodes.is_empty() && !prefill.has_too_many_nodes() {
+            self.use_linked_nodes(prefill);
+        }
+        if let Some(name) = &prefill.protocol {
+            if built_in_protocol(name).is_some_and(|d| d.name() != SIMULATED_PROTOCOL) {
+                self.use_linked_protocol(name);
+            } else {
+                notices.show_error(format!(
+                    "The link names an unknown protocol: “{name}”. Choose one under “Protocol”."
+                ));
+            }
+        }
+        if let Ok(plan) = self.draft.with_untracked(PlanDraft::to_plan) {
+            self.save_as_last_plan(&plan);
+        }
+        // CORS does not restrict the native engine, so a stranger's link must not make it send anything.
+        if native_socket::stored_token().is_some() {
+            self.may_probe.set(self.own_link.get_value() == Some(Route::Plan(prefill.clone())));
+        } else if prefill.plan.is_some() || !prefill.nodes.is_empty() {
+            self.may_probe.set(true);
+        }
+        location::replace_hash("#/");
+    }
+
+    fn use_linked_nodes(self, prefill: &PlanPrefill) {
+        self.restore_own_cluster();
+        let mut draft = draft_with_nodes(self.draft.get_untracked(), &prefill.nodes);
+        for (index, node) in draft.nodes.iter_mut().enumerate() {
+            let entry_of =
+                |list: &Option<String>| Some(list.as_ref()?.split(',').nth(index)?.into());
+            node.raft = entry_of(&prefill.raft);
+            node.admin = entry_of(&prefill.admin);
+            if let Some(addresses) = prefill.addresses_with_extra_ports(index) {
+                let lines: Vec<String> = addresses.iter().map(ToString::to_string).collect();
+                node.extra_addresses = lines.join("\n");
+            }
+        }
+        let is_demo = prefill.demo_rtt_ms.is_some() || is_local_cluster(&draft);
+        self.load.write().compares_stickiness = is_demo && prefill.plan.is_none();
+        let slow_node = draft.nodes.first().filter(|_| prefill.demo_rtt_ms > Some(0));
+        self.slow_demo_node.set(slow_node.map(|node| node.url.clone()));
+        let protocol =
+            if prefill.plan.is_some() { draft.protocol.clone() } else { DEFAULT_PROTOCOL.into() };
+        self.replace_draft(draft);
+        self.use_linked_protocol(&protocol);
+    }
+
+    fn use_linked_protocol(self, name: &str) {
+        self.restore_own_cluster();
+        self.address_cache.write().clear();
+        if self.draft.read_untracked().protocol != name {
+            self.edit_draft(|draft| select_protocol(draft, name));
+        }
+        self.show_nodes_in_box();
+    }
+
+    /// Restores the form from before a reload or of the last start, or begins with the default.
+    pub fn new(engine: EngineClient, url_has_token: bool) -> PlanFormState {
+        let before_reload: Option<PlanDraft> = prefs::get_session_value(DRAFT_KEY)
+            .and_then(|json| json::parse_json(json.as_bytes()).ok());
+        let box_json = match before_reload {
+            Some(_) => prefs::get_session_value(BOX_KEY),
+            None => prefs::get_preference(BOX_KEY),
+        };
+        let mut first = before_reload.or_else(draft_of_last_start).unwrap_or_else(default_draft);
+        let target = TargetBox::new(restore_box(box_json, &first));
+        let load = RwSignal::new(restore_load(&first));
+
+        let native_faults = move || {
+            engine.native.get().filter(|_| engine.sends_natively()).map(|status| status.faults)
+        };
+        first.native = untrack(native_faults);
+        let draft = RwSignal::new(first);
+        Effect::new(move |_| draft.write().native = native_faults());
+        Effect::new(move |_| {
+            prefs::set_session_value(DRAFT_KEY, &draft.with(json::to_compact_string));
+            prefs::set_session_value(LOAD_KEY, &load.with(json::to_compact_string));
+            prefs::set_session_value(BOX_KEY, &target.to_stored_json());
+        });
+        let problems = Memo::new(move |_| {
+            let mut problems = draft.with(|d| d.to_plan().err().unwrap_or_default());
+            sort_problems_in_form_order(&mut problems);
+            problems
+        });
+        PlanFormState {
+            draft,
+            load,
+            target,
+            address_cache: RwSignal::default(),
+            node_statuses: RwSignal::default(),
+            credentials: RwSignal::default(),
+            validation: FormValidation::new(problems),
+            may_probe: RwSignal::new(false),
+            slow_demo_node: RwSignal::new(None),
+            engine: StoredValue::new(engine),
+            own_cluster: StoredValue::new(None),
+            own_link: StoredValue::new(
+                url_has_token.then(|| Route::parse(&location::location_hash())),
+            ),
+        }
+    }
+
+    /// Saves a plan for the next visit.
+    pub fn save_as_last_plan(self, plan: &Plan) {
+        let draft = self.draft.read_untracked();
+        let fits_box = draft.to_plan().is_ok_and(|own| own.cluster == plan.cluster);
+        let stored_box = fits_box.then(|| untrack(|| self.target.to_stored_json()));
+        prefs::set_preference(PLAN_KEY, Some(&serialization::plan_to_json(plan)));
+        prefs::set_preference(BOX_KEY, stored_box.as_deref());
+    }
+
+    // The start screen's box: its text, and how the form follows it. A worker reads the text.
+
+    /// Called after every change of the box.
+    pub fn type_text(self, text: String) {
+        self.restore_own_cluster();
+        self.may_probe.set(false);
+        self.target.is_typing.set(true);
+        self.read_text(Source { is_file: is_document(&text), text: text.as_str().into() });
+        self.target.text.set(text);
+    }
+
+    /// Called when the user pastes, leaves the box, or starts. Hides the secrets, and allows a
+    /// connection check.
+    pub fn finish_text(self) {
+        let target = self.target;
+        target.is_typing.set(false);
+        if target.status.get_untracked() == BoxStatus::Applied {
+            let text = target.masked_text.get_untracked();
+            target.choice.update(|choice| choice.bind_to_text(&text));
+            target.text.set(text);
+            self.may_probe.set(true);
+        }
+        self.validation.mark_touched(BOX_FIELD);
+        self.target.is_finished.set_value(true);
+    }
+
+    /// Reads a HAR file, an OpenAPI document or a script, without contacting its servers.
+    pub fn open_requests_file(self, text: String) {
+        self.restore_own_cluster();
+        self.may_probe.set(false);
+        self.target.is_typing.set(false);
+        self.read_text(Source { text: text.into(), is_file: true });
+    }
+
+    /// Imports the same commands or recording again.
+    pub fn set_in_order(self, is_in_order: bool) {
+        self.target.is_in_order.set(is_in_order);
+        self.apply_text(Vec::new());
+    }
+
+    /// Chooses an item of the protocol menu for the addresses in the box.
+    pub fn choose_protocol(self, name: &str) {
+        self.restore_own_cluster();
+        // Results obtained with another protocol are not valid for this one.
+        self.address_cache.write().clear();
+        // It is preselected only for the demo's question.
+        self.load.write().compares_stickiness = false;
+        let mut target = self.current_target();
+        let text = match self.target.text.get_untracked() {
+            text if has_requests(&text) && name != CUSTOM_PROTOCOL => {
+                format_node_list(&target.draft.nodes)
+            }
+            text => text,
+        };
+        target.choose_protocol(name, &text);
+        self.replace_draft(target.draft);
+        self.target.choice.set(target.choice);
+        self.read_text(Source { text: text.as_str().into(), is_file: false });
+        self.target.text.set(text);
+    }
+
+    /// Shows the draft's nodes in the box. Its protocol counts as chosen for them.
+    pub fn show_nodes_in_box(self) {
+        let draft = self.draft.read_untracked();
+        let target = self.target;
+        let text = format_node_list(&draft.nodes);
+        target.source.set_value(Source::default());
+        target.has_order.set(false);
+        target.status.set(BoxStatus::Applied);
+        target.notes.write().clear();
+        target.choice.set(ProtocolChoice::from_draft(&draft));
+        target.masked_text.set(text.clone());
+        target.text.set(text);
+    }
+
+    fn current_target(self) -> Target {
+        Target { draft: self.draft.get_untracked(), choice: self.target.choice.get_untracked() }
+    }
+
+    /// The user first chooses from an OpenAPI document.
+    fn read_text(self, source: Source) {
+        let target = self.target;
+        self.target.is_finished.set_value(false);
+        target.source.set_value(source.clone());
+        if !source.is_file {
+            return self.apply_text(Vec::new());
+        }
+        target.status.set(BoxStatus::Reading);
+        self.engine.get_value().send_request(
+            ListOperations { text: source.text.to_string() },
+            move |reply| match reply {
+                _ if !target.is_reading(&source) => {}
+                Ok(Some(operations)) if !operations.is_empty() => {
+                    let harmless =
+                        operations.iter().filter(|operation| operation.risk.is_none()).count();
+                    let with_default = |operation: OperationChoice| {
+                        let is_chosen = harmless <= MAX_OPERATIONS && operation.risk.is_none();
+                        ListedOperation { operation, is_chosen }
+                    };
+                    target.operations.set(operations.into_iter().map(with_default).collect());
+                    target.status.set(BoxStatus::Choosing);
+                }
+                _ => self.apply_text(Vec::new()),
+            },
+        );
+    }
+
+    /// `only` has the chosen operations of an OpenAPI document.
+    pub fn apply_text(self, only: Vec<String>) {
+        let source = self.target.source.get_value();
+        let before = self.current_target();
+        let has_order = only.is_empty() && has_requests(&source.text);
+        let request = ApplyText {
+            target_json: json::to_compact_string(&before),
+            text: source.text.to_string(),
+            only: only.clone(),
+            is_native: before.draft.native.is_some(),
+            is_in_order: has_order && self.target.is_in_order.get_untracked(),
+        };
+        self.target.has_order.set(has_order);
+        self.target.status.set(BoxStatus::Reading);
+        let use_reply = move |reply: Result<String, String>| {
+            if !self.target.is_reading(&source) {
+                return;
+            }
+            // The reply would undo an edit that was made in the meantime.
+            if self.current_target() != before {
+                return self.apply_text(only);
+            }
+            match reply.and_then(|reply| {
+                json::parse_json(reply.as_bytes()).map_err(|error| error.to_string())
+            }) {
+                Ok((target, applied)) => self.use_applied_text(&source, target, applied),
+                Err(error) => self.target.status.set(BoxStatus::Failed(error)),
+            }
+        };
+        self.engine.get_value().send_request(request, |reply| after_click(|| use_reply(reply)));
+    }
+
+    fn use_applied_text(self, source: &Source, target: Target, applied: AppliedText) {
+        // Masked text stands for the secrets that were pasted before.
+        let is_masked = source.text.contains(SECRET_MASK);
+        if applied.cookies.is_some() || !is_masked {
+            let cookies = applied.cookies.map(|value| cookies_for(&target.draft, value));
+            self.engine.get_value().set_pasted_cookies(cookies);
+        }
+        if let Some(key) = applied.credentials {
+            let mut credentials = Credentials::new(key, std::slice::from_ref(&target.draft));
+            credentials.is_pasted = true;
+            self.credentials.set(credentials);
+        } else if self.credentials.read_untracked().is_pasted && !is_masked {
+            self.credentials.set(Credentials::default());
+        }
+        self.replace_draft(target.draft);
+        if source.is_file {
+            let has_order = self.target.has_order.get_untracked();
+            self.show_nodes_in_box();
+            // The switch for the order needs the file again.
+            if has_order {
+                self.target.source.set_value(source.clone());
+                self.target.has_order.set(true);
+            }
+        } else {
+            self.target.choice.set(target.choice);
+            self.target.masked_text.set(applied.masked_text);
+            self.target.status.set(BoxStatus::Applied);
+        }
+        self.target.notes.set(applied.notes);
+        if self.target.is_finished.get_value() {
+            self.finish_text();
+        }
+    }
+
+    /// Returns the plan to use in a search for extra addresses, and tracks it; `None` if no search
+    /// is necessary.
+    pub fn plan_for_address_search(self, trigger: AddressSearchTrigger) -> Option<Plan> {
+        let plan = self.browser_plan()?;
+        self.address_cache
+            .with(|cache| extra_addresses::probe_plan_for_eligible_nodes(&plan, cache, trigger))
+    }
+
+    /// Adds the results of a search for extra addresses.
+    pub fn add_found_addresses(
+        self,
+        trigger: AddressSearchTrigger,
+        checks: &[NodeConnectionCheck],
+    ) {
+        self.update_extra_addresses(|draft, cache| {
+            extra_addresses::apply_search_results(draft, cache, trigger, checks);
+        });
+    }
+
+    /// Adapts the number of extra addresses that the page found to what the plan needs now.
+    pub fn fit_extra_addresses_to_plan(self) {
+        self.update_extra_addresses(|draft, cache| {
+            extra_addresses::adjust_found_address_count(draft, cache);
+        });
+    }
+
+    pub fn remove_extra_addresses(self) {
+        self.update_extra_addresses(extra_addresses::remove_extra_addresses);
+    }
+
+    /// Records that the user has edited this node's extra addresses.
+    pub fn mark_addresses_user_edited(self, node_url: &str) {
+        if let Ok(url) = BaseUrl::parse(node_url) {
+            self.address_cache.update(|cache| {
+                cache.insert(url, AddressSearchOutcome::ChosenByUser);
+            });
+        }
+    }
+
+    /// Applies `change` to the draft and the address cache. Writes only the signals whose values
+    /// changed.
+    fn update_extra_addresses(
+        self,
+        change: impl FnOnce(&mut PlanDraft, &mut AddressSearchOutcomes),
+    ) {
+        let mut draft = self.draft.get_untracked();
+        let mut cache = self.address_cache.get_untracked();
+        change(&mut draft, &mut cache);
+        if self.draft.with_untracked(|d| *d != draft) {
+            self.draft.set(draft);
+        }
+        if self.address_cache.with_untracked(|b| *b != cache) {
+            self.address_cache.set(cache);
+        }
+    }
 }
 
 impl From<PlanFormState> for FormValidation {
     fn from(form: PlanFormState) -> FormValidation {
         form.validation
     }
+}
+
+fn draft_of_last_start() -> Option<PlanDraft> {
+    let plan = serialization::parse_plan(&prefs::get_preference(PLAN_KEY)?).ok()?;
+    let mut draft = PlanDraft::from_plan(&plan);
+    // The plan may be from a file, whose meaning must stay.
+    if !plan.needs_sending_to_leader() {
+        draft.send_sticky_clients_to_leader();
+    }
+    Some(draft)
+}
+
+/// Without a stored text, the box lists the draft's nodes.
+fn restore_box(stored_json: Option<String>, draft: &PlanDraft) -> StoredBox {
+    match stored_json.and_then(|json| json::parse_json(json.as_bytes()).ok()) {
+        Some(stored) => stored,
+        None if draft.nodes.is_empty() => StoredBox::default(),
+        None => (format_node_list(&draft.nodes), ProtocolChoice::from_draft(draft)),
+    }
+}
+
+/// The load from before a reload, or the default one for this draft.
+fn restore_load(draft: &PlanDraft) -> LoadDraft {
+    let stored =
+        prefs::get_session_value(LOAD_KEY).and_then(|json| json::parse_json(json.as_bytes()).ok());
+    stored.unwrap_or_else(|| {
+        let mut load = LoadDraft::default();
+        load.compares_stickiness = is_local_cluster(draft);
+        load
+    })
+}
+
+/// Nothing is sent unless the text is applied.
+#[derive(Clone, PartialEq, Eq)]
+pub enum BoxStatus {
+    Applied,
+    Reading,
+    /// The user has yet to choose the operations of an OpenAPI document.
+    Choosing,
+    Failed(String),
+}
+
+/// An operation of an OpenAPI document.
+pub struct ListedOperation {
+    pub operation: OperationChoice,
+    pub is_chosen: bool,
+}
+
+/// The text without its secrets, and the choice that goes with it. It is stored as a JSON array.
+type StoredBox = (String, ProtocolChoice);
+
+#[derive(Clone, Copy)]
+pub struct TargetBox {
+    pub text: RwSignal<String>,
+    pub status: RwSignal<BoxStatus>,
+    /// Until the user pastes or leaves the box, an address may be half typed.
+    pub is_typing: RwSignal<bool>,
+    pub notes: RwSignal<Vec<String>>,
+    pub operations: RwSignal<Vec<ListedOperation>>,
+    pub choice: RwSignal<ProtocolChoice>,
+    /// Whether commands or a recording become one flow.
+    pub is_in_order: RwSignal<bool>,
+    /// Whether the requests come from commands or a recording that is still at hand.
+    pub has_order: RwSignal<bool>,
+    masked_text: RwSignal<String>,
+    /// Whether the user has finished the text that the worker reads.
+    is_finished: StoredValue<bool>,
+    /// What the worker reads. Replies about earlier texts are ignored.
+    source: StoredValue<Source>,
+}
+
+#[derive(Clone, Default)]
+struct Source {
+    text: Arc<str>,
+    /// A file or a document is too long for the box, which gets its servers instead.
+    is_file: bool,
+}
+
+impl TargetBox {
+    fn new((text, choice): StoredBox) -> TargetBox {
+        TargetBox {
+            text: RwSignal::new(text.clone()),
+            status: RwSignal::new(BoxStatus::Applied),
+            is_typing: RwSignal::new(false),
+            notes: RwSignal::default(),
+            operations: RwSignal::default(),
+            choice: RwSignal::new(choice),
+            is_in_order: RwSignal::new(false),
+            has_order: RwSignal::new(false),
+            masked_text: RwSignal::new(text),
+            is_finished: StoredValue::new(false),
+            source: StoredValue::default(),
+        }
+    }
+
+    /// Tracks it.
+    fn to_stored_json(self) -> String {
+        json::to_compact_string::<StoredBox>(&(self.masked_text.get(), self.choice.get()))
+    }
+
+    fn is_reading(self, source: &Source) -> bool {
+        Arc::ptr_eq(&self.source.read_value().text, &source.text)
+    }
+}
+
+/// The form of a first visit.
+fn default_draft() -> PlanDraft {
+    let has_native_engine = native_socket::stored_token().is_some();
+    // A link that fills in the form keeps the load that it has always meant.
+    let is_linked = match Route::parse(&location::location_hash()) {
+        Route::Plan(prefill) => !prefill.is_empty() && !prefill.has_light_load,
+        _ => false,
+    };
+    let Some(plan) = preset_plan("quick") else { return PlanDraft::default() };
+    let plan = if is_linked || has_native_engine { plan } else { with_default_browser_load(plan) };
+    let mut draft = PlanDraft::from_plan(&Plan { cleanup: true, ..plan });
+    draft.send_sticky_clients_to_leader();
+    // Visitors of a hosted page have no local cluster.
+    let is_hosted = !location::has_loopback_host() || document::published_index_url().is_some();
+    edit_draft_updating_name(&mut draft, |draft| {
+        if is_hosted && !is_linked && !has_native_engine {
+            draft.nodes.clear();
+            select_protocol(draft, CUSTOM_PROTOCOL);
+        }
+    });
+    draft
 }

@@ -1,0 +1,348 @@
+//! The plan form's fields for the load and the other settings.
+
+use fwit_page_forms::load::{DURATION_FIELD, LoadDraft, LoadKind, level_field};
+use fwit_plan::plan::{PlanDraft, PlanField, PlanFieldKind, fields_in_section};
+use fwit_view_model::page::plan_form::{
+    DISABLE_STICKINESS_FIELD, control_id, has_leader, input_mode,
+};
+use leptos::prelude::*;
+
+use super::EngineSwitch;
+use crate::browser::click_guard::after_click;
+use crate::page::components::RadioSwitch;
+use crate::page::state::{FormValidation, PlanFormState};
+
+const KINDS: [(LoadKind, &str); 3] = [
+    (LoadKind::Steady, "Steady"),
+    (LoadKind::Sweep, "Sweep"),
+    (LoadKind::Capacity, "Find capacity"),
+];
+
+/// The load on the first screen: its kind, its size, and whether clients stick to the leader.
+#[component]
+pub fn LoadFields(form: PlanFormState) -> impl IntoView {
+    let kind = Memo::new(move |_| form.load.read().kind);
+    let select_kind = move |index: usize| {
+        form.load.write().select_kind(KINDS[index].0, &form.draft.read_untracked());
+    };
+    let own_field = move |field: &'static str,
+                          label: &'static str,
+                          unit,
+                          text: fn(&mut LoadDraft) -> &mut String| {
+        let value = Signal::derive(move || text(&mut form.load.get()).clone());
+        view! { <TextField form field label unit value set=move |new: String| *text(&mut form.load.write()) = new /> }
+    };
+    let capacity_fields = move || {
+        (
+            own_field("limit", "Limit", "", |load| &mut load.limit),
+            own_field("max_rate", "Highest rate", "/s", |load| &mut load.max_rate),
+        )
+    };
+    let is_open = Memo::new(move |_| form.draft.with(PlanDraft::is_open_model));
+    let level = move || {
+        let (label, unit) = if is_open.get() { ("Rate", "/s") } else { ("Clients", "") };
+        let value = Signal::derive(move || form.load.read().level_text(&form.draft.read()));
+        let set = move |text: String| {
+            form.edit_draft(|draft| form.load.write().enter_level(draft, &text));
+        };
+        view! { <TextField form field=form.draft.with_untracked(level_field) label unit value set /> }
+    };
+    view! {
+        <div class="load-fields">
+            <div class="field">
+                <span aria-hidden="true">"Load"</span>
+                <RadioSwitch
+                    name="load"
+                    legend="Load"
+                    labels=KINDS.map(|(_, label)| label.into()).into()
+                    chosen=Signal::derive(move || KINDS.iter().position(|(known, _)| *known == kind.get()))
+                    on_choice=select_kind
+                />
+            </div>
+            <Show when=move || kind.get() != LoadKind::Capacity fallback=capacity_fields>
+                {level}
+                <TextField
+                    form
+                    field=DURATION_FIELD
+                    label="Duration"
+                    unit="s"
+                    value=Signal::derive(move || form.draft.read().field_text(DURATION_FIELD).unwrap_or_default())
+                    set=move |text: String| form.edit_draft(|draft| draft.set_field_text(DURATION_FIELD, text))
+                />
+            </Show>
+            {move || (kind.get() == LoadKind::Sweep).then(|| own_field("repeats", "Repeats", "", |load| &mut load.repeats))}
+            <StickinessSwitch form kind />
+            <EngineSwitch form />
+        </div>
+    }
+}
+
+#[component]
+fn StickinessSwitch(form: PlanFormState, kind: Memo<LoadKind>) -> impl IntoView {
+    const LABELS: [&str; 3] = ["Yes", "No", "Compare both"];
+    const NO: usize = 1;
+    const BOTH: usize = 2;
+    let chosen = Signal::derive(move || {
+        let draft = form.draft.read();
+        Some(if form.load.read().runs_both(&draft) {
+            BOTH
+        } else {
+            draft.is_switch_on(DISABLE_STICKINESS_FIELD).into()
+        })
+    });
+    let choose = move |index| {
+        form.load.write().compares_stickiness = index == BOTH;
+        form.edit_draft(|draft| {
+            draft.set_field_text(DISABLE_STICKINESS_FIELD, (index == NO).to_string());
+            draft.send_sticky_clients_to_leader();
+        });
+    };
+    let count =
+        Memo::new(move |_| if kind.get() == LoadKind::Capacity { BOTH } else { LABELS.len() });
+    let labels = move || LABELS[..count.get()].iter().map(|label| (*label).into()).collect();
+    view! {
+        <div class="field" hidden=move || !form.draft.with(has_leader)>
+            <span aria-hidden="true">"Stick to the leader"</span>
+            {move || view! { <RadioSwitch name="sticky" legend="Stick to the leader" labels=labels() chosen on_choice=choose /> }}
+        </div>
+    }
+}
+
+/// The fields of a section that are not on the first screen, followed by its switches.
+pub(super) fn render_section_fields(form: PlanFormState, section: &'static str) -> impl IntoView {
+    let fields = Memo::new(move |_| {
+        let draft = form.draft.read();
+        let load = form.load.read();
+        Vec::from_iter(
+            fields_in_section(section, draft.load_model())
+                .filter(|field| !load.shows_first(&draft, field)),
+        )
+    });
+    move || {
+        let (switches, others): (Vec<_>, Vec<_>) =
+            fields.get().into_iter().partition(|field| field.kind == PlanFieldKind::Switch);
+        view! {
+            <div class="fields">
+                {others.into_iter().map(|field| render_field_control(form, field)).collect_view()}
+            </div>
+            {switches.into_iter().map(|field| render_toggle_field(form, field)).collect_view()}
+        }
+    }
+}
+
+/// Renders a drop-down or a text field, depending on the field's kind.
+fn render_field_control(form: PlanFormState, field: &'static PlanField) -> AnyView {
+    let (path, label) = (&*field.path, &*field.label);
+    let value = Signal::derive(move || form.draft.read().field_text(path).unwrap_or_default());
+    let set = move |text: String| form.edit_draft(|draft| draft.set_field_text(path, text));
+    let hint = if field.kind == PlanFieldKind::Text { "" } else { field.description };
+    match field.kind {
+        PlanFieldKind::Choice(options) => view! { <SelectField field=path label options value set /> }.into_any(),
+        kind => view! { <TextField form field=path label unit=field.unit_symbol() hint keyboard=input_mode(kind) value set /> }.into_any(),
+    }
+}
+
+fn render_toggle_field(form: PlanFormState, field: &'static PlanField) -> impl IntoView {
+    let path = &*field.path;
+    view! {
+        <ToggleField
+            id=control_id(path)
+            label=&*field.label
+            on=Signal::derive(move || form.draft.with(|d| d.is_switch_on(path)))
+            set=move |on: bool| form.edit_draft(|d| d.set_field_text(path, on.to_string()))
+        >
+            {field.description}
+        </ToggleField>
+    }
+}
+
+/// A field's DOM id and validation messages.
+#[derive(Clone, Copy)]
+struct FieldIdAndErrors {
+    id: Memo<String>,
+    messages: Memo<Vec<String>>,
+}
+
+impl FieldIdAndErrors {
+    fn new(form: FormValidation, field: Signal<String>) -> FieldIdAndErrors {
+        FieldIdAndErrors {
+            id: Memo::new(move |_| control_id(&field.get())),
+            messages: Memo::new(move |_| form.visible_problem_messages(&field.get())),
+        }
+    }
+
+    fn aria_invalid(self) -> Option<&'static str> {
+        self.messages.with(|m| (!m.is_empty()).then_some("true"))
+    }
+
+    fn aria_described_by(self, has_hint: bool) -> Option<String> {
+        let id = self.id.get();
+        let mut list = Vec::new();
+        if has_hint {
+            list.push(format!("{id}-hint"));
+        }
+        if self.messages.with(|m| !m.is_empty()) {
+            list.push(format!("{id}-problem"));
+        }
+        (!list.is_empty()).then(|| list.join(" "))
+    }
+}
+
+/// A field's validation messages, shown below it.
+#[component]
+fn FieldErrors(parts: FieldIdAndErrors) -> impl IntoView {
+    view! {
+        <div id=move || format!("{}-problem", parts.id.get()) class="problems">
+            {move || parts.messages.get().into_iter().map(|m| view! { <p>{m}</p> }).collect_view()}
+        </div>
+    }
+}
+
+/// Marks a field that the user has left, so that its problems are shown. Browsers also send this
+/// event when the page removes a focused field; the signal is gone then, and nothing happens.
+fn mark_field_touched(form: FormValidation, field: Signal<String>) {
+    if let Some(field) = field.try_get_untracked() {
+        after_click(move || form.mark_touched(&field));
+    }
+}
+
+/// A single-line text field.
+#[component]
+pub fn TextField(
+    #[prop(into)] form: FormValidation,
+    /// The field's path in the form's file.
+    #[prop(into)]
+    field: Signal<String>,
+    #[prop(into)] label: String,
+    /// The field's current text.
+    #[prop(into)]
+    value: Signal<String>,
+    /// Called after every change.
+    #[prop(into)]
+    set: Callback<String>,
+    /// The unit, shown after the field.
+    #[prop(optional)]
+    unit: &'static str,
+    /// The hint, shown below the field.
+    #[prop(optional)]
+    hint: &'static str,
+    /// The kind of keyboard on phones: `numeric`, `decimal`, `url`.
+    #[prop(default = "text")]
+    keyboard: &'static str,
+) -> impl IntoView {
+    let parts = FieldIdAndErrors::new(form, field);
+    let has_hint = !hint.is_empty();
+    view! {
+        <div class="field" class:field-wrong=move || parts.aria_invalid().is_some()>
+            <label for=move || parts.id.get()>{label}</label>
+            <span class="field-box">
+                <input
+                    type="text"
+                    id=move || parts.id.get()
+                    inputmode=keyboard
+                    spellcheck="false"
+                    autocapitalize="off"
+                    aria-invalid=move || parts.aria_invalid()
+                    aria-describedby=move || parts.aria_described_by(has_hint)
+                    prop:value=move || value.get()
+                    on:input:target=move |event| set.run(event.target().value())
+                    on:change=move |_| mark_field_touched(form, field)
+                />
+                {(!unit.is_empty()).then(|| view! { <span class="field-unit">{unit}</span> })}
+            </span>
+            {has_hint.then(|| render_field_hint(parts, hint))}
+            <FieldErrors parts />
+        </div>
+    }
+}
+
+/// Renders a field's hint, which screen readers read with the field.
+fn render_field_hint(parts: FieldIdAndErrors, hint: impl IntoView) -> impl IntoView {
+    view! {
+        <p class="hint" id=move || format!("{}-hint", parts.id.get())>
+            {hint}
+        </p>
+    }
+}
+
+/// A drop-down field.
+#[component]
+fn SelectField(
+    field: &'static str,
+    label: &'static str,
+    /// Values and their labels.
+    options: &'static [(&'static str, &'static str)],
+    value: Signal<String>,
+    #[prop(into)] set: Callback<String>,
+) -> impl IntoView {
+    let option = move |&(option, label): &(&'static str, &'static str)| {
+        view! { <option value=option prop:selected=move || value.get() == option>{label}</option> }
+    };
+    view! {
+        <div class="field">
+            <label for=control_id(field)>{label}</label>
+            <select id=control_id(field) on:change:target=move |event| set.run(event.target().value())>
+                {options.iter().map(option).collect_view()}
+            </select>
+        </div>
+    }
+}
+
+/// A multi-line text field.
+#[component]
+pub fn TextAreaField(
+    #[prop(into)] form: FormValidation,
+    #[prop(into)] field: Signal<String>,
+    #[prop(into)] label: String,
+    #[prop(into)] value: Signal<String>,
+    #[prop(into)] set: Callback<String>,
+    #[prop(optional)] hint: &'static str,
+) -> impl IntoView {
+    let parts = FieldIdAndErrors::new(form, field);
+    let has_hint = !hint.is_empty();
+    view! {
+        <div class="field" class:field-wrong=move || parts.aria_invalid().is_some()>
+            <label for=move || parts.id.get()>{label}</label>
+            <textarea
+                id=move || parts.id.get()
+                rows="3"
+                spellcheck="false"
+                autocapitalize="off"
+                aria-invalid=move || parts.aria_invalid()
+                aria-describedby=move || parts.aria_described_by(has_hint)
+                prop:value=move || value.get()
+                on:input:target=move |event| set.run(event.target().value())
+                on:change=move |_| mark_field_touched(form, field)
+            />
+            {has_hint.then(|| render_field_hint(parts, hint))}
+            <FieldErrors parts />
+        </div>
+    }
+}
+
+/// A switch with an explanation.
+#[component]
+pub fn ToggleField(
+    #[prop(into)] id: String,
+    label: &'static str,
+    #[prop(into)] on: Signal<bool>,
+    #[prop(into)] set: Callback<bool>,
+    children: Children,
+) -> impl IntoView {
+    view! {
+        <div class="toggle">
+            <input
+                type="checkbox"
+                role="switch"
+                id=id.clone()
+                aria-describedby=format!("{id}-hint")
+                prop:checked=move || on.get()
+                on:change:target=move |event| set.run(event.target().checked())
+            />
+            <div>
+                <label for=id.clone()>{label}</label>
+                <p class="hint" id=format!("{id}-hint")>{children()}</p>
+            </div>
+        </div>
+    }
+}
