@@ -1,19 +1,17 @@
 //! Builds the page for static hosts. It works under any path and a strict Content-Security-Policy,
 //! lists published runs, and works offline after the first visit.
 
-mod previous_page;
-mod service_worker;
-
 use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 
-use self::previous_page::remove_previous_page;
-use self::service_worker::render_service_worker;
-use crate::build_name::read_build_name;
-use crate::folder;
-use crate::hosting_files::{CONTENT_SECURITY_POLICY, REGISTER_SCRIPT_FILE, trailing_slash_script};
+use crate::build_name::{is_build_name, read_build_name};
+use crate::hosting_files::{
+    CONTENT_SECURITY_POLICY, REGISTER_SCRIPT_FILE, SECOND_SERVICE_WORKER_FILE,
+    SERVICE_WORKER_TEMPLATE, trailing_slash_script,
+};
+use crate::{FileMap, folder};
 
 /// The default last segment of the path that the page is served at.
 pub const DEFAULT_PATH_SEGMENT: &str = "fwit";
@@ -91,13 +89,54 @@ fn add_hosted_head_tags(html: &str, build: &str, path_segment: &str) -> Result<S
     ))
 }
 
+/// Returns the service worker that caches this build. `workers.js`, the second service worker
+/// script, is not cached.
+fn render_service_worker(files: &FileMap, build: &str, path_segment: &str) -> String {
+    let inside = files.keys().filter_map(|path| path.strip_prefix(build)?.strip_prefix('/'));
+    let list = |paths: &mut dyn Iterator<Item = &str>| {
+        let list: Vec<String> = paths.map(|path| format!("{path:?}")).collect();
+        format!("[\n  {},\n]", list.join(",\n  "))
+    };
+    let mut manual = files.keys().map(String::as_str).filter(|path| path.starts_with("docs/"));
+    SERVICE_WORKER_TEMPLATE
+        .replace("@BUILD@", build)
+        .replace("@AT@", path_segment)
+        .replace("@FILES@", &list(&mut inside.filter(|path| *path != SECOND_SERVICE_WORKER_FILE)))
+        .replace("@MANUAL@", &list(&mut manual))
+}
+
+// Clears a hosted folder for a new page. Files that the builder did not write stay.
+
+/// The files and folders, besides builds, that a new page replaces.
+const REPLACED_ENTRIES: [&str; 4] = ["index.html", "sw.js", "slash.js", "docs"];
+
+/// Removes the page, and all builds except the latest.
+fn remove_previous_page(out: &Path) -> Result<()> {
+    let Ok(entries) = fs::read_dir(out) else { return Ok(()) };
+    let last = read_build_name(out).ok();
+    for entry in entries {
+        let path = entry?.path();
+        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let slash = fs::read_to_string(path.join("slash.js"));
+        let is_slash_folder = slash.is_ok_and(|script| script == trailing_slash_script(&name));
+        let is_old_build = is_build_name(&name) && last.as_ref() != Some(&name);
+        if !(REPLACED_ENTRIES.contains(&name.as_str()) || is_old_build || is_slash_folder) {
+            continue;
+        }
+        let removed =
+            if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
+        removed.with_context(|| format!("cannot remove {}", path.display()))?;
+    }
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use std::path::PathBuf;
 
     use super::*;
-    use crate::FileMap;
     use crate::hosting_files::HOSTED_SCRIPTS;
+    use crate::{FileMap, folder};
 
     const BUILD_NAMES: [&str; 3] =
         ["fwit-000000000000000a", "fwit-000000000000000b", "fwit-000000000000000c"];

@@ -16,19 +16,18 @@ mod bundle;
 mod folder;
 mod hosted;
 mod hosting_files;
-mod link_tags;
 mod manual;
 mod page;
 mod wasm_build;
 
 use std::collections::BTreeMap;
 
-pub use build_name::read_build_name;
-pub use hosted::{DEFAULT_PATH_SEGMENT, is_hosted_page, write_hosted_page};
-pub use hosting_files::CONTENT_SECURITY_POLICY;
-pub use manual::write_manual_files;
-pub use page::bundle_compiled_page;
-pub use wasm_build::{
+pub use self::build_name::read_build_name;
+pub use self::hosted::{DEFAULT_PATH_SEGMENT, is_hosted_page, write_hosted_page};
+pub use self::hosting_files::CONTENT_SECURITY_POLICY;
+pub use self::manual::write_manual_files;
+pub use self::page::bundle_compiled_page;
+pub use self::wasm_build::{
     PageBuildProfile, WASM_TARGET, compile_bindgen_tool_command, is_wasm_target_installed,
     page_cargo_command,
 };

@@ -4,13 +4,17 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use sha2::{Digest as _, Sha384};
 
 use crate::assets::PageAssets;
 use crate::bindings::Bindings;
-use crate::build_files::{belongs_to_build, build_files};
+use crate::build_files::{
+    PAGE_GLUE_FILE, PAGE_WASM_FILE, STYLES_FILE, belongs_to_build, build_files,
+};
 use crate::build_name::{hashed_build_name, read_build_name};
-use crate::link_tags::asset_link_tags;
-use crate::{PageBuildProfile, folder, manual};
+use crate::{FileMap, PageBuildProfile, folder, manual};
 
 /// Writes the page to `out` after [`crate::page_cargo_command`] has run: `index.html`, `docs/` and
 /// the build's folder. Returns that folder's name. Replaces an earlier page from this builder or
@@ -56,4 +60,24 @@ pub fn bundle_compiled_page(
 fn is_trunk_page(folder: &Path) -> bool {
     fs::read_to_string(folder.join("index.html"))
         .is_ok_and(|html| html.contains("TrunkApplicationStarted"))
+}
+
+/// Each tag has an integrity digest, so that the browser rejects files from another build. The page
+/// finds its worker in the folder of the preloaded module.
+fn asset_link_tags(build: &str, files: &FileMap) -> Result<String> {
+    let source = |name: &str| -> Result<String> {
+        let bytes = files.get(name).with_context(|| format!("there is no {name}"))?;
+        let digest = BASE64.encode(Sha384::digest(bytes));
+        Ok(format!(r#""./{build}/{name}" integrity="sha384-{digest}""#))
+    };
+    let styles = source(STYLES_FILE)?;
+    let script = source(PAGE_GLUE_FILE)?;
+    let module = source(PAGE_WASM_FILE)?;
+    Ok(format!(
+        r#"    <link rel="stylesheet" href={styles} />
+    <link rel="modulepreload" href={script} />
+    <link rel="preload" as="fetch" type="application/wasm" crossorigin="anonymous" href={module} />
+    <script type="module" src={script}></script>
+"#
+    ))
 }
