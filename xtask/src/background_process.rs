@@ -73,7 +73,7 @@ impl BackgroundProcess {
 
     /// Waits up to `timeout` for the next line of the program's log. Returns `false` if the program
     /// has exited.
-    pub fn poll_log_and_check_running(
+    pub(crate) fn poll_log_and_check_running(
         &mut self,
         timeout: Duration,
         on_line: impl FnOnce(&str),
@@ -90,7 +90,7 @@ impl BackgroundProcess {
     }
 
     /// The last lines of the program's log.
-    pub fn log_tail(&mut self) -> String {
+    pub(crate) fn log_tail(&mut self) -> String {
         while let Ok(line) = self.lines.try_recv() {
             self.tail.push(line);
         }
@@ -98,7 +98,7 @@ impl BackgroundProcess {
     }
 
     /// Stops the program and waits for it to exit.
-    pub fn stop(mut self) -> Result<()> {
+    pub(crate) fn stop(mut self) -> Result<()> {
         if self.close_stdin_and_wait() {
             return Ok(());
         }

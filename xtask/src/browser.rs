@@ -15,7 +15,7 @@ const FIREFOX_PACKAGE: &str = "firefox-esr";
 
 /// A Chromium and its driver.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ChromeInstallation {
+pub(crate) struct ChromeInstallation {
     /// Path of the browser's executable.
     pub chrome: PathBuf,
     /// Path of the driver's executable.
@@ -57,7 +57,7 @@ impl ChromeInstallation {
 
 /// A Firefox and its driver, to run the same tests in another browser engine.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FirefoxInstallation {
+pub(crate) struct FirefoxInstallation {
     /// Path of the browser's executable.
     pub program: PathBuf,
     /// Path of the driver's executable.
@@ -92,7 +92,7 @@ impl FirefoxInstallation {
 }
 
 /// The Debian packages of the browsers that are not found.
-pub fn missing_packages() -> Result<Vec<&'static str>> {
+pub(crate) fn missing_packages() -> Result<Vec<&'static str>> {
     let mut missing = Vec::new();
     if find_chrome()?.is_none() || find_chromedriver()?.is_none() {
         missing.extend(CHROMIUM_PACKAGES);

@@ -21,7 +21,7 @@ fn page_target_dir() -> Result<PathBuf> {
 
 /// Returns the command that compiles the page's WebAssembly module. Installs the Rust target first
 /// if it is missing and rustup is available.
-pub fn page_compile_command(profile: PageBuildProfile) -> Result<Command> {
+pub(crate) fn page_compile_command(profile: PageBuildProfile) -> Result<Command> {
     let root = workspace::root_dir()?;
     if !is_wasm_target_installed(&root)? && find_on_path("rustup").is_some() {
         eprintln!("Adding the Rust target {WASM_TARGET} (a download of some 20 MB)");
@@ -33,7 +33,7 @@ pub fn page_compile_command(profile: PageBuildProfile) -> Result<Command> {
 
 /// Returns the command that compiles the page for the tests: with the hosted page's profile, and
 /// with Clippy as the compiler. A separate lint run would check all dependencies again.
-pub fn test_page_compile_command() -> Result<Command> {
+pub(crate) fn test_page_compile_command() -> Result<Command> {
     let mut command = page_compile_command(PageBuildProfile::Page)?;
     command.args(CLIPPY_WRAPPER_ARGS);
     Ok(command)
@@ -43,32 +43,32 @@ pub fn test_page_compile_command() -> Result<Command> {
 ///
 /// # Errors
 /// When a file of the page is missing or can't be written.
-pub fn assemble_compiled_page(profile: PageBuildProfile) -> Result<PathBuf> {
+pub(crate) fn assemble_compiled_page(profile: PageBuildProfile) -> Result<PathBuf> {
     let dist = workspace::dist_dir()?;
     bundle_compiled_page(&workspace::root_dir()?, &page_target_dir()?, profile, &dist)?;
     Ok(dist)
 }
 
 /// Builds the page into `dist`, showing cargo's output. Returns that folder.
-pub fn build_page(profile: PageBuildProfile) -> Result<PathBuf> {
+pub(crate) fn build_page(profile: PageBuildProfile) -> Result<PathBuf> {
     process::run_checked(&mut page_compile_command(profile)?)?;
     assemble_compiled_page(profile)
 }
 
 /// Like [`build_page`], with [`test_page_compile_command`].
-pub fn build_test_page() -> Result<PathBuf> {
+pub(crate) fn build_test_page() -> Result<PathBuf> {
     process::run_checked(&mut test_page_compile_command()?)?;
     assemble_compiled_page(PageBuildProfile::Page)
 }
 
 /// Returns the command that builds `fwit-cluster`.
-pub fn cluster_build_command() -> Command {
+pub(crate) fn cluster_build_command() -> Command {
     let mut command = cargo_command();
     command.args(["build", "--locked", "--package", "fwit-cluster"]);
     command
 }
 
 /// Returns the command that builds `fwit-bindgen`, which converts the page's module for the web.
-pub fn bindgen_build_command(profile: PageBuildProfile) -> Result<Command> {
+pub(crate) fn bindgen_build_command(profile: PageBuildProfile) -> Result<Command> {
     Ok(compile_bindgen_tool_command(&workspace::root_dir()?, &page_target_dir()?, profile))
 }

@@ -65,7 +65,7 @@ impl ClusterProcess {
 
     /// Waits up to `timeout` for the next line of the cluster's log. Returns `false` if the cluster
     /// has exited.
-    pub fn poll_log_while_running(
+    pub(crate) fn poll_log_while_running(
         &mut self,
         timeout: Duration,
         on_line: impl FnOnce(&str),
@@ -74,7 +74,7 @@ impl ClusterProcess {
     }
 
     /// The last lines of the cluster's log.
-    pub fn log_tail(&mut self) -> String {
+    pub(crate) fn log_tail(&mut self) -> String {
         self.service.log_tail()
     }
 

@@ -1,21 +1,18 @@
 //! `cargo xtask demo`: runs the page and the local cluster until it is stopped.
 
-mod builds;
-mod cluster_flags;
-mod link;
-
+use std::ffi::OsString;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
+use fwit_builder::PageBuildProfile;
 
-use self::builds::build_page_and_cluster;
-use self::cluster_flags::{LEADER_RTT_MS, cluster_args, has_distant_leader};
-use self::link::demo_link;
 use crate::cli::DemoOptions;
 use crate::cluster::{AnnouncedNode, ClusterProcess};
 use crate::page_server::PageServerProcess;
 use crate::ports::ensure_port_free;
-use crate::{process, workspace};
+use crate::priority::with_low_priority;
+use crate::progress::{self, BuildJob, CargoBuild};
+use crate::{build, process, workspace};
 
 /// How long a cluster may take to elect its first leader.
 const CLUSTER_READY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -95,4 +92,143 @@ fn run_timed_step<T>(name: &str, work: impl FnOnce() -> Result<T>) -> Result<T> 
     let outcome = work()?;
     eprintln!("{name}: {:.1} s", started.elapsed().as_secs_f64());
     Ok(outcome)
+}
+
+const PAGE_BUILD: CargoBuild = CargoBuild { name: "page", expected_crates: 246 };
+const BINDGEN_BUILD: CargoBuild = CargoBuild { name: "wasm-bindgen", expected_crates: 43 };
+const CLUSTER_BUILD: CargoBuild = CargoBuild { name: "cluster", expected_crates: 160 };
+
+/// An incremental build takes a quarter longer the first time. That pays off only for the page,
+/// which is the largest crate and changes most often.
+const DISABLE_INCREMENTAL_ARGS: [&str; 2] = ["--config", "profile.dev.incremental = false"];
+
+/// Builds what the demo needs, all at the same time.
+fn build_page_and_cluster() -> Result<()> {
+    let mut page = build::page_compile_command(PageBuildProfile::Dev)?;
+    let bindgen = build::bindgen_build_command(PageBuildProfile::Dev)?;
+    let mut cluster = build::cluster_build_command();
+    page.args(DISABLE_INCREMENTAL_ARGS)
+        .args(["--config", "profile.dev.package.fwit-page.incremental = true"]);
+    cluster.args(DISABLE_INCREMENTAL_ARGS);
+    let assemble = || build::assemble_compiled_page(PageBuildProfile::Dev).map(drop);
+    progress::run_builds_with_progress(vec![
+        BuildJob::new(PAGE_BUILD, page).followed_by(assemble),
+        BuildJob::new(BINDGEN_BUILD, with_low_priority(bindgen)),
+        BuildJob::new(CLUSTER_BUILD, with_low_priority(cluster)),
+    ])
+}
+
+/// The page's URL with the demo's cluster and a light load in it.
+fn demo_link(options: &DemoOptions, origin: &str, cluster: &ClusterProcess) -> String {
+    let url = page_url(origin, cluster.nodes());
+    let rtt_ms = if has_distant_leader(options) { LEADER_RTT_MS } else { "0" };
+    format!("{url}{}&load=light&demo_rtt={rtt_ms}", cluster.extra_ports_link_param())
+}
+
+/// Returns the page's URL with the nodes in it, so that the form is prefilled.
+fn page_url(origin: &str, nodes: &[AnnouncedNode]) -> String {
+    let nodes: Vec<String> =
+        nodes.iter().map(|node| format!("{}={}", node.name, node.url)).collect();
+    format!("{origin}/#/?nodes={}&dialect=insi", nodes.join(","))
+}
+
+/// Round-trip time to the first node (the leader), unless the user sets the cluster's latency. It
+/// simulates a leader on the other side of the world, so that the browser can sustain its clients
+/// while sharing the machine with the cluster, and so that stickiness makes a difference.
+const LEADER_RTT_MS: &str = "400";
+/// Round-trip time to the other nodes.
+const FOLLOWER_RTT_MS: &str = "5";
+/// One node then serves 25 requests/s, so that even a weak browser saturates it.
+const BUSY_LEADER_FLAGS: [&str; 2] = ["--read-ms=40", "--write-ms=40"];
+
+fn cluster_args(options: &DemoOptions) -> Vec<OsString> {
+    let mut flags: Vec<OsString> = [
+        ("--nodes", options.nodes.to_string()),
+        ("--port", options.cluster_port.to_string()),
+        ("--page-origin", format!("http://127.0.0.1:{}", options.port)),
+    ]
+    .into_iter()
+    .flat_map(|(flag, value)| [flag.into(), value.into()])
+    .collect();
+    if options.busy_leader {
+        flags.extend(BUSY_LEADER_FLAGS.map(OsString::from));
+    } else if has_distant_leader(options) {
+        let others =
+            std::iter::repeat_n(FOLLOWER_RTT_MS, usize::from(options.nodes).saturating_sub(1));
+        let list: Vec<&str> = std::iter::once(LEADER_RTT_MS).chain(others).collect();
+        flags.extend(["--client-ms".into(), list.join(",").into()]);
+    }
+    // Allow the demo's page, and no other, to inject faults.
+    flags.extend(["--faults".into(), "--restart-s".into(), "3".into()]);
+    flags.extend(options.cluster_flags.iter().cloned());
+    flags
+}
+
+fn has_distant_leader(options: &DemoOptions) -> bool {
+    !options.busy_leader && !options.cluster_flags.iter().any(is_latency_flag)
+}
+
+/// Whether a user's flag sets the cluster's latency. If so, the demo's own latencies are not used.
+fn is_latency_flag(flag: &OsString) -> bool {
+    let flag = flag.to_string_lossy();
+    let name = flag.split('=').next().unwrap_or_default();
+    ["--client-ms", "--hop-ms", "--read-ms", "--write-ms", "--redirect-ms"].contains(&name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn page_url_lists_the_nodes() {
+        let node = |name: &str, port| AnnouncedNode {
+            name: name.to_owned(),
+            url: format!("http://127.0.0.1:{port}"),
+            role: "follower".to_owned(),
+            pid: None,
+        };
+        assert_eq!(
+            page_url("http://127.0.0.1:8080", &[node("n1", 7101), node("n2", 7102)]),
+            "http://127.0.0.1:8080/#/?nodes=n1=http://127.0.0.1:7101,n2=http://127.0.0.1:7102\
+             &dialect=insi"
+        );
+    }
+
+    #[test]
+    fn user_cluster_flags_come_last() {
+        let cluster_flags = vec!["--hop-ms".into(), "2".into()];
+        let options = DemoOptions {
+            busy_leader: false,
+            port: 80,
+            nodes: 5,
+            cluster_port: 7201,
+            open: true,
+            cluster_flags,
+        };
+        let expected = [
+            "--nodes",
+            "5",
+            "--port",
+            "7201",
+            "--page-origin",
+            "http://127.0.0.1:80",
+            "--faults",
+            "--restart-s",
+            "3",
+            "--hop-ms",
+            "2",
+        ];
+        assert_eq!(cluster_args(&options), expected);
+        let busy = DemoOptions { busy_leader: true, cluster_flags: Vec::new(), ..options };
+        assert_eq!(
+            cluster_args(&busy)[6..],
+            ["--read-ms=40", "--write-ms=40", "--faults", "--restart-s", "3"]
+        );
+        let cluster_flags = vec!["--rate=50".into()];
+        let far = cluster_args(&DemoOptions { nodes: 3, cluster_flags, ..options });
+        assert_eq!(
+            far[6..],
+            ["--client-ms", "400,5,5", "--faults", "--restart-s", "3", "--rate=50"]
+        );
+    }
 }

@@ -33,6 +33,6 @@ pub fn build_hosted_page(options: &DistOptions) -> Result<()> {
     Ok(())
 }
 
-pub fn default_hosted_dir() -> Result<PathBuf> {
+pub(crate) fn default_hosted_dir() -> Result<PathBuf> {
     Ok(workspace::root_dir()?.join("dist-hosted"))
 }

@@ -12,7 +12,7 @@ use crate::{build, process, workspace};
 
 /// An environment variable that configures a test.
 #[derive(Debug, Clone, Copy)]
-pub struct EnvVariable {
+pub(crate) struct EnvVariable {
     pub name: &'static str,
     pub value: &'static str,
 }
@@ -27,7 +27,7 @@ impl EnvVariable {
 ///
 /// # Errors
 /// When the repository can't be found, or a browser is missing in CI.
-pub fn set_e2e_env<'a>(
+pub(crate) fn set_e2e_env<'a>(
     command: &'a mut Command,
     browser: &ChromeInstallation,
 ) -> Result<&'a mut Command> {
@@ -48,7 +48,7 @@ pub fn set_e2e_env<'a>(
 ///
 /// # Errors
 /// When something does not build, there is no browser, or the program fails.
-pub fn build_and_run_study(name: &str, args_per_run: &[Vec<String>]) -> Result<()> {
+pub(crate) fn build_and_run_study(name: &str, args_per_run: &[Vec<String>]) -> Result<()> {
     build::build_page(PageBuildProfile::Page)?;
     process::run_checked(&mut build::cluster_build_command())?;
     let browser = ChromeInstallation::find_or_install()?;
@@ -60,7 +60,7 @@ pub fn build_and_run_study(name: &str, args_per_run: &[Vec<String>]) -> Result<(
 
 /// Returns the command that runs an example in `tests/e2e/examples`. Further arguments go to the
 /// example.
-pub fn example_command(name: &str) -> Command {
+pub(crate) fn example_command(name: &str) -> Command {
     let mut command = cargo_command();
     command.args(["run", "--quiet", "--locked", "--package", "fwit-e2e", "--example", name, "--"]);
     command
@@ -71,7 +71,7 @@ pub fn example_command(name: &str) -> Command {
 ///
 /// # Errors
 /// When something does not build, there is no browser, or a test fails.
-pub fn run_long_tests_with_env(name_filter: &str, variable: EnvVariable) -> Result<()> {
+pub(crate) fn run_long_tests_with_env(name_filter: &str, variable: EnvVariable) -> Result<()> {
     build::build_test_page()?;
     compile_and_run_tests(name_filter, |command| command.env(variable.name, variable.value))
 }
@@ -83,7 +83,7 @@ pub fn run_e2e_tests_matching(name_filter: &str) -> Result<()> {
 }
 
 /// Runs the end-to-end tests whose name contains `name_filter` with the page in this folder.
-pub fn run_tests_against_page(page: &Path, name_filter: &str) -> Result<()> {
+pub(crate) fn run_tests_against_page(page: &Path, name_filter: &str) -> Result<()> {
     compile_and_run_tests(name_filter, |command| command.env("FWIT_DIST", page))
 }
 
@@ -106,7 +106,7 @@ fn compile_and_run_tests(
 }
 
 /// The command that runs the end-to-end tests.
-pub fn e2e_test_command() -> Command {
+pub(crate) fn e2e_test_command() -> Command {
     let mut command = workspace_cargo_command("test");
     command.args(["--test", "e2e"]);
     command
@@ -114,7 +114,7 @@ pub fn e2e_test_command() -> Command {
 
 /// Returns the command that compiles the end-to-end tests and the binaries that they run. Cargo
 /// builds a package's binaries with its tests.
-pub fn compile_tests_command() -> Command {
+pub(crate) fn compile_tests_command() -> Command {
     let mut command = e2e_test_command();
     command.args(["--test", "cluster", "--test", "gateway", "--test", "cli", "--no-run"]);
     command

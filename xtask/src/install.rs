@@ -11,7 +11,7 @@ use crate::process;
 use crate::tools::{find_on_path, tools_cache_dir};
 
 /// The version of Firefox's driver that the tests are written for.
-pub const GECKODRIVER_VERSION: &str = "0.37.0";
+pub(crate) const GECKODRIVER_VERSION: &str = "0.37.0";
 
 /// The versions of the tools that make the packages.
 const MATURIN_VERSION: &str = "1.16.0";
@@ -20,7 +20,7 @@ const CARGO_DEB_VERSION: &str = "3.8.0";
 /// Finds geckodriver on PATH if it has the right version, or else in the cache. If it is missing
 /// and `install_if_missing` is set, installs it into the cache: with micromamba if available, which
 /// saves a minute, or else from source.
-pub fn find_geckodriver(install_if_missing: bool) -> Result<Option<PathBuf>> {
+pub(crate) fn find_geckodriver(install_if_missing: bool) -> Result<Option<PathBuf>> {
     let cache = tools_cache_dir()?;
     let program = format!("bin/geckodriver{}", env::consts::EXE_SUFFIX);
     let built = cache.join(&program);
@@ -66,7 +66,7 @@ pub fn find_or_install_k6() -> Result<PathBuf> {
 }
 
 /// The path of maturin, which makes wheels: on PATH, or installed from PyPI into the tools' cache.
-pub fn find_or_install_maturin() -> Result<PathBuf> {
+pub(crate) fn find_or_install_maturin() -> Result<PathBuf> {
     if let Some(found) = find_on_path("maturin") {
         return Ok(found);
     }
@@ -83,7 +83,7 @@ pub fn find_or_install_maturin() -> Result<PathBuf> {
 }
 
 /// The path of cargo-deb: on PATH, or built into the tools' cache.
-pub fn find_or_install_cargo_deb() -> Result<PathBuf> {
+pub(crate) fn find_or_install_cargo_deb() -> Result<PathBuf> {
     let cache = tools_cache_dir()?;
     let program = cache.join("bin/cargo-deb");
     if let Some(found) = find_on_path("cargo-deb") {

@@ -56,7 +56,6 @@ pub mod process;
 pub mod progress;
 pub mod prove;
 pub mod publish;
-mod release_archive;
 pub mod screenshots;
 pub mod test;
 mod test_programs;

@@ -26,7 +26,7 @@ pub fn find_program_or_skip(name: &str, install_hint: &str) -> Result<Option<Pat
 
 /// Returns the program that was found. If it is missing outside CI, prints that its tests are
 /// skipped and returns `None`.
-pub fn require_in_ci_or_skip(
+pub(crate) fn require_in_ci_or_skip(
     found: Option<PathBuf>,
     name: &str,
     install_hint: &str,

@@ -47,7 +47,7 @@ impl PageServerProcess {
     }
 
     /// Stops the server.
-    pub fn stop(self) -> Result<()> {
+    pub(crate) fn stop(self) -> Result<()> {
         self.service.stop()
     }
 }

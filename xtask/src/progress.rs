@@ -19,7 +19,7 @@ const CLEAR_LINE: &str = "\r\x1b[2K";
 
 /// A cargo build whose progress is shown.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct CargoBuild {
+pub(crate) struct CargoBuild {
     pub name: &'static str,
     /// Approximate number of crates that a clean build compiles.
     pub expected_crates: u32,
@@ -43,7 +43,7 @@ struct CombinedBuildProgress {
 type PostBuildStep = Box<dyn FnOnce() -> Result<()> + Send>;
 
 /// A build and the command that runs it.
-pub struct BuildJob {
+pub(crate) struct BuildJob {
     build: CargoBuild,
     command: Command,
     post_build: Option<PostBuildStep>,
@@ -97,7 +97,7 @@ fn announces_crate(line: &str) -> bool {
 }
 
 /// Runs the builds concurrently and shows their progress. Their output is shown only on failure.
-pub fn run_builds_with_progress(jobs: Vec<BuildJob>) -> Result<()> {
+pub(crate) fn run_builds_with_progress(jobs: Vec<BuildJob>) -> Result<()> {
     let builds = jobs.iter().map(|job| SingleBuildProgress {
         build: job.build,
         compiled_crates: 0,

@@ -5,7 +5,6 @@
 //! in other packages.
 
 mod catalog;
-mod matching_tests;
 mod method;
 
 use std::process::Command;
@@ -25,9 +24,9 @@ pub struct ValidationProof {
     /// Its name on the command line.
     pub name: &'static str,
     /// What it demonstrates, and where its results are.
-    pub description: &'static str,
+    description: &'static str,
     /// About how long it takes on two cores.
-    pub duration: &'static str,
+    duration: &'static str,
     method: ProofMethod,
 }
 

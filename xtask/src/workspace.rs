@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result};
 ///
 /// # Errors
 /// When that folder is gone, for example because the repository was moved without a rebuild.
-pub fn root_dir() -> Result<PathBuf> {
+pub(crate) fn root_dir() -> Result<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     folder
         .canonicalize()
@@ -17,7 +17,7 @@ pub fn root_dir() -> Result<PathBuf> {
 }
 
 /// Cargo's target folder: `CARGO_TARGET_DIR`, or `target` in the root.
-pub fn target_dir() -> Result<PathBuf> {
+pub(crate) fn target_dir() -> Result<PathBuf> {
     let root = root_dir()?;
     Ok(match env::var_os("CARGO_TARGET_DIR") {
         Some(folder) if !folder.is_empty() => root.join(folder),
@@ -26,12 +26,12 @@ pub fn target_dir() -> Result<PathBuf> {
 }
 
 /// The built page: `dist` in the root, where Trunk puts it too.
-pub fn dist_dir() -> Result<PathBuf> {
+pub(crate) fn dist_dir() -> Result<PathBuf> {
     Ok(root_dir()?.join("dist"))
 }
 
 /// The path of one of this workspace's binaries, such as `fwit-cluster`, after `cargo build` or
 /// `cargo test`. `fwit` is built without the page.
-pub fn debug_binary_path(name: &str) -> Result<PathBuf> {
+pub(crate) fn debug_binary_path(name: &str) -> Result<PathBuf> {
     Ok(target_dir()?.join("debug").join(format!("{name}{}", env::consts::EXE_SUFFIX)))
 }

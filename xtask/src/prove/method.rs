@@ -2,9 +2,8 @@
 
 use std::process::Command;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 
-use super::matching_tests::run_tests_requiring_match;
 use crate::cargo::{cargo_command, study_command, workspace_cargo_command};
 use crate::e2e::{self, EnvVariable};
 use crate::tools::find_on_path;
@@ -128,4 +127,40 @@ pub fn test_trunk_build() -> Result<()> {
     command.current_dir(workspace::root_dir()?).env_remove("NO_COLOR").args(["build", "--dist"]);
     process::echo_and_run(command.arg(&dist))?;
     e2e::run_tests_against_page(&dist, "a_stopped_run_is_a_valid_run")
+}
+
+/// Runs a `cargo test` command. Cargo succeeds if a filter matches no test, for example after a
+/// rename, so that case is an error here.
+fn run_tests_requiring_match(command: &mut Command) -> Result<()> {
+    let mut has_passed_test = false;
+    let outcome = process::run_command(command, |line| {
+        has_passed_test |= line.is_some_and(is_passed_tests_summary);
+        line.inspect(|line| eprintln!("{line}"));
+    })?;
+    let name = process::format_command(command);
+    ensure!(outcome.success, "`{name}` failed: {}", outcome.failure_reason());
+    ensure!(
+        has_passed_test,
+        "`{name}` ran no test: correct the filter in xtask/src/prove/catalog.rs"
+    );
+    Ok(())
+}
+
+/// Whether a line is the test harness's summary of at least one passed test.
+fn is_passed_tests_summary(line: &str) -> bool {
+    line.strip_prefix("test result: ok. ").is_some_and(|counts| !counts.starts_with("0 passed"))
+}
+
+#[cfg(unix)]
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn filter_that_matches_no_test_fails_the_proof() {
+        let run = |summary| run_tests_requiring_match(Command::new("echo").arg(summary));
+        run("test result: ok. 10 passed; 0 failed").unwrap();
+        let error = run("test result: ok. 0 passed; 0 failed; 9 filtered out").unwrap_err();
+        assert!(error.to_string().contains("ran no test"), "{error}");
+    }
 }
