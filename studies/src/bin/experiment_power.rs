@@ -15,8 +15,7 @@
 mod power;
 
 use fwit_studies::{format_proportion_with_interval, run_in_parallel};
-
-use self::power::{
+use power::{
     CpuContention, DEFAULT_CASE, ExperimentCase, ExperimentVerdicts, MetricVerdict,
     run_experiment_case,
 };

@@ -11,8 +11,7 @@
 use std::io::Write;
 
 use fwit_stats::buckets::BucketedSample;
-use fwit_stats::latency_groups::bimodal::find_bimodal_split;
-use fwit_stats::latency_groups::bimodal::find_clearest_valley;
+use fwit_stats::latency_groups::bimodal::{find_bimodal_split, find_clearest_valley};
 use fwit_stats::latency_groups::clients::{PooledMeanLatency, cluster_clients};
 use fwit_stats::latency_groups::dip::dip_test;
 use fwit_stats::latency_groups::kmeans::optimal_kmeans_1d;
