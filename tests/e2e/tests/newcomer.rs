@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::clicks::{click_button, fill_field, open_detail, show_all_tabs};
 
 const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
-/// The same delays as in the demo (xtask/src/demo/cluster_flags.rs).
+/// The same delays as in the demo (xtask/src/demo.rs).
 const DEMO_CLUSTER_FLAGS: [&str; 2] = ["--client-ms", "400,5,5"];
 
 fn element_text(browser: &Browser, selector: &str) -> String {

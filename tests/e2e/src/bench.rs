@@ -112,7 +112,7 @@ fn measure_reference_loop_rate(
     let message = json!({ "bases": base_urls(server, config), "concurrency": config.concurrency,
         "warmup_ms": config.warmup_s * 1000, "measured_ms": config.measured_s * 1000,
         "post_share": if config.writes { 0.5 } else { 0.0 } });
-    let rate = run_in_worker(browser, include_str!("loop.js"), message)?;
+    let rate = run_in_worker(browser, include_str!("bench/loop.js"), message)?;
     rate.as_f64().filter(|rate| *rate > 0.0).context("the loop counted nothing")
 }
 

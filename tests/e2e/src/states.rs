@@ -137,7 +137,7 @@ impl<'a> StateWalker<'a> {
         self.browser.open(&self.page.url(route))?;
         self.browser
             .wait_for("window.fwit && document.documentElement.dataset.fwit", STATE_TIMEOUT)?;
-        self.browser.eval(include_str!("dom.js"), &[])?;
+        self.browser.eval(include_str!("states/dom.js"), &[])?;
         Ok(())
     }
 
