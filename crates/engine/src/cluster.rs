@@ -2,7 +2,6 @@
 //! nodes and injected faults.
 
 pub mod addresses;
-pub mod failover;
 pub mod fault_state;
 pub mod faults;
 pub mod leader_cache;

@@ -1,6 +1,7 @@
 //! Generates the load: the clients, their requests and schedule, and the limits on concurrency.
 
 pub mod arrivals;
+pub mod backoff;
 pub mod capacity;
 pub mod client;
 pub mod controls;
@@ -11,3 +12,4 @@ pub mod permits;
 pub mod request_generator;
 pub mod request_limit;
 pub mod request_log;
+pub mod route;

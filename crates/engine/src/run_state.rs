@@ -14,7 +14,6 @@ use fwit_run_file::traffic::TrafficCounts;
 use fwit_stats::error_groups::{ErrorGroupKey, ErrorSample};
 use fwit_stats::random::RandomStream;
 
-use crate::cluster::failover::UnreachableNodes;
 use crate::cluster::fault_state::{FaultState, proves_membership};
 use crate::cluster::leader_cache::{LeaderCache, NodeReports, StatusResponses};
 use crate::cluster::leadership::{
@@ -30,6 +29,7 @@ use crate::load::arrivals::ArrivalCount;
 use crate::load::parking::ClientParking;
 use crate::load::permits::PermitPool;
 use crate::load::request_limit::RequestLimit;
+use crate::load::route::UnreachableNodes;
 use crate::monitoring::disturbance_monitor::DisturbanceMonitor;
 use crate::monitoring::server_metrics::ServerMetricsLog;
 use crate::monitoring::timeline::RunTimeline;

@@ -9,9 +9,9 @@ mod finding;
 
 use std::collections::BTreeMap;
 
-use fwit_engine::cluster::failover::ClientPauseTotals;
 use fwit_engine::cluster::trust::OriginTrust;
 use fwit_engine::environment::ConcurrencyLimits;
+use fwit_engine::load::backoff::ClientPauseTotals;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::recorder::Recorder;
 use fwit_engine::run_windows::{RunWindows, TimeWindow};

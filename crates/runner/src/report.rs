@@ -12,9 +12,9 @@ use fwit_analysis::run::view::{
     ThresholdResult,
 };
 use fwit_analysis::run::{summary, warmup_check};
-use fwit_engine::cluster::failover::ClientPauseTotals;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
+use fwit_engine::load::backoff::ClientPauseTotals;
 use fwit_engine::recorder::Recorder;
 use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::serialization;

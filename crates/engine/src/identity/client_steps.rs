@@ -12,8 +12,8 @@ use fwit_run_file::workload::CleanupResult;
 
 use super::authenticator::{Authenticator, SigningKey};
 use super::state::{Identity, SetupProgress};
-use crate::cluster::failover::home_node;
 use crate::environment::{Clock, Transport};
+use crate::load::route::home_node;
 use crate::run_state::SharedRunState;
 use crate::start_error::RunStartError;
 use crate::workload::session::UnmeasuredTask;

@@ -16,11 +16,11 @@ use fwit_quantities::units::{Micros, capitalize};
 use super::authenticator::Authenticator;
 use super::state::Identity;
 use super::token::MIN_LOGIN_INTERVAL;
-use crate::cluster::failover::home_node;
 use crate::environment::{
     Clock, RedirectMode, Transport, TransportError, TransportRequest, TransportResponse,
     with_timeout,
 };
+use crate::load::route::home_node;
 use crate::request::error_message::{failing_rule_message, failure_message};
 use crate::request::exchange::MAX_REDIRECTS;
 use crate::request::redirect_rules::{

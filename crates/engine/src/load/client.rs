@@ -1,6 +1,6 @@
 //! One simulated client. Each of its passes is an operation or a flow of the mix.
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, Ref, RefCell};
 use std::rc::Rc;
 
 use fwit_plan::plan::LoadModel;
@@ -9,12 +9,10 @@ use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
+use super::backoff::{ClientPauseReason, ClientPauseTracker, backoff_duration};
 use super::pending_request::{ActiveClientGuard, CompletedRequest, PendingRequest};
 use super::request_generator::{GeneratedRequest, RequestGenerator};
-use crate::cluster::failover::{
-    AbandonedNodes, ClientPauseReason, ClientPauseTracker, backoff_duration, failover_node,
-    home_node,
-};
+use super::route::{ClusterView, HopEnd, LeaderLoss, Route};
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, TimingAvailability, Transport};
 use crate::recorder::PassSample;
@@ -49,20 +47,12 @@ struct NotBefore {
 pub struct VirtualClient<T, C> {
     shared: Rc<SharedRunState<T, C>>,
     pub number: u32,
-    /// The node that it chose at random when it was created. It never changes.
-    pub home: u16,
-    /// The leader that the client sticks to. If the protocol has no leader, the node that it uses
-    /// instead of its home node.
-    pub sticky_node: Cell<Option<u16>>,
-    /// Set if its leader or home node has failed, and no leader has been found since.
-    leader_loss: Cell<Option<LeaderLoss>>,
+    route: RefCell<Route>,
     not_before: Cell<NotBefore>,
     /// Time spent waiting for `not_before`.
     pub pauses: ClientPauseTracker,
     /// Failed connections since the last response.
     consecutive_failures: Cell<u32>,
-    /// Nodes that the client has failed over from, if the protocol has no leader.
-    abandoned_nodes: RefCell<AbandonedNodes>,
     /// Source of the jitter of its backoff pauses.
     backoff_rng: RefCell<RandomStream>,
     generator: RefCell<RequestGenerator>,
@@ -74,17 +64,20 @@ pub struct VirtualClient<T, C> {
     addresses: RefCell<Vec<Option<usize>>>,
 }
 
+impl<T, C> VirtualClient<T, C> {
+    pub fn route(&self) -> Ref<'_, Route> {
+        self.route.borrow()
+    }
+}
+
 impl<T: Transport, C: Clock> VirtualClient<T, C> {
     pub(crate) fn new(shared: Rc<SharedRunState<T, C>>, number: u32) -> VirtualClient<T, C> {
         VirtualClient {
             number,
-            home: home_node(&shared.plan, number),
-            sticky_node: Cell::new(None),
-            leader_loss: Cell::new(None),
+            route: RefCell::new(Route::new(&shared.plan, number)),
             not_before: Cell::default(),
             pauses: ClientPauseTracker::default(),
             consecutive_failures: Cell::default(),
-            abandoned_nodes: RefCell::default(),
             backoff_rng: RefCell::new(RandomStream::new(
                 shared.plan.seed,
                 "pause",
@@ -244,7 +237,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
     ) -> Option<RequestEnd> {
         let shared = &*self.shared;
         let identity = shared.identities.of_client(self.number);
-        self.update_sticky_node();
+        let loss = self.route.borrow_mut().before_request(self.cluster_view());
         let operations = shared.protocol.operations();
         let op = reserved.op;
         shared.recording.recorder.borrow_mut().record_request_arrival(due, now);
@@ -253,14 +246,14 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             &self.addresses,
             self.number,
             op as u8,
-            self.target_node(),
+            self.route().target(),
             due,
         );
-        if let Some(loss) = self.leader_loss.get() {
+        if let Some(loss) = loss {
             // Rare paths are boxed, so that their state is not copied for every request.
             pending.sample.redirect = Box::pin(self.rediscover_leader(loss)).await;
         }
-        let node = self.target_node();
+        let node = self.route().target();
         pending.sample.first_node = node;
         let permit = pending.acquire_permit(node, false).await?;
 
@@ -422,10 +415,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
     }
 
-    /// Backs off after a failed connection and, if the protocol has no leader, abandons an
-    /// unreachable node. Also backs off when this machine has run out of a resource, to leave it to
-    /// other clients.
-    fn back_off_after_failure(&self, node: u16, outcome: RequestOutcome) {
+    /// Backs off after a failed connection. Also backs off when this machine has run out of a
+    /// resource, to leave it to other clients.
+    fn back_off_after_failure(&self, outcome: RequestOutcome) {
         let shared = &*self.shared;
         let is_local_failure = outcome == RequestOutcome::Aborted;
         if !is_local_failure
@@ -447,14 +439,6 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             self.not_before
                 .set(NotBefore { until: now + pause, cause: ClientPauseReason::Failure });
         }
-        // Only a status request can show that an abandoned node is back.
-        if !is_local_failure
-            && !shared.protocol.supports_leader_discovery()
-            && shared.protocol.sends_status_requests()
-        {
-            self.abandoned_nodes.borrow_mut().insert(node, now);
-            shared.routing.unreachable_nodes.mark_unreachable(node);
-        }
     }
 
     /// When the next request may follow one that has ended at `now`. `think` replaces the plan's
@@ -471,28 +455,13 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         until
     }
 
-    /// The node for the next request.
-    fn target_node(&self) -> u16 {
-        self.sticky_node.get().unwrap_or(self.home)
-    }
-
-    /// Before a request, switches back to an abandoned node that responds again, or to the current
-    /// leader if the plan asks for that.
-    fn update_sticky_node(&self) {
-        let shared = &*self.shared;
-        if !self.abandoned_nodes.borrow().is_empty() {
-            let mut abandoned = self.abandoned_nodes.borrow_mut();
-            abandoned.retain(|node, since| {
-                !shared.routing.unreachable_nodes.has_recovered_since(*node, *since)
-            });
-            let nodes = shared.plan.cluster.nodes.len() as u16;
-            let node = failover_node(self.home, self.number, nodes, &abandoned);
-            self.sticky_node.set(Some(node).filter(|node| *node != self.home));
-        }
-        let sticks = !shared.plan.disable_leader_stickiness;
-        if shared.plan.send_to_leader && sticks && self.leader_loss.get().is_none() {
-            let leader = shared.recording.leadership.borrow().current_leader();
-            self.sticky_node.set(leader.or(self.sticky_node.get()));
+    fn cluster_view(&self) -> ClusterView<'_> {
+        let routing = &self.shared.routing;
+        ClusterView {
+            leader: self.shared.recording.leadership.borrow().current_leader(),
+            was_leader_ever_reported: routing.node_reports.was_leader_ever_reported(),
+            is_leader_hidden: routing.node_reports.is_leader_hidden(),
+            unreachable_nodes: &routing.unreachable_nodes,
         }
     }
 
@@ -508,42 +477,21 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 cause: ClientPauseReason::RetryAfter,
             });
         }
-        self.back_off_after_failure(exchange.node, outcome);
+        self.back_off_after_failure(outcome);
 
-        let is_node_failure = matches!(
+        let end = HopEnd {
+            node: exchange.node,
             outcome,
-            RequestOutcome::Unavailable | RequestOutcome::Network | RequestOutcome::Timeout
-        );
+            has_response: response.is_some(),
+            was_redirected: sample.redirected,
+            is_write: operation.kind != OperationKind::Read,
+            at: now,
+        };
         // The remembered leader may have changed. The next redirected request asks for it again.
-        if sample.redirected && is_node_failure {
-            shared.routing.leader_cache.invalidate_if_leader_is(exchange.node);
+        if end.was_redirected && end.is_node_failure() {
+            shared.routing.leader_cache.invalidate_if_leader_is(end.node);
         }
-        // A node that accepts writes is as good as the leader. If no node has ever reported that it
-        // is the leader, so is any node that responds.
-        let writes = operation.kind != OperationKind::Read;
-        if outcome.is_success()
-            && (writes || !shared.routing.node_reports.was_leader_ever_reported())
-        {
-            self.leader_loss.set(None);
-        }
-        if shared.plan.disable_leader_stickiness || !shared.protocol.supports_leader_discovery() {
-            return;
-        }
-
-        // Many requests can fail at the same node. A client that has switched to another node in
-        // the meantime stays there.
-        let is_at_target = self.target_node() == exchange.node;
-        if is_at_target && (is_node_failure || outcome == RequestOutcome::NotLeader) {
-            self.sticky_node.set(None);
-            let leader = shared.recording.leadership.borrow().current_leader();
-            self.leader_loss.set(Some(LeaderLoss {
-                at: now,
-                had_response: response.is_some(),
-                leader,
-            }));
-        } else if !is_at_target && sample.redirected && response.is_some() {
-            self.sticky_node.set(Some(exchange.node));
-        }
+        self.route.borrow_mut().after_request(end, self.cluster_view());
     }
 
     /// After a failure, a leader-sticky client looks for the leader before it continues. Returns
@@ -553,23 +501,12 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let shared = &*self.shared;
         let start = shared.clock.now();
         let found = shared.find_leader(loss.at).await;
-        let is_leader_well = match found {
-            Some(_) => found == loss.leader,
-            None => shared.routing.node_reports.is_leader_hidden(),
-        };
-        if found.is_some() {
-            self.sticky_node.set(found);
-            self.leader_loss.set(None);
-        } else {
-            // The leader has really been lost, even if the same node is elected again.
-            self.leader_loss.set(Some(LeaderLoss { at: shared.clock.now(), leader: None, ..loss }));
+        let is_false_alarm = loss.is_false_alarm(found, self.cluster_view());
+        self.route.borrow_mut().after_search(loss, found, shared.clock.now());
+        if found.is_none() {
             shared.clock.sleep_until(shared.clock.now() + NO_LEADER_PAUSE).await;
         }
-        if loss.had_response && is_leader_well {
-            Micros::ZERO
-        } else {
-            shared.clock.now().since(start)
-        }
+        if is_false_alarm { Micros::ZERO } else { shared.clock.now().since(start) }
     }
 }
 
@@ -587,14 +524,4 @@ impl<T: Transport, C: Clock> Drop for PendingPass<'_, T, C> {
             .borrow_mut()
             .record_pass(&self.sample, self.shared.clock.now());
     }
-}
-
-/// A failure after which a client looks for the leader.
-#[derive(Clone, Copy, Debug)]
-struct LeaderLoss {
-    /// Only a search that ends after this time counts.
-    at: Micros,
-    had_response: bool,
-    /// The leader that was known at the failure.
-    leader: Option<u16>,
 }

@@ -1,7 +1,7 @@
 //! Finds the load generator's own problems: delays, unsent load, clocks and connections.
 
 use fwit_engine::cluster::addresses::CONNECTIONS_PER_ORIGIN;
-use fwit_engine::cluster::failover::ClientPauseTotals;
+use fwit_engine::load::backoff::ClientPauseTotals;
 use fwit_plan::plan::{LoadModel, NodeConfig};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;

@@ -1,6 +1,6 @@
 //! What a health check can find, with the numbers that the user is told.
 
-use fwit_engine::cluster::failover::ClientPauseTotals;
+use fwit_engine::load::backoff::ClientPauseTotals;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::text_format::format_integer;
 use fwit_run_file::warning::WarningKind;

@@ -298,8 +298,8 @@ fn client_record<T, C>(
     let node_name = |node: u16| measured.nodes.get(usize::from(node)).cloned().unwrap_or_default();
     ClientRecord {
         name: format!("entity-{}", client.number),
-        home: node_name(client.home),
-        sticky_node: client.sticky_node.get().map(node_name),
+        home: node_name(client.route().home()),
+        sticky_node: client.route().sticky_node().map(node_name),
         errors: tally.errors,
         ops,
     }

@@ -90,8 +90,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             LoadModel::Open { .. } => usize::MAX,
         };
         let active = self.run.clients.iter().take(active_count);
-        active.filter(|client| client.sticky_node.get().unwrap_or(client.home) == node).count()
-            as u32
+        active.filter(|client| client.route().target() == node).count() as u32
     }
 
     /// The planned duration, or less if the request limit will be reached earlier at this pace.

@@ -1,34 +1,10 @@
-//! What a client does after failures: it pauses, or uses another node until its own responds again.
+//! The pauses of a client after a failed connection or a `Retry-After`.
 
-use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::cell::Cell;
 
-use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
-use fwit_stats::random::RandomStream;
 
 use crate::run_windows::TimeWindow;
-
-/// Nodes that a client has failed over from, and when.
-pub(crate) type AbandonedNodes = BTreeMap<u16, Micros>;
-
-/// The node that a client uses if the protocol has no leader: its home node, or else the first
-/// other one that it has not abandoned. `client_number` spreads the clients of a node over the
-/// others.
-pub(crate) fn failover_node(
-    home: u16,
-    client_number: u32,
-    node_count: u16,
-    abandoned: &AbandonedNodes,
-) -> u16 {
-    let others = u32::from(node_count.saturating_sub(1));
-    let other = |i: u32| {
-        let index = ((client_number + i) % others.max(1)) as u16;
-        if index < home { index } else { index + 1 }
-    };
-    let mut all = std::iter::once(home).chain((0..others).map(other));
-    all.find(|node| !abandoned.contains_key(node)).unwrap_or(home)
-}
 
 /// Why a client pauses.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -88,33 +64,6 @@ impl ClientPauseTracker {
     }
 }
 
-/// Nodes that clients have abandoned, each with the time since which it responds again.
-#[derive(Debug, Default)]
-pub struct UnreachableNodes(RefCell<BTreeMap<u16, Option<Micros>>>);
-
-impl UnreachableNodes {
-    /// Records that a client has abandoned a node.
-    pub(crate) fn mark_unreachable(&self, node: u16) {
-        self.0.borrow_mut().insert(node, None);
-    }
-
-    /// Records that an abandoned node responds again.
-    pub(super) fn mark_recovered(&self, node: u16, now: Micros) {
-        self.0.borrow_mut().insert(node, Some(now));
-    }
-
-    /// The abandoned nodes that have not responded since.
-    pub(super) fn unresponsive_nodes(&self) -> Vec<u16> {
-        let nodes = self.0.borrow();
-        nodes.iter().filter(|(_, back)| back.is_none()).map(|(node, _)| *node).collect()
-    }
-
-    /// Whether a node has responded since this time.
-    pub(crate) fn has_recovered_since(&self, node: u16, since: Micros) -> bool {
-        self.0.borrow().get(&node).is_some_and(|back| back.is_some_and(|back| back > since))
-    }
-}
-
 /// The backoff after the first failed connection. It doubles with each further failure, up to the
 /// maximum. Each pause is a random 50 to 100 % of that, so that clients don't retry at the same
 /// time.
@@ -127,26 +76,9 @@ pub(crate) fn backoff_duration(failures: u32, random: f64) -> Micros {
     Micros((doubled.min(MAX_BACKOFF.0) as f64 * (0.5 + 0.5 * random)) as u64)
 }
 
-/// The plan's seed determines it.
-pub(crate) fn home_node(plan: &Plan, client: u32) -> u16 {
-    let nodes = plan.cluster.nodes.len() as u32;
-    RandomStream::new(plan.seed, "home", client.into()).uniform_below(nodes.max(1)) as u16
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn clients_of_a_dead_node_spread_over_the_others() {
-        let abandoned = AbandonedNodes::from([(1, Micros(5))]);
-        let used: Vec<u16> = (0..4).map(|client| failover_node(1, client, 3, &abandoned)).collect();
-        assert_eq!(used, [0, 2, 0, 2]);
-        assert_eq!(failover_node(1, 0, 3, &AbandonedNodes::default()), 1);
-        let all = AbandonedNodes::from([(0, Micros(5)), (1, Micros(5)), (2, Micros(5))]);
-        assert_eq!(failover_node(1, 0, 3, &all), 1, "without another node, the client stays");
-        assert_eq!(failover_node(0, 7, 1, &AbandonedNodes::from([(0, Micros(5))])), 0);
-    }
 
     #[test]
     fn only_pauses_in_the_measured_window_count() {
