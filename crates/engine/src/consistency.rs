@@ -2,9 +2,9 @@
 
 pub mod history;
 pub(crate) mod history_recording;
+pub mod key_reader;
 pub mod linearizability;
 pub(crate) mod read_back;
 pub mod register;
-mod replicas;
 pub mod results;
 pub mod value_locator;

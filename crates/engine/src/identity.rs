@@ -5,6 +5,7 @@ pub mod authenticator;
 pub(crate) mod client_steps;
 mod cookies;
 pub(crate) mod login;
+pub(crate) mod renewal;
 pub(crate) mod revocation;
 pub(crate) mod secrets;
 pub(crate) mod state;

@@ -17,20 +17,34 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::timeline::RunEndReason;
 use fwit_run_file::workload::CleanupResult;
 
+use self::node_checks::NodeCheck;
 use self::options::RunOptions;
 use crate::cluster::faults::FaultController;
-use crate::cluster::leader_search::{ROLE_POLL_INTERVAL, StatusWait};
+use crate::cluster::leader_search::{LeaderSearch, StatusWait};
+use crate::cluster::node_probe::{NodeProbe, ROLE_POLL_INTERVAL};
+use crate::consistency::read_back::ReadBack;
+use crate::consistency::read_back::initial_counters::InitialCounters;
 use crate::consistency::results::ReadBackResult;
 use crate::environment::{Clock, Transport, with_timeout};
+use crate::events::placement::SubscriberPlacement;
 use crate::events::subscriber;
 use crate::future_list::next_or_never;
+use crate::identity::client_steps::ClientLifecycle;
+use crate::identity::renewal::TokenRenewal;
+use crate::identity::revocation::ClientRevoker;
 use crate::load::arrivals::ArrivalSchedule;
 use crate::load::client::VirtualClient;
+use crate::load::controls::UserActions;
 use crate::monitoring::disturbance_monitor::HEARTBEAT_INTERVAL;
+use crate::monitoring::metrics_scraper::MetricsScraper;
 use crate::run_state::SharedRunState;
+use crate::run_state::load_level::LoadLevel;
+use crate::run_state::observer::RunObserver;
 use crate::run_windows::RunWindows;
 use crate::signal::Signal;
+use crate::workload::cleanup::Cleanup;
 use crate::workload::session::WorkloadSession;
+use crate::workload::setup::RunSetup;
 
 pub use crate::start_error::RunStartError;
 pub use fwit_run_file::timeline::LiveRunPhase;
@@ -108,7 +122,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         stop: StopHandle,
     ) -> LiveRun<T, C> {
         let shared = Rc::new(SharedRunState::new(plan, transport, clock, run_id, session));
-        let clients = (0..shared.max_clients())
+        let clients = (0..LoadLevel::new(&shared).max_clients())
             .map(|e| Rc::new(VirtualClient::new(shared.clone(), e)))
             .collect();
         LiveRun {
@@ -174,18 +188,19 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let poll_roles = async {
             // The start of the run has already asked all nodes.
             shared.clock.sleep_until(shared.clock.now() + ROLE_POLL_INTERVAL).await;
-            shared.poll_node_roles().await;
+            NodeProbe::new(shared).poll_node_roles().await;
         };
         let poll_metrics = async {
             // Nodes whose metrics pages can't read are skipped after a few tries.
             shared.clock.sleep_until(shared.clock.now() + ROLE_POLL_INTERVAL).await;
-            shared.poll_server_metrics().await;
+            MetricsScraper::new(shared).poll_server_metrics().await;
         };
+        let leader_search = LeaderSearch::new(shared);
         let timed: [BoxedTask; 5] = [
             Box::pin(poll_metrics),
             Box::pin(self.run_ticks(on_snapshot)),
             Box::pin(self.run_heartbeat()),
-            Box::pin(shared.refresh_leader_periodically()),
+            Box::pin(leader_search.refresh_leader_periodically()),
             Box::pin(poll_roles),
         ];
         let mut background: FuturesUnordered<BoxedTask> =
@@ -194,7 +209,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let background = async { while background.next().await.is_some() {} };
         match select(pin!(self.run_session(on_snapshot)), pin!(background)).await {
             Either::Left((ended, _)) => {
-                shared.run_periodic_tasks();
+                RunObserver::new(shared).run_periodic_tasks();
                 on_snapshot(self);
                 ended
             }
@@ -208,7 +223,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let shared = &self.shared;
         for number in 0_u64.. {
             shared.clock.sleep_until(shared.clock.now() + TICK_INTERVAL).await;
-            shared.run_periodic_tasks();
+            RunObserver::new(shared).run_periodic_tasks();
             if number.is_multiple_of(TICKS_PER_SNAPSHOT) {
                 on_snapshot(self);
             }
@@ -241,9 +256,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         shared.auth().check_inputs()?;
         let run = async {
             let ended = self.run_phases(on_snapshot).await;
-            shared.keep_evidence_of_violations();
+            Cleanup::new(shared).keep_evidence_of_violations();
             if self.cleans_up() && (ended.is_ok() || shared.session.setup.is_complete()) {
-                self.cleanup.replace(Box::pin(shared.clean_up()).await);
+                self.cleanup.replace(Box::pin(Cleanup::new(shared).clean_up()).await);
             }
             ended.map_err(|error| self.add_cleanup_errors(error))
         };
@@ -261,7 +276,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 }
             }
         }
-        Box::pin(shared.while_logged_in(run, || self.stop.request_stop())).await
+        Box::pin(TokenRenewal::new(shared).while_logged_in(run, || self.stop.request_stop())).await
     }
 
     /// A run that could not start has no result that could report what remains.
@@ -282,7 +297,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let shared = &self.shared;
         // If it is stopped before the load, nothing was measured, but the run is still valid.
         self.prepare_load().await?;
-        self.check_nodes_accept_requests().await?;
+        NodeCheck::new(shared).check_nodes_accept_requests(&self.stop).await?;
         if let Some(warning) = FaultController::new(shared).describe_impossible_fault() {
             self.start_warning.replace(Some(warning));
             on_snapshot(self);
@@ -317,7 +332,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     /// Starts the warm-up, or the measured window if the plan has no warm-up.
     fn begin_load(&self) -> RunWindows {
         let shared = &self.shared;
-        shared.start_load();
+        RunObserver::new(shared).start_load();
         if self.stop.is_stop_requested()
             && (shared.protocol.is_dynamic() || shared.plan.has_identity_per_client())
         {
@@ -364,7 +379,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     /// Lets the requests in flight end. After a stop, only a run with cleanup waits for them.
     async fn drain_requests(&self, load: Pin<&mut impl Future<Output = ()>>, ended: RunEndReason) {
         let shared = &self.shared;
-        let is_drained = || shared.is_drained();
+        let is_drained = || RunObserver::new(shared).is_drained();
         if ended == RunEndReason::Completed {
             shared.routing.permits.close_to_new_requests();
             let drained = async {
@@ -386,7 +401,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let controls = self.take_controls();
         let handle_controls = async {
             if let Some(controls) = controls {
-                self.shared.execute_user_actions(controls).await;
+                UserActions::new(&self.shared).execute_user_actions(controls).await;
             }
         };
         join(
@@ -417,24 +432,28 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     async fn prepare_load(&self) -> Result<(), RunStartError> {
         let shared = &self.shared;
         let set_up_run = async {
-            let leader = shared.find_initial_leader().await?;
+            let leader = LeaderSearch::new(shared).find_initial_leader().await?;
             shared.routing.leader_cache.record_result(shared.clock.now(), leader);
-            Box::pin(shared.run_setup()).await.map_err(RunStartError::Preparation)
+            Box::pin(RunSetup::new(shared).run_setup()).await.map_err(RunStartError::Preparation)
         };
         self.unless_stopped(Micros::ZERO, set_up_run).await?;
         let is_stopped = || self.stop.is_stop_requested();
         let set_up_clients = async {
-            Box::pin(shared.set_up_clients(&is_stopped)).await.map_err(RunStartError::Preparation)
+            Box::pin(ClientLifecycle::new(shared).set_up_clients(&is_stopped))
+                .await
+                .map_err(RunStartError::Preparation)
         };
         self.unless_stopped(STOP_DRAIN_TIMEOUT, set_up_clients).await?;
         let fill_and_wait = async {
-            Box::pin(shared.preload_keys()).await.map_err(RunStartError::Preparation)?;
+            Box::pin(RunSetup::new(shared).preload_keys())
+                .await
+                .map_err(RunStartError::Preparation)?;
             let open = || {
                 (0..shared.plan.subscribers as usize)
                     .all(|s| shared.recording.ledger.borrow().stream_status(s).was_opened)
             };
             self.wait_until(SUBSCRIBE_TIMEOUT, open).await;
-            shared.read_initial_counters().await;
+            InitialCounters::new(shared).read_initial_counters().await;
             if let Some(time) = shared.session.rate_limit.take_recovery_time() {
                 shared.clock.sleep_until(shared.clock.now() + time).await;
             }
@@ -458,12 +477,12 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             self.wait_for_outstanding_events().await;
         }
 
-        shared.run_periodic_tasks();
+        RunObserver::new(shared).run_periodic_tasks();
         shared.recording.recorder.borrow_mut().expire_pending_timings(Micros::MAX);
         with_timeout(
             &shared.clock,
             FINAL_STATUS_TIMEOUT,
-            shared.find_leader_from_statuses(StatusWait::AllNodes),
+            LeaderSearch::new(shared).find_leader_from_statuses(StatusWait::AllNodes),
         )
         .await;
     }
@@ -472,7 +491,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     async fn verify_after_load(&self) -> Result<(), RunStartError> {
         let shared = &self.shared;
         let probe = async {
-            Box::pin(shared.probe_revoked_clients()).await;
+            Box::pin(ClientRevoker::new(shared).probe_revoked_clients()).await;
             Ok(())
         };
         self.unless_stopped(Micros::ZERO, probe).await?;
@@ -483,7 +502,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             self.stop.wait_for_stop_request().await;
             shared.clock.sleep_until(shared.clock.now() + VERIFY_AFTER_STOP_TIMEOUT).await;
         };
-        let read_back = shared.verify_writes(stop_deadline).await;
+        let read_back = ReadBack::new(shared).verify_writes(stop_deadline).await;
         self.read_back.replace(read_back);
         Ok(())
     }
@@ -495,7 +514,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let end = shared.clock.now() + shared.plan.load.timeout;
         while shared.recording.ledger.borrow().has_unexcused_missing_events() {
             if shared.clock.now() >= end || self.stop.is_stop_requested() {
-                return shared.excuse_losses_at_unreachable_nodes().await;
+                return self.excuse_losses_at_unreachable_nodes().await;
             }
             shared.clock.sleep_until(shared.clock.now() + TICK_INTERVAL).await;
         }
@@ -525,7 +544,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let end = shared.clock.now() + timeout;
         while !condition() && shared.clock.now() < end {
             shared.clock.sleep_until(shared.clock.now() + CONDITION_POLL_INTERVAL).await;
-            shared.record_resource_timings();
+            RunObserver::new(shared).record_resource_timings();
         }
     }
 
@@ -575,6 +594,17 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     fn is_queue_full(&self, unfinished: usize) -> bool {
         let sending = self.shared.routing.permits.permits_in_use() as usize;
         unfinished.saturating_sub(sending) >= self.shared.plan.load.queue_max as usize
+    }
+
+    /// Excuses the subscribers of nodes that do not respond after the load. Their streams may look
+    /// open, and it is not known since when these nodes are down.
+    async fn excuse_losses_at_unreachable_nodes(&self) {
+        let shared = &self.shared;
+        let responding = NodeProbe::new(shared).find_reachable_nodes().await;
+        for node in (0..shared.plan.cluster.nodes.len() as u16).filter(|n| !responding.contains(n))
+        {
+            SubscriberPlacement::new(shared).record_node_downtime(node, Micros::ZERO);
+        }
     }
 }
 

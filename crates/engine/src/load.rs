@@ -5,7 +5,6 @@ pub mod backoff;
 pub mod capacity;
 pub mod client;
 pub mod controls;
-mod level;
 pub mod parking;
 mod pending_request;
 pub mod permits;

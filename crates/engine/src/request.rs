@@ -3,6 +3,7 @@
 
 pub(crate) mod error_message;
 pub(crate) mod exchange;
+mod hops;
 pub(crate) mod rate_limit;
 pub mod redirect_rules;
 mod redirects;

@@ -2,12 +2,14 @@
 //! cleanup. None of it is measured.
 
 pub(crate) mod captured_values;
-pub(crate) mod cleanup;
+pub mod cleanup;
 pub(crate) mod client_keys;
 pub(crate) mod key_owners;
+pub mod labels;
 pub(crate) mod pass;
 pub(crate) mod request_values;
 pub mod session;
 pub(crate) mod setup;
+pub(crate) mod steps;
 pub(crate) mod tracking;
 pub(crate) mod upsert_check;

@@ -10,10 +10,12 @@ use fwit_analysis::experiment::{
     run_periods_in_order,
 };
 use fwit_analysis::run::view::LiveSnapshot;
+use fwit_engine::cluster::leader_search::LeaderSearch;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{RunStartError, StopHandle};
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::run_state::SharedRunState;
+use fwit_engine::workload::cleanup::Cleanup;
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::data::RunInputs;
 use fwit_plan::plan::{ClusterConfig, Plan};
@@ -142,7 +144,7 @@ async fn require_leader_for_stickiness<T: Transport, C: Clock + Clone>(
 
     let shared = state_outside_periods(env, 0, &variant.plan, new_session(env));
     for _ in 0..LEADER_DISCOVERY_ATTEMPTS {
-        let leader = shared.find_initial_leader().await?;
+        let leader = LeaderSearch::new(&shared).find_initial_leader().await?;
         // If no node responds, the first period reports the cause.
         if !shared.routing.status_responses.has_any_node_responded() || env.stop.is_stop_requested()
         {
@@ -177,7 +179,7 @@ async fn check_leaders_are_trusted<T: Transport, C: Clock + Clone>(
         }
         seen.push(&variant.plan.cluster);
         let shared = state_outside_periods(env, i, &variant.plan, new_session(env));
-        shared.find_initial_leader().await?;
+        LeaderSearch::new(&shared).find_initial_leader().await?;
     }
     Ok(())
 }
@@ -226,7 +228,7 @@ async fn clean_up_sessions<T: Transport, C: Clock + Clone>(
         }
         cleaned.push(session);
         let shared = state_outside_periods(env, index, &variant.plan, session.clone());
-        if let Some(result) = Box::pin(shared.clean_up_session()).await {
+        if let Some(result) = Box::pin(Cleanup::new(&shared).clean_up_session()).await {
             cleanup.get_or_insert_default().merge(result);
         }
     }

@@ -16,7 +16,9 @@ use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::load::backoff::ClientPauseTotals;
 use fwit_engine::recorder::Recorder;
+use fwit_engine::run_state::observer::RunObserver;
 use fwit_engine::run_windows::RunWindows;
+use fwit_engine::workload::labels::ResultLabels;
 use fwit_plan::plan::serialization;
 use fwit_plan::plan::threshold::ThresholdMetric;
 use fwit_quantities::sample::Measure;
@@ -115,7 +117,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let delivery = ledger.delivery_latency();
         let mut file = RunFile {
             checks: self.planned_checks(),
-            faults: shared.fault_results(),
+            faults: RunObserver::new(shared).fault_results(),
             started_at: metadata.started_at.clone(),
             finished_at: metadata.finished_at.clone(),
             ended,
@@ -136,13 +138,13 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             vitals: collect_server_metrics(self.run, to),
             ..run
         };
-        for text in shared.describe_withheld_requests() {
+        for text in ResultLabels::new(shared).describe_withheld_requests() {
             file.health.add_warning(WarningLevel::Limit, WarningKind::RequestsWithheld, &text);
         }
         for text in shared.session.input_warnings() {
             file.health.add_warning(WarningLevel::Limit, WarningKind::UnclearNumber, &text);
         }
-        for text in shared.describe_repeated_rows() {
+        for text in ResultLabels::new(shared).describe_repeated_rows() {
             file.health.add_hint(WarningKind::RowsRepeated, text);
         }
         file.thresholds = self.evaluate_thresholds(&total, &by_op, &file, to);
@@ -196,7 +198,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let by_op: Vec<_> = by_op.collect();
 
         let health = self.current_health(&recorder, to, &total);
-        let outage = shared.longest_outage().filter(|_| self.reports_outage());
+        let outage = RunObserver::new(shared).longest_outage().filter(|_| self.reports_outage());
         let run = RunFile {
             id: shared.run_id.clone(),
             window: self.window_durations(recorder.window_bounds(), to),
@@ -326,7 +328,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let none = Vec::new();
         // The warm-up is not part of the measurement.
         let (total, by_op) = if measured_s > 0.0 { (total, by_op) } else { (&empty, &none[..]) };
-        let longest_outage = self.run.shared.longest_outage();
+        let longest_outage = RunObserver::new(&self.run.shared).longest_outage();
         let flows = fwit_analysis::run::flows::build_flow_rows(file);
         let input = ThresholdInput {
             flows: &flows,

@@ -1,11 +1,13 @@
 //! Converts the results of a run's correctness checks into the run file's form.
 
 use fwit_engine::consistency::history::OperationHistory;
+use fwit_engine::consistency::key_reader::KeyReader;
 use fwit_engine::consistency::linearizability::TimedOperation;
 use fwit_engine::consistency::results::{ConsistencyFinding, ReadBackResult, ReadCheckCounts};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::run_state::SharedRunState;
+use fwit_engine::workload::labels::ResultLabels;
 use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::timeline::RunEndReason;
@@ -91,7 +93,9 @@ fn has_value_location<T: Transport, C: Clock>(shared: &SharedRunState<T, C>) -> 
     protocol.key_pools().any(|pool| {
         shared.plan.stores_in_pool(pool)
             && protocol.has_comparable_values(pool)
-            && shared.read_back_operation(pool).is_some_and(|op| protocol.response_has_value(op))
+            && KeyReader::new(shared)
+                .read_back_operation(pool)
+                .is_some_and(|op| protocol.response_has_value(op))
     })
 }
 
@@ -100,7 +104,8 @@ fn missing_keys<T: Transport, C: Clock>(
     findings: &[ConsistencyFinding],
 ) -> Vec<String> {
     let missing = findings.iter().filter(|finding| finding.violation == ViolationKind::Missing);
-    let mut keys: Vec<String> = missing.map(|finding| shared.label_for_key(&finding.key)).collect();
+    let mut keys: Vec<String> =
+        missing.map(|finding| ResultLabels::new(shared).label_for_key(&finding.key)).collect();
     keys.sort_unstable();
     keys
 }
@@ -136,12 +141,12 @@ fn to_file_finding<T: Transport, C: Clock>(
 ) -> VerificationFinding {
     let start = shared.recording.windows.get().start;
     let mut message = finding.description.clone();
-    if let Some(owner) = shared.label_for_owner(&finding.key, finding.op) {
+    if let Some(owner) = ResultLabels::new(shared).label_for_owner(&finding.key, finding.op) {
         message += &format!("; it belongs to {owner}");
     }
     VerificationFinding {
         kind: finding.violation,
-        key: shared.label_for_key(&finding.key),
+        key: ResultLabels::new(shared).label_for_key(&finding.key),
         op: operation_name(shared, finding.op),
         node: node_name(shared, finding.node),
         client: finding.client,
@@ -191,7 +196,7 @@ fn linearizability_result<T: Transport, C: Clock>(
     let is_checked = not_checked.is_none();
     let contradictions =
         checker.violations().iter().filter(|_| is_checked).map(|c| NonLinearizableHistory {
-            key: shared.label_for_key(&c.key),
+            key: ResultLabels::new(shared).label_for_key(&c.key),
             operations: c.events.iter().map(operation).collect(),
         });
     Some(LinearizabilityResult {

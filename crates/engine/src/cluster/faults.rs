@@ -14,10 +14,15 @@ use fwit_stats::random::RandomStream;
 
 use self::rolling::RollingFault;
 use super::fault_state::{ActiveFault, FaultState};
+use super::node_probe::NodeProbe;
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
+use crate::events::placement::SubscriberPlacement;
+use crate::identity::revocation::ClientRevoker;
 use crate::load::permits::ConnectionPermit;
 use crate::request::error_message::masked_excerpt;
 use crate::run_state::SharedRunState;
+use crate::run_state::load_level::LoadLevel;
+use crate::run_state::observer::RunObserver;
 use crate::start_error::RunStartError;
 
 /// Timeout of the request that injects or undoes a fault.
@@ -99,7 +104,9 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         }
         match action {
             ChaosAction::Prompt(message) => self.state.manual_actions.prompt(message),
-            ChaosAction::RevokeClient => Box::pin(self.run.revoke_client(rule_text, random)).await,
+            ChaosAction::RevokeClient => {
+                Box::pin(ClientRevoker::new(self.run).revoke_client(rule_text, random)).await;
+            }
             ChaosAction::RemoveClient(duration) => self.remove_client(*duration).await,
             ChaosAction::Fault { fault, target: FaultTarget::Rolling(timeout), duration } => {
                 let duration = duration.unwrap_or_default();
@@ -136,7 +143,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     pub(crate) fn confirm_manual_action(&self, index: usize) {
         let message = self.state.manual_actions.finish(index);
         if let Some(message) = message {
-            self.run.add_timeline_event(TimelineEventKind::Fault, &message);
+            RunObserver::new(self.run).add_timeline_event(TimelineEventKind::Fault, &message);
         }
     }
 
@@ -145,17 +152,17 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let run = self.run;
         let message = format!("a client removed{}", duration_suffix(duration));
         let now = run.clock.now();
-        self.state.remove_client(run.target_load().round() as u32);
-        run.update_active_clients();
+        self.state.remove_client(LoadLevel::new(run).target_load().round() as u32);
+        LoadLevel::new(run).update_active_clients();
         let Some(duration) = duration else {
-            return run.add_timeline_event(TimelineEventKind::Fault, &message);
+            return RunObserver::new(run).add_timeline_event(TimelineEventKind::Fault, &message);
         };
 
         let timeline = &run.recording.timeline;
         let entry = timeline.borrow_mut().begin_entry(TimelineEventKind::Fault, &message, now);
         run.clock.sleep_until(now + duration).await;
         self.state.restore_client();
-        run.update_active_clients();
+        LoadLevel::new(run).update_active_clients();
         timeline.borrow_mut().end_entry(entry, run.clock.now(), None);
     }
 
@@ -178,7 +185,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             return self.record_missing_leader(rule_text, name);
         };
 
-        let message = format!("{name} {}{}", self.run.node_name(node), duration_suffix(duration));
+        let message =
+            format!("{name} {}{}", self.run.routing.node_name(node), duration_suffix(duration));
         let began = self.run.clock.now();
         let timeline_index = self.begin_fault_entry(rule_text, &message, node);
         let injection = Injection { rule_text, fault, node, began, timeline_index };
@@ -210,7 +218,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         if let Some(duration) = duration {
             self.undo_fault_after(id, duration).await;
         } else if !can_undo {
-            self.run.record_node_downtime(node, began);
+            SubscriberPlacement::new(self.run).record_node_downtime(node, began);
             self.end_fault_entry(timeline_index, None);
         }
     }
@@ -229,7 +237,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             self.record_failed_fault(rule_text, "no leader is known");
         }
         let message = format!("{fault_name}: no leader is known");
-        self.run.add_timeline_event(TimelineEventKind::Fault, &message);
+        RunObserver::new(self.run).add_timeline_event(TimelineEventKind::Fault, &message);
     }
 
     fn fail_injection(&self, injection: &Injection<'_>, error: &str) {
@@ -301,7 +309,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             self.state.results.record(
                 rule_text,
                 &FaultResult {
-                    overlapped: Some(self.run.node_name(other)),
+                    overlapped: Some(self.run.routing.node_name(other)),
                     ..FaultResult::default()
                 },
             );
@@ -379,7 +387,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             let status = with_timeout(
                 &self.run.clock,
                 FAULT_REQUEST_TIMEOUT,
-                self.run.fetch_node_status(other),
+                NodeProbe::new(self.run).fetch_node_status(other),
             )
             .await
             .flatten();
@@ -410,7 +418,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             fault = active.fault.clone();
             node = active.node;
             timeline_index = active.timeline_index;
-            self.run.record_node_downtime(node, active.began);
+            SubscriberPlacement::new(self.run).record_node_downtime(node, active.began);
         }
 
         // If another action has injected the same fault at this node and is still active, undoing
@@ -454,7 +462,11 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     }
 
     fn record_not_undone(&self, active: &ActiveFault) {
-        self.run.excuse_event_losses_at_node(active.node, active.began, Micros::MAX);
+        SubscriberPlacement::new(self.run).excuse_event_losses_at_node(
+            active.node,
+            active.began,
+            Micros::MAX,
+        );
         let result = FaultResult {
             not_undone: 1,
             error: active.undo_error.clone(),

@@ -1,40 +1,28 @@
 //! Finds the leader from the status of the node that redirected a request, or from the status of
 //! all nodes. All clients that need the leader share one search.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 
 use futures_util::StreamExt;
-use futures_util::future::{Either, join_all, select};
+use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
-use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{NodeStatus, OperationKind};
+use fwit_plan::plan::{BaseUrl, Plan};
+use fwit_plan::protocol::Protocol;
 use fwit_quantities::units::Micros;
 
-use crate::environment::{
-    Clock, RedirectMode, TimingAvailability, Transport, TransportRequest, with_timeout,
-};
-use crate::future_list::next_or_never;
-use crate::run_state::SharedRunState;
+use super::node_probe::{NodeProbe, StatusConnection};
+use crate::environment::{Clock, RedirectMode, Transport, TransportRequest, with_timeout};
+use crate::identity::authenticator::Authenticator;
+use crate::run_state::{RecordingState, RoutingState, SharedRunState};
+use crate::start_error::RunStartError;
+use crate::workload::session::WorkloadSession;
 
 /// How long a search waits for further statuses after the first one, or three times the first one's
 /// response time if that is longer.
 const STATUS_GRACE_PERIOD: Micros = Micros(1_000_000);
-/// The shortest interval at which all nodes are polled for their role during a run.
-pub const ROLE_POLL_INTERVAL: Micros = Micros(1_000_000);
+
 /// Interval at which the leader is updated while requests are redirected to it.
 const LEADER_REFRESH_INTERVAL: Micros = Micros(1_000_000);
-
-pub(super) const TOO_MANY_REQUESTS: u16 = 429;
-
-const ROLE_POLL_TIMEOUT: Micros = Micros(2_000_000);
-/// Rounds are at least this many round trips apart, so that polling uses at most a fifth of a
-/// connection.
-const MIN_ROUND_TRIPS_PER_ROUND: u64 = 5;
-
-/// Interval and timeout of the probes that check whether an abandoned node responds again.
-const PROBE_INTERVAL: Micros = Micros(1_000_000);
-const PROBE_TIMEOUT: Micros = Micros(3_000_000);
 
 /// For which statuses a search waits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,7 +32,63 @@ pub(crate) enum StatusWait {
     AllNodes,
 }
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+/// Searches for the leader. One that the plan lacks becomes a node only if requests may go to its
+/// origin.
+#[derive(Debug)]
+pub struct LeaderSearch<'a, T, C> {
+    auth: Authenticator<'a, T, C>,
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    transport: &'a T,
+    clock: &'a C,
+    session: &'a WorkloadSession,
+    routing: &'a RoutingState,
+    recording: &'a RecordingState,
+    probe: NodeProbe<'a, T, C>,
+}
+
+impl<'a, T: Transport, C: Clock> LeaderSearch<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        LeaderSearch {
+            auth: run.auth(),
+            plan: &run.plan,
+            protocol: &run.protocol,
+            transport: &run.transport,
+            clock: &run.clock,
+            session: &run.session,
+            routing: &run.routing,
+            recording: &run.recording,
+            probe: NodeProbe::new(run),
+        }
+    }
+
+    /// Requests the status of all nodes for the first time, and returns the leader, if there is
+    /// one.
+    ///
+    /// # Errors
+    /// If a leader is only known at an origin to which no requests may go.
+    pub async fn find_initial_leader(&self) -> Result<Option<u16>, RunStartError> {
+        let leader = self.find_leader_from_statuses(StatusWait::AllNodes).await;
+        let untrusted_leaders = self.routing.trust.borrow().untrusted_leaders().to_vec();
+        if leader.is_none() && !untrusted_leaders.is_empty() {
+            return Err(RunStartError::Untrusted(untrusted_leaders));
+        }
+        Ok(leader)
+    }
+
+    /// The leader, or else a node that responds.
+    pub(crate) async fn find_node_for_writes(&self) -> u16 {
+        let leader = match self.protocol.supports_leader_discovery() {
+            true => self.find_leader(self.clock.now()).await,
+            false => None,
+        };
+        match leader {
+            Some(leader) => leader,
+            None if self.plan.cluster.nodes.len() == 1 => 0,
+            None => self.probe.find_reachable_nodes().await.first().copied().unwrap_or_default(),
+        }
+    }
+
     /// The next node for a request that `from` redirected, or rejected because it is not the
     /// leader. After the first hop, this is the last known leader, unless that is `from`. Otherwise
     /// it is the result of a search that ended after the hop was `sent`, or of a new search. `None`
@@ -124,7 +168,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The leader that a node's status names, if the run knows that leader.
     async fn fetch_leader_from_node(&self, node: u16) -> Option<u16> {
         let response =
-            with_timeout(&self.clock, self.plan.load.timeout, self.fetch_node_status(node)).await;
+            with_timeout(self.clock, self.plan.load.timeout, self.probe.fetch_node_status(node))
+                .await;
         let status = response.flatten()?;
         if status.is_leader == Some(true) {
             return Some(node);
@@ -140,13 +185,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// redirects.
     async fn find_leader_by_following_redirect(&self, node: u16) -> Option<u16> {
         let request = self.protocol.leader_probe_request()?;
-        let (address, base) = self.routing.topology.borrow().first_address(node)?;
-        let _permit = self.routing.permits.acquire_with_priority(address).await;
-        self.recording.recorder.borrow_mut().record_status_request(node);
+        let StatusConnection { address, base, permit: _permit } =
+            self.probe.connect_for_status(node).await?;
         let call =
             TransportRequest::new(address, &base, &request).with_redirects(RedirectMode::Any);
-        let sent = self.auth().send(&call);
-        let reply = with_timeout(&self.clock, self.plan.load.timeout, sent).await?.ok()?;
+        let sent = self.auth.send(&call);
+        let reply = with_timeout(self.clock, self.plan.load.timeout, sent).await?.ok()?;
         let served_by = reply.served_by.as_deref();
         let leader =
             self.node_from_redirect_url(&reply.final_url?, &request.path, served_by, node)?;
@@ -162,7 +206,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         let nodes = self.routing.topology.borrow().nodes.len() as u16;
         let mut requests: FuturesUnordered<_> = (0..nodes)
-            .map(|node| async move { (node, self.fetch_node_status(node).await) })
+            .map(|node| async move { (node, self.probe.fetch_node_status(node).await) })
             .collect();
         let mut leader = None;
         let mut leader_urls = Vec::new();
@@ -206,216 +250,68 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         Some(leader)
     }
 
-    /// If the protocol has no leader, probes the nodes that clients have abandoned instead. Never
-    /// returns.
-    pub(crate) async fn poll_node_roles(&self) {
-        if !self.protocol.supports_leader_discovery() {
-            return self.probe_unreachable_nodes().await;
-        }
-        let poll_node = |node| async move { (node, self.poll_node_role(node).await) };
-        // The shortest response time of each node, because a single slow response does not mean
-        // that the round-trip time is high.
-        let mut min_latency: BTreeMap<u16, Micros> = BTreeMap::new();
-        let mut requests = FuturesUnordered::new();
-        let mut busy = BTreeSet::new();
-        loop {
-            self.recording.leadership.borrow_mut().count_poll();
-            // An unresponsive node does not delay the others.
-            let node_count = self.routing.topology.borrow().nodes.len() as u16;
-            for node in 0..node_count {
-                if busy.insert(node) {
-                    requests.push(poll_node(node));
-                }
-            }
-
-            let max_rtt = min_latency.values().max().copied().unwrap_or_default();
-            let mut next_round =
-                pin!(self.clock.sleep_until(self.clock.now() + round_interval(max_rtt)));
-            while let Either::Left(((node, latency), _)) =
-                select(pin!(next_or_never(&mut requests)), next_round.as_mut()).await
-            {
-                busy.remove(&node);
-                if let Some(latency) = latency {
-                    let shortest = min_latency.entry(node).or_insert(latency);
-                    *shortest = latency.min(*shortest);
-                }
-            }
-        }
+    /// The leader that the status of `reporting_node` names by its base URL. If the plan does not
+    /// have it, it is added, provided that requests may go there.
+    pub(crate) fn leader_node_from_url(&self, url: &str, reporting_node: u16) -> Option<u16> {
+        self.find_or_add_leader_node(&BaseUrl::parse(url).ok()?, None, reporting_node)
     }
 
-    /// Returns the response time, if the node has sent its status.
-    async fn poll_node_role(&self, node: u16) -> Option<Micros> {
-        let sent = self.clock.now();
-        let response =
-            with_timeout(&self.clock, ROLE_POLL_TIMEOUT, self.fetch_node_status(node)).await;
-        // The request may only have waited for a permit, because the node is busy.
-        let responded_recently =
-            self.recording.responsiveness.borrow().has_responded_recently(node, self.clock.now());
-        if response.is_none() && !responded_recently {
-            self.record_node_downtime(node, sent);
-            self.record_missing_status(node);
+    /// The node at the URL to which `redirecting_node` redirected a request. If the plan does not
+    /// have it, it is added, provided that requests may go there.
+    fn node_from_redirect_url(
+        &self,
+        url: &str,
+        path: &str,
+        served_by: Option<&str>,
+        redirecting_node: u16,
+    ) -> Option<u16> {
+        let base = self.routing.topology.borrow().base_url_from_response_url(url, path).ok()?;
+        self.find_or_add_leader_node(&base, served_by, redirecting_node)
+    }
+
+    fn find_or_add_leader_node(
+        &self,
+        base: &BaseUrl,
+        served_by: Option<&str>,
+        reporting_node: u16,
+    ) -> Option<u16> {
+        let mut planned = self.plan.cluster.nodes.iter();
+        if let Some(node) = planned.position(|node| node.admin.as_ref() == Some(base)) {
+            return Some(node as u16);
         }
-        response.flatten().map(|_| self.clock.now().since(sent))
-    }
-
-    /// Whether a node sends any response to a status request.
-    async fn is_node_reachable(&self, node: u16) -> bool {
-        self.probe_status_code(node).await.is_some()
-    }
-
-    /// The HTTP status of a status request. `None` without a response.
-    pub(super) async fn probe_status_code(&self, node: u16) -> Option<u16> {
-        let (address, base) = self.routing.topology.borrow().first_address(node)?;
-        let request = self.protocol.status_request();
-        let probe = async {
-            let _permit = self.routing.permits.acquire_with_priority(address).await;
-            self.recording.recorder.borrow_mut().record_status_request(node);
-            let call = TransportRequest::new(address, &base, &request);
-            self.auth().send(&call).await.ok().map(|response| response.status)
-        };
-        with_timeout(&self.clock, PROBE_TIMEOUT, probe).await.flatten()
-    }
-
-    /// Probes abandoned nodes until they respond again. Never returns.
-    async fn probe_unreachable_nodes(&self) {
-        loop {
-            self.clock.sleep_until(self.clock.now() + PROBE_INTERVAL).await;
-            let absent = self.routing.unreachable_nodes.unresponsive_nodes();
-            join_all(absent.into_iter().map(|node| async move {
-                if self.is_node_reachable(node).await {
-                    self.routing.unreachable_nodes.mark_recovered(node, self.clock.now());
-                }
-            }))
-            .await;
+        // Requests to a known node use the node's own address, and not the one that was found.
+        if let Some(known) = self.routing.topology.borrow().find_node(base, served_by) {
+            return self.routing.topology.borrow().can_be_leader(known).then_some(known);
         }
-    }
-
-    /// The nodes that respond to a status request.
-    pub(crate) async fn find_reachable_nodes(&self) -> Vec<u16> {
-        let nodes = 0..self.routing.topology.borrow().nodes.len() as u16;
-        let reachable =
-            join_all(nodes.map(|node| async move { (node, self.is_node_reachable(node).await) }));
-        reachable
-            .await
-            .into_iter()
-            .filter(|(_, reachable)| *reachable)
-            .map(|(node, _)| node)
-            .collect()
-    }
-
-    /// Requests one node's status. If that names the leader by an unknown Raft address, the node's
-    /// redirect reveals whose it is.
-    pub(super) async fn fetch_node_status(&self, node: u16) -> Option<NodeStatus> {
-        let status = self.request_status(node).await?;
-        let is_unknown = status.is_leader.is_none()
-            && self.routing.topology.borrow().leader_named_in_status(&status).is_none();
-        if let Some(host) = status.leader_host.as_ref().filter(|_| is_unknown)
-            && let Some(leader) = Box::pin(self.probe_redirect_target(node, host)).await
-        {
-            // An election in between would link the address to the wrong node.
-            let again = self.request_status(node).await?;
-            if again.leader_host == status.leader_host {
-                self.routing.topology.borrow_mut().set_raft_address(leader, host);
-                self.record_status(node, Some(&again));
-            }
-            return Some(again);
-        }
-        Some(status)
-    }
-
-    /// The probe is a write without effect, so a plan that only reads does not send it.
-    async fn probe_redirect_target(&self, node: u16, named: &str) -> Option<u16> {
-        let reports = &self.routing.node_reports;
-        let is_needed = self.plan.operations_in_mix().any(|op| op.kind != OperationKind::Read)
-            && reports.may_redirect(node, named);
-        let request = self.protocol.leader_probe_request().filter(|_| is_needed)?;
-        let (address, base) = self.routing.topology.borrow().first_address(node)?;
-        let _permit = self.routing.permits.acquire_with_priority(address).await;
-        self.recording.recorder.borrow_mut().record_status_request(node);
-        let call =
-            TransportRequest::new(address, &base, &request).with_redirects(RedirectMode::Manual);
-        let reply = self.auth().send(&call).await.ok()?;
-        let target = reply.leader.and_then(|url| {
-            self.routing.topology.borrow().find_node(&BaseUrl::parse(&url).ok()?, None)
-        });
-        if target.is_none() && reply.status < TOO_MANY_REQUESTS {
-            reports.record_no_redirect(node, named);
-        }
-        target
-    }
-
-    /// The request gets the next free permit, ahead of all waiting requests, because they may
-    /// depend on the result.
-    async fn request_status(&self, node: u16) -> Option<NodeStatus> {
-        let (address, base) = self.routing.topology.borrow().first_address(node)?;
-        let permit = self.routing.permits.acquire_with_priority(address).await;
-        self.recording.recorder.borrow_mut().record_status_request(node);
-        let request = self.protocol.status_request();
-        let call = TransportRequest::with_text(address, &base, &request);
-        let sent = self.clock.now();
-        let Ok(reply) = self.auth().send(&call).await else {
-            self.record_node_downtime(node, sent);
-            self.record_missing_status(node);
-            return None;
-        };
-        drop(permit);
-        let elapsed = self.clock.now().since(sent);
-        self.routing.status_responses.record_round_trip(elapsed);
-        self.recording.recorder.borrow_mut().record_status_response(node, elapsed);
-
-        match reply.network_timing {
-            TimingAvailability::Pending(ticket) => {
-                self.recording.expect_status_timing(ticket, node);
-            }
-            TimingAvailability::Known(timing) => {
-                self.recording.recorder.borrow_mut().record_connection_info(node, &timing);
-            }
-            TimingAvailability::Absent => {}
-        }
-        let status = reply.text.as_deref().and_then(|text| self.protocol.parse_node_status(text));
-        if status.as_ref().is_some_and(|status| status.is_leader == Some(true)) {
-            self.routing.node_reports.record_leader_report();
-        }
-        self.routing.topology.borrow_mut().mark_responded(node);
-        // The node is alive, and its last status still applies.
-        if reply.status == TOO_MANY_REQUESTS {
-            self.routing.node_reports.record_rate_limit(node, self.clock.now());
+        if !self.routing.trust.borrow().is_allowed(base) {
+            self.routing.trust.borrow_mut().record_untrusted_leader(
+                self.session.mask(&base.origin()),
+                &self.routing.node_name(reporting_node),
+            );
             return None;
         }
-        self.record_status(node, status.as_ref());
-        status
-    }
-
-    fn record_missing_status(&self, node: u16) {
-        self.recording.leadership.borrow_mut().record_leader_report(
-            node,
-            None,
-            None,
-            self.clock.now(),
-        );
-    }
-
-    fn record_status(&self, node: u16, status: Option<&NodeStatus>) {
-        let Some(status) = status else { return self.record_missing_status(node) };
-        let topology = self.routing.topology.borrow();
-        let mut leadership = self.recording.leadership.borrow_mut();
-        let leader = status
-            .is_leader
-            .map_or_else(|| topology.leader_named_in_status(status), |leads| leads.then_some(node));
-        if status.is_leader.is_none()
-            && status.term.is_none()
-            && (leader.is_some() || status.leader_host.is_some())
-        {
-            leadership.require_votes(topology.nodes.len());
-            self.routing.node_reports.record_named_leader(leader);
+        let name =
+            served_by.filter(|name| !name.is_empty()).map_or_else(|| base.to_string(), Into::into);
+        let (node, new) = self
+            .routing
+            .topology
+            .borrow_mut()
+            .find_or_add_node(base, Some(&self.session.mask(&name)))?;
+        if new {
+            self.routing.permits.add_address(self.transport.concurrency_limits().per_address);
+            self.recording.recorder.borrow_mut().add_node(self.routing.node_name(node));
         }
-        self.routing.node_reports.record_membership(node, !status.is_non_member);
-        self.faults.set_unsupported(status.lacks_faults);
-        leadership.record_leader_report(node, leader, status.term, self.clock.now());
+        Some(node)
     }
-}
 
-fn round_interval(max_rtt: Micros) -> Micros {
-    let rtt = max_rtt.min(ROLE_POLL_INTERVAL);
-    ROLE_POLL_INTERVAL.max(Micros(MIN_ROUND_TRIPS_PER_ROUND * rtt.0))
+    /// If the last search only found a leader that is not trusted, counts a request that fails for
+    /// this reason, and returns the reason.
+    pub(crate) fn record_untrusted_leader_failure(&self, issued: Micros) -> Option<String> {
+        let mut trust = self.routing.trust.borrow_mut();
+        // Only the CLI has this flag.
+        let remedy = if self.transport.allows_only_plan_origins() { " (--trust)" } else { "" };
+        let message = format!("{}{remedy}", trust.last_untrusted_leader()?);
+        trust.failed_requests += u64::from(self.recording.is_measured(issued));
+        Some(message)
+    }
 }

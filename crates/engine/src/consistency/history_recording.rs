@@ -1,18 +1,38 @@
 //! Passes the result of a request to the history, for the checks.
 
-use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
-use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind};
+use fwit_plan::plan::{MIN_UNIQUE_VALUE_BYTES, Plan};
+use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind, Protocol};
 use fwit_quantities::sample::{RequestOutcome, RequestSample};
 
 use super::history::{ReadContext, WriteInProgress, observed_value_from_outcome};
 use crate::environment::{Clock, Transport};
+use crate::identity::state::Identities;
 use crate::load::request_generator::GeneratedRequest;
 use crate::request::exchange::Exchange;
-use crate::run_state::SharedRunState;
+use crate::run_state::{RecordingState, SharedRunState};
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+#[derive(Debug)]
+pub(crate) struct HistoryRecorder<'a, T> {
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    transport: &'a T,
+    identities: &'a Identities,
+    recording: &'a RecordingState,
+}
+
+impl<'a, T: Transport> HistoryRecorder<'a, T> {
+    pub fn new<C: Clock>(run: &'a SharedRunState<T, C>) -> Self {
+        HistoryRecorder {
+            plan: &run.plan,
+            protocol: &run.protocol,
+            transport: &run.transport,
+            identities: &run.identities,
+            recording: &run.recording,
+        }
+    }
+
     /// Records a request that has ended.
-    pub(crate) fn record_in_history(
+    pub fn record_in_history(
         &self,
         sample: &RequestSample,
         request: &GeneratedRequest,
@@ -82,7 +102,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Whether the check needs the texts of an operation's responses, because they have the value.
-    pub(crate) fn needs_response_value(&self, op: usize) -> bool {
+    pub fn needs_response_value(&self, op: usize) -> bool {
         let history = self.recording.history.borrow();
         let is_searching = || {
             self.must_discover_value_location(op) && history.value_locations.needs_response_text(op)
@@ -92,7 +112,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Whether an operation reads keys, and the protocol does not say where its responses have the
     /// value.
-    pub(super) fn must_discover_value_location(&self, op: usize) -> bool {
+    pub fn must_discover_value_location(&self, op: usize) -> bool {
         let reads = self.protocol.operations().get(op).is_some_and(|operation| {
             let pool = operation.key.pool().unwrap_or(KeyPool::None);
             operation.kind == OperationKind::Read
@@ -110,7 +130,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// The value in a successful response to a read of a key.
-    pub(super) fn extract_value(&self, op: usize, key: &str, text: &str) -> Option<String> {
+    pub fn extract_value(&self, op: usize, key: &str, text: &str) -> Option<String> {
         if self.must_discover_value_location(op) {
             return self
                 .recording

@@ -3,7 +3,8 @@
 //! leader, it reads from every reachable node. It uses the same connections as the load.
 //! Counters are also read before the load.
 
-mod initial_counters;
+pub(crate) mod initial_counters;
+mod replicas;
 mod verdicts;
 
 use std::future::Future;
@@ -11,17 +12,21 @@ use std::pin::pin;
 
 use futures_util::future::{Either, select};
 use futures_util::stream::{self, StreamExt};
-use fwit_plan::protocol::{KeyPool, OperationArgs};
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::{KeyPool, Protocol};
 use fwit_quantities::units::Micros;
 use fwit_run_file::verification::{UncheckedCount, UncheckedReason};
 
-use self::verdicts::ItemVerdict;
-use super::history::{CounterHistory, observed_value_from_outcome};
-use super::register::{ObservedValue, ReadVerdict};
+use self::replicas::ReplicaCheck;
+use self::verdicts::{ItemVerdict, ItemVerifier};
+use super::history::CounterHistory;
+use super::key_reader::KeyReader;
+use super::register::ObservedValue;
 use super::results::ReadBackResult;
+use crate::cluster::leader_search::LeaderSearch;
+use crate::cluster::node_probe::NodeProbe;
 use crate::environment::{Clock, Transport};
-use crate::request::unmeasured::RetryPolicy;
-use crate::run_state::SharedRunState;
+use crate::run_state::{RecordingState, RoutingState, SharedRunState};
 
 /// Bounds for the reads in flight. Between them, the read-back has as many as the load had.
 const MIN_CONCURRENCY: usize = 2;
@@ -43,12 +48,6 @@ pub(super) const SETTLE_TIME_WITHOUT_LEADER: Micros = Micros(30_000_000);
 /// The pause between two rounds.
 pub(super) const ROUND_INTERVAL: Micros = Micros(1_000_000);
 const READ_BACK_TIMEOUT: Micros = Micros(120_000_000);
-
-/// How many responses are read to find out where the value is located in them.
-const MAX_LOCATION_PROBES: usize = 8;
-
-/// For a read that was redirected to another page.
-const REDIRECT_ADVICE: &str = r#"If that means “not found”, add the rule {"status": "301-303", "class": "not_found"} to the read's answers"#;
 
 enum ReadBackItem {
     Key(KeyPool, String),
@@ -92,22 +91,39 @@ struct ReadBackProgress {
     last_error: Option<String>,
 }
 
-/// A valid response to the read of a key.
-pub(super) struct KeyReadResult {
-    /// The node that responded.
-    pub node: u16,
-    pub found: ObservedValue,
-    /// The value's text, if the response has it.
-    pub text: Option<String>,
+#[derive(Debug)]
+pub(crate) struct ReadBack<'a, T, C> {
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    clock: &'a C,
+    routing: &'a RoutingState,
+    recording: &'a RecordingState,
+    reader: KeyReader<'a, T, C>,
+    replicas: ReplicaCheck<'a, T, C>,
+    verifier: ItemVerifier<'a, T, C>,
+    probe: NodeProbe<'a, T, C>,
+    leader_search: LeaderSearch<'a, T, C>,
 }
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+impl<'a, T: Transport, C: Clock> ReadBack<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        ReadBack {
+            plan: &run.plan,
+            protocol: &run.protocol,
+            clock: &run.clock,
+            routing: &run.routing,
+            recording: &run.recording,
+            reader: KeyReader::new(run),
+            replicas: ReplicaCheck::new(run),
+            verifier: ItemVerifier::new(run),
+            probe: NodeProbe::new(run),
+            leader_search: LeaderSearch::new(run),
+        }
+    }
+
     /// Reads back what the run wrote, at most until `stop` resolves. `None` if the plan does not
     /// request the check.
-    pub(crate) async fn verify_writes(
-        &self,
-        stop: impl Future<Output = ()>,
-    ) -> Option<ReadBackResult> {
+    pub async fn verify_writes(&self, stop: impl Future<Output = ()>) -> Option<ReadBackResult> {
         if !self.recording.history.borrow().is_enabled() {
             return None;
         }
@@ -122,7 +138,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let prepare = async {
             let nodes = self.find_read_back_nodes().await;
             if let Some(node) = nodes.first() {
-                self.probe_reads(*node).await;
+                self.reader.probe_reads(*node).await;
             }
             nodes
         };
@@ -143,7 +159,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 let rounds = async {
                     let end = self.read_in_rounds(nodes, &items, &mut progress).await;
                     let keys = keys_with_counters_first(&items);
-                    Box::pin(self.compare_replicas(keys, &mut progress.result.replicas)).await;
+                    Box::pin(self.replicas.compare_replicas(keys, &mut progress.result.replicas))
+                        .await;
                     end
                 };
                 select(pin!(rounds), limit).await.factor_first().0
@@ -197,7 +214,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> ReadRoundCounts {
         let remaining = (0..items.len()).filter(|i| progress.states[*i].needs_read());
         let reads = stream::iter(remaining.collect::<Vec<_>>()).map(|i| async move {
-            (i, self.clock.now(), self.verify_item(nodes, &items[i]).await)
+            (i, self.clock.now(), self.verifier.verify_item(nodes, &items[i]).await)
         });
         let mut reads = pin!(reads.buffer_unordered(concurrency));
         let mut round = ReadRoundCounts::default();
@@ -232,7 +249,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 result.late += u64::from(wrong_reads > 0);
                 result.compared_across_nodes += u64::from(node_count > 1);
             }
-            self.record_item_verdict(result, &items[i], verdict);
+            self.verifier.record_item_verdict(result, &items[i], verdict);
         }
         round
     }
@@ -240,79 +257,18 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The leader, or every reachable node if the protocol has none or it can't be identified.
     async fn find_read_back_nodes(&self) -> Vec<u16> {
         if !self.protocol.supports_leader_discovery() {
-            return self.find_reachable_nodes().await;
+            return self.probe.find_reachable_nodes().await;
         }
         for _ in 0..MAX_LEADER_SEARCHES {
-            if let Some(leader) = self.find_leader(self.clock.now()).await {
+            if let Some(leader) = self.leader_search.find_leader(self.clock.now()).await {
                 return vec![leader];
             }
             if self.routing.node_reports.is_leader_hidden() {
-                return self.find_reachable_nodes().await;
+                return self.probe.find_reachable_nodes().await;
             }
             self.clock.sleep_until(self.clock.now() + LEADER_SEARCH_INTERVAL).await;
         }
         Vec::new()
-    }
-
-    /// Reads some written keys one by one, to learn what the load has not shown: where responses have
-    /// the value, and which reads return it.
-    async fn probe_reads(&self, node: u16) {
-        for pool in self.protocol.key_pools() {
-            let candidates = match self.protocol.read_back_operation_index(pool) {
-                Some(op) => vec![op],
-                None => self.protocol.any_key_reads(pool).collect(),
-            };
-            for op in candidates {
-                self.probe_read_operation(op, node, pool).await;
-            }
-        }
-    }
-
-    async fn probe_read_operation(&self, op: usize, node: u16, pool: KeyPool) {
-        for key in self.keys_to_probe(pool) {
-            if self.knows_how_to_read_back(pool) {
-                return;
-            }
-            let Ok(KeyReadResult { found, .. }) = self.read_key_with(op, node, pool, &key).await
-            else {
-                return;
-            };
-            let mut history = self.recording.history.borrow_mut();
-            if matches!(found, ObservedValue::Value(_))
-                && history.classify_final_value(pool, &key, found) == ReadVerdict::Allowed
-            {
-                history.proven_reads.insert(op);
-            }
-        }
-    }
-
-    fn knows_how_to_read_back(&self, pool: KeyPool) -> bool {
-        let Some(op) = self.protocol.read_back_operation_index(pool) else {
-            return self.read_back_operation(pool).is_some();
-        };
-        pool != KeyPool::Values
-            || !self.must_discover_value_location(op)
-            || self.recording.history.borrow().value_locations.has_location(op)
-    }
-
-    /// Keys whose last value is known.
-    fn keys_to_probe(&self, pool: KeyPool) -> Vec<String> {
-        let history = self.recording.history.borrow();
-        let known =
-            history.value_locations.known_keys().filter(|_| pool == KeyPool::Values).cloned();
-        let stored = std::iter::once_with(|| history.ever_stored_keys()).flatten();
-        let stored = stored.filter_map(|(of, key)| (of == pool).then_some(key));
-        known
-            .chain(stored)
-            .filter(|key| self.has_usable_owner((pool, key)))
-            .take(MAX_LOCATION_PROBES)
-            .collect()
-    }
-
-    /// The records of a revoked client can't be read.
-    fn has_usable_owner(&self, (pool, key): (KeyPool, &str)) -> bool {
-        let items = self.workload.written_items.borrow();
-        self.owner_of(key, items.get(&(pool, key.into()))).is_usable()
     }
 
     /// The items to read back. Adds those that can't be checked to the result.
@@ -333,10 +289,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             .into_iter()
             .map(|(p, key)| ReadBackItem::Unstored(p, key));
         let mut items: Vec<ReadBackItem> = keys.chain(counters).chain(unstored).collect();
-        items.retain(|item| self.has_usable_owner(item.pool_and_key()));
+        items.retain(|item| self.reader.has_usable_owner(item.pool_and_key()));
         items.retain(|item| {
             let reason = match item {
-                _ if self.read_back_operation(item.pool_and_key().0).is_none() => {
+                _ if self.reader.read_back_operation(item.pool_and_key().0).is_none() => {
                     UncheckedReason::NoReadOperation
                 }
                 ReadBackItem::Counter(_, CounterHistory { before: None, .. }) => {
@@ -348,51 +304,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             false
         });
         items
-    }
-
-    /// The operation that reads the keys of a pool. A read of written keys is preferred. A read of
-    /// arbitrary keys may address other data, so it is used only after it has returned a value that
-    /// this run wrote.
-    pub fn read_back_operation(&self, pool: KeyPool) -> Option<usize> {
-        let is_proven = |op: &usize| self.recording.history.borrow().proven_reads.contains(op);
-        let known = self.protocol.read_back_operation_index(pool);
-        known.or_else(|| self.protocol.any_key_reads(pool).find(is_proven))
-    }
-
-    /// Reads a key at a node.
-    ///
-    /// # Errors
-    /// When there is no valid response.
-    async fn read_key(&self, node: u16, pool: KeyPool, key: &str) -> Result<KeyReadResult, String> {
-        let Some(op) = self.read_back_operation(pool) else {
-            return Err(UncheckedReason::NoReadOperation.description().into());
-        };
-        self.read_key_with(op, node, pool, key).await
-    }
-
-    /// Reads a key with the operation `op`. `key` is the one that was written; if the server gave
-    /// that record an ID of its own, the request has that ID instead.
-    pub(super) async fn read_key_with(
-        &self,
-        op: usize,
-        node: u16,
-        pool: KeyPool,
-        key: &str,
-    ) -> Result<KeyReadResult, String> {
-        let item = self.workload.written_items.borrow().get(&(pool, key.into())).cloned();
-        let sent_key = item.as_ref().map_or_else(|| key.into(), |item| item.borrow().key.clone());
-        let args = OperationArgs { key: &sent_key, ..OperationArgs::default() };
-        let mut request = self.build_unmeasured(&self.protocol.operations()[op], &args, item);
-        request.needs_text = self.needs_response_value(op);
-        let exchange = self.send_unmeasured(&request, node, RetryPolicy::SameNode).await;
-        if exchange.is_unproven {
-            return Err(format!("{}. {REDIRECT_ADVICE}", self.error_message(&request, &exchange)));
-        }
-        let value = exchange.success_text().and_then(|text| self.extract_value(op, key, text));
-        match observed_value_from_outcome(exchange.outcome, value.as_deref()) {
-            Some(found) => Ok(KeyReadResult { node: exchange.node, found, text: value }),
-            None => Err(self.error_message(&request, &exchange)),
-        }
     }
 }
 

@@ -17,17 +17,20 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::text_format::format_count_with_noun;
 
 use super::response_fields::list_response_fields;
+use crate::cluster::leader_search::LeaderSearch;
 use crate::consistency::register::hash_value;
 use crate::environment::{Clock, Transport, with_timeout};
-use crate::identity::client_steps::SetupStep;
+use crate::identity::client_steps::{ClientLifecycle, SetupStep};
 use crate::identity::login::LoginAttempt;
+use crate::identity::renewal::TokenRenewal;
 use crate::identity::state::Identity;
 use crate::request::exchange::OperationRequest;
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 use crate::start_error::RunStartError;
+use crate::workload::cleanup::Cleanup;
 use crate::workload::session::{WorkloadSession, WriteJournal};
-use crate::workload::setup::StepResult;
+use crate::workload::steps::{StepResult, StepSender};
 
 pub use self::report::{TrialReport, TrialRequestResult, TrialRole};
 
@@ -74,7 +77,7 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
     };
     let is_login_first = shared.plan.steps_before_login() == 0;
     if !is_login_first || trial.log_in(shared.run_identity()).await {
-        shared.while_logged_in(Box::pin(trial.send_requests()), || ()).await;
+        TokenRenewal::new(&shared).while_logged_in(Box::pin(trial.send_requests()), || ()).await;
     }
     Ok(trial.into_report())
 }
@@ -102,9 +105,13 @@ struct SuccessfulOperation {
 impl<T: Transport, C: Clock> Trial<'_, T, C> {
     async fn send_requests(&mut self) {
         let shared = self.shared;
-        self.node = with_timeout(&shared.clock, STATUS_TIMEOUT, shared.find_node_for_writes())
-            .await
-            .unwrap_or_default();
+        self.node = with_timeout(
+            &shared.clock,
+            STATUS_TIMEOUT,
+            LeaderSearch::new(shared).find_node_for_writes(),
+        )
+        .await
+        .unwrap_or_default();
         for step in shared.protocol.setup_requests() {
             if (self.is_stopped)() || !self.send_step(SETUP, step, shared.run_identity()).await {
                 return;
@@ -118,9 +125,9 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             if self.node_problems.is_none() {
                 self.connect_to_other_nodes().await;
             }
-            shared.delete_created_keys().await;
+            Cleanup::new(shared).delete_created_keys().await;
         }
-        for (_, step) in shared.due_teardown_steps(client) {
+        for (_, step) in ClientLifecycle::new(shared).due_teardown_steps(client) {
             self.send_step("client teardown", step, client).await;
         }
         for step in shared.protocol.teardown_requests() {
@@ -130,8 +137,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
 
     /// Returns whether it succeeded.
     async fn set_up_client(&mut self, client: &Identity) -> bool {
-        for step in self.shared.client_setup_steps() {
-            if (self.is_stopped)() && !self.shared.may_need_teardown(client) {
+        for step in ClientLifecycle::new(self.shared).client_setup_steps() {
+            if (self.is_stopped)() && !ClientLifecycle::new(self.shared).may_need_teardown(client) {
                 return false;
             }
             let has_succeeded = match step {
@@ -149,7 +156,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     /// Returns whether it succeeded.
     async fn send_step(&mut self, name: &str, step: &Operation, identity: &Identity) -> bool {
         let StepResult { request, result, error } =
-            self.shared.send_step(step, identity, self.node).await;
+            StepSender::new(self.shared).send_step(step, identity, self.node).await;
         let is_error = error.is_some();
         let mut described = self.describe_exchange(&request, &result);
         described.fields.clear();
@@ -207,7 +214,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 .then(|| shared.error_message(request, &exchange))?;
             Some(format!(
                 "At {}, “{}” failed: {error}",
-                shared.node_name(node),
+                shared.routing.node_name(node),
                 request.operation.name
             ))
         });
@@ -229,7 +236,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 Some(result) => result.err()?.to_string(),
                 None => "no connection within the timeout".into(),
             };
-            Some(format!("{} can't be reached: {error}", shared.node_name(node)))
+            Some(format!("{} can't be reached: {error}", shared.routing.node_name(node)))
         });
         self.node_problems = Some(self.to_sentences(join_all(checks).await));
     }

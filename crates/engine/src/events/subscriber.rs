@@ -6,6 +6,7 @@ use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{EventStreamKind, EventSubscription, StreamPosition};
 use fwit_quantities::units::Micros;
 
+use super::placement::SubscriberPlacement;
 use crate::environment::{Clock, EventStream as _, EventStreamItem, Transport, TransportError};
 use crate::identity::authenticator::Authenticator;
 use crate::request::error_message::extract_stream_error;
@@ -13,44 +14,6 @@ use crate::run_state::SharedRunState;
 
 /// Pause before a broken stream is opened again.
 const RECONNECT_DELAY: Micros = Micros(500_000);
-
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// The node that a subscriber listens at.
-    pub fn subscriber_node(&self, subscriber: usize) -> usize {
-        subscriber % self.plan.cluster.nodes.len().max(1)
-    }
-
-    /// The subscribers of a node use its addresses in turn.
-    fn subscriber_address(&self, subscriber: usize) -> Option<usize> {
-        let topology = self.routing.topology.borrow();
-        let addresses = &topology.nodes.get(self.subscriber_node(subscriber))?.addresses;
-        let turn = subscriber / self.plan.cluster.nodes.len().max(1);
-        addresses.get(turn % addresses.len().max(1)).copied()
-    }
-
-    /// Records that a node was paused or did not respond from `since` until now, so its subscribers
-    /// may have missed events.
-    pub(crate) fn record_node_downtime(&self, node: u16, since: Micros) {
-        self.excuse_event_losses_at_node(node, since, self.clock.now());
-    }
-
-    pub(crate) fn excuse_event_losses_at_node(&self, node: u16, from: Micros, until: Micros) {
-        for subscriber in 0..self.plan.subscribers as usize {
-            if self.subscriber_node(subscriber) == usize::from(node) {
-                self.recording.ledger.borrow_mut().excuse_losses(subscriber, from, until);
-            }
-        }
-    }
-
-    /// Excuses the subscribers of nodes that do not respond after the load. Their streams may look
-    /// open, and it is not known since when these nodes are down.
-    pub(crate) async fn excuse_losses_at_unreachable_nodes(&self) {
-        let responding = self.find_reachable_nodes().await;
-        for node in (0..self.plan.cluster.nodes.len() as u16).filter(|n| !responding.contains(n)) {
-            self.record_node_downtime(node, Micros::ZERO);
-        }
-    }
-}
 
 /// Listens until it is dropped. Subscribers are distributed over the nodes in turn.
 pub(crate) async fn run_subscriber<T: Transport, C: Clock>(
@@ -66,12 +29,19 @@ pub(crate) async fn run_subscriber<T: Transport, C: Clock>(
         return;
     };
     // The stream's URL can contain the API key, so only the plan's own nodes are used.
-    let Some(node) = shared.plan.cluster.nodes.get(shared.subscriber_node(subscriber)) else {
+    let Some(node) = shared
+        .plan
+        .cluster
+        .nodes
+        .get(SubscriberPlacement::new(&shared).subscriber_node(subscriber))
+    else {
         return;
     };
     // A stream that is not a WebSocket uses one of an address's connections while it is open.
     let needs_connection = shared.protocol.stream_occupies_connection() || auth.stream_needs_http();
-    let address = shared.subscriber_address(subscriber).filter(|_| needs_connection);
+    let address = SubscriberPlacement::new(&shared)
+        .subscriber_address(subscriber)
+        .filter(|_| needs_connection);
 
     let mut reader = SubscriptionReader::new(&shared, &auth, subscriber, stream.kind);
     loop {

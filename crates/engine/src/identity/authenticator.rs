@@ -14,17 +14,15 @@ use futures_util::future::Either;
 use fwit_plan::data::COOKIE;
 use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_plan::protocol::{
-    EventStreamKind, EventSubscription, Login, Protocol, ProtocolRequest, RequestHeaders,
-    SET_COOKIE,
+    EventStreamKind, EventSubscription, Login, LoginCredentials, Protocol, ProtocolRequest,
+    RequestHeaders, SET_COOKIE,
 };
 use fwit_stats::random::RandomStream;
 
 use super::state::Identity;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
-use crate::records::SharedPoolItem;
 use crate::request::redirect_rules::split_origin_and_path;
-use crate::run_state::SharedRunState;
-use crate::workload::key_owners::KeyOwners;
+use crate::start_error::RunStartError;
 use crate::workload::session::WorkloadSession;
 
 /// Added to the index of a protocol's set of headers if the set also has the run's key.
@@ -55,6 +53,15 @@ pub(crate) struct Authenticator<'a, T, C> {
     /// Whether the requests belong to a client's setup or teardown, which the run's key authorizes.
     pub(crate) is_client_step: bool,
 }
+
+// Deriving these would require them of the transport and the clock.
+impl<T, C> Clone for Authenticator<'_, T, C> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<T, C> Copy for Authenticator<'_, T, C> {}
 
 enum Credential<'a> {
     RunKey(&'a str),
@@ -151,53 +158,48 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
             .headers_with_key
             .get_or_build(headers, || with_api_key(self.protocol, headers, key))
     }
-}
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// The login that the run sends, for itself or for each client.
-    pub fn login(&self) -> Option<&Login> {
-        self.protocol.login_for_key(self.session.api_key.as_deref())
-    }
-
-    /// The identity of status requests, faults, and the run's setup and teardown. If only clients
-    /// have credentials, it is that of the first.
-    pub(crate) fn run_identity(&self) -> &Identity {
-        let has_client_logins =
-            self.login().is_some_and(|login| self.plan.logs_in_per_client(login));
-        if has_client_logins && self.session.key_outside_login(&self.plan).is_none() {
-            return self.identities.of_client(0);
+    /// Checks that the user has supplied the data files, the credentials, and the consent to send
+    /// them to the login's origin.
+    pub(crate) fn check_inputs(&self) -> Result<(), RunStartError> {
+        if let Some(message) = self.session.inputs.missing_file_message(self.protocol) {
+            return Err(RunStartError::Preparation(message));
         }
-        &self.identities.run
-    }
-
-    pub(crate) fn auth(&self) -> Authenticator<'_, T, C> {
-        self.auth_for(self.run_identity())
-    }
-
-    pub(crate) fn auth_for<'a>(&'a self, identity: &'a Identity) -> Authenticator<'a, T, C> {
-        let Self { plan, protocol, session, transport, clock, workload, .. } = self;
-        let rng = &workload.unmeasured_rng;
-        Authenticator {
-            plan,
-            protocol,
-            session,
-            transport,
-            clock,
-            rng,
-            identity,
-            is_client_step: false,
+        let key = self.session.api_key.as_deref();
+        if let Some(key) = key.filter(|_| self.protocol.signs_requests()) {
+            SigningKey::parse(key).map_err(RunStartError::Preparation)?;
         }
-    }
-
-    pub(crate) fn key_owners(&self) -> KeyOwners {
-        KeyOwners::new(&self.plan.keys, self.identities.owner_count())
-    }
-
-    /// The identity that owns an item, or else a generated key.
-    pub(crate) fn owner_of(&self, key: &str, item: Option<&SharedPoolItem>) -> &Identity {
-        let owner =
-            item.map_or_else(|| self.key_owners().owner_of(key), |item| item.borrow().id.owner);
-        self.identities.of_client(owner)
+        let Some(login) = self.protocol.login_for_key(key) else { return Ok(()) };
+        let needed = match login.credentials() {
+            LoginCredentials::Key if key.is_none() => Some("a secret"),
+            LoginCredentials::UserAndPassword if !key.is_some_and(|key| key.contains(':')) => {
+                Some("credentials in the form user:password")
+            }
+            kind @ LoginCredentials::UserPasswordAndSecret
+                if key.and_then(|key| kind.split(key)).is_none() =>
+            {
+                Some("credentials in the form user:password:client_secret")
+            }
+            _ => None,
+        };
+        if let Some(needed) = needed {
+            return Err(RunStartError::Preparation(format!(
+                "The login needs {needed}. Use the form's Credentials field, or --key-env."
+            )));
+        }
+        let Some(origin) = login.origin().and_then(|origin| BaseUrl::parse(origin).ok()) else {
+            return Ok(());
+        };
+        let is_node = self
+            .plan
+            .cluster
+            .nodes
+            .iter()
+            .any(|node| node.url.without_path() == origin.without_path());
+        match is_node || self.session.inputs.is_confirmed(&origin) {
+            true => Ok(()),
+            false => Err(RunStartError::UntrustedLogin(origin.origin())),
+        }
     }
 }
 

@@ -4,64 +4,19 @@ use std::cell::{Cell, RefCell};
 use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
-use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{CLIENT_KEY_NAME, LoginCredentials, Operation};
-use fwit_plan::secret::invalid_api_key_message;
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::{Operation, Protocol};
 use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::workload::CleanupResult;
 
-use super::authenticator::{Authenticator, SigningKey};
-use super::state::{Identity, SetupProgress};
+use super::state::{Identities, Identity, SetupProgress};
+use crate::cluster::leader_search::LeaderSearch;
+use crate::cluster::node_probe::NodeProbe;
 use crate::environment::{Clock, Transport};
 use crate::load::route::home_node;
 use crate::run_state::SharedRunState;
-use crate::start_error::RunStartError;
-use crate::workload::session::UnmeasuredTask;
-
-impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
-    /// Checks that the user has supplied the data files, the credentials, and the consent to send
-    /// them to the login's origin.
-    pub(crate) fn check_inputs(&self) -> Result<(), RunStartError> {
-        if let Some(message) = self.session.inputs.missing_file_message(self.protocol) {
-            return Err(RunStartError::Preparation(message));
-        }
-        let key = self.session.api_key.as_deref();
-        if let Some(key) = key.filter(|_| self.protocol.signs_requests()) {
-            SigningKey::parse(key).map_err(RunStartError::Preparation)?;
-        }
-        let Some(login) = self.protocol.login_for_key(key) else { return Ok(()) };
-        let needed = match login.credentials() {
-            LoginCredentials::Key if key.is_none() => Some("a secret"),
-            LoginCredentials::UserAndPassword if !key.is_some_and(|key| key.contains(':')) => {
-                Some("credentials in the form user:password")
-            }
-            kind @ LoginCredentials::UserPasswordAndSecret
-                if key.and_then(|key| kind.split(key)).is_none() =>
-            {
-                Some("credentials in the form user:password:client_secret")
-            }
-            _ => None,
-        };
-        if let Some(needed) = needed {
-            return Err(RunStartError::Preparation(format!(
-                "The login needs {needed}. Use the form's Credentials field, or --key-env."
-            )));
-        }
-        let Some(origin) = login.origin().and_then(|origin| BaseUrl::parse(origin).ok()) else {
-            return Ok(());
-        };
-        let is_node = self
-            .plan
-            .cluster
-            .nodes
-            .iter()
-            .any(|node| node.url.without_path() == origin.without_path());
-        match is_node || self.session.inputs.is_confirmed(&origin) {
-            true => Ok(()),
-            false => Err(RunStartError::UntrustedLogin(origin.origin())),
-        }
-    }
-}
+use crate::workload::session::{UnmeasuredTask, WorkloadSession};
+use crate::workload::steps::StepSender;
 
 /// Logins are expensive for a server, and often limited.
 const MAX_CONCURRENT_CLIENTS: usize = 16;
@@ -72,12 +27,39 @@ pub(crate) enum SetupStep<'a> {
     Request(&'a Operation),
 }
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+#[derive(Debug)]
+pub(crate) struct ClientLifecycle<'a, T, C> {
+    sender: &'a SharedRunState<T, C>,
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    clock: &'a C,
+    session: &'a WorkloadSession,
+    identities: &'a Identities,
+    steps: StepSender<'a, T, C>,
+    leader_search: LeaderSearch<'a, T, C>,
+    probe: NodeProbe<'a, T, C>,
+}
+
+impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        ClientLifecycle {
+            sender: run,
+            plan: &run.plan,
+            protocol: &run.protocol,
+            clock: &run.clock,
+            session: &run.session,
+            identities: &run.identities,
+            steps: StepSender::new(run),
+            leader_search: LeaderSearch::new(run),
+            probe: NodeProbe::new(run),
+        }
+    }
+
     /// What each client sends before the load, in order.
-    pub(crate) fn client_setup_steps(&self) -> Vec<SetupStep<'_>> {
+    pub fn client_setup_steps(&self) -> Vec<SetupStep<'a>> {
         let client_steps = self.protocol.client_steps();
         let mut steps = Vec::from_iter(client_steps.setup.iter().map(SetupStep::Request));
-        if self.login().is_some_and(|login| self.plan.logs_in_per_client(login)) {
+        if self.sender.login().is_some_and(|login| self.plan.logs_in_per_client(login)) {
             steps.insert(self.plan.steps_before_login(), SetupStep::Login);
         }
         steps
@@ -86,7 +68,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Sets up the clients that no earlier period has. After a failure or a stop, requests in
     /// flight end, so that the teardown knows what they have created. Only a client that has
     /// something to tear down continues, because its teardown may need the login or a capture.
-    pub(crate) async fn set_up_clients(&self, is_stopped: &dyn Fn() -> bool) -> Result<(), String> {
+    pub async fn set_up_clients(&self, is_stopped: &dyn Fn() -> bool) -> Result<(), String> {
         let pending = Vec::from_iter(
             self.identities.clients.iter().filter(|client| !client.setup.is_complete()),
         );
@@ -115,7 +97,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         first_error.take().map_or(Ok(()), Err)
     }
 
-    async fn set_up_client(
+    pub async fn set_up_client(
         &self,
         client: &Identity,
         steps: &[SetupStep<'_>],
@@ -128,9 +110,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 return Ok(());
             }
             match step {
-                SetupStep::Login => self.auth_for(client).log_in().await?,
+                SetupStep::Login => self.sender.auth_for(client).log_in().await?,
                 SetupStep::Request(step) => {
-                    if let Some(error) = self.send_step(step, client, node).await.error {
+                    if let Some(error) = self.steps.send_step(step, client, node).await.error {
                         return Err(format!(
                             "The setup request {} of client {} failed: {error}.",
                             step.name,
@@ -145,44 +127,21 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     fn client_step_concurrency(&self) -> usize {
-        self.unmeasured_concurrency().min(MAX_CONCURRENT_CLIENTS)
+        self.sender.unmeasured_concurrency().min(MAX_CONCURRENT_CLIENTS)
     }
 
     /// The leader, or else the nodes that respond.
-    pub(super) async fn find_step_nodes(&self) -> Vec<u16> {
+    pub async fn find_step_nodes(&self) -> Vec<u16> {
         if self.protocol.supports_leader_discovery() || self.plan.cluster.nodes.len() == 1 {
-            return vec![self.find_node_for_writes().await];
+            return vec![self.leader_search.find_node_for_writes().await];
         }
-        self.find_reachable_nodes().await
+        self.probe.find_reachable_nodes().await
     }
 
     /// A client's own node if possible, because a session may exist only there.
-    pub(super) fn node_for_steps(&self, client: &Identity, nodes: &[u16]) -> u16 {
-        let home = home_node(&self.plan, client.index());
+    pub fn node_for_steps(&self, client: &Identity, nodes: &[u16]) -> u16 {
+        let home = home_node(self.plan, client.index());
         if nodes.contains(&home) { home } else { nodes.first().copied().unwrap_or(home) }
-    }
-
-    /// Keeps the values that a step of a client has captured.
-    pub(crate) fn store_client_values(
-        &self,
-        client: &Identity,
-        values: &[(String, String)],
-    ) -> Result<(), String> {
-        for (name, value) in values {
-            self.session.add_secret(client, name, value);
-        }
-        if let Some((_, key)) = values.iter().find(|(name, _)| name == CLIENT_KEY_NAME) {
-            // The teardown would delete it.
-            if Some(key) == self.session.api_key.as_ref() {
-                return Err(format!("“{CLIENT_KEY_NAME}” is the run's own key, and not a new one"));
-            }
-            if let Some(problem) = invalid_api_key_message(key) {
-                return Err(format!("“{CLIENT_KEY_NAME}” {problem}"));
-            }
-            client.set_own_key(key.clone());
-        }
-        client.set_values(values);
-        Ok(())
     }
 
     // Sends each client's teardown after the load.
@@ -191,19 +150,19 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     // succeeded.
 
     /// The teardown requests that a client still has to send, with their indices.
-    pub(crate) fn due_teardown_steps(&self, client: &Identity) -> Vec<(usize, &Operation)> {
+    pub fn due_teardown_steps(&self, client: &Identity) -> Vec<(usize, &'a Operation)> {
         let steps = self.protocol.client_steps().teardown.iter().enumerate();
         let due = steps.filter(|(index, step)| client.setup.is_teardown_step_due(*index, step));
         due.map(|(index, step)| (index, &step.operation)).collect()
     }
 
-    pub(crate) fn may_need_teardown(&self, client: &Identity) -> bool {
+    pub fn may_need_teardown(&self, client: &Identity) -> bool {
         let mut steps = self.protocol.client_steps().teardown.iter();
         steps.any(|step| client.setup.may_have_created_target_of(step))
     }
 
     /// Adds each success to `succeeded`. Returns the first error.
-    pub(super) async fn tear_down_client(
+    pub async fn tear_down_client(
         &self,
         client: &Identity,
         node: u16,
@@ -211,7 +170,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> Result<(), String> {
         let mut first_error = None;
         for (index, step) in self.due_teardown_steps(client) {
-            match self.send_step(step, client, node).await.error {
+            match self.steps.send_step(step, client, node).await.error {
                 Some(error) => drop(first_error.get_or_insert(format!("{}: {error}", step.name))),
                 None => succeeded.update(|count| count + 1),
             }
@@ -223,7 +182,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// What the setups may have created, but no teardown can safely delete.
-    pub(crate) fn describe_possible_remains(&self) -> Vec<String> {
+    pub fn describe_possible_remains(&self) -> Vec<String> {
         if self.protocol.client_steps().teardown.is_empty() {
             return Vec::new();
         }
@@ -249,7 +208,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Sends the teardown of all clients, unless the cleanup is skipped.
-    pub(crate) async fn tear_down_clients(&self, result: &mut CleanupResult) {
+    pub async fn tear_down_clients(&self, result: &mut CleanupResult) {
         let clients = &self.identities.clients;
         result.errors.extend(self.describe_possible_remains());
         let due = Vec::from_iter(

@@ -1,20 +1,14 @@
 //! Gets an identity its token, for which its requests wait.
 
-use std::future::poll_fn;
-use std::pin::pin;
-use std::task::Poll;
-
 use futures_util::StreamExt;
-use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{Login, Operation, ProtocolRequest, SET_COOKIE};
+use fwit_plan::protocol::{Login, ProtocolRequest, SET_COOKIE};
 use fwit_plan::secret::mentions_password;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, capitalize};
 
 use super::authenticator::Authenticator;
-use super::state::Identity;
 use super::token::MIN_LOGIN_INTERVAL;
 use crate::environment::{
     Clock, RedirectMode, Transport, TransportError, TransportRequest, TransportResponse,
@@ -26,7 +20,6 @@ use crate::request::exchange::MAX_REDIRECTS;
 use crate::request::redirect_rules::{
     method_after_redirect, redirected_request, split_origin_and_path,
 };
-use crate::run_state::SharedRunState;
 use crate::workload::request_values::RequestValues;
 
 /// How long the first login is retried after timeouts and server errors.
@@ -111,14 +104,9 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         Ok(())
     }
 
-    // Renews the tokens of a run while it works.
-    //
-    // Invariant: one task sends all logins of an identity, so several are in flight only while a
-    // renewal hangs.
-
     /// Logs in again. If that hangs, further attempts go to the next nodes. The earlier ones are
     /// not cancelled, because the server may only be slow.
-    async fn renew_token(&self, login: &Login) -> Option<LoginError> {
+    pub(super) async fn renew_token(&self, login: &Login) -> Option<LoginError> {
         let state = &self.identity.token;
         let mut attempts = FuturesUnordered::new();
         for sent in 0.. {
@@ -193,7 +181,7 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         LoginAttempt { base_url, response, error }
     }
 
-    fn login_node(&self, login: &Login, hanging_attempts: usize) -> u16 {
+    pub(super) fn login_node(&self, login: &Login, hanging_attempts: usize) -> u16 {
         let nodes = &self.plan.cluster.nodes;
         let has_own_token = self.plan.logs_in_per_client(login);
         let first = self
@@ -309,96 +297,6 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         }
         state.record_login(token, lifetime, sent, self.clock.now());
         Ok(())
-    }
-}
-
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// Runs `work` while all tokens are renewed. If a login is rejected, `work` continues without.
-    pub(crate) async fn while_logged_in<F: Future>(
-        &self,
-        work: F,
-        on_rejected: impl FnOnce(),
-    ) -> F::Output {
-        if self.login().is_none() || self.session.login_result().error.is_some() {
-            return work.await;
-        }
-        // In a list of their own, so that the steps of the work don't poll them.
-        let identities = self.identities.with_own_token();
-        let mut renewals: FuturesUnordered<_> =
-            identities.map(|identity| self.keep_logged_in(identity)).collect();
-        match select(pin!(work), renewals.next()).await {
-            Either::Left((output, _)) => output,
-            Either::Right((_, work)) => {
-                on_rejected();
-                // The others stay logged in, for their cleanup.
-                match select(work, pin!(renewals.count())).await {
-                    Either::Left((output, _)) => output,
-                    Either::Right((_, work)) => work.await,
-                }
-            }
-        }
-    }
-
-    /// Renews the token whenever that is due. Returns only if the server rejects a login.
-    async fn keep_logged_in(&self, identity: &Identity) {
-        let Some(login) = self.auth_for(identity).login() else {
-            return std::future::pending().await;
-        };
-        let state = &identity.token;
-        loop {
-            let due = state.next_renewal_at();
-            if identity.is_revoked() {
-                return std::future::pending().await;
-            }
-            if due.is_some_and(|due| due <= self.clock.now()) {
-                if let Some(LoginError { message, is_permanent: true }) =
-                    Box::pin(self.renew_session(identity, login)).await
-                {
-                    state.result.borrow_mut().error = Some(message);
-                    return;
-                }
-                continue;
-            }
-            let has_changed = poll_fn(|context| {
-                state.waker.register(context.waker());
-                if state.next_renewal_at() == due { Poll::Pending } else { Poll::Ready(()) }
-            });
-            match due {
-                Some(due) => {
-                    select(pin!(self.clock.sleep_until(due)), pin!(has_changed)).await;
-                }
-                None => has_changed.await,
-            }
-        }
-    }
-
-    /// Logs in between the reads of the client's setup that fetch the form's tokens.
-    async fn renew_session(&self, identity: &Identity, login: &Login) -> Option<LoginError> {
-        let auth = self.auth_for(identity);
-        // A shared login has no such reads, and an unfinished setup still sends them itself.
-        if !identity.setup.is_complete() {
-            return auth.renew_token(login).await;
-        }
-        let node = auth.login_node(login, 0);
-        let (before, after) =
-            self.protocol.client_steps().setup.split_at(self.plan.steps_before_login());
-        self.capture_session_values(identity, before, node).await;
-        let error = auth.renew_token(login).await;
-        if error.is_none() {
-            self.capture_session_values(identity, after, node).await;
-        }
-        error
-    }
-
-    /// After a failure the old values stay, because a site may hide its form from a valid session.
-    async fn capture_session_values(&self, client: &Identity, steps: &[Operation], node: u16) {
-        let client_steps = self.protocol.client_steps();
-        for step in steps.iter().filter(|step| client_steps.is_repeated_with_login(step)) {
-            let exchange = self.send_unmeasured_attempt(&self.build_step(step, client), node).await;
-            let mut values = exchange.captured.unwrap_or_default().values;
-            values.retain(|(name, _)| client_steps.is_session_value(name));
-            drop(self.store_client_values(client, &values));
-        }
     }
 }
 

@@ -4,35 +4,53 @@
 use std::cell::Cell;
 
 use futures_util::future::join_all;
-use fwit_plan::plan::LoadModel;
-use fwit_plan::protocol::OperationKind;
+use fwit_plan::plan::{LoadModel, Plan};
+use fwit_plan::protocol::{OperationKind, Protocol};
 use fwit_run_file::faults::FaultResult;
 use fwit_run_file::timeline::TimelineEventKind;
 use fwit_stats::random::RandomStream;
 
-use super::state::Identity;
+use super::client_steps::ClientLifecycle;
+use super::state::{Identities, Identity};
+use crate::cluster::fault_state::FaultState;
 use crate::environment::{Clock, Transport};
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
+use crate::run_state::load_level::LoadLevel;
+use crate::run_state::observer::RunObserver;
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// The results of the faults if the run ended now.
-    pub fn fault_results(&self) -> Vec<FaultResult> {
-        let mut results = self.faults.results_so_far();
-        for client in &self.identities.clients {
-            let Some(revocation) = client.revocation() else { continue };
-            if let Some(result) =
-                results.iter_mut().find(|result| result.text == revocation.rule_text())
-            {
-                result.revocations.extend(revocation.to_result(client.index()));
-            }
+#[derive(Debug)]
+pub(crate) struct ClientRevoker<'a, T, C> {
+    sender: &'a SharedRunState<T, C>,
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    clock: &'a C,
+    identities: &'a Identities,
+    faults: &'a FaultState,
+    observer: RunObserver<'a, T, C>,
+    clients: ClientLifecycle<'a, T, C>,
+    level: LoadLevel<'a, C>,
+}
+
+impl<'a, T: Transport, C: Clock> ClientRevoker<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        ClientRevoker {
+            sender: run,
+            plan: &run.plan,
+            protocol: &run.protocol,
+            clock: &run.clock,
+            identities: &run.identities,
+            faults: &run.faults,
+            observer: RunObserver::new(run),
+            clients: ClientLifecycle::new(run),
+            level: LoadLevel::new(run),
         }
-        results
     }
 
-    pub(crate) async fn revoke_client(&self, rule_text: &str, random: &mut RandomStream) {
+    pub async fn revoke_client(&self, rule_text: &str, random: &mut RandomStream) {
         let record_failure = |error: String| {
-            self.add_timeline_event(TimelineEventKind::Fault, &format!("revoke a client: {error}"));
+            self.observer
+                .add_timeline_event(TimelineEventKind::Fault, &format!("revoke a client: {error}"));
             self.faults.results.record(
                 rule_text,
                 &FaultResult { failed: 1, error: Some(error), ..FaultResult::default() },
@@ -46,8 +64,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             return;
         };
         client.begin_revocation(rule_text);
-        let node = self.node_for_steps(client, &self.find_step_nodes().await);
-        if let Err(error) = self.tear_down_client(client, node, &Cell::default()).await {
+        let node = self.clients.node_for_steps(client, &self.clients.find_step_nodes().await);
+        if let Err(error) = self.clients.tear_down_client(client, node, &Cell::default()).await {
             client.cancel_revocation();
             return record_failure(error);
         }
@@ -55,7 +73,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.faults
             .results
             .record(rule_text, &FaultResult { injected: 1, ..FaultResult::default() });
-        self.add_timeline_event(
+        self.observer.add_timeline_event(
             TimelineEventKind::Fault,
             &format!("client {} revoked", client.index()),
         );
@@ -65,12 +83,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// client with a withheld teardown request, because its credentials may rightly stay valid.
     fn choose_client_to_revoke(&self, random: &mut RandomStream) -> Option<&Identity> {
         let active = match self.plan.load.model {
-            LoadModel::Closed { .. } => self.target_load().round() as usize,
+            LoadModel::Closed { .. } => self.level.target_load().round() as usize,
             LoadModel::Open { .. } => usize::MAX,
         };
         let teardown_steps = self.protocol.client_steps().teardown.len();
         let candidates = self.identities.clients.iter().take(active).skip(1).filter(|client| {
-            client.is_usable() && self.due_teardown_steps(client).len() == teardown_steps
+            client.is_usable() && self.clients.due_teardown_steps(client).len() == teardown_steps
         });
         let candidates = Vec::from_iter(candidates);
         let index = random.uniform_below(candidates.len().max(1) as u32) as usize;
@@ -79,7 +97,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// After the load and the grace period, sends a read of each revoked client to every node. The
     /// load alone may not have shown whether all nodes refuse it.
-    pub(crate) async fn probe_revoked_clients(&self) {
+    pub async fn probe_revoked_clients(&self) {
         let grace_end = |client: &Identity| client.revocation()?.end_of_grace_period();
         let revoked =
             self.identities.clients.iter().filter_map(|client| Some((client, grace_end(client)?)));
@@ -95,11 +113,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let Some(op) = (0..operations.len()).find(is_probe) else { return };
         for (client, at) in revoked {
             self.clock.sleep_until(at).await;
-            let chosen = self.generate_for_client(op, client.index());
-            let request = self.build_unmeasured(&operations[op], &chosen.as_operation_args(), None);
+            let chosen = self.sender.generate_for_client(op, client.index());
+            let request =
+                self.sender.build_unmeasured(&operations[op], &chosen.as_operation_args(), None);
             let nodes = 0..self.plan.cluster.nodes.len() as u16;
-            join_all(nodes.map(|node| self.send_unmeasured(&request, node, RetryPolicy::SameNode)))
-                .await;
+            join_all(
+                nodes
+                    .map(|node| self.sender.send_unmeasured(&request, node, RetryPolicy::SameNode)),
+            )
+            .await;
         }
     }
 }

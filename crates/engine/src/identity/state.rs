@@ -51,7 +51,7 @@ impl Identity {
         Ref::filter_map(self.key.borrow(), Option::as_ref).ok()
     }
 
-    pub(super) fn set_own_key(&self, key: String) {
+    pub(crate) fn set_own_key(&self, key: String) {
         self.key.replace(Some(key));
     }
 
@@ -59,7 +59,7 @@ impl Identity {
         self.values.borrow()
     }
 
-    pub(super) fn set_values(&self, names_and_values: &[(String, String)]) {
+    pub(crate) fn set_values(&self, names_and_values: &[(String, String)]) {
         self.values.borrow_mut().replace(names_and_values);
     }
 
@@ -103,7 +103,7 @@ impl Identity {
         }
     }
 
-    pub(super) fn revocation(&self) -> Option<Ref<'_, Revocation>> {
+    pub(crate) fn revocation(&self) -> Option<Ref<'_, Revocation>> {
         Ref::filter_map(self.revocation.borrow(), Option::as_ref).ok()
     }
 
@@ -250,7 +250,7 @@ const GRACE_PERIOD: Micros = Micros(5_000_000);
 
 /// What the requests of a revoked client have shown.
 #[derive(Debug, Default)]
-pub(super) struct Revocation {
+pub(crate) struct Revocation {
     /// The line of the fault.
     rule_text: String,
     /// When its teardown had succeeded.
@@ -278,7 +278,7 @@ impl Revocation {
         Revocation { rule_text: rule_text.into(), ..Revocation::default() }
     }
 
-    pub(super) fn rule_text(&self) -> &str {
+    pub(crate) fn rule_text(&self) -> &str {
         &self.rule_text
     }
 
@@ -304,7 +304,7 @@ impl Revocation {
     }
 
     /// `None` unless the teardown has succeeded.
-    pub(super) fn to_result(&self, client: u32) -> Option<RevocationResult> {
+    pub(crate) fn to_result(&self, client: u32) -> Option<RevocationResult> {
         self.confirmed_at?;
         // A read that was never refused, while other operations were, may need no credentials.
         let needs_credentials = |name: &String| {

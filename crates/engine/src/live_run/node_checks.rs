@@ -5,23 +5,67 @@ use std::pin::pin;
 use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::{OperationKind, Protocol};
 use fwit_quantities::units::Micros;
 
-use super::{LiveRun, RunStartError};
-use crate::cluster::leader_search::StatusWait;
+use super::{RunStartError, StopHandle};
 use crate::environment::{Clock, ConcurrencyLimits, Transport, TransportRequest, with_timeout};
-use crate::run_state::SharedRunState;
+use crate::identity::authenticator::Authenticator;
+use crate::identity::state::Identities;
+use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
+use crate::request::error_message::masked_excerpt;
+use crate::run_state::{RecordingState, RoutingState, SharedRunState, WorkloadState};
+use crate::workload::session::WorkloadSession;
+
+/// Maximum number of characters shown of the node's response.
+const MAX_REJECTION_CHARS: usize = 100;
 
 /// How long the start waits for connections to further nodes.
 const HTTP_VERSION_TIMEOUT: Micros = Micros(1_000_000);
 
-impl<T: Transport, C: Clock> LiveRun<T, C> {
+#[derive(Debug)]
+pub(super) struct NodeCheck<'a, T, C> {
+    sender: &'a SharedRunState<T, C>,
+    auth: Authenticator<'a, T, C>,
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    transport: &'a T,
+    clock: &'a C,
+    run_id: &'a str,
+    session: &'a WorkloadSession,
+    identities: &'a Identities,
+    routing: &'a RoutingState,
+    workload: &'a WorkloadState,
+    recording: &'a RecordingState,
+}
+
+impl<'a, T: Transport, C: Clock> NodeCheck<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        NodeCheck {
+            sender: run,
+            auth: run.auth(),
+            plan: &run.plan,
+            protocol: &run.protocol,
+            transport: &run.transport,
+            clock: &run.clock,
+            run_id: &run.run_id,
+            session: &run.session,
+            identities: &run.identities,
+            routing: &run.routing,
+            workload: &run.workload,
+            recording: &run.recording,
+        }
+    }
+
     /// Fails if no node responds, or if the nodes reject the API key.
-    pub(super) async fn check_nodes_accept_requests(&self) -> Result<(), RunStartError> {
-        let shared = &self.shared;
+    pub async fn check_nodes_accept_requests(
+        &self,
+        stop: &StopHandle,
+    ) -> Result<(), RunStartError> {
         let all_unreachable = match select(
-            pin!(shared.probe_if_all_nodes_unreachable()),
-            pin!(self.stop.wait_for_stop_request()),
+            pin!(self.probe_if_all_nodes_unreachable()),
+            pin!(stop.wait_for_stop_request()),
         )
         .await
         {
@@ -32,34 +76,18 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             return Err(RunStartError::NoNodeResponds);
         }
 
-        let can_check_key = shared.session.api_key.is_some()
-            && shared.protocol.sends_status_requests()
-            && shared.plan.cluster.sim.is_none()
-            && shared.login().is_none()
-            && shared.identities.clients.is_empty();
+        let can_check_key = self.session.api_key.is_some()
+            && self.protocol.sends_status_requests()
+            && self.plan.cluster.sim.is_none()
+            && self.sender.login().is_none()
+            && self.identities.clients.is_empty();
         if can_check_key
-            && !self.stop.is_stop_requested()
-            && let Some(rejection) = shared.probe_api_key_rejection().await
+            && !stop.is_stop_requested()
+            && let Some(rejection) = self.probe_api_key_rejection().await
         {
             return Err(RunStartError::KeyRejected(rejection));
         }
         Ok(())
-    }
-}
-
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// Requests the status of all nodes for the first time, and returns the leader, if there is
-    /// one.
-    ///
-    /// # Errors
-    /// If a leader is only known at an origin to which no requests may go.
-    pub async fn find_initial_leader(&self) -> Result<Option<u16>, RunStartError> {
-        let leader = self.find_leader_from_statuses(StatusWait::AllNodes).await;
-        let untrusted_leaders = self.routing.trust.borrow().untrusted_leaders().to_vec();
-        if leader.is_none() && !untrusted_leaders.is_empty() {
-            return Err(RunStartError::Untrusted(untrusted_leaders));
-        }
-        Ok(leader)
     }
 
     /// Whether no node responds on any of its addresses within the plan's timeout.
@@ -76,7 +104,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     return self.probe_connection(*address, base).await;
                 }
                 let call = TransportRequest::new(*address, base, &request);
-                self.auth().send(&call).await.is_ok()
+                self.auth.send(&call).await.is_ok()
             })
             .collect();
         let any = async {
@@ -88,13 +116,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             false
         };
         let has_response =
-            with_timeout(&self.clock, self.plan.load.timeout, any).await == Some(true);
+            with_timeout(self.clock, self.plan.load.timeout, any).await == Some(true);
         // How many requests fit into a limited number of connections depends on each node's
         // HTTP version.
         let is_limited = self.transport.concurrency_limits().per_address
             < ConcurrencyLimits::UNBOUNDED.per_address;
         if has_response && is_limited && !self.protocol.sends_status_requests() {
-            with_timeout(&self.clock, HTTP_VERSION_TIMEOUT, probes.count()).await;
+            with_timeout(self.clock, HTTP_VERSION_TIMEOUT, probes.count()).await;
         }
         !has_response
     }
@@ -108,5 +136,33 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             self.recording.recorder.borrow_mut().record_http_version(node, version);
         }
         true
+    }
+
+    /// A key may have expired since the last run.
+    ///
+    /// Sends one read. If the node responds with 401, returns the text of its response. Nothing is
+    /// written, so a plan without reads is not checked.
+    async fn probe_api_key_rejection(&self) -> Option<String> {
+        let operations = self.protocol.operations();
+        let mut weighted = self.plan.mix.iter().zip(operations).enumerate();
+        let (op, _) = weighted.find(|(_, ((_, weight), op))| {
+            *weight > 0 && op.kind == OperationKind::Read && !op.is_dynamic()
+        })?;
+        let node = self.routing.leader_cache.cached_leader().unwrap_or(0);
+        let mut chosen = GeneratedRequest::default();
+        chosen.op = op;
+        let mut generator = RequestGenerator::new(self.plan, 0, self.run_id);
+        generator.fill_key_and_value(
+            operations,
+            &self.workload.topic,
+            || self.clock.now(),
+            &mut chosen,
+        );
+        let request =
+            self.sender.build_unmeasured(&operations[op], &chosen.as_operation_args(), None);
+        let exchange = self.sender.send_unmeasured_attempt(&request, node).await;
+        let text = exchange.reply()?.text.as_deref().unwrap_or_default();
+        (exchange.status() == 401)
+            .then(|| masked_excerpt(text, MAX_REJECTION_CHARS, &|text| self.session.mask(text)))
     }
 }

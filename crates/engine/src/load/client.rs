@@ -13,15 +13,21 @@ use super::backoff::{ClientPauseReason, ClientPauseTracker, backoff_duration};
 use super::pending_request::{ActiveClientGuard, CompletedRequest, PendingRequest};
 use super::request_generator::{GeneratedRequest, RequestGenerator};
 use super::route::{ClusterView, HopEnd, LeaderLoss, Route};
+use crate::cluster::leader_search::LeaderSearch;
+use crate::consistency::history_recording::HistoryRecorder;
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, TimingAvailability, Transport};
+use crate::events::placement::SubscriberPlacement;
 use crate::recorder::PassSample;
 use crate::records::SharedPoolItem;
 use crate::request::exchange::{Exchange, Hop, OperationRequest};
 use crate::run_state::SharedRunState;
+use crate::run_state::observer::RunObserver;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
 use crate::workload::pass::step_outcome;
 use crate::workload::request_values::Pass;
+use crate::workload::tracking::WriteTracker;
+use crate::workload::upsert_check::UpsertCheck;
 
 /// Longest pause that a node's `Retry-After` can cause.
 const MAX_RETRY_AFTER: Micros = Micros(60_000_000);
@@ -266,7 +272,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         });
         let mut request =
             OperationRequest::new(&operations[op], identity, &chosen.as_operation_args(), values);
-        request.needs_text = shared.needs_response_value(op);
+        request.needs_text = HistoryRecorder::new(shared).needs_response_value(op);
 
         pending.record_issued();
         let issued = pending.sample.issued;
@@ -274,7 +280,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             self.record_write_attempt(&pending.sample);
         }
         let write = TimedOperation::write(op as u8, pending.sample.first_node, self.number, issued);
-        let history_entry = shared.record_operation_start(&chosen, &request, write);
+        let history_entry =
+            WriteTracker::new(shared).record_operation_start(&chosen, &request, write);
         // Subscribers listen to the first identity.
         if let Some(seq) = chosen.event.filter(|_| identity.index() == 0) {
             shared.recording.ledger.borrow_mut().record_published(self.number, seq);
@@ -282,21 +289,28 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
 
         let hop = Hop { node, permit, sent: issued };
         let mut exchange = shared.exchange(&request, hop, &mut pending).await?;
-        let items = shared.record_operation_end(&chosen, &request, write, &mut exchange);
+        let items =
+            WriteTracker::new(shared).record_operation_end(&chosen, &request, write, &mut exchange);
         match (pass, &self.keys) {
             (Some(pass), _) => pass.complete_step(shared, op, &request, &mut exchange, &items),
             (None, Some(keys)) => keys.complete(shared, reserved, &mut exchange, &items),
             (None, None) => {}
         }
         self.finish_request(&mut pending, &chosen, &request, &exchange, items.last());
-        shared.record_in_history(&pending.sample, &chosen, history_entry, &exchange);
+        HistoryRecorder::new(shared).record_in_history(
+            &pending.sample,
+            &chosen,
+            history_entry,
+            &exchange,
+        );
 
         let outcome = step_outcome(&request, &exchange);
         if let (Some(keys), Some(item)) = (&self.keys, items.first())
-            && shared.must_repeat_create(op, item)
+            && UpsertCheck::new(shared).must_repeat_create(op, item)
         {
+            let upserts = Box::new(UpsertCheck::new(shared));
             let repeated =
-                Box::pin(shared.repeat_create(&mut chosen, request, item, exchange.node)).await;
+                Box::pin(upserts.repeat_create(&mut chosen, request, item, exchange.node)).await;
             match pass {
                 Some(pass) => pass.add_additional_items(op, repeated),
                 None => keys.adopt_items(repeated, shared.plan.keys.known),
@@ -331,7 +345,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
 
     fn record_write_attempt(&self, sample: &RequestSample) {
         let shared = &*self.shared;
-        shared.observe_write_attempt(sample.due);
+        RunObserver::new(shared).observe_write_attempt(sample.due);
         if shared.recording.is_measured(sample.issued) {
             shared.recording.leadership.borrow_mut().record_write_issued(sample.first_node);
         }
@@ -361,7 +375,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         } else if matches!(exchange.outcome, RequestOutcome::Network | RequestOutcome::Timeout) {
             shared.routing.topology.borrow_mut().mark_no_response(exchange.node);
             shared.recording.history.borrow_mut().record_failed_connection();
-            shared.record_node_downtime(exchange.node, pending.sample.sent);
+            SubscriberPlacement::new(shared)
+                .record_node_downtime(exchange.node, pending.sample.sent);
         }
         // The refusal of a revoked client is neither a success nor an error.
         let outcome =
@@ -373,7 +388,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             now,
         );
         let sample = &pending.sample;
-        shared.observe_request_end(request.operation.kind != OperationKind::Read, sample);
+        RunObserver::new(shared)
+            .observe_request_end(request.operation.kind != OperationKind::Read, sample);
         CompletedRequest { shared, sample, key: &chosen.key, request, exchange, new_item }.record();
         self.update_keys_and_events(sample, chosen, exchange);
         self.update_routing(sample, request.operation, exchange);
@@ -500,7 +516,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
     async fn rediscover_leader(&self, loss: LeaderLoss) -> Micros {
         let shared = &*self.shared;
         let start = shared.clock.now();
-        let found = shared.find_leader(loss.at).await;
+        let found = LeaderSearch::new(shared).find_leader(loss.at).await;
         let is_false_alarm = loss.is_false_alarm(found, self.cluster_view());
         self.route.borrow_mut().after_search(loss, found, shared.clock.now());
         if found.is_none() {

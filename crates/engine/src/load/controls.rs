@@ -4,7 +4,8 @@ use futures_channel::mpsc::Receiver;
 use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
-use fwit_plan::plan::chaos;
+use fwit_plan::plan::{Plan, chaos};
+use fwit_plan::protocol::Protocol;
 use fwit_run_file::timeline::TimelineEventKind;
 use serde::{Deserialize, Serialize};
 
@@ -12,6 +13,8 @@ use crate::cluster::faults::FaultController;
 use crate::environment::{Clock, Transport};
 use crate::future_list::next_or_never;
 use crate::run_state::SharedRunState;
+use crate::run_state::load_level::LoadLevel;
+use crate::run_state::observer::RunObserver;
 
 /// One action of the user during a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -29,11 +32,29 @@ pub enum RunControl {
     ConfirmManualAction(u32),
 }
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+pub(crate) struct UserActions<'a, T, C> {
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    level: LoadLevel<'a, C>,
+    observer: RunObserver<'a, T, C>,
+    fault_controller: FaultController<'a, T, C>,
+}
+
+impl<'a, T: Transport, C: Clock> UserActions<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        UserActions {
+            plan: &run.plan,
+            protocol: &run.protocol,
+            level: LoadLevel::new(run),
+            observer: RunObserver::new(run),
+            fault_controller: FaultController::new(run),
+        }
+    }
+
     /// Executes the user's actions as they arrive. Returns when the channel is closed and all
     /// actions are done.
-    pub(crate) async fn execute_user_actions(&self, mut controls: Receiver<RunControl>) {
-        let faults = &FaultController::new(self);
+    pub async fn execute_user_actions(&self, mut controls: Receiver<RunControl>) {
+        let faults = &self.fault_controller;
         let mut actions = FuturesUnordered::new();
         let mut open = true;
         while open || !actions.is_empty() {
@@ -50,9 +71,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             };
             match control {
                 None => open = false,
-                Some(RunControl::SetLoad(level)) => self.set_load_level(level),
+                Some(RunControl::SetLoad(level)) => self.level.set_load_level(level),
                 Some(RunControl::Note(message)) => {
-                    self.add_timeline_event(TimelineEventKind::Note, &message);
+                    self.observer.add_timeline_event(TimelineEventKind::Note, &message);
                 }
                 Some(RunControl::ConfirmManualAction(index)) => {
                     faults.confirm_manual_action(index as usize);
@@ -72,19 +93,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     fn parse_manual_fault(&self, text: &str) -> Option<chaos::ChaosAction> {
         let names: Vec<String> =
             self.plan.cluster.nodes.iter().map(|node| node.name.clone()).collect();
-        match chaos::parse_chaos_action(text, &self.protocol, &names) {
+        match chaos::parse_chaos_action(text, self.protocol, &names) {
             Ok(action) => Some(action),
             Err(error) => {
-                self.add_timeline_event(TimelineEventKind::Fault, &format!("{text}: {error}"));
+                self.observer
+                    .add_timeline_event(TimelineEventKind::Fault, &format!("{text}: {error}"));
                 None
             }
-        }
-    }
-
-    /// Adds an event to the timeline.
-    pub(crate) fn add_timeline_event(&self, kind: TimelineEventKind, message: &str) {
-        if !message.trim().is_empty() {
-            self.recording.timeline.borrow_mut().add_instant_entry(kind, message, self.clock.now());
         }
     }
 }

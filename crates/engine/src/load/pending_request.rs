@@ -3,19 +3,21 @@
 use std::cell::RefCell;
 
 use fwit_plan::protocol::ProtocolRequest;
-use fwit_quantities::sample::{BodyByteCounts, NetworkTiming, RequestOutcome, RequestSample};
+use fwit_quantities::sample::{BodyByteCounts, RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_run_file::other_pages::OtherPageCount;
 use fwit_stats::error_groups::ErrorGroupKey;
 
 use super::permits::ConnectionPermit;
-use super::request_log::{LoggedRequest, ResponseDetails};
+use super::request_log::ResponseDetails;
 use crate::environment::{Clock, TimingAvailability, Transport, TransportResponse};
 use crate::recorder::HopOverhead;
 use crate::records::SharedPoolItem;
 use crate::request::error_message::{KEY_PLACEHOLDER, replace_item_key_with_placeholder};
 use crate::request::exchange::{Exchange, Hop, HopObserver, OperationRequest};
 use crate::run_state::SharedRunState;
+use crate::run_state::observer::RunObserver;
+use crate::workload::labels::ResultLabels;
 
 /// Tracks a request from the time at which it is due. If it is dropped before it has ended, because
 /// the run was stopped, it is counted as aborted, so every issued request is counted exactly once.
@@ -327,7 +329,7 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
             return;
         }
         let key = match self.new_item.or(self.request.item()) {
-            Some(item) => self.shared.label_for_item(&item.borrow()),
+            Some(item) => ResultLabels::new(self.shared).label_for_item(&item.borrow()),
             None if self.request.operation.sends_key() => self.key.into(),
             None => String::new(),
         };
@@ -344,7 +346,7 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
         if sample.outcome == RequestOutcome::Aborted {
             shared.recording.recorder.borrow_mut().traffic.unsent +=
                 u64::from(exchange.reply().is_none());
-            shared.record_local_resource_error(message.clone(), sample.issued);
+            shared.recording.record_resource_error(message.clone(), sample.issued);
             return message;
         }
         let text = replace_item_key_with_placeholder(message, &shared.session.mask(self.key));
@@ -355,36 +357,12 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
             last_node: Some(exchange.node).filter(|node| *node != sample.first_node),
             text: text.clone(),
         };
-        shared.record_error(group, sample.client, exchange.status(), sample.issued);
+        RunObserver::new(shared).record_error(
+            group,
+            sample.client,
+            exchange.status(),
+            sample.issued,
+        );
         text
-    }
-}
-
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// Passes each request of the load to the transport's log, if it has one.
-    fn log_request(
-        &self,
-        sample: &RequestSample,
-        timing: Option<&NetworkTiming>,
-        response: ResponseDetails<'_>,
-    ) {
-        let Some(log) = self.transport.request_log() else { return };
-        let topology = self.routing.topology.borrow();
-        let name_of =
-            |node: u16| topology.nodes.get(usize::from(node)).map(|node| node.name.as_str());
-        log.record(&LoggedRequest {
-            run_id: &self.run_id,
-            issued: sample.issued,
-            is_warmup: sample.issued < self.recording.windows.get().measured_from,
-            client: self.session.inputs.client_in_whole_run(sample.client),
-            operation: &self.protocol.operations()[usize::from(sample.op)].name,
-            node: name_of(sample.first_node).unwrap_or_default(),
-            responding_node: sample.responding_node.and_then(name_of),
-            outcome: sample.outcome,
-            latency: sample.latency_breakdown(timing).redirect_plus_service_time(),
-            response_time: sample.response_time(),
-            transferred_bytes: sample.bytes.transferred,
-            response,
-        });
     }
 }

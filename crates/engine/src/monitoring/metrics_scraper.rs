@@ -2,12 +2,15 @@
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use fwit_plan::protocol::ProtocolRequest;
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::{Protocol, ProtocolRequest};
 use fwit_quantities::units::Micros;
 
 use super::server_metrics::{ServerMetricsSample, parse_prometheus_metrics};
+use crate::cluster::node_probe::{NodeProbe, StatusConnection};
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
-use crate::run_state::SharedRunState;
+use crate::identity::authenticator::Authenticator;
+use crate::run_state::{RecordingState, SharedRunState};
 
 /// Time between two rounds. The second interval applies if a node's response is longer than
 /// [`LARGE_RESPONSE_BYTES`].
@@ -22,10 +25,31 @@ struct Scrape {
     at: Micros,
 }
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+#[derive(Debug)]
+pub(crate) struct MetricsScraper<'a, T, C> {
+    auth: Authenticator<'a, T, C>,
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    clock: &'a C,
+    recording: &'a RecordingState,
+    probe: NodeProbe<'a, T, C>,
+}
+
+impl<'a, T: Transport, C: Clock> MetricsScraper<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        MetricsScraper {
+            auth: run.auth(),
+            plan: &run.plan,
+            protocol: &run.protocol,
+            clock: &run.clock,
+            recording: &run.recording,
+            probe: NodeProbe::new(run),
+        }
+    }
+
     /// Reads the nodes' metrics repeatedly. Returns only if the protocol has none, or the cluster
     /// is simulated.
-    pub(crate) async fn poll_server_metrics(&self) {
+    pub async fn poll_server_metrics(&self) {
         // A simulated node has no process.
         if self.plan.cluster.sim.is_some() {
             return;
@@ -68,16 +92,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     async fn scrape_node(&self, node: u16, request: &ProtocolRequest<'_>) -> Option<Scrape> {
         let response =
-            with_timeout(&self.clock, SCRAPE_TIMEOUT, self.fetch_metrics_text(node, request)).await;
+            with_timeout(self.clock, SCRAPE_TIMEOUT, self.fetch_metrics_text(node, request)).await;
         Some(Scrape { text: response.flatten()?, at: self.clock.now() })
     }
 
     async fn fetch_metrics_text(&self, node: u16, request: &ProtocolRequest<'_>) -> Option<String> {
-        let (address, base) = self.routing.topology.borrow().first_address(node)?;
-        let _permit = self.routing.permits.acquire_with_priority(address).await;
-        self.recording.recorder.borrow_mut().record_status_request(node);
+        let StatusConnection { address, base, permit: _permit } =
+            self.probe.connect_for_status(node).await?;
         let call = TransportRequest::with_text(address, &base, request);
-        let reply = self.auth().send(&call).await.ok()?;
+        let reply = self.auth.send(&call).await.ok()?;
         reply.text.filter(|_| reply.status == 200)
     }
 }

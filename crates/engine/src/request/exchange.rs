@@ -1,29 +1,18 @@
-//! Sends one request through its hops, and interprets the last response.
+//! An operation's request, and the result of its way through the nodes.
 
-use std::pin::pin;
-use std::rc::Rc;
-
-use futures_util::future::{Either, select};
 use fwit_plan::protocol::{
-    CapturedValues, DynamicValues as _, Operation, OperationArgs, OperationKind, ProtocolRequest,
-    SET_COOKIE, is_login_or_logout_path,
+    CapturedValues, DynamicValues as _, Operation, OperationArgs, ProtocolRequest,
+    is_login_or_logout_path,
 };
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::traffic::RedirectChain;
 
-use super::error_message::{failing_rule_message, failure_message, protocol_mismatch_message};
 use super::redirect_rules::{ReachedPage, redirect_target_label, split_origin_and_path};
-use super::write_effect::may_have_taken_effect;
-use crate::environment::{
-    Clock, RedirectMode, TimingAvailability, Transport, TransportError, TransportRequest,
-    TransportResponse,
-};
-use crate::identity::authenticator::Authenticator;
-use crate::identity::state::{CredentialReaction, Identity};
+use crate::environment::{TimingAvailability, TransportError, TransportResponse};
+use crate::identity::state::Identity;
 use crate::load::permits::ConnectionPermit;
 use crate::records::SharedPoolItem;
-use crate::run_state::SharedRunState;
 use crate::workload::request_values::RequestValues;
 
 /// Maximum number of hops after a request's first one. Each follows a redirect or a rejection.
@@ -31,7 +20,7 @@ pub(crate) const MAX_REDIRECTS: u32 = 5;
 
 /// The request that follows an ordinary redirect.
 #[derive(Debug)]
-pub(super) struct MovedRequest {
+pub(crate) struct MovedRequest {
     pub node: u16,
     pub origin: String,
     pub http: ProtocolRequest<'static>,
@@ -120,14 +109,14 @@ impl Exchange {
     }
 
     /// Call it while the redirect is the latest response.
-    fn record_followed_redirect(&mut self, target: String, page: ReachedPage) {
+    pub(super) fn record_followed_redirect(&mut self, target: String, page: ReachedPage) {
         let first_status =
             self.followed.as_ref().map_or(self.status(), |followed| followed.first_status);
         self.followed = Some(Box::new(FollowedRedirects { first_status, target, page }));
     }
 
     /// A browser reveals only the URL at which its redirects have ended.
-    fn record_redirect_followed_by_browser(&mut self, requested_path: &str, base: &str) {
+    pub(super) fn record_redirect_followed_by_browser(&mut self, requested_path: &str, base: &str) {
         let final_url = self.reply().and_then(|reply| reply.final_url.as_deref());
         self.followed = final_url.map(|url| {
             let path = split_origin_and_path(url).map_or("", |(_, path)| path);
@@ -206,301 +195,6 @@ impl Exchange {
     pub fn reject_response(&mut self, problem: String) {
         self.outcome = RequestOutcome::WrongAnswer;
         self.problem = Some(problem);
-    }
-}
-
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// Sets the outcome and the captured values, and requests a login if the response asks for one.
-    fn interpret_response(&self, request: &OperationRequest<'_>, exchange: &mut Exchange) {
-        let OperationRequest { operation, identity, .. } = *request;
-        exchange.outcome = match &exchange.response {
-            Ok(Some(reply)) => reply.outcome(&self.protocol, operation),
-            Ok(None) => RequestOutcome::Timeout,
-            Err(error) if error.is_client_side() => RequestOutcome::Aborted,
-            Err(_) => RequestOutcome::Network,
-        };
-        let Ok(Some(reply)) = &mut exchange.response else { return };
-        if exchange.outcome == RequestOutcome::Ok && operation.has_captures() {
-            // A cookie may be from an earlier response.
-            if operation.captures_cookie() {
-                let cookies = identity.cookies().list().into_iter();
-                reply.headers.extend(cookies.map(|cookie| (SET_COOKIE.into(), cookie)));
-            }
-            let random = || request.values.as_ref().map_or(0, |values| values.random_number());
-            exchange.captured = operation.capture(reply.text.as_deref(), &reply.headers, random);
-        } else if exchange.outcome.is_error()
-            && let Some(login) = self.auth_for(identity).login()
-            && login.is_token_rejection(&reply.as_protocol_response())
-        {
-            exchange.is_token_rejected = true;
-            if !identity.is_revoked() {
-                identity.token.record_unauthorized(exchange.sent, self.clock.now());
-            }
-        }
-    }
-
-    /// What only the end of a request's hops shows.
-    fn interpret_last_response(
-        &self,
-        request: &OperationRequest<'_>,
-        has_changed_method: bool,
-        exchange: &mut Exchange,
-    ) {
-        let operation = request.operation;
-        if has_changed_method {
-            self.interpret_response_after_write(request, exchange);
-        }
-        self.check_other_page(operation, exchange);
-        if !operation.is_client_step && request.identity.is_revoked() {
-            let reaction = credential_reaction(request, exchange);
-            request.identity.record_reaction(operation, exchange.sent, reaction);
-            exchange.is_expected_refusal = reaction == CredentialReaction::Refused;
-        }
-    }
-
-    /// A write that redirects to a GET has been executed, whatever the response to that GET says.
-    fn interpret_response_after_write(
-        &self,
-        request: &OperationRequest<'_>,
-        exchange: &mut Exchange,
-    ) {
-        if exchange.outcome != RequestOutcome::Ok && !may_have_taken_effect(exchange.outcome) {
-            exchange.is_token_rejected = false;
-            let message = self.error_message(request, exchange);
-            exchange.reject_response(format!("after a redirect: {message}"));
-        }
-    }
-
-    /// Decides whether a response from another page [is unproven](Exchange::is_unproven).
-    fn check_other_page(&self, operation: &Operation, exchange: &mut Exchange) {
-        let Some(page) = exchange.other_page() else { return };
-        let mut pages = self.session.pages_of_reads.borrow_mut();
-        if operation.kind == OperationKind::Read {
-            pages.add(page);
-        }
-        exchange.is_unproven = pages.contains(page) || exchange.has_reached_interstitial();
-    }
-
-    /// Why a request failed, without secrets.
-    pub(crate) fn error_message(
-        &self,
-        request: &OperationRequest<'_>,
-        exchange: &Exchange,
-    ) -> String {
-        let mask = |text: &str| self.mask_for_request(request, text);
-        match (&exchange.problem, exchange.reply()) {
-            (Some(problem), _) => problem.clone(),
-            _ if let Some(page) = exchange.other_page() => {
-                format!("redirected to {}, which says nothing about the record", mask(page))
-            }
-            (_, Some(reply)) if exchange.outcome == RequestOutcome::WrongAnswer => {
-                protocol_mismatch_message(reply, &mask)
-            }
-            (_, Some(reply)) if let Some(rule) = self.failing_rule(request, exchange) => {
-                failing_rule_message(reply, rule, &mask)
-            }
-            _ if matches!(exchange.response, Ok(None)) => {
-                format!("no response within the timeout of {} (--timeout)", self.plan.load.timeout)
-            }
-            _ => failure_message(&exchange.response, &mask),
-        }
-    }
-
-    /// The rule by which a request has failed, unless its status already shows an error.
-    pub(crate) fn failing_rule<'a>(
-        &self,
-        request: &OperationRequest<'a>,
-        exchange: &Exchange,
-    ) -> Option<&'a str> {
-        let reply = exchange.reply().filter(|_| exchange.outcome.is_error())?;
-        self.protocol.failing_rule(request.operation, &reply.as_protocol_response())
-    }
-
-    /// Removes the session's secrets and the request's own data from a text of its response.
-    pub(crate) fn mask_for_request(&self, request: &OperationRequest<'_>, text: &str) -> String {
-        request.values.as_ref().map_or_else(|| self.session.mask(text), |values| values.mask(text))
-    }
-
-    /// Sends a request, and follows it from node to node within the plan's timeout. `None` if the
-    /// observer has abandoned it.
-    pub(crate) async fn exchange(
-        &self,
-        request: &OperationRequest<'_>,
-        mut hop: Hop,
-        observer: &mut impl HopObserver,
-    ) -> Option<Exchange> {
-        let issued = hop.sent;
-        let first_node = hop.node;
-        let operation = request.operation;
-        let mut deadline = issued + self.plan.load.timeout;
-        let wants_text =
-            |status| request.needs_text || self.protocol.needs_body_text(operation, status);
-        let mut exchange = Exchange::new(hop.node, issued);
-        let mut moved: Option<Box<MovedRequest>> = None;
-        for redirects in 0.. {
-            let address = hop.permit.address_index();
-            let base = self.base_url_for_hop(operation, exchange.node, address);
-            let auth = Authenticator {
-                is_client_step: operation.is_client_step,
-                ..self.auth_for(request.identity)
-            };
-            let (base, http) = moved
-                .as_ref()
-                .map_or((&*base, &request.http), |moved| (&moved.origin, &moved.http));
-            let is_followed = self.session.followed_in_browser.is_followed(&operation.name);
-            let call = TransportRequest {
-                address,
-                base,
-                request: http,
-                wants_text: &wants_text,
-                redirects: if is_followed { RedirectMode::Any } else { RedirectMode::Manual },
-            };
-            exchange.response = match select(
-                pin!(auth.send(&call)),
-                pin!(self.clock.sleep_until(deadline)),
-            )
-            .await
-            {
-                Either::Left((reply, _)) => reply.map(Some),
-                Either::Right(_) => Ok(None),
-            };
-
-            observer.record_hop(http, exchange.reply());
-            if let (Some(moved), Ok(Some(reply))) = (&moved, &mut exchange.response) {
-                reply.headers.extend_from_slice(&moved.headers);
-            }
-            self.interpret_response(request, &mut exchange);
-            if is_followed {
-                self.check_followed_redirect(request, base, &mut exchange);
-                exchange.record_redirect_followed_by_browser(&request.http.path, base);
-            }
-            if exchange.outcome != RequestOutcome::NotLeader {
-                break;
-            }
-
-            // The node has responded, so another request can use the permit during the search.
-            observer.record_redirect(
-                exchange.reply().map(|reply| reply.network_timing).unwrap_or_default(),
-            );
-            drop(hop.permit);
-            let next = exchange
-                .reply()
-                .filter(|_| redirects < MAX_REDIRECTS)
-                .and_then(|reply| self.moved_request(exchange.node, base, http, reply));
-            let can_follow = next.is_some()
-                || (!is_followed && self.try_following_in_browser(request, &exchange));
-            let next_node = if can_follow {
-                let node = next.as_ref().map_or(exchange.node, |next| next.node);
-                moved = next;
-                exchange.was_redirected = true;
-                Ok(node)
-            } else if http.method == request.http.method
-                && self.may_name_next_node(request, &exchange)
-            {
-                moved = None;
-                // Rare paths are boxed, so that their state is not copied for every request.
-                Box::pin(self.find_next_hop_node(&mut exchange, redirects, issued)).await
-            } else {
-                Err(None)
-            };
-            let node = match next_node {
-                Ok(node) if self.clock.now() < deadline => node,
-                Ok(_) => {
-                    exchange.outcome = RequestOutcome::Timeout;
-                    exchange.problem = Some("the leader was not found within the timeout".into());
-                    break;
-                }
-                Err(problem) => {
-                    self.record_missing_next_node(request, &mut exchange, redirects, problem);
-                    break;
-                }
-            };
-            self.record_redirect_to(node, first_node, moved.as_deref(), request, &mut exchange);
-
-            let queued = self.clock.now();
-            hop = observer.begin_next_hop(node).await?;
-            // The plan's timeout applies to the cluster, not to the wait for a permit.
-            deadline += hop.sent.since(queued);
-            exchange.node = node;
-            exchange.sent = hop.sent;
-        }
-
-        let has_changed_method =
-            moved.is_some_and(|moved| moved.http.method != request.http.method);
-        self.interpret_last_response(request, has_changed_method, &mut exchange);
-        Some(exchange)
-    }
-
-    /// Ends a request that can't be passed on. `problem` is what the search for the next node
-    /// found.
-    fn record_missing_next_node(
-        &self,
-        request: &OperationRequest<'_>,
-        exchange: &mut Exchange,
-        redirects: u32,
-        problem: Option<String>,
-    ) {
-        match self.describe_unfollowed_redirect(request, exchange) {
-            Some(_) if redirects >= MAX_REDIRECTS => {
-                exchange.reject_response(format!("redirected more than {MAX_REDIRECTS} times"));
-            }
-            Some(unfollowed) => exchange.reject_response(unfollowed),
-            None => exchange.problem = problem,
-        }
-    }
-
-    /// Records where the next hop goes, if the latest response is a redirect and not a rejection.
-    fn record_redirect_to(
-        &self,
-        node: u16,
-        first_node: u16,
-        moved: Option<&MovedRequest>,
-        request: &OperationRequest<'_>,
-        exchange: &mut Exchange,
-    ) {
-        if exchange.reply().is_some_and(|reply| reply.redirect || reply.location.is_some()) {
-            let page = moved.map_or(ReachedPage::Requested, |moved| {
-                ReachedPage::classify(&request.http.path, &moved.http.path)
-            });
-            exchange.record_followed_redirect(self.redirect_target(first_node, moved, node), page);
-        }
-    }
-
-    fn base_url_for_hop(&self, operation: &Operation, node: u16, address: usize) -> Rc<str> {
-        self.admin_base_url(operation, node)
-            .unwrap_or_else(|| self.routing.topology.borrow().addresses[address].base.clone())
-    }
-
-    /// `None` unless the operation goes to an admin address, and the node has one.
-    pub(crate) fn admin_base_url(&self, operation: &Operation, node: u16) -> Option<Rc<str>> {
-        let node = self
-            .plan
-            .cluster
-            .nodes
-            .get(usize::from(node))
-            .filter(|_| operation.is_sent_to_admin)?;
-        Some(node.admin.as_ref()?.to_string().into())
-    }
-
-    /// The path that a redirect names, or else the node that gets the same request.
-    fn redirect_target(&self, first_node: u16, moved: Option<&MovedRequest>, node: u16) -> String {
-        let Some(moved) = moved else { return self.node_name(node) };
-        let own_origin = if node == first_node { moved.origin.as_str() } else { "" };
-        redirect_target_label(&format!("{}{}", moved.origin, moved.http.path), own_origin)
-    }
-}
-
-fn credential_reaction(request: &OperationRequest<'_>, exchange: &Exchange) -> CredentialReaction {
-    // A web application redirects to its login page.
-    let is_sent_away = matches!(exchange.status(), 301..=303) && exchange.outcome.is_error()
-        || exchange.is_sent_to_login(&request.http.path);
-    let is_unauthorized = matches!(exchange.status(), 401 | 403) || exchange.is_token_rejected;
-    if is_unauthorized || is_sent_away || exchange.is_unproven {
-        CredentialReaction::Refused
-    } else if exchange.outcome.is_success() {
-        CredentialReaction::Accepted
-    } else {
-        CredentialReaction::Unclear
     }
 }
 

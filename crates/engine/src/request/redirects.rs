@@ -1,7 +1,7 @@
 //! Finds the next node for a request that was redirected, or rejected by a follower.
 
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{HttpMethod, ProtocolRequest};
+use fwit_plan::protocol::{HttpMethod, Protocol, ProtocolRequest};
 use fwit_quantities::units::Micros;
 
 use super::exchange::{Exchange, MAX_REDIRECTS, MovedRequest, OperationRequest};
@@ -9,16 +9,37 @@ use super::redirect_rules::{
     ends_with_path, is_same_request, method_after_redirect, redirected_request,
     split_origin_and_path, without_query,
 };
+use crate::cluster::leader_search::LeaderSearch;
 use crate::environment::{Clock, Transport, TransportError, TransportResponse};
-use crate::run_state::SharedRunState;
+use crate::run_state::{RoutingState, SharedRunState};
+use crate::workload::session::WorkloadSession;
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+#[derive(Debug)]
+pub(super) struct RedirectResolver<'a, T, C> {
+    sender: &'a SharedRunState<T, C>,
+    protocol: &'a Protocol,
+    session: &'a WorkloadSession,
+    routing: &'a RoutingState,
+    leader_search: LeaderSearch<'a, T, C>,
+}
+
+impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        RedirectResolver {
+            sender: run,
+            protocol: &run.protocol,
+            session: &run.session,
+            routing: &run.routing,
+            leader_search: LeaderSearch::new(run),
+        }
+    }
+
     /// The next node for a request that a node redirected, or rejected because it is not the
     /// leader.
     ///
     /// # Errors
     /// If there is no next node. Contains the reason, if the node's response does not state it.
-    pub(super) async fn find_next_hop_node(
+    pub async fn find_next_hop_node(
         &self,
         exchange: &mut Exchange,
         hop: u32,
@@ -27,7 +48,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let node = exchange.node;
         let reply = &exchange.response;
         let redirected = matches!(reply, Ok(Some(reply)) if reply.redirect);
-        let name = self.node_name(node);
+        let name = self.routing.node_name(node);
         if hop >= MAX_REDIRECTS {
             return Err(Some(format!(
                 "redirected {MAX_REDIRECTS} times, and then again by {name}"
@@ -42,7 +63,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let suffix = ", and its protocol names no leader";
             return Err(redirected.then(|| self.unknown_redirect_message(&name, reply, suffix)));
         }
-        match self.find_leader_after_redirect(node, hop == 0, exchange.sent).await {
+        match self.leader_search.find_leader_after_redirect(node, hop == 0, exchange.sent).await {
             Some(leader) if leader != node => Ok(leader),
             Some(_) if redirected => {
                 let leads = self.routing.topology.borrow().node_leads(node);
@@ -52,7 +73,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     format!("{name} redirects, although it reports being the leader")
                 }))
             }
-            None => Err(self.record_untrusted_leader_failure(issued).or_else(|| {
+            None => Err(self.leader_search.record_untrusted_leader_failure(issued).or_else(|| {
                 let suffix = ", and no node of the plan reports being the leader";
                 redirected.then(|| self.unknown_redirect_message(&name, reply, suffix))
             })),
@@ -93,12 +114,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let Ok(Some(reply)) = reply else { return None };
         let named = reply.leader.clone().or_else(|| reply.leader_hint.clone());
         let hint = named.or_else(|| self.protocol.extract_leader_hint(reply.text.as_deref()))?;
-        self.leader_node_from_url(&hint, node).filter(|leader| *leader != node)
+        self.leader_search.leader_node_from_url(&hint, node).filter(|leader| *leader != node)
     }
 
     /// Why an API without a leader has failed with a redirect. `None` if the redirect names another
     /// node for the same request.
-    pub(super) fn describe_unfollowed_redirect(
+    pub fn describe_unfollowed_redirect(
         &self,
         request: &OperationRequest<'_>,
         exchange: &Exchange,
@@ -106,7 +127,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let reply = exchange.reply().filter(|_| !self.protocol.supports_leader_discovery())?;
         let (problem, statuses) = match reply.status {
             0 if reply.redirect => {
-                let node = self.node_name(exchange.node);
+                let node = self.routing.node_name(exchange.node);
                 (
                     format!(
                         "{node} redirects to a location that this browser can't see. Use --native to follow it"
@@ -140,13 +161,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let is_untrusted =
             origin.is_some_and(|origin| !self.routing.trust.borrow().is_allowed(&origin));
         let advice = if is_untrusted { ". To follow it, trust its origin (--trust)" } else { "" };
-        let location = self.mask_for_request(request, location);
+        let location = self.sender.mask_for_request(request, location);
         format!("HTTP {} to {location} was not followed{advice}", reply.status)
     }
 
     /// The request that follows an ordinary redirect from `node`. Only without a leader, it may go
     /// to another trusted origin.
-    pub(super) fn moved_request(
+    pub fn moved_request(
         &self,
         node: u16,
         base: &str,
@@ -180,16 +201,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// An untrusted origin is no leader here, so it is not reported as one.
     fn node_at_trusted_origin(&self, origin: &str, from: u16) -> Option<u16> {
         let is_trusted = self.routing.trust.borrow().is_allowed(&BaseUrl::parse(origin).ok()?);
-        is_trusted.then(|| self.leader_node_from_url(origin, from))?
+        is_trusted.then(|| self.leader_search.leader_node_from_url(origin, from))?
     }
 
     /// Whether a response may be passed on to the node that it names, with the operation's own
     /// path. Without a leader, a redirect to any other path must go there, or nowhere.
-    pub(super) fn may_name_next_node(
-        &self,
-        request: &OperationRequest<'_>,
-        exchange: &Exchange,
-    ) -> bool {
+    pub fn may_name_next_node(&self, request: &OperationRequest<'_>, exchange: &Exchange) -> bool {
         let location = exchange.reply().and_then(|reply| reply.location.as_deref());
         self.protocol.supports_leader_discovery()
             || location.is_none_or(|location| is_same_request(location, &request.http))
@@ -197,7 +214,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// A browser hides a redirect unless it follows it, wherever it leads. So it may follow only
     /// reads without credentials, and only until one has left the node.
-    pub(super) fn try_following_in_browser(
+    pub fn try_following_in_browser(
         &self,
         request: &OperationRequest<'_>,
         exchange: &Exchange,
@@ -205,7 +222,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let is_hidden = exchange.reply().is_some_and(|reply| reply.redirect && reply.status == 0);
         let is_harmless = matches!(request.http.method, HttpMethod::Get | HttpMethod::Head)
             && request.http.headers.simple
-            && !self.session.has_credentials(&self.protocol);
+            && !self.session.has_credentials(self.protocol);
         is_hidden
             && is_harmless
             && !self.protocol.supports_leader_discovery()
@@ -213,7 +230,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Checks where the browser has followed a redirect to.
-    pub(super) fn check_followed_redirect(
+    pub fn check_followed_redirect(
         &self,
         request: &OperationRequest<'_>,
         base: &str,

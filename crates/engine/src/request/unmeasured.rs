@@ -7,8 +7,10 @@ use fwit_quantities::units::Micros;
 
 use super::exchange::{Exchange, Hop, HopObserver, OperationRequest};
 use super::write_effect::may_have_taken_effect;
+use crate::cluster::leader_search::LeaderSearch;
 use crate::environment::{Clock, Transport, TransportError};
 use crate::identity::state::Identity;
+use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
 use crate::records::SharedPoolItem;
 use crate::run_state::SharedRunState;
 use crate::workload::request_values::RequestValues;
@@ -55,19 +57,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.plan.load.clients.clamp(MIN_CONCURRENCY, MAX_CONCURRENCY) as usize
     }
 
-    /// The leader, or else a node that responds.
-    pub(crate) async fn find_node_for_writes(&self) -> u16 {
-        let leader = match self.protocol.supports_leader_discovery() {
-            true => self.find_leader(self.clock.now()).await,
-            false => None,
-        };
-        match leader {
-            Some(leader) => leader,
-            None if self.plan.cluster.nodes.len() == 1 => 0,
-            None => self.find_reachable_nodes().await.first().copied().unwrap_or_default(),
-        }
-    }
-
     /// Sends a request to the known leader, or else to `node`. Returns its last attempt.
     pub(crate) async fn send_unmeasured(
         &self,
@@ -109,7 +98,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
             has_pending_attempt |= may_have_taken_effect(outcome);
             if follows_leader && !exchange.is_token_rejected {
-                self.find_leader(exchange.sent).await;
+                LeaderSearch::new(self).find_leader(exchange.sent).await;
             } else if exchange.reply().is_none() {
                 node = (node + 1) % self.plan.cluster.nodes.len().max(1) as u16;
             }
@@ -170,5 +159,28 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let rng = &self.workload.unmeasured_rng;
         let unix_time_ms = self.clock.unix_time_ms();
         RequestValues::new(&self.plan, &self.session, identity, rng, unix_time_ms, item)
+    }
+
+    /// A key and a value for an operation outside the load. No other request has that value.
+    pub(crate) fn generate_unmeasured(&self, op: usize) -> GeneratedRequest {
+        // A number above those of the clients.
+        let client = self.workload.unmeasured_rng.borrow_mut().next_u64() as u32 | 1 << 31;
+        // It is the first identity's, which no fault revokes.
+        let owners = self.identities.owner_count();
+        self.generate_for_client(op, client - client % owners)
+    }
+
+    pub(crate) fn generate_for_client(&self, op: usize, client: u32) -> GeneratedRequest {
+        let mut chosen = GeneratedRequest::default();
+        chosen.op = op;
+        RequestGenerator::new(&self.plan, client, &self.run_id)
+            .with_owners(self.key_owners())
+            .fill_key_and_value(
+                self.protocol.operations(),
+                &self.workload.topic,
+                || self.clock.now(),
+                &mut chosen,
+            );
+        chosen
     }
 }

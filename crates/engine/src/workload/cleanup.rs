@@ -1,26 +1,33 @@
 //! Undoes what a run has created: first its keys, then its setup.
 //!
 //! Invariant: a key is deleted only if it has a name that fwit generated, or if there is
-//! [evidence](super::created_items) that this run has created it.
+//! [evidence](crate::records) that this run has created it.
 
 use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
-use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
-use fwit_plan::protocol::{CleanupRule, KeySelection, Operation, OperationArgs};
+use fwit_plan::plan::{MIN_UNIQUE_VALUE_BYTES, Plan};
+use fwit_plan::protocol::{CleanupRule, KeySelection, Operation, OperationArgs, Protocol};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
 
-use super::session::UnmeasuredTask;
+use super::session::{UnmeasuredTask, WorkloadSession};
+use super::steps::StepSender;
+use super::tracking::WriteTracker;
+use super::upsert_check::UpsertCheck;
+use crate::cluster::leader_search::LeaderSearch;
+use crate::consistency::key_reader::KeyReader;
 use crate::environment::{Clock, Transport, with_timeout};
+use crate::identity::client_steps::ClientLifecycle;
+use crate::identity::renewal::TokenRenewal;
 use crate::load::request_generator::UNKNOWN_VERSION;
 use crate::records::{
     CreatedItem, CreatedKey, CreatedKeys, Deletion, ItemOrigin, KeyToDelete, Permission, PoolItem,
     UndeletableWrite,
 };
 use crate::request::unmeasured::RetryPolicy;
-use crate::run_state::SharedRunState;
+use crate::run_state::{RecordingState, SharedRunState};
 
 /// Keys that are not deleted within this time remain.
 const CLEANUP_TIMEOUT: Micros = Micros(600_000_000);
@@ -30,7 +37,42 @@ const VISIBILITY_DELAY: Micros = Micros(3_000_000);
 /// S3 sends it if a delete has only hidden the object's versions.
 const DELETE_MARKER_HEADER: &str = "x-amz-delete-marker";
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+#[derive(Debug)]
+pub struct Cleanup<'a, T, C> {
+    sender: &'a SharedRunState<T, C>,
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    clock: &'a C,
+    session: &'a WorkloadSession,
+    recording: &'a RecordingState,
+    renewal: TokenRenewal<'a, T, C>,
+    clients: ClientLifecycle<'a, T, C>,
+    leader_search: LeaderSearch<'a, T, C>,
+    steps: StepSender<'a, T, C>,
+    upserts: UpsertCheck<'a, T, C>,
+    tracker: WriteTracker<'a, T, C>,
+    reader: KeyReader<'a, T, C>,
+}
+
+impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        Cleanup {
+            sender: run,
+            plan: &run.plan,
+            protocol: &run.protocol,
+            clock: &run.clock,
+            session: &run.session,
+            recording: &run.recording,
+            renewal: TokenRenewal::new(run),
+            clients: ClientLifecycle::new(run),
+            leader_search: LeaderSearch::new(run),
+            steps: StepSender::new(run),
+            upserts: UpsertCheck::new(run),
+            tracker: WriteTracker::new(run),
+            reader: KeyReader::new(run),
+        }
+    }
+
     /// Prevents the cleanup if the verification has found a violation.
     pub(crate) fn keep_evidence_of_violations(&self) {
         let history = self.recording.history.borrow();
@@ -49,7 +91,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if !self.plan.has_cleanup_or_teardown() || !self.session.setup.is_complete() {
             return None;
         }
-        self.while_logged_in(self.clean_up(), || ()).await
+        self.renewal.while_logged_in(self.clean_up(), || ()).await
     }
 
     /// The deletes and the teardown. `None` if the plan has neither.
@@ -58,7 +100,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             return None;
         }
         let mut result = self.delete_created_keys().await;
-        Box::pin(self.tear_down_clients(&mut result)).await;
+        Box::pin(self.clients.tear_down_clients(&mut result)).await;
         let steps = self.protocol.teardown_requests();
         if steps.is_empty() || result.skipped.is_some() {
             return Some(result);
@@ -69,9 +111,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 .push("no teardown request was sent, because the setup did not finish".into());
             return Some(result);
         }
-        let node = self.find_node_for_writes().await;
+        let node = self.leader_search.find_node_for_writes().await;
         for step in steps {
-            match self.send_step(step, self.run_identity(), node).await.error {
+            match self.steps.send_step(step, self.sender.run_identity(), node).await.error {
                 Some(error) => result
                     .errors
                     .push(format!("the teardown request {} failed: {error}", step.name)),
@@ -83,7 +125,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     pub(crate) async fn delete_created_keys(&self) -> CleanupResult {
         if self.plan.cleanup && !self.session.keeps_evidence() {
-            Box::pin(self.decide_about_created_items()).await;
+            Box::pin(self.upserts.decide_about_created_items()).await;
         }
         let mut result = CleanupResult::default();
         let keys = self.take_deletable_keys(&mut result);
@@ -92,7 +134,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             result.skipped = Some(CleanupSkipReason::VerificationFailed);
         } else if !keys.is_empty() {
             let deletes = self.delete_keys(&keys, &mut is_deleted, &mut result);
-            if with_timeout(&self.clock, CLEANUP_TIMEOUT, deletes).await.is_none() {
+            if with_timeout(self.clock, CLEANUP_TIMEOUT, deletes).await.is_none() {
                 result.errors.push("the time limit of ten minutes was reached".into());
             }
         }
@@ -129,8 +171,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         keys.sort_unstable_by(|a, b| (a.delete, &a.key).cmp(&(b.delete, &b.key)));
 
-        let is_revoked =
-            |key: &mut KeyToDelete| !self.owner_of(&key.key, key.created.item.as_ref()).is_usable();
+        let is_revoked = |key: &mut KeyToDelete| {
+            !self.sender.owner_of(&key.key, key.created.item.as_ref()).is_usable()
+        };
         for key in keys.extract_if(.., is_revoked) {
             self.add_remaining_key(result, &key, RemainingReason::Revoked);
         }
@@ -201,12 +244,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         result: &mut CleanupResult,
     ) {
         if self.protocol.supports_leader_discovery() {
-            self.find_leader(self.clock.now()).await;
+            self.leader_search.find_leader(self.clock.now()).await;
         }
         let visible_at = self.clock.now() + VISIBILITY_DELAY;
         let deletes = stream::iter(keys.iter().enumerate())
             .map(|(index, key)| async move { (index, self.delete_key(key, visible_at).await) });
-        let mut deletes = pin!(deletes.buffer_unordered(self.unmeasured_concurrency()));
+        let mut deletes = pin!(deletes.buffer_unordered(self.sender.unmeasured_concurrency()));
         let mut last_success = self.clock.now();
         while let Some((index, response)) = deletes.next().await {
             match response {
@@ -265,14 +308,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             value: "",
             version: version.as_deref().unwrap_or(UNKNOWN_VERSION),
         };
-        let mut request = self.build_unmeasured(operation, &args, created.item.clone());
+        let mut request = self.sender.build_unmeasured(operation, &args, created.item.clone());
         if self.protocol.signs_requests() {
             request.capture_header(DELETE_MARKER_HEADER);
         }
         if created.pending_writes > 0 {
             self.clock.sleep_until(visible_at).await;
         }
-        let send = || self.send_unmeasured(&request, created.node, RetryPolicy::Idempotent);
+        let send = || self.sender.send_unmeasured(&request, created.node, RetryPolicy::Idempotent);
         let mut exchange = send().await;
         if exchange.outcome == RequestOutcome::NotFound
             && created.must_exist
@@ -285,7 +328,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut headers = exchange.reply().into_iter().flat_map(|reply| &reply.headers);
         let keeps_versions = self.protocol.delete_keeps_versions(operation)
             || headers.any(|(name, value)| name == DELETE_MARKER_HEADER && value == "true");
-        self.record_in_journal(&request, key, &exchange, &[]);
+        self.tracker.record_in_journal(&request, key, &exchange, &[]);
         match exchange.proven_outcome() {
             _ if let Some(page) = exchange.other_page().filter(|_| !exchange.is_unproven) => {
                 self.confirm_delete(operation, &args, created, page).await
@@ -295,7 +338,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             RequestOutcome::NotFound => {
                 Ok(DeleteResult::NotFound { has_pending_attempt: exchange.has_pending_attempt })
             }
-            _ => Err(self.error_message(&request, &exchange)),
+            _ => Err(self.sender.error_message(&request, &exchange)),
         }
     }
 
@@ -307,15 +350,19 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         created: &CreatedKey,
         page: &str,
     ) -> Result<DeleteResult, String> {
-        let of_pool = delete.key.pool().and_then(|pool| self.read_back_operation(pool));
+        let of_pool = delete.key.pool().and_then(|pool| self.reader.read_back_operation(pool));
         let Some(op) = of_pool.or(self.protocol.operations()[created.op].create.read) else {
             return Ok(DeleteResult::Unconfirmed);
         };
-        let read =
-            self.build_unmeasured(&self.protocol.operations()[op], args, created.item.clone());
-        let exchange = self.send_unmeasured(&read, created.node, RetryPolicy::Idempotent).await;
+        let read = self.sender.build_unmeasured(
+            &self.protocol.operations()[op],
+            args,
+            created.item.clone(),
+        );
+        let exchange =
+            self.sender.send_unmeasured(&read, created.node, RetryPolicy::Idempotent).await;
         let redirected =
-            |rest| format!("redirected to {}, {rest}", self.mask_for_request(&read, page));
+            |rest| format!("redirected to {}, {rest}", self.sender.mask_for_request(&read, page));
         match (exchange.other_page(), exchange.outcome) {
             (Some(of_read), _) if of_read == page => Err(redirected("like a read of the record")),
             (Some(_), _) | (None, RequestOutcome::NotFound) => Ok(DeleteResult::Deleted),

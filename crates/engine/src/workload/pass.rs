@@ -6,6 +6,7 @@ use fwit_quantities::units::Micros;
 
 use super::client_keys::ReservedOperation;
 use super::request_values::{Pass, RequestValues};
+use super::upsert_check::UpsertCheck;
 use crate::environment::{Clock, Transport};
 use crate::records::{Permission, SharedPoolItem};
 use crate::request::exchange::{Exchange, OperationRequest};
@@ -110,7 +111,7 @@ impl Pass {
             return;
         };
         for item in self.take_additional_items(creator) {
-            shared.delete_additional_item(step.op, item, node).await;
+            UpsertCheck::new(shared).delete_additional_item(step.op, item, node).await;
         }
     }
 }

@@ -9,15 +9,12 @@ use fwit_plan::protocol::{
     CLIENT_PLACEHOLDER, DataCell, DynamicValues, GeneratedValue, Operation, RUN_PLACEHOLDER,
 };
 use fwit_plan::secret::SecretMask;
-use fwit_run_file::text_format::format_count_with_noun;
 use fwit_stats::random::RandomStream;
 
 use super::session::WorkloadSession;
 use crate::consistency::register::hash_value;
-use crate::environment::{Clock, Transport};
 use crate::identity::state::Identity;
 use crate::records::{ColumnSet, SharedPoolItem};
-use crate::run_state::SharedRunState;
 
 /// Further unique values of a request are treated like literals.
 const MAX_UNIQUE_VALUES: usize = 1_000;
@@ -353,25 +350,5 @@ impl RequestValues<'_> {
     pub fn mask(&self, text: &str) -> String {
         let private = SecretMask::new(self.private_texts().iter().map(String::as_str));
         self.session.mask_with(&private, text)
-    }
-}
-
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// A note for each data file that has fewer rows than there are clients.
-    pub fn describe_repeated_rows(&self) -> Vec<String> {
-        let clients = u64::from(self.identities.owner_count());
-        let mut notes = Vec::new();
-        for (name, entry) in &self.plan.data {
-            let table = self.session.inputs.file(name).and_then(|file| file.table.as_ref());
-            let Some(rows) = table.map(|table| table.row_count() as u64) else { continue };
-            if entry.order == RowOrder::PerClient && rows < clients {
-                notes.push(format!(
-                    "The data file “{name}” has {} for {}, so several clients share a row.",
-                    format_count_with_noun(rows, "row"),
-                    format_count_with_noun(clients, "client")
-                ));
-            }
-        }
-        notes
     }
 }

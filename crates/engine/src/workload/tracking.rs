@@ -3,30 +3,49 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use fwit_plan::protocol::{CapturedValues, Operation, OperationKind, percent_decode};
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::{CapturedValues, Operation, OperationKind, Protocol, percent_decode};
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::workload::RemainingReason;
 
-use super::session::WrittenRecord;
+use super::labels::ResultLabels;
+use super::session::{WorkloadSession, WrittenRecord};
 use crate::consistency::history::{MAX_TRACKED_KEYS, WriteInProgress};
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, Transport};
-use crate::load::request_generator::{GeneratedRequest, RequestGenerator, UNKNOWN_VERSION};
-use crate::records::{
-    CompletedCreate, ItemId, ItemOrigin, PoolItem, SharedPoolItem, WithheldOperation,
-};
+use crate::load::request_generator::{GeneratedRequest, UNKNOWN_VERSION};
+use crate::records::{CompletedCreate, ItemId, ItemOrigin, PoolItem, SharedPoolItem};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
 use crate::request::write_effect::may_have_taken_effect;
-use crate::run_state::SharedRunState;
+use crate::run_state::{RecordingState, SharedRunState, WorkloadState};
 
-/// What to do if a create's IDs can't be proven to be new.
-pub(crate) const EXISTING_RECORDS_ADVICE: &str = "Check where its ID comes from, and give each record a unique value such as ${uuid}, or set “always_creates”";
+#[derive(Debug)]
+pub(crate) struct WriteTracker<'a, T, C> {
+    sender: &'a SharedRunState<T, C>,
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    clock: &'a C,
+    session: &'a WorkloadSession,
+    workload: &'a WorkloadState,
+    recording: &'a RecordingState,
+}
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        WriteTracker {
+            sender: run,
+            plan: &run.plan,
+            protocol: &run.protocol,
+            clock: &run.clock,
+            session: &run.session,
+            workload: &run.workload,
+            recording: &run.recording,
+        }
+    }
+
     /// Call it before the request is sent, because its response may never arrive.
-    pub(crate) fn record_operation_start(
+    pub fn record_operation_start(
         &self,
         chosen: &GeneratedRequest,
         request: &OperationRequest<'_>,
@@ -60,7 +79,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Returns the items that the response adds to a pool. If it lacks a value to capture, the
     /// request has failed.
-    pub(crate) fn record_operation_end(
+    pub fn record_operation_end(
         &self,
         chosen: &GeneratedRequest,
         request: &OperationRequest<'_>,
@@ -216,31 +235,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         keys.iter().map(|key| Rc::new(RefCell::new(new_item(key)))).collect()
     }
 
-    /// A key and a value for an operation outside the load. No other request has that value.
-    pub(crate) fn generate_unmeasured(&self, op: usize) -> GeneratedRequest {
-        // A number above those of the clients.
-        let client = self.workload.unmeasured_rng.borrow_mut().next_u64() as u32 | 1 << 31;
-        // It is the first identity's, which no fault revokes.
-        let owners = self.identities.owner_count();
-        self.generate_for_client(op, client - client % owners)
-    }
-
-    pub(crate) fn generate_for_client(&self, op: usize, client: u32) -> GeneratedRequest {
-        let mut chosen = GeneratedRequest::default();
-        chosen.op = op;
-        RequestGenerator::new(&self.plan, client, &self.run_id)
-            .with_owners(self.key_owners())
-            .fill_key_and_value(
-                self.protocol.operations(),
-                &self.workload.topic,
-                || self.clock.now(),
-                &mut chosen,
-            );
-        chosen
-    }
-
     /// Sends and records an operation outside the load. Also returns the new items.
-    pub(crate) async fn send_unmeasured_operation(
+    pub async fn send_unmeasured_operation(
         &self,
         chosen: &GeneratedRequest,
         request: &OperationRequest<'_>,
@@ -249,7 +245,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> (Exchange, Vec<SharedPoolItem>) {
         let write = TimedOperation::write(chosen.op as u8, node, 0, self.clock.now());
         let started = self.record_operation_start(chosen, request, write);
-        let mut exchange = self.send_unmeasured(request, node, policy).await;
+        let mut exchange = self.sender.send_unmeasured(request, node, policy).await;
         let items = self.record_operation_end(chosen, request, write, &mut exchange);
         self.record_in_journal(request, &chosen.key, &exchange, &items);
         if started.is_some() {
@@ -271,7 +267,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Adds each write of a trial to its journal.
-    pub(super) fn record_in_journal(
+    pub fn record_in_journal(
         &self,
         request: &OperationRequest<'_>,
         key: &str,
@@ -302,7 +298,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
         let mut keys = Vec::from_iter(new_items.iter().map(|item| {
             let item = item.borrow();
-            (item.key.clone(), self.label_for_item(&item))
+            (item.key.clone(), ResultLabels::new(self.sender).label_for_item(&item))
         }));
         if keys.is_empty() && operation.sends_key() && operation.key_source().is_none() {
             keys.push((key.into(), self.session.mask(key)));
@@ -320,65 +316,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 });
             }
         }
-    }
-
-    /// A verified key as results show it.
-    pub fn label_for_key(&self, key: &str) -> String {
-        let item = self.find_written_item(key);
-        item.map_or_else(|| key.into(), |item| self.label_for_item(&item.borrow()))
-    }
-
-    /// Whose record a verified key is: `client 3`, or `row 2 of “users”`. `None` if all clients
-    /// share their records. `op` is an operation that reads it.
-    pub fn label_for_owner(&self, key: &str, op: u8) -> Option<String> {
-        let item = self.find_written_item(key);
-        let inputs = &self.session.inputs;
-        let owner = self.owner_of(key, item.as_ref());
-        if self.key_owners().are_several() {
-            return Some(format!("client {}", inputs.client_in_whole_run(owner.index())));
-        }
-        let rows = match item {
-            Some(item) => item.borrow().id.rows.clone(),
-            None => {
-                let values = self.unmeasured_values(owner, None);
-                values.select_rows_of_key(self.protocol.operations().get(usize::from(op))?, key);
-                values.rows.take()
-            }
-        };
-        let (file, row) = rows.first()?;
-        let row = inputs.file(file)?.table.as_ref()?.row_in_file(*row);
-        Some(format!("row {} of “{file}”", row + 1))
-    }
-
-    fn find_written_item(&self, key: &str) -> Option<SharedPoolItem> {
-        let items = self.workload.written_items.borrow();
-        self.protocol.key_pools().find_map(|pool| items.get(&(pool, key.into()))).cloned()
-    }
-
-    /// An item's key as results show it.
-    pub(crate) fn label_for_item(&self, item: &PoolItem) -> String {
-        if item.is_cell { "…".into() } else { self.session.mask(&item.key) }
-    }
-
-    // Tells the user which requests were not sent, because they might change existing records.
-
-    /// A warning for each operation whose requests the load has withheld.
-    pub fn describe_withheld_requests(&self) -> Vec<String> {
-        let describe = |WithheldOperation { op, provider }: WithheldOperation, count: u64| {
-            let is_step = !self.plan.has_weight(op);
-            let [op, provider] = [op, provider].map(|op| &self.protocol.operations()[op].name);
-            if is_step {
-                return format!(
-                    "“{provider}” may return the IDs of existing records, so fwit ended {} before “{op}”. {EXISTING_RECORDS_ADVICE}.",
-                    format_count_with_noun(count, "pass")
-                );
-            }
-            format!(
-                "“{provider}” may return the IDs of existing records, so it was sent in place of {} of “{op}”. {EXISTING_RECORDS_ADVICE}.",
-                format_count_with_noun(count, "request")
-            )
-        };
-        self.session.withheld.describe_each(describe)
     }
 }
 

@@ -3,14 +3,18 @@
 use std::borrow::Cow;
 use std::cell::RefCell;
 
-use fwit_plan::protocol::ProtocolRequest;
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::{Protocol, ProtocolRequest};
 
+use super::session::WorkloadSession;
+use super::tracking::WriteTracker;
+use crate::cluster::leader_search::LeaderSearch;
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::GeneratedRequest;
 use crate::records::{CreatedItems, MIN_REFUSALS, Permission, SharedPoolItem};
 use crate::request::exchange::OperationRequest;
 use crate::request::unmeasured::RetryPolicy;
-use crate::run_state::SharedRunState;
+use crate::run_state::{SharedRunState, WorkloadState};
 
 /// Ends an operation's repetition, also if it is cancelled.
 struct RepetitionGuard<'a> {
@@ -31,9 +35,32 @@ impl Drop for RepetitionGuard<'_> {
     }
 }
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+#[derive(Debug)]
+pub(crate) struct UpsertCheck<'a, T, C> {
+    sender: &'a SharedRunState<T, C>,
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    session: &'a WorkloadSession,
+    workload: &'a WorkloadState,
+    tracker: WriteTracker<'a, T, C>,
+    leader_search: LeaderSearch<'a, T, C>,
+}
+
+impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        UpsertCheck {
+            sender: run,
+            plan: &run.plan,
+            protocol: &run.protocol,
+            session: &run.session,
+            workload: &run.workload,
+            tracker: WriteTracker::new(run),
+            leader_search: LeaderSearch::new(run),
+        }
+    }
+
     /// Whether the create that has returned this item must be repeated before any is deleted.
-    pub(crate) fn must_repeat_create(&self, op: usize, item: &SharedPoolItem) -> bool {
+    pub fn must_repeat_create(&self, op: usize, item: &SharedPoolItem) -> bool {
         let operation = &self.protocol.operations()[op];
         let created = self.session.items.borrow();
         created.needs_repetition(operation)
@@ -43,7 +70,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Sends the create of an item again, with the same rows and numbers. Returns the new items.
-    pub(crate) async fn repeat_create(
+    pub async fn repeat_create(
         &self,
         chosen: &mut GeneratedRequest,
         mut request: OperationRequest<'_>,
@@ -55,6 +82,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         for _ in 0..MIN_REFUSALS {
             self.renew_unique_values(&mut chosen.key, &mut request);
             let (exchange, items) = self
+                .tracker
                 .send_unmeasured_operation(chosen, &request, node, RetryPolicy::AtMostOnce)
                 .await;
             if !exchange.is_refusal() {
@@ -81,15 +109,17 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Sends another create of an operation, and its repetition if that is needed. Returns the new
     /// items.
-    pub(crate) async fn send_additional_create(&self, op: usize, node: u16) -> Vec<SharedPoolItem> {
-        let mut chosen = self.generate_unmeasured(op);
-        let request = self.build_unmeasured(
+    pub async fn send_additional_create(&self, op: usize, node: u16) -> Vec<SharedPoolItem> {
+        let mut chosen = self.sender.generate_unmeasured(op);
+        let request = self.sender.build_unmeasured(
             &self.protocol.operations()[op],
             &chosen.as_operation_args(),
             None,
         );
-        let (_, mut items) =
-            self.send_unmeasured_operation(&chosen, &request, node, RetryPolicy::AtMostOnce).await;
+        let (_, mut items) = self
+            .tracker
+            .send_unmeasured_operation(&chosen, &request, node, RetryPolicy::AtMostOnce)
+            .await;
         if let Some(first) = items.first().filter(|first| self.must_repeat_create(op, first)) {
             items.extend(self.repeat_create(&mut chosen, request, first, node).await);
         }
@@ -97,30 +127,33 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Deletes an item that was created only to detect an upsert, if it has proven to be new.
-    pub(super) async fn delete_additional_item(&self, op: usize, item: SharedPoolItem, node: u16) {
+    pub async fn delete_additional_item(&self, op: usize, item: SharedPoolItem, node: u16) {
         if self.session.items.borrow().permission_by_evidence(&item.borrow()) != Permission::Allowed
         {
             return;
         }
         let _guard = RepetitionGuard::begin(&self.session.items, op);
-        let mut chosen = self.generate_unmeasured(op);
+        let mut chosen = self.sender.generate_unmeasured(op);
         chosen.key.clone_from(&item.borrow().key);
         chosen.tracked_key.clone_from(&item.borrow().tracked_key);
         chosen.version.clone_from(&item.borrow().version);
-        let request = self.build_unmeasured(
+        let request = self.sender.build_unmeasured(
             &self.protocol.operations()[op],
             &chosen.as_operation_args(),
             Some(item),
         );
-        self.send_unmeasured_operation(&chosen, &request, node, RetryPolicy::AtMostOnce).await;
+        self.tracker
+            .send_unmeasured_operation(&chosen, &request, node, RetryPolicy::AtMostOnce)
+            .await;
     }
 
     /// Gets the missing evidence for the cleanup, for example if the load has sent only one create.
-    pub(super) async fn decide_about_created_items(&self) {
+    pub async fn decide_about_created_items(&self) {
         for _ in 0..MIN_REFUSALS {
             let undecided = self.session.items.borrow().undecided_operations();
             for op in undecided {
-                self.send_additional_create(op, self.find_node_for_writes().await).await;
+                self.send_additional_create(op, self.leader_search.find_node_for_writes().await)
+                    .await;
             }
         }
     }

@@ -6,12 +6,14 @@ use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{ErrorGroup, SubscriberResults, SubscriberStats};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::events::ledger::EventStreamStatus;
+use fwit_engine::events::placement::SubscriberPlacement;
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::load::client::VirtualClient;
 use fwit_engine::monitoring::server_metrics::ServerMetricsSample;
 use fwit_engine::monitoring::timeline::RunTimelineEntry;
 use fwit_engine::recorder::{ClientTally, Recorder, SecondTally, SlowestSample};
 use fwit_engine::run_windows::{RunWindows, TimeWindow};
+use fwit_engine::workload::labels::ResultLabels;
 use fwit_plan::plan::LoadModel;
 use fwit_quantities::sample::HttpVersion;
 use fwit_quantities::units::Micros;
@@ -43,11 +45,11 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             at_us: sample.issued.since(shared.recording.windows.get().start).0,
             took_us: slow.latency().0,
             client: Some(sample.client),
-            node: shared.node_name(sample.first_node),
+            node: shared.routing.node_name(sample.first_node),
             responding_node: sample
                 .responding_node
                 .filter(|node| *node != sample.first_node)
-                .map(|node| shared.node_name(node))
+                .map(|node| shared.routing.node_name(node))
                 .unwrap_or_default(),
             key: key.clone(),
             outcome: sample.outcome,
@@ -69,8 +71,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         list.map(|(key, tally)| ErrorGroup {
             outcome: key.outcome,
             op: operations.get(usize::from(key.op)).map_or_else(String::new, |o| o.name.clone()),
-            node: self.run.shared.node_name(key.node),
-            last_node: key.last_node.map(|node| self.run.shared.node_name(node)),
+            node: self.run.shared.routing.node_name(key.node),
+            last_node: key.last_node.map(|node| self.run.shared.routing.node_name(node)),
             text: key.text.clone(),
             count: tally.count,
             first_us: tally.first_us,
@@ -90,7 +92,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             SubscriberStats {
                 node: topology
                     .nodes
-                    .get(self.run.shared.subscriber_node(s))
+                    .get(SubscriberPlacement::new(&self.run.shared).subscriber_node(s))
                     .map_or_else(String::new, |n| n.name.clone()),
                 received: counts.received,
                 duplicates: counts.duplicates,
@@ -121,12 +123,12 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             let with_responses = tally.filter(|t| t.sources.wire + t.sources.page_clock > 0);
             NodeRecord {
                 name: node.name.clone(),
-                url: self.run.shared.label_for_url(node, &node.url),
+                url: ResultLabels::new(&self.run.shared).label_for_url(node, &node.url),
                 addresses: node
                     .addresses
                     .iter()
                     .filter_map(|l| topology.addresses.get(*l))
-                    .map(|l| self.run.shared.label_for_url(node, &l.url))
+                    .map(|l| ResultLabels::new(&self.run.shared).label_for_url(node, &l.url))
                     .collect(),
                 leads: node.leads,
                 http_version: tally.map_or(HttpVersion::Unknown, |t| t.http_version).label().into(),
@@ -324,7 +326,7 @@ pub(super) fn collect_leadership<T: Transport, C: Clock>(
         .map(|(span, until)| LeaderSpan {
             from_s: seconds(span.from),
             until_s: seconds(until),
-            node: span.leader.map(|node| shared.node_name(node)),
+            node: span.leader.map(|node| shared.routing.node_name(node)),
             term: span.term,
         })
         .collect();
@@ -373,7 +375,7 @@ pub(super) fn collect_server_metrics<T: Transport, C: Clock>(
     for (node, samples) in metrics.samples_by_node() {
         let by_round =
             Vec::from_iter((0..t_s.len()).map(|round| samples.get(round).copied().flatten()));
-        nodes.push(to_metric_series(shared.node_name(node), &by_round));
+        nodes.push(to_metric_series(shared.routing.node_name(node), &by_round));
     }
     (!nodes.is_empty()).then_some(ServerMetrics { t_s, nodes })
 }

@@ -10,6 +10,7 @@ use fwit_analysis::run::view::{
 };
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::recorder::Recorder;
+use fwit_engine::run_state::load_level::LoadLevel;
 use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::LoadModel;
 use fwit_quantities::units::Micros;
@@ -65,7 +66,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             waiting: waiting.value(),
             events_received: shared.recording.ledger.borrow().total_received(),
             pending_user_actions: shared.faults.manual_actions.pending(),
-            target_load: shared.target_load(),
+            target_load: LoadLevel::new(shared).target_load(),
             lacks_faults: shared.faults.is_unsupported(),
             start_warning,
             progress: shared.session.describe_progress(),
@@ -86,7 +87,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let shared = &self.run.shared;
         // A closed load has idle clients in reserve, in case the user adds some.
         let active_count = match shared.plan.load.model {
-            LoadModel::Closed { .. } => shared.target_load().round() as usize,
+            LoadModel::Closed { .. } => LoadLevel::new(shared).target_load().round() as usize,
             LoadModel::Open { .. } => usize::MAX,
         };
         let active = self.run.clients.iter().take(active_count);

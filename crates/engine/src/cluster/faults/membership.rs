@@ -8,8 +8,10 @@ use fwit_quantities::units::Micros;
 
 use super::FaultController;
 use crate::cluster::fault_state::proves_membership;
+use crate::cluster::node_probe::NodeProbe;
 use crate::environment::{Clock, Transport, with_timeout};
 use crate::request::unmeasured::RetryPolicy;
+use crate::workload::tracking::WriteTracker;
 
 const STATUS_TIMEOUT: Micros = Micros(2_000_000);
 
@@ -19,7 +21,14 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let run = self.run;
         let nodes = 0..self.run.plan.cluster.nodes.len() as u16;
         let fetch_status = async |node| match run.protocol.supports_leader_discovery() {
-            true => with_timeout(&run.clock, STATUS_TIMEOUT, run.fetch_node_status(node)).await?,
+            true => {
+                with_timeout(
+                    &run.clock,
+                    STATUS_TIMEOUT,
+                    NodeProbe::new(run).fetch_node_status(node),
+                )
+                .await?
+            }
             false => None,
         };
         let statuses = join_all(nodes.clone().map(fetch_status)).await;
@@ -28,7 +37,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let mut unjoined = Vec::new();
         for (node, status) in nodes.zip(&statuses) {
             if !self.is_member(node, status, &statuses).await {
-                unjoined.push(run.node_name(node));
+                unjoined.push(run.routing.node_name(node));
             }
         }
         unjoined
@@ -70,8 +79,9 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         };
         let chosen = run.generate_unmeasured(op);
         let request = run.build_unmeasured(operation, &chosen.as_operation_args(), None);
-        let (exchange, _) =
-            run.send_unmeasured_operation(&chosen, &request, node, RetryPolicy::SameNode).await;
+        let (exchange, _) = WriteTracker::new(run)
+            .send_unmeasured_operation(&chosen, &request, node, RetryPolicy::SameNode)
+            .await;
         // A node that redirects knows the leader. One that only rejects the request may not.
         (exchange.node == node || exchange.was_redirected)
             && proves_membership(&run.protocol, operation, exchange.outcome)

@@ -11,7 +11,7 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::faults::{FaultResult, RollingOutcome, RollingStep};
 
 use super::FaultController;
-use crate::cluster::leader_search::TOO_MANY_REQUESTS;
+use crate::cluster::node_probe::{NodeProbe, TOO_MANY_REQUESTS};
 use crate::environment::{Clock, Transport, with_timeout};
 
 /// The resolution of the measured downtime.
@@ -157,7 +157,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     fn begin_step(&self, node: u16, leader: Option<u16>) -> RollingStep {
         self.state.observe_rolling(|seen| seen.begin_step(self.run.clock.now()));
         RollingStep {
-            node: self.run.node_name(node),
+            node: self.run.routing.node_name(node),
             was_leader: leader == Some(node),
             p50_before_us: self.healthy_median_us(),
             ..RollingStep::default()
@@ -181,7 +181,10 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                 .longest_until(now, &self.run.recording.disturbances.borrow())
                 .map(|outage| outage.duration.0),
             errors: seen.errors,
-            also_down: others.into_iter().map(|(index, _)| self.run.node_name(index)).collect(),
+            also_down: others
+                .into_iter()
+                .map(|(index, _)| self.run.routing.node_name(index))
+                .collect(),
             ..step
         }
     }
@@ -243,7 +246,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let seen = self.state.rolling_observations();
         let nodes = seen.iter().flat_map(|seen| (0..).zip(&seen.nodes));
         let down = nodes.filter(|(_, state)| state.down_since.is_some());
-        down.map(|(node, _)| self.run.node_name(node)).collect()
+        down.map(|(node, _)| self.run.routing.node_name(node)).collect()
     }
 
     /// Never returns.
@@ -252,13 +255,16 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         loop {
             let sent = self.run.clock.now();
             let (has_status, is_rate_limited) = if self.run.protocol.supports_leader_discovery() {
-                let status =
-                    with_timeout(&self.run.clock, PROBE_TIMEOUT, self.run.fetch_node_status(node))
-                        .await;
+                let status = with_timeout(
+                    &self.run.clock,
+                    PROBE_TIMEOUT,
+                    NodeProbe::new(self.run).fetch_node_status(node),
+                )
+                .await;
                 let is_limited = self.run.routing.node_reports.was_rate_limited_since(node, sent);
                 (status.flatten().is_some(), is_limited)
             } else {
-                let status = self.run.probe_status_code(node).await;
+                let status = NodeProbe::new(self.run).probe_status_code(node).await;
                 (status.is_some_and(|status| status < 500), status == Some(TOO_MANY_REQUESTS))
             };
             if is_rate_limited {

@@ -4,20 +4,51 @@
 use std::pin::pin;
 
 use futures_util::stream::{self, StreamExt};
-use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind};
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind, Protocol};
 
-use super::{BACKOFF_FACTOR, KeyReadResult, MAX_ATTEMPTS, MAX_CONCURRENCY, parse_counter_value};
+use super::{BACKOFF_FACTOR, MAX_ATTEMPTS, MAX_CONCURRENCY, parse_counter_value};
+use crate::cluster::node_probe::NodeProbe;
+use crate::consistency::key_reader::{KeyReadResult, KeyReader};
 use crate::consistency::register::ObservedValue;
 use crate::environment::{Clock, Transport};
-use crate::run_state::SharedRunState;
+use crate::run_state::{RecordingState, RoutingState, SharedRunState};
 use crate::workload::key_owners::counter_key;
+use crate::workload::session::WorkloadSession;
 
 /// With fewer, reading the counters at a distant leader delays a small load by many seconds.
 const MIN_INITIAL_CONCURRENCY: usize = 16;
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+#[derive(Debug)]
+pub(crate) struct InitialCounters<'a, T, C> {
+    sender: &'a SharedRunState<T, C>,
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    clock: &'a C,
+    session: &'a WorkloadSession,
+    routing: &'a RoutingState,
+    recording: &'a RecordingState,
+    probe: NodeProbe<'a, T, C>,
+    reader: KeyReader<'a, T, C>,
+}
+
+impl<'a, T: Transport, C: Clock> InitialCounters<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        InitialCounters {
+            sender: run,
+            plan: &run.plan,
+            protocol: &run.protocol,
+            clock: &run.clock,
+            session: &run.session,
+            routing: &run.routing,
+            recording: &run.recording,
+            probe: NodeProbe::new(run),
+            reader: KeyReader::new(run),
+        }
+    }
+
     /// Reads the counters before the load, if they will be checked or cleaned up.
-    pub(crate) async fn read_initial_counters(&self) {
+    pub async fn read_initial_counters(&self) {
         let mut mix = self.plan.operations_in_mix();
         let has_increments =
             mix.any(|op| op.kind == OperationKind::Write && op.key == KeySelection::Counter);
@@ -34,7 +65,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             return;
         }
 
-        let numbers = 0..self.key_owners().counter_count();
+        let numbers = 0..self.sender.key_owners().counter_count();
         let mut keys: Vec<_> = numbers.map(|n| counter_key(self.plan.keys.first + n)).collect();
         if !is_verified {
             keys.retain(|key| self.session.created.borrow().counter_existed(key).is_none());
@@ -49,7 +80,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if self.protocol.supports_leader_discovery() && !reports.is_leader_unidentified() {
             return self.routing.leader_cache.cached_leader().or(reports.first_non_member());
         }
-        self.find_reachable_nodes().await.first().copied()
+        self.probe.find_reachable_nodes().await.first().copied()
     }
 
     /// Gives up after a round without a response, or when none has come for the plan's timeout.
@@ -88,12 +119,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Records whether a counter exists, and returns its value if that is a number.
-    pub(crate) async fn read_initial_counter(
-        &self,
-        node: u16,
-        key: &str,
-    ) -> Result<Option<i64>, String> {
-        let KeyReadResult { found, text, .. } = self.read_key(node, KeyPool::Values, key).await?;
+    pub async fn read_initial_counter(&self, node: u16, key: &str) -> Result<Option<i64>, String> {
+        let KeyReadResult { found, text, .. } =
+            self.reader.read_key(node, KeyPool::Values, key).await?;
         self.session.created.borrow_mut().record_counter_read(key, found != ObservedValue::Absent);
         Ok(parse_counter_value(found, text.as_deref()))
     }

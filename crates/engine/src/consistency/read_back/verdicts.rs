@@ -4,12 +4,13 @@ use futures_util::future::join_all;
 use fwit_plan::protocol::KeyPool;
 use fwit_run_file::verification::{UncheckedCount, UncheckedReason, ViolationKind};
 
-use super::{KeyReadResult, ReadBackItem, parse_counter_value, values_differ};
+use super::{ReadBackItem, parse_counter_value, values_differ};
 use crate::consistency::history::CounterHistory;
+use crate::consistency::key_reader::{KeyReadResult, KeyReader};
 use crate::consistency::register::{ObservedValue, ReadVerdict};
 use crate::consistency::results::{ConsistencyFinding, ReadBackResult};
 use crate::environment::{Clock, Transport};
-use crate::run_state::SharedRunState;
+use crate::run_state::{RecordingState, RoutingState, SharedRunState};
 
 /// The result for an item.
 pub(super) enum ItemVerdict {
@@ -51,19 +52,36 @@ impl ItemVerdict {
     }
 }
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+#[derive(Debug)]
+pub(super) struct ItemVerifier<'a, T, C> {
+    clock: &'a C,
+    routing: &'a RoutingState,
+    recording: &'a RecordingState,
+    reader: KeyReader<'a, T, C>,
+}
+
+impl<'a, T: Transport, C: Clock> ItemVerifier<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        ItemVerifier {
+            clock: &run.clock,
+            routing: &run.routing,
+            recording: &run.recording,
+            reader: KeyReader::new(run),
+        }
+    }
+
     /// Compares an item with the acknowledged writes, at all these nodes. Also returns how many of
     /// them responded.
     ///
     /// # Errors
     /// When none of them returned a valid response.
-    pub(super) async fn verify_item(
+    pub async fn verify_item(
         &self,
         nodes: &[u16],
         item: &ReadBackItem,
     ) -> Result<(ItemVerdict, usize), String> {
         let (pool, key) = item.pool_and_key();
-        let reads = join_all(nodes.iter().map(|node| self.read_key(*node, pool, key))).await;
+        let reads = join_all(nodes.iter().map(|node| self.reader.read_key(*node, pool, key))).await;
         let mut responses = Vec::<KeyReadResult>::new();
         let mut last_error = String::new();
         for read in reads {
@@ -81,7 +99,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             ReadBackItem::Counter(_, counter) => evaluate_counter(*counter, read),
         });
-        let verdict = if self.replica_read_index(pool).is_some() {
+        let verdict = if self.reader.replica_read_index(pool).is_some() {
             // Any of these nodes may be the leader. The comparison of replicas reports the others.
             verdicts.min_by_key(ItemVerdict::severity)
         } else {
@@ -114,8 +132,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             (ItemVerdict::Correct(_), Some(read)) => (read.node, "has another value than"),
             _ => return Some(worst),
         };
-        let description =
-            format!("{} {difference} {} has", self.node_name(node), self.node_name(correct.node));
+        let description = format!(
+            "{} {difference} {} has",
+            self.routing.node_name(node),
+            self.routing.node_name(correct.node)
+        );
         Some(ItemVerdict::Wrong { node, violation: ViolationKind::Differs, description })
     }
 
@@ -139,7 +160,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Adds the final result of an item.
-    pub(super) fn record_item_verdict(
+    pub fn record_item_verdict(
         &self,
         result: &mut ReadBackResult,
         item: &ReadBackItem,
@@ -167,7 +188,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         let start = self.recording.windows.get().start;
         let (pool, key) = item.pool_and_key();
-        let op = self.read_back_operation(pool);
+        let op = self.reader.read_back_operation(pool);
         let mut history = self.recording.history.borrow_mut();
         let acknowledged = match violation {
             ViolationKind::Refused => None,

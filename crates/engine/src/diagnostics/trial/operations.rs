@@ -7,15 +7,18 @@ use fwit_quantities::sample::RequestOutcome;
 
 use super::report::lacks_captured_value;
 use super::{SuccessfulOperation, Trial, TrialRequestResult, TrialRole};
+use crate::consistency::read_back::initial_counters::InitialCounters;
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
 use crate::records::{MIN_REFUSALS, Permission, SharedPoolItem};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
+use crate::workload::labels::EXISTING_RECORDS_ADVICE;
 use crate::workload::pass::step_outcome;
 use crate::workload::request_values::Pass;
-use crate::workload::tracking::EXISTING_RECORDS_ADVICE;
+use crate::workload::tracking::WriteTracker;
+use crate::workload::upsert_check::UpsertCheck;
 
 /// Operations are sent in this order, so that an item exists when it is needed.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -74,7 +77,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         }
         for _ in 0..MIN_REFUSALS {
             if reserved.permission == Some(Permission::Undecided) {
-                let items = shared.send_additional_create(reserved.op, self.node).await;
+                let items =
+                    UpsertCheck::new(shared).send_additional_create(reserved.op, self.node).await;
                 self.adopt_additional_items(keys, items);
                 reserved = keys.reserve(shared, op);
             }
@@ -189,7 +193,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             request.capture_header("Location");
         }
 
-        let (mut result, items) = shared
+        let (mut result, items) = WriteTracker::new(shared)
             .send_unmeasured_operation(&chosen, &request, self.node, RetryPolicy::AtMostOnce)
             .await;
         match pass {
@@ -217,8 +221,12 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         }
 
         let outcome = step_outcome(&request, &result);
-        if let Some(item) = items.first().filter(|item| shared.must_repeat_create(op, item)) {
-            let repeated = shared.repeat_create(&mut chosen, request, item, result.node).await;
+        if let Some(item) =
+            items.first().filter(|item| UpsertCheck::new(shared).must_repeat_create(op, item))
+        {
+            let repeated = UpsertCheck::new(shared)
+                .repeat_create(&mut chosen, request, item, result.node)
+                .await;
             match pass {
                 Some(pass) => pass.add_additional_items(op, repeated),
                 None => self.adopt_additional_items(keys, repeated),
@@ -246,7 +254,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         );
         if shared.plan.cleanup && operations[op].key == KeySelection::Counter {
             // If the read fails, cleanup keeps the counter.
-            let _ = shared.read_initial_counter(self.node, &chosen.key).await;
+            let _ = InitialCounters::new(shared).read_initial_counter(self.node, &chosen.key).await;
         }
         chosen
     }

@@ -10,6 +10,7 @@ use crate::diagnostics::response_fields::{
     ResponseField, list_response_fields, mask_secret_fields,
 };
 use crate::environment::{Clock, Transport};
+use crate::identity::client_steps::ClientLifecycle;
 use crate::records::SharedPoolItem;
 use crate::request::error_message::{MaskFn, mask_beginning};
 use crate::request::exchange::{Exchange, OperationRequest};
@@ -215,7 +216,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     pub(super) fn into_report(self) -> TrialReport {
         let shown = |op: &str| self.count_shown_requests(op);
         let mut notes = describe_writes(&self.shared.session.finish_journal(), shown);
-        let remains = self.shared.describe_possible_remains();
+        let remains = ClientLifecycle::new(self.shared).describe_possible_remains();
         notes.extend(remains.iter().map(|text| format!("Client teardown: {text}.")));
         if self.has_skipped_teardown() {
             notes.push("No teardown request was sent, because the setup did not finish. What its requests created remains.".into());

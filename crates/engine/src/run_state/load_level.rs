@@ -1,22 +1,46 @@
 //! The current level of the load: its number of clients, or its rate.
 
-use fwit_plan::plan::LoadModel;
+use fwit_plan::plan::{LoadModel, Plan};
 use fwit_run_file::timeline::TimelineEventKind;
 
+use super::{RecordingState, SharedRunState, WorkloadState};
+use crate::cluster::fault_state::FaultState;
 use crate::environment::{Clock, Transport};
-use crate::run_state::SharedRunState;
 
 /// Highest rate that the user can set, requests per second.
 const MAX_RATE_PER_S: f64 = 100_000.0;
+
 /// A rate of 0 would have no next arrival.
 const MIN_RATE_PER_S: f64 = 0.01;
+
 /// Clients are created in advance. The user can raise their number to this multiple of the plan's,
 /// within the two bounds.
 const CLIENT_LIMIT_FACTOR: u32 = 4;
+
 const MIN_CLIENT_LIMIT: u32 = 100;
+
 const MAX_CLIENT_LIMIT: u32 = 10_000;
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+#[derive(Debug)]
+pub struct LoadLevel<'a, C> {
+    plan: &'a Plan,
+    clock: &'a C,
+    workload: &'a WorkloadState,
+    recording: &'a RecordingState,
+    faults: &'a FaultState,
+}
+
+impl<'a, C: Clock> LoadLevel<'a, C> {
+    pub fn new<T: Transport>(run: &'a SharedRunState<T, C>) -> Self {
+        LoadLevel {
+            plan: &run.plan,
+            clock: &run.clock,
+            workload: &run.workload,
+            recording: &run.recording,
+            faults: &run.faults,
+        }
+    }
+
     /// Maximum number of clients in a run, including those that the user may add to a closed load.
     pub(crate) fn max_clients(&self) -> u32 {
         let clients = self.plan.load.clients;
@@ -36,7 +60,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.workload.load_override.get().unwrap_or_else(planned)
     }
 
-    pub(super) fn set_load_level(&self, level: f64) {
+    pub(crate) fn set_load_level(&self, level: f64) {
         if !level.is_finite() || level < 0.0 {
             return;
         }
@@ -53,7 +77,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.workload.load_override.set(Some(level));
         self.faults.restore_all_clients();
         self.update_active_clients();
-        self.add_timeline_event(TimelineEventKind::Level, &message);
+        self.recording.timeline.borrow_mut().add_instant_entry(
+            TimelineEventKind::Level,
+            &message,
+            self.clock.now(),
+        );
     }
 
     /// Activates as many clients as the current target load requires.

@@ -4,65 +4,57 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
+use futures_util::StreamExt as _;
 use futures_util::future::join_all;
-use futures_util::stream::{self, StreamExt};
+use futures_util::stream;
+use fwit_plan::plan::Plan;
 use fwit_plan::protocol::KeyPool;
 use fwit_run_file::verification::{ReplicaComparison, ViolationKind};
 
-use super::read_back::{KeyReadResult, ROUND_INTERVAL, SETTLE_TIME_WITHOUT_LEADER, values_differ};
-use super::results::ConsistencyFinding;
+use super::{ROUND_INTERVAL, SETTLE_TIME_WITHOUT_LEADER, values_differ};
+use crate::cluster::node_probe::NodeProbe;
+use crate::consistency::key_reader::{KeyReadResult, KeyReader};
+use crate::consistency::results::ConsistencyFinding;
 use crate::environment::{Clock, Transport};
-use crate::run_state::SharedRunState;
+use crate::run_state::{RecordingState, RoutingState, SharedRunState};
 
 /// A node is left out for the rest of a round after this many failed reads in a row.
 const MAX_CONSECUTIVE_FAILURES: u32 = 8;
 
-/// A key whose copies are compared.
-#[derive(Clone, Copy)]
-struct ComparedKey<'a> {
-    /// Index of the node-local read.
-    op: usize,
-    pool: KeyPool,
-    key: &'a str,
-    /// The node whose copy differed in an earlier round.
-    suspect: Option<u16>,
+#[derive(Debug)]
+pub(super) struct ReplicaCheck<'a, T, C> {
+    sender: &'a SharedRunState<T, C>,
+    plan: &'a Plan,
+    clock: &'a C,
+    routing: &'a RoutingState,
+    recording: &'a RecordingState,
+    reader: KeyReader<'a, T, C>,
+    probe: NodeProbe<'a, T, C>,
 }
 
-/// The copy that differs from the most others, and one of those others.
-struct Divergence<'a> {
-    outlier: &'a KeyReadResult,
-    other: &'a KeyReadResult,
-}
-
-fn find_divergence(copies: &[KeyReadResult]) -> Option<Divergence<'_>> {
-    let outlier = copies.iter().max_by_key(|copy| {
-        copies.iter().filter(|other| values_differ(copy.found, other.found)).count()
-    })?;
-    let other = copies.iter().find(|other| values_differ(outlier.found, other.found))?;
-    Some(Divergence { outlier, other })
-}
-
-fn has_copy_of(copies: &[KeyReadResult], node: u16) -> bool {
-    copies.iter().any(|copy| copy.node == node)
-}
-
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    pub(super) fn replica_read_index(&self, pool: KeyPool) -> Option<usize> {
-        self.protocol.local_read_index(pool).filter(|_| {
-            self.protocol.supports_leader_discovery() && self.plan.cluster.nodes.len() > 1
-        })
+impl<'a, T: Transport, C: Clock> ReplicaCheck<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        ReplicaCheck {
+            sender: run,
+            plan: &run.plan,
+            clock: &run.clock,
+            routing: &run.routing,
+            recording: &run.recording,
+            reader: KeyReader::new(run),
+            probe: NodeProbe::new(run),
+        }
     }
 
     /// `result` stays valid if this is cancelled. The first round reads as many keys as fit into
     /// the time that is allowed for lag.
-    pub(super) async fn compare_replicas(
+    pub async fn compare_replicas(
         &self,
         keys: Vec<(KeyPool, &str)>,
         result: &mut Option<ReplicaComparison>,
     ) {
         let mut pending = Vec::new();
         for (pool, key) in keys {
-            if let Some(op) = self.replica_read_index(pool) {
+            if let Some(op) = self.reader.replica_read_index(pool) {
                 pending.push(ComparedKey { op, pool, key, suspect: None });
             }
         }
@@ -70,11 +62,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             return;
         }
         let result = result.get_or_insert_default();
-        let mut nodes = self.find_reachable_nodes().await;
+        let mut nodes = self.probe.find_reachable_nodes().await;
         result.unreachable.extend(
             (0..self.plan.cluster.nodes.len() as u16)
                 .filter(|node| !nodes.contains(node))
-                .map(|node| self.node_name(node)),
+                .map(|node| self.routing.node_name(node)),
         );
         // Nodes that are no members have no copy of their own.
         nodes.retain(|node| self.routing.node_reports.is_member(*node));
@@ -87,10 +79,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 .filter(|item| item.suspect.is_some() || self.clock.now() < settled_at);
             let mut reads = stream::iter(due)
                 .map(|item| async move { (item, self.read_replicas(item, failures).await) })
-                .buffer_unordered(self.unmeasured_concurrency().div_ceil(nodes.len()));
+                .buffer_unordered(self.sender.unmeasured_concurrency().div_ceil(nodes.len()));
             while let Some((item, copies)) = reads.next().await {
                 let silent = nodes.iter().filter(|node| !has_copy_of(&copies, **node));
-                result.unreachable.extend(silent.map(|node| self.node_name(*node)));
+                result.unreachable.extend(silent.map(|node| self.routing.node_name(*node)));
                 if let Some(suspect) = self.compare_copies(item, &copies, is_final, result) {
                     pending.push(ComparedKey { suspect: Some(suspect), ..item });
                 }
@@ -147,8 +139,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         );
         let read = |node: u16| async move {
             // A redirected read shows another node's copy.
-            let copy =
-                self.read_key_with(op, node, pool, key).await.ok().filter(|copy| copy.node == node);
+            let copy = self
+                .reader
+                .read_key_with(op, node, pool, key)
+                .await
+                .ok()
+                .filter(|copy| copy.node == node);
             failures
                 .borrow_mut()
                 .entry(node)
@@ -160,7 +156,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// The node's name, and its value if that is a counter's: `node2 (17)`.
     fn label_for_copy(&self, copy: &KeyReadResult) -> String {
-        let name = self.node_name(copy.node);
+        let name = self.routing.node_name(copy.node);
         match copy.text.as_ref().and_then(|text| text.parse::<i32>().ok()) {
             Some(count) => format!("{name} ({count})"),
             None => name,
@@ -183,4 +179,33 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             is_allowed: false,
         });
     }
+}
+
+fn has_copy_of(copies: &[KeyReadResult], node: u16) -> bool {
+    copies.iter().any(|copy| copy.node == node)
+}
+
+fn find_divergence(copies: &[KeyReadResult]) -> Option<Divergence<'_>> {
+    let outlier = copies.iter().max_by_key(|copy| {
+        copies.iter().filter(|other| values_differ(copy.found, other.found)).count()
+    })?;
+    let other = copies.iter().find(|other| values_differ(outlier.found, other.found))?;
+    Some(Divergence { outlier, other })
+}
+
+/// The copy that differs from the most others, and one of those others.
+struct Divergence<'a> {
+    outlier: &'a KeyReadResult,
+    other: &'a KeyReadResult,
+}
+
+/// A key whose copies are compared.
+#[derive(Clone, Copy)]
+struct ComparedKey<'a> {
+    /// Index of the node-local read.
+    op: usize,
+    pool: KeyPool,
+    key: &'a str,
+    /// The node whose copy differed in an earlier round.
+    suspect: Option<u16>,
 }

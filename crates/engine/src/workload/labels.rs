@@ -1,0 +1,118 @@
+//! Describes a run's keys, their owners and its withheld requests for the result, without secrets.
+
+use fwit_plan::plan::{BaseUrl, Plan, RowOrder};
+use fwit_plan::protocol::Protocol;
+use fwit_run_file::text_format::format_count_with_noun;
+
+use super::session::WorkloadSession;
+use crate::cluster::topology::TopologyNode;
+use crate::environment::{Clock, Transport};
+use crate::identity::state::Identities;
+use crate::records::{PoolItem, SharedPoolItem, WithheldOperation};
+use crate::run_state::{SharedRunState, WorkloadState};
+
+/// What to do if a create's IDs can't be proven to be new.
+pub(crate) const EXISTING_RECORDS_ADVICE: &str = "Check where its ID comes from, and give each record a unique value such as ${uuid}, or set “always_creates”";
+
+#[derive(Debug)]
+pub struct ResultLabels<'a, T, C> {
+    sender: &'a SharedRunState<T, C>,
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    session: &'a WorkloadSession,
+    identities: &'a Identities,
+    workload: &'a WorkloadState,
+}
+
+impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        ResultLabels {
+            sender: run,
+            plan: &run.plan,
+            protocol: &run.protocol,
+            session: &run.session,
+            identities: &run.identities,
+            workload: &run.workload,
+        }
+    }
+
+    /// A verified key as results show it.
+    pub fn label_for_key(&self, key: &str) -> String {
+        let item = self.find_written_item(key);
+        item.map_or_else(|| key.into(), |item| self.label_for_item(&item.borrow()))
+    }
+
+    /// Whose record a verified key is: `client 3`, or `row 2 of “users”`. `None` if all clients
+    /// share their records. `op` is an operation that reads it.
+    pub fn label_for_owner(&self, key: &str, op: u8) -> Option<String> {
+        let item = self.find_written_item(key);
+        let inputs = &self.session.inputs;
+        let owner = self.sender.owner_of(key, item.as_ref());
+        if self.sender.key_owners().are_several() {
+            return Some(format!("client {}", inputs.client_in_whole_run(owner.index())));
+        }
+        let rows = match item {
+            Some(item) => item.borrow().id.rows.clone(),
+            None => {
+                let values = self.sender.unmeasured_values(owner, None);
+                values.select_rows_of_key(self.protocol.operations().get(usize::from(op))?, key);
+                values.rows.take()
+            }
+        };
+        let (file, row) = rows.first()?;
+        let row = inputs.file(file)?.table.as_ref()?.row_in_file(*row);
+        Some(format!("row {} of “{file}”", row + 1))
+    }
+
+    fn find_written_item(&self, key: &str) -> Option<SharedPoolItem> {
+        let items = self.workload.written_items.borrow();
+        self.protocol.key_pools().find_map(|pool| items.get(&(pool, key.into()))).cloned()
+    }
+
+    /// An item's key as results show it.
+    pub(crate) fn label_for_item(&self, item: &PoolItem) -> String {
+        if item.is_cell { "…".into() } else { self.session.mask(&item.key) }
+    }
+
+    /// A node's URL for results. That of a discovered node is text from a server.
+    pub fn label_for_url(&self, node: &TopologyNode, url: &BaseUrl) -> String {
+        if node.discovered { self.session.mask(&url.to_string()) } else { url.to_string() }
+    }
+
+    /// A warning for each operation whose requests the load has withheld.
+    pub fn describe_withheld_requests(&self) -> Vec<String> {
+        let describe = |WithheldOperation { op, provider }: WithheldOperation, count: u64| {
+            let is_step = !self.plan.has_weight(op);
+            let [op, provider] = [op, provider].map(|op| &self.protocol.operations()[op].name);
+            if is_step {
+                return format!(
+                    "“{provider}” may return the IDs of existing records, so fwit ended {} before “{op}”. {EXISTING_RECORDS_ADVICE}.",
+                    format_count_with_noun(count, "pass")
+                );
+            }
+            format!(
+                "“{provider}” may return the IDs of existing records, so it was sent in place of {} of “{op}”. {EXISTING_RECORDS_ADVICE}.",
+                format_count_with_noun(count, "request")
+            )
+        };
+        self.session.withheld.describe_each(describe)
+    }
+
+    /// A note for each data file that has fewer rows than there are clients.
+    pub fn describe_repeated_rows(&self) -> Vec<String> {
+        let clients = u64::from(self.identities.owner_count());
+        let mut notes = Vec::new();
+        for (name, entry) in &self.plan.data {
+            let table = self.session.inputs.file(name).and_then(|file| file.table.as_ref());
+            let Some(rows) = table.map(|table| table.row_count() as u64) else { continue };
+            if entry.order == RowOrder::PerClient && rows < clients {
+                notes.push(format!(
+                    "The data file “{name}” has {} for {}, so several clients share a row.",
+                    format_count_with_noun(rows, "row"),
+                    format_count_with_noun(clients, "client")
+                ));
+            }
+        }
+        notes
+    }
+}

@@ -1,0 +1,184 @@
+//! Sends one request of a setup or a teardown, and decides whether it has succeeded.
+
+use fwit_plan::protocol::{
+    CLIENT_KEY_NAME, HttpMethod, Operation, Protocol, is_login_or_logout_path,
+};
+use fwit_plan::secret::invalid_api_key_message;
+use fwit_quantities::sample::RequestOutcome;
+
+use super::session::WorkloadSession;
+use crate::environment::{Clock, Transport, TransportResponse};
+use crate::identity::login::{LOGIN_FORM_AGAIN, is_login_form_again};
+use crate::identity::state::Identity;
+use crate::request::exchange::{Exchange, OperationRequest};
+use crate::request::unmeasured::RetryPolicy;
+use crate::request::write_effect::may_have_taken_effect;
+use crate::run_state::SharedRunState;
+
+const UNAUTHORIZED: u16 = 401;
+
+const MISSING_KEY_ADVICE: &str = "No API key was given: enter one in the form, or use --key-env";
+
+#[derive(Debug)]
+pub(crate) struct StepSender<'a, T, C> {
+    sender: &'a SharedRunState<T, C>,
+    protocol: &'a Protocol,
+    session: &'a WorkloadSession,
+}
+
+impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        StepSender { sender: run, protocol: &run.protocol, session: &run.session }
+    }
+
+    /// Sends a setup or teardown request, and keeps the values that it captures.
+    pub async fn send_step(
+        &self,
+        step: &'a Operation,
+        identity: &'a Identity,
+        node: u16,
+    ) -> StepResult<'a> {
+        let request = self.build_step(step, identity);
+        let is_setup_of_client = is_among(step, &self.protocol.client_steps().setup);
+        let is_read = is_read(&request);
+        // Set before it is sent, because the wait for its response may be cancelled.
+        if is_setup_of_client && !is_read {
+            identity.setup.set_step_unconfirmed(true);
+        }
+        let is_idempotent =
+            request.http.method == HttpMethod::Delete || step.is_client_step && is_read;
+        let policy = if is_idempotent { RetryPolicy::Idempotent } else { RetryPolicy::AtMostOnce };
+        let result = self.sender.send_unmeasured(&request, node, policy).await;
+        let error = self.store_step_result(&request, &result).err();
+        if is_setup_of_client {
+            let has_lost_value = result.outcome == RequestOutcome::Ok && result.captured.is_err();
+            let may_have_created = may_have_taken_effect(result.outcome) || has_lost_value;
+            identity.setup.set_step_unconfirmed(may_have_created && !is_read);
+            if error.is_none() {
+                identity.setup.record_completed_step(result.status());
+            }
+        }
+        StepResult { request, result, error }
+    }
+
+    pub fn build_step(&self, step: &'a Operation, identity: &'a Identity) -> OperationRequest<'a> {
+        let values = self.sender.unmeasured_values(identity, None);
+        let http =
+            step.build_step_request(self.session.api_key.as_deref().unwrap_or_default(), &values);
+        if step.is_client_step {
+            values.keep_cells_secret();
+        }
+        let values = Some(Box::new(values));
+        OperationRequest {
+            operation: step,
+            identity,
+            http,
+            values,
+            needs_text: true,
+            repeats: None,
+        }
+    }
+
+    /// Whether the protocol has a place for a key, and the user has given none.
+    fn lacks_api_key(&self) -> bool {
+        let Some(auth) = &self.protocol.source_file().auth else { return false };
+        let mut supplied = self.session.inputs.secret_headers.names();
+        self.session.api_key.is_none()
+            && self.sender.login().is_none()
+            && !supplied.any(|name| name.eq_ignore_ascii_case(&auth.header))
+    }
+
+    /// Whether a write has ended on a page, such as a login form, that is no sign of its success.
+    fn is_write_turned_away(&self, request: &OperationRequest<'_>, result: &Exchange) -> bool {
+        let step = request.operation;
+        if is_read(request) || is_among(step, self.protocol.setup_requests()) {
+            return false;
+        }
+        // After a sign-up, a logout or a revocation, that page is also where a success leads.
+        let may_lead_to_login = is_among(step, &self.protocol.client_steps().setup)
+            || is_login_or_logout_path(&request.http.path)
+            || request.identity.is_revoked();
+        result.has_reached_interstitial() || result.is_unproven && !may_lead_to_login
+    }
+
+    /// Returns why the step has failed.
+    fn store_step_result(
+        &self,
+        request: &OperationRequest<'_>,
+        result: &Exchange,
+    ) -> Result<(), String> {
+        let step = request.operation;
+        let last_path = result.redirect_target().unwrap_or(&request.http.path);
+        let is_refused_login = |reply: &TransportResponse| {
+            is_login_form_again(&request.http, last_path, reply)
+                && !step.has_rule_for(&reply.as_protocol_response())
+        };
+        match (result.outcome, &result.captured) {
+            (RequestOutcome::Ok, _) if self.is_write_turned_away(request, result) => {
+                Err(self.sender.error_message(request, result))
+            }
+            (RequestOutcome::Ok, _)
+                if step.is_client_step && result.reply().is_some_and(is_refused_login) =>
+            {
+                // It may be a sign-up as well as a login.
+                Err(format!("{LOGIN_FORM_AGAIN}. Check the values that the request sends"))
+            }
+            (RequestOutcome::Ok, Ok(captured)) if step.is_client_step => {
+                self.store_client_values(request.identity, &captured.values)
+            }
+            (RequestOutcome::Ok, Ok(captured)) => {
+                self.session.setup.add_values(&captured.values);
+                Ok(())
+            }
+            (_, Err(error)) => Err(error.clone()),
+            // What should be deleted does not exist. But a client's setup has just created it, so
+            // the path may be wrong.
+            (RequestOutcome::NotFound, _) if !step.is_client_step || result.has_pending_attempt => {
+                Ok(())
+            }
+            _ if result.status() == UNAUTHORIZED && self.lacks_api_key() => {
+                Err(format!("{}. {MISSING_KEY_ADVICE}", self.sender.error_message(request, result)))
+            }
+            _ => Err(self.sender.error_message(request, result)),
+        }
+    }
+
+    /// Keeps the values that a step of a client has captured.
+    pub fn store_client_values(
+        &self,
+        client: &Identity,
+        values: &[(String, String)],
+    ) -> Result<(), String> {
+        for (name, value) in values {
+            self.session.add_secret(client, name, value);
+        }
+        if let Some((_, key)) = values.iter().find(|(name, _)| name == CLIENT_KEY_NAME) {
+            // The teardown would delete it.
+            if Some(key) == self.session.api_key.as_ref() {
+                return Err(format!("“{CLIENT_KEY_NAME}” is the run's own key, and not a new one"));
+            }
+            if let Some(problem) = invalid_api_key_message(key) {
+                return Err(format!("“{CLIENT_KEY_NAME}” {problem}"));
+            }
+            client.set_own_key(key.clone());
+        }
+        client.set_values(values);
+        Ok(())
+    }
+}
+
+fn is_read(request: &OperationRequest<'_>) -> bool {
+    matches!(request.http.method, HttpMethod::Get | HttpMethod::Head)
+}
+
+fn is_among(step: &Operation, steps: &[Operation]) -> bool {
+    steps.iter().any(|other| std::ptr::eq(other, step))
+}
+
+/// A setup or teardown request, and its result.
+#[derive(Debug)]
+pub(crate) struct StepResult<'a> {
+    pub request: OperationRequest<'a>,
+    pub result: Exchange,
+    pub error: Option<String>,
+}
