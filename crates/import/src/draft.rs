@@ -15,7 +15,7 @@ mod series;
 
 use std::collections::{BTreeMap, HashMap};
 
-use fwit_analysis::run::view::{SubscriberResults, ThresholdResult};
+use fwit_analysis::run::view::{ErrorSample, SubscriberResults, ThresholdResult};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::OperationRecord;
@@ -27,11 +27,12 @@ use fwit_run_file::slowest::SlowRequest;
 use fwit_stats::histogram::record_latency;
 use fwit_stats::slowest::SLOWEST_PER_OPERATION;
 
-use self::clients::ClientStats;
-use self::errors::TimedErrorGroup;
+use self::clients::{ClientStats, DraftClients};
+use self::errors::{DraftErrors, ErrorKey, TimedErrorGroup};
 use self::series::SecondBucket;
 use crate::overrides::ValueInterpretation;
 use crate::script_results::ScriptPlanAndHopCounts;
+use crate::time_span::TimeSpan;
 
 pub use self::names::{MAX_OPERATIONS, OpNodeIndex};
 
@@ -89,10 +90,9 @@ pub struct RunDraft {
     has_samples: bool,
     first_us: i64,
     last_us: i64,
-    clients: Vec<ClientStats>,
-    client_indexes: HashMap<String, usize>,
+    clients: DraftClients,
     slowest: SlowestByOperation,
-    errors: Vec<TimedErrorGroup>,
+    errors: DraftErrors,
     warnings: BTreeMap<String, WarningRecord>,
     op_indexes: HashMap<String, usize>,
     node_indexes: HashMap<String, usize>,
@@ -123,10 +123,9 @@ impl RunDraft {
             has_samples: false,
             first_us: 0,
             last_us: 0,
-            clients: Vec::new(),
-            client_indexes: HashMap::new(),
+            clients: DraftClients::default(),
             slowest: SlowestByOperation::default(),
-            errors: Vec::new(),
+            errors: DraftErrors::default(),
             warnings: BTreeMap::new(),
             op_indexes: HashMap::new(),
             node_indexes: HashMap::new(),
@@ -377,6 +376,140 @@ impl RunDraft {
         } else if has_capacity {
             self.warnings.insert(text, WarningRecord { times: 1, is_routine });
         }
+    }
+
+    fn add_client_sample(
+        &mut self,
+        client_name: &str,
+        op_node: OpNodeIndex,
+        s: &RequestSample<'_>,
+    ) -> Option<u32> {
+        let (client_index, client) = self.client_entry(client_name)?;
+        client.record_sample(op_node, s);
+        Some(client_index)
+    }
+
+    /// Adds a client's number of successful requests and their mean latency for one operation, for
+    /// tools that report nothing more.
+    pub(crate) fn add_client_summary(
+        &mut self,
+        client_name: &str,
+        (op, kind): (&str, Option<OperationKind>),
+        count: u64,
+        mean_us: f64,
+    ) {
+        let op = self.register_op(op, kind);
+        if let Some((_, client)) = self.client_entry(client_name) {
+            client.set_summary(op, count, mean_us);
+        }
+    }
+
+    pub(crate) fn add_errors_for_client(&mut self, client_name: &str, error_count: u64) {
+        if let Some((_, client)) = self.client_entry(client_name) {
+            client.add_errors(error_count);
+        }
+    }
+
+    /// Warns if there are too many clients to add this one.
+    fn client_entry(&mut self, client_name: &str) -> Option<(u32, &mut ClientStats)> {
+        if !self.clients.has_room_for(client_name) {
+            self.warn(format!(
+                "It has more than {MAX_CLIENTS} clients: the chart shows the first of them."
+            ));
+            return None;
+        }
+        Some(self.clients.entry(client_name))
+    }
+
+    fn add_error_sample(
+        &mut self,
+        op_node: OpNodeIndex,
+        s: &RequestSample<'_>,
+        ended: Option<i64>,
+        client: Option<u32>,
+    ) {
+        let text = match (s.error.trim(), s.status) {
+            ("", 0) => s.outcome.label().to_string(),
+            ("", status) => format!("HTTP {status}"),
+            (text, 0) => text.to_string(),
+            (text, status) if text.starts_with(&status.to_string()) => text.to_string(),
+            (text, status) => format!("HTTP {status}: {text}"),
+        };
+        let at_us = ended.unwrap_or_default();
+        let took = s.latency_us.unwrap_or_default();
+        let sample = ended.map(|at_us| ErrorSample {
+            at_us: at_us.max(0).unsigned_abs(),
+            client: client.unwrap_or_default(),
+            status: s.status,
+            took_us: took,
+        });
+        self.errors.add(
+            self.error_key(op_node, s.outcome, &text),
+            1,
+            Some(TimeSpan::instant(at_us)),
+            sample,
+        );
+    }
+
+    /// Adds `count` failures with the same message, and their first and last timestamp if the tool
+    /// reports them.
+    pub(crate) fn add_error_details(
+        &mut self,
+        op_node: OpNodeIndex,
+        outcome: RequestOutcome,
+        message: &str,
+        count: u64,
+        span: Option<TimeSpan>,
+    ) {
+        self.errors.add(self.error_key(op_node, outcome, message), count, span, None);
+    }
+
+    fn error_key<'a>(
+        &self,
+        op_node: OpNodeIndex,
+        outcome: RequestOutcome,
+        text: &'a str,
+    ) -> ErrorKey<'a> {
+        ErrorKey { op: self.op_name(op_node), node: self.node_name(op_node.node), outcome, text }
+    }
+
+    pub(crate) fn has_errors(&self) -> bool {
+        !self.errors.groups().is_empty()
+    }
+
+    /// Replaces failures whose message is `placeholder` with those of the same operation in
+    /// `reasons`. The number of requests does not change. Returns how many are left unexplained.
+    pub(crate) fn explain_failures(&mut self, placeholder: &str, reasons: &RunDraft) -> u64 {
+        for reason in reasons.errors.groups() {
+            self.explain_group(placeholder, reason);
+        }
+        self.errors.remove_empty_groups();
+        let unexplained =
+            self.errors.groups().iter().filter(|timed| timed.group.text == placeholder);
+        unexplained.fold(0, |sum: u64, timed| sum.saturating_add(timed.group.count))
+    }
+
+    fn explain_group(&mut self, placeholder: &str, reason: &TimedErrorGroup) {
+        let TimedErrorGroup { group, span } = reason;
+        let kind = self.ops.iter().find(|op| op.name == group.op).map(|op| op.known_kind());
+        let Some(kind) = kind else { return };
+        let Some((previous_outcome, count)) = self.errors.take_unexplained(placeholder, group)
+        else {
+            return;
+        };
+
+        let op_node = self.op_node_index(&group.op, kind, "");
+        self.remove_requests(op_node, previous_outcome, count);
+        self.add_requests(op_node, group.outcome, count);
+        // If the run has no start, times can't be converted to its clock.
+        let has_times = *span != TimeSpan::default() && self.has_time_range();
+        self.add_error_details(
+            op_node,
+            group.outcome,
+            &group.text,
+            count,
+            has_times.then_some(*span),
+        );
     }
 }
 

@@ -1,8 +1,7 @@
 //! The statistics of each virtual user or thread.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 
-use fwit_plan::protocol::OperationKind;
 use fwit_run_file::format::{ClientOperationStats, ClientRecord};
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 
@@ -61,84 +60,68 @@ impl ClientStats {
             _ => UsedNodes::Several,
         };
     }
+
+    pub fn record_sample(&mut self, op_node: OpNodeIndex, sample: &RequestSample<'_>) {
+        self.errors += u64::from(sample.outcome.is_error());
+        if let Some(us) = sample.latency_us
+            && sample.outcome.is_success()
+        {
+            self.record_success(op_node, us);
+        }
+    }
+
+    pub fn set_summary(&mut self, op: usize, count: u64, mean_us: f64) {
+        self.ops.insert(op, ClientOpStats { count, mean_us, m2: 0.0 });
+    }
+
+    pub fn add_errors(&mut self, count: u64) {
+        self.errors = self.errors.saturating_add(count);
+    }
 }
 
-impl RunDraft {
-    /// The index and statistics of the client with this name, or `None` if there are too many
-    /// clients.
-    fn client_entry(&mut self, client_name: &str) -> Option<(u32, &mut ClientStats)> {
-        let index = match self.client_indexes.get(client_name) {
-            Some(index) => *index,
-            None if self.clients.len() >= MAX_CLIENTS => {
-                self.warn(format!(
-                    "It has more than {MAX_CLIENTS} clients: the chart shows the first of them."
-                ));
-                return None;
-            }
-            None => {
-                let name = truncate_to_line(client_name);
-                self.clients.push(ClientStats { name, ..ClientStats::default() });
-                self.client_indexes.insert(client_name.to_string(), self.clients.len() - 1);
-                self.clients.len() - 1
-            }
-        };
-        let client = self.clients.get_mut(index)?;
-        Some((u32::try_from(index).unwrap_or(u32::MAX), client))
+/// The clients in the order of their first appearance.
+#[derive(Clone, Debug, Default)]
+pub(super) struct DraftClients {
+    stats: Vec<ClientStats>,
+    indexes: HashMap<String, usize>,
+}
+
+impl DraftClients {
+    pub fn count(&self) -> usize {
+        self.stats.len()
     }
 
-    pub(super) fn add_client_sample(
-        &mut self,
-        client_name: &str,
-        op_node: OpNodeIndex,
-        s: &RequestSample<'_>,
-    ) -> Option<u32> {
-        let (client_index, client) = self.client_entry(client_name)?;
-        client.errors += u64::from(s.outcome.is_error());
-        if let Some(us) = s.latency_us
-            && s.outcome.is_success()
-        {
-            client.record_success(op_node, us);
+    pub fn has_room_for(&self, name: &str) -> bool {
+        self.count() < MAX_CLIENTS || self.indexes.contains_key(name)
+    }
+
+    /// The index and the statistics of a client, which is added if it is new.
+    pub fn entry(&mut self, name: &str) -> (u32, &mut ClientStats) {
+        let index = self.indexes.get(name).copied().unwrap_or(self.count());
+        if index == self.count() {
+            self.stats.push(ClientStats { name: truncate_to_line(name), ..ClientStats::default() });
+            self.indexes.insert(name.to_string(), index);
         }
-        Some(client_index)
+        (index as u32, &mut self.stats[index])
     }
 
-    /// Adds a client's number of successful requests and their mean latency for one operation, for
-    /// tools that report nothing more.
-    pub(crate) fn add_client_summary(
-        &mut self,
-        client_name: &str,
-        (op, kind): (&str, Option<OperationKind>),
-        count: u64,
-        mean_us: f64,
-    ) {
-        let op = self.register_op(op, kind);
-        if let Some((_, client)) = self.client_entry(client_name) {
-            client.ops.insert(op, ClientOpStats { count, mean_us, m2: 0.0 });
-        }
-    }
-
-    pub(crate) fn add_errors_for_client(&mut self, client_name: &str, error_count: u64) {
-        if let Some((_, client)) = self.client_entry(client_name) {
-            client.errors = client.errors.saturating_add(error_count);
-        }
-    }
-
-    pub(super) fn build_client_records(&self) -> Vec<ClientRecord> {
+    /// `draft` has the names of the operations and nodes.
+    pub fn to_records(&self, draft: &RunDraft) -> Vec<ClientRecord> {
         let record = |client: &ClientStats| {
             let home = match client.nodes {
                 UsedNodes::One(node) => Some(node),
-                UsedNodes::None | UsedNodes::Several => (self.node_count() == 1).then_some(0),
+                UsedNodes::None | UsedNodes::Several => (draft.node_count() == 1).then_some(0),
             };
             let ops =
-                client.ops.iter().map(|(op, stats)| (self.op_name_at(*op), stats.to_record()));
+                client.ops.iter().map(|(op, stats)| (draft.op_name_at(*op), stats.to_record()));
             ClientRecord {
                 name: client.name.clone(),
-                home: home.and_then(|node| self.known_node_name(node)).unwrap_or_default(),
+                home: home.and_then(|node| draft.known_node_name(node)).unwrap_or_default(),
                 sticky_node: None,
                 errors: client.errors,
                 ops: ops.collect(),
             }
         };
-        self.clients.iter().map(record).collect()
+        self.stats.iter().map(record).collect()
     }
 }

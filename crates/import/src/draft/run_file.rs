@@ -76,12 +76,12 @@ impl RunDraft {
             nodes: self.build_node_records(),
             reported: self.reported_summaries.clone(),
             series: self.build_time_series_record(origin.shift_s),
-            clients: self.build_client_records(),
+            clients: self.clients.to_records(self),
             subscribers: self.subscribers.clone(),
-            errors: self.build_error_groups(origin.start_us),
+            errors: self.errors.to_records(origin.start_us),
             slowest: self.build_slow_requests(origin.start_us),
             concurrency: ConcurrencyStats {
-                clients: self.clients_planned.unwrap_or(self.clients.len() as u32),
+                clients: self.clients_planned.unwrap_or(self.clients.count() as u32),
                 effective: self.mean_in_flight(measured_s),
                 offered_per_s: self.offered_per_s,
                 ..ConcurrencyStats::default()
