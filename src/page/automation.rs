@@ -148,7 +148,7 @@ fn start_run(actions: PageActions, plan: &JsValue, options: &JsValue) -> Result<
     plan.cluster
         .add_trusted_origins(&script.trusted_origins)
         .map_err(|problems| js_error_from_problems(&problems))?;
-    actions.engine.confirm_origins(&script.trusted_origins);
+    actions.engine.inputs.update(|inputs| inputs.confirm_origins(&script.trusted_origins));
     Ok(promise_of_result_file(&|on_end| {
         let options = RunOptions {
             api_key: script.api_key.clone(),
@@ -174,7 +174,7 @@ fn start_experiment(
         other => js_error(other.to_string()),
     })?;
     let script = ScriptOptions::parse(options)?;
-    actions.engine.confirm_origins(&script.trusted_origins);
+    actions.engine.inputs.update(|inputs| inputs.confirm_origins(&script.trusted_origins));
     let experiment = experiment
         .with_trusted_origins(&script.trusted_origins)
         .map_err(|problems| js_error_from_problems(&problems))?;
@@ -503,7 +503,7 @@ fn with_data_files(
         Reflect::get(&options, &"data".into()).ok().and_then(|data| data.dyn_into::<Object>().ok());
     let entries = data.map(|data| Object::entries(&data)).unwrap_or_default();
     if entries.length() == 0 {
-        actions.engine.set_script_files(Vec::new());
+        actions.engine.inputs.update(|inputs| inputs.set_script_files(Vec::new()));
         return start(&options);
     }
     future_to_promise(async move {
@@ -512,7 +512,7 @@ fn with_data_files(
             let name = entry.get(0).as_string().unwrap_or_default();
             files.push(read_script_file(&name, entry.get(1)).await?);
         }
-        actions.engine.set_script_files(files);
+        actions.engine.inputs.update(|inputs| inputs.set_script_files(files));
         start(&options).await
     })
 }

@@ -33,6 +33,7 @@ use std::sync::Arc;
 
 use fwit_quantities::units::Micros;
 
+use self::chaos::{ChaosAction, FaultId, unknown_fault_message};
 use crate::protocol::{Login, Protocol};
 
 pub use self::address_list::parse_address_list;
@@ -145,6 +146,38 @@ impl Plan {
 
     pub fn row_order(&self, data_file: &str) -> RowOrder {
         self.data.get(data_file).map(|entry| entry.order).unwrap_or_default()
+    }
+
+    /// Reports the faults that can't be injected. For a fault that the protocol does not define,
+    /// `can_undo_external_fault` returns whether it can be undone, or `None` if no command injects
+    /// it.
+    pub fn unsupported_fault_problems(
+        &self,
+        can_undo_external_fault: impl Fn(&str) -> Option<bool>,
+    ) -> Vec<ValidationProblem> {
+        let mut found = Vec::new();
+        for (i, ChaosRule { text, action, .. }) in self.chaos.iter().enumerate() {
+            let ChaosAction::Fault { fault: FaultId::External(name), duration, .. } = action else {
+                continue;
+            };
+            let flag = |flag: &str| format!(" --{flag} '{name}=COMMAND ${{node}}'");
+            let undo = if duration.is_some() { flag("undo") } else { String::new() };
+            let message = match can_undo_external_fault(name) {
+                Some(has_undo) if has_undo || duration.is_none() => continue,
+                Some(_) => format!("“{name}” can't be undone: leave “for …” out, or add{undo}"),
+                None if self.cluster.sim.is_some() => {
+                    unknown_fault_message(name, &self.cluster.protocol)
+                }
+                None => {
+                    let unknown = unknown_fault_message(name, &self.cluster.protocol);
+                    let fault = flag("fault");
+                    format!("{unknown}. A command can inject it: fwit run --native{fault}{undo}")
+                }
+            };
+            found
+                .push(ValidationProblem::new(format!("chaos.{i}"), format!("“{text}”: {message}")));
+        }
+        found
     }
 }
 

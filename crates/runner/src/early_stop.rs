@@ -22,8 +22,6 @@ use fwit_stats::histogram::{histogram_mean, recorded_buckets};
 use fwit_stats::sequential::{self, BatchedRatioEstimator, ConfidenceBounds};
 use hdrhistogram::Histogram;
 
-use crate::report::RunReporter;
-
 /// Measured time between checks, and before the first one.
 const CHECK_INTERVAL: Micros = Micros(1_000_000);
 
@@ -38,32 +36,35 @@ pub struct ThresholdCheckHistory {
     had_finished_request: bool,
 }
 
-impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
+impl ThresholdCheckHistory {
     /// Stops the run if an aborting threshold is certainly violated. Checks at most once per second
     /// of the measured window, however often it is called.
-    pub fn enforce_abort_thresholds(&self, live: &LiveSnapshot, state: &mut ThresholdCheckHistory) {
-        let run: &LiveRun<T, C> = self.run;
+    pub fn enforce_abort_thresholds<T: Transport, C: Clock>(
+        &mut self,
+        run: &LiveRun<T, C>,
+        live: &LiveSnapshot,
+    ) {
         let recorder = run.shared.recording.recorder.borrow();
         let RunWindows { start, measured_from: from, measured_to: to } = recorder.window_bounds();
         let measured = Micros(live.elapsed_us).since(from.since(start));
         let seconds = measured.0 / CHECK_INTERVAL.0;
         let is_stopped = run.stopping_threshold().is_some();
         if live.phase != LiveRunPhase::Measuring
-            || seconds <= state.last_checked_second
+            || seconds <= self.last_checked_second
             || is_stopped
         {
             return;
         }
 
-        state.last_checked_second = seconds;
+        self.last_checked_second = seconds;
         let thresholds = &run.shared.plan.thresholds;
         let aborting_count = thresholds.iter().filter(|t| t.abort).count();
         let planned = to.since(from).0.div_ceil(CHECK_INTERVAL.0);
         let alpha = sequential::bonferroni_alpha_per_look(planned, aborting_count);
         let has_finished_request = live.view.total.successes() + live.view.total.errors() > 0;
-        let is_first_with_data = has_finished_request && !state.had_finished_request;
-        state.had_finished_request = has_finished_request;
-        state.batches.resize(thresholds.len(), BatchedRatioEstimator::default());
+        let is_first_with_data = has_finished_request && !self.had_finished_request;
+        self.had_finished_request = has_finished_request;
+        self.batches.resize(thresholds.len(), BatchedRatioEstimator::default());
 
         let check = ThresholdCheckInput {
             recorder: &recorder,
@@ -73,7 +74,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             is_first_with_data,
             alpha,
         };
-        let list = thresholds.iter().zip(&live.view.file.thresholds).zip(&mut state.batches);
+        let list = thresholds.iter().zip(&live.view.file.thresholds).zip(&mut self.batches);
         let mut failed = None;
         for ((threshold, result), batches) in list.filter(|((t, _), _)| t.abort) {
             let bounds = check.update_confidence_bounds(threshold, result, batches);

@@ -12,6 +12,7 @@ use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::data::RunInputs;
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
+use fwit_runner::early_stop::ThresholdCheckHistory;
 use fwit_runner::report::{RunMetadata, RunReporter};
 use fwit_worker_protocol::{FromWorker, RunFailure, SerializedRunCheckpoint, StartRequest};
 
@@ -79,14 +80,14 @@ impl RunTask {
             },
             clock.now(),
         );
-        let thresholds = RefCell::default();
+        let thresholds = RefCell::new(ThresholdCheckHistory::default());
         let on_snapshot = |run: &HostRun<H>| {
             host.report_disturbances(
                 &mut run.shared.recording.disturbances.borrow_mut(),
                 clock.now(),
             );
             let live = take_snapshot(run, handle);
-            RunReporter::new(run).enforce_abort_thresholds(&live, &mut thresholds.borrow_mut());
+            thresholds.borrow_mut().enforce_abort_thresholds(run, &live);
             host.send_message(FromWorker::Snapshot(Box::new(live)));
             checkpoints.send_if_due(host, run, handle);
         };

@@ -10,6 +10,7 @@ use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_engine::sim::variants::transports_for_variants;
 use fwit_quantities::units::Micros;
+use fwit_runner::early_stop::ThresholdCheckHistory;
 use fwit_runner::experiment::run_experiment;
 use fwit_runner::report::{RunMetadata, RunReporter};
 use fwit_worker_protocol::RunFailure;
@@ -51,12 +52,12 @@ impl RunTask {
         let may_abort = self.plan.thresholds.iter().any(|threshold| threshold.abort);
         self.start.api_key = None;
         let (run, start) = self.into_live_run(transport.into(), clock.clone().into(), handle);
-        let thresholds = RefCell::default();
+        let thresholds = RefCell::new(ThresholdCheckHistory::default());
         let work = run.execute(|run| {
             if may_abort {
                 let reporter = RunReporter::new(run);
                 let live = reporter.live_snapshot(usize::MAX);
-                reporter.enforce_abort_thresholds(&live, &mut thresholds.borrow_mut());
+                thresholds.borrow_mut().enforce_abort_thresholds(run, &live);
             }
             on_second(run);
         });

@@ -288,7 +288,7 @@ impl PageActions {
         let origins = failure.untrusted_origins.clone();
         let [question, label] = trust_origins_prompt(&origins, failure.is_untrusted_login);
         let trust = Callback::new(move |()| {
-            self.engine.confirm_origins(&origins);
+            self.engine.inputs.update(|inputs| inputs.confirm_origins(&origins));
             retry(&origins);
         });
         let cancel = Callback::new(|()| {});

@@ -129,7 +129,7 @@ pub fn HttpApiInputs(form: PlanFormState) -> impl IntoView {
         view! {
             <p class="note note-warn">
                 {format!("The login sends your credentials to {origin}. ")}
-                <button type="button" class="button" on:click=move |_| engine.confirm_origins(std::slice::from_ref(&origin))>"Trust this origin"</button>
+                <button type="button" class="button" on:click=move |_| engine.inputs.update(|inputs| inputs.confirm_origins(std::slice::from_ref(&origin)))>"Trust this origin"</button>
             </p>
         }
     };

@@ -16,11 +16,13 @@ use fwit_analysis::experiment::view::{ExperimentProgress, ExperimentView};
 use fwit_analysis::run::view::{LiveSnapshot, PerSecondView};
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::load::controls::RunControl;
-use fwit_plan::plan::{Plan, serialization};
+use fwit_plan::data::{SuppliedFile, SuppliedInputs};
+use fwit_plan::plan::{DataFileEntry, Plan, serialization};
 use fwit_view_model::page::snapshot_buffer::{SnapshotBuffer, extend_history};
 use fwit_worker_protocol::native::{NativeLoad, NativeStatus, QueuedRun};
 use fwit_worker_protocol::{
-    FromWorker, RunFailure, SerializedRunCheckpoint, StartRequest, ToWorker, WorkerQuery,
+    DescribeDataFile, FromWorker, RunFailure, SerializedRunCheckpoint, StartRequest, ToWorker,
+    WorkerQuery,
 };
 use leptos::prelude::*;
 
@@ -651,6 +653,29 @@ impl EngineClient {
         if self.is_native_run() {
             self.handle_worker_message(message);
         }
+    }
+
+    /// Checks a file against a protocol, and keeps it. `on_done` gets its entry for the plan.
+    pub fn add_data_file(
+        self,
+        protocol_json: String,
+        file: SuppliedFile,
+        on_done: impl FnOnce(Result<DataFileEntry, String>) + 'static,
+    ) {
+        self.send_request(DescribeDataFile { protocol_json, file: file.clone() }, move |reply| {
+            let entry = reply.and_then(|json| {
+                fwit_plan::json::parse_json::<DataFileEntry>(json.as_bytes())
+                    .map_err(|error| error.to_string())
+            });
+            if let Ok(entry) = &entry {
+                self.inputs.update(|inputs| inputs.add_picked_file(file, entry));
+            }
+            on_done(entry);
+        });
+    }
+
+    fn take_inputs_for(self, plan: &Plan) -> SuppliedInputs {
+        self.inputs.try_update_untracked(|inputs| inputs.take_for(plan)).unwrap_or_default()
     }
 }
 

@@ -450,7 +450,10 @@ impl PlanFormState {
         let is_masked = source.text.contains(SECRET_MASK);
         if applied.cookies.is_some() || !is_masked {
             let cookies = applied.cookies.map(|value| cookies_for(&target.draft, value));
-            self.engine.get_value().set_pasted_cookies(cookies);
+            self.engine
+                .get_value()
+                .inputs
+                .update_untracked(|inputs| inputs.set_pasted_cookies(cookies));
         }
         if let Some(key) = applied.credentials {
             let mut credentials = Credentials::new(key, std::slice::from_ref(&target.draft));

@@ -88,7 +88,7 @@ impl TestRun {
     }
 
     pub fn enforce_abort_thresholds(&self, live: &LiveSnapshot, state: &mut ThresholdCheckHistory) {
-        RunReporter::new(self).enforce_abort_thresholds(live, state);
+        state.enforce_abort_thresholds(self, live);
     }
 }
 

@@ -1,8 +1,6 @@
 //! Asks a node for its status, which includes what it knows about the leader.
 
 use super::capture::ValueExtractor;
-use super::compile::ProtocolCompiler;
-use super::file::LeaderHintSpec;
 use super::request::{ProtocolRequest, RequestTemplate};
 use super::response_rules::{BodyCondition, ResponseBody};
 use super::{CUSTOM_PROTOCOL, Protocol};
@@ -153,18 +151,4 @@ fn is_html(text: &str) -> bool {
     let begins_with =
         |tag: &str| text.get(..tag.len()).is_some_and(|start| start.eq_ignore_ascii_case(tag));
     begins_with("<!doc") || begins_with("<html")
-}
-
-impl ProtocolCompiler {
-    /// `None` for a hint in a header, which needs no extractor.
-    pub(super) fn compile_leader_hint(&mut self, hint: &LeaderHintSpec) -> Option<ValueExtractor> {
-        match (&hint.pointer, &hint.header) {
-            (Some(pointer), None) => {
-                return self.compile_pointer_extractor("hint.pointer", Some(pointer));
-            }
-            (None, Some(header)) => self.check_header("hint.header", header, ""),
-            _ => self.add_problem("hint", "needs a pointer or a header"),
-        }
-        None
-    }
 }

@@ -1,10 +1,8 @@
 //! The endpoint at which nodes report their metrics, and the metrics' names.
 
 use super::Protocol;
-use super::compile::ProtocolCompiler;
-use super::file::{RequestSpec, ServerMetricsSpec};
-use super::http_method::HttpMethod;
-use super::request::{ProtocolRequest, RequestTemplate};
+use super::file::ServerMetricsSpec;
+use super::request::ProtocolRequest;
 
 /// The metrics that are read from a node, in this order: CPU seconds so far, resident bytes, tasks,
 /// open files. The names are those of Prometheus's process collector, and Go's for goroutines.
@@ -14,21 +12,6 @@ pub const DEFAULT_SERVER_METRIC_NAMES: [&str; 4] = [
     "go_goroutines",
     "process_open_fds",
 ];
-
-impl ProtocolCompiler {
-    /// Compiles the request for a node's metrics.
-    pub(super) fn compile_metrics_request(
-        &mut self,
-        spec: &ServerMetricsSpec,
-    ) -> Option<RequestTemplate> {
-        let request = RequestSpec::new(HttpMethod::Get, &spec.path);
-        let compiled = self.compile_request("vitals", &request)?;
-        if compiled.path.has_placeholders() {
-            self.add_problem("vitals.path", "has no key and no value: write it out");
-        }
-        Some(compiled)
-    }
-}
 
 impl ServerMetricsSpec {
     /// The names of the metrics, in the order of [`DEFAULT_SERVER_METRIC_NAMES`].

@@ -4,10 +4,7 @@ use std::collections::BTreeMap;
 
 use fwit_plan::data::{MAX_DATA_FILE_BYTES, SuppliedCookies, SuppliedFile, SuppliedInputs};
 use fwit_plan::plan::{DataFileEntry, Plan};
-use fwit_worker_protocol::DescribeDataFile;
-use leptos::prelude::*;
 
-use super::EngineClient;
 use crate::browser::files::InputFile;
 
 const MAX_DATA_FILE_MIB: u64 = MAX_DATA_FILE_BYTES / (1024 * 1024);
@@ -44,6 +41,38 @@ impl UserInputs {
     pub fn is_confirmed(&self, origin: &str) -> bool {
         self.confirmed_origins.iter().any(|confirmed| confirmed == origin)
     }
+
+    pub(super) fn add_picked_file(&mut self, file: SuppliedFile, entry: &DataFileEntry) {
+        self.picked.insert(file.name.clone(), PickedFile { sha256: entry.sha256.clone(), file });
+    }
+
+    pub fn set_script_files(&mut self, files: Vec<SuppliedFile>) {
+        self.from_script = files;
+    }
+
+    pub fn set_pasted_cookies(&mut self, cookies: Option<SuppliedCookies>) {
+        self.pasted_cookies = cookies;
+    }
+
+    /// Records that the user allows logins at these origins.
+    pub fn confirm_origins(&mut self, origins: &[String]) {
+        self.confirmed_origins.extend_from_slice(origins);
+    }
+
+    /// The inputs for one start of a plan. A script's files are used only once.
+    pub(super) fn take_for(&mut self, plan: &Plan) -> SuppliedInputs {
+        let mut files = std::mem::take(&mut self.from_script);
+        if files.is_empty() {
+            let picked = plan.data.iter().filter_map(|(name, entry)| self.picked_file(name, entry));
+            files.extend(picked.cloned());
+        }
+        SuppliedInputs {
+            files,
+            confirmed_origins: self.confirmed_origins.clone(),
+            cookies: self.pasted_cookies.clone().filter(|cookies| cookies.are_for(&plan.cluster)),
+            ..SuppliedInputs::default()
+        }
+    }
 }
 
 /// Reads a data file into memory.
@@ -56,67 +85,4 @@ pub async fn read_data_file(name: &str, file: &InputFile) -> Result<SuppliedFile
         format!("The data file “{name}” ({}) can't be used. {error}", file.name)
     })?;
     Ok(SuppliedFile { name: name.into(), file_name: file.name.clone(), bytes })
-}
-
-impl EngineClient {
-    /// Checks a file against a protocol, and keeps it. `on_done` gets its entry for the plan.
-    pub fn add_data_file(
-        self,
-        protocol_json: String,
-        file: SuppliedFile,
-        on_done: impl FnOnce(Result<DataFileEntry, String>) + 'static,
-    ) {
-        self.send_request(DescribeDataFile { protocol_json, file: file.clone() }, move |reply| {
-            let entry = reply.and_then(|json| {
-                fwit_plan::json::parse_json::<DataFileEntry>(json.as_bytes())
-                    .map_err(|error| error.to_string())
-            });
-            if let Ok(entry) = &entry {
-                self.inputs.update(|inputs| {
-                    drop(inputs.picked.insert(
-                        file.name.clone(),
-                        PickedFile { sha256: entry.sha256.clone(), file },
-                    ));
-                });
-            }
-            on_done(entry);
-        });
-    }
-
-    pub fn set_script_files(self, files: Vec<SuppliedFile>) {
-        self.inputs.update(|inputs| inputs.from_script = files);
-    }
-
-    pub fn set_pasted_cookies(self, cookies: Option<SuppliedCookies>) {
-        self.inputs.update_untracked(|inputs| inputs.pasted_cookies = cookies);
-    }
-
-    /// Records that the user allows logins at these origins.
-    pub fn confirm_origins(self, origins: &[String]) {
-        self.inputs.update(|inputs| inputs.confirmed_origins.extend_from_slice(origins));
-    }
-
-    pub(super) fn take_inputs_for(self, plan: &Plan) -> SuppliedInputs {
-        let take = |inputs: &mut UserInputs| {
-            let mut files = std::mem::take(&mut inputs.from_script);
-            if files.is_empty() {
-                files.extend(
-                    plan.data
-                        .iter()
-                        .filter_map(|(name, entry)| inputs.picked_file(name, entry))
-                        .cloned(),
-                );
-            }
-            SuppliedInputs {
-                files,
-                confirmed_origins: inputs.confirmed_origins.clone(),
-                cookies: inputs
-                    .pasted_cookies
-                    .clone()
-                    .filter(|cookies| cookies.are_for(&plan.cluster)),
-                ..SuppliedInputs::default()
-            }
-        };
-        self.inputs.try_update_untracked(take).unwrap_or_default()
-    }
 }

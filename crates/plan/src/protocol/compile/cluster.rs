@@ -6,8 +6,8 @@ use crate::protocol::encoding::PlaceholderEncoding;
 use crate::protocol::events::{EventStreamConfig, StreamResumeConfig};
 use crate::protocol::faults::{ProtocolFault, validate_fault_name};
 use crate::protocol::file::{
-    EventStreamSpec, FaultSpec, LeaderDiscoverySpec, ProtocolFile, RequestSpec, StreamResumeSpec,
-    ValueEncoding, ValueExtractorSpec,
+    EventStreamSpec, FaultSpec, LeaderDiscoverySpec, LeaderHintSpec, ProtocolFile, RequestSpec,
+    ServerMetricsSpec, StreamResumeSpec, ValueEncoding, ValueExtractorSpec,
 };
 use crate::protocol::http_method::HttpMethod;
 use crate::protocol::json_lookup::JsonPointer;
@@ -224,6 +224,31 @@ impl ProtocolCompiler {
             self.add_problem("leader", "its requests have no key and no value: write them out");
         }
         Some(leader)
+    }
+
+    /// `None` for a hint in a header, which needs no extractor.
+    pub(super) fn compile_leader_hint(&mut self, hint: &LeaderHintSpec) -> Option<ValueExtractor> {
+        match (&hint.pointer, &hint.header) {
+            (Some(pointer), None) => {
+                return self.compile_pointer_extractor("hint.pointer", Some(pointer));
+            }
+            (None, Some(header)) => self.check_header("hint.header", header, ""),
+            _ => self.add_problem("hint", "needs a pointer or a header"),
+        }
+        None
+    }
+
+    /// Compiles the request for a node's metrics.
+    pub(super) fn compile_metrics_request(
+        &mut self,
+        spec: &ServerMetricsSpec,
+    ) -> Option<RequestTemplate> {
+        let request = RequestSpec::new(HttpMethod::Get, &spec.path);
+        let compiled = self.compile_request("vitals", &request)?;
+        if compiled.path.has_placeholders() {
+            self.add_problem("vitals.path", "has no key and no value: write it out");
+        }
+        Some(compiled)
     }
 }
 
