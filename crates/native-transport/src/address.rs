@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use fwit_engine::environment::TransportError;
 use fwit_plan::plan::BaseUrl;
+use fwit_plan::url_parts::without_scheme;
 use hyper::Uri;
 use hyper::header::HeaderValue;
 use hyper::http::uri::InvalidUri;
@@ -36,7 +37,7 @@ impl OriginAddress {
     ) -> Result<OriginAddress, TransportError> {
         let base = BaseUrl::parse(base).map_err(TransportError::Network)?;
         let root = base.origin();
-        let authority = root.split_once("://").map_or(root.as_str(), |(_, rest)| rest);
+        let authority = without_scheme(&root);
         let authority = HeaderValue::from_str(authority)
             .map_err(|_| TransportError::Network(format!("{root} can't be sent as a header")))?;
         let path = base.path().trim_end_matches('/').to_owned();

@@ -11,9 +11,10 @@ use fwit_engine::environment::{
     Clock as _, MAX_BODY_BYTES, RedirectMode, TimingAvailability, TransportError, TransportRequest,
     TransportResponse,
 };
-use fwit_engine::request::redirect_rules::{method_after_redirect, split_origin_and_path};
+use fwit_engine::request::redirect_rules::method_after_redirect;
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{self, HttpMethod, RequestHeaders};
+use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use fwit_quantities::units::Micros;
 use hyper::header::{self, HeaderMap, HeaderValue};

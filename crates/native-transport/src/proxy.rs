@@ -8,6 +8,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::Bytes;
 use fwit_engine::environment::TransportError;
 use fwit_plan::protocol::percent_decode;
+use fwit_plan::url_parts::split_scheme;
 use fwit_process::format_error_chain;
 use http_body_util::Empty;
 use hyper::client::conn::http1;
@@ -127,12 +128,12 @@ impl FromStr for Proxy {
 
     fn from_str(text: &str) -> Result<Proxy, &'static str> {
         const FORM: &str = "write http://HOST:PORT or http://USER:PASSWORD@HOST:PORT. In a password, percent-encode #, / and ?";
-        let rest = match text.split_once("://") {
-            Some((scheme, rest)) if scheme.eq_ignore_ascii_case("http") => rest,
-            Some(_) => {
+        let rest = match split_scheme(text) {
+            (Some(scheme), rest) if scheme.eq_ignore_ascii_case("http") => rest,
+            (Some(_), _) => {
                 return Err("fwit supports only http:// proxies. They also carry https requests");
             }
-            None => text,
+            (None, rest) => rest,
         };
         // The parser would drop port 80 from an http URL.
         let url =

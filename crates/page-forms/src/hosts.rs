@@ -1,6 +1,7 @@
 //! The hosts that a plan's load goes to.
 
 use fwit_plan::plan::{BaseUrl, Plan, PlanDraft};
+use fwit_plan::url_parts::without_scheme;
 use fwit_view_model::number_format::join_with_and;
 
 /// The nodes, and those of their extra addresses that are more than another name for a port of this
@@ -43,5 +44,5 @@ pub(crate) fn describe_hosts(plan: &Plan) -> String {
 
 /// Without the scheme's default port.
 pub(crate) fn host_and_port(url: &BaseUrl) -> String {
-    url.origin().split_once("://").unwrap_or_default().1.into()
+    without_scheme(&url.origin()).into()
 }

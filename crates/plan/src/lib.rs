@@ -16,4 +16,5 @@ pub mod plan;
 pub mod protocol;
 pub mod secret;
 pub mod text_encoding;
+pub mod url_parts;
 pub mod yaml;

@@ -10,6 +10,7 @@ use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::protocol::file::CaptureSpec;
 use fwit_plan::secret::is_secret_name;
+use fwit_plan::url_parts::UrlParts;
 
 use self::options::parse_curl_args;
 use self::variables::{
@@ -33,10 +34,7 @@ use crate::shell::{
     is_curl_program, is_generator,
 };
 use crate::typed_url::is_url;
-use crate::urls::{
-    OriginAndPath, UrlHalves, last_path_segment, looks_like_url, split_before_path,
-    split_origin_and_path,
-};
+use crate::urls::{OriginAndPath, last_path_segment, looks_like_url, parse_http_url};
 
 /// Reads all curl commands of a text.
 pub(crate) fn import_curl_commands(
@@ -192,7 +190,7 @@ impl OutputAssignment {
 /// The names of the variables in the paths of URLs.
 fn variables_in_urls(commands: &[ShellCommand]) -> BTreeSet<String> {
     let words = commands.iter().flat_map(|command| &command.args);
-    let paths = words.filter(|word| looks_like_url(word)).map(|url| split_before_path(url).path);
+    let paths = words.filter(|word| looks_like_url(word)).map(|url| UrlParts::new(url).after_host);
     let names = paths.flat_map(|path| path.split(VARIABLE_START).skip(1));
     names.filter_map(|rest| Some(rest.split_once(VARIABLE_END)?.0.into())).collect()
 }
@@ -224,7 +222,7 @@ impl ResponseVariables {
             {
                 // A whole path, such as `projects/1/items/2`, keeps its slashes.
                 let is_whole_path =
-                    out.ends_with('/') && split_before_path(&out).path == "/" && rest.is_empty();
+                    out.ends_with('/') && UrlParts::new(&out).after_host == "/" && rest.is_empty();
                 let encoder = if is_whole_path && !is_id_or_key_name(name) { "|raw" } else { "" };
                 let collection = self.missing_collection(name, &out);
                 out += &format!("{collection}{marker}{encoder}}}{rest}");
@@ -481,7 +479,7 @@ fn glob_alternatives(inside: &str, close: char) -> Option<Vec<String>> {
 
 /// Replaces the variables of loops in the host by lists of their values.
 fn expand_loop_variables_in_host(url: &str, variables: &ShellVariables) -> String {
-    let UrlHalves { before_path: host, path } = split_before_path(url);
+    let UrlParts { before_path: host, after_host: path, .. } = UrlParts::new(url);
     let mut host = host.to_string();
     for (name, list) in variables.loops() {
         host = host.replace(&mark_variable(name), list);
@@ -497,14 +495,14 @@ fn resolve_origin_and_path(
 ) -> Option<OriginAndPath> {
     let mut url = url.to_string();
     for _ in 0..MAX_VARIABLE_DEPTH {
-        let UrlHalves { before_path: host, path } = split_before_path(&url);
+        let UrlParts { before_path: host, after_host: path, .. } = UrlParts::new(&url);
         let Some((start, rest)) = host.split_once(VARIABLE_START) else { break };
         let Some((name, end)) = rest.split_once(VARIABLE_END) else { break };
         let Some(value) = variables.get(name) else { break };
         let value = if end.is_empty() { value.trim_end_matches('/') } else { value };
         url = format!("{start}{value}{end}{path}");
     }
-    let UrlHalves { before_path: host, path } = split_before_path(&url);
+    let UrlParts { before_path: host, after_host: path, .. } = UrlParts::new(&url);
     if host.contains(VARIABLE_START) {
         notes.push(format!(
             "{} is a variable: type the cluster's address.",
@@ -513,7 +511,7 @@ fn resolve_origin_and_path(
         let path = if path.starts_with('/') { path.into() } else { format!("/{path}") };
         return Some(OriginAndPath { origin: String::new(), path });
     }
-    split_origin_and_path(&url)
+    parse_http_url(&url)
 }
 
 /// Replaces the double braces of Postman's variables by variable markers.

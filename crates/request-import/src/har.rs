@@ -9,6 +9,7 @@ use fwit_plan::protocol::edit::{is_literal_id, strip_query};
 use fwit_plan::protocol::file::CaptureSpec;
 use fwit_plan::protocol::{HttpMethod, encode_query_value, is_identifier, percent_decode};
 use fwit_plan::secret::is_secret_name;
+use fwit_plan::url_parts::{has_scheme, without_query};
 use serde_json::Value;
 
 use crate::credentials::auth_spec_from_header;
@@ -22,7 +23,7 @@ use crate::placeholders::{
     reference_marker,
 };
 use crate::recorded_response::{RecordedResponse, TimeSpan};
-use crate::urls::{OriginAndPath, split_origin_and_path};
+use crate::urls::{OriginAndPath, parse_http_url};
 use crate::{RequestOrder, service_filter};
 
 /// Reads all requests of an archive, except those for page assets.
@@ -41,7 +42,7 @@ pub(crate) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAn
             continue;
         };
         let page = if is_page(entry) { Some(url) } else { request_header(entry, "referer") };
-        pages.extend(page.and_then(split_origin_and_path).map(|url| url.origin));
+        pages.extend(page.and_then(parse_http_url).map(|url| url.origin));
         if is_browser_traffic(entry, method, url, order) {
             continue;
         }
@@ -137,7 +138,7 @@ fn is_page_asset(mime: &str, url: &str) -> bool {
     {
         return true;
     }
-    let path = url.split(['?', '#']).next().unwrap_or_default();
+    let path = without_query(url);
     let name = path.rsplit('/').next().unwrap_or_default();
     let end = name.rsplit_once('.').map(|(_, end)| end.to_ascii_lowercase());
     !mime.ends_with("json") && end.is_some_and(|end| ASSET_EXTENSIONS.contains(&end.as_str()))
@@ -154,7 +155,7 @@ fn read_request(
     let Some(method) = HttpMethod::ALL.into_iter().find(|m| m.name() == method) else {
         return Err(format!("{method} {url} was left out: fwit does not send {method}."));
     };
-    let Some(OriginAndPath { origin, path }) = split_origin_and_path(url) else {
+    let Some(OriginAndPath { origin, path }) = parse_http_url(url) else {
         return Err(format!("“{url}” is not an HTTP URL: it was left out."));
     };
 
@@ -363,7 +364,7 @@ fn merge_redirects(requests: &mut Vec<ImportedRequest>) {
 fn find_next_hop(request: &ImportedRequest, later: &[ImportedRequest]) -> Option<usize> {
     let response = request.response.as_ref().filter(|response| response.is_redirect())?;
     let location = response.location()?;
-    let path = match split_origin_and_path(location).filter(|_| location.contains("://")) {
+    let path = match parse_http_url(location).filter(|_| has_scheme(location)) {
         Some(OriginAndPath { origin, path }) => (origin == request.origin).then_some(path)?,
         None if location.starts_with('/') => location.split('#').next()?.into(),
         None => format!("{}/{location}", request.path.split('?').next()?.rsplit_once('/')?.0),

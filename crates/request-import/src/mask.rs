@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use fwit_plan::json::to_compact_string;
 use fwit_plan::secret::{AUTH_SCHEMES, is_secret_name};
+use fwit_plan::url_parts::has_scheme;
 
 use crate::imported_protocol::ImportedProtocol;
 
@@ -19,7 +20,7 @@ impl ImportedProtocol {
         // The next import of the text must still find the data and the addresses.
         ranges.retain(|range| {
             let value = &text[range.clone()];
-            !protocol.contains(value) && !value.contains("://")
+            !protocol.contains(value) && !has_scheme(value)
         });
         if let Some(credentials) = &self.credentials {
             // Of `user:password`, only the password is secret.

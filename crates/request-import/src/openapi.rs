@@ -9,6 +9,7 @@ mod sample;
 
 use fwit_plan::protocol::file::AuthSpec;
 use fwit_plan::protocol::{HttpMethod, MAX_OPERATIONS, percent_decode};
+use fwit_plan::url_parts::has_scheme;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -18,7 +19,7 @@ use crate::id_names::is_key_container_name;
 use crate::imported_request::{ImportedRequest, RequestsAndNotes};
 use crate::notes::{NoteKind, Notes};
 use crate::service_filter;
-use crate::urls::{OriginAndPath, split_origin_and_path};
+use crate::urls::{OriginAndPath, parse_http_url};
 
 /// The operations of a document, in its order.
 pub(crate) fn list_operations(document: &Value) -> Result<Vec<OperationChoice>, String> {
@@ -351,10 +352,10 @@ fn first_server(document: &Value, servers: [Option<&Value>; 3], notes: &mut Note
         url.insert_str(0, "http:");
     }
     // `localhost:8080/api` lacks the scheme.
-    if url.split('/').next().is_some_and(|host| host.contains(':')) && !url.contains("://") {
+    if url.split('/').next().is_some_and(|host| host.contains(':')) && !has_scheme(&url) {
         url.insert_str(0, "http://");
     }
-    if !url.contains("://") {
+    if !has_scheme(&url) {
         notes.push(NO_SERVER_NOTE.into());
         return Server {
             origin: String::new(),
@@ -370,7 +371,7 @@ fn first_server(document: &Value, servers: [Option<&Value>; 3], notes: &mut Note
             others.join(" or ")
         ));
     }
-    match split_origin_and_path(&url) {
+    match parse_http_url(&url) {
         Some(OriginAndPath { origin, path }) if origin.contains(['{', '}']) => {
             notes.push(format!("{origin} has a part to fill in: type the cluster's address."));
             Server { origin: String::new(), base_path: normalize_base_path(&path) }

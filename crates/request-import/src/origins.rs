@@ -1,7 +1,9 @@
 //! Reads the parts of an origin such as `http://api.shop.test:8080`.
 
+use fwit_plan::url_parts::{split_scheme, without_scheme};
+
 pub(crate) fn origin_host(origin: &str) -> &str {
-    let rest = origin.split_once("://").map_or(origin, |(_, rest)| rest);
+    let rest = without_scheme(origin);
     match rest.rsplit_once(':') {
         Some((host, port)) if !port.ends_with(']') => host,
         _ => rest,
@@ -17,7 +19,8 @@ pub(crate) struct SchemeAndPort<'a> {
 }
 
 pub(crate) fn scheme_and_port(origin: &str) -> SchemeAndPort<'_> {
-    let (scheme, host) = origin.split_once("://").unwrap_or(("", origin));
+    let (scheme, host) = split_scheme(origin);
+    let scheme = scheme.unwrap_or_default();
     let port = host.rsplit_once(':').map(|(_, port)| port).filter(|port| !port.ends_with(']'));
     let default_port = if scheme == "https" { "443" } else { "80" };
     SchemeAndPort { scheme, port: port.filter(|port| !port.is_empty() && *port != default_port) }

@@ -1,9 +1,10 @@
 //! Reads a URL that a user has typed, possibly without its scheme.
 
 use fwit_plan::protocol::percent_decode;
+use fwit_plan::url_parts::{UrlParts, has_scheme};
 
 use crate::placeholders::escape_unknown_placeholders;
-use crate::urls::{OriginAndPath, percent_encode_url, split_before_path, split_origin_and_path};
+use crate::urls::{OriginAndPath, parse_http_url, percent_encode_url};
 
 /// The parts of a URL that a user has typed.
 #[derive(Clone, PartialEq, Eq)]
@@ -24,9 +25,8 @@ impl std::fmt::Debug for TypedUrl {
 impl TypedUrl {
     /// `None` unless it is an HTTP URL. The scheme may be left out.
     pub fn parse(url: &str) -> Option<TypedUrl> {
-        let OriginAndPath { origin, path } = split_origin_and_path(url)?;
-        let authority = split_before_path(url).before_path.rsplit("://").next().unwrap_or_default();
-        let credentials = authority.rsplit_once('@').map(|(credentials, _)| {
+        let OriginAndPath { origin, path } = parse_http_url(url)?;
+        let credentials = UrlParts::new(url).credentials.map(|credentials| {
             percent_decode(credentials) + if credentials.contains(':') { "" } else { ":" }
         });
         Some(TypedUrl {
@@ -40,8 +40,8 @@ impl TypedUrl {
 /// Whether a word is certainly a URL and not a file's name: it has a scheme or a port, or its host
 /// is `localhost` or an IP address.
 pub fn is_url(word: &str) -> bool {
-    let host = split_before_path(word).before_path.rsplit('@').next().unwrap_or_default();
-    word.contains("://")
+    let host = UrlParts::new(word).before_path.rsplit('@').next().unwrap_or_default();
+    has_scheme(word)
         || host == "localhost"
         || host.parse::<std::net::Ipv4Addr>().is_ok()
         || host

@@ -2,6 +2,7 @@
 
 use fwit_plan::protocol::{encode_query_value, is_url_safe_char};
 use fwit_plan::secret::is_secret_parameter;
+use fwit_plan::url_parts::{UrlParts, has_scheme};
 
 use crate::notes::{NoteKind, Notes};
 use crate::placeholders::{VARIABLE_MARKERS, VARIABLE_START};
@@ -14,41 +15,22 @@ pub(crate) struct OriginAndPath {
     pub path: String,
 }
 
-/// A URL as it was written, cut in two.
-pub(crate) struct UrlHalves<'a> {
-    /// The scheme, the credentials, the host and the port.
-    pub before_path: &'a str,
-    /// With the query and the fragment.
-    pub path: &'a str,
-}
-
 /// Splits an absolute URL into its origin and its path with query. `None` if it is not one.
-pub(crate) fn split_origin_and_path(url: &str) -> Option<OriginAndPath> {
+pub(crate) fn parse_http_url(url: &str) -> Option<OriginAndPath> {
     let url = url.trim();
-    let (scheme, rest) = match url.split_once("://") {
-        Some((scheme, rest)) => (scheme.to_ascii_lowercase(), rest),
-        None => ("http".to_string(), url),
-    };
-    if !["http", "https"].contains(&scheme.as_str()) {
+    let parts = UrlParts::new(url);
+    if parts.scheme.is_some() && !parts.is_http() {
         return None;
     }
-    let at = rest.find(['/', '?', '#']).unwrap_or(rest.len());
-    let (authority, path) = rest.split_at(at);
+    let scheme = parts.scheme.unwrap_or("http").to_ascii_lowercase();
     // User name and password are removed: the address is shown.
-    let host = authority.rsplit('@').next().unwrap_or_default();
+    let host = parts.host;
     if host.is_empty() || host.chars().any(char::is_whitespace) || has_unencoded_password(url) {
         return None;
     }
-    let path = path.split('#').next().unwrap_or_default();
+    let path = parts.target();
     let path = if path.starts_with('/') { path.to_string() } else { format!("/{path}") };
     Some(OriginAndPath { origin: format!("{scheme}://{host}"), path })
-}
-
-pub(crate) fn split_before_path(url: &str) -> UrlHalves<'_> {
-    let after = url.find("://").map_or(0, |at| at + "://".len());
-    let end = url[after..].find(['/', '?', '#']).map_or(url.len(), |end| after + end);
-    let (before_path, path) = url.split_at(end);
-    UrlHalves { before_path, path }
 }
 
 /// What to tell the user if [`has_unencoded_password`]. The URL must not be quoted.
@@ -57,7 +39,7 @@ pub const UNENCODED_PASSWORD_ADVICE: &str =
 
 /// Whether a URL is like `http://user:pass#word@host`, whose password would be read as a port.
 pub fn has_unencoded_password(url: &str) -> bool {
-    let UrlHalves { before_path, path } = split_before_path(url);
+    let UrlParts { before_path, after_host: path, .. } = UrlParts::new(url);
     let host = before_path.rsplit(['/', '@', ']']).next().unwrap_or_default();
     let port = host.split_once(':').map(|(_, port)| port);
     let is_port = |port: &str| port.parse::<u16>().is_ok() || port.starts_with(VARIABLE_MARKERS);
@@ -66,10 +48,9 @@ pub fn has_unencoded_password(url: &str) -> bool {
 
 /// The URL without `user:password@`. `None` if it has no credentials.
 pub(crate) fn strip_credentials(url: &str) -> Option<String> {
-    let UrlHalves { before_path, path } = split_before_path(url);
-    let (before_host, host) = before_path.rsplit_once('@')?;
-    Some(match before_host.split_once("://") {
-        Some((scheme, _)) if !scheme.is_empty() => format!("{scheme}://{host}{path}"),
+    let UrlParts { scheme, credentials, host, after_host: path, .. } = UrlParts::new(url);
+    credentials.map(|_| match scheme {
+        Some(scheme) if !scheme.is_empty() => format!("{scheme}://{host}{path}"),
         _ => format!("{host}{path}"),
     })
 }
@@ -130,13 +111,13 @@ pub(crate) fn percent_encode_url(text: &str) -> String {
 
 /// Whether a token looks like a URL: it has a scheme, or begins with a host name.
 pub(crate) fn looks_like_url(word: &str) -> bool {
-    if word.contains("://") {
+    if has_scheme(word) {
         return !word.starts_with("://");
     }
     if word.starts_with(VARIABLE_START) || word.starts_with("{{") {
         return true;
     }
-    let UrlHalves { before_path, path } = split_before_path(word);
+    let UrlParts { before_path, after_host: path, .. } = UrlParts::new(word);
     let host = before_path.rsplit('@').next().unwrap_or_default();
     if host.starts_with('[') {
         return host.contains(']');

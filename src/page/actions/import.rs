@@ -10,6 +10,7 @@ use fwit_import::{ImportError, MAX_RESULT_FILES, MAX_SCANNED_FILES};
 use fwit_page_forms::target::has_requests;
 use fwit_plan::plan::serialization;
 use fwit_plan::text_encoding::decode_text_file;
+use fwit_plan::url_parts::without_query;
 use fwit_run_file::relabel::{
     is_same_run_ignoring_labels, replace_id_in_json, replace_name_in_json, unused_run_id,
 };
@@ -529,7 +530,7 @@ fn file_name_from_url(url: &str) -> String {
     if url.starts_with("data:") {
         return "link".into();
     }
-    let path = url.split(['?', '#']).next().unwrap_or(url);
+    let path = without_query(url);
     let last_segment = path.rsplit('/').find(|part| !part.is_empty()).unwrap_or(url);
     last_segment.replace("%2F", "/")
 }

@@ -6,6 +6,7 @@ use std::rc::Rc;
 
 use fwit_plan::plan::{BaseUrl, ClusterConfig};
 use fwit_plan::protocol::NodeStatus;
+use fwit_plan::url_parts::without_query;
 
 /// Maximum number of nodes that a run adds after redirects.
 const MAX_DISCOVERED_NODES: usize = 64;
@@ -176,7 +177,7 @@ impl ClusterTopology {
         if let Some(base) = BaseUrl::from_response_url(response_url, request_path)? {
             return Ok(base);
         }
-        let url = BaseUrl::parse(response_url.split(['?', '#']).next().unwrap_or(response_url))?;
+        let url = BaseUrl::parse(without_query(response_url))?;
         let known = self.addresses.iter().map(|l| &l.url).chain(self.nodes.iter().map(|n| &n.url));
         let longest = known
             .filter(|base| url.is_same_or_subpath_of(base))

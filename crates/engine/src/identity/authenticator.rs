@@ -17,11 +17,11 @@ use fwit_plan::protocol::{
     EventStreamKind, EventSubscription, Login, LoginCredentials, Protocol, ProtocolRequest,
     RequestHeaders, SET_COOKIE,
 };
+use fwit_plan::url_parts::{UrlParts, split_origin_and_path};
 use fwit_stats::random::RandomStream;
 
 use super::state::Identity;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
-use crate::request::redirect_rules::split_origin_and_path;
 use crate::start_error::RunStartError;
 use crate::workload::session::WorkloadSession;
 
@@ -338,8 +338,8 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             .first()
             .filter(|_| is_node)
             .map_or_else(|| origin.into(), |node| node.url.origin());
-        let site = match (headers.get("host"), site.split_once("://")) {
-            (Some(host), Some((scheme, _))) => format!("{scheme}://{host}"),
+        let site = match (headers.get("host"), UrlParts::new(&site).scheme) {
+            (Some(host), Some(scheme)) => format!("{scheme}://{host}"),
             _ => site,
         };
         format!("{site}{}{path}", prefix.trim_end_matches('/'))

@@ -5,6 +5,7 @@ use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{Login, ProtocolRequest, SET_COOKIE};
 use fwit_plan::secret::mentions_password;
+use fwit_plan::url_parts::{split_origin_and_path, without_query};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, capitalize};
 
@@ -17,9 +18,7 @@ use crate::environment::{
 use crate::load::route::home_node;
 use crate::request::error_message::{failing_rule_message, failure_message};
 use crate::request::exchange::MAX_REDIRECTS;
-use crate::request::redirect_rules::{
-    method_after_redirect, redirected_request, split_origin_and_path,
-};
+use crate::request::redirect_rules::{method_after_redirect, redirected_request};
 use crate::workload::request_values::RequestValues;
 
 /// How long the first login is retried after timeouts and server errors.
@@ -348,8 +347,7 @@ pub(crate) fn is_login_form_again(
     last_path: &str,
     reply: &TransportResponse,
 ) -> bool {
-    let page_of =
-        |path: &'_ str| path.split('?').next().unwrap_or_default().trim_end_matches('/').to_owned();
+    let page_of = |path: &'_ str| without_query(path).trim_end_matches('/').to_owned();
     let mut fields = request.body.split('&').filter_map(|field| field.split_once('='));
     let sends_password = fields.any(|(name, _)| mentions_password(name));
     if !sends_password

@@ -4,11 +4,12 @@ use fwit_plan::protocol::{
     CapturedValues, DynamicValues as _, Operation, OperationArgs, ProtocolRequest,
     is_login_or_logout_path,
 };
+use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::traffic::RedirectChain;
 
-use super::redirect_rules::{ReachedPage, redirect_target_label, split_origin_and_path};
+use super::redirect_rules::{ReachedPage, redirect_target_label};
 use crate::environment::{TimingAvailability, TransportError, TransportResponse};
 use crate::identity::state::Identity;
 use crate::load::permits::ConnectionPermit;

@@ -6,13 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders, percent_decode};
-
-/// A URL's origin, and its path with the query.
-pub fn split_origin_and_path(url: &str) -> Option<(&str, &str)> {
-    let host = url.find("://")? + 3;
-    let end = url[host..].find('/').map_or(url.len(), |at| host + at);
-    Some((&url[..end], if end == url.len() { "/" } else { &url[end..] }))
-}
+use fwit_plan::url_parts::{split_origin_and_path, without_query};
 
 /// The method with which to follow a redirect. `None` if it leads to the same request at another
 /// node, or if following it could change another resource or hide that a write was not executed.
@@ -89,10 +83,6 @@ pub(super) fn redirect_target_label(location: &str, base: &str) -> String {
         (Some((origin, path)), Some((own, _))) if origin == own => path.into(),
         _ => location.into(),
     }
-}
-
-pub(super) fn without_query(path: &str) -> &str {
-    path.split('?').next().unwrap_or_default()
 }
 
 fn last_segment(path: &str) -> &str {

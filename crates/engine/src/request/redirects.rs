@@ -2,12 +2,12 @@
 
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{HttpMethod, Protocol, ProtocolRequest};
+use fwit_plan::url_parts::{split_origin_and_path, without_query};
 use fwit_quantities::units::Micros;
 
 use super::exchange::{Exchange, MAX_REDIRECTS, MovedRequest, OperationRequest};
 use super::redirect_rules::{
     ends_with_path, is_same_request, method_after_redirect, redirected_request,
-    split_origin_and_path, without_query,
 };
 use crate::cluster::leader_search::LeaderSearch;
 use crate::environment::{Clock, Transport, TransportError, TransportResponse};

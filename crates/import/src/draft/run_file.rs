@@ -4,6 +4,7 @@ use std::hash::{Hash, Hasher};
 
 use fwit_analysis::run::view::{GeneratorHealth, HealthVerdict};
 use fwit_plan::plan::serialization::{ClusterSection, LoadSection, NodeEntry, PlanFile};
+use fwit_plan::url_parts::has_scheme;
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{
@@ -176,8 +177,7 @@ impl RunDraft {
     }
 
     fn build_plan_file(&self, name: String, measured_s: f64) -> PlanFile {
-        let nodes =
-            self.measurements.nodes.iter().enumerate().filter(|(_, url)| url.contains("://"));
+        let nodes = self.measurements.nodes.iter().enumerate().filter(|(_, url)| has_scheme(url));
         let nodes = nodes.map(|(i, url)| NodeEntry {
             raft: None,
             admin: None,

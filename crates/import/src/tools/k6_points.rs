@@ -17,6 +17,7 @@ use std::borrow::Cow;
 use std::collections::HashSet;
 use std::io::BufRead;
 
+use fwit_plan::url_parts::has_scheme;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::LatencyDetail;
 use serde::Deserialize;
@@ -505,7 +506,7 @@ fn add_request_to_draft(draft: &mut RunDraft, point: &RequestPoint<'_>) -> bool 
         op: &operation_name(truncate_name(point.method), name),
         kind: Some(kind_from_method(point.method)),
         // The tag `url` repeats the name if the script set one.
-        url: if point.url.contains("://") { point.url } else { "" },
+        url: if has_scheme(point.url) { point.url } else { "" },
         began_us: Some(ended_us.saturating_sub_unsigned(latency_us)),
         latency_us: Some(latency_us),
         outcome,
@@ -528,7 +529,7 @@ fn add_request_to_draft(draft: &mut RunDraft, point: &RequestPoint<'_>) -> bool 
 
 /// The operation name, such as `GET /kv`. If the request's name is a URL, only its path is used.
 fn operation_name<'a>(method: &str, name: &'a str) -> Cow<'a, str> {
-    let path = if name.contains("://") || name.is_empty() { url_path(name) } else { name };
+    let path = if has_scheme(name) || name.is_empty() { url_path(name) } else { name };
     if method.is_empty() { Cow::Borrowed(path) } else { Cow::Owned(format!("{method} {path}")) }
 }
 

@@ -17,6 +17,7 @@
 use std::collections::BTreeMap;
 
 use fwit_analysis::run::view::ThresholdResult;
+use fwit_plan::url_parts::has_scheme;
 use fwit_run_file::format::UNEXPLAINED_K6_FAILURE;
 use fwit_run_file::import_source::{LatencyDetail, ReportedSummary};
 use serde::Deserialize;
@@ -365,7 +366,7 @@ fn parse_single_tag(tag: &str) -> Option<(&str, &str)> {
     let (key, value) = inner.split_once(':')?;
     let key = key.trim();
     let value = value.trim().trim_matches('"');
-    let is_single = !value.is_empty() && !value.contains(',') && !value.contains("://");
+    let is_single = !value.is_empty() && !value.contains(',') && !has_scheme(value);
     (is_single && !key.is_empty()).then_some((key, value))
 }
 

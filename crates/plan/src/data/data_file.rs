@@ -10,6 +10,7 @@ use super::table::{self, DataTable};
 use crate::plan::{BaseUrl, DataFileEntry};
 use crate::protocol::{DataFileUse, MULTIPART_BOUNDARY, encode_query_value, is_url_safe_char};
 use crate::text_encoding::decode_text_file;
+use crate::url_parts::UrlParts;
 
 /// Maximum size of a data file. A browser's worker holds about three copies while it reads one.
 pub const MAX_DATA_FILE_BYTES: u64 = 512 * 1024 * 1024;
@@ -128,13 +129,8 @@ fn url_lines(text: &str) -> impl Iterator<Item = (u64, &str)> {
 
 /// The origin, and the rest without its fragment. `None` unless it is an HTTP URL.
 fn split_url(url: &str) -> Option<(&str, &str)> {
-    let (scheme, rest) = url.split_once("://")?;
-    if !["http", "https"].iter().any(|known| scheme.eq_ignore_ascii_case(known)) {
-        return None;
-    }
-    let (origin, target) =
-        url.split_at(url.len() - rest.len() + rest.find(['/', '?', '#']).unwrap_or(rest.len()));
-    Some((origin, target.split('#').next()?))
+    let parts = UrlParts::new(url);
+    parts.is_http().then(|| (parts.before_path, parts.target()))
 }
 
 /// The origin of the first URL, if the text begins like a list of URLs. It may have credentials.

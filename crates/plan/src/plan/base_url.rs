@@ -4,6 +4,7 @@ use std::fmt;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
 use crate::protocol::encode_query_value;
+use crate::url_parts::{split_scheme, without_query};
 
 /// Scheme, host, optional port and optional base path of a node, without credentials, query,
 /// fragment, or a slash at the end. The host is in lower case and the scheme's default port is left
@@ -27,15 +28,15 @@ impl BaseUrl {
         if text.is_empty() {
             return Err("is empty: write an address such as http://127.0.0.1:7101".into());
         }
-        let (secure, rest) = match text.split_once("://") {
-            Some((scheme, rest)) if scheme.eq_ignore_ascii_case("http") => (false, rest),
-            Some((scheme, rest)) if scheme.eq_ignore_ascii_case("https") => (true, rest),
-            Some((scheme, _)) => {
+        let (secure, rest) = match split_scheme(text) {
+            (Some(scheme), rest) if scheme.eq_ignore_ascii_case("http") => (false, rest),
+            (Some(scheme), rest) if scheme.eq_ignore_ascii_case("https") => (true, rest),
+            (Some(scheme), _) => {
                 return Err(format!(
                     "has the scheme “{scheme}”: a browser can load http:// and https:// only"
                 ));
             }
-            None => (false, text),
+            (None, rest) => (false, rest),
         };
         let (authority, path) = rest.find('/').map_or((rest, ""), |at| rest.split_at(at));
         if rest.contains(['?', '#']) {
@@ -247,10 +248,6 @@ fn parse_base_path(path: &str) -> Result<String, String> {
         }
     }
     Ok(path.to_string())
-}
-
-fn without_query(url: &str) -> &str {
-    url.split(['?', '#']).next().unwrap_or(url)
 }
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::address_list::{AddressListEntry, parse_address_list};
 use super::duration::{parse_duration_to_millis, parse_duration_to_seconds, parse_rate_per_second};
+use crate::url_parts::has_scheme;
 
 /// The sections of the form.
 pub const SECTION_LOAD: &str = "Load";
@@ -442,7 +443,7 @@ fn parse_nodes(text: &str) -> Result<Value, String> {
     }
     let node = |(i, listed): (usize, AddressListEntry)| {
         let AddressListEntry { name, address } = listed;
-        let url = if address.contains("://") { address } else { format!("http://{address}") };
+        let url = if has_scheme(&address) { address } else { format!("http://{address}") };
         json!({ "name": name.unwrap_or_else(|| format!("n{}", i + 1)), "url": url })
     };
     let all: Vec<Value> = parse_address_list(text).into_iter().enumerate().map(node).collect();

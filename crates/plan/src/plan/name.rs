@@ -3,6 +3,7 @@
 use super::presets::PRESET_PLAN_NAME;
 use super::{LoadModel, LoadStage, Plan, SIM_PRESETS, SimCluster, preset_sim_cluster};
 use crate::protocol::HttpMethod;
+use crate::url_parts::has_scheme;
 
 /// The name of a simulation that is not a preset.
 pub const CUSTOM_SCENARIO_NAME: &str = "own simulation";
@@ -129,7 +130,7 @@ impl Plan {
         let words = Vec::from_iter(self.name.split(' '));
         let ([method, url] | [method, url, "and", _, "more"]) = words[..] else { return false };
         HttpMethod::ALL.iter().any(|known| known.name() == method)
-            && url.contains("://")
+            && has_scheme(url)
             && !self.cluster.protocol.sends_status_requests()
     }
 

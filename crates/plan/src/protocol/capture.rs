@@ -10,6 +10,7 @@ use super::json_lookup::JsonPointer;
 use super::request_verbs::is_literal_id;
 use super::response_rules::ResponseBody;
 use crate::json::{parse_keeping_digits, text_of_value};
+use crate::url_parts::without_query;
 
 pub const SET_COOKIE: &str = "Set-Cookie";
 pub(super) const LOCATION: &str = "Location";
@@ -154,7 +155,7 @@ fn missing_value_message(place: &CaptureSpec, purpose: &str) -> String {
 
 /// `17` for `https://api.test/items/17/?a=b`, and for `/items/17/_history/1`.
 fn id_in_url(url: &str, collections: &[String]) -> String {
-    let path = url.split(['?', '#']).next().unwrap_or_default();
+    let path = without_query(url);
     let path = path.split("/_history/").next().unwrap_or_default().trim_end_matches('/');
     let segments: Vec<&str> = path.rsplit('/').collect();
     let in_collection =

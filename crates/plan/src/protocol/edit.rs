@@ -19,6 +19,7 @@ use super::template_text::{
 };
 use crate::json::digits_of_placeholder;
 use crate::secret::is_credential_name;
+use crate::url_parts::without_query;
 
 pub use super::path_parts::strip_query;
 pub use super::request_fields::edit_body_fields;
@@ -163,7 +164,7 @@ pub fn unique_operation_name(
     request: &RequestSpec,
     used_names: &mut BTreeSet<String>,
 ) -> String {
-    let path = request.path.split(['?', '#']).next().unwrap_or_default();
+    let path = without_query(&request.path);
     let last = path
         .rsplit('/')
         .find(|part| !part.is_empty() && !mentions_any_placeholder(part) && !is_literal_id(part));

@@ -2,6 +2,7 @@
 
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::secret::is_secret_name;
+use fwit_plan::url_parts::UrlParts;
 
 use super::arguments::{
     advice_for_unsupported, parse_multipart_argument, parse_urlencode_argument,
@@ -27,7 +28,7 @@ use crate::placeholders::{
 use crate::typed_url::TypedUrl;
 use crate::urls::{
     OriginAndPath, UNENCODED_PASSWORD_ADVICE, has_unencoded_password, looks_like_url,
-    remove_dot_segments, split_before_path, strip_credentials,
+    remove_dot_segments, strip_credentials,
 };
 
 /// How much of the words that are no URLs a note quotes.
@@ -289,7 +290,7 @@ impl CurlOptions {
     /// A variable becomes the key if it is named like one, or is also in a URL's path.
     fn resolve_body_variables(&mut self, variables: &ShellVariables, notes: &mut Notes) {
         let Some(body) = self.raw.body.take() else { return };
-        let paths: String = self.urls.iter().map(|url| split_before_path(url).path).collect();
+        let paths: String = self.urls.iter().map(|url| UrlParts::new(url).after_host).collect();
         let placeholder = |name: &str| match name {
             "version" => "${version}",
             _ if is_id_or_key_name(name) || paths.contains(&mark_variable(name)) => KEY_PLACEHOLDER,

@@ -8,6 +8,7 @@ use std::fmt;
 use fwit_analysis::grouping::GroupingChoice;
 use fwit_plan::plan::{BaseUrl, MAX_NODES};
 use fwit_plan::protocol::{encode_query_value, percent_decode};
+use fwit_plan::url_parts::has_scheme;
 
 use super::query::{query_list_values, query_values};
 use crate::comparison::compared_runs::ComparedRuns;
@@ -267,7 +268,7 @@ fn parse_prefill(query: &str) -> PlanPrefill {
 
 /// Reads a comma-separated list of nodes. Some tools percent-encode the whole list once more.
 fn parse_node_list(list: &str) -> Vec<(String, String)> {
-    let is_double_encoded = !list.contains('=') && !list.contains("://");
+    let is_double_encoded = !list.contains('=') && !has_scheme(list);
     let list = if is_double_encoded { percent_decode(list) } else { list.to_string() };
     list.split(',').filter(|node| !node.trim().is_empty()).map(parse_node).collect()
 }
@@ -275,7 +276,7 @@ fn parse_node_list(list: &str) -> Vec<(String, String)> {
 /// Reads `n1=http://…`, or an address without a name. A `=` after `://` belongs to the address.
 fn parse_node(text: &str) -> (String, String) {
     let (name, url) = match text.split_once('=') {
-        Some((name, url)) if !name.contains("://") => (name, url),
+        Some((name, url)) if !has_scheme(name) => (name, url),
         _ => ("", text),
     };
     (percent_decode(name).trim().to_string(), percent_decode(url).trim().to_string())

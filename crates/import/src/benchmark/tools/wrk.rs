@@ -12,6 +12,7 @@
 //! - Not in the file: the start time, per-second values, the statuses of failed requests, and
 //!   whether requests read or wrote.
 
+use fwit_plan::url_parts::has_scheme;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 
@@ -125,7 +126,7 @@ fn is_wrk2_command(line: &str) -> bool {
     let mut args = line.split_whitespace();
     let program = args.find_map(|word| {
         let name = word.rsplit('/').next().filter(|name| matches!(*name, "wrk" | "wrk2"));
-        name.filter(|_| !word.contains("://"))
+        name.filter(|_| !has_scheme(word))
     });
     let is_rate = |word: &str| word.starts_with("-R") || word.starts_with("--rate");
     program.is_some_and(|name| {

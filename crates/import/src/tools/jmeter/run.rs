@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use fwit_plan::url_parts::has_scheme;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::sample::{JtlSample, classify_sample, error_message, parse_success};
@@ -143,7 +144,7 @@ impl JmeterRun {
         draft.add_sample(&RequestSample {
             op: &row.label,
             kind: kind_from_op_name(&row.label),
-            url: if row.url.contains("://") { &row.url } else { "" },
+            url: if has_scheme(&row.url) { &row.url } else { "" },
             began_us: began,
             latency_us: Some(latency),
             outcome: classify_sample(row, success, status),

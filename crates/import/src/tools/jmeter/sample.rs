@@ -2,6 +2,7 @@
 
 use std::io::BufRead;
 
+use fwit_plan::url_parts::has_scheme;
 use fwit_quantities::sample::RequestOutcome;
 
 use crate::csv_rows::CsvRowReader;
@@ -35,7 +36,7 @@ impl JtlSample {
         self.active_threads == "0"
             && self.thread.is_empty()
             && self.code.is_empty()
-            && !self.url.contains("://")
+            && !has_scheme(&self.url)
     }
 }
 
