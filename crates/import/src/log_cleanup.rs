@@ -5,6 +5,7 @@
 
 use std::io::Read;
 
+use crate::ansi::{AnsiScanState, ESCAPE};
 use crate::input::{ChunkReader, ChunkSource};
 
 const CHUNK_BYTES: usize = 64 * 1024;
@@ -93,44 +94,6 @@ impl<R: Read> ChunkSource for LogStripper<R> {
             out.extend_from_slice(strip_log_prefixes(&start));
         }
         Ok(read > 0 || !out.is_empty())
-    }
-}
-
-/// Starts an ANSI escape sequence.
-const ESCAPE: u8 = 0x1b;
-const BELL: u8 = 0x07;
-
-/// Tells the bytes of ANSI escape sequences from those of the text.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum AnsiScanState {
-    #[default]
-    Text,
-    /// After the escape byte.
-    Escape,
-    /// Inside a control sequence, which ends with a letter or a symbol such as `~`.
-    Code,
-    /// Inside a window title, which shell prompts set. It ends with BEL or another escape sequence.
-    Title,
-}
-
-impl AnsiScanState {
-    /// Reads the next byte. Returns whether it is text.
-    fn advance(&mut self, byte: u8) -> bool {
-        *self = match (*self, byte) {
-            (AnsiScanState::Text, ESCAPE) => AnsiScanState::Escape,
-            (AnsiScanState::Text, _) => AnsiScanState::Text,
-            (AnsiScanState::Escape, b'[') => AnsiScanState::Code,
-            (AnsiScanState::Escape, b']') => AnsiScanState::Title,
-            (AnsiScanState::Code, b) if !(b'@'..=b'~').contains(&b) => AnsiScanState::Code,
-            (AnsiScanState::Title, ESCAPE) => AnsiScanState::Escape,
-            (AnsiScanState::Title, b) if b != BELL => AnsiScanState::Title,
-            // The last byte of a code.
-            (AnsiScanState::Escape | AnsiScanState::Code | AnsiScanState::Title, _) => {
-                *self = AnsiScanState::Text;
-                return false;
-            }
-        };
-        *self == AnsiScanState::Text
     }
 }
 

@@ -15,8 +15,6 @@
 mod run;
 mod table;
 
-use std::borrow::Cow;
-
 use fwit_plan::protocol::OperationKind;
 use fwit_run_file::import_source::file_stem;
 
@@ -25,6 +23,7 @@ use self::table::{
     TableColumn, default_columns, is_row_without_table, parse_cells, parse_table_header,
 };
 use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};
+use crate::ansi::strip_ansi_codes;
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
@@ -57,7 +56,7 @@ fn parse_fwit_t_output(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
     let mut line_number = 0;
     while let Some(line) = input.next_line()? {
         line_number += 1;
-        let line = strip_ansi_codes(&line).into_owned();
+        let line = strip_ansi_codes(&line).replace('\r', "");
         parser.parse_line(&line, line_number, input.is_line_terminated());
         if parser.finished_run_count() >= MAX_RUNS_TO_PARSE {
             break;
@@ -441,27 +440,6 @@ fn flag_value<'a>(command: &'a str, name: &str) -> Option<&'a str> {
         }
     }
     None
-}
-
-/// Removes terminal colour codes from a line.
-fn strip_ansi_codes(line: &str) -> Cow<'_, str> {
-    if !line.contains(['\u{1b}', '\r']) {
-        return Cow::Borrowed(line);
-    }
-    let mut out = String::with_capacity(line.len());
-    let mut chars = line.chars();
-    while let Some(c) = chars.next() {
-        match c {
-            '\u{1b}' => match chars.next() {
-                Some('[') => drop(chars.find(|c| ('@'..='~').contains(c))),
-                Some(']') => drop(chars.find(|c| matches!(c, '\u{7}' | '\u{1b}'))),
-                _ => {}
-            },
-            '\r' => {}
-            c => out.push(c),
-        }
-    }
-    Cow::Owned(out)
 }
 
 /// An operation of fwit-t.
