@@ -3,14 +3,16 @@
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::poll_fn;
-use std::task::{Poll, Waker};
+use std::task::Poll;
 
 use fwit_quantities::units::Micros;
+
+use crate::signal::WaitingTasks;
 
 #[derive(Debug, Default)]
 pub struct LeaderCache {
     searching: Cell<bool>,
-    waiting: RefCell<Vec<Waker>>,
+    waiting: WaitingTasks,
     last_result: Cell<Option<SearchResult>>,
 
     /// The node that has redirected a request since the last search. The request went to the last
@@ -30,7 +32,7 @@ pub(super) struct SearchInProgress<'a>(&'a LeaderCache);
 impl Drop for SearchInProgress<'_> {
     fn drop(&mut self) {
         self.0.searching.set(false);
-        self.0.waiting.take().into_iter().for_each(Waker::wake);
+        self.0.waiting.wake_all();
     }
 }
 
@@ -50,7 +52,7 @@ impl LeaderCache {
             if std::mem::replace(&mut is_registered, true) {
                 return Poll::Ready(());
             }
-            self.waiting.borrow_mut().push(context.waker().clone());
+            self.waiting.register(context.waker());
             Poll::Pending
         })
         .await;
