@@ -92,7 +92,7 @@ pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
 fn remove_verify_and_thresholds(plan: &mut Plan) -> Vec<String> {
     let checks = planned_checks(plan).into_iter();
     let skipped = checks.filter(|c| !matches!(c.kind, CheckKind::Fault | CheckKind::LoadCompleted));
-    plan.verify = false;
+    plan.switches.verify = false;
     plan.thresholds = Vec::new();
     skipped.map(|check| check.name).collect()
 }

@@ -25,7 +25,7 @@ pub(crate) fn states_stickiness(name: &str) -> bool {
 pub(crate) fn states_setting(plan: &Plan, path: &str) -> bool {
     let phrase = match short_name_of_path(path) {
         "clients" => format_count_with_noun(plan.load.clients.into(), "client"),
-        "sticky" if plan.disable_leader_stickiness => NOT_STICKY.into(),
+        "sticky" if plan.switches.disable_leader_stickiness => NOT_STICKY.into(),
         "sticky" => STICKY.into(),
         _ => return false,
     };

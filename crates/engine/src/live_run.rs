@@ -390,7 +390,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 select(pin!(drained), pin!(self.stop.wait_for_stop_request())).await;
             };
             select(load, pin!(drained_or_stopped)).await;
-        } else if shared.plan.cleanup {
+        } else if shared.plan.switches.cleanup {
             shared.routing.permits.close_to_new_requests();
             select(load, pin!(self.wait_until(STOP_DRAIN_TIMEOUT, is_drained))).await;
         }
@@ -473,7 +473,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 && shared.recording.ledger.borrow().is_delivery_complete()
         };
         self.wait_until(DRAIN_TIMEOUT, has_all_arrived).await;
-        if shared.plan.verify {
+        if shared.plan.switches.verify {
             self.wait_for_outstanding_events().await;
         }
 

@@ -298,7 +298,7 @@ impl RecordingState {
             recorder: RefCell::new(Recorder::new(Vec::new(), Vec::new(), 0, RunWindows::default())),
             ledger: RefCell::new(EventDeliveryLedger::new(0, plan.subscribers, plan.load.timeout)),
             history: RefCell::new(OperationHistory::new(
-                plan.verify,
+                plan.switches.verify,
                 may_resend_writes,
                 plan.keys.value_bytes,
             )),

@@ -127,10 +127,10 @@ fn omitted_features(plan: &Plan) -> Vec<String> {
             plan.subscribers
         ));
     }
-    if plan.verify {
+    if plan.switches.verify {
         list.push("Verification: no key is read back, and no history is checked.".into());
     }
-    if plan.cleanup {
+    if plan.switches.cleanup {
         list.push("Cleanup: the keys that k6 writes remain.".into());
     }
     if plan.cluster.protocol.has_optional_login() {

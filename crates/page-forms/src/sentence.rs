@@ -150,7 +150,7 @@ impl CreatedRecords {
 /// The index of the operation with which the plan's cleanup deletes what `writer` creates.
 fn deleting_operation(plan: &Plan, writer: &Operation) -> Option<usize> {
     match writer.cleanup {
-        CleanupRule::DeleteWith(index) if plan.cleanup => Some(index),
+        CleanupRule::DeleteWith(index) if plan.switches.cleanup => Some(index),
         _ => None,
     }
 }
@@ -162,7 +162,7 @@ fn sent_methods(plan: &Plan, operations: &[&Operation]) -> Vec<HttpMethod> {
     for operation in operations {
         indexes.extend(protocol.operations().iter().position(|known| known.name == operation.name));
         indexes.extend(deleting_operation(plan, operation));
-        let pool = operation.written_key_pool().filter(|_| plan.verify);
+        let pool = operation.written_key_pool().filter(|_| plan.switches.verify);
         indexes.extend(pool.and_then(|pool| protocol.read_back_operation_index(pool)));
     }
     let specs = &protocol.source_file().operations;

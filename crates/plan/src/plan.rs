@@ -46,7 +46,7 @@ pub use self::fields::{
     CLOSED_MODEL, FieldRange, FieldUnit, OPEN_MODEL, PlanField, PlanFieldKind, SECTION_KEYS,
     SECTION_LOAD, SECTION_LOAD_MODEL, field_range, fields_in_section, find_plan_field,
 };
-pub use self::file::{DataFileEntry, KeyDistribution, KeyValueConfig, RowOrder};
+pub use self::file::{DataFileEntry, KeyDistribution, KeyValueConfig, PlanSwitches, RowOrder};
 pub use self::link::{decode_plan_link, encode_plan_link};
 pub use self::nodes::MAX_NODES;
 pub use self::presets::{
@@ -80,18 +80,9 @@ pub struct Plan {
     pub mix: Vec<(String, u32)>,
     /// Keys and values.
     pub keys: KeyValueConfig,
-    /// Clients keep sending requests to their own node, and follow each redirect, instead of going
-    /// to the leader directly.
-    pub disable_leader_stickiness: bool,
-    /// Leader-sticky clients send everything to the leader that the nodes report, even if no node
-    /// redirects.
-    pub send_to_leader: bool,
+    pub switches: PlanSwitches,
     /// Number of listeners to the events topic.
     pub subscribers: u32,
-    /// After the load, read back every key whose write was acknowledged.
-    pub verify: bool,
-    /// After the load and its verification, delete what the run created.
-    pub cleanup: bool,
     /// The data files, by their names in the protocol.
     pub data: BTreeMap<String, DataFileEntry>,
     /// Conditions that the run must meet: `get.service.p95 < 50ms`.
@@ -104,13 +95,14 @@ impl Plan {
     /// Whether `send_to_leader` must be on for its stickiness to work on any cluster. Nodes that
     /// forward requests never make a client move, so it must start at the leader.
     pub fn needs_sending_to_leader(&self) -> bool {
-        !self.disable_leader_stickiness && self.cluster.protocol.supports_leader_discovery()
+        !self.switches.disable_leader_stickiness
+            && self.cluster.protocol.supports_leader_discovery()
     }
 
     /// Whether requests follow the load and its verification.
     pub fn has_cleanup_or_teardown(&self) -> bool {
         let protocol = &self.cluster.protocol;
-        self.cleanup
+        self.switches.cleanup
             || !protocol.teardown_requests().is_empty()
             || !protocol.client_steps().teardown.is_empty()
     }

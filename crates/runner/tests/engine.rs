@@ -30,12 +30,11 @@ use std::cell::{Cell, RefCell};
 use std::pin::pin;
 
 use futures_util::future::{Either, select};
-use fwit_analysis::run::view::Percentile;
-use fwit_analysis::run::view::{Measure, RunEndReason, RunView};
-use fwit_analysis::run::{self};
+use fwit_analysis::run;
+use fwit_analysis::run::view::{Measure, Percentile, RunEndReason, RunView};
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::{RunStartError, StopHandle};
-use fwit_plan::plan::{ArrivalDistribution, BaseUrl, LoadModel, Plan, preset_plan};
+use fwit_plan::plan::{ArrivalDistribution, BaseUrl, LoadModel, Plan, PlanSwitches, preset_plan};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::RunFileError;
@@ -45,7 +44,6 @@ use fwit_runner::report::RunMetadata;
 use fwit_test_support::test_run::TestRun;
 
 use crate::cluster::{self, FakeCluster};
-use crate::fixed_run;
 
 fn quick_plan() -> Plan {
     preset_plan("quick").unwrap()
@@ -163,7 +161,10 @@ fn a_leader_found_by_a_redirect_keeps_its_base_path() {
 fn finds_latency_groups_and_names_them_by_role() {
     // A write at a follower is redirected, which costs a millisecond; reads cost the same
     // everywhere.
-    let plan = || Plan { disable_leader_stickiness: true, ..quick_plan() };
+    let plan = || Plan {
+        switches: PlanSwitches { disable_leader_stickiness: true, ..quick_plan().switches },
+        ..quick_plan()
+    };
     let (file, view) = run_on_fake_cluster(plan(), &FakeCluster::new(3.0), None);
     let at_leader = file.clients.iter().filter(|e| e.home == "n1").count();
     let latency_groups = &view.latency_groups;
@@ -185,7 +186,10 @@ fn finds_latency_groups_and_names_them_by_role() {
     let set = latency_groups.requests.iter().find(|r| r.op == "set").unwrap();
     assert!(set.labels[0].explains_latency_groups() && set.labels[0].eta_squared > 0.99, "{set:?}");
     let sticky = run_on_fake_cluster(
-        Plan { disable_leader_stickiness: false, ..plan() },
+        Plan {
+            switches: PlanSwitches { disable_leader_stickiness: false, ..plan().switches },
+            ..plan()
+        },
         &FakeCluster::new(3.0),
         None,
     )
@@ -406,7 +410,7 @@ fn damaged_and_foreign_files_give_typed_errors() {
 #[test]
 fn read_back_does_not_count_keys_found_on_retry_as_lost() {
     let mut sets = quick_plan();
-    sets.verify = true;
+    sets.switches.verify = true;
     sets.mix
         .iter_mut()
         .for_each(|(op, weight)| *weight = u32::from(op == "set" || op == "blob_set"));
@@ -431,7 +435,7 @@ fn read_back_does_not_count_keys_found_on_retry_as_lost() {
 #[test]
 fn stop_interrupts_read_back_and_keeps_partial_results() {
     let mut sets = quick_plan();
-    sets.verify = true;
+    sets.switches.verify = true;
     sets.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "set"));
     let cluster = FakeCluster::new(100.0);
     // The load ends at 22 s; reading back some 700 keys six at a time would take twelve seconds

@@ -1,9 +1,9 @@
 //! Every version of every format can be read. There is one original file for each.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-use fwit_analysis::experiment;
+use fwit_analysis::run::link::decode_run_link;
 use fwit_analysis::run::view::Percentile;
-use fwit_analysis::run::{self, link::decode_run_link};
+use fwit_analysis::{experiment, run};
 use fwit_plan::plan::serialization;
 use fwit_plan::protocol;
 use serde_json::Value;
@@ -137,7 +137,11 @@ fn files_of_the_last_release_open_with_their_checks() {
 fn plans_and_protocols_with_workload_features_open() {
     let plan = serialization::parse_plan(as_utf8(fixture!("plan-3.json"))).unwrap();
     assert_eq!(
-        (plan.cleanup, plan.data["users"].rows, serialization::to_plan_file(&plan).version),
+        (
+            plan.switches.cleanup,
+            plan.data["users"].rows,
+            serialization::to_plan_file(&plan).version
+        ),
         (true, 40, 3)
     );
     let protocol =

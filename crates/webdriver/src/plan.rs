@@ -26,7 +26,8 @@ const EXTRA_START_DELAY_S: f64 = 3.0;
 
 /// Time from the call of [`run_split_plan`] to the common start of several browsers, in seconds.
 pub(crate) fn common_start_delay_s(plan: &Plan) -> f64 {
-    START_DELAY_S + if plan.subscribers > 0 || plan.verify { EXTRA_START_DELAY_S } else { 0.0 }
+    START_DELAY_S
+        + if plan.subscribers > 0 || plan.switches.verify { EXTRA_START_DELAY_S } else { 0.0 }
 }
 
 /// Runs the parts, and merges them into one run.

@@ -14,7 +14,9 @@ use fwit_page_forms::target::{
     is_local_cluster,
 };
 use fwit_plan::json;
-use fwit_plan::plan::{BaseUrl, Plan, PlanDraft, decode_plan_link, preset_plan, serialization};
+use fwit_plan::plan::{
+    BaseUrl, Plan, PlanDraft, PlanSwitches, decode_plan_link, preset_plan, serialization,
+};
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, MAX_OPERATIONS, SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_request_import::{OperationChoice, SECRET_MASK};
 use fwit_view_model::page::plan_form::{
@@ -658,7 +660,10 @@ fn default_draft() -> PlanDraft {
     };
     let Some(plan) = preset_plan("quick") else { return PlanDraft::default() };
     let plan = if is_linked || has_native_engine { plan } else { with_default_browser_load(plan) };
-    let mut draft = PlanDraft::from_plan(&Plan { cleanup: true, ..plan });
+    let mut draft = PlanDraft::from_plan(&Plan {
+        switches: PlanSwitches { cleanup: true, ..plan.switches },
+        ..plan
+    });
     draft.send_sticky_clients_to_leader();
     // Visitors of a hosted page have no local cluster.
     let is_hosted = !location::has_loopback_host() || document::published_index_url().is_some();

@@ -13,8 +13,8 @@ pub fn all_features_plan() -> Plan {
     let mut plan = preset_plan("three regions").unwrap();
     plan.load.warmup = Micros::from_secs(2.0);
     plan.load.duration = Micros::from_secs(40.0);
-    plan.disable_leader_stickiness = true;
-    plan.verify = true;
+    plan.switches.disable_leader_stickiness = true;
+    plan.switches.verify = true;
     if let Some(sim) = &mut plan.cluster.sim {
         sim.outages = vec![SimOutage { node: "leader-far".into(), at_s: 15.0, back_s: Some(25.0) }];
         sim.rate_limit = Some(SimRateLimit { per_s: 150.0, burst: 50.0 });

@@ -32,8 +32,8 @@ fn sample_plan(seconds: f64) -> Plan {
     let mut plan = preset_plan("three regions").unwrap();
     plan.load.warmup = Micros::from_secs(2.0);
     plan.load.duration = Micros::from_secs(seconds);
-    plan.disable_leader_stickiness = true;
-    plan.verify = true;
+    plan.switches.disable_leader_stickiness = true;
+    plan.switches.verify = true;
     if let Some(sim) = &mut plan.cluster.sim {
         sim.outages = vec![SimOutage { node: "leader-far".into(), at_s: 5.0, back_s: Some(8.0) }];
         sim.rate_limit = Some(SimRateLimit { per_s: 150.0, burst: 50.0 });

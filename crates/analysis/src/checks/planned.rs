@@ -16,7 +16,7 @@ pub fn planned_checks(plan: &Plan) -> Vec<Check> {
         checks.push(check_with_default_name(CheckKind::Nodes));
     }
     checks.extend(plan.flows_in_mix().map(|(_, flow)| super::requests::flow_check(&flow.name)));
-    if plan.verify {
+    if plan.switches.verify {
         checks.extend(applicable_correctness_kinds(plan).into_iter().map(check_with_default_name));
     }
     checks.extend(plan.thresholds.iter().map(|t| Check::new(CheckKind::Threshold, &t.text)));

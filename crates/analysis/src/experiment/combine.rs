@@ -185,6 +185,6 @@ mod tests {
         let file = experiment_from_plans(&[("a".into(), first), ("b".into(), second)]).unwrap();
         assert_eq!(file.variants[1].changes.len(), 2, "{:?}", file.variants);
         let plan = &Experiment::from_file(&file).unwrap().variants[1].plan;
-        assert!(plan.disable_leader_stickiness && plan.load.clients == 7);
+        assert!(plan.switches.disable_leader_stickiness && plan.load.clients == 7);
     }
 }

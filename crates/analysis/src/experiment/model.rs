@@ -99,11 +99,11 @@ impl Experiment {
     pub fn compares_only_stickiness(&self) -> bool {
         let neutral = |variant: &ExperimentVariant| {
             let mut plan = variant.plan.clone();
-            plan.disable_leader_stickiness = false;
-            plan.send_to_leader = false;
+            plan.switches.disable_leader_stickiness = false;
+            plan.switches.send_to_leader = false;
             plan
         };
-        let sticky = |variant: &ExperimentVariant| !variant.plan.disable_leader_stickiness;
+        let sticky = |variant: &ExperimentVariant| !variant.plan.switches.disable_leader_stickiness;
         let Some((first, others)) = self.variants.split_first() else { return false };
         let same = neutral(first);
         others.iter().all(|variant| sticky(variant) != sticky(first) && neutral(variant) == same)

@@ -603,7 +603,7 @@ mod tests {
         let mut b = sample_run_view("b", 1.0);
         let mut plan = preset_plan("quick").unwrap();
         plan.name = "another".into();
-        plan.disable_leader_stickiness = true;
+        plan.switches.disable_leader_stickiness = true;
         plan.cluster.nodes.truncate(2);
         b.file.plan = serialization::to_plan_file(&plan);
         let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);

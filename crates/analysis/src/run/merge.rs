@@ -120,7 +120,7 @@ impl RunMerger {
     ) -> Result<(), MergeError> {
         let index = self.parts.pending_index(part_number)?;
         let clients = self.share(index).share_of(self.plan.load.clients);
-        if self.plan.cleanup {
+        if self.plan.switches.cleanup {
             self.sums.mark_cleanup_interrupted();
         }
         let result = BrowserResult {
@@ -214,7 +214,7 @@ impl RunMerger {
             &mut health,
             &browsers,
             self.kind,
-            self.plan.verify.then_some(&unchecked),
+            self.plan.switches.verify.then_some(&unchecked),
         );
         let whole_run = TimeRange { from_us: run_start_us, until_us: self.ended_us };
         let operations = self.plan.cluster.protocol.operations().iter();

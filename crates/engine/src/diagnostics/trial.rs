@@ -54,7 +54,7 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
     clock: C,
     is_stopped: &dyn Fn() -> bool,
 ) -> Result<TrialReport, RunStartError> {
-    plan.verify = false;
+    plan.switches.verify = false;
     plan.keys.preload = false;
     // With the plan's seed, a later run would generate the same values again.
     plan.seed ^= hash_value(&session.id);

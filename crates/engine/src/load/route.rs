@@ -32,9 +32,9 @@ impl RoutePolicy {
             let can_fail_over = plan.load.failover && protocol.sends_status_requests();
             return if can_fail_over { RoutePolicy::Failover } else { RoutePolicy::Home };
         }
-        if plan.disable_leader_stickiness {
+        if plan.switches.disable_leader_stickiness {
             RoutePolicy::Home
-        } else if plan.send_to_leader {
+        } else if plan.switches.send_to_leader {
             RoutePolicy::ReportedLeader
         } else {
             RoutePolicy::Sticky

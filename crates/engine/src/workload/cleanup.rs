@@ -79,8 +79,10 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         let has_finding = history.findings.as_slice().iter().any(|finding| !finding.is_allowed);
         let has_contradiction = self.plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES
             && history.linearizability.violating_key_count() > 0;
-        let has_lost_events =
-            || self.plan.verify && self.recording.ledger.borrow().has_unexcused_missing_events();
+        let has_lost_events = || {
+            self.plan.switches.verify
+                && self.recording.ledger.borrow().has_unexcused_missing_events()
+        };
         if has_finding || has_contradiction || has_lost_events() {
             self.session.keep_evidence();
         }
@@ -124,7 +126,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
     }
 
     pub(crate) async fn delete_created_keys(&self) -> CleanupResult {
-        if self.plan.cleanup && !self.session.keeps_evidence() {
+        if self.plan.switches.cleanup && !self.session.keeps_evidence() {
             Box::pin(self.upserts.decide_about_created_items()).await;
         }
         let mut result = CleanupResult::default();
@@ -166,7 +168,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         let mut written = self.session.created.take();
         let mut keys = written.take_keys();
         let items = self.session.items.borrow_mut().take_items();
-        if self.plan.cleanup {
+        if self.plan.switches.cleanup {
             keys.extend(items.filter_map(|item| self.key_of_item(item)));
         }
         keys.sort_unstable_by(|a, b| (a.delete, &a.key).cmp(&(b.delete, &b.key)));

@@ -58,7 +58,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
                 self.session.items.borrow_mut().record_delete_start(&item.borrow().id);
             }
         }
-        if self.plan.cleanup {
+        if self.plan.switches.cleanup {
             self.session.created.borrow_mut().record_write_start(
                 chosen.op,
                 operation,
@@ -94,7 +94,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             Some(_) => self.record_items(chosen, request, write, exchange),
             None => Vec::new(),
         };
-        if self.plan.cleanup {
+        if self.plan.switches.cleanup {
             let mut created = self.session.created.borrow_mut();
             created.record_write_end(chosen.op, operation, &chosen.key, exchange.write_outcome());
             if exchange.proven_outcome() == RequestOutcome::Ok {
@@ -169,7 +169,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
     /// The verification needs the captured values of each key that was written.
     fn remember_for_read_back(&self, operation: &Operation, item: &SharedPoolItem) {
         let mut items = self.workload.written_items.borrow_mut();
-        let is_needed = self.plan.verify
+        let is_needed = self.plan.switches.verify
             && operation.kind == OperationKind::Write
             && items.len() < 2 * MAX_TRACKED_KEYS;
         if let Some(pool) = operation.key.pool().filter(|_| is_needed) {

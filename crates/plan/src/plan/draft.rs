@@ -163,7 +163,7 @@ impl PlanDraft {
             chaos: file.chaos.as_deref().unwrap_or_default().join("\n"),
             texts,
         };
-        if plan.send_to_leader && plan.needs_sending_to_leader() {
+        if plan.switches.send_to_leader && plan.needs_sending_to_leader() {
             draft.send_sticky_clients_to_leader();
         }
         draft
@@ -222,7 +222,7 @@ impl PlanDraft {
         match validate_plan(&file) {
             Ok(mut plan) => {
                 if self.sends_sticky_clients_to_leader() {
-                    plan.send_to_leader = plan.needs_sending_to_leader();
+                    plan.switches.send_to_leader = plan.needs_sending_to_leader();
                 }
                 let commands = self.native.as_ref().filter(|_| !self.is_simulated());
                 problems
@@ -516,7 +516,7 @@ mod tests {
     #[test]
     fn sticky_clients_use_the_leader_unless_the_draft_is_from_a_plan_without_that() {
         let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
-        let sends_to_leader = |draft: &PlanDraft| draft.to_plan().unwrap().send_to_leader;
+        let sends_to_leader = |draft: &PlanDraft| draft.to_plan().unwrap().switches.send_to_leader;
         assert!(!sends_to_leader(&draft));
         draft.send_sticky_clients_to_leader();
         assert!(sends_to_leader(&draft));

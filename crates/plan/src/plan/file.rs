@@ -60,7 +60,50 @@ pub struct PlanFile {
     pub thresholds: Vec<String>,
 }
 
+/// The switches that a plan takes from its file unchanged. All are off by default.
+///
+/// [`PlanFile`] lists them itself: with `#[serde(flatten)]`, an error would lose its field and line.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct PlanSwitches {
+    /// Clients keep sending requests to their own node, and follow each redirect, instead of going
+    /// to the leader directly.
+    pub disable_leader_stickiness: bool,
+    /// Leader-sticky clients send everything to the leader that the nodes report, even if no node
+    /// redirects.
+    pub send_to_leader: bool,
+    /// After the load, read back every key whose write was acknowledged.
+    pub verify: bool,
+    /// After the load and its verification, delete what the run created.
+    pub cleanup: bool,
+}
+
+impl PlanSwitches {
+    /// The first version of the format that has all switches that are on.
+    fn min_format_version(self) -> u32 {
+        // A new switch does not compile until it has its version here.
+        let PlanSwitches { disable_leader_stickiness: _, send_to_leader: _, verify: _, cleanup } =
+            self;
+        if cleanup { 3 } else { 1 }
+    }
+}
+
 impl PlanFile {
+    pub(super) fn from_switches(switches: PlanSwitches) -> PlanFile {
+        let PlanSwitches { disable_leader_stickiness, send_to_leader, verify, cleanup } = switches;
+        PlanFile {
+            disable_leader_stickiness,
+            send_to_leader,
+            verify,
+            cleanup,
+            ..PlanFile::default()
+        }
+    }
+
+    pub(super) fn switches(&self) -> PlanSwitches {
+        let PlanFile { disable_leader_stickiness, send_to_leader, verify, cleanup, .. } = *self;
+        PlanSwitches { disable_leader_stickiness, send_to_leader, verify, cleanup }
+    }
+
     /// Whether the nodes of its protocol report a leader.
     pub fn has_leader(&self) -> bool {
         match &self.cluster.custom {
@@ -69,14 +112,15 @@ impl PlanFile {
         }
     }
 
-    // Finds the oldest version of the format that can hold a plan, so that older releases read it.
-
-    /// The lowest version of the format that has everything in this plan. Version 2 adds the
+    /// The lowest version of the format that has everything in this plan, so that older releases
+    /// read it.
+    ///
+    /// Version 2 adds the
     /// threshold `events.lost`; version 3 cleanup, data files, skewed keys, preloading, rolling
     /// faults, the threshold `outage`, and protocols of version 2; version 4 a number of requests;
     /// version 5 keys and rows per client, admin addresses, and protocols of version 4.
     pub fn min_format_version(&self) -> u32 {
-        if self.needs_identities_version() {
+        let without_switches = if self.needs_identities_version() {
             IDENTITIES_PLAN_VERSION
         } else if self.load.requests > 0 {
             4
@@ -86,7 +130,8 @@ impl PlanFile {
             2
         } else {
             1
-        }
+        };
+        without_switches.max(self.switches().min_format_version())
     }
 
     fn needs_identities_version(&self) -> bool {
@@ -97,8 +142,7 @@ impl PlanFile {
     }
 
     fn needs_version_3(&self) -> bool {
-        self.cleanup
-            || self.keys.preload
+        self.keys.preload
             || self.keys.distribution != KeyDistribution::Uniform
             || self.threshold_metrics().any(|metric| metric == ThresholdMetric::Outage)
             || self.chaos.iter().flatten().any(|line| is_rolling_rule(line))

@@ -74,7 +74,8 @@ impl Plan {
     /// Whether the load or the cleanup deletes the items that an operation creates.
     pub fn deletes_items_of(&self, create: &Operation) -> bool {
         let operations = self.cluster.protocol.operations();
-        let is_cleaned_up = self.cleanup && matches!(create.cleanup, CleanupRule::DeleteWith(_));
+        let is_cleaned_up =
+            self.switches.cleanup && matches!(create.cleanup, CleanupRule::DeleteWith(_));
         let deletes_from_pool = |(op, other): (usize, &Operation)| {
             other.is_delete() && other.named_pool() == create.named_pool() && self.has_weight(op)
         };

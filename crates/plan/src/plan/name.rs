@@ -42,7 +42,7 @@ impl GeneratedNameParts {
                 .cluster
                 .protocol
                 .supports_leader_discovery()
-                .then_some(!plan.disable_leader_stickiness),
+                .then_some(!plan.switches.disable_leader_stickiness),
             nodes: plan.cluster.nodes.len(),
         }
     }
@@ -137,9 +137,9 @@ impl Plan {
     /// The plan with leader stickiness switched off, or on, and a name that says so.
     #[must_use]
     pub fn with_stickiness_toggled(mut self) -> Plan {
-        self.disable_leader_stickiness = !self.disable_leader_stickiness;
-        self.send_to_leader &= !self.disable_leader_stickiness;
-        let label = stickiness_label(!self.disable_leader_stickiness);
+        self.switches.disable_leader_stickiness = !self.switches.disable_leader_stickiness;
+        self.switches.send_to_leader &= !self.switches.disable_leader_stickiness;
+        let label = stickiness_label(!self.switches.disable_leader_stickiness);
         let mut parts: Vec<&str> = self.name.split(", ").collect();
         match parts.iter_mut().find(|part| is_stickiness_label(part)) {
             Some(part) => *part = label,
@@ -192,7 +192,7 @@ mod tests {
             plan.clone().with_generated_name_if_unnamed().name,
             "50 clients, sticky, 3 nodes"
         );
-        plan.disable_leader_stickiness = true;
+        plan.switches.disable_leader_stickiness = true;
         plan.load.clients = 1;
         plan.cluster.nodes.truncate(1);
         assert_eq!(
@@ -235,6 +235,6 @@ mod tests {
         };
         assert_eq!(toggled("50 clients, sticky, 3 nodes").name, "50 clients, not sticky, 3 nodes");
         assert_eq!(toggled("nightly").name, "nightly, not sticky");
-        assert!(toggled("").disable_leader_stickiness);
+        assert!(toggled("").switches.disable_leader_stickiness);
     }
 }

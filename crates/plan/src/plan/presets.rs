@@ -9,6 +9,7 @@ use super::{
     BaseUrl, ClusterConfig, KeyDistribution, KeyValueConfig, LoadConfig, LoadModel, NodeConfig,
     Plan, SimCluster, preset_sim_cluster,
 };
+use crate::plan::PlanSwitches;
 use crate::protocol::{
     KeyPool, KeySelection, Operation, OperationKind, Protocol, SIMULATED_PROTOCOL,
     built_in_protocol,
@@ -188,11 +189,8 @@ fn base_plan(preset: PlanPreset, cluster: ClusterConfig) -> Plan {
             value_bytes: 18,
             ..KeyValueConfig::default()
         },
-        disable_leader_stickiness: false,
-        send_to_leader: false,
+        switches: PlanSwitches::default(),
         subscribers: 2,
-        verify: false,
-        cleanup: false,
         data: BTreeMap::new(),
         thresholds: Vec::new(),
         chaos: Vec::new(),
@@ -201,7 +199,7 @@ fn base_plan(preset: PlanPreset, cluster: ClusterConfig) -> Plan {
 
 /// Lost writes show best when many clients share a few keys.
 fn demonstrate_verification(plan: &mut Plan) {
-    plan.verify = true;
+    plan.switches.verify = true;
     plan.keys.space = 100;
     for (op, weight) in &mut plan.mix {
         *weight = match op.as_str() {

@@ -6,13 +6,14 @@ use serde::Deserialize;
 
 use super::fields::{CLOSED_MODEL, OPEN_MODEL};
 use super::file::plan_format_name;
-pub use super::file::*;
 use super::spellings::WrittenFile;
 use super::{
     ArrivalDistribution, BaseUrl, ClusterConfig, DEFAULT_QUEUE_CAPACITY, LoadConfig, LoadModel,
     LoadStage, NodeConfig, Plan, StageRamp, ValidationProblem, validate_plan,
 };
 use crate::protocol::CUSTOM_PROTOCOL;
+
+pub use super::file::*;
 
 /// Parses a plan.
 ///
@@ -82,16 +83,13 @@ pub fn to_plan_file(plan: &Plan) -> PlanFile {
         load: to_load_section(&plan.load),
         mix: BTreeMap::from_iter(plan.mix.iter().cloned()),
         keys: plan.keys,
-        disable_leader_stickiness: plan.disable_leader_stickiness,
-        send_to_leader: plan.send_to_leader,
         subscribers: plan.subscribers,
-        verify: plan.verify,
-        cleanup: plan.cleanup,
         key_per_client: plan.cluster.protocol.has_key_per_client(),
         data: plan.data.clone(),
         chaos: (!plan.chaos.is_empty())
             .then(|| plan.chaos.iter().map(|c| c.text.clone()).collect()),
         thresholds: plan.thresholds.iter().map(|t| t.text.clone()).collect(),
+        ..PlanFile::from_switches(plan.switches)
     };
     PlanFile { version: file.min_format_version(), ..file }
 }

@@ -160,7 +160,7 @@ pub fn change_plan(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
     let mut changed = change_and_validate(&to_plan_file(plan), settings)?;
     let is_set = |name: &str| settings.iter().any(|setting| setting.name == name);
     if is_set(STICKY) && !is_set("send_to_leader") {
-        changed.send_to_leader = changed.needs_sending_to_leader();
+        changed.switches.send_to_leader = changed.needs_sending_to_leader();
     }
 
     update_generated_name(plan, &mut changed);
@@ -247,7 +247,7 @@ mod tests {
                 apply_settings(&preset_plan("quick").unwrap(), &[Setting::new("sticky", value)])
                     .unwrap();
             assert_eq!(
-                (!plan.disable_leader_stickiness, plan.send_to_leader),
+                (!plan.switches.disable_leader_stickiness, plan.switches.send_to_leader),
                 (is_sticky, is_sticky)
             );
         }

@@ -144,7 +144,7 @@ fn require_enough_for_each(plan: &Plan, kind: PartKind, count: u32) -> Result<()
 /// The number of keys that the parts divide. `None` if they all use the same keys, or none.
 fn divided_key_space(plan: &Plan, kind: PartKind) -> Option<u32> {
     let is_divided =
-        plan.verify || kind == PartKind::Native && plan.cluster.protocol.uses_key_space();
+        plan.switches.verify || kind == PartKind::Native && plan.cluster.protocol.uses_key_space();
     // Each identity owns at least one key.
     let owners = if plan.has_identity_per_client() { plan.load.clients } else { 0 };
     is_divided.then_some(plan.keys.space.max(owners))
@@ -247,7 +247,7 @@ fn describe_split_caveats(plan: &Plan) -> Vec<String> {
     if !plan.chaos.is_empty() {
         notes.push("Only the first browser executes the plan's scheduled actions.".into());
     }
-    if plan.verify {
+    if plan.switches.verify {
         notes.push(
             "Each browser has keys and counters of its own, and checks those: writers of one key \
              are never in two browsers."
@@ -281,7 +281,7 @@ mod tests {
         plan.load.clients = clients;
         plan.subscribers = subscribers;
         plan.keys.space = keys;
-        plan.verify = true;
+        plan.switches.verify = true;
         if let Some(rate_per_s) = rate {
             plan.load.model =
                 LoadModel::Open { rate_per_s, arrivals: ArrivalDistribution::Constant };
@@ -375,7 +375,7 @@ mod tests {
         assert!(message(&plan_to_split(50, None, 0, 9), 10).contains("9 keys"));
         assert!(message(&plan_to_split(50, None, 0, 9), 0).contains("at least one"));
         let mut unchecked = plan_to_split(50, None, 0, 9);
-        unchecked.verify = false;
+        unchecked.switches.verify = false;
         assert_eq!(split_plan(&unchecked, 10).unwrap().parts[9].keys, unchecked.keys);
     }
 

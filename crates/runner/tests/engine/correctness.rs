@@ -13,7 +13,7 @@ use super::{quick_plan, run_on_fake_cluster};
 /// Sets, gets, deletes and increments on few keys.
 fn verifying_plan(clients: u32) -> Plan {
     let mut plan = quick_plan();
-    plan.verify = true;
+    plan.switches.verify = true;
     plan.load.clients = clients;
     plan.keys.space = 40;
     let weight = |op: &str| match op {

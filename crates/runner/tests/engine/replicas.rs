@@ -148,7 +148,7 @@ fn items_protocol_plan() -> Plan {
     let mut plan = quick_plan();
     plan.cluster.protocol = protocol::parse_protocol("custom", ITEMS_PROTOCOL).unwrap().into();
     plan.mix = vec![("put".into(), 1), ("get".into(), 1)];
-    plan.verify = true;
+    plan.switches.verify = true;
     plan.subscribers = 0;
     plan.load.clients = 12;
     plan.keys.space = 50;

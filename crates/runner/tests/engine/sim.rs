@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::run::intervals::regression::{self, RunWithView};
-use fwit_analysis::run::view::Percentile;
-use fwit_analysis::run::view::RunView;
+use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::StopHandle;
 use fwit_engine::sim::clock::VirtualClock;
@@ -29,7 +28,7 @@ pub fn simulated_plan(sim: SimCluster, sticky: bool, seconds: f64) -> Plan {
         fwit_plan::protocol::built_in_protocol(fwit_plan::protocol::SIMULATED_PROTOCOL).unwrap();
     plan.cluster.nodes = sim.to_plan_nodes();
     plan.cluster.sim = Some(sim);
-    plan.disable_leader_stickiness = !sticky;
+    plan.switches.disable_leader_stickiness = !sticky;
     plan.load.duration = Micros::from_secs(seconds);
     plan
 }
@@ -264,7 +263,7 @@ fn reads_and_writes_can_be_forwarded_or_sent_to_the_leader() {
 #[test]
 fn acknowledged_writes_are_read_back() {
     let mut plan = simulated_plan(preset_cluster("busy leader"), false, 10.0);
-    plan.verify = true;
+    plan.switches.verify = true;
     let (file, _) = run_simulation(plan);
     let found = file.verification.unwrap();
     assert!(found.present > 50 && found.missing == 0, "{found:?}");
@@ -290,7 +289,7 @@ fn cluster_state_persists_across_runs() {
 /// that of a browser.
 #[test]
 fn simulated_run_matches_its_snapshot() {
-    let file = super::fixed_run::simulate_run_file("fixed");
+    let file = crate::fixed_run::simulate_run_file("fixed");
     let view = fwit_analysis::run::summary::build_run_view(&file);
     let rows = view.by_op.iter().chain(&view.by_node).map(|row| {
         let name = row.op.as_ref().or(row.node.as_ref()).unwrap();
@@ -327,7 +326,7 @@ fn linearizability_of_preset(
 ) -> LinearizabilityResult {
     let mut plan = preset_plan(preset_name).unwrap();
     plan.load.duration = Micros::from_secs(50.0);
-    plan.verify = true;
+    plan.switches.verify = true;
     change(&mut plan);
     let transport =
         SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, VirtualClock::default());

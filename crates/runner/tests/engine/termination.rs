@@ -1,7 +1,6 @@
 //! How runs end, and how requests without a response are reported.
 
-use fwit_analysis::run::view::HealthVerdict;
-use fwit_analysis::run::view::Percentile;
+use fwit_analysis::run::view::{HealthVerdict, Percentile};
 
 use super::*;
 
@@ -44,7 +43,7 @@ fn final_hang_appears_in_headline_and_percentiles() {
     cluster.state.stall_window.set((Micros::from_secs(18.0), Micros::from_secs(100.0)));
     let mut plan = read_only_plan(20);
     // All nodes are used, so there are more connections than clients.
-    plan.disable_leader_stickiness = true;
+    plan.switches.disable_leader_stickiness = true;
     let (_, view) = run_on_fake_cluster(plan, &cluster, None);
     assert_eq!(view.headlines, ["No request succeeded in the last 8 s of the measured time."]);
     let service = view.total.service;

@@ -1,6 +1,7 @@
 //! The API key is sent only to origins that the plan names or trusts, whichever node leads.
 
 use fwit_analysis::experiment::{self, Experiment, stickiness_experiment};
+use fwit_plan::plan::PlanSwitches;
 use fwit_runner::experiment::ExperimentEnvironment;
 use fwit_test_support::erased::{AnyClock, AnyTransport};
 use fwit_test_support::test_run::run_experiment;
@@ -58,7 +59,10 @@ fn untrusted_leader_elected_mid_run_fails_requests_and_warns() {
     for (sticky, omits_leader) in [(true, false), (false, false), (true, true), (false, true)] {
         let cluster = cluster_with_external_leader(8.0, "");
         cluster.state.omits_leader.set(omits_leader);
-        let plan = Plan { disable_leader_stickiness: !sticky, ..quick_plan() };
+        let plan = Plan {
+            switches: PlanSwitches { disable_leader_stickiness: !sticky, ..quick_plan().switches },
+            ..quick_plan()
+        };
         let (file, view) = run_with_api_key(plan, &cluster).unwrap();
         assert_only_plan_nodes_contacted(&cluster);
         let failed = view.total.outcome_count(RequestOutcome::NotLeader);

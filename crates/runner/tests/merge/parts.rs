@@ -11,7 +11,8 @@ use fwit_analysis::run::view::{HealthVerdict, RunEndReason};
 use fwit_engine::live_run::StopHandle;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_plan::plan::{Plan, preset_plan, split::split_plan, threshold};
+use fwit_plan::plan::split::split_plan;
+use fwit_plan::plan::{Plan, preset_plan, threshold};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_runner::report::RunMetadata;
@@ -25,7 +26,7 @@ pub fn plan_to_split() -> Plan {
     let mut plan = preset_plan("three regions").unwrap();
     plan.load.clients = 24;
     plan.subscribers = 3;
-    plan.verify = true;
+    plan.switches.verify = true;
     plan.load.warmup = Micros::from_secs(2.0);
     plan.load.duration = Micros::from_secs(10.0);
     let ops = ["get"];
@@ -186,7 +187,7 @@ fn wrong_and_correct_key_counts(plans: &[Plan]) -> Vec<(u64, u64)> {
 #[test]
 fn browsers_do_not_flag_each_others_writes() {
     let mut plan = preset_plan("quick").unwrap();
-    plan.verify = true;
+    plan.switches.verify = true;
     plan.keys.space = 120;
     let weight = |op: &str| u32::from(["set", "get", "delete", "bump"].contains(&op));
     plan.mix.iter_mut().for_each(|(op, w)| *w = weight(op));

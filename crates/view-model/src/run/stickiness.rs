@@ -275,12 +275,14 @@ pub fn opposite_stickiness(run: &RunView, plan: Plan) -> Option<(&'static str, P
         return None;
     }
     if !run.is_sticky() {
-        return Some((
-            toggle_label,
-            Plan { send_to_leader: true, ..plan.with_stickiness_toggled() },
-        ));
+        return Some((toggle_label, sending_to_leader(plan.with_stickiness_toggled())));
     }
     let name =
         String::from_iter(plan.name.chars().take(MAX_KEPT_NAME_CHARS)) + ", all on the leader";
-    Some(("Run again with all clients on the leader", Plan { send_to_leader: true, name, ..plan }))
+    Some(("Run again with all clients on the leader", sending_to_leader(Plan { name, ..plan })))
+}
+
+fn sending_to_leader(mut plan: Plan) -> Plan {
+    plan.switches.send_to_leader = true;
+    plan
 }

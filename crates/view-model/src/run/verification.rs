@@ -410,7 +410,7 @@ impl RemainingData {
         let protocol = &plan.cluster.protocol;
         let has_teardown =
             !protocol.teardown_requests().is_empty() || protocol.has_key_per_client();
-        if plan.cleanup || has_teardown || plan.cluster.sim.is_some() {
+        if plan.switches.cleanup || has_teardown || plan.cluster.sim.is_some() {
             return None;
         }
 

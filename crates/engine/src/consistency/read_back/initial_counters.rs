@@ -52,16 +52,16 @@ impl<'a, T: Transport, C: Clock> InitialCounters<'a, T, C> {
         let mut mix = self.plan.operations_in_mix();
         let has_increments =
             mix.any(|op| op.kind == OperationKind::Write && op.key == KeySelection::Counter);
-        if !has_increments || !(self.plan.verify || self.plan.cleanup) {
+        if !has_increments || !(self.plan.switches.verify || self.plan.switches.cleanup) {
             return;
         }
 
         // Any node can show that a counter exists, but only the leader has its newest value.
         let node = self.find_node_with_newest_values().await;
-        let is_verified = node.is_some() && self.plan.verify;
+        let is_verified = node.is_some() && self.plan.switches.verify;
         let is_cluster_silent = self.protocol.supports_leader_discovery()
             && !self.routing.status_responses.has_any_node_responded();
-        if is_cluster_silent || !(is_verified || self.plan.cleanup) {
+        if is_cluster_silent || !(is_verified || self.plan.switches.cleanup) {
             return;
         }
 
