@@ -5,7 +5,7 @@
 //! - Commands come only from the command line, and are never saved.
 //! - Builds listen on 127.0.0.1, on ports that were free.
 //! - Faults affect only the builds' own processes.
-//! - `fwit ab` leaves no process, folder or worktree behind. If it is killed, a [`guard`]
+//! - `fwit ab` leaves no process, folder or worktree behind. If it is killed, a guard process
 //!   terminates the processes, and the next `fwit ab` removes the worktrees. `fwit bisect` keeps
 //!   its builds.
 //!

@@ -1,4 +1,4 @@
-//! Turns the list of checks into an exit code. The child modules report the same checks.
+//! Turns the list of checks into an exit code, and reports the same checks in files.
 //!
 //! Invariants: the checks come from `fwit_analysis::checks`, as in the page. Flags only add
 //! baseline rules and select which results count. Noise never fails a check.

@@ -571,7 +571,7 @@ async fn fetch_node_statuses(
 // Faults of `fwit ab`: uses signals to pause and kill the processes that listen on a node's port.
 //
 // Invariant: only the builds' processes are signaled. Each build is a process group whose leader
-// was started by one of this process's [guards](super::guard).
+// was started by one of this process's guards.
 
 /// Pauses and kills nodes of the builds.
 #[derive(Debug)]

@@ -1,6 +1,6 @@
 //! Streams the rows of large CSV files. It is independent of any tool's columns.
 //!
-//! Invariant: a row has at most [`crate::record_limit::MAX_RECORD_BYTES`] bytes.
+//! Invariant: a row has at most [`crate::input::MAX_RECORD_BYTES`] bytes.
 
 use std::borrow::Cow;
 use std::io::BufRead;

@@ -4,8 +4,8 @@
 //! Extra addresses that the user typed, and those of an opened plan, change only at the user's
 //! request.
 //!
-//! The page sends the probe requests, `fwit_engine::cluster::addresses` computes how many addresses
-//! are needed, and [`address_messages`](super::address_messages) has the messages.
+//! The page sends the probe requests, and `fwit_engine::cluster::addresses` computes how many
+//! addresses are needed.
 
 use std::collections::BTreeMap;
 
