@@ -128,7 +128,7 @@ impl AxisScale {
     }
 
     /// The value at a pixel.
-    pub(crate) fn to_value(&self, px: f64) -> f64 {
+    pub(crate) fn to_value(self, px: f64) -> f64 {
         inverse_transform(self.kind, (px - self.offset) / self.factor)
     }
 
@@ -138,7 +138,7 @@ impl AxisScale {
     }
 
     /// The value at a pixel, limited to the domain.
-    pub(crate) fn to_clamped_value(&self, px: f64) -> f64 {
+    pub(crate) fn to_clamped_value(self, px: f64) -> f64 {
         self.to_value(px).clamp(self.domain[0], self.domain[1])
     }
 }
@@ -156,7 +156,7 @@ pub struct PlotFrame {
 
 impl PlotFrame {
     /// The position of a pair of values.
-    pub(crate) fn to_pixel_point(&self, x: f64, y: f64) -> PixelPoint {
+    pub(crate) fn to_pixel_point(self, x: f64, y: f64) -> PixelPoint {
         PixelPoint::new(self.x.to_px(x), self.y.to_px(y))
     }
 }
