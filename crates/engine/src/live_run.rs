@@ -45,6 +45,7 @@ use crate::signal::Signal;
 use crate::workload::cleanup::Cleanup;
 use crate::workload::session::WorkloadSession;
 use crate::workload::setup::RunSetup;
+use crate::workload::setup_records::SetupRecords;
 
 pub use crate::start_error::RunStartError;
 pub use fwit_run_file::timeline::LiveRunPhase;
@@ -445,6 +446,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         };
         self.unless_stopped(STOP_DRAIN_TIMEOUT, set_up_clients).await?;
         let fill_and_wait = async {
+            SetupRecords::new(shared).check_operations().map_err(RunStartError::Preparation)?;
             Box::pin(RunSetup::new(shared).preload_keys())
                 .await
                 .map_err(RunStartError::Preparation)?;

@@ -15,6 +15,7 @@ mod compile;
 pub mod edit;
 mod encoding;
 mod events;
+mod existing_records;
 mod faults;
 mod features;
 pub mod file;
@@ -22,6 +23,7 @@ mod flow;
 mod generated;
 mod headers;
 mod http_method;
+mod id_source;
 mod json_lookup;
 mod leader;
 mod login;
@@ -31,6 +33,8 @@ mod path_parts;
 mod placeholder;
 mod pool_operations;
 mod provenance;
+mod record_access;
+mod record_target;
 mod request;
 mod request_fields;
 mod request_verbs;
@@ -40,6 +44,7 @@ mod setup_values;
 mod shared_records;
 pub mod stream_splitter;
 mod subscription;
+mod teardown;
 mod template;
 mod template_text;
 
@@ -57,13 +62,14 @@ pub use self::built_in::{
 };
 pub use self::capture::{CapturedValues, SET_COOKIE, ValueExtractor};
 pub use self::classification::outcome_for_http_status;
-pub use self::client_steps::{ClientSteps, ClientTeardownStep};
+pub use self::client_steps::ClientSteps;
 pub use self::compile::request::MULTIPART_BOUNDARY;
 pub use self::compile::{MAX_OPERATIONS, compile_protocol, parse_protocol};
 pub use self::encoding::{
     encode_form_value, encode_query_value, is_unsafe_path_segment, is_url_safe_char, percent_decode,
 };
 pub use self::events::{PublishedEvent, StreamPosition};
+pub use self::existing_records::{ExistingRecords, existing_records_addressed_by};
 pub use self::faults::{ProtocolFault, validate_fault_name};
 pub(crate) use self::features::FLOWS_VERSION;
 pub use self::features::{DataFileUse, ProtocolFeature};
@@ -71,6 +77,7 @@ pub use self::flow::{Flow, FlowStep, MAX_FLOW_STEPS};
 pub use self::generated::GeneratedValue;
 pub use self::headers::{header_problems, is_forbidden_header};
 pub use self::http_method::HttpMethod;
+pub use self::id_source::{IdPosition, find_ids_of_items_with};
 pub use self::json_lookup::with_json_encoders;
 pub use self::leader::NodeStatus;
 pub use self::login::{Login, LoginCredentials};
@@ -82,16 +89,17 @@ pub use self::placeholder::{
     CLIENT_KEY_NAME, CLIENT_PLACEHOLDER, DataCell, DynamicValues, PASSWORD_PLACEHOLDER,
     RUN_PLACEHOLDER, USER_PLACEHOLDER, is_identifier, is_reserved_name,
 };
-pub(crate) use self::provenance::changes_record_from_setup;
-pub use self::provenance::{
-    ExistingRecords, existing_records_addressed_by, existing_records_of_steps,
-};
+pub(crate) use self::provenance::existing_records_from_setup;
+pub use self::provenance::{CapturedId, existing_records_of_steps};
+pub(crate) use self::record_access::CONSENT_PROTOCOL_VERSION;
+pub use self::record_access::{Consent, RecordAccess, SetupId};
 pub(crate) use self::request::MAX_RENDERED_MIB;
 pub use self::request::{ProtocolRequest, ProtocolResponse, RequestHeaders};
-pub use self::request_verbs::{changes_selected_records, is_login_or_logout_path};
+pub use self::request_verbs::{RequestEffect, changes_selected_records, is_login_or_logout_path};
 pub use self::response_rules::HttpStatusSet;
 pub use self::server_metrics::DEFAULT_SERVER_METRIC_NAMES;
 pub use self::subscription::{EventStreamKind, EventSubscription};
+pub use self::teardown::TeardownStep;
 pub use self::template::is_request_placeholder;
 pub use self::template_text::KEY_PLACEHOLDER_START;
 
@@ -107,7 +115,7 @@ pub struct Protocol {
     operations: Vec<Operation>,
     login: Option<Login>,
     setup: Vec<Operation>,
-    teardown: Vec<Operation>,
+    teardown: Vec<TeardownStep>,
     client_steps: ClientSteps,
     flows: Vec<Flow>,
     cleanup_requests: Vec<Operation>,
@@ -175,7 +183,7 @@ impl Protocol {
             .iter()
             .chain(&self.cleanup_requests)
             .chain(&self.setup)
-            .chain(&self.teardown)
+            .chain(self.teardown.iter().map(|step| &step.operation))
             .chain(&self.client_steps.setup)
             .chain(client_teardown);
         let login = self.login.iter().map(|login| ("login", &login.request));
@@ -206,7 +214,7 @@ impl Protocol {
     }
 
     /// The requests that are sent once after the load.
-    pub fn teardown_requests(&self) -> &[Operation] {
+    pub fn teardown_requests(&self) -> &[TeardownStep] {
         &self.teardown
     }
 

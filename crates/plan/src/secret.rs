@@ -16,7 +16,7 @@ pub use self::names::{
     AUTH_SCHEMES, has_placeholder, is_csrf_name, is_literal_secret, is_secret_name,
     is_secret_parameter, mentions_password,
 };
-pub(crate) use self::names::{is_credential_name, split_into_lowercase_words};
+pub(crate) use self::names::{is_credential_name, is_secret_header, split_into_lowercase_words};
 
 #[cfg(test)]
 mod tests {

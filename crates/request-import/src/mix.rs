@@ -345,6 +345,7 @@ fn move_to_steps(file: &mut ProtocolFile, setup: &[usize], mut teardown: Vec<usi
     let step = |op: &usize| {
         let spec = &file.operations[*op];
         StepSpec {
+            changes_listed_records: false,
             at: None,
             request: spec.request.clone(),
             response_rules: Vec::new(),

@@ -7,7 +7,7 @@ mod totals;
 
 use std::collections::BTreeMap;
 
-use fwit_plan::plan::serialization::PlanFile;
+use fwit_plan::plan::serialization::{IDENTITIES_PLAN_VERSION, PlanFile};
 use fwit_plan::plan::split::PartKind;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{RequestOutcome, TimeSourceCounts};
@@ -46,7 +46,9 @@ pub use self::totals::{
 /// The `format` field of a run file.
 pub(crate) const RUN_FORMAT_NAME: &str = "fwit-run";
 /// The newest version of the file format.
-pub const RUN_FORMAT_VERSION: u32 = 3;
+pub const RUN_FORMAT_VERSION: u32 = 4;
+/// The first version with plans of version 5, and without `bytes.received`.
+const IDENTITIES_RUN_VERSION: u32 = 3;
 /// The version of runs that need no later one, so that earlier releases can read them.
 pub const BASE_RUN_VERSION: u32 = 2;
 
@@ -253,10 +255,13 @@ impl RunFile {
             .iter()
             .filter_map(|entry| entry.bytes)
             .any(|bytes| bytes.received.is_none());
-        let has_new_plan =
-            self.plan.version >= fwit_plan::plan::serialization::IDENTITIES_PLAN_VERSION;
-        self.version =
-            if lacks_received || has_new_plan { RUN_FORMAT_VERSION } else { BASE_RUN_VERSION };
+        self.version = if self.plan.version > IDENTITIES_PLAN_VERSION {
+            RUN_FORMAT_VERSION
+        } else if lacks_received || self.plan.version == IDENTITIES_PLAN_VERSION {
+            IDENTITIES_RUN_VERSION
+        } else {
+            BASE_RUN_VERSION
+        };
     }
 
     /// The run without its counts, latencies, seconds and clients, which are most of its size.

@@ -56,6 +56,8 @@ pub enum WarningKind {
     NotReadBack,
     /// Updates or deletes were not sent, because their records may have existed before.
     RequestsWithheld,
+    /// A request changes what a setup has returned without status 201, as older protocols allow.
+    UnprovenRecord,
     /// A cell of a data file was sent as a string, although its placeholder has `typed`.
     UnclearNumber,
     /// A data file has fewer rows than there are clients, each of which should have its own.

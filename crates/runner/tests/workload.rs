@@ -9,6 +9,7 @@ mod form_login;
 mod ids;
 mod login;
 mod outcomes;
+mod records;
 mod rolling;
 mod shared_system;
 mod sign_up;

@@ -555,7 +555,9 @@ impl BenchmarkPeriod {
 }
 
 /// The newest version of the file format.
-pub(super) const EXPERIMENT_FORMAT_VERSION: u32 = 5;
+pub(super) const EXPERIMENT_FORMAT_VERSION: u32 = 6;
+/// The first version with plans of version 5 and runs of version 3.
+const IDENTITIES_VERSION: u32 = 5;
 /// The version for newer plans and benchmarks.
 const NEW_PLAN_VERSION: u32 = 4;
 /// The version written for files that use no later feature, so that earlier releases can read them.
@@ -573,8 +575,10 @@ impl ExperimentFile {
         let has_new_plan = plan_version > 1;
         let has_new_benchmark = self.benchmark.as_ref().is_some_and(exceeds_base_version);
         let has_new_run = self.periods.iter().any(|period| period.run.version > BASE_RUN_VERSION);
-        self.version = if has_new_run || plan_version >= IDENTITIES_PLAN_VERSION {
+        self.version = if plan_version > IDENTITIES_PLAN_VERSION {
             EXPERIMENT_FORMAT_VERSION
+        } else if has_new_run || plan_version == IDENTITIES_PLAN_VERSION {
+            IDENTITIES_VERSION
         } else if has_new_plan || has_new_benchmark {
             NEW_PLAN_VERSION
         } else {

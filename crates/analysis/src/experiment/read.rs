@@ -212,7 +212,10 @@ fn has_known_format(run: &RunFile) -> bool {
 /// Like `Experiment::from_file`, but accepts an experiment that was already run even if sending
 /// load to its nodes' addresses is no longer allowed.
 fn experiment_for_viewing(file: &ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>> {
-    let read = Experiment::from_file(file);
+    let read = Experiment::from_file(file).or_else(|problems| {
+        Experiment::from_file(&with_consent(file).ok_or_else(|| problems.clone())?)
+            .map_err(|_| problems)
+    });
     match read {
         Err(problems) if !file.periods.is_empty() && problems.iter().all(is_about_nodes) => {
             let mut with_placeholder_nodes = file.clone();
@@ -229,6 +232,16 @@ fn experiment_for_viewing(file: &ExperimentFile) -> Result<Experiment, Vec<Valid
 /// A problem states its place only as a path in the file.
 fn is_about_nodes(problem: &ValidationProblem) -> bool {
     problem.field.starts_with("base.cluster.nodes")
+}
+
+/// Viewing sends nothing, so results open even if their plan would now need consent. `None` unless
+/// the file has results and a protocol of its own.
+fn with_consent(file: &ExperimentFile) -> Option<ExperimentFile> {
+    let mut file = (!file.periods.is_empty()).then(|| file.clone())?;
+    for operation in &mut file.base.cluster.custom.as_mut()?.operations {
+        operation.changes_listed_records = true;
+    }
+    Some(file)
 }
 
 #[cfg(test)]

@@ -30,6 +30,7 @@ use crate::run_state::SharedRunState;
 use crate::start_error::RunStartError;
 use crate::workload::cleanup::Cleanup;
 use crate::workload::session::{WorkloadSession, WriteJournal};
+use crate::workload::setup_records::SetupRecords;
 use crate::workload::steps::{StepResult, StepSender};
 
 pub use self::report::{TrialReport, TrialRequestResult, TrialRole};
@@ -72,6 +73,7 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
         results: Vec::new(),
         additional_items: Vec::new(),
         node_problems: None,
+        refusal: None,
         successes: Vec::new(),
         private_texts: SecretMask::default(),
     };
@@ -90,6 +92,8 @@ struct Trial<'a, T, C> {
     /// `None` until the other nodes were tried.
     node_problems: Option<Vec<String>>,
     successes: Vec<SuccessfulOperation>,
+    /// Why no operation was sent after the setup.
+    refusal: Option<String>,
     /// The pool of each item that was created only to detect an upsert.
     additional_items: Vec<Option<u8>>,
     /// The cells and captured values of all requests so far, because a later read may return them.
@@ -119,19 +123,22 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         }
         shared.session.setup.mark_complete();
         let client = shared.identities.of_client(0);
-        client.setup.require_status_201();
-        if self.set_up_client(client).await {
+        client.setup.receipts.borrow_mut().is_alone = true;
+        let records = SetupRecords::new(shared);
+        let is_set_up = self.set_up_client(client).await;
+        self.refusal = records.check_operations().err();
+        if is_set_up && self.refusal.is_none() {
             self.send_operations().await;
             if self.node_problems.is_none() {
                 self.connect_to_other_nodes().await;
             }
             Cleanup::new(shared).delete_created_keys().await;
         }
-        for (_, step) in ClientLifecycle::new(shared).due_teardown_steps(client) {
-            self.send_step("client teardown", step, client).await;
+        for step in ClientLifecycle::new(shared).due_teardown_steps(client) {
+            self.send_step("client teardown", step.operation, client).await;
         }
-        for step in shared.protocol.teardown_requests() {
-            self.send_step("teardown", step, shared.run_identity()).await;
+        for step in records.due_steps(shared.protocol.teardown_requests(), shared.run_identity()) {
+            self.send_step("teardown", step.operation, shared.run_identity()).await;
         }
     }
 

@@ -9,13 +9,15 @@ use fwit_plan::protocol::{Operation, Protocol};
 use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::workload::CleanupResult;
 
-use super::state::{Identities, Identity, SetupProgress};
+use super::state::{Identities, Identity};
 use crate::cluster::leader_search::LeaderSearch;
 use crate::cluster::node_probe::NodeProbe;
 use crate::environment::{Clock, Transport};
 use crate::load::route::home_node;
+use crate::records::receipt::SetupReceipts;
 use crate::run_state::SharedRunState;
 use crate::workload::session::{UnmeasuredTask, WorkloadSession};
+use crate::workload::setup_records::{DueStep, SetupRecords};
 use crate::workload::steps::StepSender;
 
 /// Logins are expensive for a server, and often limited.
@@ -35,6 +37,7 @@ pub(crate) struct ClientLifecycle<'a, T, C> {
     clock: &'a C,
     session: &'a WorkloadSession,
     identities: &'a Identities,
+    setup_records: SetupRecords<'a>,
     steps: StepSender<'a, T, C>,
     leader_search: LeaderSearch<'a, T, C>,
     probe: NodeProbe<'a, T, C>,
@@ -49,6 +52,7 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
             clock: &run.clock,
             session: &run.session,
             identities: &run.identities,
+            setup_records: SetupRecords::new(run),
             steps: StepSender::new(run),
             leader_search: LeaderSearch::new(run),
             probe: NodeProbe::new(run),
@@ -90,9 +94,10 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
             done += 1;
             self.session.progress.report(UnmeasuredTask::ClientSetup, done, pending.len() as u64);
         }
-        let all = Vec::from_iter(self.identities.clients.iter().map(|client| &client.setup));
+        let all =
+            Vec::from_iter(self.identities.clients.iter().map(|client| &client.setup.receipts));
         for step in 0..self.protocol.client_steps().setup.len() {
-            SetupProgress::compare_effects(&all, step);
+            SetupReceipts::compare_clients(&all, step);
         }
         first_error.take().map_or(Ok(()), Err)
     }
@@ -144,21 +149,14 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
         if nodes.contains(&home) { home } else { nodes.first().copied().unwrap_or(home) }
     }
 
-    // Sends each client's teardown after the load.
-    //
-    // Invariant: a teardown request is sent only if the setup request that created its target has
-    // succeeded.
-
-    /// The teardown requests that a client still has to send, with their indices.
-    pub fn due_teardown_steps(&self, client: &Identity) -> Vec<(usize, &'a Operation)> {
-        let steps = self.protocol.client_steps().teardown.iter().enumerate();
-        let due = steps.filter(|(index, step)| client.setup.is_teardown_step_due(*index, step));
-        due.map(|(index, step)| (index, &step.operation)).collect()
+    /// The teardown requests that a client still has to send.
+    pub fn due_teardown_steps(&self, client: &Identity) -> Vec<DueStep<'a>> {
+        self.setup_records.due_steps(&self.protocol.client_steps().teardown, client)
     }
 
     pub fn may_need_teardown(&self, client: &Identity) -> bool {
         let mut steps = self.protocol.client_steps().teardown.iter();
-        steps.any(|step| client.setup.may_have_created_target_of(step))
+        steps.any(|step| client.setup.receipts.borrow().may_have_created_target_of(step))
     }
 
     /// Adds each success to `succeeded`. Returns the first error.
@@ -169,7 +167,7 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
         succeeded: &Cell<u32>,
     ) -> Result<(), String> {
         let mut first_error = None;
-        for (index, step) in self.due_teardown_steps(client) {
+        for DueStep { index, operation: step, .. } in self.due_teardown_steps(client) {
             match self.steps.send_step(step, client, node).await.error {
                 Some(error) => drop(first_error.get_or_insert(format!("{}: {error}", step.name))),
                 None => succeeded.update(|count| count + 1),
@@ -181,36 +179,10 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
         first_error.map_or(Ok(()), Err)
     }
 
-    /// What the setups may have created, but no teardown can safely delete.
-    pub fn describe_possible_remains(&self) -> Vec<String> {
-        if self.protocol.client_steps().teardown.is_empty() {
-            return Vec::new();
-        }
-        let setups = || self.identities.clients.iter().map(|client| &client.setup);
-        let mut remains = Vec::new();
-        let unconfirmed = setups().filter(|setup| setup.has_unconfirmed_step()).count();
-        if unconfirmed > 0 {
-            remains.push(format!(
-                "a setup request of {} had no usable response, so what it created may remain",
-                count_clients(unconfirmed)
-            ));
-        }
-        for step in &self.protocol.client_steps().teardown {
-            let withheld = setups().filter(|setup| setup.may_leave_target_of(step)).count();
-            if withheld > 0 {
-                remains.push(format!(
-                    "{} was not sent for {}, because its record may have existed before. What the setup created may remain",
-                    step.operation.name, count_clients(withheld)
-                ));
-            }
-        }
-        remains
-    }
-
     /// Sends the teardown of all clients, unless the cleanup is skipped.
     pub async fn tear_down_clients(&self, result: &mut CleanupResult) {
         let clients = &self.identities.clients;
-        result.errors.extend(self.describe_possible_remains());
+        result.errors.extend(self.setup_records.describe_remains_of_clients());
         let due = Vec::from_iter(
             clients.iter().filter(|client| !self.due_teardown_steps(client).is_empty()),
         );

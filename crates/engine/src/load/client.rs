@@ -115,7 +115,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
         let reserved = match &self.keys {
             Some(keys) => keys.reserve(shared, picked),
-            None => ReservedOperation::new(picked, None),
+            None => ReservedOperation::without_item(picked),
         };
         self.execute_request(&reserved, None, due, now).await;
         None

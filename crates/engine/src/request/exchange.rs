@@ -71,6 +71,8 @@ pub(crate) struct Exchange {
     /// write may redirect to its result, unless reads end on that page too, or it is an
     /// interstitial.
     pub is_unproven: bool,
+    /// Whether the response is that of a GET to which a write has redirected.
+    pub is_page_after_write: bool,
     /// Whether it refuses the credentials of a client that a fault has revoked.
     pub is_expected_refusal: bool,
 }
@@ -99,6 +101,7 @@ impl Exchange {
             was_redirected: false,
             followed: None,
             is_unproven: false,
+            is_page_after_write: false,
             is_expected_refusal: false,
         }
     }

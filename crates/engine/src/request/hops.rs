@@ -232,6 +232,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         exchange: &mut Exchange,
     ) {
         let operation = request.operation;
+        exchange.is_page_after_write = has_changed_method;
         if has_changed_method {
             self.interpret_response_after_write(request, exchange);
         }

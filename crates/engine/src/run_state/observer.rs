@@ -208,6 +208,6 @@ impl<'a, T: Transport, C: Clock> RunObserver<'a, T, C> {
     /// Whether no client has a request waiting or in flight.
     pub(crate) fn is_drained(&self) -> bool {
         self.recording.recorder.borrow().requests_in_system() == 0
-            && !self.session.items.borrow().has_repetition_in_flight()
+            && !self.session.ledger.borrow().has_repetition_in_flight()
     }
 }

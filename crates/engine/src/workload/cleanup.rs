@@ -1,7 +1,4 @@
 //! Undoes what a run has created: first its keys, then its setup.
-//!
-//! Invariant: a key is deleted only if it has a name that fwit generated, or if there is
-//! [evidence](crate::records) that this run has created it.
 
 use std::pin::pin;
 
@@ -22,12 +19,11 @@ use crate::environment::{Clock, Transport, with_timeout};
 use crate::identity::client_steps::ClientLifecycle;
 use crate::identity::renewal::TokenRenewal;
 use crate::load::request_generator::UNKNOWN_VERSION;
-use crate::records::{
-    CreatedItem, CreatedKey, CreatedKeys, Deletion, ItemOrigin, KeyToDelete, Permission, PoolItem,
-    UndeletableWrite,
-};
+use crate::records::keys::{CreatedKey, CreatedKeys, KeyToDelete, UndeletableWrite};
+use crate::records::ledger::{Authorization, Change, CreatedItem, Deletion, Refusal};
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::{RecordingState, SharedRunState};
+use crate::workload::setup_records::SetupRecords;
 
 /// Keys that are not deleted within this time remain.
 const CLEANUP_TIMEOUT: Micros = Micros(600_000_000);
@@ -45,6 +41,7 @@ pub struct Cleanup<'a, T, C> {
     clock: &'a C,
     session: &'a WorkloadSession,
     recording: &'a RecordingState,
+    setup_records: SetupRecords<'a>,
     renewal: TokenRenewal<'a, T, C>,
     clients: ClientLifecycle<'a, T, C>,
     leader_search: LeaderSearch<'a, T, C>,
@@ -63,6 +60,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
             clock: &run.clock,
             session: &run.session,
             recording: &run.recording,
+            setup_records: SetupRecords::new(run),
             renewal: TokenRenewal::new(run),
             clients: ClientLifecycle::new(run),
             leader_search: LeaderSearch::new(run),
@@ -114,8 +112,11 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
             return Some(result);
         }
         let node = self.leader_search.find_node_for_writes().await;
-        for step in steps {
-            match self.steps.send_step(step, self.sender.run_identity(), node).await.error {
+        let identity = self.sender.run_identity();
+        result.errors.extend(self.setup_records.describe_remains_of_run());
+        for due in self.setup_records.due_steps(steps, identity) {
+            let step = due.operation;
+            match self.steps.send_step(step, identity, node).await.error {
                 Some(error) => result
                     .errors
                     .push(format!("the teardown request {} failed: {error}", step.name)),
@@ -140,7 +141,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
                 result.errors.push("the time limit of ten minutes was reached".into());
             }
         }
-        for (key, _) in keys.iter().zip(is_deleted).filter(|(_, is_deleted)| !is_deleted) {
+        for ((key, _), _) in keys.iter().zip(is_deleted).filter(|(_, is_deleted)| !is_deleted) {
             self.add_remaining_key(&mut result, key, RemainingReason::NotDeleted);
         }
         result.remaining.sort_by_key(|remaining| remaining.reason);
@@ -164,10 +165,10 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
     }
 
     /// Adds everything else that the run has written to the result.
-    fn take_deletable_keys(&self, result: &mut CleanupResult) -> Vec<KeyToDelete> {
+    fn take_deletable_keys(&self, result: &mut CleanupResult) -> Vec<(KeyToDelete, Authorization)> {
         let mut written = self.session.created.take();
         let mut keys = written.take_keys();
-        let items = self.session.items.borrow_mut().take_items();
+        let items = self.session.ledger.borrow_mut().take_items();
         if self.plan.switches.cleanup {
             keys.extend(items.filter_map(|item| self.key_of_item(item)));
         }
@@ -181,9 +182,9 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         }
         let mut deletable = Vec::new();
         for key in keys {
-            match self.reason_to_keep(&key, &written) {
-                Some(reason) => self.add_remaining_key(result, &key, reason),
-                None => deletable.push(key),
+            match self.authorize(&key, &written) {
+                Err(reason) => self.add_remaining_key(result, &key, reason),
+                Ok(authorization) => deletable.push((key, authorization)),
             }
         }
 
@@ -207,41 +208,32 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         Some(KeyToDelete { delete, key, created })
     }
 
-    /// Why deleting a key could destroy data that this run has not created.
-    fn reason_to_keep(
+    fn authorize(
         &self,
         KeyToDelete { key, created, .. }: &KeyToDelete,
         written: &CreatedKeys,
-    ) -> Option<RemainingReason> {
-        if let Some(item) = &created.item {
-            return self.reason_to_keep_item(&item.borrow(), created.must_exist);
-        }
-        if self.protocol.operations()[created.op].key != KeySelection::Counter {
-            return None;
-        }
-        match written.counter_existed(key) {
-            Some(false) => None,
-            Some(true) => Some(RemainingReason::ExistedBefore),
-            None => Some(RemainingReason::NotProvenNew),
-        }
-    }
-
-    fn reason_to_keep_item(&self, item: &PoolItem, must_exist: bool) -> Option<RemainingReason> {
-        if matches!(item.origin, ItemOrigin::Returned { is_literal_or_cell: true, .. }) {
-            Some(RemainingReason::MayBeRealRecord)
-        } else if !must_exist && item.has_reusable_id() {
-            Some(RemainingReason::DeleteUnconfirmed)
-        } else if self.session.items.borrow().permission_by_evidence(item) != Permission::Allowed {
-            Some(RemainingReason::NotProvenNew)
-        } else {
-            None
-        }
+    ) -> Result<Authorization, RemainingReason> {
+        let item = created.item.as_ref().map(|item| item.borrow());
+        let is_counter = self.protocol.operations()[created.op].key == KeySelection::Counter;
+        let change = match &item {
+            Some(item) => Change::CleanupItem { item, must_exist: created.must_exist },
+            None if is_counter => Change::CleanupCounter { existed: written.counter_existed(key) },
+            None => Change::CleanupKey,
+        };
+        self.session.ledger.borrow().authorize(change).map_err(|refusal| match refusal {
+            Refusal::Undecided | Refusal::NotProvenNew | Refusal::Foreign => {
+                RemainingReason::NotProvenNew
+            }
+            Refusal::ExistedBefore => RemainingReason::ExistedBefore,
+            Refusal::NamedByUser => RemainingReason::MayBeRealRecord,
+            Refusal::MayBeReused => RemainingReason::DeleteUnconfirmed,
+        })
     }
 
     /// Ends early if no delete has succeeded for the plan's timeout.
     async fn delete_keys(
         &self,
-        keys: &[KeyToDelete],
+        keys: &[(KeyToDelete, Authorization)],
         is_deleted: &mut [bool],
         result: &mut CleanupResult,
     ) {
@@ -254,28 +246,25 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         let mut deletes = pin!(deletes.buffer_unordered(self.sender.unmeasured_concurrency()));
         let mut last_success = self.clock.now();
         while let Some((index, response)) = deletes.next().await {
+            let (key, _) = &keys[index];
             match response {
                 Ok(DeleteResult::NotFound { has_pending_attempt }) => {
                     result.not_found += 1;
-                    let created = &keys[index].created;
+                    let created = &key.created;
                     if (created.must_exist || created.pending_writes > 0) && !has_pending_attempt {
-                        self.add_remaining_key(result, &keys[index], RemainingReason::NotFound);
+                        self.add_remaining_key(result, key, RemainingReason::NotFound);
                     }
                 }
                 Ok(DeleteResult::Deleted) => result.deleted += 1,
                 Ok(DeleteResult::Hidden) => {
                     result.deleted += 1;
-                    self.add_remaining_key(result, &keys[index], RemainingReason::OldVersions);
+                    self.add_remaining_key(result, key, RemainingReason::OldVersions);
                 }
                 Ok(DeleteResult::Unconfirmed) => {
-                    self.add_remaining_key(
-                        result,
-                        &keys[index],
-                        RemainingReason::DeleteUnconfirmed,
-                    );
+                    self.add_remaining_key(result, key, RemainingReason::DeleteUnconfirmed);
                 }
                 Err(error) => {
-                    let name = &self.protocol.delete_operation(keys[index].delete).name;
+                    let name = &self.protocol.delete_operation(key.delete).name;
                     result.errors = vec![format!("“{name}” failed: {error}")];
                     if self.clock.now().since(last_success) >= self.plan.load.timeout {
                         return;
@@ -297,7 +286,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
     /// yet.
     async fn delete_key(
         &self,
-        KeyToDelete { delete, key, created }: &KeyToDelete,
+        (KeyToDelete { delete, key, created }, _): &(KeyToDelete, Authorization),
         visible_at: Micros,
     ) -> Result<DeleteResult, String> {
         let operation = self.protocol.delete_operation(*delete);

@@ -12,7 +12,8 @@ use super::request_values::RequestValues;
 use crate::environment::{Clock, Transport};
 use crate::identity::state::Identity;
 use crate::load::request_generator::GeneratedRequest;
-use crate::records::{Permission, SharedPoolItem};
+use crate::records::SharedPoolItem;
+use crate::records::ledger::{Authorization, Change, Refusal};
 use crate::request::exchange::Exchange;
 use crate::request::write_effect::may_have_taken_effect;
 use crate::run_state::SharedRunState;
@@ -33,14 +34,17 @@ pub(crate) struct ReservedOperation {
     item: Option<SharedPoolItem>,
     /// The operation that was picked, if `op` is sent first to get a key for it.
     pub sent_for: Option<usize>,
-    /// Whether the picked operation may use the client's keys. `None` if it has none.
-    pub permission: Option<Permission>,
+    /// Why the picked operation may not use the client's keys. `None` if the client has none.
+    pub refusal: Option<Refusal>,
 }
 
 impl ReservedOperation {
-    pub fn new(op: usize, item: Option<SharedPoolItem>) -> ReservedOperation {
-        let permission = item.is_some().then_some(Permission::Allowed);
-        ReservedOperation { op, item, sent_for: None, permission }
+    pub fn without_item(op: usize) -> ReservedOperation {
+        ReservedOperation { op, item: None, sent_for: None, refusal: None }
+    }
+
+    pub fn with_item(op: usize, item: SharedPoolItem, _: Authorization) -> ReservedOperation {
+        ReservedOperation { item: Some(item), ..ReservedOperation::without_item(op) }
     }
 }
 
@@ -64,21 +68,23 @@ impl ClientKeys {
     pub fn reserve<T, C>(&self, shared: &SharedRunState<T, C>, op: usize) -> ReservedOperation {
         let operation = &shared.protocol.operations()[op];
         let Some(pool) = operation.named_pool().filter(|_| !operation.fills_pool) else {
-            return ReservedOperation::new(op, None);
+            return ReservedOperation::without_item(op);
         };
-        let created = shared.session.items.borrow();
-        let permission = match self
-            .pools
-            .lend_item(pool, |item| created.permission_in_load(operation, &item.borrow()))
-        {
-            Ok(item) => return ReservedOperation::new(op, Some(item)),
-            Err(permission) => permission,
+        let ledger = shared.session.ledger.borrow();
+        let authorize = |item: &SharedPoolItem| {
+            ledger.authorize(Change::Item { access: &operation.access, item: &item.borrow() })
+        };
+        let refusal = match self.pools.lend_item(pool, authorize) {
+            Ok((item, authorization)) => {
+                return ReservedOperation::with_item(op, item, authorization);
+            }
+            Err(refusal) => refusal,
         };
         let provider = shared.plan.key_provider(pool).unwrap_or(op);
-        if permission == Some(Permission::Denied) {
-            shared.session.withheld.count(op, provider);
+        if let Some(refusal) = refusal.filter(|refusal| *refusal != Refusal::Undecided) {
+            shared.session.withheld.count(op, provider, refusal);
         }
-        ReservedOperation { op: provider, item: None, sent_for: Some(op), permission }
+        ReservedOperation { op: provider, item: None, sent_for: Some(op), refusal }
     }
 
     /// Puts the reserved key into the request, and returns the request's other values.
@@ -148,7 +154,7 @@ impl ClientKeys {
                 Some(place) => exchange.reject_response(format!(
                     "the list at {place} is empty, and other operations need an ID from it"
                 )),
-                None if reserved.permission == Some(Permission::Denied) => {}
+                None if reserved.refusal.is_some_and(|refusal| refusal != Refusal::Undecided) => {}
                 None => self.deferred.set(reserved.sent_for),
             }
         }
@@ -183,20 +189,22 @@ impl ItemPools {
     }
 
     /// Takes a random item out of a pool, or else one of the newest that may be used. The error has
-    /// the permission for the newest item, or `None` if the pool is empty.
+    /// the refusal of the newest item, or `None` if the pool is empty.
     fn lend_item(
         &self,
         pool: u8,
-        permission_for: impl Fn(&SharedPoolItem) -> Permission,
-    ) -> Result<SharedPoolItem, Option<Permission>> {
+        authorize: impl Fn(&SharedPoolItem) -> Result<Authorization, Refusal>,
+    ) -> Result<(SharedPoolItem, Authorization), Option<Refusal>> {
         let mut pools = self.pools.borrow_mut();
         let items = pools.entry(pool).or_default();
         let drawn = self.item_rng.borrow_mut().uniform_below(items.len() as u32) as usize;
         let newest = (0..items.len()).rev().take(MAX_ALTERNATIVE_ITEMS);
-        let is_allowed =
-            |index: &usize| items.get(*index).map(&permission_for) == Some(Permission::Allowed);
-        let index = [drawn].into_iter().chain(newest).find(is_allowed);
-        index.and_then(|index| items.remove(index)).ok_or_else(|| items.back().map(permission_for))
+        let mut candidates = [drawn].into_iter().chain(newest);
+        let allowed =
+            candidates.find_map(|index| Some((index, authorize(items.get(index)?).ok()?)));
+        let lent =
+            allowed.and_then(|(index, authorization)| Some((items.remove(index)?, authorization)));
+        lent.ok_or_else(|| authorize(items.back()?).err())
     }
 
     fn has_key(&self, pool: u8, key: &str) -> bool {

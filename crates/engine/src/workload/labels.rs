@@ -81,17 +81,24 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
 
     /// A warning for each operation whose requests the load has withheld.
     pub fn describe_withheld_requests(&self) -> Vec<String> {
-        let describe = |WithheldOperation { op, provider }: WithheldOperation, count: u64| {
+        let describe = |WithheldOperation { op, provider, is_foreign }: WithheldOperation,
+                        count: u64| {
             let is_step = !self.plan.has_weight(op);
             let [op, provider] = [op, provider].map(|op| &self.protocol.operations()[op].name);
+            let advice = match is_foreign {
+                true => format!(
+                    "Its ID was in a list, or on the page after a redirect, and that item had no unique value of the run. Capture the ID from the write's own response, or set “changes_listed_records” in “{op}”"
+                ),
+                false => EXISTING_RECORDS_ADVICE.into(),
+            };
             if is_step {
                 return format!(
-                    "“{provider}” may return the IDs of existing records, so fwit ended {} before “{op}”. {EXISTING_RECORDS_ADVICE}.",
+                    "“{provider}” may return the IDs of existing records, so fwit ended {} before “{op}”. {advice}.",
                     format_count_with_noun(count, "pass")
                 );
             }
             format!(
-                "“{provider}” may return the IDs of existing records, so it was sent in place of {} of “{op}”. {EXISTING_RECORDS_ADVICE}.",
+                "“{provider}” may return the IDs of existing records, so it was sent in place of {} of “{op}”. {advice}.",
                 format_count_with_noun(count, "request")
             )
         };

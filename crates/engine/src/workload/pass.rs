@@ -1,14 +1,16 @@
 //! Advances a pass through the steps of its flow.
 
-use fwit_plan::protocol::{FlowStep, OperationKind};
+use fwit_plan::protocol::{CapturedId, FlowStep, OperationKind, RecordAccess};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 use super::client_keys::ReservedOperation;
 use super::request_values::{Pass, RequestValues};
+use super::returned_ids::ReturnedIds;
 use super::upsert_check::UpsertCheck;
 use crate::environment::{Clock, Transport};
-use crate::records::{Permission, SharedPoolItem};
+use crate::records::SharedPoolItem;
+use crate::records::ledger::{Change, Ledger, Refusal};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::run_state::SharedRunState;
 
@@ -23,43 +25,62 @@ impl Pass {
         values: &RequestValues<'_>,
     ) {
         let fixed = step.generate_values(values);
-        self.add_unique_values(values.unique_values.take());
+        self.add_unique_values(values);
         self.add_values(shared.protocol.operations(), &fixed);
     }
 
-    /// The step's operation with its item. `None` if the item may be an existing record.
+    /// The step's operation with its item. `None` if it may change an existing record.
     pub async fn reserve<T: Transport, C: Clock>(
         &self,
         shared: &SharedRunState<T, C>,
         step: &FlowStep,
     ) -> Option<ReservedOperation> {
-        let Some(creator) = step.records.item_of else {
-            return Some(ReservedOperation::new(step.op, None));
-        };
-        let operations = shared.protocol.operations();
-        let item = self.item_of(creator);
-        let permission = || {
-            let created = shared.session.items.borrow();
-            Some(created.permission_in_load(&operations[step.op], &item.as_ref()?.borrow()))
-        };
-        // Another pass may be about to get the evidence.
-        while permission() == Some(Permission::Undecided)
-            && shared.session.items.borrow().is_repeating(creator)
-        {
+        let access = &shared.protocol.operations()[step.op].access;
+        let ledger = &shared.session.ledger;
+        loop {
+            let (provider, refusal) = match self.try_reserve(&ledger.borrow(), access, step) {
+                Ok(reserved) => return Some(reserved),
+                Err(refused) => refused,
+            };
+            // Another pass may be about to get the evidence.
+            if refusal != Refusal::Undecided || !ledger.borrow().is_repeating(provider) {
+                shared.session.withheld.count(step.op, provider, refusal);
+                return None;
+            }
             shared.clock.sleep_until(shared.clock.now() + EVIDENCE_POLL_INTERVAL).await;
         }
-        let needs_no_evidence =
-            operations[creator].create.always_creates || !operations[step.op].is_delete();
-        match permission() {
-            Some(Permission::Allowed) => Some(ReservedOperation::new(step.op, item)),
-            Some(Permission::Undecided) if needs_no_evidence => {
-                Some(ReservedOperation::new(step.op, item))
-            }
-            _ => {
-                shared.session.withheld.count(step.op, creator);
-                None
-            }
+    }
+
+    /// The error has the operation that has provided the refused ID.
+    fn try_reserve(
+        &self,
+        ledger: &Ledger,
+        access: &RecordAccess,
+        step: &FlowStep,
+    ) -> Result<ReservedOperation, (usize, Refusal)> {
+        for id in &step.records.changed_ids {
+            // The IDs of the setups were authorized before the load.
+            let CapturedId::Step { name, op } = id else { continue };
+            let (receipt, item) = (self.receipt_of(*op), self.item_of(*op));
+            let item = item.as_ref().map(|item| item.borrow());
+            let change = Change::Capture {
+                access,
+                name,
+                receipt: receipt.as_deref(),
+                item: item.as_deref(),
+            };
+            ledger.authorize(change).map_err(|refusal| (*op, refusal))?;
         }
+        let Some(provider) = step.records.item_of else {
+            return Ok(ReservedOperation::without_item(step.op));
+        };
+        let item = self.item_of(provider).ok_or((provider, Refusal::NotProvenNew))?;
+        let authorization = ledger.authorize(Change::Item { access, item: &item.borrow() });
+        Ok(ReservedOperation::with_item(
+            step.op,
+            item,
+            authorization.map_err(|refusal| (provider, refusal))?,
+        ))
     }
 
     /// Keeps what a step has used and captured. `new_items` are those of its response.
@@ -82,6 +103,9 @@ impl Pass {
             return;
         };
         self.add_values(shared.protocol.operations(), &captured.values);
+        if operation.provides_ids {
+            self.set_receipt(op, ReturnedIds::from_operation(request, exchange).to_receipt());
+        }
         if !operation.fills_pool {
             return;
         }

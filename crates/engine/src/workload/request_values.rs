@@ -1,6 +1,7 @@
 //! Supplies the values for the placeholders of one request.
 
 use std::cell::{Cell, Ref, RefCell};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
@@ -14,6 +15,7 @@ use fwit_stats::random::RandomStream;
 use super::session::WorkloadSession;
 use crate::consistency::register::hash_value;
 use crate::identity::state::Identity;
+use crate::records::receipt::Receipt;
 use crate::records::{ColumnSet, SharedPoolItem};
 
 /// Further unique values of a request are treated like literals.
@@ -37,6 +39,8 @@ pub(crate) struct RequestValues<'a> {
     pub rows: RefCell<Vec<(String, usize)>>,
     /// The UUIDs and long random texts that it has generated.
     pub unique_values: RefCell<Vec<String>>,
+    /// Those of them that are new in every run.
+    uuids: RefCell<Vec<String>>,
     pub filled_columns: Cell<ColumnSet>,
     cells: RefCell<Vec<&'a str>>,
     files: RefCell<Vec<&'a [u8]>>,
@@ -70,6 +74,7 @@ impl<'a> RequestValues<'a> {
             pass: None,
             rows,
             filled_columns: Cell::default(),
+            uuids: RefCell::default(),
             cells: RefCell::default(),
             unique_values: RefCell::default(),
             files: RefCell::default(),
@@ -137,6 +142,12 @@ impl<'a> RequestValues<'a> {
             RowOrder::Sequential => self.session.data_usage.take_next_row(file, row_count),
         }
     }
+
+    /// The UUIDs of the request and of its pass that are new in every run.
+    pub fn new_uuids(&self) -> Vec<String> {
+        let of_pass = self.pass.map(|pass| pass.uuids.borrow().clone()).unwrap_or_default();
+        [of_pass, self.uuids.borrow().clone()].concat()
+    }
 }
 
 impl DynamicValues for RequestValues<'_> {
@@ -149,6 +160,9 @@ impl DynamicValues for RequestValues<'_> {
             && text.len() <= MAX_MASKED_VALUE_BYTES
         {
             unique_values.push(text.clone());
+            if salt != 0 {
+                self.uuids.borrow_mut().push(text.clone());
+            }
         }
         text
     }
@@ -218,6 +232,10 @@ pub(crate) struct Pass {
     unsent_unique_values: RefCell<Vec<String>>,
     rows: RefCell<Vec<(String, usize)>>,
     items: RefCell<Vec<PassItem>>,
+    /// Those in its fixed values that are new in every run.
+    uuids: RefCell<Vec<String>>,
+    /// By the operations whose captures a later step changes.
+    receipts: RefCell<BTreeMap<usize, Receipt>>,
 }
 
 struct PassItem {
@@ -257,8 +275,17 @@ impl Pass {
         self.unsent_unique_values.borrow()
     }
 
-    pub(super) fn add_unique_values(&self, unsent: Vec<String>) {
-        self.unsent_unique_values.borrow_mut().extend(unsent);
+    pub(super) fn add_unique_values(&self, generated: &RequestValues<'_>) {
+        self.unsent_unique_values.borrow_mut().extend(generated.unique_values.take());
+        self.uuids.borrow_mut().extend(generated.uuids.take());
+    }
+
+    pub(super) fn set_receipt(&self, op: usize, receipt: Receipt) {
+        self.receipts.borrow_mut().insert(op, receipt);
+    }
+
+    pub(super) fn receipt_of(&self, op: usize) -> Option<Ref<'_, Receipt>> {
+        Ref::filter_map(self.receipts.borrow(), |receipts| receipts.get(&op)).ok()
     }
 
     pub(super) fn forget_unique_values(&self, sent: &[String]) {

@@ -18,7 +18,10 @@ use fwit_stats::random::RandomStream;
 use super::captured_values::CapturedValues;
 use crate::identity::secrets::SessionSecrets;
 use crate::identity::state::{AuthorizedHeaderCache, Identities, Identity};
-use crate::records::{CreatedItems, CreatedKeys, WithheldCounts};
+use crate::records::WithheldCounts;
+use crate::records::keys::CreatedKeys;
+use crate::records::ledger::Ledger;
+use crate::records::receipt::SetupReceipts;
 use crate::request::rate_limit::RateLimitBackoff;
 use crate::request::redirect_rules::{FollowedOperations, RecentPages};
 
@@ -53,7 +56,7 @@ pub struct WorkloadSession {
     journal: RefCell<Option<WriteJournal>>,
     pub(crate) preloaded: PreloadedKeys,
     pub(crate) created: RefCell<CreatedKeys>,
-    pub(crate) items: RefCell<CreatedItems>,
+    pub(crate) ledger: RefCell<Ledger>,
     pub(crate) withheld: WithheldCounts,
     keeps_evidence: Cell<bool>,
     pub(crate) progress: TaskProgress,
@@ -87,7 +90,7 @@ impl WorkloadSession {
             journal: RefCell::default(),
             preloaded: PreloadedKeys::default(),
             created: RefCell::default(),
-            items: RefCell::default(),
+            ledger: RefCell::default(),
             withheld: WithheldCounts::default(),
             keeps_evidence: Cell::default(),
             progress: TaskProgress::default(),
@@ -207,7 +210,7 @@ impl WorkloadSession {
             let has_own_login = login.is_some_and(|login| plan.logs_in_per_client(login));
             identities.provide(plan.load.clients.max(self.max_clients.get()), has_own_login);
         }
-        self.items.borrow_mut().set_owner_count(identities.owner_count());
+        self.ledger.borrow_mut().set_owner_count(identities.owner_count());
         identities.clone()
     }
 
@@ -230,6 +233,7 @@ impl WorkloadSession {
 /// Once it is complete, it stays so: later periods don't repeat the setup.
 #[derive(Default)]
 pub(crate) struct SetupState {
+    pub receipts: RefCell<SetupReceipts>,
     values: RefCell<CapturedValues>,
     is_complete: Cell<bool>,
 }

@@ -6,6 +6,7 @@ use fwit_plan::protocol::{
 use fwit_plan::secret::invalid_api_key_message;
 use fwit_quantities::sample::RequestOutcome;
 
+use super::returned_ids::ReturnedIds;
 use super::session::WorkloadSession;
 use crate::environment::{Clock, Transport, TransportResponse};
 use crate::identity::login::{LOGIN_FORM_AGAIN, is_login_form_again};
@@ -54,9 +55,17 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
             let has_lost_value = result.outcome == RequestOutcome::Ok && result.captured.is_err();
             let may_have_created = may_have_taken_effect(result.outcome) || has_lost_value;
             identity.setup.set_step_unconfirmed(may_have_created && !is_read);
-            if error.is_none() {
-                identity.setup.record_completed_step(result.status());
-            }
+        }
+        if error.is_none() && (is_setup_of_client || is_among(step, self.protocol.setup_requests()))
+        {
+            let receipts = if is_setup_of_client {
+                &identity.setup.receipts
+            } else {
+                &self.session.setup.receipts
+            };
+            receipts
+                .borrow_mut()
+                .add(ReturnedIds::from_setup(&request, &result, &self.session.id).to_receipt());
         }
         StepResult { request, result, error }
     }

@@ -4,17 +4,21 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use fwit_plan::plan::Plan;
-use fwit_plan::protocol::{CapturedValues, Operation, OperationKind, Protocol, percent_decode};
+use fwit_plan::protocol::{
+    CapturedValues, CleanupRule, CreateTraits, Operation, OperationKind, Protocol, percent_decode,
+};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::workload::RemainingReason;
 
 use super::labels::ResultLabels;
+use super::returned_ids::ReturnedIds;
 use super::session::{WorkloadSession, WrittenRecord};
 use crate::consistency::history::{MAX_TRACKED_KEYS, WriteInProgress};
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::{GeneratedRequest, UNKNOWN_VERSION};
-use crate::records::{CompletedCreate, ItemId, ItemOrigin, PoolItem, SharedPoolItem};
+use crate::records::ledger::CompletedCreate;
+use crate::records::{ItemId, ItemOrigin, PoolItem, SharedPoolItem};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
 use crate::request::write_effect::may_have_taken_effect;
@@ -55,7 +59,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         if let Some(item) = request.item() {
             self.remember_for_read_back(operation, item);
             if operation.is_delete() {
-                self.session.items.borrow_mut().record_delete_start(&item.borrow().id);
+                self.session.ledger.borrow_mut().record_delete_start(&item.borrow().id);
             }
         }
         if self.plan.switches.cleanup {
@@ -113,7 +117,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         exchange: &Exchange,
     ) -> Vec<SharedPoolItem> {
         let operation = request.operation;
-        let mut created = self.session.items.borrow_mut();
+        let mut created = self.session.ledger.borrow_mut();
         // A list may be on another page, but the ID in the address of a login page is none.
         let outcome = if operation.fills_pool && operation.kind == OperationKind::Read {
             exchange.outcome
@@ -128,7 +132,21 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             created.record_delete_end(&item.borrow().id, outcome);
         }
         if operation.fills_pool && operation.kind == OperationKind::Write {
-            for item in items.iter().filter(|_| self.plan.deletes_items_of(operation)) {
+            // Other records say nothing about what this write has created.
+            let own = Vec::from_iter(
+                items.iter().filter(|item| item.borrow().origin != ItemOrigin::Foreign).cloned(),
+            );
+            if own.is_empty()
+                && !items.is_empty()
+                && self.plan.switches.cleanup
+                && matches!(operation.cleanup, CleanupRule::DeleteWith(_))
+            {
+                self.session
+                    .created
+                    .borrow_mut()
+                    .count_write(chosen.op, RemainingReason::NotProvenNew);
+            }
+            for item in own.iter().filter(|_| self.plan.changes_items_of(operation)) {
                 if !created.try_insert(chosen.op, exchange.node, item) {
                     self.session
                         .created
@@ -147,7 +165,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
                 status: exchange.status(),
                 is_refusal: exchange.is_refusal(),
             };
-            created.record_create(chosen.op, &create, &items);
+            created.record_create(chosen.op, &create, &own);
         }
         // A repetition that returns the same record has written the same value again.
         for item in
@@ -212,12 +230,16 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         let parents = parent_ids(operation, &all_values);
         let captured_id = id_from_captures(operation, captured);
         let tenant = tenant_of_new_record(request, exchange.status(), &rows);
-        let new_item = |key: &String| {
+        let is_foreign = find_foreign_ids(chosen, request, exchange, keys);
+        let new_item = |(key, is_foreign): (&String, bool)| {
             let text = captured_id.as_ref().unwrap_or(key).clone();
             PoolItem {
                 key: key.clone(),
                 tracked_key: tenant.as_ref().map(|tenant| format!("{key}\n{tenant}")),
-                origin: item_origin(&text, chosen, request, exchange.status()),
+                origin: match item_origin(&text, chosen, request, exchange.status()) {
+                    ItemOrigin::Returned { .. } if is_foreign => ItemOrigin::Foreign,
+                    origin => origin,
+                },
                 id: ItemId {
                     pool: operation.named_pool(),
                     owner: request.identity.index(),
@@ -232,7 +254,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
                 rows: if values.is_in_pass() { values.rows.borrow().clone() } else { rows.clone() },
             }
         };
-        keys.iter().map(|key| Rc::new(RefCell::new(new_item(key)))).collect()
+        keys.iter().zip(is_foreign).map(|key| Rc::new(RefCell::new(new_item(key)))).collect()
     }
 
     /// Sends and records an operation outside the load. Also returns the new items.
@@ -392,4 +414,31 @@ fn item_origin(
         is_supplied: operation.create.supplies_id && is_in_request(),
         is_literal_or_cell: values.has_cell(id) || operation.has_literal(id),
     }
+}
+
+/// For each key of a write's response, whether it is from a list or from the page after a redirect.
+fn find_foreign_ids(
+    chosen: &GeneratedRequest,
+    request: &OperationRequest<'_>,
+    exchange: &Exchange,
+    keys: &[String],
+) -> Vec<bool> {
+    let operation = request.operation;
+    if operation.kind != OperationKind::Write {
+        return vec![true; keys.len()];
+    }
+    let ids = ReturnedIds::from_operation(request, exchange).with_unique_value(&chosen.key);
+    let CreateTraits { id_name, id_captures, .. } = &operation.create;
+    if let Some(place) = operation.key_source().filter(|_| id_captures.is_empty()) {
+        let source_of = ids.sources_at(place);
+        return keys.iter().map(|key| source_of(key).is_foreign()).collect();
+    }
+    // A delete addresses the record by captured values instead of the key.
+    let names = id_name.as_ref().map_or(id_captures.as_slice(), std::slice::from_ref);
+    let is_foreign = ids
+        .to_receipt()
+        .sources
+        .iter()
+        .any(|(name, source)| names.contains(name) && source.is_foreign());
+    vec![is_foreign; keys.len()]
 }

@@ -11,19 +11,20 @@ use super::tracking::WriteTracker;
 use crate::cluster::leader_search::LeaderSearch;
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::GeneratedRequest;
-use crate::records::{CreatedItems, MIN_REFUSALS, Permission, SharedPoolItem};
+use crate::records::SharedPoolItem;
+use crate::records::ledger::{Change, Ledger, MIN_REFUSALS};
 use crate::request::exchange::OperationRequest;
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::{SharedRunState, WorkloadState};
 
 /// Ends an operation's repetition, also if it is cancelled.
 struct RepetitionGuard<'a> {
-    items: &'a RefCell<CreatedItems>,
+    items: &'a RefCell<Ledger>,
     op: usize,
 }
 
 impl<'a> RepetitionGuard<'a> {
-    fn begin(items: &'a RefCell<CreatedItems>, op: usize) -> Self {
+    fn begin(items: &'a RefCell<Ledger>, op: usize) -> Self {
         items.borrow_mut().begin_repetition(op);
         RepetitionGuard { items, op }
     }
@@ -59,14 +60,14 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
         }
     }
 
-    /// Whether the create that has returned this item must be repeated before any is deleted.
+    /// Whether the create that has returned this item must be repeated before any is changed.
     pub fn must_repeat_create(&self, op: usize, item: &SharedPoolItem) -> bool {
         let operation = &self.protocol.operations()[op];
-        let created = self.session.items.borrow();
+        let created = self.session.ledger.borrow();
         created.needs_repetition(operation)
-            && created.permission_by_evidence(&item.borrow()) == Permission::Undecided
+            && created.is_undecided(&item.borrow())
             && !created.is_repeating(op)
-            && self.plan.deletes_items_of(operation)
+            && self.plan.changes_items_of(operation)
     }
 
     /// Sends the create of an item again, with the same rows and numbers. Returns the new items.
@@ -77,7 +78,7 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
         item: &SharedPoolItem,
         node: u16,
     ) -> Vec<SharedPoolItem> {
-        let _guard = RepetitionGuard::begin(&self.session.items, chosen.op);
+        let _guard = RepetitionGuard::begin(&self.session.ledger, chosen.op);
         request.repeats = Some(item.clone());
         for _ in 0..MIN_REFUSALS {
             self.renew_unique_values(&mut chosen.key, &mut request);
@@ -128,11 +129,15 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
 
     /// Deletes an item that was created only to detect an upsert, if it has proven to be new.
     pub async fn delete_additional_item(&self, op: usize, item: SharedPoolItem, node: u16) {
-        if self.session.items.borrow().permission_by_evidence(&item.borrow()) != Permission::Allowed
-        {
+        let authorization = self
+            .session
+            .ledger
+            .borrow()
+            .authorize(Change::CleanupItem { item: &item.borrow(), must_exist: true });
+        if authorization.is_err() {
             return;
         }
-        let _guard = RepetitionGuard::begin(&self.session.items, op);
+        let _guard = RepetitionGuard::begin(&self.session.ledger, op);
         let mut chosen = self.sender.generate_unmeasured(op);
         chosen.key.clone_from(&item.borrow().key);
         chosen.tracked_key.clone_from(&item.borrow().tracked_key);
@@ -150,7 +155,7 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
     /// Gets the missing evidence for the cleanup, for example if the load has sent only one create.
     pub async fn decide_about_created_items(&self) {
         for _ in 0..MIN_REFUSALS {
-            let undecided = self.session.items.borrow().undecided_operations();
+            let undecided = self.session.ledger.borrow().undecided_operations();
             for op in undecided {
                 self.send_additional_create(op, self.leader_search.find_node_for_writes().await)
                     .await;

@@ -7,11 +7,11 @@ use serde::{Deserialize, Serialize};
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
 use super::sim::SimCluster;
 use super::threshold::{ThresholdMetric, parse_threshold};
-use crate::protocol::LEADERLESS_PROTOCOLS;
 use crate::protocol::file::{BASE_PROTOCOL_VERSION, ProtocolFile};
+use crate::protocol::{FLOWS_VERSION, LEADERLESS_PROTOCOLS};
 
 /// The newest version of the plan file format.
-pub const PLAN_FORMAT_VERSION: u32 = 5;
+pub const PLAN_FORMAT_VERSION: u32 = 6;
 /// The first version in which clients have their own identities.
 pub const IDENTITIES_PLAN_VERSION: u32 = 5;
 
@@ -118,9 +118,12 @@ impl PlanFile {
     /// Version 2 adds the
     /// threshold `events.lost`; version 3 cleanup, data files, skewed keys, preloading, rolling
     /// faults, the threshold `outage`, and protocols of version 2; version 4 a number of requests;
-    /// version 5 keys and rows per client, admin addresses, and protocols of version 4.
+    /// version 5 keys and rows per client, admin addresses, and protocols of version 4;
+    /// version 6 protocols of version 5.
     pub fn min_format_version(&self) -> u32 {
-        let without_switches = if self.needs_identities_version() {
+        let without_switches = if self.has_protocol_newer_than(FLOWS_VERSION) {
+            6
+        } else if self.needs_identities_version() {
             IDENTITIES_PLAN_VERSION
         } else if self.load.requests > 0 {
             4

@@ -38,7 +38,7 @@ impl Plan {
         self.flows_in_mix().flat_map(|(_, flow)| &flow.steps)
     }
 
-    /// The names of the load's operations, and of the requests of a client's teardown, that may
+    /// The names of the load's operations, and of the requests of the teardowns, that may
     /// update or delete existing records.
     pub fn operations_changing_existing_records(&self) -> Vec<(&str, ExistingRecords)> {
         let protocol = &self.cluster.protocol;
@@ -51,41 +51,46 @@ impl Plan {
             let steps = self.steps_in_mix().filter(|step| step.op == op);
             let in_flows = steps.filter_map(|step| step.records.existing);
             let by_itself = protocol.existing_records_changed_by(op, &sent);
-            let from_setup = self.changes_record_from_setup(op).then_some(ExistingRecords::Listed);
+            let from_setup = self.existing_records_from_setup(op);
             if let Some(records) = in_flows.chain(by_itself).chain(from_setup).min() {
                 changing.push((operation.name.as_str(), records));
             }
         }
-        for step in &protocol.client_steps().teardown {
-            if step.may_change_existing_record {
+        for step in protocol.client_steps().teardown.iter().chain(protocol.teardown_requests()) {
+            if step.operation.access.consent.is_explicit {
+                changing.push((&step.operation.name, ExistingRecords::Listed));
+            } else if step.may_change_existing_record {
                 changing.push((&step.operation.name, ExistingRecords::Supplied));
             }
         }
         changing
     }
 
-    /// Whether the mix sends an operation on its own that changes a record which a setup has read.
-    pub(super) fn changes_record_from_setup(&self, op: usize) -> bool {
+    /// What an operation that the mix sends on its own does to records which a setup has read.
+    pub(super) fn existing_records_from_setup(&self, op: usize) -> Option<ExistingRecords> {
         let file = self.cluster.protocol.source_file();
-        let spec = file.operations.get(op).filter(|_| self.has_weight(op));
-        spec.is_some_and(|spec| crate::protocol::changes_record_from_setup(file, spec))
+        let spec = file.operations.get(op).filter(|_| self.has_weight(op))?;
+        crate::protocol::existing_records_from_setup(file, spec)
     }
 
-    /// Whether the load or the cleanup deletes the items that an operation creates.
-    pub fn deletes_items_of(&self, create: &Operation) -> bool {
+    /// Whether the load or the cleanup needs a proof that the items of an operation are new.
+    pub fn changes_items_of(&self, create: &Operation) -> bool {
         let operations = self.cluster.protocol.operations();
         let is_cleaned_up =
             self.switches.cleanup && matches!(create.cleanup, CleanupRule::DeleteWith(_));
-        let deletes_from_pool = |(op, other): (usize, &Operation)| {
-            other.is_delete() && other.named_pool() == create.named_pool() && self.has_weight(op)
+        let changes_in_pool = |(op, other): (usize, &Operation)| {
+            other.access.needs_evidence()
+                && !other.fills_pool
+                && other.named_pool() == create.named_pool()
+                && self.has_weight(op)
         };
-        let deletes_in_flow = |step: &FlowStep| {
-            operations[step.op].is_delete()
-                && step.records.item_of.is_some_and(|op| operations[op].name == create.name)
+        let changes_in_flow = |step: &FlowStep| {
+            operations[step.op].access.needs_evidence()
+                && step.records.providers().any(|op| operations[op].name == create.name)
         };
         is_cleaned_up
-            || operations.iter().enumerate().any(deletes_from_pool)
-            || self.steps_in_mix().any(deletes_in_flow)
+            || operations.iter().enumerate().any(changes_in_pool)
+            || self.steps_in_mix().any(changes_in_flow)
     }
 
     /// `op` is an index of the mix.

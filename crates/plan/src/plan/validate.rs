@@ -15,8 +15,8 @@ use super::{
     LoadConfig, LoadModel, NodeConfig, Plan, SimCluster, Threshold, chaos, stages,
 };
 use crate::protocol::{
-    BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, ExistingRecords, FLOWS_VERSION, MAX_RENDERED_MIB,
-    Operation, Protocol, SIMULATED_PROTOCOL, built_in_protocol, compile_protocol,
+    BUILT_IN_PROTOCOLS, CONSENT_PROTOCOL_VERSION, CUSTOM_PROTOCOL, ExistingRecords, FLOWS_VERSION,
+    MAX_RENDERED_MIB, Operation, Protocol, SIMULATED_PROTOCOL, built_in_protocol, compile_protocol,
     with_key_per_client,
 };
 
@@ -488,9 +488,6 @@ fn parse_chaos_rules(
     list
 }
 
-/// Protocols of earlier versions need no consent.
-const CONSENT_PROTOCOL_VERSION: u32 = 3;
-
 /// A protocol must state that an operation may change records from a list.
 fn require_consent_for_listed_records(plan: Plan) -> Result<Plan, Vec<ValidationProblem>> {
     let protocol = plan.cluster.protocol.source_file();
@@ -505,8 +502,8 @@ fn require_consent_for_listed_records(plan: Plan) -> Result<Plan, Vec<Validation
             .steps_in_mix()
             .any(|step| step.op == index && step.records.existing == Some(ExistingRecords::Listed));
         // Released protocols may do this, so they only get the warning.
-        let has_setup_value =
-            protocol.version >= FLOWS_VERSION && plan.changes_record_from_setup(index);
+        let has_setup_value = protocol.version >= FLOWS_VERSION
+            && plan.existing_records_from_setup(index) == Some(ExistingRecords::Listed);
         let needs_consent = changing.contains(&(&spec.name, ExistingRecords::Listed))
             && (spec.changes_pool_item() || has_listed_value || has_setup_value);
         if needs_consent && !spec.changes_listed_records {

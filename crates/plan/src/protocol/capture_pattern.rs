@@ -1,5 +1,6 @@
 //! The regular expression of a capture. Files have its text, and it is compiled on first use.
 
+use std::ops::Range;
 use std::sync::OnceLock;
 
 use regex_lite::{Regex, RegexBuilder};
@@ -57,5 +58,14 @@ impl CapturePattern {
     /// The first group of the first match.
     pub fn find<'a>(&self, text: &'a str) -> Option<&'a str> {
         Some(self.regex().ok()?.captures(text)?.get(1)?.as_str())
+    }
+
+    /// The first group of each match, and the range of that whole match.
+    pub(super) fn find_all<'a>(
+        &'a self,
+        text: &'a str,
+    ) -> impl Iterator<Item = (&'a str, Range<usize>)> {
+        let matches = self.regex().into_iter().flat_map(|regex| regex.captures_iter(text));
+        matches.filter_map(|found| Some((found.get(1)?.as_str(), found.get(0)?.range())))
     }
 }

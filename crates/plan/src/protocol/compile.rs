@@ -28,9 +28,11 @@ use super::placeholder::{
     TemplateVariable, is_identifier, is_reserved_name,
 };
 use super::provenance::FlowRecords;
+use super::record_access::RecordAccess;
 use super::request::HeaderSets;
 use super::response_rules::{BodyCondition, HttpStatusSet, ResponseRule};
 use super::setup_values::SetupValues;
+use super::teardown::relate_run_teardown;
 use super::template_text::{mentions_exactly, mentions_key};
 
 /// An operation's index must fit into a byte.
@@ -78,7 +80,7 @@ struct RequestContext {
     shared_headers: BTreeMap<String, String>,
 }
 
-/// The state of compiling one protocol. The modules `compile_*` add the methods for its parts.
+/// The state of compiling one protocol. The child modules add the methods for its parts.
 pub(super) struct ProtocolCompiler {
     /// Field paths and messages, in the order in which they are reported.
     problems: Vec<(String, String)>,
@@ -207,6 +209,7 @@ impl ProtocolCompiler {
         // The run's teardown has no client's values.
         self.setup_values = values_of_run;
         let teardown = self.compile_steps("teardown", &file.teardown, &shared);
+        let teardown = relate_run_teardown(&setup, teardown, &file);
 
         let leader_hint = file.hint.as_ref().and_then(|hint| self.compile_leader_hint(hint));
         if let Some(header) = &file.request_id {
@@ -299,17 +302,13 @@ impl ProtocolCompiler {
         let mut compiled = Vec::new();
         for (i, step) in steps.iter().enumerate().take(MAX_STEPS) {
             let field_path = format!("{section}.{i}");
-            let spec = OperationSpec {
-                response_rules: step.response_rules.clone(),
-                capture: step.capture.clone(),
-                ..OperationSpec::new(
-                    step.request.label(),
-                    OperationKind::Write,
-                    KeySelectionSpec::Any,
-                    NO_POOL,
-                    step.request.clone(),
-                )
-            };
+            let spec = OperationSpec { kind: OperationKind::Write, ..step.to_operation() };
+            if step.changes_listed_records && !section.ends_with("teardown") {
+                self.add_problem(
+                    &format!("{field_path}.changes_listed_records"),
+                    "has no effect in a setup: move it to the request that changes the record",
+                );
+            }
             self.check_captures(&field_path, &step.capture);
             let key = KeySelection::Any(KeyPool::None);
             let operation = self.with_context(self.step_context(), |compiler| {
@@ -536,6 +535,8 @@ impl ProtocolCompiler {
             fills_pool: spec.fills_named_pool(),
             cleanup: CleanupRule::CreatesNothing,
             create: CreateTraits::default(),
+            access: RecordAccess::default(),
+            provides_ids: false,
             is_404_an_error: false,
             is_client_step: false,
             is_sent_to_admin: false,

@@ -161,11 +161,16 @@ const DECIMAL_COMMA_VERSION: u32 = 3;
 /// The first version with flows, and with state for each client.
 pub(crate) const FLOWS_VERSION: u32 = 4;
 
+/// The first version in which a teardown has `changes_listed_records`.
+pub(crate) const TEARDOWN_CONSENT_VERSION: u32 = 5;
 /// Version 1 allows this many operations.
 const MAX_VERSION_1_OPERATIONS: usize = 64;
 
 /// The file's version, raised to the one that its features need.
 pub(super) fn required_version(name: &str, file: &ProtocolFile) -> u32 {
+    if file.steps().any(|step| step.changes_listed_records) {
+        return file.version.max(TEARDOWN_CONSENT_VERSION);
+    }
     // No plan contains a built-in protocol, and another version would change its requests.
     if needs_version_4(file) && name == CUSTOM_PROTOCOL {
         file.version.max(FLOWS_VERSION)

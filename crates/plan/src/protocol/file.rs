@@ -24,8 +24,8 @@ pub use self::responses::{
 pub use super::capture_pattern::CapturePattern;
 
 /// The newest version of the format.
-pub(super) const PROTOCOL_FORMAT_VERSION: u32 = 4;
-/// The version of new protocols. Version 4 only adds fields, so they need it only if they use those.
+pub(super) const PROTOCOL_FORMAT_VERSION: u32 = 5;
+/// The version of new protocols. They need a later one only if they use its fields.
 pub(crate) const BASE_PROTOCOL_VERSION: u32 = 3;
 pub(super) const MAX_TITLE_CHARS: usize = 60;
 /// The names of the pools that every protocol has.
@@ -288,12 +288,38 @@ pub struct StepSpec {
     /// Values of the response that all later requests may use.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub capture: BTreeMap<String, CaptureSpec>,
+    /// Allows a request of a teardown to update or delete a record that the setup has not created.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub changes_listed_records: bool,
 }
 
 impl StepSpec {
     /// A step without rules and captures.
     pub fn new(request: RequestSpec) -> StepSpec {
-        StepSpec { at: None, request, response_rules: Vec::new(), capture: BTreeMap::new() }
+        StepSpec {
+            at: None,
+            request,
+            response_rules: Vec::new(),
+            capture: BTreeMap::new(),
+            changes_listed_records: false,
+        }
+    }
+
+    pub(super) fn to_operation(&self) -> OperationSpec {
+        let is_read = matches!(self.request.method, HttpMethod::Get | HttpMethod::Head);
+        let kind = if is_read { OperationKind::Read } else { OperationKind::Write };
+        OperationSpec {
+            response_rules: self.response_rules.clone(),
+            capture: self.capture.clone(),
+            changes_listed_records: self.changes_listed_records,
+            ..OperationSpec::new(
+                self.request.label(),
+                kind,
+                KeySelectionSpec::Any,
+                NO_POOL,
+                self.request.clone(),
+            )
+        }
     }
 }
 

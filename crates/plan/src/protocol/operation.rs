@@ -9,6 +9,7 @@ use super::generated::GeneratedValue;
 use super::http_method::HttpMethod;
 use super::operation_kind::OperationKind;
 use super::placeholder::{DynamicValues, Placeholder, RUN_PLACEHOLDER, TemplateVariable};
+use super::record_access::RecordAccess;
 use super::request::{ProtocolRequest, ProtocolResponse, RequestTemplate};
 use super::response_rules::{HttpStatusSet, ResponseBody, ResponseRule};
 use super::template::{TemplateValues, TextTemplate};
@@ -56,6 +57,9 @@ pub struct Operation {
     /// What cleanup can do about the keys that it writes.
     pub cleanup: CleanupRule,
     pub create: CreateTraits,
+    pub access: RecordAccess,
+    /// Whether a later step of a flow changes a record by one of its captures.
+    pub provides_ids: bool,
     /// Whether a 404 that matches no rule means that the path is wrong.
     pub is_404_an_error: bool,
     /// Whether it belongs to a client's setup or teardown.
@@ -132,15 +136,6 @@ impl Operation {
 
     pub fn is_delete(&self) -> bool {
         self.kind == OperationKind::Write && matches!(self.key, KeySelection::Forget(_))
-    }
-
-    /// Whether its method replaces, changes or removes what it addresses.
-    pub fn overwrites(&self) -> bool {
-        self.is_delete()
-            || matches!(
-                self.request.method,
-                HttpMethod::Put | HttpMethod::Patch | HttpMethod::Delete
-            )
     }
 
     /// Whether it writes to a key that need not exist.
@@ -291,6 +286,11 @@ impl Operation {
     pub(super) fn uses_key_number(&self) -> bool {
         let numbered = (&Placeholder::Variable(TemplateVariable::Key), PlaceholderEncoding::Number);
         self.request.placeholders().any(|found| found == numbered)
+    }
+
+    /// Where its responses have the value of this name.
+    pub fn capture_place(&self, name: &str) -> Option<&CaptureSpec> {
+        self.captures.get(name)
     }
 }
 

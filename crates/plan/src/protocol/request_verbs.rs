@@ -7,9 +7,8 @@ use super::file::{KeySelectionSpec, OperationSpec, RequestSpec};
 use super::http_method::HttpMethod;
 use super::operation_kind::OperationKind;
 use super::path_parts::{last_segment, query_of, segments_with_actions, strip_query};
-use super::request_fields::edit_body_fields;
-use super::template_text::{KEY_PLACEHOLDER_START, PLACEHOLDER_START};
-use crate::secret::literals::edit_query_fields;
+use super::request_fields::list_fields;
+use super::template_text::{KEY_PLACEHOLDER_START, PLACEHOLDER_START, mentions_any_placeholder};
 use crate::secret::split_into_lowercase_words;
 
 /// Final path segments of requests that remove an item without the method DELETE.
@@ -17,11 +16,110 @@ pub(super) const REMOVING_ENDPOINTS: [&str; 4] = ["delete", "destroy", "remove",
 /// Final path segments of requests that change an item with POST.
 pub(super) const UPDATING_ENDPOINTS: [&str; 8] =
     ["archive", "cancel", "close", "deactivate", "disable", "edit", "rename", "update"];
-/// The verbs of SQL that remove data, and are no usual endpoints.
-const REMOVING_SQL_VERBS: [&str; 2] = ["drop", "truncate"];
+/// Further verbs that remove data. Cleanup does not rely on them to delete a record.
+const OTHER_REMOVING_VERBS: [&str; 4] = ["drop", "purge", "trash", "truncate"];
 /// The fields, parameters and headers in which RPC protocols name the procedure.
-const CALL_FIELDS: [&str; 8] =
-    ["action", "cmd", "command", "method", "op", "operation", "soapaction", "x-amz-target"];
+const CALL_FIELDS: [&str; 11] = [
+    "_method",
+    "do",
+    "x-http-method-override",
+    "action",
+    "cmd",
+    "command",
+    "method",
+    "op",
+    "operation",
+    "soapaction",
+    "x-amz-target",
+];
+
+/// What a request does to the record that it addresses, in ascending order of risk.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum RequestEffect {
+    #[default]
+    Read,
+    /// A write that shows no sign of changing a record, such as a create.
+    Write,
+    /// A write with a verb that fwit does not know: `POST /orders/${id}/pay`.
+    Action,
+    Update,
+    Delete,
+}
+
+impl RequestEffect {
+    pub(super) fn from_spec(spec: &OperationSpec) -> RequestEffect {
+        let of_call = effect_of_call(&spec.request);
+        if is_plain_delete(spec)
+            || has_removing_verb(spec)
+            || of_call == Some(RequestEffect::Delete)
+        {
+            return RequestEffect::Delete;
+        }
+        if spec.always_creates {
+            return RequestEffect::Write;
+        }
+        match of_call {
+            Some(effect) => effect,
+            None if spec.kind == OperationKind::Read => RequestEffect::Read,
+            None => effect_of_write(spec),
+        }
+    }
+}
+
+fn effect_of_write(spec: &OperationSpec) -> RequestEffect {
+    let path = &spec.request.path;
+    if is_overwrite(&spec.request) || ends_with_action(path, &UPDATING_ENDPOINTS) {
+        return RequestEffect::Update;
+    }
+    let segments = segments_with_actions(path);
+    let id_count = segments.iter().filter(|segment| may_be_id(segment)).count();
+    match segments[..] {
+        _ if spec.fills_named_pool() => RequestEffect::Write,
+        [.., id] if may_be_id(id) && id_count == 1 => RequestEffect::Update,
+        // `POST /carts/5/products/7` may only relate two records.
+        [.., id] if may_be_id(id) => RequestEffect::Action,
+        [.., id, verb] if may_be_id(id) && !is_collection(verb) => RequestEffect::Action,
+        _ => RequestEffect::Write,
+    }
+}
+
+pub(super) fn is_overwrite(request: &RequestSpec) -> bool {
+    matches!(request.method, HttpMethod::Put | HttpMethod::Patch)
+        && last_segment(&request.path).trim_start_matches('_') != "create"
+}
+
+pub(super) fn is_collection(segment: &str) -> bool {
+    segment.ends_with('s') && segment != "status"
+}
+
+fn may_be_id(segment: &str) -> bool {
+    mentions_any_placeholder(segment) || is_literal_id(segment) || is_random_id(segment)
+}
+
+fn has_any_word(text: &str, words: &[&str]) -> bool {
+    split_into_lowercase_words(text).iter().any(|word| words.contains(&word.as_str()))
+}
+
+fn names_removal(text: &str) -> bool {
+    has_any_word(text, &REMOVING_ENDPOINTS) || has_any_word(text, &OTHER_REMOVING_VERBS)
+}
+
+/// Finds `/notes/5/trash`, `/delete/5`, `/notes:batchDelete` and `/notes?delete=5`. A read also
+/// needs an ID, because `GET /trash` only shows a page.
+fn has_removing_verb(spec: &OperationSpec) -> bool {
+    let path = &spec.request.path;
+    let segments = segments_with_actions(path);
+    let parameters =
+        || query_of(path).split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+    let action = segments.iter().rfind(|segment| !may_be_id(segment));
+    let has_verb = action.is_some_and(|action| names_removal(action))
+        || parameters().any(|(name, value)| {
+            REMOVING_ENDPOINTS.contains(&name) && !["0", "false"].contains(&value)
+        });
+    let has_id = segments.iter().any(|segment| may_be_id(segment))
+        || parameters().any(|(_, value)| may_be_id(value));
+    has_verb && (has_id || spec.kind != OperationKind::Read)
+}
 
 /// Whether a path has a word such as `login` or `sign_out`.
 pub fn is_login_or_logout_path(path: &str) -> bool {
@@ -38,7 +136,8 @@ pub(super) fn ends_with_action(path: &str, verbs: &[&str]) -> bool {
     })
 }
 
-pub(super) fn is_delete_request(spec: &OperationSpec) -> bool {
+/// Whether it is a delete by its key, its method or its endpoint.
+pub(super) fn is_plain_delete(spec: &OperationSpec) -> bool {
     spec.key == KeySelectionSpec::Forget
         || spec.request.method == HttpMethod::Delete
         || (spec.kind == OperationKind::Write
@@ -60,22 +159,23 @@ pub fn removes_item(spec: &OperationSpec) -> bool {
     }
 }
 
-/// Whether a request names an update or a delete outside its path, as RPC, GraphQL and SQL do.
-pub(super) fn is_changing_call(request: &RequestSpec) -> bool {
-    let mut is_changing = false;
-    let mut inspect = |name: &str, value: &mut String| {
-        let Some(called) = called_name(&name.to_ascii_lowercase(), value) else { return };
-        let words = split_into_lowercase_words(called);
-        let mut verbs =
-            REMOVING_ENDPOINTS.iter().chain(&UPDATING_ENDPOINTS).chain(&REMOVING_SQL_VERBS);
-        is_changing |= verbs.any(|verb| words.iter().any(|word| word == verb));
-    };
-    // Fields can only be visited mutably.
-    let mut request = request.clone();
-    edit_body_fields(&mut request, &mut inspect);
-    edit_query_fields(query_of(&request.path), &mut inspect);
-    request.headers.iter_mut().for_each(|(name, value)| inspect(name, value));
-    is_changing
+/// The update or delete that a request names outside its path, as RPC, GraphQL, SQL and `_method` do.
+pub(super) fn effect_of_call(request: &RequestSpec) -> Option<RequestEffect> {
+    let mut effect = None;
+    for field in list_fields(request) {
+        let name = field.name.to_ascii_lowercase();
+        let Some(called) = called_name(&name, &field.value) else { continue };
+        let overrides_method = ["_method", "x-http-method-override"].contains(&name.as_str());
+        if names_removal(called) {
+            return Some(RequestEffect::Delete);
+        }
+        if has_any_word(called, &UPDATING_ENDPOINTS)
+            || overrides_method && has_any_word(called, &["put", "patch"])
+        {
+            effect = Some(RequestEffect::Update);
+        }
+    }
+    effect
 }
 
 /// The part of a field's value that names a call: a GraphQL mutation, the first word of a statement,
@@ -194,4 +294,47 @@ pub(super) fn is_random_id(segment: &str) -> bool {
     tail.len() >= MIN_RANDOM_ID_CHARS
         && tail.bytes().all(|byte| byte.is_ascii_alphanumeric())
         && (numbers >= 2 || 3 * capitals > tail.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::RequestEffect::{Action, Delete, Read, Update, Write};
+    use super::*;
+
+    #[test]
+    fn recognizes_updates_and_deletes_in_each_form() {
+        for (request, body, expected) in [
+            ("DELETE /notes/${id}", "", Delete),
+            ("POST /notes/${id}/trash", "", Delete),
+            ("POST /notes:batchDelete", "", Delete),
+            ("POST /notes/${id}", "_method=DELETE", Delete),
+            ("POST /graphql", r#"{"query": "mutation { deleteNote(id: 5) }"}"#, Delete),
+            ("GET /notes/${id}/delete", "", Delete),
+            ("GET /notes/delete/5", "", Delete),
+            ("GET /delete.php?id=5", "", Delete),
+            ("GET /notes?delete=${id}", "", Delete),
+            ("GET /post.php?post=9&action=trash", "", Delete),
+            ("PATCH /notes/${id}", "", Update),
+            ("POST /notes/${id}", "", Update),
+            ("POST /notes/${id}/tags", "_method=put", Update),
+            ("POST /notes/${id}/edit", "", Update),
+            ("POST /orders/${id}/pay", "", Action),
+            ("POST /notes/${id}/comments", "", Write),
+            ("POST /orders", "product=${id}", Write),
+            ("GET /trash", "", Read),
+            ("GET /notes/${id}/edit", "", Read),
+            ("GET /notes/${delete_id}?deleted=1", "", Read),
+        ] {
+            let (method, path) = request.split_once(' ').unwrap();
+            let kind = if method == "GET" { "read" } else { "write" };
+            let spec = json!({ "name": "a", "kind": kind, "request": { "method": method, "path": path, "body": body } });
+            assert_eq!(
+                RequestEffect::from_spec(&serde_json::from_value(spec).unwrap()),
+                expected,
+                "{request}"
+            );
+        }
+    }
 }

@@ -31,7 +31,11 @@ impl Protocol {
             }
         }
         let is_shared = |step: &&Operation| !is_read(step) && !has_own_value(step, &own_names);
-        self.teardown.iter().find(is_shared).or_else(|| self.client_step_on_shared_record())
+        self.teardown
+            .iter()
+            .map(|step| &step.operation)
+            .find(is_shared)
+            .or_else(|| self.client_step_on_shared_record())
     }
 
     /// A client's credentials may select its record, as in `DELETE /session`.

@@ -60,3 +60,17 @@ impl RequestSpec {
 pub(super) fn is_whole_file(text: &str) -> bool {
     text.starts_with("${file(") && text.ends_with(")}")
 }
+
+/// Replaces the placeholders for whose name `replace` returns a text.
+pub(super) fn replace_placeholders(text: &str, replace: impl Fn(&str) -> Option<String>) -> String {
+    let mut parts = text.split(PLACEHOLDER_START);
+    let mut replaced = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let (placeholder, rest) = part.split_once('}').unwrap_or((part, ""));
+        match replace(placeholder.split('|').next().unwrap_or_default().trim()) {
+            Some(text) => replaced.extend([text.as_str(), rest]),
+            None => replaced.extend([PLACEHOLDER_START, part]),
+        }
+    }
+    replaced
+}

@@ -244,6 +244,10 @@ fn add_delete(scenario: &mut Scenario, request: &str) {
 #[test]
 fn a_listed_record_is_deleted_only_with_permission() {
     let mut scenario = shop_scenario();
+    assert_eq!(
+        scenario.prepare().0.operations_changing_existing_records(),
+        [("order", fwit_plan::protocol::ExistingRecords::Referenced)]
+    );
     add_delete(&mut scenario, "DELETE /products/${product}");
     assert!(problems_of(&scenario).contains("changes_listed_records"));
     scenario.protocol()["operations"][4]["changes_listed_records"] = json!(true);

@@ -130,8 +130,13 @@ fn list_warnings(run: &RunView) -> Vec<String> {
     let mut warnings = problems_beside_verdict(run);
     warnings.extend(run.warnings.iter().cloned());
     for warning in &health.warnings {
-        // These say that the load was not sent as planned.
-        if matches!(warning.kind, WarningKind::UnclearNumber | WarningKind::RequestsWithheld) {
+        // These say that the load was not sent as planned, or may have changed existing records.
+        if matches!(
+            warning.kind,
+            WarningKind::UnclearNumber
+                | WarningKind::RequestsWithheld
+                | WarningKind::UnprovenRecord
+        ) {
             warnings.push(warning.text.clone());
         }
     }

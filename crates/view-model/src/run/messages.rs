@@ -166,7 +166,7 @@ pub fn describe_unmeasured_requests(plan: &Plan) -> Vec<String> {
         format!("preload {} ({size})", format_count_with_noun(plan.keys.space.into(), "key"))
     });
     let setup = protocol.setup_requests().iter().map(|step| step.name.clone());
-    let teardown = protocol.teardown_requests().iter().map(|step| step.name.clone());
+    let teardown = protocol.teardown_requests().iter().map(|step| step.operation.name.clone());
     let of_each_client = |step: &Operation| format!("{} for each client", step.name);
     let client_setup = protocol.client_steps().setup.iter().map(of_each_client);
     let client_teardown =

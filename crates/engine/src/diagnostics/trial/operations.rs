@@ -10,7 +10,8 @@ use super::{SuccessfulOperation, Trial, TrialRequestResult, TrialRole};
 use crate::consistency::read_back::initial_counters::InitialCounters;
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
-use crate::records::{MIN_REFUSALS, Permission, SharedPoolItem};
+use crate::records::SharedPoolItem;
+use crate::records::ledger::{MIN_REFUSALS, Refusal};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
@@ -70,13 +71,13 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let shared = self.shared;
         let mut reserved = keys.reserve(shared, op);
         let provider = reserved.op;
-        let is_pool_empty = reserved.sent_for.is_some() && reserved.permission.is_none();
+        let is_pool_empty = reserved.sent_for.is_some() && reserved.refusal.is_none();
         if is_pool_empty && !self.has_failed_to_provide_item(provider) {
             self.send_operation(keys, generator, &reserved, None).await;
             reserved = keys.reserve(shared, op);
         }
         for _ in 0..MIN_REFUSALS {
-            if reserved.permission == Some(Permission::Undecided) {
+            if reserved.refusal == Some(Refusal::Undecided) {
                 let items =
                     UpsertCheck::new(shared).send_additional_create(reserved.op, self.node).await;
                 self.adopt_additional_items(keys, items);
@@ -90,7 +91,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
 
         let operations = shared.protocol.operations();
         let provider_name = &operations[provider].name;
-        let problem = match reserved.permission {
+        let problem = match reserved.refusal {
             None => format!("it needs an ID from “{provider_name}”"),
             Some(_) => format!(
                 "it may change an existing record, because there is no evidence for a new ID from \
@@ -147,7 +148,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             );
             let Some(reserved) = pass.reserve(shared, step).await else {
                 let problem = format!(
-                    "it may delete an existing record, because there is no evidence for a new ID. \
+                    "it may change an existing record, because there is no evidence for a new ID. \
                      {EXISTING_RECORDS_ADVICE}"
                 );
                 return self.results.push(TrialRequestResult::not_sent(name, step.op, problem));

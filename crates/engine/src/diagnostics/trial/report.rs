@@ -10,10 +10,10 @@ use crate::diagnostics::response_fields::{
     ResponseField, list_response_fields, mask_secret_fields,
 };
 use crate::environment::{Clock, Transport};
-use crate::identity::client_steps::ClientLifecycle;
 use crate::records::SharedPoolItem;
 use crate::request::error_message::{MaskFn, mask_beginning};
 use crate::request::exchange::{Exchange, OperationRequest};
+use crate::workload::setup_records::SetupRecords;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrialReport {
@@ -216,7 +216,10 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     pub(super) fn into_report(self) -> TrialReport {
         let shown = |op: &str| self.count_shown_requests(op);
         let mut notes = describe_writes(&self.shared.session.finish_journal(), shown);
-        let remains = ClientLifecycle::new(self.shared).describe_possible_remains();
+        let records = SetupRecords::new(self.shared);
+        notes.extend(records.describe_withheld_teardown());
+        notes.extend(records.describe_unproven_changes());
+        let remains = records.describe_remains_of_clients();
         notes.extend(remains.iter().map(|text| format!("Client teardown: {text}.")));
         if self.has_skipped_teardown() {
             notes.push("No teardown request was sent, because the setup did not finish. What its requests created remains.".into());
@@ -229,7 +232,11 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let stop = (self.is_stopped)().then(|| "The trial was stopped before its end.".to_owned());
         let problems =
             self.describe_common_page().into_iter().chain(self.node_problems.unwrap_or_default());
-        TrialReport { problems: problems.chain(stop).collect(), notes, steps: self.results }
+        TrialReport {
+            problems: problems.chain(self.refusal).chain(stop).collect(),
+            notes,
+            steps: self.results,
+        }
     }
 
     fn has_skipped_teardown(&self) -> bool {

@@ -14,7 +14,8 @@ use crate::protocol::operation::{CleanupRule, Operation};
 use crate::protocol::placeholder::{
     MAX_IDENTIFIER_CHARS, Placeholder, PlaceholderScope, RUN_PLACEHOLDER, is_identifier,
 };
-use crate::protocol::provenance::{FlowRecords, StepRecords, is_implied_pool};
+use crate::protocol::provenance::{CapturedId, FlowRecords, StepRecords, is_implied_pool};
+use crate::protocol::record_access::RecordAccess;
 use crate::protocol::template::TextTemplate;
 
 const MAX_FLOWS: usize = 100;
@@ -33,6 +34,7 @@ impl ProtocolCompiler {
             return Vec::new();
         }
         for (op, (spec, operation)) in file.operations.iter().zip(&mut *operations).enumerate() {
+            operation.access = RecordAccess::for_operation(spec, file);
             operation.pass_names = self.find_pass_names(spec, operation);
             operation.picks_at_random = !spec.has_named_pool() && !spec.capture.is_empty();
             // The next step can't wait for another create, so the first one is repeated at once.
@@ -43,6 +45,11 @@ impl ProtocolCompiler {
                 operation.create.read = created.read;
                 operation.create.id_name = Some(created.id_name.clone());
                 operation.create.id_captures.clone_from(&created.identifying_names);
+            }
+        }
+        for id in records.steps.iter().flatten().flat_map(|step| &step.changed_ids) {
+            if let CapturedId::Step { op, .. } = id {
+                operations[*op].provides_ids = true;
             }
         }
         if file.flows.len() > MAX_FLOWS {
@@ -107,7 +114,7 @@ impl ProtocolCompiler {
             };
             let operation = &operations[op];
             supplied.extend(spec.fixed_values().map(|(name, _)| name));
-            self.check_step_inputs(&field_path, operation, &supplied, *records);
+            self.check_step_inputs(&field_path, operation, &supplied, records);
             supplied.extend(operation.captures.keys());
             let think = spec.options().and_then(|options| options.think.as_ref());
             steps.push(FlowStep {
@@ -115,7 +122,7 @@ impl ProtocolCompiler {
                 think: think.and_then(|think| {
                     self.ok_or_report(&format!("{field_path}.think"), parse_think_time(think))
                 }),
-                records: *records,
+                records: records.clone(),
                 fixed_values: self.compile_fixed_values(&field_path, spec),
             });
         }
@@ -128,7 +135,7 @@ impl ProtocolCompiler {
         field_path: &str,
         operation: &Operation,
         supplied: &BTreeSet<&String>,
-        records: StepRecords,
+        records: &StepRecords,
     ) {
         let name = &operation.name;
         if let Some(missing) = operation.pass_names.iter().find(|name| !supplied.contains(name)) {

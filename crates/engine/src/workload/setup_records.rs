@@ -1,0 +1,239 @@
+//! Asks the ledger about the requests that change what a setup has created or found: those of both
+//! teardowns, and the operations that have a setup's ID.
+
+use std::collections::BTreeSet;
+
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::{CapturedId, Operation, Protocol, TeardownStep};
+use fwit_run_file::text_format::format_count_with_noun;
+
+use super::session::WorkloadSession;
+use crate::identity::state::{Identities, Identity};
+use crate::records::ledger::{Authorization, Change, Refusal};
+use crate::records::receipt::Setups;
+use crate::run_state::SharedRunState;
+
+const CONSENT_ADVICE: &str = "To send it anyway, set “changes_listed_records” in that request";
+
+/// A teardown request that may be sent.
+#[derive(Debug)]
+pub(crate) struct DueStep<'a> {
+    pub index: usize,
+    pub operation: &'a Operation,
+    _authorization: Authorization,
+}
+
+#[derive(Debug)]
+pub struct SetupRecords<'a> {
+    plan: &'a Plan,
+    protocol: &'a Protocol,
+    session: &'a WorkloadSession,
+    identities: &'a Identities,
+}
+
+impl<'a> SetupRecords<'a> {
+    pub fn new<T, C>(run: &'a SharedRunState<T, C>) -> Self {
+        SetupRecords {
+            plan: &run.plan,
+            protocol: &run.protocol,
+            session: &run.session,
+            identities: &run.identities,
+        }
+    }
+
+    /// Fails if the load would change a record that no setup has created. Such an ID is the same in
+    /// every pass, so withholding the requests would leave another load than the planned one.
+    pub(crate) fn check_operations(&self) -> Result<(), String> {
+        for (operation, decision) in self.decide_operations() {
+            if let Err(refusal) = decision {
+                return Err(format!(
+                    "The load was not started: “{}” would change a record of the setup, but {}. {CONSENT_ADVICE}.",
+                    operation.name,
+                    describe_refusal(refusal)
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Those of `steps` that an identity may send, and has not sent yet.
+    pub(crate) fn due_steps(
+        &self,
+        steps: &'a [TeardownStep],
+        identity: &Identity,
+    ) -> Vec<DueStep<'a>> {
+        let due = steps.iter().enumerate().filter_map(|(index, step)| {
+            let is_sent =
+                step.operation.is_client_step && identity.setup.has_finished_teardown_step(index);
+            let authorization = self.decide_teardown(step, identity)?.ok().filter(|_| !is_sent)?;
+            Some(DueStep { index, operation: &step.operation, _authorization: authorization })
+        });
+        due.collect()
+    }
+
+    /// What the run's setup may have created, but its teardown can't safely delete.
+    pub(crate) fn describe_remains_of_run(&self) -> Vec<String> {
+        self.describe_remains(self.protocol.teardown_requests())
+    }
+
+    /// The same for the clients.
+    pub(crate) fn describe_remains_of_clients(&self) -> Vec<String> {
+        let steps = &self.protocol.client_steps().teardown;
+        let unconfirmed = self
+            .identities
+            .clients
+            .iter()
+            .filter(|client| client.setup.has_unconfirmed_step())
+            .count();
+        let mut remains = Vec::new();
+        if unconfirmed > 0 && !steps.is_empty() {
+            remains.push(format!(
+                "a setup request of {} had no usable response, so what it created may remain",
+                format_count_with_noun(unconfirmed as u64, "client")
+            ));
+        }
+        remains.extend(self.describe_remains(steps));
+        remains
+    }
+
+    fn describe_remains(&self, steps: &[TeardownStep]) -> Vec<String> {
+        let remains = steps.iter().filter_map(|step| {
+let count = self.senders_of(step).filter(|identity| self.may_leave_record(step, identity)).count();
+(count > 0).then(|| format!("{} was not sent{}, because its record may have existed before. What the setup created may remain", step.operation.name, for_clients(step, count))) });
+        remains.collect()
+    }
+
+    fn may_leave_record(&self, step: &TeardownStep, identity: &Identity) -> bool {
+        let is_allowed = matches!(self.decide_teardown(step, identity), Some(Ok(_)));
+        !is_allowed
+            && self.with_setups(identity, |setups| {
+                setups.undone_by(step).may_have_created_target_of(step)
+            })
+    }
+
+    /// A warning for each teardown request that the ledger refuses.
+    pub fn describe_withheld_teardown(&self) -> Vec<String> {
+        let warnings = self.teardown_steps().filter_map(|step| {
+            let refusals = Vec::from_iter(
+                self.senders_of(step)
+                    .filter_map(|identity| self.decide_teardown(step, identity)?.err()),
+            );
+            Some(format!(
+                "The teardown request {} was not sent{}, because {}. {CONSENT_ADVICE}.",
+                step.operation.name,
+                for_clients(step, refusals.len()),
+                describe_refusal(*refusals.first()?)
+            ))
+        });
+        warnings.collect()
+    }
+
+    /// A warning for each request that only the version of its protocol allows.
+    pub fn describe_unproven_changes(&self) -> Vec<String> {
+        let mut decisions = self.decide_operations();
+        for step in self.teardown_steps() {
+            let of_step =
+                self.senders_of(step).filter_map(|identity| self.decide_teardown(step, identity));
+            decisions.extend(of_step.map(|decision| (&step.operation, decision)));
+        }
+        let unproven = decisions
+            .iter()
+            .filter(|(_, decision)| decision.is_ok_and(Authorization::needs_warning));
+        let names = BTreeSet::from_iter(unproven.map(|(operation, _)| &operation.name));
+        let describe = |name| {
+            format!(
+                "“{name}” changes a record that a setup request returned without status 201, so it may have existed before. Put ${{run}} into the name that the setup sends."
+            )
+        };
+        names.into_iter().map(describe).collect()
+    }
+
+    /// One decision for each setup's ID in the load, and each identity that is set up.
+    fn decide_operations(&self) -> Vec<(&'a Operation, Result<Authorization, Refusal>)> {
+        let operations = self.protocol.operations();
+        let mut ids = Vec::new();
+        for (_, operation) in
+            operations.iter().enumerate().filter(|(op, _)| self.plan.has_weight(*op))
+        {
+            ids.extend(operation.access.setup_ids.iter().map(|id| (operation, id)));
+        }
+        for step in self.plan.steps_in_mix() {
+            for id in &step.records.changed_ids {
+                if let CapturedId::Setup(id) = id {
+                    ids.push((&operations[step.op], id));
+                }
+            }
+        }
+        let ledger = self.session.ledger.borrow();
+        let mut decisions = Vec::new();
+        for (operation, id) in ids {
+            for identity in self.owners(id.is_of_client).filter(|identity| identity.is_usable()) {
+                let decision = self.with_setups(identity, |setups| {
+                    ledger.authorize(Change::SetupCapture { access: &operation.access, id, setups })
+                });
+                decisions.push((operation, decision));
+            }
+        }
+        decisions
+    }
+
+    /// `None` if the setup has not come far enough.
+    fn decide_teardown(
+        &self,
+        step: &TeardownStep,
+        identity: &Identity,
+    ) -> Option<Result<Authorization, Refusal>> {
+        let is_reached = if step.operation.is_client_step {
+            identity.setup.has_reached(step)
+        } else {
+            self.session.setup.is_complete()
+        };
+        let ledger = self.session.ledger.borrow();
+        is_reached.then(|| {
+            self.with_setups(identity, |setups| ledger.authorize(Change::Teardown { step, setups }))
+        })
+    }
+
+    fn with_setups<R>(&self, identity: &Identity, read: impl FnOnce(Setups<'_>) -> R) -> R {
+        read(Setups {
+            run: &self.session.setup.receipts.borrow(),
+            client: &identity.setup.receipts.borrow(),
+        })
+    }
+
+    fn teardown_steps(&self) -> impl Iterator<Item = &'a TeardownStep> {
+        self.protocol.client_steps().teardown.iter().chain(self.protocol.teardown_requests())
+    }
+
+    fn senders_of(&self, step: &TeardownStep) -> impl Iterator<Item = &'a Identity> {
+        self.owners(step.operation.is_client_step)
+    }
+
+    fn owners(&self, are_clients: bool) -> impl Iterator<Item = &'a Identity> {
+        let Identities { run, clients } = self.identities;
+        let owners = if are_clients { clients.as_slice() } else { std::slice::from_ref(run) };
+        owners.iter().map(|identity| &**identity)
+    }
+}
+
+fn for_clients(step: &TeardownStep, count: usize) -> String {
+    if !step.operation.is_client_step {
+        return String::new();
+    }
+    format!(" for {}", format_count_with_noun(count as u64, "client"))
+}
+
+fn describe_refusal(refusal: Refusal) -> &'static str {
+    match refusal {
+        Refusal::Foreign => {
+            "its ID is from a list, a read or the page after a redirect, so it may be an existing record"
+        }
+        Refusal::ExistedBefore => "the setup found an existing record",
+        Refusal::NamedByUser => {
+            "the plan or a data file names the record, and no setup request created it with status 201"
+        }
+        Refusal::Undecided | Refusal::NotProvenNew | Refusal::MayBeReused => {
+            "the setup request got no status 201, and had no unique value such as ${run}"
+        }
+    }
+}

@@ -1,0 +1,202 @@
+//! Finds the values by which a request selects its record.
+//!
+//! The name of a variable is the user's choice, and never matters. The role of a value follows from
+//! the server's own names: the field that it is sent in, and the place that it was captured from.
+
+use std::collections::BTreeSet;
+
+use super::file::{CaptureSpec, OperationSpec, ProtocolFile, RequestSpec};
+use super::path_parts::{last_segment, query_of, strip_query};
+use super::placeholder::{RUN_PLACEHOLDER, is_identifier, is_reserved_name};
+use super::request_fields::{RequestField, list_fields};
+use super::request_verbs::{RequestEffect, effect_of_call};
+use super::template_text::{mentions_exactly, placeholder_names};
+use crate::json::to_compact_string;
+use crate::secret::{is_csrf_name, is_secret_header, is_secret_name, split_into_lowercase_words};
+
+/// Words in the names of fields that accompany an ID without selecting a record.
+const VERSION_WORDS: [&str; 6] = ["etag", "match", "rev", "revision", "sha", "version"];
+/// Words before `key` that make it a credential. Others, as in `issue_key`, make it an ID.
+const CREDENTIAL_KEY_WORDS: [&str; 5] = ["access", "api", "auth", "secret", "session"];
+/// Words in a path at which a credential is itself the record.
+const CREDENTIAL_PATH_WORDS: [&str; 6] = ["key", "keys", "revoke", "secrets", "token", "tokens"];
+
+/// What a value outside the path is for. Of several roles, the last one counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum ValueRole {
+    Other,
+    Version,
+    /// In a field such as `note_id`.
+    Reference,
+    /// In the field `id`.
+    Id,
+    /// A credential in the query or the body.
+    Credential,
+    /// A CSRF token, or a credential in a header. It never identifies a record.
+    Token,
+}
+
+impl ValueRole {
+    fn from_field_name(name: &str) -> ValueRole {
+        let words = split_into_lowercase_words(name);
+        let words = Vec::from_iter(words.iter().map(String::as_str));
+        match words[..] {
+            _ if is_csrf_name(name) || words.iter().any(|word| word.ends_with("nonce")) => {
+                ValueRole::Token
+            }
+            [.., kind, "key"] if !CREDENTIAL_KEY_WORDS.contains(&kind) => ValueRole::Reference,
+            _ if is_secret_name(name) => ValueRole::Credential,
+            _ if words.iter().any(|word| VERSION_WORDS.contains(word)) => ValueRole::Version,
+            ["id"] => ValueRole::Id,
+            [.., "id" | "ids"] => ValueRole::Reference,
+            _ => ValueRole::Other,
+        }
+    }
+
+    fn from_field(field: &RequestField, key_header: Option<&str>) -> ValueRole {
+        let is_key_header = key_header.is_some_and(|name| name.eq_ignore_ascii_case(&field.name));
+        if field.is_header && (is_key_header || is_secret_header(&field.name)) {
+            return ValueRole::Token;
+        }
+        ValueRole::from_field_name(&field.name)
+    }
+
+    /// The role of a value whose field says nothing.
+    fn from_place(place: &CaptureSpec) -> ValueRole {
+        let name = match place {
+            CaptureSpec::Cookie(_) => return ValueRole::Token,
+            CaptureSpec::Pointer(pointer) => last_segment(pointer),
+            CaptureSpec::Header(name) => name,
+            CaptureSpec::Regex(pattern) | CaptureSpec::Location(pattern) => pattern.as_str(),
+        };
+        match ValueRole::from_field_name(name) {
+            ValueRole::Id | ValueRole::Reference => ValueRole::Other,
+            role => role,
+        }
+    }
+}
+
+/// The placeholders that a request sends as CSRF tokens or credentials, and not in its path.
+pub(super) fn token_names(request: &RequestSpec) -> Vec<String> {
+    let fields = list_fields(request);
+    let tokens =
+        fields.iter().filter(|field| ValueRole::from_field(field, None) >= ValueRole::Credential);
+    let names = tokens.flat_map(|field| placeholder_names(&field.value));
+    let is_token = |name: &&str| {
+        is_identifier(name)
+            && !is_reserved_name(name)
+            && !mentions_exactly(strip_query(&request.path), name)
+    };
+    names.filter(is_token).map(String::from).collect()
+}
+
+/// The named values of a request that may select a record.
+pub(super) struct RecordTarget {
+    /// Before the query, in their order. `key` counts too.
+    in_path: Vec<String>,
+    /// In the order in which they became known.
+    elsewhere: Vec<(String, ValueRole)>,
+    /// The path ends with a name of its own, such as a UUID or a cell, so its IDs are parents.
+    has_own_name: bool,
+    /// It sends a key of its pool.
+    has_key: bool,
+    is_call: bool,
+}
+
+impl RecordTarget {
+    /// `known` has the name of each value, and the place of those that are captured.
+    pub fn new(
+        spec: &OperationSpec,
+        file: &ProtocolFile,
+        known: &[(&str, Option<&CaptureSpec>)],
+    ) -> RecordTarget {
+        let request = &spec.request;
+        let path = strip_query(&request.path);
+        let is_known = |name: &&str| *name == "key" || known.iter().any(|(other, _)| other == name);
+        let in_path = Vec::from_iter(placeholder_names(path).filter(is_known).map(String::from));
+
+        let rest = to_compact_string(&RequestSpec {
+            path: query_of(&request.path).into(),
+            ..request.clone()
+        });
+        let sent = BTreeSet::from_iter(placeholder_names(&rest));
+        let fields = list_fields(request);
+        let key_header = file.auth.as_ref().map(|auth| auth.header.as_str());
+        let mut elsewhere = Vec::new();
+        for (name, place) in known.iter().filter(|(name, _)| sent.contains(name)) {
+            let own_fields = fields.iter().filter(|field| mentions_exactly(&field.value, name));
+            let by_field = own_fields.map(|field| ValueRole::from_field(field, key_header)).max();
+            let role = by_field
+                .filter(|role| *role != ValueRole::Other)
+                .or(place.map(ValueRole::from_place));
+            elsewhere.push((name.to_string(), role.unwrap_or(ValueRole::Other)));
+        }
+
+        let has_key = sent.contains("key") || in_path.iter().any(|name| name == "key");
+        let has_id = has_key
+            || !in_path.is_empty()
+            || elsewhere.iter().any(|(_, role)| {
+                matches!(role, ValueRole::Other | ValueRole::Reference | ValueRole::Id)
+            });
+        let manages_credentials = split_into_lowercase_words(path)
+            .iter()
+            .any(|word| CREDENTIAL_PATH_WORDS.contains(&word.as_str()));
+        elsewhere.retain(|(_, role)| match role {
+            ValueRole::Token => false,
+            ValueRole::Version => !has_id,
+            ValueRole::Credential => !has_id && manages_credentials,
+            _ => true,
+        });
+        let has_own_name = mentions_exactly(path, RUN_PLACEHOLDER)
+            || placeholder_names(path).last().is_some_and(|name| !is_known(&name));
+        RecordTarget {
+            in_path,
+            elsewhere,
+            has_own_name,
+            has_key,
+            is_call: effect_of_call(request).is_some(),
+        }
+    }
+
+    /// The values by which a delete addresses its record. The last one is the record's ID.
+    pub fn address(&self) -> Vec<String> {
+        if self.in_path.is_empty() {
+            self.others().cloned().collect()
+        } else {
+            self.in_path.clone()
+        }
+    }
+
+    pub fn is_only_in_path(&self) -> bool {
+        self.elsewhere.is_empty()
+    }
+
+    /// All values but those of parents in the path.
+    pub fn possible_ids(&self) -> impl Iterator<Item = &String> {
+        self.in_path.last().into_iter().chain(self.others())
+    }
+
+    fn others(&self) -> impl Iterator<Item = &String> {
+        self.elsewhere.iter().map(|(name, _)| name)
+    }
+
+    /// The values that name what a request with this effect changes. An update's other values are
+    /// only its content.
+    pub fn changed_ids(&self, effect: RequestEffect) -> Vec<&String> {
+        let is_key_outside_path = self.has_key && self.in_path.iter().all(|name| name != "key");
+        if effect < RequestEffect::Action || self.has_own_name || is_key_outside_path {
+            return Vec::new();
+        }
+        let is_delete = effect == RequestEffect::Delete;
+        let has_path_id = !self.in_path.is_empty();
+        let is_changed = |role: ValueRole| match role {
+            _ if has_path_id => is_delete && !self.has_key && role == ValueRole::Id,
+            ValueRole::Id => true,
+            ValueRole::Reference => is_delete || self.is_call,
+            _ => is_delete,
+        };
+        let others =
+            self.elsewhere.iter().filter(|(_, role)| is_changed(*role)).map(|(name, _)| name);
+        self.in_path.last().filter(|name| *name != "key").into_iter().chain(others).collect()
+    }
+}

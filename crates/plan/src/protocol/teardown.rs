@@ -1,0 +1,307 @@
+//! Relates each request of a teardown to the requests of the setup that it undoes.
+
+use super::existing_records::is_supplied;
+use super::file::{ProtocolFile, RequestSpec, StepSpec};
+use super::http_method::HttpMethod;
+use super::login::Login;
+use super::operation::Operation;
+use super::path_parts::{segments_with_actions, strip_query};
+use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
+use super::record_access::RecordAccess;
+use super::record_target::token_names;
+use super::request::RequestTemplate;
+use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_login_or_logout_path};
+use super::template_text::{PLACEHOLDER_START, mentions_exactly};
+
+/// A request of the run's teardown, or of a client's.
+#[derive(Debug)]
+pub struct TeardownStep {
+    pub operation: Operation,
+    /// It is sent only if this many requests of its setup have succeeded. Otherwise it
+    /// could delete something that existed before.
+    pub required_steps: usize,
+    /// The indexes of the setup's writes that may have created its target. Those that send its name
+    /// come first.
+    pub related_steps: Vec<usize>,
+    /// The one of them that has the same path, or that of its collection.
+    pub create_by_path: Option<usize>,
+    /// The user has named its target, so that may have existed before the run.
+    pub may_change_existing_record: bool,
+    /// A cell of a data file names its target, and no captured ID does.
+    pub is_named_by_cell: bool,
+    /// The read of the setup that has its path, if no write is related to it.
+    pub read_by_path: Option<usize>,
+    pub is_logout: bool,
+}
+
+impl TeardownStep {
+    /// `login` is the one that precedes a client's teardown.
+    pub(super) fn new(
+        setup: &[Operation],
+        operation: Operation,
+        spec: &RequestSpec,
+        login: Option<&Login>,
+    ) -> TeardownStep {
+        let tokens = token_names(spec);
+        let is_token = |found: &Placeholder| {
+            tokens.iter().any(|name| found.has_name(name))
+                && operation.access.setup_ids.iter().all(|id| !found.has_name(&id.name))
+        };
+        let target =
+            Vec::from_iter(values_in_path_and_body(&operation).filter(|found| !is_token(found)));
+        let create_by_path = find_create_by_path(setup, &operation, &target);
+        let known_create = create_by_path.or_else(|| find_create_by_values(setup, &target));
+        // A request such as `DELETE /me` may undo any write of its client, but a logout undoes none.
+        let may_undo =
+            |step: &Operation| operation.is_client_step || names_same_record(step, &operation);
+        let last_write = writes(setup).rfind(|(_, step)| may_undo(step));
+        let create = known_create.or(last_write.map(|(index, _)| index));
+        let required_steps = create
+            .map_or(0, |index| index + 1)
+            .max(count_capturing_steps(setup, &operation.request));
+
+        let changes_record = !is_logout(spec);
+        let is_related = |(index, step): &(usize, &Operation)| {
+            Some(*index) == create
+                || known_create.is_none() && changes_record && may_undo(step)
+                || target.iter().any(|found| uses(step, found) || captures(step, found))
+        };
+        let required_writes = || writes(&setup[..required_steps]);
+        let related = required_writes().filter(is_related);
+        let mut sent = Vec::from_iter(related.flat_map(|(_, step)| values_in_path_and_body(step)));
+        // Without a create, the target may be the account that has logged in.
+        if let Some(login) = login.filter(|_| known_create.is_none()) {
+            sent.extend(login.request.placeholders().map(|(found, _)| found));
+        }
+        let may_change_existing_record = changes_record && may_name_existing_record(&target, &sent);
+
+        // A login may return the ID of the account that an earlier write has found by its name.
+        let sends_same_name = |step: &Operation| {
+            may_change_existing_record
+                && create_by_path.is_none()
+                && sent.iter().any(|found| is_chosen_by_user(found) && uses(step, found))
+        };
+        let related =
+            required_writes().filter(|write| is_related(write) || sends_same_name(write.1));
+        let mut related_steps = Vec::from_iter(related.map(|(index, _)| index));
+        related_steps.sort_by_key(|index| !sends_same_name(&setup[*index]));
+        let is_cell = |found: &&Placeholder| matches!(found, Placeholder::Column { .. });
+        let has_cell = target.iter().any(is_cell)
+            || target.is_empty() && operation.is_client_step && sent.iter().any(is_cell);
+        TeardownStep {
+            is_named_by_cell: may_change_existing_record
+                && has_cell
+                && operation.access.setup_ids.is_empty(),
+            read_by_path: find_read_by_path(setup, &operation).filter(|_| related_steps.is_empty()),
+            is_logout: !changes_record,
+            operation,
+            required_steps,
+            related_steps,
+            create_by_path,
+            may_change_existing_record,
+        }
+    }
+}
+
+fn is_logout(request: &RequestSpec) -> bool {
+    let segments = strip_query(&request.path).split('/');
+    segments.filter(|segment| !segment.contains(PLACEHOLDER_START)).any(is_login_or_logout_path)
+}
+
+fn values_in_path_and_body(step: &Operation) -> impl Iterator<Item = &Placeholder> {
+    let RequestTemplate { path, body, .. } = &step.request;
+    path.placeholders().into_iter().chain(body.placeholders()).map(|(found, _)| found)
+}
+
+/// Whether the user has chosen the name of a teardown's target. `sent` has the values of the writes
+/// that may have created it.
+fn may_name_existing_record(target: &[&Placeholder], sent: &[&Placeholder]) -> bool {
+    let has_run_id =
+        |values: &[&Placeholder]| values.iter().any(|found| found.has_name(RUN_PLACEHOLDER));
+    if has_run_id(target) {
+        return false;
+    }
+    if target.iter().any(|found| is_chosen_by_user(found)) {
+        return true;
+    }
+    // The server has named it, and may have found it by one of the values.
+    !has_run_id(sent) && sent.iter().any(|found| is_supplied(found))
+}
+
+fn writes(setup: &[Operation]) -> impl DoubleEndedIterator<Item = (usize, &Operation)> {
+    // A delete only makes room for the create.
+    setup
+        .iter()
+        .enumerate()
+        .filter(|(_, step)| is_write(step) && step.request.method != HttpMethod::Delete)
+}
+
+/// The first write to the path of a DELETE, or to its collection, that sends or captures its values.
+fn find_create_by_path(
+    setup: &[Operation],
+    teardown: &Operation,
+    target: &[&Placeholder],
+) -> Option<usize> {
+    if teardown.request.method != HttpMethod::Delete {
+        return None;
+    }
+    let record = path_of(teardown);
+    let (collection, _) = record.rsplit_once('/')?;
+    let creates_it = |step: &Operation| {
+        let is_added = step.request.method == HttpMethod::Post
+            && path_of(step) == collection
+            && (!target.is_empty() || names_same_record(step, teardown));
+        (is_added || path_of(step) == record)
+            && target.iter().all(|found| uses(step, found) || captures(step, found))
+    };
+    writes(setup).find(|(_, step)| creates_it(step)).map(|(index, _)| index)
+}
+
+/// The write after which all of these values are known to be the run's own.
+fn find_create_by_values(setup: &[Operation], target: &[&Placeholder]) -> Option<usize> {
+    let is_run_id = |found: &Placeholder| found.has_name(RUN_PLACEHOLDER);
+    // A name with the run's ID can't have existed before, whatever else it contains.
+    let is_new_name = target.iter().any(|found| is_run_id(found));
+    let creating_step = |placeholder: &&Placeholder| {
+        let mut users = writes(setup).filter(|(_, step)| uses(step, placeholder));
+        let step = match writes(setup).rfind(|(_, step)| captures(step, placeholder)) {
+            Some(capturing) => Some(capturing),
+            None if is_run_id(placeholder) => users.next(),
+            None => users.next_back().filter(|_| !is_new_name),
+        };
+        step.map(|(index, _)| index)
+    };
+    target.iter().filter_map(creating_step).max()
+}
+
+pub(super) fn is_write(step: &Operation) -> bool {
+    !matches!(step.request.method, HttpMethod::Get | HttpMethod::Head | HttpMethod::Options)
+}
+
+pub(super) fn captures(step: &Operation, placeholder: &Placeholder) -> bool {
+    matches!(placeholder, Placeholder::Named(name) if step.captures.contains_key(name))
+}
+
+/// The number of steps up to the one that captures the last missing value of a request.
+pub(super) fn count_capturing_steps(setup: &[Operation], request: &RequestTemplate) -> usize {
+    let first_capture = |(found, _)| setup.iter().position(|step| captures(step, found));
+    request.placeholders().filter_map(first_capture).max().map_or(0, |index| index + 1)
+}
+
+/// An existing record may have such a value too.
+pub(super) fn is_chosen_by_user(placeholder: &Placeholder) -> bool {
+    is_supplied(placeholder) || placeholder.has_name(CLIENT_PLACEHOLDER)
+}
+
+pub(super) fn uses(step: &Operation, placeholder: &Placeholder) -> bool {
+    step.request.placeholders().any(|(found, _)| found == placeholder)
+}
+
+/// A step's name is its method, its path and its query.
+fn url_of(step: &Operation) -> &str {
+    step.name.split_once(' ').unwrap_or_default().1
+}
+
+fn path_of(step: &Operation) -> &str {
+    strip_query(url_of(step)).trim_end_matches('/')
+}
+
+/// Whether a write has the path of a teardown request, or the name with which that path ends.
+fn names_same_record(write: &Operation, teardown: &Operation) -> bool {
+    let segments = segments_with_actions(path_of(teardown));
+    let name = segments.iter().rfind(|segment| !REMOVING_ENDPOINTS.contains(segment));
+    path_of(write) == path_of(teardown) || name.is_some_and(|name| write.has_literal(name))
+}
+
+fn find_read_by_path(setup: &[Operation], teardown: &Operation) -> Option<usize> {
+    if teardown.access.effect != RequestEffect::Delete
+        || !teardown.access.setup_ids.is_empty()
+        || mentions_exactly(url_of(teardown), RUN_PLACEHOLDER)
+    {
+        return None;
+    }
+    setup.iter().position(|step| !is_write(step) && url_of(step) == url_of(teardown))
+}
+
+pub(super) fn relate_run_teardown(
+    setup: &[Operation],
+    teardown: Vec<Operation>,
+    file: &ProtocolFile,
+) -> Vec<TeardownStep> {
+    let relate = |(mut operation, spec): (Operation, &StepSpec)| {
+        operation.access = RecordAccess::new(&spec.to_operation(), file, &[]);
+        TeardownStep::new(setup, operation, &spec.request, None)
+    };
+    teardown.into_iter().zip(&file.teardown).map(relate).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use crate::protocol::parse_protocol;
+
+    fn step(request: &str, captured: &[&str]) -> Value {
+        let (method, path) = request.split_once(' ').unwrap();
+        let capture =
+            Value::from_iter(captured.iter().map(|name| (*name, json!({ "pointer": "/a" }))));
+        json!({ "request": { "method": method, "path": path }, "capture": capture })
+    }
+
+    #[test]
+    fn a_teardown_request_waits_for_the_step_that_creates_its_target() {
+        let setup = [
+            step("GET /form", &["csrf"]),
+            step("POST /login/${users.name}", &[]),
+            step("POST /carts", &["cart"]),
+            step("PUT /buckets/${run}-${client}", &[]),
+            step("PUT /projects/${users.name}", &[]),
+            step("PUT /quotas/${run}-${client}/${cart}", &[]),
+        ];
+        for (request, required_steps) in [
+            ("DELETE /carts/${cart}", 3),
+            ("DELETE /buckets/${run}-${client}", 4),
+            ("DELETE /projects/${users.name}", 5),
+            ("DELETE /projects/${users.name}?cart=${cart}", 5),
+            ("DELETE /login/${users.name}", 2),
+            ("POST /logout?csrf=${csrf}", 6),
+        ] {
+            let get = json!({ "name": "get", "kind": "read", "key": "any", "request": { "method": "GET", "path": "/" } });
+            let file = json!({ "title": "T", "operations": [get], "client_setup": setup, "client_teardown": [step(request, &[])] });
+            let protocol = parse_protocol("custom", &file.to_string()).unwrap();
+            assert_eq!(
+                protocol.client_steps().teardown[0].required_steps,
+                required_steps,
+                "{request}"
+            );
+            assert_eq!(protocol.source_file().version, 4);
+        }
+    }
+
+    #[test]
+    fn only_a_name_that_the_user_has_chosen_may_belong_to_an_existing_record() {
+        for (create, teardown, expected) in [
+            ("PUT /users/${users.login}", "DELETE /users/${users.login}", true),
+            ("PUT /users/u${client}", "POST /users/u${client}/disable", true),
+            ("POST /users?name=${users.name}", "DELETE /users/${id}", true),
+            ("POST /users?name=${users.name}", "DELETE /me", true),
+            ("POST /users?name=${users.name}", "POST /users?_method=delete", true),
+            ("PUT /users/${run}-${users.name}", "DELETE /users/${run}-${users.name}", false),
+            ("POST /users?name=${run}-${users.name}", "DELETE /users/${id}", false),
+            ("POST /carts", "DELETE /carts/${id}", false),
+            ("POST /login/${users.name}", "POST /logout/${users.name}", false),
+            ("POST /login/${users.name}", "DELETE /sessions/${access_token}", false),
+        ] {
+            let get = json!({ "name": "get", "kind": "read", "key": "any", "request": { "method": "GET", "path": "/" } });
+            let file = json!({
+                "title": "T",
+                "operations": [get],
+                "client_setup": [step(create, &["id", "access_token"])],
+                "client_teardown": [step(teardown, &[])],
+            });
+            let protocol = parse_protocol("custom", &file.to_string()).unwrap();
+            let found = protocol.client_steps().teardown[0].may_change_existing_record;
+            assert_eq!(found, expected, "{create}, {teardown}");
+        }
+    }
+}
