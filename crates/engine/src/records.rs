@@ -20,8 +20,8 @@ pub(crate) struct PoolItem {
     pub origin: ItemOrigin,
     /// Whether two creates have returned its ID while it existed.
     pub is_duplicate: bool,
-    /// Whether the key came from a data file, whose cells no result may contain.
-    pub is_cell: bool,
+    /// Whether the key is a cell of a data file or a token, which no result may contain.
+    pub is_private: bool,
     pub version: String,
     /// Names and values.
     pub captured: Vec<(String, String)>,

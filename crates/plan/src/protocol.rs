@@ -102,6 +102,7 @@ pub use self::subscription::{EventStreamKind, EventSubscription};
 pub use self::teardown::TeardownStep;
 pub use self::template::is_request_placeholder;
 pub use self::template_text::KEY_PLACEHOLDER_START;
+pub(crate) use self::template_text::placeholder_names;
 
 /// The protocol name in files for a plan that embeds its own protocol.
 pub const CUSTOM_PROTOCOL: &str = "custom";

@@ -5,6 +5,7 @@ mod api_key;
 pub(crate) mod literals;
 mod mask;
 mod names;
+mod quoted;
 
 pub use self::api_key::invalid_api_key_message;
 pub use self::literals::{
@@ -17,6 +18,7 @@ pub use self::names::{
     is_secret_parameter, mentions_password,
 };
 pub(crate) use self::names::{is_credential_name, is_secret_header, split_into_lowercase_words};
+pub use self::quoted::{find_quoted_secrets, looks_like_token};
 
 #[cfg(test)]
 mod tests {

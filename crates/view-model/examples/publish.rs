@@ -2,10 +2,15 @@
 //! `runs/index.json`. `cargo xtask publish` runs it. It is an example of this crate, so that files
 //! are checked with the same code as in the page.
 
+use std::borrow::Cow;
 use std::fs;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use fwit_analysis::experiment::ExperimentReadError;
+use fwit_plan::secret::redact_secrets_in_json_text;
 use fwit_run_file::RunFileError;
 use fwit_view_model::library::published::{
     MAX_INDEX_BYTES, PublishedRunEntry, PublishedRunIndex, is_plain_file_name,
@@ -46,6 +51,7 @@ fn publish_runs(runs_dir: &Path, files: &[PathBuf]) -> Result<Vec<String>, Strin
             ));
         }
         let bytes = fs::read(path).map_err(|error| path_error(path, &error))?;
+        let bytes = without_secrets(bytes, &name).map_err(|error| path_error(path, &error))?;
         let run = index_entry(&bytes, &name).map_err(|error| path_error(path, &error))?;
         list.insert_run(run.clone()).map_err(|error| path_error(path, &error))?;
         loaded.push((run, bytes));
@@ -63,6 +69,20 @@ fn publish_runs(runs_dir: &Path, files: &[PathBuf]) -> Result<Vec<String>, Strin
     }
     fs::write(&index, json + "\n").map_err(|error| path_error(&index, &error))?;
     Ok(lines)
+}
+
+/// The file without the secrets that links and reports leave out. One without any is unchanged.
+fn without_secrets(bytes: Vec<u8>, name: &str) -> Result<Vec<u8>, Box<dyn std::error::Error>> {
+    let json = fwit_run_file::decompress_and_decode(&bytes)?;
+    let Cow::Owned(redacted) = redact_secrets_in_json_text(str::from_utf8(&json)?) else {
+        return Ok(bytes);
+    };
+    if !name.ends_with(".gz") {
+        return Ok(redacted.into());
+    }
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+    encoder.write_all(redacted.as_bytes())?;
+    Ok(encoder.finish()?)
 }
 
 fn index_entry(bytes: &[u8], name: &str) -> Result<PublishedRunEntry, String> {
@@ -120,6 +140,17 @@ mod tests {
         assert!(publish_error(file("my run.json", example_run_json())).contains("rename it"));
         assert!(publish_error(folder.join("none.json")).contains("none.json: "));
         assert!(!runs.join("c.json").exists() && read().unwrap().runs.len() == 2);
+        let protocol = r#""custom": {"title": "A", "operations": [], "headers": {"Authorization": "hunter2"}}, "dialect""#;
+        let with_secret = example_run_json().replacen("\"dialect\"", protocol, 1);
+        for name in ["d.json", "d.json.gz"] {
+            let source = file(name, &with_secret);
+            publish_runs(&runs, std::slice::from_ref(&source)).unwrap();
+            let published =
+                fwit_run_file::read_run_file(&fs::read(runs.join(name)).unwrap()).unwrap();
+            assert_eq!(published.plan.cluster.custom.unwrap().headers["Authorization"], "left out");
+            assert_eq!(fs::read_to_string(source).unwrap(), with_secret);
+        }
+
         fs::write(runs.join("index.json"), "[]").unwrap();
         assert!(publish_error(a.clone()).contains("index.json: It is no such list"));
         fs::remove_dir_all(&folder).unwrap();

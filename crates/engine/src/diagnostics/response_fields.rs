@@ -2,7 +2,7 @@
 //! masked.
 
 use fwit_plan::protocol::file::CaptureSpec;
-use fwit_plan::secret::is_secret_name;
+use fwit_plan::secret::{is_secret_name, looks_like_token};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -86,44 +86,18 @@ impl FieldList<'_> {
     }
 }
 
-/// Shorter texts are not masked, except in a login's response, where any text may be the token.
-const MIN_TOKEN_CHARS: usize = 8;
-/// Only this beginning of a text is masked and kept, because each replacement copies the text.
-const MAX_MASKED_TEXT_BYTES: usize = 65_536;
-/// A body with more tokens is not shown at all.
-const MAX_MASKED_TOKENS: usize = 4_096;
+/// Only the beginning of a body is shown, and no more tokens fit into that.
+const MAX_MASKED_TOKENS: usize = 512;
 const MASK: &str = "••••••";
 
-/// Some servers leave out “token” in these names. With a short value, they are ordinary fields.
-const SHORT_TOKEN_NAMES: [&str; 2] = ["access", "refresh"];
-const MIN_CHARS_FOR_SHORT_NAME: usize = 16;
-
-/// A JSON Web Token begins with `eyJ`.
-fn looks_like_token(name: &str, text: &str) -> bool {
-    let has_short_name =
-        SHORT_TOKEN_NAMES.contains(&name) && text.len() >= MIN_CHARS_FOR_SHORT_NAME;
-    text.len() >= MIN_TOKEN_CHARS
-        && (has_short_name || is_secret_name(name) || text.starts_with("eyJ") && text.contains('.'))
-}
-
-/// The text of a JSON body without the values that look like tokens. A long text may be cut off.
-pub(super) fn mask_secret_fields(text: &str) -> String {
+/// The first values of a whole JSON body that look like tokens.
+pub(super) fn list_tokens(text: &str) -> Vec<String> {
     let json: Value =
         fwit_plan::json::parse_json(text.as_bytes()).unwrap_or_else(|_| text.trim().into());
-    let tokens = find_tokens(&json);
-    if tokens.is_empty() {
-        return text.into();
-    }
-    if tokens.len() > MAX_MASKED_TOKENS {
-        return MASK.into();
-    }
-    let mut masked = beginning_with_whole_strings(text).to_string();
-    for token in tokens {
-        masked = masked.replace(token, MASK);
-    }
-    masked
+    find_tokens(&json).into_iter().rev().take(MAX_MASKED_TOKENS).map(String::from).collect()
 }
 
+/// The last one comes first.
 fn find_tokens(json: &Value) -> Vec<&str> {
     let mut tokens = Vec::new();
     let mut pending = vec![("", json)];
@@ -140,18 +114,17 @@ fn find_tokens(json: &Value) -> Vec<&str> {
     tokens
 }
 
-/// Cuts a long text at a quote, because a part of a token would not be recognized.
-fn beginning_with_whole_strings(text: &str) -> &str {
-    if text.len() <= MAX_MASKED_TEXT_BYTES {
-        return text;
-    }
-    let beginning = &text[..text.floor_char_boundary(MAX_MASKED_TEXT_BYTES)];
-    &beginning[..beginning.rfind('"').unwrap_or(0)]
-}
-
 #[cfg(test)]
 mod tests {
+    use fwit_plan::secret::SecretMask;
+
     use super::*;
+    use crate::request::error_message::mask_beginning;
+
+    fn mask_secret_fields(body: &str) -> String {
+        let mask = SecretMask::new(list_tokens(body).iter().map(String::as_str));
+        mask_beginning(body, &|text| mask.apply(text))
+    }
 
     #[test]
     fn tokens_are_masked_in_a_body_of_any_size() {
@@ -159,13 +132,13 @@ mod tests {
             let item = |n| format!(r#"{{"token":"secret{n:05}{}"}}"#, "x".repeat(length));
             let body = format!("[{}]", Vec::from_iter((0..count).map(item)).join(","));
             let masked = mask_secret_fields(&body);
-            assert!(masked.contains(MASK) && !masked.contains("secret"), "{count} of {length}");
+            assert!(masked.contains('…') && !masked.contains("secret"), "{count} of {length}");
         }
     }
 
     #[test]
     fn an_opaque_refresh_token_is_masked() {
         let masked = mask_secret_fields(r#"{"access":"read-only","refresh":"0123456789abcdef"}"#);
-        assert_eq!(masked, format!(r#"{{"access":"read-only","refresh":"{MASK}"}}"#));
+        assert_eq!(masked, r#"{"access":"read-only","refresh":"…"}"#);
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
 use fwit_plan::data::SecretHeaders;
-use fwit_plan::secret::{LiteralSecret, SecretMask, quotable_parts};
+use fwit_plan::secret::{LiteralSecret, SecretMask, find_quoted_secrets, quotable_parts};
 
 /// A response quotes the token of its request, which may have been renewed since. There is at most
 /// one renewal per second.
@@ -64,9 +64,10 @@ impl SessionSecrets {
         }
     }
 
-    /// `others` are masked too.
+    /// Also masks `others`, and the secrets that the text itself reveals, all in one pass.
     pub fn apply(&self, others: &SecretMask, text: &str) -> String {
-        SecretMask::apply_all(&[&self.mask, &self.owned_mask, others], text)
+        let quoted = SecretMask::new(find_quoted_secrets(text).iter().map(String::as_str));
+        SecretMask::apply_all(&[&self.mask, &self.owned_mask, others, &quoted], text)
     }
 
     fn update_mask(&mut self) {

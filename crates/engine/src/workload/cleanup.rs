@@ -154,8 +154,8 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         KeyToDelete { key, created, .. }: &KeyToDelete,
         reason: RemainingReason,
     ) {
-        let is_cell = created.item.as_ref().is_some_and(|item| item.borrow().is_cell);
-        let examples = Vec::from_iter((!is_cell).then(|| self.session.mask(key)));
+        let is_private = created.item.as_ref().is_some_and(|item| item.borrow().is_private);
+        let examples = Vec::from_iter((!is_private).then(|| self.session.mask(key)));
         result.add_remaining(RemainingData {
             op: self.protocol.operations()[created.op].name.clone(),
             reason,

@@ -71,7 +71,7 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
 
     /// An item's key as results show it.
     pub(crate) fn label_for_item(&self, item: &PoolItem) -> String {
-        if item.is_cell { "…".into() } else { self.session.mask(&item.key) }
+        if item.is_private { "…".into() } else { self.session.mask(&item.key) }
     }
 
     /// A node's URL for results. That of a discovered node is text from a server.

@@ -174,7 +174,7 @@ impl WorkloadSession {
     }
 
     /// Like [`WorkloadSession::mask`], but removes `others` too.
-    pub(super) fn mask_with(&self, others: &SecretMask, text: &str) -> String {
+    pub(crate) fn mask_with(&self, others: &SecretMask, text: &str) -> String {
         self.secrets.borrow().apply(others, text)
     }
 

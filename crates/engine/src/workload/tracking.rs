@@ -4,9 +4,11 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use fwit_plan::plan::Plan;
+use fwit_plan::protocol::file::CaptureSpec;
 use fwit_plan::protocol::{
     CapturedValues, CleanupRule, CreateTraits, Operation, OperationKind, Protocol, percent_decode,
 };
+use fwit_plan::secret::looks_like_token;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::workload::RemainingReason;
 
@@ -248,7 +250,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
                     rows: rows.clone(),
                 },
                 is_duplicate: false,
-                is_cell: values.has_cell(key),
+                is_private: values.has_cell(key) || is_token(operation, key),
                 version: version.clone().unwrap_or_else(|| UNKNOWN_VERSION.into()),
                 captured: all_values.clone(),
                 rows: if values.is_in_pass() { values.rows.borrow().clone() } else { rows.clone() },
@@ -441,4 +443,16 @@ fn find_foreign_ids(
         .iter()
         .any(|(name, source)| names.contains(name) && source.is_foreign());
     vec![is_foreign; keys.len()]
+}
+
+/// Whether a record's key is a credential, by the server's name for it.
+fn is_token(operation: &Operation, key: &str) -> bool {
+    let of_flow = operation.create.id_name.as_ref().and_then(|name| operation.capture_place(name));
+    let name = match of_flow.or(operation.key_source()) {
+        Some(CaptureSpec::Pointer(pointer)) => pointer.rsplit('/').next().unwrap_or_default(),
+        Some(CaptureSpec::Header(name) | CaptureSpec::Cookie(name)) => name,
+        Some(CaptureSpec::Regex(pattern) | CaptureSpec::Location(pattern)) => pattern.as_str(),
+        None => return false,
+    };
+    looks_like_token(name, key)
 }

@@ -5,6 +5,7 @@ use fwit_quantities::sample::RequestOutcome;
 
 use crate::time_span::TimeSpan;
 use crate::truncation::truncate_to_line;
+use crate::url::redact_queries;
 
 /// Beyond this number of groups, new messages are replaced by [`OVERFLOW_TEXT`].
 const MAX_ERROR_GROUPS: usize = 200;
@@ -71,7 +72,7 @@ impl DraftErrors {
                     && group.text == text
             })
         };
-        let mut text = truncate_to_line(text);
+        let mut text = truncate_to_line(&redact_queries(text));
         let mut index = find_group(&text);
         if index.is_none() && self.groups.len() >= MAX_ERROR_GROUPS {
             text = OVERFLOW_TEXT.to_string();

@@ -8,10 +8,11 @@ use fwit_run_file::format::{OperationRecord, UNKNOWN_NODE_NAME};
 use super::RunDraft;
 use crate::request_classification::UNNAMED_OPERATION;
 use crate::truncation::truncate_to_line;
-use crate::url::{url_host, url_origin};
+use crate::url::{redact_queries, url_host, url_origin};
 
 /// Maximum number of distinct operations. The rest are counted as `(others)`.
 pub const MAX_OPERATIONS: usize = 60;
+const MAX_CACHED_NAMES: usize = 10_000;
 /// Maximum number of distinct nodes.
 const MAX_NODES: usize = 16;
 /// Name of the operation or node that collects everything beyond [`MAX_OPERATIONS`] or
@@ -49,8 +50,11 @@ impl RunDraft {
             // The number of names is limited, so further ones are not kept.
             return self.register_op(OVERFLOW_NAME, None);
         }
-        let display_name =
-            if name.is_empty() { UNNAMED_OPERATION.to_string() } else { truncate_to_line(name) };
+        let display_name = if name.is_empty() {
+            UNNAMED_OPERATION.to_string()
+        } else {
+            truncate_to_line(&redact_queries(name))
+        };
         let index =
             self.ops.iter().position(|op| op.name == display_name).unwrap_or(self.ops.len());
         if index == self.ops.len() {
@@ -60,7 +64,10 @@ impl RunDraft {
                 None => OperationRecord::with_unknown_kind(display_name),
             });
         }
-        self.op_indexes.insert(name.to_string(), index);
+        // Any number of names may differ only in their secrets.
+        if self.op_indexes.len() < MAX_CACHED_NAMES {
+            self.op_indexes.insert(name.to_string(), index);
+        }
         index
     }
 

@@ -2,15 +2,16 @@
 //! and links.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use serde_json::Value;
 
 use super::names::{
-    field_literals, has_placeholder, header_literals, is_credential_name, is_json_web_token,
-    is_literal, is_secret_header, is_secret_parameter,
+    choice_options, field_literals, has_placeholder, header_literals, is_credential_name,
+    is_json_web_token, is_literal, is_secret_header, is_secret_parameter,
 };
-use crate::protocol::{encode_query_value, percent_decode};
+use crate::protocol::{encode_query_value, percent_decode, placeholder_names};
 
 const REDACTED_HEADER_VALUE: &str = "left out";
 /// It is valid in a URL and in any body, so the plan stays valid.
@@ -31,6 +32,8 @@ struct Redactor {
     found: Vec<LiteralSecret>,
     /// The headers that the protocols send their API key in, whatever they are called.
     key_headers: Vec<String>,
+    /// The placeholders that are sent as credentials.
+    secret_variables: BTreeSet<String>,
 }
 
 impl Redactor {
@@ -48,6 +51,7 @@ impl Redactor {
         if is_literal(value) {
             self.replace(name, value, 0..value.len(), REDACTED_HEADER_VALUE);
         } else if has_placeholder(value) {
+            self.redact_placeholders(name, value);
             for range in header_literals(name, value).into_iter().rev() {
                 self.replace(name, value, range, REDACTED_FIELD_VALUE);
             }
@@ -59,8 +63,31 @@ impl Redactor {
         if is_literal(value) {
             self.replace(name, value, 0..value.len(), REDACTED_FIELD_VALUE);
         } else if has_placeholder(value) {
+            self.redact_placeholders(name, value);
             for range in field_literals(value).into_iter().rev() {
                 self.replace(name, value, range, REDACTED_FIELD_VALUE);
+            }
+        }
+    }
+
+    /// Redacts the options of `choice` in a secret value, and remembers its variables.
+    fn redact_placeholders(&mut self, name: &str, value: &mut String) {
+        self.secret_variables.extend(placeholder_names(value).map(String::from));
+        for range in choice_options(value).into_iter().rev() {
+            self.replace(name, value, range, REDACTED_FIELD_VALUE);
+        }
+    }
+
+    /// Redacts the values of a protocol's flows that reach a credential. Its requests were visited.
+    fn redact_fixed_values(&mut self, flows: &mut Value) {
+        let flows = flows.as_object_mut().into_iter().flat_map(|flows| flows.values_mut());
+        let steps = flows.filter_map(Value::as_array_mut).flatten();
+        for (name, value) in steps.filter_map(|step| step.get_mut("set")?.as_object_mut()).flatten()
+        {
+            if let Value::String(value) = value
+                && self.secret_variables.contains(name)
+            {
+                self.redact_field(name, value);
             }
         }
     }
@@ -79,7 +106,7 @@ impl Redactor {
         let is_request = parent == "request"
             || members.get("path").is_some_and(Value::is_string)
             || members.contains_key("send");
-        for (member, value) in members {
+        for (member, value) in &mut *members {
             match (member.as_str(), value) {
                 ("headers", Value::Object(headers)) => {
                     for (name, value) in headers {
@@ -99,6 +126,9 @@ impl Redactor {
                 }
                 (_, value) => self.visit(member, value),
             }
+        }
+        if let Some(flows) = members.get_mut("flows") {
+            self.redact_fixed_values(flows);
         }
     }
 
@@ -210,6 +240,11 @@ pub(crate) fn edit_body_fields(body: &mut Value, edit: FieldEditor) {
 
 pub(crate) fn edit_query_fields(query: &str, edit: FieldEditor) -> String {
     edit_form(query, MAX_NESTING, edit)
+}
+
+/// Visits the fields of a text that may be prose, so a line `name: value` is none.
+pub(super) fn edit_quoted_fields(text: &mut String, edit: FieldEditor) {
+    edit_value("text", text, MAX_NESTING, edit);
 }
 
 fn edit_json(name: &str, value: &mut Value, edit: FieldEditor) {
@@ -488,5 +523,18 @@ mod tests {
             edit_body_fields(&mut body, &mut |_, value| value.clear());
             proptest::prop_assert!(body.as_str().unwrap().len() <= text.len());
         }
+    }
+
+    #[test]
+    fn a_literal_is_a_secret_if_it_reaches_a_credential_through_set_or_choice() {
+        let headers = serde_json::json!({ "Authorization": "Bearer ${choice(hunter1,hunter2)}", "X-Colour": "${choice(red,green)}" });
+        let request = serde_json::json!({ "path": "/?api_key=${a}", "headers": headers, "body": { "password": "${b}", "title": "${c}" } });
+        let mut protocol = serde_json::json!({ "flows": { "main": [{ "do": "go", "set": { "a": "hunter3", "b": "${choice(hunter4)}", "c": "groceries" } }] }, "operations": [{ "request": request }] });
+        assert_eq!(redact_plan_secrets(&mut protocol).len(), 4);
+        let text = protocol.to_string();
+        assert!(
+            !text.contains("hunter") && text.contains("groceries") && text.contains("red,green"),
+            "{text}"
+        );
     }
 }

@@ -243,6 +243,19 @@ pub(super) fn header_literals(name: &str, value: &str) -> Vec<Range<usize>> {
     values.flat_map(|value| ranges_in_word(&blanked, value)).collect()
 }
 
+/// The options of each `${choice(…)}` in a text, in order.
+pub(super) fn choice_options(text: &str) -> Vec<Range<usize>> {
+    let lists = text.match_indices("${").filter_map(|(at, _)| {
+        let options = text[at + "${".len()..].trim_start().strip_prefix("choice(")?;
+        let start = text.len() - options.len();
+        Some(start..start + options.split('}').next()?.rfind(')')?)
+    });
+    let mut end = 0;
+    // In a text that is no valid template, one list may contain the start of another.
+    let separate = lists.filter(|list| list.start >= std::mem::replace(&mut end, list.end));
+    separate.flat_map(|list| split_range(text, list, &[','])).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

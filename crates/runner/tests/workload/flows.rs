@@ -419,3 +419,35 @@ fn a_step_that_ends_on_a_login_page_fails_its_pass() {
         assert_eq!((flow.completed == 0, flow.failed() > 0), (fails, fails), "{request} {target}");
     }
 }
+
+#[test]
+fn no_result_or_trial_has_a_token_of_a_response() {
+    let jwt = "eyJhbGciOiJIUzI1NiJ9.eyJ1IjoyfQ.hunter2222";
+    let capture = json!({ "capture": { "grant": { "pointer": "/access_token" } } });
+    let rejection = json!({ "answers": [{ "status": "200", "class": "rejected" }] });
+    for token in ["hunter2222", r"ab\/hunter2222", r"hunter2222\u003d", jwt] {
+        for (grant, body) in
+            [(&capture, "token=${grant}"), (&rejection, "a=1"), (&json!({}), "a=1")]
+        {
+            let api = RestApi::default();
+            api.respond_instead(move |_, _| {
+                Some((200, format!(r#"{{"access_token":"{token}"}}"#).into()))
+            });
+            let operations = [
+                operation("grant", "any", "POST /grants", grant),
+                operation("revoke", "any", "POST /keys/revoke", &json!({ "body": body })),
+            ];
+            let mut scenario = Scenario::with_operations(&json!(operations));
+            scenario.protocol()["flows"] = json!({ "main": ["grant", "revoke"] });
+            scenario.protocol()["auth"] = json!({ "prefix": "Bearer " });
+            // It begins like the other JSON Web Token.
+            scenario.key = Some("eyJhbGciOiJIUzI1NiJ9.eyJ1IjoxfQ.signature");
+            let trial = format!("{:?}", scenario.trial(&api));
+            assert!(trial.contains("access_token") && !trial.contains("hunter"), "{trial}");
+            assert!(
+                !json!(scenario.run(&api).unwrap()).to_string().contains("hunter"),
+                "{token} {grant}"
+            );
+        }
+    }
+}

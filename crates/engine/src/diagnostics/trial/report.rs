@@ -6,9 +6,7 @@ use fwit_quantities::sample::RequestOutcome;
 use serde::{Deserialize, Serialize};
 
 use super::{SETUP, SuccessfulOperation, Trial, describe_writes};
-use crate::diagnostics::response_fields::{
-    ResponseField, list_response_fields, mask_secret_fields,
-};
+use crate::diagnostics::response_fields::{ResponseField, list_response_fields, list_tokens};
 use crate::environment::{Clock, Transport};
 use crate::records::SharedPoolItem;
 use crate::request::error_message::{MaskFn, mask_beginning};
@@ -147,7 +145,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             },
             status: result.reply().map_or(0, |reply| reply.status),
             redirects: result.redirect_chain(mask).map(|chain| chain.to_string()),
-            response: self.excerpt(&mask_secret_fields(text)),
+            response: self.excerpt(text),
             problem: result.problem.clone().or(rule),
             took_us: shared.clock.now().since(result.sent).0,
             class: result.outcome.label().into(),
@@ -201,13 +199,19 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     }
 
     pub(super) fn mask(&self, text: &str) -> String {
-        self.private_texts.apply(&self.shared.session.mask(text))
+        self.shared.session.mask_with(&self.private_texts, text)
     }
 
     fn remember_private_texts(&mut self, sent: &OperationRequest<'_>, result: &Exchange) {
         let sent = Vec::from_iter(sent.values.iter().flat_map(|values| values.private_texts()));
         let captured = result.captured.iter().flat_map(|captured| &captured.values);
-        let texts = sent.iter().chain(captured.map(|(_, value)| value)).map(String::as_str);
+        let tokens = result
+            .reply()
+            .and_then(|reply| reply.text.as_deref())
+            .map(list_tokens)
+            .unwrap_or_default();
+        let texts =
+            sent.iter().chain(&tokens).chain(captured.map(|(_, value)| value)).map(String::as_str);
         let texts = texts.filter(|text| text.len() >= MIN_PRIVATE_TEXT_BYTES);
         self.private_texts = self.private_texts.with_secrets(texts);
     }
