@@ -235,7 +235,9 @@ fn a_teardown_that_ends_at_the_login_form_is_no_success_unless_it_logs_out() {
         ("POST /logout", 2.0, CheckStatus::Passed),
     ] {
         let mut scenario = scenario(false, "p&w");
-        scenario.protocol()["client_teardown"] = json!([step(request, &json!({}))]);
+        // No setup has created the accounts.
+        let consent = json!({ "changes_listed_records": request != "POST /logout" });
+        scenario.protocol()["client_teardown"] = json!([step(request, &consent)]);
         let file = scenario.run(&start_site(lifetime_s)).unwrap();
         assert_check(&file, CheckKind::Cleanup, status, "teardown");
     }

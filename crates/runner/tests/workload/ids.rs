@@ -112,6 +112,7 @@ fn a_capture_that_never_matches_names_the_operation_and_the_place() {
 fn captured_values_and_rows_stay_with_their_key() {
     let owner = json!({ "X-Owner": "${users.name}" });
     let create = json!({ "pool": "items", "key_from": { "header": "Location" }, "capture": { "lease": { "pointer": "/lease" } },
+        "always_creates": true,
         "headers": owner, "body": { "text": "${value}" } });
     let mut scenario = Scenario::with_operations(&json!([
         operation("create", "fresh", "POST /items", &create),
