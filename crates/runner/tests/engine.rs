@@ -385,7 +385,7 @@ fn damaged_and_foreign_files_give_typed_errors() {
     ));
     assert!(matches!(
         run::read_run_with_view(br#"{"format":"fwit-run","version":99}"#),
-        Err(RunFileError::TooNew { found: 99, known: 3 })
+        Err(RunFileError::TooNew { found: 99, known: 4 })
     ));
     assert!(matches!(
         run::read_run_with_view(br#"{"format":"fwit-run"}"#),

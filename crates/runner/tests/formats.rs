@@ -284,3 +284,27 @@ fn files_and_links_of_29_december_open_completely() {
         .filter(|part| part.starts_with("1.") || part.starts_with("2."));
     assert_eq!(links.filter(|link| decode_run_link(link).is_ok()).count(), 9);
 }
+
+#[test]
+fn consent_in_a_teardown_has_versions_of_its_own() {
+    let older = as_utf8(fixture!("dialect-5.json")).replace("\"version\": 5", "\"version\": 3");
+    assert_eq!(protocol::parse_protocol("custom", &older).unwrap().source_file().version, 5);
+    let plan = serialization::parse_plan(as_utf8(fixture!("plan-6.json"))).unwrap();
+    assert_eq!(serialization::to_plan_file(&plan).version, 6);
+    let (file, view) = run::read_run_with_view(fixture!("run-4.json.gz")).unwrap();
+    assert!(file.version == 4 && view.total.successes() > 0);
+    let (file, view) =
+        experiment::read_and_analyze_experiment(fixture!("experiment-6.json.gz")).unwrap();
+    assert_eq!((file.version, view.pairs_used), (6, 4));
+}
+
+#[test]
+fn results_open_although_their_plan_would_need_consent() {
+    let (mut file, _) =
+        experiment::read_and_analyze_experiment(fixture!("experiment-6.json.gz")).unwrap();
+    file.base.cluster.custom.as_mut().unwrap().operations[0].request.path =
+        "/notes/${note}/delete".into();
+    let bytes = serde_json::to_vec(&file).unwrap();
+    assert_eq!(experiment::read_and_analyze_experiment(&bytes).unwrap().0.base, file.base);
+    assert!(experiment::read_experiment(&bytes).is_err(), "it can't be run again");
+}

@@ -315,7 +315,9 @@ fn describe_remaining(remaining: &RemainingData) -> String {
         }
         RemainingReason::Revoked => format!("may remain: {keys}, whose client was revoked"),
         RemainingReason::NotDeleted => format!("not deleted: {keys}"),
-        RemainingReason::NotProvenNew => format!("kept: {keys}, which may have existed before"),
+        RemainingReason::NotProvenNew => {
+            format!("kept: {keys}, which may have existed before (if not, set “always_creates”)")
+        }
         RemainingReason::ExistedBefore => format!("kept: {keys}, which existed before"),
         RemainingReason::OldVersions => {
             format!("remaining: the old versions of {keys}, which the store keeps after a delete")

@@ -326,13 +326,6 @@ enum Origin {
     },
 }
 
-impl Origin {
-    /// Whether the protocol alone shows that the value is not the run's own.
-    fn is_foreign(&self) -> bool {
-        matches!(self, Origin::Listed(_) | Origin::Setup { is_read: true, .. })
-    }
-}
-
 struct KnownValue<'a> {
     name: String,
     origin: Origin,
@@ -448,7 +441,13 @@ pub(crate) fn existing_records_from_setup(
 
 fn existing_records_of(spec: &OperationSpec, known: &KnownValues<'_>) -> Option<ExistingRecords> {
     let target = known.target_of(spec);
-    let is_foreign = |name: &String| known.origin_of(name).is_some_and(Origin::is_foreign);
+    let checked_ids = target.changed_ids(RequestEffect::from_spec(spec));
+    let is_foreign = |name: &String| match known.origin_of(name) {
+        Some(Origin::Listed(_) | Origin::Setup { is_read: true, .. }) => true,
+        // Only the engine can tell, and it does not look if the plan consents.
+        Some(Origin::Search(_)) => spec.changes_listed_records || !checked_ids.contains(&name),
+        _ => false,
+    };
     let has_foreign_id = target.possible_ids().any(is_foreign);
     if has_foreign_id && is_delete_or_call(spec) {
         return Some(ExistingRecords::Listed);

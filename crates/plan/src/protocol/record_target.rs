@@ -28,7 +28,7 @@ enum ValueRole {
     Version,
     /// In a field such as `note_id`.
     Reference,
-    /// In the field `id`.
+    /// In the field `id` or `ids`.
     Id,
     /// A credential in the query or the body.
     Credential,
@@ -47,7 +47,7 @@ impl ValueRole {
             [.., kind, "key"] if !CREDENTIAL_KEY_WORDS.contains(&kind) => ValueRole::Reference,
             _ if is_secret_name(name) => ValueRole::Credential,
             _ if words.iter().any(|word| VERSION_WORDS.contains(word)) => ValueRole::Version,
-            ["id"] => ValueRole::Id,
+            ["id" | "ids"] => ValueRole::Id,
             [.., "id" | "ids"] => ValueRole::Reference,
             _ => ValueRole::Other,
         }

@@ -16,7 +16,7 @@ pub(super) const REMOVING_ENDPOINTS: [&str; 4] = ["delete", "destroy", "remove",
 /// Final path segments of requests that change an item with POST.
 pub(super) const UPDATING_ENDPOINTS: [&str; 8] =
     ["archive", "cancel", "close", "deactivate", "disable", "edit", "rename", "update"];
-/// Further verbs that remove data. Cleanup does not rely on them to delete a record.
+/// Further verbs that remove data. Some of them are also the names of collections.
 const OTHER_REMOVING_VERBS: [&str; 4] = ["drop", "purge", "trash", "truncate"];
 /// The fields, parameters and headers in which RPC protocols name the procedure.
 const CALL_FIELDS: [&str; 11] = [
@@ -112,7 +112,13 @@ fn has_removing_verb(spec: &OperationSpec) -> bool {
     let parameters =
         || query_of(path).split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
     let action = segments.iter().rfind(|segment| !may_be_id(segment));
-    let has_verb = action.is_some_and(|action| names_removal(action))
+    let follows_id = matches!(segments[..], [.., id, last] if may_be_id(id) && !may_be_id(last));
+    // `GET /trash/5` shows an item of a collection.
+    let may_be_noun = spec.kind == OperationKind::Read && !follows_id;
+    let is_verb = |action: &&str| {
+        if may_be_noun { has_any_word(action, &REMOVING_ENDPOINTS) } else { names_removal(action) }
+    };
+    let has_verb = action.is_some_and(is_verb)
         || parameters().any(|(name, value)| {
             REMOVING_ENDPOINTS.contains(&name) && !["0", "false"].contains(&value)
         });
@@ -324,6 +330,8 @@ mod tests {
             ("POST /notes/${id}/comments", "", Write),
             ("POST /orders", "product=${id}", Write),
             ("GET /trash", "", Read),
+            ("GET /trash/${id}", "", Read),
+            ("GET /notes/${id}/trash", "", Delete),
             ("GET /notes/${id}/edit", "", Read),
             ("GET /notes/${delete_id}?deleted=1", "", Read),
         ] {

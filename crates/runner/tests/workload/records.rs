@@ -86,7 +86,8 @@ fn change_record(request: &ApiRequest, notes: &mut BTreeMap<String, Value>) -> (
 fn start_server(server: Server) -> RestApi {
     let api = RestApi::default();
     api.state().items.extend(OLD_IDS.map(old_record));
-    let mut last_id = 5_000;
+    // A trial's two creates are saved.
+    let mut last_id = 6_000;
     let mut pages = OLD_IDS.cycle();
     api.respond_instead(move |request, notes| {
         let created = if server == Server::Status200 { 200 } else { 201 };
