@@ -82,10 +82,14 @@ impl<'a, 'r> ReturnedIds<'a, 'r> {
             IdPosition::OnlyItem => IdSource::OnlyItem,
             IdPosition::Header | IdPosition::Body => IdSource::OwnResponse,
         };
-        let marked = match source {
-            IdSource::OwnResponse => BTreeSet::new(),
+        let found = match source {
+            IdSource::OwnResponse => Vec::new(),
             _ => find_ids_of_items_with(&self.unique_values, place, body),
         };
+        // One write may create several items. On any other page, they only repeat the request.
+        let marked = BTreeSet::from_iter(
+            found.into_iter().filter(|ids| is_own_response || ids.len() == 1).flatten(),
+        );
         move |id| {
             if marked.contains(id) {
                 IdSource::ItemWithUniqueValue

@@ -322,7 +322,9 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
 
         let mut keys = Vec::from_iter(new_items.iter().map(|item| {
             let item = item.borrow();
-            (item.key.clone(), ResultLabels::new(self.sender).label_for_item(&item))
+            let may_be_old = item.is_duplicate || item.origin == ItemOrigin::Foreign;
+            let doubt = if may_be_old { " (may have existed before)" } else { "" };
+            (item.key.clone(), ResultLabels::new(self.sender).label_for_item(&item) + doubt)
         }));
         if keys.is_empty() && operation.sends_key() && operation.key_source().is_none() {
             keys.push((key.into(), self.session.mask(key)));
@@ -331,7 +333,10 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             *journal.without_key.entry(operation.name.clone()).or_default() += 1;
         }
         for (key, label) in keys {
-            if !journal.records.iter().any(|record| record.has_id(pool, &key)) {
+            if let Some(known) = journal.records.iter_mut().find(|record| record.has_id(pool, &key))
+            {
+                known.label = label;
+            } else {
                 journal.records.push(WrittenRecord {
                     op: operation.name.clone(),
                     label,

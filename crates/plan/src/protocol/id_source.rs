@@ -5,8 +5,11 @@ use std::ops::Range;
 
 use serde_json::Value;
 
+use super::capture_pattern::CapturePattern;
 use super::file::CaptureSpec;
 use super::json_lookup::JsonPointer;
+use super::path_parts::strip_query;
+use super::request_verbs::FILTER_FIELDS;
 use crate::json::{parse_keeping_digits, text_of_value};
 
 /// The HTML elements that contain one item of a list.
@@ -71,45 +74,83 @@ fn position_in_json(pointer: &str, body: &str) -> IdPosition {
     position
 }
 
-/// The values of a capture whose own item contains one of these texts.
+/// For each of the texts, the IDs of the items at a capture's place that contain it.
 pub fn find_ids_of_items_with(
     texts: &[String],
     place: &CaptureSpec,
     body: &str,
-) -> BTreeSet<String> {
-    let has_text = |item: &str| texts.iter().any(|text| item.contains(text.as_str()));
-    match place {
-        _ if !has_text(body) => BTreeSet::new(),
-        CaptureSpec::Pointer(pointer) => {
-            let (parent, member) = pointer.split_at(pointer.rfind('/').unwrap_or(0));
-            let json = parse_keeping_digits(body).unwrap_or_default();
-            let items = JsonPointer::new(parent.into()).find_all(&json).into_iter();
-            let found = items.filter(|item| has_own_text(item, member, &has_text));
-            found
-                .filter_map(|item| Some(text_of_value(item.pointer(member)?).0.into_owned()))
-                .collect()
-        }
-        CaptureSpec::Regex(pattern) => {
-            let first = pattern.find_all(body).next();
-            let found = first.filter(|(id, range)| {
-                // A row of a page's layout has the IDs of many items.
-                let is_one_item =
-                    |element: &&str| pattern.find_all(element).all(|(other, _)| other == *id);
-                let element = enclosing_item_element(body, range).filter(is_one_item);
-                has_text(element.unwrap_or_else(|| match_with_own_text(body, range)))
-            });
-            found.into_iter().map(|(id, _)| id.to_owned()).collect()
-        }
-        _ => BTreeSet::new(),
+) -> Vec<BTreeSet<String>> {
+    let texts = Vec::from_iter(texts.iter().filter(|text| body.contains(*text)));
+    let items = match place {
+        _ if texts.is_empty() => return Vec::new(),
+        CaptureSpec::Pointer(pointer) => list_json_items(pointer, body),
+        CaptureSpec::Regex(pattern) => list_html_items(pattern, body),
+        _ => return Vec::new(),
+    };
+    let ids_with = |text: &String| {
+        items.iter().filter(|item| item.text.contains(text)).map(|item| item.id.clone()).collect()
+    };
+    texts.into_iter().map(ids_with).collect()
+}
+
+struct Item {
+    id: String,
+    text: String,
+}
+
+impl Item {
+    fn new<'a>(id: &str, texts: impl IntoIterator<Item = &'a str>) -> Item {
+        // A server may repeat a request's query in the links of its items.
+        let words = texts.into_iter().flat_map(str::split_whitespace).map(strip_query);
+        Item { id: id.into(), text: Vec::from_iter(words).join(" ") }
     }
 }
 
-/// Lists, and objects with an ID of their own, are other records than the item.
-fn has_own_text(item: &Value, id_pointer: &str, has_text: &dyn Fn(&str) -> bool) -> bool {
-    item.as_object().into_iter().flat_map(|members| members.values()).any(|value| match value {
-        Value::String(text) => has_text(text),
-        _ => value.pointer(id_pointer).is_none() && has_own_text(value, id_pointer, has_text),
-    })
+/// Also the items beside the one that an index selects.
+fn list_json_items(pointer: &str, body: &str) -> Vec<Item> {
+    let (parent, member) = pointer.split_at(pointer.rfind('/').unwrap_or(0));
+    let steps =
+        parent.split('/').map(|step| if step.parse::<usize>().is_ok() { "*" } else { step });
+    let json = parse_keeping_digits(body).unwrap_or_default();
+    let items = JsonPointer::new(Vec::from_iter(steps).join("/")).find_all(&json).into_iter();
+    items
+        .filter_map(|item| {
+            Some(Item::new(&text_of_value(item.pointer(member)?).0, own_texts(item, member)))
+        })
+        .collect()
+}
+
+/// The item of the first match, and the next one.
+fn list_html_items(pattern: &CapturePattern, body: &str) -> Vec<Item> {
+    let mut matches = pattern.find_all(body);
+    let Some(first) = matches.next() else { return Vec::new() };
+    let second = matches.find(|(id, _)| *id != first.0);
+    let items = [first].into_iter().chain(second).map(|(id, range)| {
+        // A row of a page's layout has the IDs of many items.
+        let is_one_item = |element: &&str| pattern.find_all(element).all(|(other, _)| other == id);
+        let element = enclosing_item_element(body, &range).filter(is_one_item);
+        Item::new(id, visible_texts(element.unwrap_or_else(|| match_with_own_text(body, &range))))
+    });
+    items.collect()
+}
+
+/// The texts between the tags. The markup may begin and end inside a tag.
+fn visible_texts(html: &str) -> impl Iterator<Item = &str> {
+    html.split('<').filter_map(|part| Some(part.split_once('>')?.1))
+}
+
+/// Lists, and objects with an ID of their own, are other records than the item. A filter only
+/// repeats the request.
+fn own_texts<'a>(item: &'a Value, id_pointer: &str) -> Vec<&'a str> {
+    let mut texts = Vec::new();
+    for (name, value) in item.as_object().into_iter().flatten() {
+        match value {
+            _ if FILTER_FIELDS.contains(&name.as_str()) || value.pointer(id_pointer).is_some() => {}
+            Value::String(text) => texts.push(text.as_str()),
+            _ => texts.extend(own_texts(value, id_pointer)),
+        }
+    }
+    texts
 }
 
 /// The table row or list item around a match, up to its end or the next one's start.
@@ -125,10 +166,10 @@ fn enclosing_item_element<'a>(html: &'a str, range: &Range<usize>) -> Option<&'a
     Some(&html[start..end]).filter(|element| !element.starts_with("</"))
 }
 
-/// A match with what follows it up to the next tag, object or line, such as the text of a link.
+/// A match with what follows it up to the next tag, such as the text of a link.
 fn match_with_own_text<'a>(body: &'a str, range: &Range<usize>) -> &'a str {
     let rest = &body[range.end..];
-    &body[range.start..range.end + rest.find(['<', '{', '}', '\n']).unwrap_or(rest.len())]
+    &body[range.start..range.end + rest.find('<').unwrap_or(rest.len())]
 }
 
 #[cfg(test)]
@@ -146,7 +187,10 @@ mod tests {
     }
 
     fn marked_ids(place_text: &str, body: &str) -> Vec<String> {
-        Vec::from_iter(find_ids_of_items_with(&["NEW".into()], &place(place_text), body))
+        find_ids_of_items_with(&["NEW".into()], &place(place_text), body)
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
     #[test]
@@ -173,10 +217,15 @@ mod tests {
             ("/id", r#"{"id":1,"notes":[{"title":"NEW"}],"last":{"id":2,"title":"NEW"}}"#, &[]),
             ("/0/owner/id", r#"[{"title":"NEW","owner":{"id":1}}]"#, &[]),
             (r"n/(\d)", "<tr><td>NEW<td><a href=n/1>x</a><tr><td><a href=n/2>", &["1"]),
-            (r"n/(\d)", "<li>old <a href=n/1>x</a></li><li>NEW <a href=n/2>x</a></li>", &[]),
-            (r"n/(\d)", "<tr><a href=n/1>old</a> <a href=n/2>NEW</a></tr>", &[]),
+            (r"n/(\d)", "<li>old <a href=n/1>x</a></li><li>NEW <a href=n/2>x</a></li>", &["2"]),
+            (r"n/(\d)", "<tr><a href=n/1>old</a> <a href=n/2>NEW</a></tr>", &["2"]),
             (r"n/(\d)", "<li>NEW was refused</li><a href=n/1>old</a><li>", &[]),
             (r"n/(\d)", "<p><a href=n/1>NEW</a>", &["1"]),
+            // The query of a search is repeated.
+            (r"n/(\d)", "<tr><a href=n/1?f=q%3DNEW>old</a><input value=NEW></tr>", &[]),
+            ("/0/id", r#"[{"id":1,"url":"/n/1?q=NEW"}]"#, &[]),
+            ("/id", r#"{"id":1,"query":"NEW"}"#, &[]),
+            ("/0/id", r#"[{"id":1,"term":"NEW"},{"id":2,"term":"NEW"}]"#, &["1", "2"]),
         ] {
             assert_eq!(marked_ids(text, body), expected, "{text} in {body}");
         }
@@ -184,9 +233,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_markup_gives_at_most_the_captured_id(body in "(<|/|li|tr|>|ä|n/1|n/2|NEW| ){0,20}") {
-            let first = body.split("n/").nth(1).map(|rest| &rest[..1]);
-            prop_assert!(marked_ids(r"n/(\d)", &body).iter().all(|id| Some(id.as_str()) == first));
+        fn any_markup_gives_only_ids_that_it_has(body in "(<|/|li|tr|>|ä|n/1|n/2|NEW| ){0,20}") {
+            let is_in_body = |id: &String| body.contains(&format!("n/{id}")) && body.contains("NEW");
+            prop_assert!(marked_ids(r"n/(\d)", &body).iter().all(is_in_body));
         }
     }
 }

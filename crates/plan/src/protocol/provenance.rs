@@ -190,7 +190,7 @@ impl FlowRecords {
             if let Some(created) = records.item_of.and_then(|op| self.creates.get_mut(&op)) {
                 created.read = created.read.or(pass.find_read_by(&created.identifying_names));
             }
-        } else if effect == RequestEffect::Read && target.is_only_in_path() {
+        } else if spec.kind == OperationKind::Read && target.is_only_in_path() {
             pass.reads.push((op, address.clone()));
         }
         if let Some(id_name) = changed.last().filter(|_| effect >= RequestEffect::Update)

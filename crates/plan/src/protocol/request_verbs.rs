@@ -196,7 +196,7 @@ fn called_name<'a>(name: &str, value: &'a str) -> Option<&'a str> {
 }
 
 /// Fields and parameters that select records by their content.
-const FILTER_FIELDS: [&str; 7] =
+pub(super) const FILTER_FIELDS: [&str; 7] =
     ["criteria", "filter", "filters", "q", "query", "selector", "where"];
 
 /// Words in the final path segment of a POST that only reads the records that it selects.

@@ -276,10 +276,18 @@ fn cleanup_deletes_what_failed_and_unfinished_passes_created() {
 
 #[test]
 fn a_step_that_reads_the_record_confirms_a_redirected_delete_of_the_cleanup() {
-    for (deletes, status) in [(true, CheckStatus::Passed), (false, CheckStatus::NotChecked)] {
+    // The last read is a page that asks for confirmation.
+    for (deletes, read, status) in [
+        (true, "GET /items/${id}", CheckStatus::Passed),
+        (false, "GET /items/${id}", CheckStatus::NotChecked),
+        (true, "GET /items/${id}/delete", CheckStatus::Passed),
+    ] {
         let api = RestApi::default();
         api.respond_instead(move |request, items| {
             let id = request.path.strip_prefix("/items/")?.strip_suffix("/delete")?;
+            if request.method == "GET" {
+                return Some((if items.contains_key(id) { 200 } else { 404 }, json!({})));
+            }
             items.retain(|other, _| other != id || !deletes);
             Some((302, json!({ "location": "/list" })))
         });
@@ -290,7 +298,7 @@ fn a_step_that_reads_the_record_confirms_a_redirected_delete_of_the_cleanup() {
                 "POST /items",
                 &json!({ "capture": { "id": { "pointer": "/id" } } })
             ),
-            operation("open", "any", "GET /items/${id}", &json!({})),
+            operation("open", "any", read, &json!({})),
             operation("delete", "any", "POST /items/${id}/delete", &json!({})),
         ]));
         scenario.protocol()["flows"] =

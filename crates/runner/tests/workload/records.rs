@@ -107,6 +107,10 @@ fn start_server(server: Server) -> RestApi {
                 }
             }
             (_, "/newest/list") => (200, notes.values().rev().cloned().collect()),
+            (_, "/echo") => {
+                let with_term = |id| json!({ "id": id, "term": request.headers["x-filter"] });
+                (200, notes.keys().map(with_term).collect())
+            }
             (_, "/oldest/list") => (200, notes.values().cloned().collect()),
             (_, path) if path.starts_with("/search") => {
                 (200, pages.by_ref().take(2).map(|id| old_record(id).1).collect())
@@ -329,7 +333,7 @@ fn a_load_that_would_change_what_its_setup_has_found_does_not_start() {
 
 #[test]
 fn a_search_for_the_unique_value_of_a_pass_allows_only_the_item_that_has_it() {
-    for (list, is_found) in [("/newest/list", true), ("/oldest/list", false)] {
+    for (list, is_found) in [("/newest/list", true), ("/oldest/list", false), ("/echo", false)] {
         let mut scenario = scenario(Source::Read, Path::Flow, FORMS[0]);
         let protocol = scenario.protocol();
         protocol["operations"][0]["request"] =

@@ -149,7 +149,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             let Some(reserved) = pass.reserve(shared, step).await else {
                 let problem = format!(
                     "it may change an existing record, because there is no evidence for a new ID. \
-                     {EXISTING_RECORDS_ADVICE}"
+                     {EXISTING_RECORDS_ADVICE}. An ID from a list needs “changes_listed_records”"
                 );
                 return self.results.push(TrialRequestResult::not_sent(name, step.op, problem));
             };
