@@ -206,6 +206,7 @@ pub fn announce_plans(plans: &[&Plan], supplied: &SuppliedInputs, progress: &Pro
     let Some(first) = plans.first() else { return };
     let unsaved_headers = Vec::from_iter(supplied.secret_templates.names());
     let warnings = [
+        messages::describe_steps_that_are_off(first),
         messages::existing_records_warning(plans),
         messages::literal_secrets_warning(plans, &unsaved_headers),
     ];

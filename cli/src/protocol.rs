@@ -16,6 +16,9 @@ use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::validation::validation_error;
 use crate::{files, progress};
 
+const ALLOW_STEP_ADVICE: &str =
+    "To send a step that is off, check its request, and import again with --allow-step NAME.";
+
 /// Writes the protocol or the plan, and lists the parts of the input that were not imported.
 pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
     let text = files::read_text(&flags.file)?;
@@ -30,6 +33,15 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
     let order = if flags.flow { RequestOrder::Kept } else { RequestOrder::Ignored };
     let options = ImportOptions { only: flags.only.clone(), order, ..ImportOptions::default() };
     let mut imported = import_requests(&text, &options).map_err(in_file)?;
+    for name in &flags.allow_step {
+        imported.allow_step(name).map_err(|problem| anyhow!("--allow-step: {problem}"))?;
+    }
+    let mut about_steps = imported.describe_switched_steps();
+    about_steps.extend(imported.has_step_that_is_off().then(|| ALLOW_STEP_ADVICE.into()));
+    if flags.flow && !imported.has_step_that_is_on() {
+        return Err(in_file(format!("All steps are off. {}", about_steps.join(" "))));
+    }
+
     let json = if flags.plan {
         let plan = plan_for_import(&mut imported)?;
         progress::warn_of_literal_secrets(&plan, &[]);
@@ -40,7 +52,7 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
     files::write_to_file_or_stdout(flags.output.as_deref(), &(json + "\n"))?;
 
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
-    for note in &imported.notes {
+    for note in imported.notes.iter().chain(&about_steps) {
         sheet.add_list_item("-", TerminalTone::Plain, note);
     }
     sheet.add_list_item("-", TerminalTone::Plain, &imported.describe_writes());

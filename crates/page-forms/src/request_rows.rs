@@ -13,7 +13,7 @@ use fwit_plan::protocol::edit::{
 use fwit_plan::protocol::file::{
     CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
 };
-use fwit_plan::protocol::{HttpMethod, OperationKind};
+use fwit_plan::protocol::{HttpMethod, OperationKind, StepState, switch_steps};
 use serde_json::Value;
 
 /// How a row shows `${key}` in a path.
@@ -170,17 +170,50 @@ fn describe_captures(spec: &OperationSpec) -> String {
         .unwrap_or_default()
 }
 
-/// `Step 2 of “buy”`, if the operation is a step of a flow with a weight.
-pub fn describe_steps(draft: &PlanDraft, file: &ProtocolFile, operation: &str) -> Option<String> {
+/// A step of a flow with a weight.
+struct RowStep<'a> {
+    flow: &'a str,
+    /// From 1.
+    number: usize,
+    state: StepState,
+}
+
+fn list_steps<'a>(draft: &PlanDraft, file: &'a ProtocolFile, operation: &str) -> Vec<RowStep<'a>> {
     let has_weight =
         |flow: &str| draft.mix.iter().any(|(name, weight)| name == flow && weight.trim() != "0");
-    let flows = file.flows.iter().filter(|(name, _)| has_weight(name));
-    let descriptions = flows.filter_map(|(name, steps)| {
-        let own = (1..).zip(steps).filter(|(_, step)| step.operation() == operation);
-        let numbers = Vec::from_iter(own.map(|(number, _): (usize, _)| number.to_string()));
-        let noun = if numbers.len() == 1 { "Step" } else { "Steps" };
-        (!numbers.is_empty()).then(|| format!("{noun} {} of “{name}”", numbers.join(", ")))
-    });
+    let mut own = Vec::new();
+    for (flow, steps) in file.flows.iter().filter(|(name, _)| has_weight(name)) {
+        for (index, state) in StepState::list(file, steps).into_iter().enumerate() {
+            if steps[index].operation() == operation {
+                own.push(RowStep { flow, number: index + 1, state });
+            }
+        }
+    }
+    own
+}
+
+/// Whether a flow sends the operation. `None` unless it is a step of a flow with a weight.
+pub fn is_step_on(draft: &PlanDraft, file: &ProtocolFile, operation: &str) -> Option<bool> {
+    list_steps(draft, file, operation).iter().map(|step| step.state.is_on()).max()
+}
+
+pub fn switch_step(draft: &mut PlanDraft, operation: &str, is_on: bool) {
+    edit_protocol(draft, |file| switch_steps(file, operation, is_on));
+}
+
+/// `Step 2 of “buy”`, and why it is off, if the operation is a step of a flow with a weight.
+fn describe_steps(draft: &PlanDraft, file: &ProtocolFile, operation: &str) -> Option<String> {
+    let steps = list_steps(draft, file, operation);
+    let descriptions =
+        steps.chunk_by(|a, b| (a.flow, &a.state) == (b.flow, &b.state)).map(|steps| {
+            let RowStep { flow, state, .. } = &steps[0];
+            let numbers = Vec::from_iter(steps.iter().map(|step| step.number.to_string()));
+            let noun = if numbers.len() == 1 { "Step" } else { "Steps" };
+            let switch = if state.is_on() { "Allowed" } else { "Off" };
+            let reason =
+                state.reason().map(|reason| format!(". {switch}: it {reason}")).unwrap_or_default();
+            format!("{noun} {} of “{flow}”{reason}", numbers.join(", "))
+        });
     descriptions.reduce(|all, text| all + ". " + &text)
 }
 

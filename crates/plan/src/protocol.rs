@@ -42,6 +42,8 @@ mod response_rules;
 mod server_metrics;
 mod setup_values;
 mod shared_records;
+mod step_state;
+mod step_switch;
 pub mod stream_splitter;
 mod subscription;
 mod teardown;
@@ -72,7 +74,7 @@ pub use self::events::{PublishedEvent, StreamPosition};
 pub use self::existing_records::{ExistingRecords, existing_records_addressed_by};
 pub use self::faults::{ProtocolFault, validate_fault_name};
 pub(crate) use self::features::FLOWS_VERSION;
-pub use self::features::{DataFileUse, ProtocolFeature};
+pub use self::features::{DataFileUse, ProtocolFeature, required_version};
 pub use self::flow::{Flow, FlowStep, MAX_FLOW_STEPS};
 pub use self::generated::GeneratedValue;
 pub use self::headers::{header_problems, is_forbidden_header};
@@ -95,14 +97,18 @@ pub(crate) use self::record_access::CONSENT_PROTOCOL_VERSION;
 pub use self::record_access::{Consent, RecordAccess, SetupId};
 pub(crate) use self::request::MAX_RENDERED_MIB;
 pub use self::request::{ProtocolRequest, ProtocolResponse, RequestHeaders};
-pub use self::request_verbs::{RequestEffect, changes_selected_records, is_login_or_logout_path};
+pub use self::request_verbs::{
+    RequestEffect, changes_pool_item, changes_selected_records, has_reading_verb, is_collection,
+    is_login_or_logout_path, is_random_id,
+};
 pub use self::response_rules::HttpStatusSet;
 pub use self::server_metrics::DEFAULT_SERVER_METRIC_NAMES;
+pub use self::step_state::StepState;
+pub use self::step_switch::{switch_off_dependent_steps, switch_steps};
 pub use self::subscription::{EventStreamKind, EventSubscription};
 pub use self::teardown::TeardownStep;
 pub use self::template::is_request_placeholder;
-pub use self::template_text::KEY_PLACEHOLDER_START;
-pub(crate) use self::template_text::placeholder_names;
+pub use self::template_text::{KEY_PLACEHOLDER_START, placeholder_names};
 
 /// The protocol name in files for a plan that embeds its own protocol.
 pub const CUSTOM_PROTOCOL: &str = "custom";

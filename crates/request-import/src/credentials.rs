@@ -209,6 +209,9 @@ pub(crate) fn remove_header_secrets_elsewhere(requests: &mut [ImportedRequest], 
             for (secret, name) in &secrets {
                 if text.contains(secret) {
                     *text = text.replace(secret, "left-out");
+                    raw.evidence
+                        .missing_part
+                        .get_or_insert_with(|| format!("a copy of the value of {name}"));
                     notes.push(format!("The value of {name} also occurs elsewhere in the requests. It became “left-out”."));
                 }
             }

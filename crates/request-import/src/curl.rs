@@ -27,7 +27,7 @@ use crate::placeholders::{
     KEY_PLACEHOLDER, Placeholders, VARIABLE_END, VARIABLE_START, mark_variable, reference_marker,
     restore_variable_syntax,
 };
-use crate::response_variables::{FixedValue, ResponseVariable};
+use crate::response_variables::{FixedValue, ResponseVariable, ValueOwner};
 use crate::service_filter::{self, LOGIN_ENDPOINTS};
 use crate::shell::{
     self, OutputAssignment, ShellCommand, describe_unusual_shell, explain_generators,
@@ -77,6 +77,7 @@ fn collect_curl_requests(
     let mut notes = Notes::default();
     let mut variables = ShellVariables::default();
     let mut has_command = false;
+    let mut follows_command = false;
     let mut outputs = ResponseVariables::default();
     let commands = shell::parse_shell_commands(text)?;
     notes.extend(describe_unusual_shell(text).map(String::from));
@@ -102,6 +103,8 @@ fn collect_curl_requests(
         // An ID that several requests share must not be generated anew for each.
         variables.retain(|name, value| !in_urls.contains(name) || !is_generator(value));
         let Some(options) = extract_curl_args(&words) else {
+            follows_command =
+                follows_command && note_lost_options(&words, &mut requests, &mut notes);
             if order == RequestOrder::Kept && words.first().is_some_and(|word| word == "sleep") {
                 notes.push(
                     "“sleep” was left out. For a pause, give the step before it a “think”.".into(),
@@ -114,6 +117,7 @@ fn collect_curl_requests(
         let mut command_notes = Notes::default();
         let mut found = read_command(&options, stdin.as_deref(), &variables, &mut command_notes);
         let note_group = notes.append_group(command_notes);
+        follows_command = !found.is_empty();
         if let Some(request) = found.last_mut() {
             request.note_group = Some(note_group);
             requests.extend(found);
@@ -131,6 +135,21 @@ fn collect_curl_requests(
         first.fixed_values = fixed_values;
     }
     Ok(has_command.then(|| (login.into_iter().chain(requests).collect(), notes)))
+}
+
+/// Returns whether a line has options of the last command, which lacks the `\` to continue.
+fn note_lost_options(
+    words: &[String],
+    requests: &mut [ImportedRequest],
+    notes: &mut Notes,
+) -> bool {
+    let option = words.first().filter(|word| word.starts_with('-') && arguments::takes_value(word));
+    let (Some(option), Some(request)) = (option, requests.last_mut()) else { return false };
+    notes.push(format!(
+        "A line that begins with {option} was left out: end the line before it with a backslash."
+    ));
+    request.evidence.missing_part.get_or_insert_with(|| format!("the line with {option}"));
+    true
 }
 
 /// The requests of one command. `--next` begins a request with its own options.
@@ -280,7 +299,12 @@ impl ResponseVariables {
                 self.collections.insert(name.clone(), url);
             }
             let place = place.or(flow_place);
-            request.outputs.push(ResponseVariable { name, marker, place });
+            request.outputs.push(ResponseVariable {
+                name,
+                marker,
+                place,
+                owner: ValueOwner::Response,
+            });
         }
     }
 }

@@ -1,22 +1,24 @@
 //! Keeps the operations of a mix away from existing records. An ID in an example, a recording or a
 //! command usually belongs to one.
 
-use fwit_plan::protocol::edit::{edit_body_fields, strip_query};
+use std::collections::BTreeMap;
+
+use fwit_plan::protocol::edit::edit_body_fields;
 use fwit_plan::protocol::file::{CaptureSpec, KeySelectionSpec, OperationSpec, ProtocolFile};
-use fwit_plan::protocol::{
-    ExistingRecords, HttpMethod, OperationKind, existing_records_addressed_by,
-};
+use fwit_plan::protocol::{OperationKind, changes_pool_item};
 use serde_json::{Map, Value};
 
-use crate::id_names::{is_id_or_key_name, is_path_of, letters_in_lower_case, referenced_noun};
+use crate::evidence::{Evidence, RequestSource};
+use crate::id_names::{is_id_or_key_name, is_path_of, referenced_noun};
 use crate::notes::Notes;
 use crate::placeholders::{Placeholders, UUID_PLACEHOLDER};
+use crate::risk::{ForeignValues, find_risk, note_possible_writes};
 
 /// Turns off the operations that may harm existing records or the account, and lists the fixed
-/// bodies. `is_generated`: fwit has chosen the requests' values.
+/// bodies. `evidence` is by the operations' names.
 pub(crate) fn protect_existing_records(
     file: &mut ProtocolFile,
-    is_generated: bool,
+    evidence: &BTreeMap<String, Evidence>,
     notes: &mut Notes,
 ) {
     let mut fixed_bodies = Vec::new();
@@ -24,25 +26,35 @@ pub(crate) fn protect_existing_records(
         .operations
         .iter()
         .filter(|spec| spec.kind == OperationKind::Read && spec.fills_named_pool());
-    let listed_pools: Vec<String> = lists.map(|spec| spec.pool.clone()).collect();
-    for spec in file.operations.iter_mut().filter(|spec| spec.off_by_default.is_none()) {
-        let changes_listed = spec.changes_pool_item() && listed_pools.contains(&spec.pool);
-        spec.off_by_default = find_risk(spec, is_generated)
-            .or(changes_listed
-                .then_some("changes listed records, which needs “changes_listed_records”"))
-            .map(Into::into);
+    let listed_pools =
+        BTreeMap::from_iter(lists.map(|spec| (spec.pool.clone(), spec.request.label())));
+    let reads = file.setup.iter().filter(|step| !step.request.method.has_body());
+    let read_by_setup = ForeignValues::from_iter(
+        reads.flat_map(|step| step.capture.keys().map(|name| (name.clone(), step.request.label()))),
+    );
+    for spec in &mut file.operations {
+        let Some(evidence) = evidence.get(&spec.name) else { continue };
+        let list = listed_pools.get(&spec.pool);
+        let mut foreign = read_by_setup.clone();
+        foreign.extend(list.map(|label| ("key".into(), label.clone())));
+        spec.off_by_default = match list.is_some() && changes_pool_item(spec) {
+            true => Some("changes listed records, which needs “changes_listed_records”".into()),
+            false => find_risk(spec, evidence, &foreign),
+        };
         let creates = spec.kind == OperationKind::Write
             && !matches!(spec.key, KeySelectionSpec::Known | KeySelectionSpec::Forget)
             && !spec.request.path.uses_key();
         if !creates || spec.off_by_default.is_some() {
             continue;
         }
-        if is_generated {
+        if evidence.source == RequestSource::ApiDescription {
             replace_example_ids(spec);
         }
         fixed_bodies.extend(FixedBody::find(spec));
     }
     note_fixed_bodies(fixed_bodies.into_iter(), notes);
+    let sent = file.operations.iter().filter(|spec| spec.off_by_default.is_none());
+    note_possible_writes(sent.filter_map(|spec| Some((spec, evidence.get(&spec.name)?))), notes);
 }
 
 /// A create with an example ID may overwrite that record. Without a number, the server assigns one.
@@ -62,62 +74,6 @@ fn replace_example_ids(spec: &mut OperationSpec) {
             !(is_example_id && value.is_number())
         });
     }
-}
-
-// Finds why an imported request must not be sent by default. Each reason completes the sentence
-// “Left out, because it …”.
-
-pub(crate) const LOGIN_WORDS: [&str; 6] =
-    ["authenticate", "login", "logon", "session", "signin", "token"];
-
-const LOGOUT_WORDS: [&str; 5] = ["endsession", "logoff", "logout", "revokeself", "signout"];
-pub(crate) const CHANGES_SELECTED_RECORDS: &str =
-    "changes the records that a query, a filter or a list of IDs selects";
-
-/// How a request harms the account that sends the load, judging by its path.
-pub(crate) fn find_account_risk(method: HttpMethod, path: &str) -> Option<&'static str> {
-    let path = letters_in_lower_case(strip_query(path));
-    let last = path.trim_end_matches('/').rsplit('/').next().unwrap_or_default();
-    let is_password = |segment: &str| {
-        ["password", "passwd", "pwd"].iter().any(|word| segment.contains(word))
-            && !segment.ends_with('s')
-    };
-    if LOGOUT_WORDS.iter().any(|word| path.contains(word))
-        || method == HttpMethod::Delete && last == "session"
-    {
-        Some("logs out")
-    } else if method.has_body() && path.split('/').any(is_password) {
-        Some("changes a password")
-    } else {
-        None
-    }
-}
-
-pub(crate) fn find_risk(spec: &mut OperationSpec, is_generated: bool) -> Option<&'static str> {
-    let mut has_new_password = false;
-    let mut has_empty_password = false;
-    edit_body_fields(&mut spec.request, &mut |name, value| {
-        has_empty_password |= value.is_empty() && letters_in_lower_case(name).contains("pass");
-        has_new_password |= ["newpassword", "oldpassword", "currentpassword"]
-            .contains(&letters_in_lower_case(name).as_str());
-    });
-    if has_new_password {
-        return Some("changes a password");
-    }
-    let path = letters_in_lower_case(&spec.request.path);
-    let fails_to_log_in = has_empty_password && LOGIN_WORDS.iter().any(|word| path.contains(word));
-    let account_risk = find_account_risk(spec.request.method, &spec.request.path)
-        .or(fails_to_log_in.then_some("logs in without the password, which may lock the account"));
-    let is_own_item = spec.has_named_pool() && !spec.fills_named_pool();
-    account_risk.filter(|_| !is_own_item).or_else(|| match existing_records_addressed_by(spec)? {
-        ExistingRecords::Fixed => {
-            Some("updates or deletes by a fixed ID or path, which may be a real record")
-        }
-        ExistingRecords::Selected => Some(CHANGES_SELECTED_RECORDS),
-        _ if is_generated => Some("writes to guessed IDs, which may be real records"),
-        // The user has written the placeholder.
-        _ => None,
-    })
 }
 
 /// A create, with its identifying fields that have fixed values.

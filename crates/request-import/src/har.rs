@@ -13,11 +13,14 @@ use fwit_plan::url_parts::{has_scheme, without_query};
 use serde_json::Value;
 
 use crate::credentials::auth_spec_from_header;
+use crate::evidence::{Evidence, RequestSource};
+use crate::fields::list_query_and_body_fields;
 use crate::id_names::{is_id_or_key_name, is_path_of, referenced_noun};
 use crate::imported_request::{ImportedRequest, RequestsAndNotes};
 use crate::json_values::{escape_json_pointer_segment, parse_lenient_json};
 use crate::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use crate::notes::Notes;
+use crate::passwords::RecordedPasswords;
 use crate::placeholders::{
     KEY_PLACEHOLDER, VALUE_MARKER, VALUE_PLACEHOLDER, escape_unintended_placeholders,
     reference_marker,
@@ -46,7 +49,7 @@ pub(crate) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAn
         if is_browser_traffic(entry, method, url, order) {
             continue;
         }
-        match read_request(entry, method, url, order) {
+        match read_request(entry, method, url) {
             Ok(request) => {
                 let is_post = request.method == Some(HttpMethod::Post);
                 responses.push(if is_post { values_in_response(entry) } else { Vec::new() });
@@ -56,6 +59,8 @@ pub(crate) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAn
         }
     }
 
+    mark_passwords(entries, &mut requests);
+    notes.extend((!requests.is_empty()).then(|| RECORDING_WARNING.into()));
     if order == RequestOrder::Kept {
         let login = find_login(&requests, &responses);
         merge_redirects(&mut requests);
@@ -67,6 +72,22 @@ pub(crate) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAn
     let login = connect_responses(&mut requests, &responses);
     let requests = service_filter::keep_page_service_requests(requests, &pages, &mut notes);
     Ok((login.into_iter().chain(requests).collect(), notes))
+}
+
+const RECORDING_WARNING: &str = "A recording does not show all that a request changes, and even a GET may delete a record. Replay it only on data that you can restore.";
+
+fn mark_passwords(entries: &[Value], requests: &mut [ImportedRequest]) {
+    let mut passwords = RecordedPasswords::default();
+    for page in entries.iter().filter(|entry| is_page(entry)) {
+        passwords.add_page(&response_body(page));
+    }
+    for (name, value) in requests.iter().flat_map(list_query_and_body_fields) {
+        passwords.add_sent_field(&name, value);
+    }
+    let passwords = Rc::new(passwords);
+    for request in requests {
+        request.passwords = passwords.clone();
+    }
 }
 
 fn values_in_response(entry: &Value) -> ResponseValues {
@@ -146,12 +167,7 @@ fn is_page_asset(mime: &str, url: &str) -> bool {
 
 /// # Errors
 /// fwit can't send the request. The error is a note.
-fn read_request(
-    entry: &Value,
-    method: &str,
-    url: &str,
-    order: RequestOrder,
-) -> Result<ImportedRequest, String> {
+fn read_request(entry: &Value, method: &str, url: &str) -> Result<ImportedRequest, String> {
     let Some(method) = HttpMethod::ALL.into_iter().find(|m| m.name() == method) else {
         return Err(format!("{method} {url} was left out: fwit does not send {method}."));
     };
@@ -173,6 +189,9 @@ fn read_request(
     } else {
         RecordedBody::default()
     };
+    let had_body = request_header(entry, "content-length").is_some_and(|length| length != "0");
+    let missing_part =
+        (had_body && body.is_none()).then(|| "its body, which was not recorded".into());
     headers.push(("Content-Type".into(), content_type));
 
     Ok(ImportedRequest {
@@ -181,8 +200,12 @@ fn read_request(
         path: escape_unintended_placeholders(&path),
         headers,
         body,
-        is_recorded: true,
-        response: Some(Rc::new(read_response(entry, order))),
+        evidence: Evidence {
+            source: RequestSource::Recording,
+            missing_part,
+            ..Evidence::default()
+        },
+        response: Some(Rc::new(read_response(entry))),
         ..ImportedRequest::default()
     })
 }
@@ -201,14 +224,11 @@ fn request_headers(entry: &Value) -> Vec<(String, String)> {
     headers
 }
 
-fn read_response(entry: &Value, order: RequestOrder) -> RecordedResponse {
+fn read_response(entry: &Value) -> RecordedResponse {
     // Some recorders write numbers as text, or with a decimal point.
     let number =
         |value: &Value| value.as_f64().or_else(|| value.as_str()?.parse().ok()).unwrap_or_default();
     let status = number(&entry["response"]["status"]) as u64;
-    if order == RequestOrder::Ignored {
-        return RecordedResponse { status, ..RecordedResponse::default() };
-    }
     let start =
         entry["startedDateTime"].as_str().and_then(|text| text.parse::<jiff::Timestamp>().ok());
     let start_ms = start.map(|start| start.as_millisecond() as f64);

@@ -1,6 +1,8 @@
 //! Guesses from the name of a field or a variable what kind of record it identifies.
 
-use fwit_plan::protocol::edit::strip_query;
+use fwit_plan::protocol::edit::{is_literal_id, strip_query};
+use fwit_plan::protocol::is_random_id;
+use fwit_plan::secret::split_into_lowercase_words;
 
 use crate::urls::last_path_segment;
 
@@ -54,4 +56,54 @@ pub(crate) fn is_path_of(noun: &str, path: &str) -> bool {
     let stem = noun.trim_end_matches('y');
     last.strip_prefix(noun).is_some_and(|ending| ["", "s", "es"].contains(&ending))
         || last.strip_prefix(stem) == Some("ies")
+}
+
+/// A shorter value may be in a response by chance.
+pub(crate) const MIN_DISTINCTIVE_CHARS: usize = 8;
+
+pub(crate) fn is_distinctive(value: &str) -> bool {
+    value.chars().count() >= MIN_DISTINCTIVE_CHARS
+        && value.contains(|c: char| c.is_ascii_digit())
+        && !value.contains(char::is_whitespace)
+}
+
+/// Members of a response that only enclose its records.
+pub(crate) const WRAPPERS: [&str; 11] = [
+    "content", "data", "hits", "item", "items", "list", "records", "result", "results", "rows",
+    "value",
+];
+
+/// Whether a member of a record has that record's own ID.
+pub(crate) fn is_own_id_name(name: &str) -> bool {
+    ["id", "_id", "uuid", "uid", "key", "slug", "number", "pk"].contains(&name)
+}
+
+/// What has an ID without being a record.
+const NON_RECORD_NOUNS: [&str; 6] = ["build", "correlation", "form", "request", "session", "trace"];
+
+/// Whether a field has the ID of a record: `id`, `post_ID` or `noteIds[]`.
+pub(crate) fn is_record_id_name(name: &str) -> bool {
+    let words = split_into_lowercase_words(name);
+    let mut from_end =
+        words.iter().rev().map(String::as_str).filter(|word| word.parse::<usize>().is_err());
+    matches!(from_end.next(), Some("id" | "ids" | "uuid" | "guid" | "pk"))
+        && from_end.next().is_none_or(|noun| !NON_RECORD_NOUNS.contains(&noun))
+}
+
+/// The segments of a path, each after the one before it.
+pub(crate) fn list_segments(path: &str) -> impl Iterator<Item = (&str, &str)> {
+    let segments = strip_query(path).trim_end_matches(".json").split(['/', ':']);
+    segments.clone().zip(segments.skip(1))
+}
+
+/// A number after `/api`, or a digit at the start of a path, is a version.
+pub(crate) fn is_fixed_id(collection: &str, segment: &str) -> bool {
+    let is_version = collection == "api" && !is_distinctive(segment)
+        || collection.is_empty() && segment.len() == 1;
+    (is_literal_id(segment) || is_random_id(segment)) && !is_version
+}
+
+/// How forms say that a field refers to no record.
+pub(crate) fn is_absent_id(value: &str) -> bool {
+    ["", "0", "-1", "null"].contains(&value)
 }

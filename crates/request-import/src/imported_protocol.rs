@@ -2,8 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use fwit_plan::protocol::OperationKind;
+use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::protocol::file::{OperationSpec, ProtocolFile, RequestSpec};
+use fwit_plan::protocol::{
+    CUSTOM_PROTOCOL, OperationKind, StepState, required_version, switch_steps,
+};
 
 use crate::credentials::ImportedCredentials;
 use crate::notes::{NoteKind, Notes};
@@ -27,11 +30,12 @@ pub struct ImportedProtocol {
 
 impl ImportedProtocol {
     pub(crate) fn new(
-        file: ProtocolFile,
+        mut file: ProtocolFile,
         nodes: Vec<String>,
         mut notes: Notes,
         credentials: Option<ImportedCredentials>,
     ) -> ImportedProtocol {
+        file.version = required_version(CUSTOM_PROTOCOL, &file);
         let all_notes = notes.texts();
         notes.withdraw(NoteKind::AsksForCredentials);
         notes.withdraw(NoteKind::AboutOperation);
@@ -51,11 +55,65 @@ impl ImportedProtocol {
         self.file.client_setup.iter().any(|step| step.request.contains(&placeholder))
     }
 
+    /// Switches on the steps with this name, and those that only lacked their values.
+    ///
+    /// # Errors
+    /// There is no such step. The message names those that are off.
+    pub fn allow_step(&mut self, name: &str) -> Result<(), String> {
+        if self.file.is_in_flow(name) {
+            switch_steps(&mut self.file, name, true);
+            return Ok(());
+        }
+        let off = self.list_steps().into_iter().filter(|(_, state)| !state.is_on());
+        let off = BTreeSet::from_iter(off.map(|(spec, _)| spec.name.as_str()));
+        if off.is_empty() {
+            return Err(format!("there is no step “{name}”, and no step is off"));
+        }
+        Err(format!("there is no step “{name}”. These are off: {}", Vec::from_iter(off).join(", ")))
+    }
+
+    pub fn has_step_that_is_on(&self) -> bool {
+        self.list_steps().iter().any(|(_, state)| state.is_on())
+    }
+
+    pub fn has_step_that_is_off(&self) -> bool {
+        self.list_steps().iter().any(|(_, state)| !state.is_on())
+    }
+
+    /// A sentence for each step that is off, or that the user has allowed.
+    pub fn describe_switched_steps(&self) -> Vec<String> {
+        let texts = self.list_steps().into_iter().filter_map(|(spec, state)| {
+            let switch = if state.is_on() { "allowed" } else { "off" };
+            Some(format!(
+                "The step “{}” ({}) is {switch}: it {}.",
+                spec.name,
+                strip_query(&spec.request.label()),
+                state.reason()?
+            ))
+        });
+        let mut seen = BTreeSet::new();
+        texts.filter(|text| seen.insert(text.clone())).collect()
+    }
+
+    fn list_steps(&self) -> Vec<(&OperationSpec, StepState)> {
+        let file = &self.file;
+        let steps =
+            file.flows.values().flat_map(|steps| steps.iter().zip(StepState::list(file, steps)));
+        steps
+            .filter_map(|(step, state)| Some((file.find_operation(step.operation())?, state)))
+            .collect()
+    }
+
     /// The writes that a run would send. fwit can't know what they do, so the user has to look.
     pub fn describe_writes(&self) -> String {
-        let is_on = |spec: &&OperationSpec| spec.default_weight() > 0;
+        let steps = self.list_steps();
+        let is_sent_step =
+            |name: &str| steps.iter().any(|(spec, state)| spec.name == name && state.is_on());
+        let is_on = |spec: &&OperationSpec| {
+            if steps.is_empty() { spec.default_weight() > 0 } else { is_sent_step(&spec.name) }
+        };
         let operations = Vec::from_iter(self.file.operations.iter().filter(is_on));
-        if operations.is_empty() {
+        if operations.is_empty() && steps.is_empty() {
             return "All operations are off. To switch one on, set its weight to 1: in its row of the form, or in the plan's “mix”.".into();
         }
         let steps = self.file.steps().map(|step| &step.request);
@@ -65,7 +123,7 @@ impl ImportedProtocol {
         let labels = writes.map(|spec| &spec.request).chain(steps).map(RequestSpec::label);
         let labels = Vec::from_iter(labels.filter(|label| seen.insert(label.clone())));
         if labels.is_empty() {
-            return "No write is switched on.".into();
+            return "fwit recognizes no write among the requests that are on. It can't know what they do on your server.".into();
         }
         format!(
             "These writes are switched on: {}. fwit can't know what they do on your server, so check each.",

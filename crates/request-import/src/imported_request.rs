@@ -6,7 +6,9 @@ use std::rc::Rc;
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::file::{AuthSpec, CaptureSpec};
 
+use crate::evidence::{Evidence, RequestSource};
 use crate::notes::{NoteGroup, Notes};
+use crate::passwords::RecordedPasswords;
 use crate::recorded_response::RecordedResponse;
 use crate::response_variables::{FixedValue, ResponseVariable};
 
@@ -31,17 +33,14 @@ pub(crate) struct ImportedRequest {
     pub id_place: Option<CaptureSpec>,
     /// For a create, the name by which other requests refer to the ID of one of its records.
     pub reference_name: Option<String>,
-    /// Why it is off, if only the source shows that.
-    pub risk: Option<&'static str>,
-    /// Whether a browser has recorded it.
-    pub is_recorded: bool,
-    /// Whether fwit has chosen its values, from an API description.
-    pub is_generated: bool,
+    pub evidence: Evidence,
+    /// Those of its whole recording.
+    pub passwords: Rc<RecordedPasswords>,
     /// Whether it has cookies that are kept as the credentials.
     pub has_cookies: bool,
     /// The notes about its command, if it is the last request of that command.
     pub note_group: Option<NoteGroup>,
-    /// Of a recording. It has headers and a body only for a flow.
+    /// Of a recording.
     pub response: Option<Rc<RecordedResponse>>,
     /// Whether it is a step of a flow, whose headers may have the values of its pass.
     pub is_step: bool,
@@ -55,6 +54,15 @@ impl ImportedRequest {
     /// Without a method in the source, curl's.
     pub fn method_or_default(&self) -> HttpMethod {
         self.method.unwrap_or(if self.body.is_some() { HttpMethod::Post } else { HttpMethod::Get })
+    }
+
+    pub fn is_recorded(&self) -> bool {
+        self.evidence.source == RequestSource::Recording
+    }
+
+    /// Whether fwit has chosen its values, from an API description.
+    pub fn is_generated(&self) -> bool {
+        self.evidence.source == RequestSource::ApiDescription
     }
 
     /// Method and path, without the query, which may have secrets.

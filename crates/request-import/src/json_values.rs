@@ -16,6 +16,26 @@ pub(crate) struct JsonValue {
     pub text: String,
 }
 
+impl JsonValue {
+    /// The last step of its pointer.
+    pub fn name(&self) -> &str {
+        self.pointer.rsplit('/').next().unwrap_or_default()
+    }
+
+    pub fn is_in_list(&self) -> bool {
+        self.pointer.split('/').any(is_index)
+    }
+
+    pub fn pointer_for_all_items(&self) -> String {
+        Vec::from_iter(self.pointer.split('/').map(|step| if is_index(step) { "*" } else { step }))
+            .join("/")
+    }
+}
+
+fn is_index(step: &str) -> bool {
+    step.parse::<usize>().is_ok()
+}
+
 /// The outer values come first.
 pub(crate) fn list_json_values(body: &str) -> Vec<JsonValue> {
     let json = parse_keeping_digits(body).unwrap_or_default();

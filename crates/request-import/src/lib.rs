@@ -5,11 +5,14 @@
 
 mod credentials;
 mod curl;
+mod evidence;
 mod existing_records;
 mod failed_requests;
+mod fields;
 mod flow;
 mod graphql;
 mod har;
+mod html_inputs;
 mod id_names;
 mod imported_protocol;
 mod imported_request;
@@ -20,14 +23,17 @@ mod mask;
 mod mix;
 mod multipart;
 mod notes;
+mod observation;
 mod openapi;
 mod origins;
+mod passwords;
 mod placeholders;
 mod plain_urls;
 mod recorded_response;
 mod references;
 mod request;
 mod response_variables;
+mod risk;
 mod search_endpoints;
 mod service_filter;
 mod shell;
@@ -82,7 +88,7 @@ pub fn import_selected_operations(text: &str, only: &[String]) -> Result<Importe
 /// Like [`import_selected_operations`], with more options.
 pub fn import_requests(text: &str, options: &ImportOptions) -> Result<ImportedProtocol, String> {
     let ImportOptions { ref only, cookies, order } = *options;
-    let (title, requests) = match detect_input(text)? {
+    let (title, mut requests) = match detect_input(text)? {
         ImportInput::OpenApi(_) if order == RequestOrder::Kept => {
             return Err(
                 "An OpenAPI document has no order. A flow needs curl commands or a HAR file."
@@ -100,6 +106,7 @@ pub fn import_requests(text: &str, options: &ImportOptions) -> Result<ImportedPr
         ImportInput::Har(archive) => ("From a HAR file", har::import_har(&archive, order)?),
         ImportInput::Commands(text) => ("From curl", curl::import_curl_commands(text, order)?),
     };
+    observation::observe_requests(&mut requests.0);
     match order {
         RequestOrder::Ignored => build_protocol(title, requests, cookies),
         RequestOrder::Kept => flow::build_flow(title, requests, cookies),

@@ -15,7 +15,6 @@ use crate::json_values::parse_lenient_json;
 use crate::notes::{NoteKind, Notes};
 use crate::origins::server_of;
 use crate::request;
-use crate::urls::encode_and_redact_path;
 
 /// Makes a request the protocol's login. `nodes` are the origins of the other requests.
 pub(crate) fn add_login(
@@ -26,16 +25,14 @@ pub(crate) fn add_login(
     notes: &mut Notes,
 ) {
     let method = raw.method_or_default();
-    let redacted =
-        ImportedRequest { path: encode_and_redact_path(&raw.path, notes), ..raw.clone() };
     let mut own_notes = Notes::default();
     let mut request = request::to_redacted_request_spec(
         method,
-        &redacted,
+        &mut raw.clone(),
         &mut AuthHeaderCounts::default(),
         &mut own_notes,
     );
-    // Placeholders take the place of its secrets.
+    // Placeholders take the place of the secrets in its body.
     own_notes.withdraw(NoteKind::RemovedSecret);
     notes.append(own_notes);
     let secret_header = raw.headers.iter().find(|(name, _)| is_secret_name(name));

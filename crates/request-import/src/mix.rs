@@ -17,6 +17,7 @@ use crate::credentials::{
     self, AuthHeaderCounts, ImportedCredentials, PastedCookies, cookie_auth,
     remove_header_secrets_elsewhere,
 };
+use crate::evidence::Evidence;
 use crate::existing_records::{self, IDENTIFYING_FIELDS, literal_text, record_fields};
 use crate::failed_requests::note_failed_requests;
 use crate::id_names::{is_id_or_key_name, letters_in_lower_case};
@@ -25,13 +26,14 @@ use crate::imported_request::{ImportedRequest, RequestsAndNotes, distinct_origin
 use crate::login::{self, find_credentials};
 use crate::notes::{NoteKind, Notes};
 use crate::placeholders::{
-    KEY_PLACEHOLDER, KEY_PLACEHOLDER_START, MARKER_SIGN, MARKER_START, Placeholders,
-    VERSION_PLACEHOLDER_START, reference_marker, replace_in_request,
+    KEY_PLACEHOLDER, KEY_PLACEHOLDER_START, Placeholders, VERSION_PLACEHOLDER_START,
+    replace_in_request,
 };
 use crate::references::{self, CreatedReference};
-use crate::response_variables::ResponseVariable;
+use crate::response_variables::{ResponseVariable, replace_markers_by_names};
+use crate::risk::describe_unresolved;
 use crate::search_endpoints::{is_read, method_to_send};
-use crate::urls::{encode_and_redact_path, last_path_segment};
+use crate::urls::last_path_segment;
 use crate::{graphql, request, source_comparison};
 
 pub(crate) fn build_protocol(
@@ -51,7 +53,7 @@ pub(crate) fn build_protocol(
         return Err(no_request_error(&notes));
     }
     let nodes = distinct_origins(&requests);
-    let is_generated = requests.iter().any(|raw| raw.is_generated);
+    let is_generated = requests.iter().any(|raw| raw.is_generated());
     note_failed_requests(&requests, &mut notes);
 
     let mix = Mix::from_requests(&requests, &mut notes);
@@ -73,7 +75,7 @@ pub(crate) fn build_protocol(
         }),
     };
 
-    existing_records::protect_existing_records(&mut file, is_generated, &mut notes);
+    existing_records::protect_existing_records(&mut file, &mix.evidence, &mut notes);
     if is_generated {
         turn_off_unwritten_keys(&mut file);
     }
@@ -125,6 +127,8 @@ struct Mix {
     operations: Vec<OperationSpec>,
     /// The variables that get values of a response, by the operation's name.
     outputs: BTreeMap<String, Vec<ResponseVariable>>,
+    /// By the operation's name.
+    evidence: BTreeMap<String, Evidence>,
     names: BTreeSet<String>,
     auth_headers: AuthHeaderCounts,
     /// Where a create's response has the new ID, by the operation's name.
@@ -156,9 +160,9 @@ impl Mix {
     }
 
     fn add_operation(&mut self, method: HttpMethod, raw: &ImportedRequest, notes: &mut Notes) {
-        let raw = ImportedRequest { path: encode_and_redact_path(&raw.path, notes), ..raw.clone() };
+        let mut raw = raw.clone();
         let request =
-            request::to_redacted_request_spec(method, &raw, &mut self.auth_headers, notes);
+            request::to_redacted_request_spec(method, &mut raw, &mut self.auth_headers, notes);
         let name = unique_operation_name(&raw.name, &request, &mut self.names);
         let reads = is_read(method, &raw.path);
         if !reads && raw.body.as_deref().is_some_and(is_sql_select) {
@@ -186,7 +190,7 @@ impl Mix {
         if has_key && needs_known_key {
             operation.key = known_key_selection(&operation);
         }
-        operation.off_by_default = raw.risk.map(Into::into);
+        self.evidence.insert(operation.name.clone(), raw.evidence);
         graphql::adapt_operation(&mut operation, notes);
         self.outputs.insert(operation.name.clone(), raw.outputs);
         self.operations.push(operation);
@@ -215,7 +219,7 @@ struct RequestIdentity<'a> {
 impl<'a> RequestIdentity<'a> {
     fn new(method: HttpMethod, raw: &'a ImportedRequest) -> RequestIdentity<'a> {
         let headers =
-            raw.headers.iter().filter(|(name, _)| !raw.is_recorded && !is_secret_name(name));
+            raw.headers.iter().filter(|(name, _)| !raw.is_recorded() && !is_secret_name(name));
         RequestIdentity {
             method: method.name(),
             path: &raw.path,
@@ -390,8 +394,7 @@ fn turn_off_unresolved_references(
 ) {
     for spec in &mut file.operations {
         if let Some(name) = replace_markers_by_names(&mut spec.request, variables).first() {
-            spec.off_by_default
-                .get_or_insert_with(|| format!("needs a value of yours in place of “{name}”"));
+            spec.off_by_default.get_or_insert_with(|| describe_unresolved(name));
         }
     }
     let steps = file.setup.iter_mut().chain(&mut file.teardown).map(|step| &mut step.request);
@@ -400,26 +403,6 @@ fn turn_off_unresolved_references(
             notes.push(format!("Type the value of {name} into {}.", request.label()));
         }
     }
-}
-
-fn replace_markers_by_names(
-    request: &mut RequestSpec,
-    variables: &[ResponseVariable],
-) -> Vec<String> {
-    let mut json = fwit_plan::json::to_compact_string(request);
-    let mut names = Vec::new();
-    while let Some((before, rest)) = json.split_once(MARKER_START) {
-        let (inside, after) = rest.split_once('}').unwrap_or((rest, ""));
-        let id = inside.split(MARKER_SIGN).next().unwrap_or_default();
-        let variable = variables.iter().find(|variable| variable.marker == reference_marker(id));
-        let name = variable.map_or(id, |variable| &variable.name).to_string();
-        json = format!("{before}{name}{after}");
-        names.push(name);
-    }
-    if let Ok(replaced) = fwit_plan::json::parse_json(json.as_bytes()) {
-        *request = replaced;
-    }
-    names
 }
 
 /// Turns off the operations that need the IDs of one that is off.

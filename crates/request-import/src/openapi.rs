@@ -14,10 +14,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use self::request::build_request;
-use crate::existing_records::find_account_risk;
 use crate::id_names::is_key_container_name;
 use crate::imported_request::{ImportedRequest, RequestsAndNotes};
 use crate::notes::{NoteKind, Notes};
+use crate::risk::find_account_risk;
 use crate::service_filter;
 use crate::urls::{OriginAndPath, parse_http_url};
 

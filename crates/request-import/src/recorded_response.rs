@@ -1,5 +1,6 @@
 //! A response in a recording.
 
+use crate::html_inputs::{HtmlInput, list_inputs};
 use crate::json_values::{JsonValue, list_json_values};
 
 #[derive(Clone, Debug, Default)]
@@ -11,6 +12,7 @@ pub(crate) struct RecordedResponse {
     /// Empty if it was not recorded.
     pub body: String,
     pub json: Vec<JsonValue>,
+    pub inputs: Vec<HtmlInput>,
     pub is_page: bool,
     /// The path that the redirects have led to.
     pub final_path: Option<String>,
@@ -19,7 +21,13 @@ pub(crate) struct RecordedResponse {
 
 impl RecordedResponse {
     pub fn with_body(self, body: String) -> RecordedResponse {
-        RecordedResponse { json: list_json_values(&body), body, ..self }
+        RecordedResponse { json: list_json_values(&body), inputs: list_inputs(&body), body, ..self }
+    }
+
+    /// Whether it has this value for a form or a script to send, so that nobody had to type it.
+    pub fn offers(&self, value: &str) -> bool {
+        ['"', '\''].iter().any(|quote| self.body.contains(&format!("value={quote}{value}{quote}")))
+            || self.json.iter().any(|found| found.text == value)
     }
 
     pub fn has_failed(&self) -> bool {

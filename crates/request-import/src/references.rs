@@ -194,7 +194,10 @@ paths:
         let writes = |source: &str| import_protocol(source).unwrap().describe_writes();
         let commands = "curl http://a/a -d a\ncurl http://a/b\ncurl -X PUT http://a/c/5";
         assert!(writes(commands).starts_with("These writes are switched on: POST /a. "));
-        assert_eq!(writes("http://a/b"), "No write is switched on.");
+        assert_eq!(
+            writes("http://a/b"),
+            "fwit recognizes no write among the requests that are on. It can't know what they do on your server."
+        );
         let optional_filter = "openapi: 3.0.3\npaths:\n  /users/suspend: \
                                {post: {parameters: [{name: filter, in: query}]}}";
         assert!(writes(optional_filter).starts_with("All operations are off. To switch one on"));

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use fwit_plan::protocol::edit::edit_body_fields;
 use fwit_plan::protocol::file::{AuthSpec, RequestSpec};
 use fwit_plan::protocol::{HttpMethod, is_forbidden_header};
-use fwit_plan::secret::{is_csrf_name, is_literal_secret, is_secret_name};
+use fwit_plan::secret::{has_placeholder, is_csrf_name, is_literal_secret, is_secret_name};
 use serde_json::Value;
 
 use crate::credentials::{AuthHeaderCounts, auth_spec_from_header, cookie_auth};
@@ -13,14 +13,17 @@ use crate::imported_request::ImportedRequest;
 use crate::json_values::{parse_json_object_or_array, parse_lenient_json};
 use crate::notes::{NoteKind, Notes};
 use crate::placeholders::Placeholders;
+use crate::urls::{RedactedPath, encode_and_redact_path};
 
 /// Converts a request. Its secrets are removed, and their headers are added to `auth_headers`.
+/// Its evidence then says what it lacks.
 pub(crate) fn to_redacted_request_spec(
     method: HttpMethod,
-    raw: &ImportedRequest,
+    raw: &mut ImportedRequest,
     auth_headers: &mut AuthHeaderCounts,
     notes: &mut Notes,
 ) -> RequestSpec {
+    let RedactedPath { path, removed } = encode_and_redact_path(&raw.path, &raw.passwords, notes);
     let SortedHeaders { mut headers, mut content_type, mut secrets } = sort_headers(raw, notes);
     secrets.extend(raw.has_cookies.then(cookie_auth));
     auth_headers.add_request_headers(&secrets, notes);
@@ -29,7 +32,7 @@ pub(crate) fn to_redacted_request_spec(
         notes.push(format!(
             "A browser sends no body with {method}, so {method} {} needs --native. If the server \
              takes the same request with POST, choose POST.",
-            raw.path,
+            path,
             method = method.name()
         ));
     }
@@ -42,13 +45,15 @@ pub(crate) fn to_redacted_request_spec(
         content_type: content_type.filter(|_| body.is_some()),
         body,
         headers,
-        ..RequestSpec::new(method, &raw.path)
+        ..RequestSpec::new(method, path)
     };
     // The source has sent it without a type, so it must not become `application/json`.
-    if request.has_untyped_json(&BTreeMap::new()) && !raw.is_generated {
+    if request.has_untyped_json(&BTreeMap::new()) && !raw.is_generated() {
         request.content_type = Some("text/plain;charset=UTF-8".into());
     }
-    redact_body_secrets(&mut request, raw.has_cookies, notes);
+    if let Some(name) = redact_body_secrets(&mut request, raw, notes).or(removed) {
+        raw.evidence.missing_part.get_or_insert(format!("the value of {name}"));
+    }
     request
 }
 
@@ -64,10 +69,20 @@ fn body_value(text: &str, content_type: Option<&str>, notes: &mut Notes) -> Valu
     json.unwrap_or_else(|| Value::String(text.into()))
 }
 
-/// Removes the values of secrets from a body.
-fn redact_body_secrets(request: &mut RequestSpec, has_cookies: bool, notes: &mut Notes) {
+/// Removes the values of secrets from a body. Returns the name of the first.
+fn redact_body_secrets(
+    request: &mut RequestSpec,
+    raw: &ImportedRequest,
+    notes: &mut Notes,
+) -> Option<String> {
+    let mut removed = None;
     edit_body_fields(request, &mut |name, value| {
-        if is_literal_secret(name, value) && !(has_cookies && is_csrf_name(name)) {
+        let is_password = raw.passwords.is_in_body_field(name, value)
+            && !value.is_empty()
+            && !has_placeholder(value);
+        if is_password || is_literal_secret(name, value) && !(raw.has_cookies && is_csrf_name(name))
+        {
+            removed.get_or_insert_with(|| name.to_owned());
             value.clear();
             notes.push_with_kind(NoteKind::RemovedSecret, format!(
                 "The value of {name} in a body was left out: everybody who gets the plan can read \
@@ -75,6 +90,7 @@ fn redact_body_secrets(request: &mut RequestSpec, has_cookies: bool, notes: &mut
             ));
         }
     });
+    removed
 }
 
 /// Headers that a browser adds by itself, so they are left out of its recordings. Conditional
@@ -139,7 +155,7 @@ fn classify_header(
 
 /// Whether a request was recorded by a browser, or copied from one.
 fn is_from_browser(raw: &ImportedRequest) -> bool {
-    raw.is_recorded
+    raw.is_recorded()
         || raw.headers.iter().any(|(name, _)| {
             name.to_ascii_lowercase().starts_with("sec-fetch-")
                 || name.eq_ignore_ascii_case("sec-ch-ua")

@@ -59,7 +59,7 @@ pub(crate) fn note_different_credentials(
     for request in requests {
         let difference = match credentials_of(request, sent) {
             // An API description often omits the scheme of an operation.
-            None if request.is_generated => continue,
+            None if request.is_generated() => continue,
             None => "had no credentials".into(),
             Some((auth, _))
                 if !describe_scheme(&auth).eq_ignore_ascii_case(&describe_scheme(sent)) =>

@@ -1,10 +1,11 @@
 //! Takes URLs apart. They may have variables, so a URL parser would reject them.
 
-use fwit_plan::protocol::{encode_query_value, is_url_safe_char};
-use fwit_plan::secret::is_secret_parameter;
+use fwit_plan::protocol::{encode_query_value, is_url_safe_char, percent_decode};
+use fwit_plan::secret::{has_placeholder, is_secret_parameter};
 use fwit_plan::url_parts::{UrlParts, has_scheme};
 
-use crate::notes::{NoteKind, Notes};
+use crate::notes::Notes;
+use crate::passwords::RecordedPasswords;
 use crate::placeholders::{VARIABLE_MARKERS, VARIABLE_START};
 
 /// The parts of an HTTP URL that a request needs.
@@ -55,9 +56,19 @@ pub(crate) fn strip_credentials(url: &str) -> Option<String> {
     })
 }
 
+pub(crate) struct RedactedPath {
+    pub path: String,
+    /// The name of the first parameter whose value was removed.
+    pub removed: Option<String>,
+}
+
 /// Encodes a path and its query like a URL parser, and removes the values of secret parameters.
 /// Placeholders `${…}` are kept.
-pub(crate) fn encode_and_redact_path(path: &str, notes: &mut Notes) -> String {
+pub(crate) fn encode_and_redact_path(
+    path: &str,
+    passwords: &RecordedPasswords,
+    notes: &mut Notes,
+) -> RedactedPath {
     let (path, query) = path.split_once('?').map_or((path, None), |(p, q)| (p, Some(q)));
     let path = match path
         .rsplit_once(';')
@@ -72,11 +83,20 @@ pub(crate) fn encode_and_redact_path(path: &str, notes: &mut Notes) -> String {
         _ => path,
     };
     let mut out = percent_encode_url(path);
+    let mut removed = None;
+    let is_secret = |name: &str, value: &str| {
+        let is_password = !value.is_empty()
+            && !has_placeholder(value)
+            && passwords
+                .is_in_parameter(&percent_decode(name), &percent_decode(&value.replace('+', " ")));
+        is_password || is_secret_parameter(query.unwrap_or_default(), name, value)
+    };
     for (i, pair) in query.into_iter().flat_map(|q| q.split('&')).enumerate() {
         out.push(if i == 0 { '?' } else { '&' });
         match pair.split_once('=') {
-            Some((name, value)) if is_secret_parameter(query.unwrap_or_default(), name, value) => {
-                notes.push_with_kind(NoteKind::RemovedSecret, format!(
+            Some((name, value)) if is_secret(name, value) => {
+                removed.get_or_insert_with(|| name.to_owned());
+                notes.push(format!(
                     "The value of {name} in an address was left out: an API key goes into a header."
                 ));
                 out.push_str(&format!("{}=", percent_encode_url(name)));
@@ -84,7 +104,7 @@ pub(crate) fn encode_and_redact_path(path: &str, notes: &mut Notes) -> String {
             _ => out.push_str(&percent_encode_url(pair)),
         }
     }
-    out
+    RedactedPath { path: out, removed }
 }
 
 /// Percent-encodes the characters that a URL parser would encode.

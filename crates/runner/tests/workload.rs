@@ -9,6 +9,7 @@ mod form_login;
 mod ids;
 mod login;
 mod outcomes;
+mod recordings;
 mod records;
 mod rolling;
 mod shared_system;

@@ -4,9 +4,9 @@ use fwit_engine::diagnostics::response_fields::ResponseField;
 use fwit_engine::diagnostics::trial::{TrialReport, TrialRequestResult, TrialRole};
 use fwit_page_forms::protocol::{custom_protocol_json_from_built_in, protocol_options};
 use fwit_page_forms::request_rows::{
-    RequestRole, RequestRow, RowEdit, RowId, add_row, describe_row_use, describe_steps, edit_row,
-    is_picked_as_token, parse_draft_protocol, pick_response_field, request_row, row_field_prefix,
-    row_ids,
+    RequestRole, RequestRow, RowEdit, RowId, add_row, describe_row_use, edit_row,
+    is_picked_as_token, is_step_on, parse_draft_protocol, pick_response_field, request_row,
+    row_field_prefix, row_ids, switch_step,
 };
 use fwit_page_forms::target::OWN_PROTOCOL;
 use fwit_plan::plan::{PlanDraft, SIM_PRESETS, ValidationProblem};
@@ -61,14 +61,23 @@ fn RequestRowFields(
     let is_operation = role == RequestRole::Operation;
     let weight = move || weight_of(form, &row.get().name);
     let set_weight = move |text: String| set_weight_of(form, &row.get_untracked().name, text);
-    // A step is switched off with its flow, whose later steps may need its values.
-    let is_step = Memo::new(move |_| {
-        let file = protocol.read();
-        file.as_ref().is_some_and(|file| {
-            describe_steps(&form.draft.read(), file, &row.read().name).is_some()
-        })
+    let step_switch = Memo::new(move |_| {
+        is_step_on(&form.draft.read(), protocol.read().as_ref()?, &row.read().name)
     });
-    let is_on = move || !is_operation || is_step.get() || is_switched_on(&weight());
+    let is_on =
+        move || !is_operation || step_switch.get() == Some(true) || is_switched_on(&weight());
+    let toggle = move |switch: web_sys::HtmlInputElement| {
+        let is_step = step_switch.get_untracked().is_some();
+        if is_step {
+            let name = row.get_untracked().name;
+            form.edit_draft(|draft| switch_step(draft, &name, switch.checked()));
+        }
+        if !is_step || !switch.checked() {
+            set_weight(weight_for_switch(switch.checked()));
+        }
+        // A step stays off while it lacks the value of another.
+        switch.set_checked(untrack(is_on));
+    };
     let usage =
         move || protocol.read().as_ref().map(|file| describe_row_use(&form.draft.read(), file, id));
     let title = move || format!("{} {}", row.read().method, row.read().path);
@@ -77,10 +86,10 @@ fn RequestRowFields(
             <input
                 type="checkbox"
                 role="switch"
-                disabled=move || !is_operation || is_step.get()
+                disabled=!is_operation
                 aria-label=move || format!("Send {}", title())
                 prop:checked=is_on
-                on:change:target=move |event| set_weight(weight_for_switch(event.target().checked()))
+                on:change:target=move |event| toggle(event.target())
             />
             <code><b>{move || row.read().method.clone()}</b>{move || row.read().path.clone()}</code>
             <span>{usage}" "<small>{move || row.read().summary.clone()}</small></span>

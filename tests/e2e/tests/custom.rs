@@ -282,7 +282,12 @@ fn commands_in_this_order_run_as_a_flow() {
         .unwrap();
     browser.eval("document.getElementById('f-in-order').click();", &[]).unwrap();
     wait_for_text("Steps 2, 3 of");
-    wait_for_text("Left out, because it updates or deletes by a fixed ID");
+    let switch = "document.querySelector('[aria-label=\"Send DELETE /items/999999\"]')";
+    for state in ["Off", "Allowed"] {
+        wait_for_text(&format!("{state}: it may delete the existing record items/999999"));
+        browser.eval(&format!("{switch}.click();"), &[]).unwrap();
+    }
+    wait_for_text("Off: it may delete");
     click_button(&browser, "Send one of each");
     wait_for_text("All 4 ");
     for (id, text) in

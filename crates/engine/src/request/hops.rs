@@ -212,7 +212,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 reply.headers.extend(cookies.map(|cookie| (SET_COOKIE.into(), cookie)));
             }
             let random = || request.values.as_ref().map_or(0, |values| values.random_number());
-            exchange.captured = operation.capture(reply.text.as_deref(), &reply.headers, random);
+            let uuid_in = |name: &str| request.values.as_ref()?.uuid_in(name);
+            exchange.captured =
+                operation.capture(reply.text.as_deref(), &reply.headers, random, uuid_in);
         } else if exchange.outcome.is_error()
             && let Some(login) = self.auth_for(identity).login()
             && login.is_token_rejection(&reply.as_protocol_response())

@@ -41,6 +41,8 @@ pub(crate) struct RequestValues<'a> {
     pub unique_values: RefCell<Vec<String>>,
     /// Those of them that are new in every run.
     uuids: RefCell<Vec<String>>,
+    /// The unique values that repetitions have replaced, and their replacements, in order.
+    renewed: RefCell<Vec<(String, String)>>,
     pub filled_columns: Cell<ColumnSet>,
     cells: RefCell<Vec<&'a str>>,
     files: RefCell<Vec<&'a [u8]>>,
@@ -73,6 +75,7 @@ impl<'a> RequestValues<'a> {
             item,
             pass: None,
             rows,
+            renewed: RefCell::default(),
             filled_columns: Cell::default(),
             uuids: RefCell::default(),
             cells: RefCell::default(),
@@ -141,6 +144,28 @@ impl<'a> RequestValues<'a> {
             RowOrder::PerClient => self.identity.index() as usize % row_count,
             RowOrder::Sequential => self.session.data_usage.take_next_row(file, row_count),
         }
+    }
+
+    /// Replaces each unique value, for a repetition of the request.
+    pub fn renew_unique_values(&self, mut renew: impl FnMut(&str) -> String) {
+        for value in self.unique_values.borrow_mut().iter_mut() {
+            let new = renew(value);
+            self.renewed.borrow_mut().push((std::mem::replace(value, new.clone()), new));
+        }
+    }
+
+    /// The UUID in a fixed value of the pass, or the one that a repetition sends in its place.
+    pub fn uuid_in(&self, name: &str) -> Option<String> {
+        let pass = self.pass?;
+        let (values, uuids, renewed) = (pass.values(), pass.uuids.borrow(), self.renewed.borrow());
+        let (_, value) = values.iter().find(|(other, _)| other == name)?;
+        let first = uuids.iter().find(|uuid| value.contains(*uuid))?;
+        Some(
+            renewed
+                .iter()
+                .fold(first, |uuid, (old, new)| if old == uuid { new } else { uuid })
+                .clone(),
+        )
     }
 
     /// The UUIDs of the request and of its pass that are new in every run.

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use fwit_plan::plan::Plan;
-use fwit_plan::protocol::file::CaptureSpec;
+
 use fwit_plan::protocol::{
     CapturedValues, CleanupRule, CreateTraits, Operation, OperationKind, Protocol, percent_decode,
 };
@@ -453,11 +453,7 @@ fn find_foreign_ids(
 /// Whether a record's key is a credential, by the server's name for it.
 fn is_token(operation: &Operation, key: &str) -> bool {
     let of_flow = operation.create.id_name.as_ref().and_then(|name| operation.capture_place(name));
-    let name = match of_flow.or(operation.key_source()) {
-        Some(CaptureSpec::Pointer(pointer)) => pointer.rsplit('/').next().unwrap_or_default(),
-        Some(CaptureSpec::Header(name) | CaptureSpec::Cookie(name)) => name,
-        Some(CaptureSpec::Regex(pattern) | CaptureSpec::Location(pattern)) => pattern.as_str(),
-        None => return false,
-    };
-    looks_like_token(name, key)
+    of_flow
+        .or(operation.key_source())
+        .is_some_and(|place| looks_like_token(place.server_name(), key))
 }

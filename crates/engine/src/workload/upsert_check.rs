@@ -96,16 +96,18 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
     /// No existing record has the key or the UUIDs, but a server may recognize the first request by
     /// them, for example in an `Idempotency-Key`.
     fn renew_unique_values(&self, key: &mut String, request: &mut OperationRequest<'_>) {
-        let mut unique_values =
-            request.values.as_ref().map(|values| values.unique_values.borrow_mut());
         // 24 random bits replace the end of each value.
         let suffix = format!("{:06x}", self.workload.unmeasured_rng.borrow_mut().next_u64() >> 40);
-        for value in unique_values.iter_mut().flat_map(|values| values.iter_mut()).chain([key]) {
+        let mut renew = |value: &str| {
             let kept = value.floor_char_boundary(value.len().saturating_sub(suffix.len()));
             let new = format!("{}{suffix}", &value[..kept]);
             replace_in_request(&mut request.http, value, &new);
-            *value = new;
+            new
+        };
+        if let Some(values) = &request.values {
+            values.renew_unique_values(&mut renew);
         }
+        *key = renew(key);
     }
 
     /// Sends another create of an operation, and its repetition if that is needed. Returns the new

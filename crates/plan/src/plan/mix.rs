@@ -1,8 +1,9 @@
 //! What a plan's mix implies: the operations that the load sends, and the records that they touch.
 
 use super::Plan;
+use crate::protocol::file::FlowStepSpec;
 use crate::protocol::{
-    CleanupRule, ExistingRecords, Flow, FlowStep, KeyPool, Operation, OperationKind,
+    CleanupRule, ExistingRecords, Flow, FlowStep, KeyPool, Operation, OperationKind, StepState,
 };
 
 impl Plan {
@@ -36,6 +37,17 @@ impl Plan {
 
     pub fn steps_in_mix(&self) -> impl Iterator<Item = &FlowStep> {
         self.flows_in_mix().flat_map(|(_, flow)| &flow.steps)
+    }
+
+    /// The written steps of the flows with a weight, by the names of their operations.
+    pub fn step_states(&self) -> Vec<(&str, StepState)> {
+        let file = self.cluster.protocol.source_file();
+        let flows = self.flows_in_mix().filter_map(|(_, flow)| file.flows.get(&flow.name));
+        flows
+            .flat_map(|steps| {
+                steps.iter().map(FlowStepSpec::operation).zip(StepState::list(file, steps))
+            })
+            .collect()
     }
 
     /// The names of the load's operations, and of the requests of the teardowns, that may

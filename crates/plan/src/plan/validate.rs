@@ -14,6 +14,7 @@ use super::{
     ArrivalDistribution, BaseUrl, ChaosRule, ClusterConfig, DEFAULT_QUEUE_CAPACITY, KeyValueConfig,
     LoadConfig, LoadModel, NodeConfig, Plan, SimCluster, Threshold, chaos, stages,
 };
+use crate::protocol::changes_pool_item;
 use crate::protocol::{
     BUILT_IN_PROTOCOLS, CONSENT_PROTOCOL_VERSION, CUSTOM_PROTOCOL, ExistingRecords, FLOWS_VERSION,
     MAX_RENDERED_MIB, Operation, Protocol, SIMULATED_PROTOCOL, built_in_protocol, compile_protocol,
@@ -505,7 +506,7 @@ fn require_consent_for_listed_records(plan: Plan) -> Result<Plan, Vec<Validation
         let has_setup_value = protocol.version >= FLOWS_VERSION
             && plan.existing_records_from_setup(index) == Some(ExistingRecords::Listed);
         let needs_consent = changing.contains(&(&spec.name, ExistingRecords::Listed))
-            && (spec.changes_pool_item() || has_listed_value || has_setup_value);
+            && (changes_pool_item(spec) || has_listed_value || has_setup_value);
         if needs_consent && !spec.changes_listed_records {
             let text = format!(
                 "“{}” would update or delete existing records, whose IDs come from a list. Add \

@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::encoding::{is_unsafe_path_segment, percent_decode};
 use super::file::{CaptureSpec, ValueEncoding, ValueExtractorSpec};
+use super::id_source::find_ids_of_items_with;
 use super::json_lookup::JsonPointer;
 use super::request_verbs::is_literal_id;
 use super::response_rules::ResponseBody;
@@ -49,9 +50,30 @@ impl<'a> CaptureSource<'a> {
         let all = self.find_all(place).unwrap_or_default();
         let index = self.choice.checked_rem(all.len() as u64).unwrap_or_default();
         let found = all.into_iter().nth(index as usize);
-        let is_usable =
-            |value: &String| !is_unsafe_path_segment(value) && value.len() <= MAX_VALUE_BYTES;
-        found.filter(is_usable).ok_or_else(|| missing_value_message(place, purpose))
+        found.filter(|value| is_usable(value)).ok_or_else(|| missing_value_message(place, purpose))
+    }
+
+    /// The value in the one item of a list that shows `uuid`, which is that of the value `name`.
+    pub fn capture_from_item(
+        &self,
+        place: &CaptureSpec,
+        purpose: &str,
+        name: &str,
+        uuid: Option<&str>,
+    ) -> Result<String, String> {
+        let body = self.body.text().unwrap_or_default();
+        let mut values = find_ids_of_items_with(uuid.map(String::from).as_slice(), place, body)
+            .into_iter()
+            .flatten();
+        match (values.next(), values.next()) {
+            (Some(value), None) if is_usable(&value) => Ok(value),
+            (_, Some(_)) => {
+                Err(format!("several items show ${{{name}}}, so {purpose} is ambiguous"))
+            }
+            _ => Err(format!(
+                "the response has no item with ${{{name}}} and {purpose}: the record was not saved, or is on another page of the list"
+            )),
+        }
     }
 
     /// The keys at a place. An empty list is no error. `collections` are the path segments that
@@ -128,6 +150,10 @@ impl<'a> CaptureSource<'a> {
         let list = pointer.split_once("/*").and_then(|(list, _)| json.pointer(list)?.as_array());
         (!found.is_empty() || list.is_some_and(Vec::is_empty)).then_some(found)
     }
+}
+
+fn is_usable(value: &str) -> bool {
+    !is_unsafe_path_segment(value) && value.len() <= MAX_VALUE_BYTES
 }
 
 /// The value of the first cookie of this name that the headers set.

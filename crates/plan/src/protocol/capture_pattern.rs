@@ -60,12 +60,9 @@ impl CapturePattern {
         Some(self.regex().ok()?.captures(text)?.get(1)?.as_str())
     }
 
-    /// The first group of each match, and the range of that whole match.
-    pub(super) fn find_all<'a>(
-        &'a self,
-        text: &'a str,
-    ) -> impl Iterator<Item = (&'a str, Range<usize>)> {
+    /// The first group of each match, and its range.
+    pub fn find_all<'a>(&'a self, text: &'a str) -> impl Iterator<Item = (&'a str, Range<usize>)> {
         let matches = self.regex().into_iter().flat_map(|regex| regex.captures_iter(text));
-        matches.filter_map(|found| Some((found.get(1)?.as_str(), found.get(0)?.range())))
+        matches.filter_map(|found| found.get(1).map(|group| (group.as_str(), group.range())))
     }
 }

@@ -545,6 +545,7 @@ impl ProtocolCompiler {
             row_files: request.files_in_head(),
             key_from: spec.key_from.clone(),
             captures: spec.capture.clone(),
+            find_by: spec.find_by.clone(),
             request,
             statuses_needing_body: statuses_needing_body(&rules, may_lack_value),
             rules,

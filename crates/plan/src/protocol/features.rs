@@ -161,15 +161,15 @@ const DECIMAL_COMMA_VERSION: u32 = 3;
 /// The first version with flows, and with state for each client.
 pub(crate) const FLOWS_VERSION: u32 = 4;
 
-/// The first version in which a teardown has `changes_listed_records`.
-pub(crate) const TEARDOWN_CONSENT_VERSION: u32 = 5;
+/// The first version with `changes_listed_records` in a teardown, `enabled` and `find_by`.
+pub(crate) const RECORD_SAFETY_VERSION: u32 = 5;
 /// Version 1 allows this many operations.
 const MAX_VERSION_1_OPERATIONS: usize = 64;
 
 /// The file's version, raised to the one that its features need.
-pub(super) fn required_version(name: &str, file: &ProtocolFile) -> u32 {
-    if file.steps().any(|step| step.changes_listed_records) {
-        return file.version.max(TEARDOWN_CONSENT_VERSION);
+pub fn required_version(name: &str, file: &ProtocolFile) -> u32 {
+    if needs_version_5(file) {
+        return file.version.max(RECORD_SAFETY_VERSION);
     }
     // No plan contains a built-in protocol, and another version would change its requests.
     if needs_version_4(file) && name == CUSTOM_PROTOCOL {
@@ -220,6 +220,12 @@ fn needs_version_4(file: &ProtocolFile) -> bool {
         || file.steps().any(|step| step.at.is_some())
         || file.login.as_ref().is_some_and(|login| !login.response_rules.is_empty())
         || captures.any(|place| !matches!(place, CaptureSpec::Pointer(_) | CaptureSpec::Header(_)))
+}
+
+fn needs_version_5(file: &ProtocolFile) -> bool {
+    file.steps().any(|step| step.changes_listed_records)
+        || file.operations.iter().any(|spec| !spec.find_by.is_empty())
+        || file.flows.values().flatten().any(|step| !step.is_enabled() || step.reason().is_some())
 }
 
 fn is_dynamic_body(body: &Value) -> bool {

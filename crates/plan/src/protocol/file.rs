@@ -168,6 +168,10 @@ pub struct OperationSpec {
     /// and with the pass of a flow.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub capture: BTreeMap<String, CaptureSpec>,
+    /// By the name of a capture, a value of `set`. The capture is taken from the item of a list that
+    /// shows the UUID in this value.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub find_by: BTreeMap<String, String>,
     /// The operation with which cleanup deletes this one's keys, if they are in no pool.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deleted_by: Option<String>,
@@ -202,6 +206,7 @@ impl OperationSpec {
             always_creates: false,
             changes_listed_records: false,
             capture: BTreeMap::new(),
+            find_by: BTreeMap::new(),
             deleted_by: None,
             cleanup: None,
             local: false,
@@ -217,20 +222,6 @@ impl OperationSpec {
     /// Whether its pool has a name that the protocol chose.
     pub fn has_named_pool(&self) -> bool {
         ![VALUES_POOL, BLOBS_POOL, NO_POOL].contains(&self.pool.as_str())
-    }
-
-    /// Whether it updates or deletes an item of a named pool. A POST to `/users/${key}/notes` only
-    /// adds a note.
-    pub fn changes_pool_item(&self) -> bool {
-        let path = self.request.path.split('?').next().unwrap_or_default().trim_end_matches('/');
-        let adds_record = self.request.method == HttpMethod::Post
-            && self.key != KeySelectionSpec::Forget
-            && path.ends_with('s')
-            && !path.ends_with("status");
-        self.kind == OperationKind::Write
-            && self.has_named_pool()
-            && !self.fills_named_pool()
-            && !adds_record
     }
 
     /// Whether it adds keys to a named pool.
@@ -445,7 +436,11 @@ impl ProtocolFile {
         }
     }
 
-    pub(super) fn is_in_flow(&self, operation: &str) -> bool {
+    pub fn find_operation(&self, name: &str) -> Option<&OperationSpec> {
+        self.operations.iter().find(|spec| spec.name == name)
+    }
+
+    pub fn is_in_flow(&self, operation: &str) -> bool {
         self.flows.values().flatten().any(|step| step.operation() == operation)
     }
 
@@ -514,7 +509,7 @@ pub enum FlowStepSpec {
     WithOptions(FlowStepOptions),
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct FlowStepOptions {
@@ -527,6 +522,28 @@ pub struct FlowStepOptions {
     /// Values that are generated once, for this step and the later ones: `{"title": "a-${uuid}"}`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub set: BTreeMap<String, String>,
+    /// If false, neither it nor the steps that need its values are sent.
+    #[serde(default = "default_enabled", skip_serializing_if = "Clone::clone")]
+    pub enabled: bool,
+    /// Why an import has switched it off. It completes the sentence “It …”.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+}
+
+impl FlowStepOptions {
+    pub fn new(operation: String) -> FlowStepOptions {
+        FlowStepOptions {
+            operation,
+            think: None,
+            set: BTreeMap::new(),
+            enabled: true,
+            reason: None,
+        }
+    }
+}
+
+fn default_enabled() -> bool {
+    true
 }
 
 impl FlowStepSpec {
@@ -551,6 +568,19 @@ impl FlowStepSpec {
         }
     }
 
+    pub(super) fn to_options(&self) -> FlowStepOptions {
+        self.options().cloned().unwrap_or_else(|| FlowStepOptions::new(self.operation().into()))
+    }
+
+    /// Its own switch. It may still be off for lack of a value.
+    pub fn is_enabled(&self) -> bool {
+        self.options().is_none_or(|options| options.enabled)
+    }
+
+    pub fn reason(&self) -> Option<&str> {
+        self.options()?.reason.as_deref()
+    }
+
     /// The names and templates of `set`.
     pub(super) fn fixed_values(&self) -> impl Iterator<Item = (&String, &String)> {
         self.options().into_iter().flat_map(|options| &options.set)
@@ -560,7 +590,7 @@ impl FlowStepSpec {
 impl From<FlowStepOptions> for FlowStepSpec {
     /// The shortest form.
     fn from(options: FlowStepOptions) -> FlowStepSpec {
-        if options.think.is_none() && options.set.is_empty() {
+        if options == FlowStepOptions::new(options.operation.clone()) {
             return FlowStepSpec::Name(options.operation);
         }
         FlowStepSpec::WithOptions(options)

@@ -11,7 +11,7 @@ pub const MAX_FLOW_STEPS: usize = 1_000;
 #[derive(Debug)]
 pub struct Flow {
     pub name: String,
-    /// At least one.
+    /// Those that are on. At least one.
     pub steps: Vec<FlowStep>,
 }
 

@@ -13,7 +13,7 @@ use super::request_verbs::FILTER_FIELDS;
 use crate::json::{parse_keeping_digits, text_of_value};
 
 /// The HTML elements that contain one item of a list.
-const ITEM_ELEMENTS: [&str; 2] = ["tr", "li"];
+const ITEM_ELEMENTS: [&str; 3] = ["tr", "li", "article"];
 
 /// Where a response has the values of one capture.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -84,7 +84,7 @@ pub fn find_ids_of_items_with(
     let items = match place {
         _ if texts.is_empty() => return Vec::new(),
         CaptureSpec::Pointer(pointer) => list_json_items(pointer, body),
-        CaptureSpec::Regex(pattern) => list_html_items(pattern, body),
+        CaptureSpec::Regex(pattern) => list_html_items(pattern, body, &texts),
         _ => return Vec::new(),
     };
     let ids_with = |text: &String| {
@@ -120,18 +120,34 @@ fn list_json_items(pointer: &str, body: &str) -> Vec<Item> {
         .collect()
 }
 
-/// The item of the first match, and the next one.
-fn list_html_items(pattern: &CapturePattern, body: &str) -> Vec<Item> {
-    let mut matches = pattern.find_all(body);
-    let Some(first) = matches.next() else { return Vec::new() };
-    let second = matches.find(|(id, _)| *id != first.0);
-    let items = [first].into_iter().chain(second).map(|(id, range)| {
-        // A row of a page's layout has the IDs of many items.
-        let is_one_item = |element: &&str| pattern.find_all(element).all(|(other, _)| other == id);
-        let element = enclosing_item_element(body, &range).filter(is_one_item);
-        Item::new(id, visible_texts(element.unwrap_or_else(|| match_with_own_text(body, &range))))
-    });
-    items.collect()
+/// The items whose markup has one of the texts.
+fn list_html_items(pattern: &CapturePattern, body: &str, texts: &[&String]) -> Vec<Item> {
+    let item_tags = find_item_tags(body);
+    let matches = Vec::from_iter(
+        pattern
+            .find_all(body)
+            .map(|(id, range)| (id, enclosing_item_element(body, &item_tags, &range), range)),
+    );
+    let mut items = Vec::new();
+    let mut add = |id: &str, html: &str| {
+        if texts.iter().any(|text| html.contains(*text)) {
+            items.push(Item::new(id, visible_texts(html)));
+        }
+    };
+    for in_element in matches.chunk_by(|(_, a, _), (_, b, _)| a == b) {
+        match in_element {
+            [(id, Some(element), _), others @ ..]
+                if others.iter().all(|(other, ..)| other == id) =>
+            {
+                add(id, &body[element.clone()]);
+            }
+            // A row of a page's layout has the IDs of many items.
+            _ => in_element
+                .iter()
+                .for_each(|(id, _, range)| add(id, match_with_own_text(body, range))),
+        }
+    }
+    items
 }
 
 /// The texts between the tags. The markup may begin and end inside a tag.
@@ -153,17 +169,25 @@ fn own_texts<'a>(item: &'a Value, id_pointer: &str) -> Vec<&'a str> {
     texts
 }
 
-/// The table row or list item around a match, up to its end or the next one's start.
-fn enclosing_item_element<'a>(html: &'a str, range: &Range<usize>) -> Option<&'a str> {
+/// The offsets of the tags that open or close an item, in order.
+fn find_item_tags(html: &str) -> Vec<usize> {
     let is_item_tag = |at: &usize| {
         let tag = html[at + 1..].trim_start_matches('/');
         ITEM_ELEMENTS
             .contains(&tag.split(|c: char| !c.is_ascii_alphabetic()).next().unwrap_or_default())
     };
-    let start = html[..range.start].rmatch_indices('<').map(|(at, _)| at).find(is_item_tag)?;
-    let end =
-        html[range.end..].match_indices('<').map(|(at, _)| range.end + at).find(is_item_tag)?;
-    Some(&html[start..end]).filter(|element| !element.starts_with("</"))
+    html.match_indices('<').map(|(at, _)| at).filter(is_item_tag).collect()
+}
+
+/// The table row or list item around a value, up to its end or the next one's start.
+fn enclosing_item_element(
+    html: &str,
+    item_tags: &[usize],
+    range: &Range<usize>,
+) -> Option<Range<usize>> {
+    let next = item_tags.partition_point(|at| *at < range.end);
+    let element = *item_tags[..next].last()?..*item_tags.get(next)?;
+    Some(element).filter(|element| !html[element.start..].starts_with("</"))
 }
 
 /// A match with what follows it up to the next tag, such as the text of a link.

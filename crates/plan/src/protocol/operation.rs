@@ -81,6 +81,7 @@ pub struct Operation {
     pub(super) version: Option<ValueExtractor>,
     pub(super) key_from: Option<CaptureSpec>,
     pub(super) captures: BTreeMap<String, CaptureSpec>,
+    pub(super) find_by: BTreeMap<String, String>,
 }
 
 /// What cleanup does about the keys that an operation writes.
@@ -217,7 +218,8 @@ impl Operation {
         self.key_from.is_some() || !self.captures.is_empty()
     }
 
-    /// The keys and values of a successful response.
+    /// The keys and values of a successful response. `uuid_in` returns the UUID in the pass's value
+    /// with a name.
     ///
     /// # Errors
     /// One of them is missing. The message names its place.
@@ -226,6 +228,7 @@ impl Operation {
         text: Option<&str>,
         headers: &[(String, String)],
         random: impl FnOnce() -> u64,
+        uuid_in: impl Fn(&str) -> Option<String>,
     ) -> Result<CapturedValues, String> {
         let mut response = CaptureSource::new(text, headers);
         // One number for all captures, so that they are of the same item.
@@ -236,7 +239,14 @@ impl Operation {
             .map(|place| response.capture_keys(place, &self.create.collections))
             .transpose()?;
         let values = self.captures.iter().map(|(name, place)| {
-            Ok((name.clone(), response.capture_value(place, &format!("“{name}”"))?))
+            let purpose = format!("“{name}”");
+            let value = match self.find_by.get(name) {
+                Some(value) => {
+                    response.capture_from_item(place, &purpose, value, uuid_in(value).as_deref())?
+                }
+                None => response.capture_value(place, &purpose)?,
+            };
+            Ok((name.clone(), value))
         });
         Ok(CapturedValues {
             keys: keys.unwrap_or_default(),

@@ -15,6 +15,7 @@ use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
 use super::record_access::{SetupId, list_setup_captures};
 use super::record_target::RecordTarget;
 use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_overwrite, is_plain_delete};
+use super::step_state::StepState;
 use super::template_text::{mentions_exactly, placeholder_names, replace_placeholders};
 use crate::json::{parse_json, to_compact_string};
 
@@ -133,8 +134,10 @@ impl FlowRecords {
             reads: Vec::new(),
         };
         let mut found = Vec::new();
+        let states = StepState::list(file, steps);
         for (index, step) in steps.iter().enumerate() {
-            let Some(op) = written.iter().position(|spec| spec.name == step.operation()) else {
+            let op = written.iter().position(|spec| spec.name == step.operation());
+            let Some(op) = op.filter(|_| states[index].is_on()) else {
                 found.push(StepRecords::default());
                 continue;
             };
@@ -315,8 +318,8 @@ enum Origin {
     },
     /// From a read, or from a list in the response to a write.
     Listed(usize),
-    /// The same, but the request has sent a UUID that the pass has written. So the response may
-    /// show that the record is the pass's own.
+    /// The same, but the request or its `find_by` looks for a UUID that the pass has written. So the
+    /// response may show that the record is the pass's own.
     Search(usize),
     Write(usize),
     /// From `set`. `writer` is the first write that sends it.
@@ -355,6 +358,14 @@ impl<'a> KnownValues<'a> {
 
     fn origin_of(&self, name: &str) -> Option<&Origin> {
         Some(&self.find(name)?.origin)
+    }
+
+    /// The first write that has sent a value of `set`.
+    fn writer_of(&self, name: &str) -> Option<usize> {
+        match self.origin_of(name)? {
+            Origin::Fixed { writer, .. } => *writer,
+            _ => None,
+        }
     }
 
     fn target_of(&self, spec: &OperationSpec) -> RecordTarget {
@@ -412,9 +423,12 @@ impl<'a> KnownValues<'a> {
             // they are no evidence for a new ID.
             let is_from_list =
                 matches!(place, CaptureSpec::Pointer(pointer) if pointer.contains("/*"));
-            let origin = if is_write && (spec.always_creates || !is_from_list) {
+            let writer_of_item = spec.find_by.get(name).and_then(|value| self.writer_of(value));
+            let is_of_other_write = writer_of_item.is_some_and(|writer| writer != op);
+            let is_one_record = spec.always_creates || !is_from_list || writer_of_item.is_some();
+            let origin = if is_write && is_one_record && !is_of_other_write {
                 Origin::Write(op)
-            } else if sends_written_uuid {
+            } else if sends_written_uuid || is_of_other_write {
                 Origin::Search(op)
             } else {
                 Origin::Listed(op)

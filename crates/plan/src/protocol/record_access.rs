@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::features::{FLOWS_VERSION, TEARDOWN_CONSENT_VERSION};
+use super::features::{FLOWS_VERSION, RECORD_SAFETY_VERSION};
 use super::file::{CaptureSpec, OperationSpec, ProtocolFile, StepSpec};
 use super::record_target::RecordTarget;
 use super::request_verbs::RequestEffect;
@@ -70,7 +70,7 @@ impl RecordAccess {
             is_explicit: spec.changes_listed_records,
             covers_listed_keys: file.version < CONSENT_PROTOCOL_VERSION,
             covers_setup_reads: false,
-            covers_setup_writes: file.version < TEARDOWN_CONSENT_VERSION,
+            covers_setup_writes: file.version < RECORD_SAFETY_VERSION,
         };
         RecordAccess { effect, consent, setup_ids: ids.map(|(_, id)| id.clone()).collect() }
     }

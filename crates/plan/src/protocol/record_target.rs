@@ -6,13 +6,15 @@
 use std::collections::BTreeSet;
 
 use super::file::{CaptureSpec, OperationSpec, ProtocolFile, RequestSpec};
-use super::path_parts::{last_segment, query_of, strip_query};
+use super::path_parts::{query_of, strip_query};
 use super::placeholder::{RUN_PLACEHOLDER, is_identifier, is_reserved_name};
 use super::request_fields::{RequestField, list_fields};
 use super::request_verbs::{RequestEffect, effect_of_call};
 use super::template_text::{mentions_exactly, placeholder_names};
 use crate::json::to_compact_string;
-use crate::secret::{is_csrf_name, is_secret_header, is_secret_name, split_into_lowercase_words};
+use crate::secret::{
+    is_form_token_name, is_secret_header, is_secret_name, split_into_lowercase_words,
+};
 
 /// Words in the names of fields that accompany an ID without selecting a record.
 const VERSION_WORDS: [&str; 6] = ["etag", "match", "rev", "revision", "sha", "version"];
@@ -41,9 +43,7 @@ impl ValueRole {
         let words = split_into_lowercase_words(name);
         let words = Vec::from_iter(words.iter().map(String::as_str));
         match words[..] {
-            _ if is_csrf_name(name) || words.iter().any(|word| word.ends_with("nonce")) => {
-                ValueRole::Token
-            }
+            _ if is_form_token_name(name) => ValueRole::Token,
             [.., kind, "key"] if !CREDENTIAL_KEY_WORDS.contains(&kind) => ValueRole::Reference,
             _ if is_secret_name(name) => ValueRole::Credential,
             _ if words.iter().any(|word| VERSION_WORDS.contains(word)) => ValueRole::Version,
@@ -63,13 +63,10 @@ impl ValueRole {
 
     /// The role of a value whose field says nothing.
     fn from_place(place: &CaptureSpec) -> ValueRole {
-        let name = match place {
-            CaptureSpec::Cookie(_) => return ValueRole::Token,
-            CaptureSpec::Pointer(pointer) => last_segment(pointer),
-            CaptureSpec::Header(name) => name,
-            CaptureSpec::Regex(pattern) | CaptureSpec::Location(pattern) => pattern.as_str(),
-        };
-        match ValueRole::from_field_name(name) {
+        if matches!(place, CaptureSpec::Cookie(_)) {
+            return ValueRole::Token;
+        }
+        match ValueRole::from_field_name(place.server_name()) {
             ValueRole::Id | ValueRole::Reference => ValueRole::Other,
             role => role,
         }

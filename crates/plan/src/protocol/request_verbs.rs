@@ -47,7 +47,7 @@ pub enum RequestEffect {
 }
 
 impl RequestEffect {
-    pub(super) fn from_spec(spec: &OperationSpec) -> RequestEffect {
+    pub fn from_spec(spec: &OperationSpec) -> RequestEffect {
         let of_call = effect_of_call(&spec.request);
         if is_plain_delete(spec)
             || has_removing_verb(spec)
@@ -79,8 +79,19 @@ fn effect_of_write(spec: &OperationSpec) -> RequestEffect {
         // `POST /carts/5/products/7` may only relate two records.
         [.., id] if may_be_id(id) => RequestEffect::Action,
         [.., id, verb] if may_be_id(id) && !is_collection(verb) => RequestEffect::Action,
+        // The ID is in the query or the body.
+        [.., verb] if spec.has_named_pool() && !is_collection(verb) => RequestEffect::Action,
+        [] if spec.has_named_pool() => RequestEffect::Action,
         _ => RequestEffect::Write,
     }
+}
+
+/// Whether an operation changes an item of a named pool. A POST to `/users/${key}/notes` only adds
+/// a note.
+pub fn changes_pool_item(spec: &OperationSpec) -> bool {
+    spec.has_named_pool()
+        && !spec.fills_named_pool()
+        && RequestEffect::from_spec(spec) >= RequestEffect::Action
 }
 
 pub(super) fn is_overwrite(request: &RequestSpec) -> bool {
@@ -88,7 +99,7 @@ pub(super) fn is_overwrite(request: &RequestSpec) -> bool {
         && last_segment(&request.path).trim_start_matches('_') != "create"
 }
 
-pub(super) fn is_collection(segment: &str) -> bool {
+pub fn is_collection(segment: &str) -> bool {
     segment.ends_with('s') && segment != "status"
 }
 
@@ -223,19 +234,25 @@ const READING_WORDS: [&str; 20] = [
     "suggest",
 ];
 
+/// Whether a path has a word such as `search` or `batchGet`.
+pub fn has_reading_verb(path: &str) -> bool {
+    let segments = segments_with_actions(path);
+    // `suspend_by_query` is no query.
+    let words = split_into_lowercase_words(segments.last().unwrap_or(&""));
+    let mut action = words.iter().take_while(|word| *word != "by");
+    action.any(|word| READING_WORDS.contains(&word.as_str()))
+        || segments.iter().any(|segment| segment.to_ascii_lowercase().ends_with("search"))
+}
+
 /// Whether a POST with these parameters and top-level fields changes the records that a query, a
 /// filter or a list of IDs selects. `POST /users/suspend` does, but a create or a search does not.
 pub fn changes_selected_records(path: &str, names: &[String]) -> bool {
     let segments = segments_with_actions(path);
     let Some((last, parents)) = segments.split_last() else { return false };
-    // `suspend_by_query` is no query.
-    let words = split_into_lowercase_words(last);
-    let mut action = words.iter().take_while(|word| *word != "by");
-    if action.any(|word| READING_WORDS.contains(&word.as_str()))
-        || segments.iter().any(|segment| segment.to_ascii_lowercase().ends_with("search"))
-    {
+    if has_reading_verb(path) {
         return false;
     }
+
     let is_item = |segment: &str| is_literal_id(segment) || segment.contains('{');
     let mut below_last_item = parents.iter().rev().take_while(|segment| !is_item(segment));
     let is_below_collection = below_last_item.any(|segment| segment.ends_with('s'));
@@ -291,7 +308,7 @@ pub fn is_literal_id(segment: &str) -> bool {
 }
 
 /// Whether a segment is an ID of random letters and digits, such as `cus_9s6XKzkNRiz8i3`.
-pub(super) fn is_random_id(segment: &str) -> bool {
+pub fn is_random_id(segment: &str) -> bool {
     let tail = segment.rsplit(['_', '-']).next().unwrap_or_default();
     let numbers =
         tail.split(|c: char| !c.is_ascii_digit()).filter(|digits| !digits.is_empty()).count();

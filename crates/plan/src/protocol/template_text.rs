@@ -34,7 +34,7 @@ pub(super) fn mentions_value(text: &str) -> bool {
 }
 
 /// The names of a text's placeholders, without their encoders.
-pub(crate) fn placeholder_names(text: &str) -> impl Iterator<Item = &str> {
+pub fn placeholder_names(text: &str) -> impl Iterator<Item = &str> {
     text.split(PLACEHOLDER_START)
         .skip(1)
         .filter_map(|rest| rest.split(['}', '|']).next())

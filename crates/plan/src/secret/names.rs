@@ -93,6 +93,12 @@ pub fn is_csrf_name(name: &str) -> bool {
         .any(|part| name.contains(part))
 }
 
+/// Whether it names a CSRF token, or a nonce, which is such a token for one action.
+pub fn is_form_token_name(name: &str) -> bool {
+    is_csrf_name(name)
+        || split_into_lowercase_words(name).iter().any(|word| word.ends_with("nonce"))
+}
+
 /// Whether a text has a name such as `password2` or `user_pwd`.
 pub fn mentions_password(text: &str) -> bool {
     let text = text.to_ascii_lowercase();
@@ -100,7 +106,7 @@ pub fn mentions_password(text: &str) -> bool {
 }
 
 /// The words of a name, in lower case: `api` and `key` of `X-Api-Key`, `api_key` and `apiKey`.
-pub(crate) fn split_into_lowercase_words(name: &str) -> Vec<String> {
+pub fn split_into_lowercase_words(name: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     let mut before = ' ';
     for c in name.chars() {

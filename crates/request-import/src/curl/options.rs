@@ -23,7 +23,8 @@ use crate::mask::SECRET_MASK;
 use crate::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use crate::notes::{NoteKind, Notes};
 use crate::placeholders::{
-    KEY_PLACEHOLDER, VALUE_PLACEHOLDER, VARIABLE_START, mark_variable, restore_variable_syntax,
+    KEY_PLACEHOLDER, VALUE_PLACEHOLDER, VARIABLE_END, VARIABLE_START, mark_variable,
+    restore_variable_syntax,
 };
 use crate::typed_url::TypedUrl;
 use crate::urls::{
@@ -116,6 +117,7 @@ impl CurlOptions {
             "-X" | "--request" => self.raw.method = Some(parse_method(&value(), notes)?),
             "-K" | "--config" => {
                 let file = value();
+                self.record_missing(format!("the options in {}", restore_variable_syntax(&file)));
                 notes.push(format!(
                     "The options in {} can't be read here: add them.",
                     restore_variable_syntax(&file)
@@ -143,6 +145,7 @@ impl CurlOptions {
             }
             expanded if expanded.starts_with("--expand-") => {
                 value();
+                self.record_missing(format!("the value of {name}"));
                 notes.push(format!("{name} was left out: write its values out."));
             }
             ignored if takes_value(ignored) => drop(value()),
@@ -159,6 +162,7 @@ impl CurlOptions {
     ) -> Result<Vec<ImportedRequest>, String> {
         self.choose_body(stdin, notes);
         self.complete_headers(notes);
+        self.find_unresolved_parts(variables);
         self.resolve_body_variables(variables, notes);
         self.resolve_header_variables(variables, notes);
         if self.urls.is_empty() {
@@ -181,6 +185,35 @@ impl CurlOptions {
             found.extend(self.request_for_url(url, variables, notes));
         }
         Ok(found)
+    }
+
+    fn record_missing(&mut self, part: String) {
+        self.raw.evidence.missing_part.get_or_insert(part);
+    }
+
+    /// A generated key or value can stand for a variable, but not for a function's argument, which may
+    /// be any path, or for a whole document.
+    fn find_unresolved_parts(&mut self, variables: &ShellVariables) {
+        let body = substitute_variables(self.raw.body.as_deref().unwrap_or_default(), variables);
+        let text = substitute_variables(&self.urls.concat(), variables) + &body;
+        let mut names = text
+            .split(VARIABLE_START)
+            .skip(1)
+            .filter_map(|rest| Some(rest.split_once(VARIABLE_END)?.0));
+        if let Some(number) = names.find(|name| name.parse::<u8>().is_ok()) {
+            self.record_missing(format!("the argument ${number}"));
+        }
+        let is_one_variable = body
+            .strip_prefix(VARIABLE_START)
+            .and_then(|rest| rest.split_once(VARIABLE_END))
+            .is_some_and(|(_, after)| after.is_empty());
+        let is_document = self
+            .raw
+            .header("content-type")
+            .is_some_and(|kind| kind.contains("json") || kind.contains("xml"));
+        if is_one_variable && is_document {
+            self.record_missing("its body, which is in a file or a variable".into());
+        }
     }
 
     /// Returns `false` if the option does not add data to the body or the query.
@@ -350,6 +383,7 @@ impl CurlOptions {
         if let Some(file) = text.strip_prefix('@') {
             let file = restore_variable_syntax(file);
             notes.push(format!("The headers in {file} can't be read here: add them."));
+            self.record_missing(format!("the headers in {file}"));
         } else if let Some((name, value)) = text.split_once(':') {
             match value.trim() {
                 "" => self.removed_headers.push(name.to_ascii_lowercase()),
@@ -423,6 +457,10 @@ impl CurlOptions {
                     "lacks the value of a variable"
                 };
                 notes.push(format!("The header {name} {lacks}."));
+                self.raw
+                    .evidence
+                    .missing_part
+                    .get_or_insert_with(|| format!("the value of a variable in {name}"));
             }
         }
     }

@@ -8,22 +8,23 @@ use std::ops::Range;
 
 use fwit_plan::protocol::edit::{is_literal_id, strip_query};
 use fwit_plan::protocol::file::CaptureSpec;
-use fwit_plan::protocol::{
-    HttpMethod, OperationKind, existing_records_addressed_by, percent_decode,
-};
-use fwit_plan::secret::{is_csrf_name, is_secret_name};
+use fwit_plan::protocol::{HttpMethod, IdPosition, existing_records_addressed_by, percent_decode};
+use fwit_plan::secret::{is_csrf_name, is_form_token_name, is_secret_name};
 
-use super::draft::{
-    Field, FieldPlace, complete_places_of_variables, hidden_field, list_fields, replace_fields,
-};
+use super::list_items::{TypedTexts, WantedValue};
+use super::patterns::{hidden_field, list_item_patterns, segment_after};
 use super::preview_operation;
-use crate::id_names::{is_id_or_key_name, is_path_of, letters_in_lower_case, referenced_noun};
+use crate::fields::{Field, FieldPlace, list_fields, replace_fields, sent_values};
+use crate::id_names::{
+    MIN_DISTINCTIVE_CHARS, WRAPPERS, is_distinctive, is_id_or_key_name, is_own_id_name, is_path_of,
+    letters_in_lower_case, referenced_noun,
+};
 use crate::imported_request::ImportedRequest;
 use crate::json_values::JsonValue;
 use crate::notes::Notes;
 use crate::placeholders::{KEY_PLACEHOLDER, Placeholders, reference_marker};
 use crate::recorded_response::RecordedResponse;
-use crate::response_variables::ResponseVariable;
+use crate::response_variables::{ResponseVariable, ValueOwner};
 use crate::search_endpoints::is_read;
 
 pub(super) fn link_values(requests: &mut [ImportedRequest], notes: &mut Notes) {
@@ -33,16 +34,44 @@ pub(super) fn link_values(requests: &mut [ImportedRequest], notes: &mut Notes) {
         let Some((request, earlier)) = requests[..=index].split_last_mut() else { continue };
         linker.link_path(request, earlier);
         let label = request.label();
+        let id_fields = request.evidence.id_fields.clone();
         replace_fields(request, &mut |field| {
-            let marker = linker.link_field(field, earlier);
+            let is_id = id_fields.contains_key(field.name);
+            let marker = linker.link_field(field, is_id, earlier);
             if marker.is_none() {
                 notes.extend(describe_short_id(field, &label, earlier));
             }
             marker
         });
-        if changes_recorded_record(request, earlier) {
-            request.risk =
-                Some("writes to a fixed ID that an earlier response has, which is a real record");
+        linker.typed_texts.add(request, earlier);
+    }
+}
+
+/// Decides where the variables of commands come from, if that depends on their use.
+fn complete_places_of_variables(requests: &mut [ImportedRequest], notes: &mut Notes) {
+    for index in 0..requests.len() {
+        let Some((request, later)) = requests[index..].split_first_mut() else { continue };
+        for variable in &mut request.outputs {
+            let in_path =
+                later.iter().find_map(|user| Some(user.path.split_once(&variable.marker)?.0));
+            let collection =
+                in_path.and_then(|before| before.strip_suffix('/')?.rsplit('/').next());
+            let mut fields = later
+                .iter()
+                .filter(|user| {
+                    user.body.as_ref().is_some_and(|body| body.contains(&variable.marker))
+                })
+                .flat_map(|user| list_fields(user, FieldPlace::Body));
+            let csrf_field =
+                fields.find(|(name, value)| is_csrf_name(name) && value.contains(&variable.marker));
+            variable.place = Some(match (&variable.place, collection, csrf_field) {
+                (Some(CaptureSpec::Header(name)), Some(collection), _) if name == "location" => {
+                    segment_after(collection)
+                }
+                (None, _, Some((name, _))) => hidden_field(&name),
+                (None, ..) if later.iter().all(|user| !user.contains(&variable.marker)) => continue,
+                _ => variable.place(notes),
+            });
         }
     }
 }
@@ -70,6 +99,7 @@ struct Linker {
     markers: BTreeMap<SentValue, Option<String>>,
     /// For each response and list in it, the index of the item that was used first.
     first_items: BTreeMap<(usize, String), String>,
+    typed_texts: TypedTexts,
     count: usize,
 }
 
@@ -112,36 +142,116 @@ impl Linker {
             // A link that was good enough for a read may be wrong for a delete.
             let is_safe = !segment.is_changed
                 || earlier.iter().all(|request| request.response.is_none())
-                || find_segment(segment, earlier)
+                || self
+                    .find_segment(segment, earlier)
                     .or_else(|| guess_create(segment, parent, earlier, known.as_deref()))
                     .is_some();
             return known.clone().filter(|_| is_safe);
         }
-        let source =
-            find_segment(segment, earlier).or_else(|| guess_create(segment, parent, earlier, None));
+        let source = self
+            .find_segment(segment, earlier)
+            .or_else(|| guess_create(segment, parent, earlier, None));
         let name = format!("{}_id", singular(segment.collection));
         let marker = source.map(|source| self.add_capture(earlier, source, &name));
         self.markers.insert(key, marker.clone());
         marker
     }
 
-    fn link_field(&mut self, field: &Field<'_>, earlier: &mut [ImportedRequest]) -> Option<String> {
-        let is_token = is_secret_name(field.name) || is_csrf_name(field.name);
+    fn link_field(
+        &mut self,
+        field: &Field<'_>,
+        is_id: bool,
+        earlier: &mut [ImportedRequest],
+    ) -> Option<String> {
+        let is_token = is_secret_name(field.name) || is_form_token_name(field.name);
         let is_long = field.value.chars().count() >= MIN_DISTINCTIVE_CHARS;
         let is_unique = is_distinctive(field.value) || (is_token && is_long);
         if !is_unique {
-            return self.find_linked_short_id(field);
+            return self
+                .find_linked_short_id(field)
+                .or_else(|| is_id.then(|| self.link_listed_id(field, earlier))?);
         }
         let key = SentValue { scope: String::new(), text: field.value.to_owned() };
         if let Some(known) = self.markers.get(&key) {
             return known.clone();
         }
-        let source = find_value(field.value, earlier).or_else(|| guess_form(field, earlier));
+        let source = self.find_value(field, earlier).or_else(|| guess_form(field, earlier));
         let is_authorization = field.name.eq_ignore_ascii_case("authorization");
         let name = if is_authorization { "token" } else { field.name };
         let marker = source.map(|source| self.add_capture(earlier, source, name));
         self.markers.insert(key, marker.clone());
         marker
+    }
+
+    /// A short ID is linked only to the item that shows what the recording has created.
+    fn link_listed_id(
+        &mut self,
+        field: &Field<'_>,
+        earlier: &mut [ImportedRequest],
+    ) -> Option<String> {
+        let key = SentValue { scope: field.name.into(), text: field.value.into() };
+        if let Some(known) = self.markers.get(&key) {
+            return known.clone();
+        }
+        let wanted = WantedValue { text: field.value, label: field.name };
+        let source = recent_responses(earlier)
+            .find_map(|exchange| self.find_item(&wanted, exchange.index, earlier));
+        let marker = source.map(|source| self.add_capture(earlier, source, field.name));
+        self.markers.insert(key, marker.clone());
+        marker
+    }
+
+    /// Looks in the response to the request with this index.
+    fn find_item(
+        &self,
+        wanted: &WantedValue<'_>,
+        index: usize,
+        earlier: &[ImportedRequest],
+    ) -> Option<Source> {
+        let item = self.typed_texts.find_item(wanted, &earlier[..=index])?;
+        Some(Source { index, place: item.place, owner: ValueOwner::ItemWith(item.unique_marker) })
+    }
+
+    fn find_segment(&self, segment: &Segment<'_>, earlier: &[ImportedRequest]) -> Option<Source> {
+        let (fit, source) = find_first_segment(segment, earlier)?;
+        let is_sure = fit == Fit::Record || fit == Fit::Value && is_distinctive(segment.id);
+        let wanted = WantedValue {
+            text: segment.id,
+            label: if fit == Fit::Record { segment.collection } else { "" },
+        };
+        if is_sure
+            && source.owner == ValueOwner::OtherRecord
+            && let Some(item) = self.find_item(&wanted, source.index, earlier)
+        {
+            return Some(item);
+        }
+        // After a write, the first item of a list is not necessarily the new one.
+        let is_by_position =
+            source.owner == ValueOwner::OtherRecord && is_write(&earlier[source.index]);
+        let is_reproducible = match (&source.place, &earlier[source.index].response) {
+            (CaptureSpec::Regex(pattern), Some(response)) => {
+                pattern.find(&response.body) == Some(segment.id)
+            }
+            _ => true,
+        };
+        let is_safe = is_sure && !is_by_position || !segment.is_changed;
+        (is_safe && is_reproducible).then_some(source)
+    }
+
+    fn find_value(&self, field: &Field<'_>, earlier: &[ImportedRequest]) -> Option<Source> {
+        let wanted = WantedValue { text: field.value, label: "" };
+        recent_responses(earlier).find_map(|exchange| {
+            let source = find_value_in(field.value, &exchange)
+                .map(|place| Source::new(&exchange, place, field.value));
+            // Each item's form may have the page's token.
+            let is_of_response = source.as_ref().is_some_and(|source| {
+                source.owner == ValueOwner::Response || is_csrf_name(field.name)
+            });
+            if is_of_response {
+                return source;
+            }
+            self.find_item(&wanted, exchange.index, earlier).or(source)
+        })
     }
 
     /// A field that names an ID which a path has had as a whole segment.
@@ -162,27 +272,34 @@ impl Linker {
     fn add_capture(
         &mut self,
         earlier: &mut [ImportedRequest],
-        Source { index, place }: Source,
+        Source { index, place, owner }: Source,
         name: &str,
     ) -> String {
         let source = &mut earlier[index];
         let place = match place {
-            CaptureSpec::Pointer(pointer) if !is_write(source) => {
+            CaptureSpec::Pointer(pointer)
+                if !is_write(source) && owner == ValueOwner::OtherRecord =>
+            {
                 CaptureSpec::Pointer(self.with_random_item(index, pointer))
             }
             place => place,
         };
-        if let Some(known) =
-            source.outputs.iter().find(|output| output.place.as_ref() == Some(&place))
+        if let Some(known) = source
+            .outputs
+            .iter()
+            .find(|output| output.place.as_ref() == Some(&place) && output.owner == owner)
         {
             return known.marker.clone();
         }
+        source.evidence.returns_new_id |=
+            matches!(owner, ValueOwner::ItemWith(_)) && is_write(source);
         self.count += 1;
         let marker = reference_marker(&format!("link-{}", self.count));
         source.outputs.push(ResponseVariable {
             name: name.into(),
             marker: marker.clone(),
             place: Some(place),
+            owner,
         });
         marker
     }
@@ -199,22 +316,6 @@ impl Linker {
         }
         steps.join("/")
     }
-}
-
-/// Whether a write still has a literal `id` that a response has shown, whatever the write is called.
-fn changes_recorded_record(request: &ImportedRequest, earlier: &[ImportedRequest]) -> bool {
-    let fields = list_fields(request, FieldPlace::Body);
-    let was_returned = |id: &str| {
-        let mut values = recent_responses(earlier).flat_map(|exchange| &exchange.response.json);
-        values.any(|value| value.text == id && value.pointer.ends_with("/id"))
-    };
-    // The `id` of JSON-RPC is that of the request, and a path with a link names its record itself.
-    let has_other_target =
-        fields.iter().any(|(name, _)| name == "jsonrpc") || request.path.has_placeholder();
-    let kind = || preview_operation(request).kind;
-    !has_other_target
-        && fields.iter().any(|(name, value)| name == "id" && was_returned(value))
-        && kind() == OperationKind::Write
 }
 
 /// A note for a short ID outside of a path, which an earlier write may have returned.
@@ -251,6 +352,36 @@ struct Source {
     /// The index of the request whose response has it.
     index: usize,
     place: CaptureSpec,
+    owner: ValueOwner,
+}
+
+impl Source {
+    fn new(exchange: &Exchange<'_>, place: CaptureSpec, value: &str) -> Source {
+        let Exchange { index, request, response } = *exchange;
+        let is_named_by_redirect = response
+            .final_path
+            .as_ref()
+            .is_none_or(|path| strip_query(path).split('/').any(|segment| segment == value));
+        let is_reference = matches!(place, CaptureSpec::Pointer(_))
+            && referenced_noun(place.server_name()).is_some()
+            && has_own_id(response);
+        let is_own = match IdPosition::find(&place, &response.body) {
+            IdPosition::Header => true,
+            IdPosition::Body => is_named_by_redirect && !is_reference,
+            IdPosition::OnlyItem => response.final_path.is_none(),
+            IdPosition::List => false,
+        };
+        let owner = if is_own && is_write(request) {
+            ValueOwner::Response
+        } else {
+            ValueOwner::OtherRecord
+        };
+        Source { index, place, owner }
+    }
+}
+
+fn has_own_id(response: &RecordedResponse) -> bool {
+    response.json.iter().any(|value| ["/id", "/data/id"].contains(&value.pointer.as_str()))
 }
 
 /// A request with its recorded response.
@@ -272,34 +403,29 @@ fn recent_responses(earlier: &[ImportedRequest]) -> impl Iterator<Item = Exchang
     })
 }
 
-fn sent_values(request: &ImportedRequest) -> Vec<String> {
-    let fields = [FieldPlace::Query, FieldPlace::Body].map(|place| list_fields(request, place));
-    fields.into_iter().flatten().map(|(_, value)| value).collect()
-}
-
 fn is_write(request: &ImportedRequest) -> bool {
     !is_read(request.method_or_default(), &request.path)
 }
 
-fn find_segment(segment: &Segment<'_>, earlier: &[ImportedRequest]) -> Option<Source> {
-    let found = recent_responses(earlier).filter_map(|Exchange { index, request, response }| {
+fn find_first_segment(segment: &Segment<'_>, earlier: &[ImportedRequest]) -> Option<(Fit, Source)> {
+    let found = recent_responses(earlier).filter_map(|exchange| {
+        let Exchange { request, response, .. } = exchange;
         let (fit, place) = find_segment_in(segment, request, response)?;
         // A write may only repeat a name that the client has chosen.
         let is_echo = is_write(request)
             && !is_literal_id(segment.id)
             && sent_values(request).iter().any(|sent| sent == segment.id);
-        (!is_echo).then_some((fit, index, place))
+        (!is_echo).then_some((fit, exchange, place))
     });
     // A long ID is the same record wherever it appears, so only its first appearance counts.
     let is_short = !is_distinctive(segment.id);
-    let (fit, index, place) =
-        found.min_by_key(|(fit, index, _)| (is_short && *fit == Fit::Value, *index))?;
-    let is_sure = match fit {
-        Fit::Record => true,
-        Fit::Reference => false,
-        Fit::Value => !is_short,
-    };
-    (is_sure || !segment.is_changed).then_some(Source { index, place })
+    let (fit, exchange, place) =
+        found.min_by_key(|(fit, exchange, _)| (is_short && *fit == Fit::Value, exchange.index))?;
+    let mut source = Source::new(&exchange, place, segment.id);
+    if fit == Fit::Reference {
+        source.owner = ValueOwner::OtherRecord;
+    }
+    Some((fit, source))
 }
 
 fn find_segment_in(
@@ -320,7 +446,10 @@ fn find_segment_in(
     let prefix = format!("{collection}/");
     let in_link = || {
         let text = response.body.contains(&format!("{prefix}{id}")).then_some(response)?;
-        text.find_in_text(&prefix, id, &sent_values(request))
+        let sent = sent_values(request);
+        // In a list, no pattern may have this ID as its first match.
+        text.find_in_text(&prefix, id, &sent)
+            .or_else(|| list_item_patterns(&text.body, &prefix, id, &sent).into_iter().next())
     };
     if let Some(place) = response.find_in_location(collection, id).or_else(in_link) {
         return Some((Fit::Record, place));
@@ -351,14 +480,8 @@ fn guess_create(
             && create.outputs.iter().all(|output| Some(output.marker.as_str()) == marker)
             && sent_values(create).iter().all(|sent| sent != segment.id)
     })?;
-    Some(Source { index, place: CaptureSpec::Pointer("/id".into()) })
+    Some(Source { index, place: CaptureSpec::Pointer("/id".into()), owner: ValueOwner::Response })
 }
-
-/// Members of a response that only enclose its records.
-const WRAPPERS: [&str; 11] = [
-    "content", "data", "hits", "item", "items", "list", "records", "result", "results", "rows",
-    "value",
-];
 
 /// Final path segments that follow the name of a collection.
 const ACTIONS: [&str; 5] = ["add", "create", "list", "new", "search"];
@@ -386,7 +509,7 @@ fn fit_of(
         steps.filter(|step| step.parse::<usize>().is_err() && !WRAPPERS.contains(step)),
     );
     let (name, parents) = steps.split_last().unwrap_or((&"id", &[]));
-    let is_plain_id = ["id", "_id", "uuid", "uid", "key", "slug", "number"].contains(name);
+    let is_plain_id = is_own_id_name(name);
     if !is_plain_id && !is_id_or_key_name(name) {
         return is_distinctive(segment.id).then_some(Fit::Reference);
     }
@@ -395,12 +518,12 @@ fn fit_of(
     let names_collection = |noun: &str| {
         is_path_of(&singular(noun), segment.collection) || is_path_of(noun, segment.collection)
     };
-    let has_own_id =
-        response.json.iter().any(|other| ["/id", "/data/id"].contains(&other.pointer.as_str()));
     Some(match noun {
         None if names_collection(&own_collection) => Fit::Record,
         None => Fit::Value,
-        Some(noun) if has_own_id && is_write(request) && !is_path_of(&noun, &own_collection) => {
+        Some(noun)
+            if has_own_id(response) && is_write(request) && !is_path_of(&noun, &own_collection) =>
+        {
             Fit::Reference
         }
         Some(noun) if names_collection(&noun) => Fit::Record,
@@ -428,30 +551,19 @@ fn singular(collection: &str) -> String {
     }
 }
 
-/// A shorter value may be in a response by chance.
-const MIN_DISTINCTIVE_CHARS: usize = 8;
-
-fn is_distinctive(value: &str) -> bool {
-    value.chars().count() >= MIN_DISTINCTIVE_CHARS
-        && value.contains(|c: char| c.is_ascii_digit())
-        && !value.contains(char::is_whitespace)
-}
-
 fn looks_like_id(segment: &str) -> bool {
     is_literal_id(segment) || (is_distinctive(segment) && !segment.has_placeholder())
 }
 
-fn find_value(value: &str, earlier: &[ImportedRequest]) -> Option<Source> {
-    recent_responses(earlier).find_map(|Exchange { index, request, response }| {
-        let in_json = response.json.iter().find(|found| found.text == value);
-        let in_text = || {
-            let text = response.body.contains(value).then_some(response)?;
-            text.find_in_text("", value, &sent_values(request))
-        };
-        let place = in_json.map(|found| CaptureSpec::Pointer(found.pointer.clone()));
-        let place = place.or_else(|| response.find_in_headers(value)).or_else(in_text)?;
-        Some(Source { index, place })
-    })
+fn find_value_in(value: &str, exchange: &Exchange<'_>) -> Option<CaptureSpec> {
+    let Exchange { request, response, .. } = *exchange;
+    let in_json = response.json.iter().find(|found| found.text == value);
+    let in_text = || {
+        let text = response.body.contains(value).then_some(response)?;
+        text.find_in_text("", value, &sent_values(request))
+    };
+    let place = in_json.map(|found| CaptureSpec::Pointer(found.pointer.clone()));
+    place.or_else(|| response.find_in_headers(value)).or_else(in_text)
 }
 
 /// Without recorded pages, a form's CSRF token is taken to be a hidden field of the last page.
@@ -460,5 +572,5 @@ fn guess_form(field: &Field<'_>, earlier: &[ImportedRequest]) -> Option<Source> 
         recent_responses(earlier).filter(|exchange| exchange.response.is_page).last()?;
     let is_guess =
         field.place == FieldPlace::Body && is_csrf_name(field.name) && page.body.is_empty();
-    is_guess.then(|| Source { index, place: hidden_field(field.name) })
+    is_guess.then(|| Source { index, place: hidden_field(field.name), owner: ValueOwner::Response })
 }

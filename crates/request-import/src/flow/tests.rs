@@ -14,11 +14,11 @@ fn import(text: &str) -> ImportedProtocol {
     imported
 }
 
-/// One line for each request of the setup and each step, with its headers and captures.
+/// One line for each request of the setup and each step that is on, with its headers and captures.
 fn describe(imported: &ImportedProtocol) -> Vec<String> {
     let file = &imported.file;
     let setup = file.client_setup.iter().map(|step| ("setup ", &step.request, &step.capture));
-    let steps = file.flows["main"].iter().map(|step| {
+    let steps = file.flows["main"].iter().filter(|step| step.is_enabled()).map(|step| {
         let spec = file.operations.iter().find(|spec| spec.name == step.operation()).unwrap();
         ("", &spec.request, &spec.capture)
     });
@@ -41,6 +41,10 @@ fn describe(imported: &ImportedProtocol) -> Vec<String> {
         )
     });
     lines.collect()
+}
+
+fn reasons(imported: &ImportedProtocol) -> String {
+    imported.describe_switched_steps().join("\n")
 }
 
 /// `request` is `METHOD PATH BODY`. A response that is a string is a page.
@@ -115,22 +119,27 @@ fn a_recording_of_forms_becomes_a_login_and_steps() {
         [
             format!("setup GET / -> csrf from {field}"),
             "setup POST /login csrf_token=${csrf}&username=${users.name}&password=${users.password}".into(),
-            "GET /groups/".into(),
+            r#"GET /groups/ -> group_id from the pattern <a href="/groups/(\d+)"#.into(),
             format!("GET /groups/add/ -> csrf_2 from {field}"),
-            r#"POST /groups/add/ csrf_token=${csrf_2}&name=${name} -> group_id from the pattern <li>Added <a href="/groups/(\d+)"#.into(),
-            format!("GET /groups/${{group_id}}/change/ -> csrf_2 from {field}"),
-            "POST /groups/${group_id}/delete/ csrf_token=${csrf_2}".into(),
+            r#"POST /groups/add/ csrf_token=${csrf_2}&name=${name} -> group_id_2 from the pattern <a href="/groups/(\d+)"#.into(),
+            format!("GET /groups/${{group_id_2}}/change/ -> csrf_2 from {field}"),
+            "POST /groups/${group_id_2}/delete/ csrf_token=${csrf_2}".into(),
             "GET /groups/".into(),
         ]
     );
-    assert!(imported.file.cookies && imported.needs_users() && imported.file.operations.len() == 5);
+    // An empty list must not fail the pass for a step that is off.
+    assert!(
+        !compile_protocol("custom", imported.file.clone()).unwrap().operations()[0].has_captures()
+    );
+    assert!(imported.file.cookies && imported.needs_users() && imported.file.operations.len() == 8);
+    assert_eq!(json!(imported.file.operations[2].find_by), json!({ "group_id_2": "name" }));
     assert_eq!(json!(imported.file.flows)["main"][2]["set"], json!({ "name": "Editors-${uuid}" }));
-    let notes = imported.notes.join("\n");
+    let notes = imported.notes.join("\n") + &reasons(&imported);
     for expected in [
-        "${group_id} in GET /groups/${group_id}/change/ and 1 more comes from",
-        "Left out, because it logs out: POST /logout.",
+        "${group_id_2} in GET /groups/${group_id_2}/change/ and 1 more comes from",
+        "(POST /logout) is off: it logs out.",
         "Left out, because it got the status 404 in the recording: GET /missing.",
-        ": POST /groups/",
+        "is off: it may delete any existing record that GET /groups/ returns.",
     ] {
         assert!(notes.contains(expected), "{notes}");
     }
@@ -172,7 +181,7 @@ fn a_token_and_ids_of_an_api_become_captures() {
     let lines = describe(&imported);
     assert_eq!(
         lines.iter().filter(|line| line.contains("[Authorization: Bearer ${token}]")).count(),
-        5
+        4
     );
     assert_eq!(
         Vec::from_iter(
@@ -184,10 +193,10 @@ fn a_token_and_ids_of_an_api_become_captures() {
             "GET /products/${product_id}",
             "GET /products/${product_id_2}",
             r#"POST /checkout {"product_id":"${product_id|typed}","sku":"${sku}","count":12} -> order_id from /order_id"#,
-            r#"POST /orders/${order_id}/pay {"coupon_id":11}"#,
         ]
     );
     assert!(imported.notes.concat().contains("by chance: coupon_id = 11"));
+    assert!(reasons(&imported).ends_with("it may change the existing record coupon_id = 11."));
     assert!(
         !imported.file.cookies
             && imported.file.auth.is_none()
@@ -225,7 +234,7 @@ fn only_the_record_that_a_create_returned_is_deleted() {
                 is_kept,
                 "{earlier} {delete}: {lines:?}"
             );
-            assert_eq!(imported.notes.concat().contains("Left out"), !is_kept);
+            assert_eq!(imported.has_step_that_is_off(), !is_kept);
         }
     }
 }
@@ -258,11 +267,12 @@ fn a_record_from_the_login_or_with_a_listed_id_in_a_body_is_not_changed() {
         mutation("Complete", 3),
         mutation("Add", 4),
     ]));
-    assert_eq!(
-        Vec::from_iter(imported.file.operations.iter().map(|spec| &spec.name)),
-        ["get_posts", "add"]
+    assert_eq!(describe(&imported)[1..], ["GET /posts/${post_id}"]);
+    assert!(
+        reasons(&imported).contains(
+            "“complete” (POST /graphql) is off: it may change the existing record id = 3."
+        )
     );
-    assert!(imported.notes.concat().contains("real record: POST /graphql (Complete)."));
 }
 
 #[test]
@@ -281,7 +291,12 @@ fn pauses_last_from_a_response_to_the_next_step() {
     ];
     assert_eq!(
         json!(import(&har(&entries)).file.flows["main"]),
-        json!([{ "do": "get_a", "think": "2400ms" }, { "do": "get_a", "think": "0ms" }, "get_c"])
+        json!([
+            { "do": "get_a", "think": "2400ms" },
+            { "do": "delete_b", "think": "1490ms", "enabled": false, "reason": "may delete the existing record b/1" },
+            { "do": "get_a", "think": "0ms" },
+            "get_c",
+        ])
     );
 }
 
@@ -309,7 +324,7 @@ curl -b jar http://a/groups/$OTHER"#,
         ]
     );
     assert_eq!(json!(imported.file.flows)["main"][0]["set"], json!({ "name": "load-${uuid}" }));
-    assert!(imported.notes.concat().contains("no remaining step supplies: GET /groups/"));
+    assert!(reasons(&imported).contains("is off: it needs a value from the step “put_groups”"));
 }
 
 #[test]
@@ -358,7 +373,8 @@ proptest! {
         let entries = Vec::from_iter(indices.iter().map(|index| recording[*index].clone()));
         if let Ok(imported) = try_import(&har(&entries)) {
             prop_assert!(!json!(imported.file).to_string().contains("SECRET"));
-            prop_assert_eq!(compile_protocol("custom", imported.file).err(), None);
+            let can_run = imported.has_step_that_is_on();
+            prop_assert_eq!(compile_protocol("custom", imported.file).is_ok(), can_run);
         }
     }
 }
@@ -376,8 +392,9 @@ fn a_token_of_any_name_is_not_taken_for_a_listed_id() {
 #[test]
 fn fixed_credentials_do_not_replace_a_captured_token() {
     let imported = import(&format!("{CREATE_AND_DELETE}\ncurl -u ops:secret a:1/stats"));
-    assert_eq!(imported.file, import(CREATE_AND_DELETE).file);
-    assert!(imported.notes.concat().contains("captured token: GET /stats"), "{:?}", imported.notes);
+    assert_eq!(describe(&imported), describe(&import(CREATE_AND_DELETE)));
+    assert!(imported.file.auth.is_none());
+    assert!(reasons(&imported).contains("(GET /stats) is off: it has fixed credentials"));
 }
 
 #[test]
@@ -392,4 +409,118 @@ fn a_pause_of_a_script_gets_a_note() {
     assert!(
         import("curl a:1/a\nsleep 2\ncurl a:1/b").notes.concat().contains("“sleep” was left out")
     );
+}
+
+#[test]
+fn a_possible_write_with_an_existing_id_is_off_in_flows_and_mixes() {
+    let ok = |request: &str| entry(request, 200, &json!({}));
+    let with_token = |entry| with_header(entry, "X-CSRF-Token", "abc");
+    for (recorded, is_on) in [
+        (ok("GET /notes/5"), true),
+        (ok("GET /notes?page=2&_wpnonce=abc"), true),
+        (ok("GET /notes/5/publish?_wpnonce=abc"), false),
+        (ok("GET /act.php?post=5&csrf="), true),
+        (ok("GET /act.php?post=5&csrf=abc"), false),
+        (with_token(ok("GET /notes/5/publish")), false),
+        (ok("GET /pages/about/delete"), false),
+        (redirect("GET /notes/5/done", "/notes"), false),
+        (redirect("GET /done?note=5", "/notes"), false),
+        (redirect("GET /notes/5", "https://www.a/notes/5/"), true),
+        (redirect("GET /old", "/notes"), true),
+        (ok("POST /save note_id=5&text=a"), false),
+        (ok("POST /save note_id=0&count=5"), true),
+        (ok(r#"POST /vote {"product":12}"#), false),
+        (ok(r#"POST /rpc {"jsonrpc":"2.0","id":5,"method":"add"}"#), true),
+        (ok("POST /notes/5/comments text=a"), false),
+        (entry("POST /notes/5/comments text=a", 200, &json!({ "id": 8, "note_id": 5 })), true),
+        (entry("POST /notes/5/comments text=a", 200, &json!({ "id": 5 })), false),
+        (entry("POST /notes/5/comments text=a", 201, &json!({ "id": 5 })), true),
+        (entry("POST /notes/5/copy a=b", 201, &json!({ "id": 8 })), true),
+        (entry("POST /save id=5", 201, &json!({ "id": 5 })), false),
+        (entry("POST /save id=5", 200, &json!({ "request_id": 8 })), false),
+        (entry("POST /notes/5/edit a=b", 201, &json!({ "id": 8 })), false),
+        (redirect("POST /orders product_id=12", "/orders/8"), true),
+        (redirect("POST /save product_id=12", "/products/12"), false),
+        (ok("POST /signup user=ann&password=SECRET"), false),
+    ] {
+        let mut entries = [entry("GET /products", 200, &json!([{ "id": 12 }])), recorded];
+        entries[1]["_resourceType"] = json!("xhr");
+        let (flow, mix) = (import(&har(&entries)), crate::import_protocol(&har(&entries)).unwrap());
+        let switches = [
+            flow.file.flows["main"][1].is_enabled(),
+            mix.file.operations[1].off_by_default.is_none(),
+        ];
+        assert_eq!(switches, [is_on; 2], "{}", entries[1]);
+        assert!(!format!("{flow:?}{mix:?}").contains("SECRET"));
+        assert!(flow.notes_for_form.concat().contains("even a GET may delete"));
+    }
+}
+
+#[test]
+fn a_write_that_lacks_a_part_is_off() {
+    for (command, missing) in [
+        ("curl a:1/$1 -d a=b", Some("the argument $1")),
+        ("curl a:1/notes --json @note.json", Some("its body")),
+        (
+            "curl a:1/notes -H \"X-Tenant: $TENANT\" -d a=b",
+            Some("the value of a variable in X-Tenant"),
+        ),
+        ("curl -X POST a:1/notes\n -d a=b", Some("the line with -d")),
+        ("curl 'a:1/notes?token=SECRET' -d a=b", Some("the value of token")),
+        ("curl a:1/notes -H \"Authorization: Bearer $TOKEN\" -d a=b", None),
+        ("curl -X PUT a:1/kv/$KEY -d $VALUE", None),
+        ("curl a:1/notes -H \"X-Tenant: $TENANT\"", None),
+    ] {
+        let reasons = reasons(&import(&format!("curl a:1/\n{command}")));
+        assert!(
+            missing.map_or(reasons.is_empty(), |part| reasons.contains(&format!("lacks {part}"))),
+            "{command}: {reasons}"
+        );
+    }
+}
+
+#[test]
+fn allowing_a_step_gives_consent_only_to_it_and_switches_on_its_dependents() {
+    let mut imported = import(
+        "ID=$(curl a:1/notes | jq -r '.[0].id')\n\
+         REV=$(curl -X PUT a:1/notes/$ID -d a=b | jq -r .rev)\n\
+         curl a:1/revisions/$REV\n\
+         curl -X DELETE a:1/notes/$ID",
+    );
+    assert_eq!((describe(&imported).len(), imported.file.version), (1, 5));
+    assert!(
+        imported.allow_step("put").unwrap_err().ends_with("delete_notes, get_revisions, put_notes")
+    );
+    imported.allow_step("get_revisions").unwrap();
+    assert_eq!(describe(&imported).len(), 1);
+
+    imported.allow_step("put_notes").unwrap();
+    let consents = imported.file.operations.iter().map(|spec| spec.changes_listed_records);
+    assert_eq!(Vec::from_iter(consents), [false, true, false, false]);
+    assert!(
+        reasons(&imported)
+            .contains("is allowed: it may change any existing record that GET /notes returns.")
+    );
+    assert_eq!(compile_protocol("custom", imported.file).unwrap().flows()[0].steps.len(), 3);
+}
+
+#[test]
+fn the_type_of_its_input_makes_a_field_a_password() {
+    let text = har(&[
+        entry("GET /login", 200, &json!("<input name=u><input name=p type=password>")),
+        entry("POST /login u=ann&p=SECRET%21word", 200, &json!({})),
+        entry("GET /notes?p=2", 200, &json!({})),
+        entry("GET /unlock?p=SECRET", 200, &json!({})),
+        entry(r#"POST /confirm {"again":"SECRET!word"}"#, 200, &json!({})),
+    ]);
+    let (flow, mix) = (import(&text), crate::import_protocol(&text).unwrap());
+    assert_eq!(
+        describe(&flow)[1..],
+        [
+            "setup POST /login u=${users.name}&p=${users.password}",
+            "GET /notes?p=2",
+            "GET /unlock?p="
+        ]
+    );
+    assert!(!format!("{flow:?}{mix:?}").contains("SECRET"));
 }

@@ -12,10 +12,11 @@ use super::{
     DocumentedOperation, Server, first_server, has_location, is_required, parameter_name,
     resolve_ref,
 };
-use crate::existing_records::CHANGES_SELECTED_RECORDS;
+use crate::evidence::{Evidence, RequestSource};
 use crate::imported_request::ImportedRequest;
 use crate::notes::Notes;
 use crate::placeholders::escape_unintended_placeholders;
+use crate::risk::{CHANGES_SELECTED_RECORDS, LOGS_IN_WITHOUT_PASSWORD};
 use crate::service_filter::LOGIN_ENDPOINTS;
 use crate::urls::last_path_segment;
 
@@ -57,12 +58,15 @@ pub(super) fn build_request(
     let changes_selection = is_post
         && keyed.is_none()
         && changes_selected_records(path, &field_names(document, operation, &parameters));
+    let risk = is_login
+        .then_some(LOGS_IN_WITHOUT_PASSWORD)
+        .or(changes_selection.then_some(CHANGES_SELECTED_RECORDS));
     let created = own.filter(|_| is_post);
     ImportedRequest {
         method: Some(method),
         origin,
         path: format!("{base_path}{}", resolve(&filled_path)),
-        risk: changes_selection.then_some(CHANGES_SELECTED_RECORDS),
+        evidence: Evidence { source: RequestSource::ApiDescription, risk, ..Evidence::default() },
         reference_name: created.map(|collection| collection.reference_name.clone()),
         headers,
         auth: super::operation_auth(document, operation, notes),
@@ -70,7 +74,7 @@ pub(super) fn build_request(
         id_place: created.map(|collection| CaptureSpec::Pointer(collection.id_pointer.clone())),
         token: token_pointer.map(CaptureSpec::Pointer),
         body,
-        is_generated: true,
+
         ..ImportedRequest::default()
     }
 }

@@ -1,5 +1,7 @@
 //! The messages about a run that the page and the CLI share.
 
+use std::collections::BTreeSet;
+
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
     LiveRunPhase, LiveSnapshot, RunEndReason, RunView,
@@ -118,12 +120,30 @@ pub fn existing_records_warning(plans: &[&Plan]) -> Option<String> {
         operations.map(|(name, records)| format!("“{name}” ({})", records.label())).collect();
     names.sort_unstable();
     names.dedup();
-    (!names.is_empty()).then(|| {
+    let by_requests = (!names.is_empty()).then(|| {
         format!(
             "The load may update or delete records that it did not create: {}.",
             names.join(", ")
         )
-    })
+    });
+
+    let allowed =
+        plans.iter().flat_map(|plan| plan.step_states()).filter(|(_, state)| state.is_on());
+    let allowed = BTreeSet::from_iter(allowed.filter_map(|(name, state)| {
+        Some(format!(
+            "The step “{name}” is allowed: it {}.",
+            state.reason()?.replace(char::is_control, " ")
+        ))
+    }));
+    by_requests.into_iter().chain(allowed).reduce(|all, sentence| all + " " + &sentence)
+}
+
+/// `None` if the plan's flows send all their steps.
+pub fn describe_steps_that_are_off(plan: &Plan) -> Option<String> {
+    let off = plan.step_states().into_iter().filter(|(_, state)| !state.is_on());
+    let names = Vec::from_iter(off.map(|(name, _)| format!("“{name}”")));
+    (!names.is_empty())
+        .then(|| format!("These steps are off, and are not sent: {}.", names.join(", ")))
 }
 
 /// Names the headers and fields of these plans that seem to have a credential, except the headers

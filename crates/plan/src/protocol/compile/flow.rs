@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::ProtocolCompiler;
 use crate::plan::duration::parse_duration_to_millis;
 use crate::protocol::encoding::PlaceholderEncoding;
-use crate::protocol::file::{FlowStepSpec, OperationSpec, ProtocolFile};
+use crate::protocol::file::{CaptureSpec, FlowStepSpec, OperationSpec, ProtocolFile};
 use crate::protocol::flow::{Flow, FlowStep, MAX_FLOW_STEPS};
 use crate::protocol::operation::{CleanupRule, Operation};
 use crate::protocol::placeholder::{
@@ -16,7 +16,9 @@ use crate::protocol::placeholder::{
 };
 use crate::protocol::provenance::{CapturedId, FlowRecords, StepRecords, is_implied_pool};
 use crate::protocol::record_access::RecordAccess;
+use crate::protocol::step_state::{StepState, list_unneeded_values};
 use crate::protocol::template::TextTemplate;
+use crate::protocol::template_text::mentions_exactly;
 
 const MAX_FLOWS: usize = 100;
 
@@ -33,7 +35,10 @@ impl ProtocolCompiler {
         if operations.len() != file.operations.len() {
             return Vec::new();
         }
+        let unneeded = list_unneeded_values(file);
         for (op, (spec, operation)) in file.operations.iter().zip(&mut *operations).enumerate() {
+            self.check_find_by(op, spec, file);
+            operation.captures.retain(|name, _| !unneeded.contains(name));
             operation.access = RecordAccess::for_operation(spec, file);
             operation.pass_names = self.find_pass_names(spec, operation);
             operation.picks_at_random = !spec.has_named_pool() && !spec.capture.is_empty();
@@ -57,8 +62,38 @@ impl ProtocolCompiler {
         }
         let flows = file.flows.iter().zip(&records.steps).take(MAX_FLOWS);
         flows
-            .map(|((name, steps), records)| self.compile_flow(name, steps, records, operations))
+            .map(|((name, steps), records)| {
+                let states = StepState::list(file, steps);
+                self.check_flow(name, &states, operations);
+                Flow {
+                    name: name.clone(),
+                    steps: self.compile_flow_steps(name, steps, &states, records, operations),
+                }
+            })
             .collect()
+    }
+
+    fn check_find_by(&mut self, op: usize, spec: &OperationSpec, file: &ProtocolFile) {
+        for (capture, value) in &spec.find_by {
+            let mut fixed_values =
+                file.flows.values().flatten().flat_map(FlowStepSpec::fixed_values);
+            let is_in_body = matches!(
+                spec.capture.get(capture),
+                Some(CaptureSpec::Pointer(_) | CaptureSpec::Regex(_))
+            );
+            let problem = if !is_in_body {
+                format!("add the capture “{capture}”, with a pointer or a regex")
+            } else if !fixed_values
+                .any(|(name, text)| name == value && mentions_exactly(text, "uuid"))
+            {
+                format!(
+                    "“{value}” must be the name of a value in a step's “set” that has ${{uuid}}"
+                )
+            } else {
+                continue;
+            };
+            self.add_problem(&format!("operations.{op}.find_by.{capture}"), problem);
+        }
     }
 
     fn find_pass_names(&self, spec: &OperationSpec, operation: &Operation) -> Vec<String> {
@@ -72,16 +107,10 @@ impl ProtocolCompiler {
             Placeholder::Named(name) if is_from_pass(name) => Some(name.clone()),
             _ => None,
         });
-        BTreeSet::from_iter(names).into_iter().collect()
+        BTreeSet::from_iter(names.chain(spec.find_by.values().cloned())).into_iter().collect()
     }
 
-    fn compile_flow(
-        &mut self,
-        name: &str,
-        specs: &[FlowStepSpec],
-        records: &[StepRecords],
-        operations: &[Operation],
-    ) -> Flow {
+    fn check_flow(&mut self, name: &str, states: &[StepState], operations: &[Operation]) {
         let field_path = format!("flows.{name}");
         if !is_identifier(name) || name == "all" {
             let text = format!(
@@ -92,13 +121,26 @@ impl ProtocolCompiler {
         } else if operations.iter().any(|operation| operation.name == name) {
             self.add_problem(&field_path, "an operation has the same name: rename one of them");
         }
-        if specs.is_empty() || specs.len() > MAX_FLOW_STEPS {
+        if states.is_empty() || states.len() > MAX_FLOW_STEPS {
             self.add_problem(&field_path, format!("needs 1 to {MAX_FLOW_STEPS} steps"));
+        } else if !states.iter().any(StepState::is_on) {
+            self.add_problem(&field_path, "all its steps are off: switch one on");
         }
+    }
+
+    /// Those that are on.
+    fn compile_flow_steps(
+        &mut self,
+        flow: &str,
+        specs: &[FlowStepSpec],
+        states: &[StepState],
+        records: &[StepRecords],
+        operations: &[Operation],
+    ) -> Vec<FlowStep> {
         let mut supplied = BTreeSet::new();
         let mut steps = Vec::new();
         for (index, (spec, records)) in specs.iter().zip(records).enumerate().take(MAX_FLOW_STEPS) {
-            let field_path = format!("{field_path}.{index}");
+            let field_path = format!("flows.{flow}.{index}");
             let Some(op) =
                 operations.iter().position(|operation| operation.name == spec.operation())
             else {
@@ -112,6 +154,9 @@ impl ProtocolCompiler {
                 self.add_problem(&field_path, text);
                 continue;
             };
+            if !states[index].is_on() {
+                continue;
+            }
             let operation = &operations[op];
             supplied.extend(spec.fixed_values().map(|(name, _)| name));
             self.check_step_inputs(&field_path, operation, &supplied, records);
@@ -126,7 +171,7 @@ impl ProtocolCompiler {
                 fixed_values: self.compile_fixed_values(&field_path, spec),
             });
         }
-        Flow { name: name.into(), steps }
+        steps
     }
 
     /// `supplied` are the names of the values that the pass has at this step.

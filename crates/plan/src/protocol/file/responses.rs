@@ -21,6 +21,17 @@ pub enum CaptureSpec {
     Location(#[cfg_attr(test, schemars(with = "String"))] CapturePattern),
 }
 
+impl CaptureSpec {
+    /// What the server calls the value. A pattern usually contains that name.
+    pub fn server_name(&self) -> &str {
+        match self {
+            CaptureSpec::Pointer(pointer) => pointer.rsplit('/').next().unwrap_or_default(),
+            CaptureSpec::Header(name) | CaptureSpec::Cookie(name) => name,
+            CaptureSpec::Regex(pattern) | CaptureSpec::Location(pattern) => pattern.as_str(),
+        }
+    }
+}
+
 impl std::fmt::Display for CaptureSpec {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {

@@ -1,0 +1,60 @@
+//! Switches the steps of flows on and off, for imports, the page and `--allow-step`.
+
+use super::existing_records::ExistingRecords;
+use super::file::{FlowStepOptions, ProtocolFile};
+use super::provenance::{CapturedId, FlowRecords};
+use super::step_state::StepState;
+
+/// Switches all steps of an operation, and those that need their values.
+pub fn switch_steps(file: &mut ProtocolFile, operation: &str, is_on: bool) {
+    edit_steps(file, |step, state| {
+        if state.is_off_as_dependent() {
+            step.enabled = true;
+            step.reason = None;
+        }
+        if step.operation == operation {
+            step.enabled = is_on;
+        }
+    });
+    switch_off_dependent_steps(file);
+    if is_on {
+        add_consent(file, operation);
+    }
+}
+
+/// Makes the file state which steps lack a value.
+pub fn switch_off_dependent_steps(file: &mut ProtocolFile) {
+    edit_steps(file, |step, state| {
+        if step.enabled && step.reason.is_none() && !state.is_on() {
+            step.enabled = false;
+            step.reason = state.describe_dependency();
+        }
+    });
+}
+
+fn edit_steps(file: &mut ProtocolFile, edit: impl Fn(&mut FlowStepOptions, &StepState)) {
+    let states = Vec::from_iter(file.flows.values().flat_map(|steps| StepState::list(file, steps)));
+    for (step, state) in file.flows.values_mut().flatten().zip(&states) {
+        let mut options = step.to_options();
+        edit(&mut options, state);
+        *step = options.into();
+    }
+}
+
+/// A user who allows a step despite its reason accepts that it changes the listed records.
+fn add_consent(file: &mut ProtocolFile, operation: &str) {
+    // Steps may be allowed in any order.
+    let mut with_all_steps = file.clone();
+    edit_steps(&mut with_all_steps, |step, _| step.enabled = true);
+    let records = FlowRecords::new(&with_all_steps).steps;
+    let mut steps = file.flows.values().flatten().zip(records.iter().flatten());
+    let is_needed = steps.any(|(step, records)| {
+        let changes_foreign_id = records.existing == Some(ExistingRecords::Listed)
+            || records.changed_ids.iter().any(|id| matches!(id, CapturedId::Setup(_)));
+        let is_allowed = step.is_enabled() && step.reason().is_some();
+        step.operation() == operation && is_allowed && changes_foreign_id
+    });
+    for spec in file.operations.iter_mut().filter(|spec| spec.name == operation) {
+        spec.changes_listed_records |= is_needed;
+    }
+}

@@ -1,0 +1,161 @@
+//! Finds the login of a flow, which each client sends once with its own credentials.
+
+use std::collections::BTreeSet;
+
+use fwit_plan::protocol::RequestEffect;
+use fwit_plan::protocol::edit::strip_query;
+use fwit_plan::secret::{is_csrf_name, is_literal_secret, is_secret_name};
+
+use super::preview_operation;
+use crate::credentials::{api_key_template, auth_spec_from_header};
+use crate::fields::{FieldPlace, list_fields, replace_fields};
+use crate::id_names::letters_in_lower_case;
+use crate::imported_protocol::USERS_FILE;
+use crate::imported_request::ImportedRequest;
+use crate::placeholders::{KEY_PLACEHOLDER, Placeholders, VALUE_PLACEHOLDER};
+use crate::risk::LOGIN_WORDS;
+
+/// Endings of the fields that name the user, the most specific first.
+const USER_FIELD_ENDINGS: [&str; 6] = ["username", "email", "login", "user", "userid", "name"];
+
+pub(super) struct Login {
+    index: usize,
+    label: String,
+    /// Whether later requests send a value of its response as their secret.
+    pub yields_token: bool,
+    has_user: bool,
+    has_api_key: bool,
+}
+
+fn is_password_field(name: &str) -> bool {
+    let name = letters_in_lower_case(name);
+    ["password", "passwd", "pwd", "pass", "passphrase"]
+        .iter()
+        .any(|end| name.trim_end_matches(']').ends_with(end))
+}
+
+/// The names of the fields with the user and the password.
+fn find_credential_fields(request: &ImportedRequest) -> Option<(String, String)> {
+    let names =
+        Vec::from_iter(list_fields(request, FieldPlace::Body).into_iter().map(|field| field.0));
+    let mut passwords = names
+        .iter()
+        .enumerate()
+        .filter(|(_, name)| is_password_field(name) || request.passwords.has_field(name));
+    let (position, password) = passwords.next()?;
+    // A form with two of them sets a password.
+    if passwords.next().is_some() {
+        return None;
+    }
+    let others = || names.iter().filter(|name| *name != password && !is_csrf_name(name));
+    let named = USER_FIELD_ENDINGS.iter().find_map(|ending| {
+        others().find(|name| letters_in_lower_case(name).trim_end_matches(']').ends_with(ending))
+    });
+    let user = named.or_else(|| names[..position].last().filter(|name| !is_csrf_name(name)))?;
+    Some((user.clone(), password.clone()))
+}
+
+fn yields_token(request: &ImportedRequest, later: &[ImportedRequest]) -> bool {
+    let secrets = || {
+        later
+            .iter()
+            .flat_map(|later| &later.headers)
+            .filter(|(name, _)| is_secret_name(name) && !is_csrf_name(name))
+    };
+    request.outputs.iter().any(|output| secrets().any(|(_, value)| value.contains(&output.marker)))
+}
+
+/// Finds the first login, and replaces its credentials by placeholders.
+pub(super) fn prepare_login(requests: &mut [ImportedRequest]) -> Option<Login> {
+    let yields_token = |index: usize| yields_token(&requests[index], &requests[index + 1..]);
+    let is_form_login = |request: &ImportedRequest| {
+        let path = letters_in_lower_case(strip_query(&request.path));
+        let sets_cookie =
+            request.response.as_ref().is_some_and(|response| response.cookies().next().is_some());
+        let is_signup = ["register", "signup"].iter().any(|word| path.contains(word));
+        // A setup is sent without asking, so a form that edits a user must not pass for the login.
+        let may_begin_session = sets_cookie
+            && RequestEffect::from_spec(&preview_operation(request)) < RequestEffect::Action;
+        (may_begin_session || LOGIN_WORDS.iter().any(|word| path.contains(word)))
+            && !is_signup
+            && find_credential_fields(request).is_some()
+    };
+    let index = (0..requests.len())
+        .find(|index| yields_token(*index) || is_form_login(&requests[*index]))?;
+    let yields_token = yields_token(index);
+    let request = &mut requests[index];
+    let credentials = find_credential_fields(request);
+    if let Some((user, password)) = &credentials {
+        // A command's variables have become placeholders, which count as values here.
+        request.body = request
+            .body
+            .take()
+            .map(|body| body.replace(VALUE_PLACEHOLDER, "-").replace(KEY_PLACEHOLDER, "-"));
+        replace_fields(request, &mut |field| match field.name {
+            name if name == user => Some(format!("${{{USERS_FILE}.name")),
+            name if name == password => Some(format!("${{{USERS_FILE}.password")),
+            _ => None,
+        });
+    }
+    let has_api_key = replace_first_secret(request);
+    Some(Login {
+        index,
+        label: request.label(),
+        yields_token,
+        has_user: credentials.is_some(),
+        has_api_key,
+    })
+}
+
+/// Makes a secret in the body, or else in `Authorization`, the run's key.
+fn replace_first_secret(request: &mut ImportedRequest) -> bool {
+    let mut is_found = false;
+    replace_fields(request, &mut |field| {
+        let is_secret = field.place == FieldPlace::Body
+            && is_literal_secret(field.name, field.value)
+            && !is_csrf_name(field.name);
+        (is_secret && !std::mem::replace(&mut is_found, true)).then(|| "${api_key".into())
+    });
+    let header = request.headers.iter_mut().find(|(name, value)| {
+        name.eq_ignore_ascii_case("authorization") && !value.has_placeholder()
+    });
+    let Some((name, value)) = header.filter(|_| !is_found) else { return is_found };
+    let auth = auth_spec_from_header(name, value);
+    *value = api_key_template(&auth);
+    true
+}
+
+impl Login {
+    /// The indices of the login, of its form, and of the requests that supply their values.
+    pub fn setup_requests(&self, requests: &[ImportedRequest]) -> BTreeSet<usize> {
+        let path = strip_query(&requests[self.index].path);
+        let mut setup = BTreeSet::from([self.index]);
+        for (index, request) in requests[..self.index].iter().enumerate().rev() {
+            let final_path =
+                request.response.as_ref().and_then(|response| response.final_path.as_deref());
+            let is_form = strip_query(final_path.unwrap_or(&request.path)) == path;
+            let is_needed = request
+                .outputs
+                .iter()
+                .any(|output| setup.iter().any(|user| requests[*user].contains(&output.marker)));
+            if is_form || is_needed {
+                setup.insert(index);
+            }
+        }
+        setup
+    }
+
+    pub fn describe(&self) -> String {
+        let mut text =
+            format!("{} is the login, which each client sends once before the load.", self.label);
+        if self.has_user {
+            text += &format!(
+                " Supply the data file “{USERS_FILE}” with the columns name and password, one row for each client: in the form, or with --data {USERS_FILE}=FILE."
+            );
+        }
+        if self.has_api_key {
+            text += " Pass its other secret in the Credentials field, or with --key-env.";
+        }
+        text
+    }
+}
