@@ -78,6 +78,8 @@ pub(crate) enum Change<'a> {
         step: &'a TeardownStep,
         setups: Setups<'a>,
     },
+    /// It was created only to detect an upsert, so no consent covers it.
+    AdditionalItem(&'a PoolItem),
     CleanupItem {
         item: &'a PoolItem,
         must_exist: bool,
@@ -119,6 +121,7 @@ impl Ledger {
             }
             Change::SetupCapture { access, id, setups } => ground_for_setup_id(access, id, setups),
             Change::Teardown { step, setups } => ground_for_teardown(step, setups),
+            Change::AdditionalItem(item) => self.prove_new(item),
             Change::CleanupItem { item, must_exist } => self.ground_in_cleanup(item, must_exist),
             Change::CleanupCounter { existed: Some(false) } | Change::CleanupKey => {
                 Ok(Ground::UniqueValue)

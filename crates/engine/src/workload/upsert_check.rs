@@ -131,11 +131,8 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
 
     /// Deletes an item that was created only to detect an upsert, if it has proven to be new.
     pub async fn delete_additional_item(&self, op: usize, item: SharedPoolItem, node: u16) {
-        let authorization = self
-            .session
-            .ledger
-            .borrow()
-            .authorize(Change::CleanupItem { item: &item.borrow(), must_exist: true });
+        let authorization =
+            self.session.ledger.borrow().authorize(Change::AdditionalItem(&item.borrow()));
         if authorization.is_err() {
             return;
         }

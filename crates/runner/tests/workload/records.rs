@@ -362,3 +362,12 @@ fn a_token_in_a_credential_header_names_no_record() {
         file.flows[0].completed > 5 && file.health.warning(WarningKind::RequestsWithheld).is_none()
     );
 }
+
+#[test]
+fn a_flow_deletes_its_additional_record_if_that_id_equals_a_literal_by_chance() {
+    let mut scenario = scenario(Source::Create, Path::Flow, FORMS[0]);
+    scenario.protocol()["operations"][0]["request"]["body"]["price"] = json!(6_002);
+    let api = start_server(Server::Status201);
+    scenario.trial(&api);
+    assert_eq!(api.state().requests_to("DELETE", "/notes/6002").len(), 1);
+}
