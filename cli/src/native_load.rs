@@ -18,7 +18,7 @@ use fwit_native_transport::cpu_usage::CpuUsageSampler;
 use fwit_native_transport::runs::{NativeRun, execute_native_experiment, execute_native_run};
 use fwit_native_transport::transport::NativeTransport;
 use fwit_plan::plan::{ClusterConfig, Plan};
-use fwit_plan::secret::SecretMask;
+use fwit_plan::secret::Redactor;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::health::DisturbanceKind;
@@ -170,7 +170,7 @@ pub struct NativeHost<'a> {
     frontend: Box<dyn Frontend + 'a>,
     checkpoints: RefCell<RunCheckpointWriter>,
     cpu: CpuMonitor,
-    key_mask: RefCell<SecretMask>,
+    redactor: RefCell<Redactor>,
 }
 
 impl<'a> NativeHost<'a> {
@@ -184,7 +184,7 @@ impl<'a> NativeHost<'a> {
             frontend: Box::new(frontend),
             checkpoints: RunCheckpointWriter::new(checkpoint).into(),
             cpu: CpuMonitor::default(),
-            key_mask: SecretMask::for_api_key(None).into(),
+            redactor: Redactor::for_api_key(None).into(),
         }
     }
 }
@@ -211,7 +211,7 @@ impl TaskHost for NativeHost<'_> {
         api_key: &mut Option<String>,
     ) -> Result<Vec<NativeTransport>, String> {
         let transports = self.frontend.connect(plans, api_key);
-        self.key_mask.replace(SecretMask::for_api_key(api_key.as_deref()));
+        self.redactor.replace(Redactor::for_api_key(api_key.as_deref()));
         transports.map_err(|error| format!("{error:#}"))
     }
 
@@ -241,13 +241,16 @@ impl TaskHost for NativeHost<'_> {
         if error != RunStartError::NoNodeResponds {
             return error.into();
         }
-        let text = match probe_first_node(transport, cluster, self.clock()).await {
-            None => return error.to_string().into(),
-            Some((node, TransportError::Network(cause))) => format!("{node}: {cause}. {error}"),
-            Some((node, TransportError::Tls(cause))) => format!("{node}: {cause}."),
-            Some((_, cause)) => format!("{cause}."),
+        let Some((node, failure)) = probe_first_node(transport, cluster, self.clock()).await else {
+            return error.to_string().into();
         };
-        self.key_mask.borrow().apply(&text).into()
+        let cause = self.redactor.borrow().redact(&failure.message());
+        let text = match failure {
+            TransportError::Network(_) => format!("{node}: {cause}. {error}"),
+            TransportError::Tls(_) => format!("{node}: {cause}."),
+            _ => format!("{cause}."),
+        };
+        text.into()
     }
 
     fn report_disturbances(&self, monitor: &mut DisturbanceMonitor, now: Micros) {

@@ -4,7 +4,7 @@ use std::fmt;
 
 use anyhow::Context;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
-use fwit_plan::secret::SecretMask;
+use fwit_plan::secret::{Redactor, SecretMask};
 
 /// A key and the header that carries it.
 #[derive(Clone)]
@@ -46,7 +46,7 @@ impl GatewayApiKey {
 
     /// Replaces the key, in any encoding.
     pub fn redact(&self, text: &str) -> String {
-        self.mask.apply(text)
+        Redactor::default().with_mask(self.mask.clone()).redact(&text.into())
     }
 
     /// Removes the headers of a response that contain the key.

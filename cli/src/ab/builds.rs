@@ -544,7 +544,7 @@ fn probe_cluster(
     })?;
     let protocol = &cluster.protocol;
     let statuses =
-        replies.iter().filter_map(|reply| protocol.parse_node_status(reply.text.as_deref()?));
+        replies.iter().filter_map(|reply| protocol.parse_node_status(reply.unmasked_text()?));
     let has_leader = !protocol.supports_leader_discovery()
         || statuses.into_iter().any(|status| {
             status.is_leader == Some(true)

@@ -252,7 +252,7 @@ impl Transport for VirtualTimeServer {
         Ok(TransportResponse {
             status,
             bytes: text.len() as u64,
-            text: Some(text),
+            text: Some(text.into()),
             ..TransportResponse::default()
         })
     }
@@ -286,7 +286,7 @@ impl EventStream for VirtualEventStream {
         }
         loop {
             if let Some(message) = subscription.next_message() {
-                return Ok(EventStreamItem::Message(message, self.clock.now()));
+                return Ok(EventStreamItem::Message(message.into(), self.clock.now()));
             }
             self.clock.sleep_until(self.clock.now() + STREAM_POLL_INTERVAL).await;
         }

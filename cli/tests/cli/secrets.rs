@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
 use fwit_analysis::experiment::read_and_analyze_experiment;
 use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
 use fwit_analysis::run::view::Percentile;
@@ -182,8 +184,7 @@ fn saved_files(folder: &Path) -> Vec<PathBuf> {
 }
 
 fn unpack(packed: &str) -> String {
-    use base64::Engine as _;
-    let bytes = base64::engine::general_purpose::STANDARD.decode(packed).unwrap();
+    let bytes = BASE64.decode(packed).unwrap();
     let mut text = String::new();
     flate2::read::GzDecoder::new(&bytes[..]).read_to_string(&mut text).unwrap();
     text
@@ -324,4 +325,122 @@ fn every_command_that_writes_a_plan_warns_of_its_secrets() {
         let printed = crate::run_line(folder.path(), line);
         assert!(printed.text.contains("“api_key” looks like a credential"), "{line}: {printed:?}");
     }
+}
+
+/// Every encoding changes a secret that ends like this.
+const SIGNS: &str = "/+=z";
+/// How a server may quote a secret.
+const ENCODINGS: [fn(&str) -> String; 6] = [
+    |secret| secret.into(),
+    |secret| secret.replace('/', r"\/"),
+    |secret| secret.replace('=', r"\u003d"),
+    fwit_plan::protocol::encode_query_value,
+    |secret| secret.replace('/', "&#x2F;"),
+    |secret| BASE64.encode(secret),
+];
+const FLOW_SOURCES: [&str; 6] = [
+    "Unsaved7token",
+    "Unsaved7cookie",
+    "Unsaved7cell",
+    "Unsaved7header",
+    "Literal7set",
+    "Literal7choice",
+];
+
+fn flow_with_secrets(url: &str) -> Value {
+    let write = |name: &str, request: Value| json!({ "name": name, "kind": "write", "pool": "none", "request": request });
+    let mut login = write("login", json!({ "method": "POST", "path": "/keys" }));
+    login["capture"] = json!({ "a": { "pointer": "/token" } });
+    let headers = json!({ "Authorization": "Bearer ${b}", "X-Token": format!("${{choice(Literal7choice{SIGNS})}}"), "X-Cell": "${users.word}" });
+    let revoke = write(
+        "revoke",
+        json!({ "method": "POST", "path": "/keys/revoke", "headers": headers, "body": { "token": "${a}" } }),
+    );
+    login["always_creates"] = json!(true);
+    let steps = json!([{ "do": "login", "set": { "b": format!("Literal7set{SIGNS}") } }, "revoke"]);
+    let protocol = json!({ "title": "API", "cookies": true, "operations": [login, revoke], "flows": { "main": steps } });
+    json!({ "cluster": { "protocol": "custom", "custom": protocol, "nodes": [url] }, "load": { "clients": 1, "warmup_s": 0, "think_ms": 0, "think_jitter_ms": 0 } })
+}
+
+fn assert_no_secrets_in(outputs: &[(String, String)], case: &str) {
+    // Base64 of the first six bytes.
+    let encoded = [UNSAVED, LITERAL].map(|start| BASE64.encode(&start[..6]));
+    for (name, text) in outputs {
+        assert_eq!(secrets_in(text), [""; 0], "{case}: {name}");
+        assert!(!encoded.iter().any(|start| text.contains(start)), "{case}: {name}");
+    }
+}
+
+#[test]
+fn no_secret_of_a_flow_reaches_an_output_in_any_encoding() {
+    for encode in ENCODINGS {
+        let quoted = FLOW_SOURCES.map(|source| encode(&format!("{source}{SIGNS}"))).join(" ");
+        let api = RestApi::default();
+        // Only the name of its field shows that the last one is a secret.
+        let error = format!(
+            r#"{{"error": "refused {quoted} Unsaved7new/", "refresh_token": "Unsaved7new\/"}}"#
+        );
+        api.respond_instead(move |request, _| Some(match request.path.as_str() {
+"/keys" => (200, json!({ "token": format!("Unsaved7token{SIGNS}"), "cookies": [format!("s=Unsaved7cookie{SIGNS}")] })),
+"/keys/revoke" => (403, json!(error)),
+_ => (200, json!({})),
+}));
+        let folder = TempDir::new().unwrap();
+        let folder = folder.path();
+        fs::create_dir(folder.join("out")).unwrap();
+        fs::write(folder.join("plan.json"), flow_with_secrets(&api.serve()).to_string()).unwrap();
+        fs::write(folder.join("users.csv"), format!("word\nUnsaved7cell{SIGNS}\n")).unwrap();
+
+        let mut outputs = Vec::new();
+        for flags in
+            ["--trial", "-n 2 --cleanup --details -o out/run.json --junit j --markdown m --log l"]
+        {
+            let line = format!(
+                "run plan.json --native --data users=users.csv -H X-Api-Key:Unsaved7header{SIGNS} {flags}"
+            );
+            let printed = format!("{:?}", crate::run_line(folder, &line));
+            assert!(printed.contains("refused …"), "{printed}");
+            outputs.push((flags.into(), printed));
+        }
+        let sent = api.state().requests_to("POST", "/keys/revoke")[0].clone();
+        assert_eq!(secrets_in(&format!("{sent:?}{}", sent.json())).len(), FLOW_SOURCES.len());
+
+        let read = |name: &str| fs::read_to_string(folder.join(name)).unwrap();
+        outputs.extend(["j", "m", "l"].map(|name| (name.into(), read(name))));
+        let mut saved: Value = serde_json::from_str(&read("out/run.json")).unwrap();
+        assert!(saved["plan"].take().to_string().contains("Literal7set"));
+        outputs.push(("the run without its plan".into(), saved.to_string()));
+        outputs.extend(outputs_of(folder, &folder.join("out/run.json")));
+        assert_no_secrets_in(&outputs, &quoted);
+    }
+}
+
+#[test]
+fn no_secret_of_an_imported_file_reaches_an_output() {
+    let mut csv =
+        "timeStamp,elapsed,label,responseCode,responseMessage,threadName,success\n".to_owned();
+    for text in [
+        "/a?api_key=Unsaved7query%2F",
+        "http://me:Unsaved7url@a/",
+        "Bearer Unsaved7bearer",
+        r#"{""token"":""Unsaved7json\/""}"#,
+    ] {
+        csv += &format!(
+            "1700000000000,5,\"name {text}\",403,\"refused {text}\",\"client {text}\",false\n"
+        );
+    }
+    let folder = TempDir::new().unwrap();
+    fs::write(folder.path().join("a.jtl"), csv).unwrap();
+    let conversions =
+        ExportFormat::ALL.map(|format| format!("convert a.jtl --to {}", format.name()));
+    let lines = ["show a.jtl --details".into(), "check a.jtl --junit -".into()]
+        .into_iter()
+        .chain(conversions);
+    let mut outputs = Vec::from_iter(lines.map(|line: String| {
+        (line.clone(), format!("{:?}", crate::run_line(folder.path(), &line)))
+    }));
+    crate::run_line(folder.path(), "convert a.jtl -o run.json");
+    outputs.push(("the run".into(), fs::read_to_string(folder.path().join("run.json")).unwrap()));
+    assert!(outputs[0].1.contains("api_key=…"), "{}", outputs[0].1);
+    assert_no_secrets_in(&outputs, "JMeter");
 }

@@ -10,6 +10,7 @@ use fwit_plan::plan::{BaseUrl, NodeConfig};
 use fwit_plan::protocol::{
     EventSubscription, Operation, Protocol, ProtocolRequest, ProtocolResponse,
 };
+use fwit_plan::secret::{ForeignHeaders, ForeignText};
 use fwit_quantities::sample::{HttpVersion, NetworkTiming, RequestOutcome};
 use fwit_quantities::units::Micros;
 
@@ -126,9 +127,9 @@ pub enum EventStreamItem {
     /// The stream is open.
     Open,
     /// A text message, and when it arrived.
-    Message(String, Micros),
+    Message(ForeignText, Micros),
     /// The stream's position after the messages so far, if it is sent separately from them.
-    Position(String),
+    Position(ForeignText),
     /// The response of a long poll is complete, and the next poll can be sent. This stream returns
     /// nothing more.
     PollCompleted,
@@ -155,7 +156,7 @@ pub struct TransportResponse {
     /// redirect, even its target.
     pub redirect: bool,
     /// The absolute URL of that redirect, if it is visible.
-    pub location: Option<String>,
+    pub location: Option<ForeignText>,
     /// Bytes of the body, uncompressed unless `is_compressed`.
     pub bytes: u64,
     /// The body was not decompressed, because its text was not needed.
@@ -163,24 +164,24 @@ pub struct TransportResponse {
     /// Bytes of the body as it arrived, if that is known.
     pub transferred_bytes: Option<u64>,
     /// The body's text, if it was requested.
-    pub text: Option<String>,
+    pub text: Option<ForeignText>,
     /// The body was not read to its end, because it is longer than [`MAX_BODY_BYTES`].
     pub too_long: bool,
     /// The URL of the leader, if fwit-gateway reports that the node redirects there. The node does
     /// not lead then.
-    pub leader: Option<String>,
+    pub leader: Option<ForeignText>,
     /// The value of the header in which the protocol's nodes name the leader.
-    pub leader_hint: Option<String>,
+    pub leader_hint: Option<ForeignText>,
     /// `Retry-After`, if the response has it and the page may read it.
     pub retry_after: Option<Micros>,
     /// The URL that responded after a followed redirect.
-    pub final_url: Option<String>,
+    pub final_url: Option<ForeignText>,
     /// The name of the node that responded (`X-Served-By`), if the response has it.
-    pub served_by: Option<String>,
+    pub served_by: Option<ForeignText>,
     /// The node's id for this request, if the response has one.
-    pub id: Option<String>,
+    pub id: Option<ForeignText>,
     /// The names and values of the headers that the request captures, as far as they can be read.
-    pub headers: Vec<(String, String)>,
+    pub headers: ForeignHeaders,
     /// How long the browser may cache the CORS preflight (`Access-Control-Max-Age`), if the text
     /// was requested and the page may read the header.
     pub max_age: Option<Micros>,
@@ -208,12 +209,17 @@ impl TransportResponse {
         protocol.classify_response(Some(operation), &self.as_protocol_response())
     }
 
+    /// The body, for a parser.
+    pub fn unmasked_text(&self) -> Option<&str> {
+        self.text.as_ref().map(ForeignText::unmasked)
+    }
+
     pub(crate) fn as_protocol_response(&self) -> ProtocolResponse<'_> {
         ProtocolResponse {
             status: self.status,
             bytes: self.bytes,
-            text: self.text.as_deref(),
-            headers: &self.headers,
+            text: self.unmasked_text(),
+            headers: self.headers.unmasked(),
         }
     }
 }
@@ -239,27 +245,32 @@ impl TimingAvailability {
     }
 }
 
-/// Why there is no response. Each kind has a message for the user.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+/// Why there is no response. Its message may quote a URL or the server, so it has no `Display`.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TransportError {
     /// The connection was refused or broke off, or its response was not valid.
-    #[error("{0}")]
     Network(String),
     /// The node was reached, but a certificate or the TLS handshake was refused.
-    #[error("{0}")]
     Tls(String),
     /// The proxy was not reached, or did not pass the request on.
-    #[error("{0}")]
     Proxy(String),
     /// This machine lacks open files, ports or memory.
-    #[error("{0}")]
     LocalResource(String),
     /// The node has responded to a subscription with this status.
-    #[error("the event stream ended: HTTP {0}")]
     StreamRefused(u16),
 }
 
 impl TransportError {
+    pub fn message(&self) -> ForeignText {
+        match self {
+            Self::Network(text)
+            | Self::Tls(text)
+            | Self::Proxy(text)
+            | Self::LocalResource(text) => text.as_str().into(),
+            Self::StreamRefused(status) => format!("the event stream ended: HTTP {status}").into(),
+        }
+    }
+
     /// Whether it says nothing about the node.
     pub fn is_client_side(&self) -> bool {
         matches!(self, TransportError::Proxy(_) | TransportError::LocalResource(_))

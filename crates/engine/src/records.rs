@@ -8,12 +8,14 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use fwit_plan::secret::ForeignText;
+
 use self::ledger::Refusal;
 
 /// A key of a named pool, with everything that later requests for it need.
 #[derive(Debug)]
 pub(crate) struct PoolItem {
-    pub key: String,
+    pub key: ForeignText,
     /// Its name in the history, if that is not `key`.
     pub tracked_key: Option<String>,
     pub id: ItemId,
@@ -31,7 +33,7 @@ pub(crate) struct PoolItem {
 
 impl PoolItem {
     pub fn history_key(&self) -> &str {
-        self.tracked_key.as_deref().unwrap_or(&self.key)
+        self.tracked_key.as_deref().unwrap_or(self.key.unmasked())
     }
 
     /// A server that counts may give a deleted record's number to somebody else's record.

@@ -9,7 +9,7 @@ use crate::error::{ImportError, convert_io_error};
 use crate::input::{
     RecordBudgetHandle, RecordLimitedReader, is_record_too_long, record_too_long_error,
 };
-use crate::truncation::truncate_to_line;
+use crate::quotation::quote_line;
 
 /// Reads a CSV file row by row, with one row in memory.
 #[derive(Debug)]
@@ -42,7 +42,7 @@ impl<R: BufRead> CsvRowReader<R> {
                     Err(record_too_long_error(&format!("the row in line {line}")))
                 }
                 csv::ErrorKind::Io(io) => Err(convert_io_error(&io)),
-                other => Err(ImportError::Read(truncate_to_line(&format!("{other:?}")))),
+                other => Err(ImportError::Read(quote_line(&format!("{other:?}")))),
             },
         }
     }

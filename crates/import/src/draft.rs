@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use fwit_analysis::run::view::{ErrorSample, SubscriberResults, ThresholdResult};
 use fwit_plan::protocol::OperationKind;
+use fwit_plan::secret::{ForeignText, Redactor};
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::OperationRecord;
 use fwit_run_file::import_source::{
@@ -55,9 +56,9 @@ pub struct RunDraft {
     /// The tool and the kind of file.
     pub source_info: SourceInfo,
     /// The tool's version.
-    pub version: Option<String>,
+    pub version: Option<ForeignText>,
     /// The run's name. If empty, it is made from the name of the file.
-    pub name: String,
+    pub name: ForeignText,
     /// When the run began, µs since 1970, if the file states it apart from its samples.
     pub started_us: Option<i64>,
     /// How long the run took according to the tool, s. `None`: from the first sample to the last.
@@ -67,7 +68,7 @@ pub struct RunDraft {
     /// Requests per second that the tool was asked to send, if any.
     pub offered_per_s: Option<f64>,
     /// What the file says about browser, machine and command: label and text.
-    pub environment: Vec<(String, String)>,
+    pub environment: Vec<(String, ForeignText)>,
     /// Alternative interpretations of what is ambiguous in the file.
     pub alternatives: Vec<ValueInterpretation>,
     /// Latencies for which the tool reports only mean, maximum and percentiles.
@@ -104,7 +105,7 @@ impl RunDraft {
         RunDraft {
             source_info,
             version: None,
-            name: String::new(),
+            name: ForeignText::default(),
             started_us: None,
             duration_s: None,
             clients_planned: None,
@@ -349,7 +350,7 @@ impl RunDraft {
     pub(crate) fn warn_of_loss(&mut self, text: impl Into<String>) {
         let text = text.into();
         if self.environment.iter().all(|(name, _)| name != UNREAD_DATA) {
-            self.environment.push((UNREAD_DATA.into(), text.clone()));
+            self.environment.push((UNREAD_DATA.into(), text.as_str().into()));
         }
         self.warn(text);
     }
@@ -357,8 +358,8 @@ impl RunDraft {
     /// Warns of failures that the run does not count as errors. Comparisons name their `kind`.
     pub(crate) fn add_uncounted_failures(&mut self, kind: &str, warning: String) {
         match self.environment.iter_mut().find(|(name, _)| name == UNCOUNTED_FAILURES) {
-            Some((_, kinds)) if kinds.contains(kind) => {}
-            Some((_, kinds)) => *kinds = format!("{kinds} and {kind}"),
+            Some((_, kinds)) if kinds.unmasked().contains(kind) => {}
+            Some((_, kinds)) => *kinds = format!("{} and {kind}", kinds.unmasked()).into(),
             None => self.environment.push((UNCOUNTED_FAILURES.into(), kind.into())),
         }
         self.warn(warning);
@@ -366,7 +367,10 @@ impl RunDraft {
 
     /// The warnings so far, in alphabetical order.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        self.warnings.iter().map(|(text, record)| record.describe(text)).collect()
+        self.warnings
+            .iter()
+            .map(|(text, record)| Redactor::default().redact(&record.describe(text).into()))
+            .collect()
     }
 
     fn record_warning(&mut self, text: String, is_routine: bool) {

@@ -2,7 +2,7 @@
 
 use fwit_run_file::text_format::format_integer;
 
-use crate::truncation::truncate_to_line;
+use crate::quotation::quote_line;
 
 /// Maximum number of files with results in a folder or an archive.
 pub const MAX_RESULT_FILES: usize = 2_000;
@@ -96,7 +96,7 @@ impl ImportError {
         ImportError::Malformed {
             format: format.into(),
             location: location.into(),
-            reason: truncate_to_line(&reason.into()),
+            reason: quote_line(&reason.into()),
         }
     }
 
@@ -120,7 +120,7 @@ pub(crate) fn convert_io_error(error: &std::io::Error) -> ImportError {
     } else if is_early_end(error) {
         ImportError::Read("it is cut off. Copy or download it again".into())
     } else {
-        ImportError::Read(truncate_to_line(&error.to_string()))
+        ImportError::Read(quote_line(&error.to_string()))
     }
 }
 

@@ -150,7 +150,7 @@ fn join_parts(run: &str, parts: Vec<RunPart>) -> JoinedRun {
         files.extend(locust::try_merge(&mut draft, other.draft).then_some(other.file));
     }
     if file_count > 1 && draft.source_info.tool == LOCUST_TOOL_NAME {
-        draft.name = format!("{LOCUST_TOOL_NAME}: {}", file_stem(run));
+        draft.name = format!("{LOCUST_TOOL_NAME}: {}", file_stem(run)).into();
     }
     JoinedRun { main_file, files: files.join(", "), draft: Ok(draft) }
 }

@@ -8,7 +8,7 @@ use flate2::bufread::MultiGzDecoder;
 use ruzstd::decoding::errors::{FrameDecoderError, ReadFrameHeaderError};
 
 use crate::error::{ImportError, convert_io_error};
-use crate::truncation::truncate_to_line;
+use crate::quotation::quote_line;
 
 /// A seekable reader.
 pub trait ReadSeek: Read + Seek {}
@@ -208,10 +208,7 @@ fn unpack_zip(name: &str, reader: impl ReadSeek, on_entry: &mut EntryCallback<'_
             Ok(file) => file,
             Err(error) => {
                 let entry_name = format!("{name}, file {}", i + 1);
-                if !on_entry(
-                    &entry_name,
-                    Err(explain_zip_error(&truncate_to_line(&error.to_string()))),
-                ) {
+                if !on_entry(&entry_name, Err(explain_zip_error(&quote_line(&error.to_string())))) {
                     return;
                 }
                 continue;
@@ -220,7 +217,7 @@ fn unpack_zip(name: &str, reader: impl ReadSeek, on_entry: &mut EntryCallback<'_
         if file.is_dir() || is_hidden_archive_entry(file.name()) {
             continue;
         }
-        let entry_name = truncate_to_line(file.name());
+        let entry_name = quote_line(file.name());
         if !unpack_stream(&entry_name, Box::new(file), 1, on_entry) {
             return;
         }
@@ -359,7 +356,7 @@ fn unpack_tar(name: &str, reader: impl Read, depth: u32, on_entry: &mut EntryCal
             Ok(entry) => entry,
             Err(error) => return on_entry(name, Err(broken(error))),
         };
-        let entry_name = truncate_to_line(&String::from_utf8_lossy(&entry.path_bytes()));
+        let entry_name = quote_line(&String::from_utf8_lossy(&entry.path_bytes()));
         if !entry.header().entry_type().is_file() || is_hidden_archive_entry(&entry_name) {
             continue;
         }

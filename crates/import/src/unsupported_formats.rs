@@ -2,7 +2,7 @@
 
 use crate::detection::all_importers;
 use crate::error::ImportError;
-use crate::truncation::truncate_to_line;
+use crate::quotation::quote_line;
 
 /// How much of an unknown file the error quotes.
 const MAX_QUOTED_CHARS: usize = 60;
@@ -27,7 +27,7 @@ pub fn unsupported_format_error(head: &[u8]) -> ImportError {
     tools.dedup();
     let start: String = text.chars().take(MAX_QUOTED_CHARS).collect();
     ImportError::UnknownFormat {
-        reason: format!("it begins with “{}”", truncate_to_line(&start)),
+        reason: format!("it begins with “{}”", quote_line(&start)),
         advice: format!(
             " Supported files are runs, experiments and plans of fwit, and files of {}.",
             tools.join(", ")

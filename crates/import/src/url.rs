@@ -1,6 +1,5 @@
 //! Takes the parts of a URL that may be stored in a run file.
 
-use fwit_plan::secret::redact_path;
 use fwit_plan::url_parts::{UrlParts, without_query};
 
 use crate::request_classification::UNNAMED_OPERATION;
@@ -28,41 +27,4 @@ pub fn url_path(url: &str) -> &str {
 /// The operation of a tool that requests one URL.
 pub(crate) fn op_name_from_url(url: &str) -> &str {
     if url.is_empty() { UNNAMED_OPERATION } else { url_path(url) }
-}
-
-/// A name or a message without the secrets in the queries of its URLs.
-pub(crate) fn redact_queries(text: &str) -> String {
-    const URL_ENDS: [char; 4] = [' ', '"', '\'', '\n'];
-    let words = text.split_inclusive(URL_ENDS).map(|word| {
-        let url = word.trim_end_matches(URL_ENDS);
-        redact_path(url) + &word[url.len()..]
-    });
-    words.collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_the_secrets_of_a_query_are_removed() {
-        assert_eq!(
-            redact_queries(r#"Get "http://a/b?page=2&api_key=hunter2": why? EOF"#),
-            r#"Get "http://a/b?page=2&api_key=left-out": why? EOF"#
-        );
-    }
-
-    #[test]
-    fn op_name_omits_query_and_password() {
-        for (url, expected) in [
-            ("http://a:1/kv/a?token=x#y", "/kv/a"),
-            ("http://u:p@a:1", "/"),
-            ("http://u:p@a?x=/y", "/"),
-            ("http://a/", "/"),
-            ("/kv/a?b", "/kv/a"),
-            ("", "request"),
-        ] {
-            assert_eq!(op_name_from_url(url), expected, "{url}");
-        }
-    }
 }

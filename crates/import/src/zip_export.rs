@@ -11,7 +11,7 @@ use std::rc::Rc;
 use zip::write::{SimpleFileOptions, StreamWriter, ZipWriter};
 
 use crate::error::MAX_RESULT_FILES;
-use crate::truncation::truncate_to_line;
+use crate::quotation::quote_line;
 
 /// A fast level: the histograms in a run are compressed already.
 const COMPRESSION_LEVEL: i64 = 3;
@@ -79,7 +79,7 @@ impl ZipPacker {
 }
 
 fn to_export_error(error: &dyn std::error::Error) -> ZipExportError {
-    ZipExportError::Failed(truncate_to_line(&error.to_string()).trim_end_matches('.').to_string())
+    ZipExportError::Failed(quote_line(&error.to_string()).trim_end_matches('.').to_string())
 }
 
 /// Bytes that were written but not returned yet.

@@ -354,13 +354,14 @@ mod tests {
             let mut text = reader_for_encoding(encoding, &memory);
             let all = compressed_sample(encoding);
             let cut = text.push_chunk(&all[..all.len() - 6]).and_then(|()| text.finish());
-            assert!(cut.unwrap_err().to_string().contains(encoding), "{encoding}");
+            assert!(cut.unwrap_err().message().unmasked().contains(encoding), "{encoding}");
         }
         assert!(
             reader_for_encoding("pack200", &memory)
                 .push_chunk(b"x")
                 .unwrap_err()
-                .to_string()
+                .message()
+                .unmasked()
                 .contains("pack200")
         );
         // A response without a body may have the header, too.

@@ -94,7 +94,8 @@ impl EventStreamReader {
 
     /// Forwards a message that has just arrived.
     async fn forward_message(&self, text: String) -> Result<(), TransportError> {
-        self.forward_item(EventStreamItem::Message(text, self.client.settings.clock.now())).await
+        self.forward_item(EventStreamItem::Message(text.into(), self.client.settings.clock.now()))
+            .await
     }
 
     /// Reads events from a WebSocket.
@@ -175,7 +176,7 @@ impl EventStreamReader {
             self.forward_message(message).await?;
         }
         if let Some(position) = position {
-            self.forward_item(EventStreamItem::Position(position)).await?;
+            self.forward_item(EventStreamItem::Position(position.into())).await?;
         }
         self.forward_item(EventStreamItem::PollCompleted).await
     }
@@ -211,7 +212,7 @@ impl EventStreamReader {
         let mut decoder = BodyTextReader::new(response.headers(), &settings.memory);
         let mut pending = Vec::new();
         while let Some(chunk) = response.body_mut().next_chunk().await {
-            let chunk = chunk.map_err(stream_ended)?;
+            let chunk = chunk.map_err(|error| stream_ended(error.message().unmasked()))?;
             decoder.push_chunk(&chunk)?;
             if decoder.exceeded_limit().is_some() {
                 return Err(stream_ended("too much data arrived at once"));
@@ -221,8 +222,12 @@ impl EventStreamReader {
             let now = settings.clock.now();
             for part in splitter.push_chunk(&take_complete_utf8(&mut pending)) {
                 let item = match part {
-                    MessageOrResumePosition::Message(text) => EventStreamItem::Message(text, now),
-                    MessageOrResumePosition::Position(text) => EventStreamItem::Position(text),
+                    MessageOrResumePosition::Message(text) => {
+                        EventStreamItem::Message(text.into(), now)
+                    }
+                    MessageOrResumePosition::Position(text) => {
+                        EventStreamItem::Position(text.into())
+                    }
                 };
                 self.forward_item(item).await?;
             }

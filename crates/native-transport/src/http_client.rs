@@ -158,7 +158,7 @@ impl ThreadHttpClient {
         reply.too_long = text.is_some() && bytes > MAX_BODY_BYTES;
         let timing = unread.network_timing(connect_start, response_end, found.server_time);
         reply.network_timing = TimingAvailability::Known(timing);
-        reply.id = trace_id;
+        reply.id = trace_id.map(Into::into);
         self.copy_response_headers(headers, &found, call.request, reply);
         completed.redirect_url = redirect_url(status, headers, &outgoing);
 
@@ -292,7 +292,7 @@ impl ThreadHttpClient {
     fn explain_failure(&self, origin: &OriginEndpoint, error: TransportError) -> TransportError {
         // A proxy that forwards requests must respond itself if the node does not.
         if let Some(proxy) = origin.address.forwarding_proxy() {
-            return proxy.error(&format!("did not respond: {error}"));
+            return proxy.error(&format!("did not respond: {}", error.message().unmasked()));
         }
         if origin.address.base.is_secure() || origin.has_responded() {
             return self.add_certificate_advice(origin, error);
@@ -302,7 +302,8 @@ impl ThreadHttpClient {
             _ => "If it has only HTTP/2, add",
         };
         TransportError::Network(format!(
-            "{error}. If the node has TLS, use https://. {advice} --http2-prior-knowledge"
+            "{}. If the node has TLS, use https://. {advice} --http2-prior-knowledge",
+            error.message().unmasked()
         ))
     }
 
@@ -321,7 +322,7 @@ impl ThreadHttpClient {
             && let Some(source) = &self.settings.certificate_advice
             && let Some(advice) = source.advice()
         {
-            return TransportError::Tls(format!("{advice} ({error})"));
+            return TransportError::Tls(format!("{advice} ({})", error.message().unmasked()));
         }
         error
     }
@@ -376,7 +377,7 @@ impl ThreadHttpClient {
                 let next = next.clone();
                 origin = self.get_allowed_origin(root)?;
                 completed = self.send_single_hop(&origin, &path, call).await?;
-                completed.reply.final_url = Some(next);
+                completed.reply.final_url = Some(next.into());
             } else if call.redirects == RedirectMode::SameNode
                 && root == origin.address.root
                 && keeps_method(call, completed.reply.status, next)
@@ -395,9 +396,9 @@ impl ThreadHttpClient {
                 let node = BaseUrl::from_response_url(&to, &call.request.path).ok().flatten();
                 let node = node.map(|node| node.to_string());
                 let root = || split_origin_and_path(&to).map(|(root, _)| root.to_owned());
-                completed.reply.leader = node.or_else(root);
+                completed.reply.leader = node.or_else(root).map(Into::into);
                 completed.reply.redirect = true;
-                completed.reply.location = Some(to);
+                completed.reply.location = Some(to.into());
                 Ok(completed)
             }
             None => Ok(completed),
@@ -414,15 +415,16 @@ impl ThreadHttpClient {
     ) {
         let header_text = |name: &str| headers::header_as_string(headers, name);
         if reply.status >= 400 {
-            reply.leader = header_text("fwit-leader");
+            reply.leader = header_text("fwit-leader").map(Into::into);
         }
         if matches!(reply.status, 429 | 503) {
             reply.retry_after = headers::parse_retry_after(headers);
         }
-        reply.leader_hint = self.settings.leader_hint_header.as_deref().and_then(header_text);
-        reply.served_by = found.served_by.map(str::to_owned);
+        reply.leader_hint =
+            self.settings.leader_hint_header.as_deref().and_then(header_text).map(Into::into);
+        reply.served_by = found.served_by.map(str::to_owned).map(Into::into);
         if reply.id.is_none() {
-            reply.id = found.request_id.map(str::to_owned);
+            reply.id = found.request_id.map(str::to_owned).map(Into::into);
         }
         for name in &request.headers.captured {
             let values = headers.get_all(name).into_iter().filter_map(|value| value.to_str().ok());
@@ -649,7 +651,7 @@ impl CompletedResponse {
                 self.reply.is_compressed = false;
                 let text = String::from_utf8(bytes)
                     .unwrap_or_else(|invalid| String::from_utf8_lossy(invalid.as_bytes()).into());
-                self.reply.text = Some(text);
+                self.reply.text = Some(text.into());
                 self.memory_guard = Some(memory_guard);
             }
         }

@@ -67,7 +67,7 @@ async fn unusual_but_valid_servers_cause_no_errors() {
                 assert_eq!(written.map(|reply| reply.status), Ok(200), "{fault:?}");
                 let read = get_test_item(transport, node).await.unwrap();
                 let text = format!("{{\"value\":\"value {n}\"}}");
-                assert_eq!(read.text, Some(text.clone()), "{fault:?}");
+                assert_eq!(read.unmasked_text(), Some(text.as_str()), "{fault:?}");
                 assert_eq!(read.bytes, text.len() as u64);
             }
             let hops = if matches!(fault, ServerFault::RedirectToTrailingSlash(_)) { 2 } else { 1 };
@@ -165,14 +165,14 @@ async fn unusual_responses_are_returned_unchanged() {
     .await;
     run_with_and_without_threads(ServerFault::ControlCharacters, async |transport, node, _| {
         let reply = get_test_item(transport, node).await.unwrap();
-        assert!(reply.status == 500 && reply.text.unwrap().contains("disk | full"));
+        assert!(reply.status == 500 && reply.unmasked_text().unwrap().contains("disk | full"));
     })
     .await;
     run_with_and_without_threads(
         ServerFault::FixedBody("No cluster leader"),
         async |transport, node, _| {
             let reply = get_test_item(transport, node).await.unwrap();
-            assert_eq!((reply.status, reply.text.as_deref()), (200, Some("No cluster leader")));
+            assert_eq!((reply.status, reply.unmasked_text()), (200, Some("No cluster leader")));
         },
     )
     .await;
@@ -190,7 +190,7 @@ async fn unusual_responses_are_returned_unchanged() {
         ServerFault::RedirectToOrigin(far.clone()),
         async |transport, node, _| {
             let reply = get_test_item(transport, node).await.unwrap();
-            assert!(reply.redirect && reply.leader.as_deref() == Some(far.as_str()), "{reply:?}");
+            assert!(reply.redirect && reply.leader == Some(far.as_str().into()), "{reply:?}");
         },
     )
     .await;

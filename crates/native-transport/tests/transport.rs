@@ -64,7 +64,7 @@ fn event_subscription(kind: EventStreamKind, path: &str, send: &str) -> EventSub
 }
 
 fn expect_error_message(reply: Result<TransportResponse, TransportError>) -> String {
-    reply.unwrap_err().to_string()
+    reply.unwrap_err().message().unmasked().to_owned()
 }
 
 /// Starts a server that redirects all requests to a second one. Returns both URLs, and the second
@@ -90,7 +90,7 @@ async fn nothing_is_sent_to_an_address_that_the_plan_does_not_name() {
             .run_until(async {
                 let reply = send_get(&transport, &node, "/get?key=a", false).await.unwrap();
                 assert!(
-                    reply.redirect && reply.leader.as_deref() == Some(untrusted.as_str()),
+                    reply.redirect && reply.leader == Some(untrusted.as_str().into()),
                     "{reply:?}"
                 );
                 for refused in [
@@ -105,7 +105,15 @@ async fn nothing_is_sent_to_an_address_that_the_plan_does_not_name() {
                 }
                 let stream = event_subscription(EventStreamKind::Sse, "/", "");
                 let mut events = transport.subscribe(&BaseUrl::parse(&untrusted).unwrap(), &stream);
-                assert!(events.next().await.unwrap_err().to_string().contains("does not name it"));
+                assert!(
+                    events
+                        .next()
+                        .await
+                        .unwrap_err()
+                        .message()
+                        .unmasked()
+                        .contains("does not name it")
+                );
             })
             .await;
     }
@@ -141,10 +149,10 @@ async fn reads_responses_and_describes_failures() {
             // A connection that the node closes is replaced, and no request fails.
             for _ in 0..20 {
                 let reply = send_get(&transport, &node, "/closes", false).await.unwrap();
-                assert_eq!((reply.status, reply.text.as_deref()), (200, Some("bye")));
+                assert_eq!((reply.status, reply.unmasked_text()), (200, Some("bye")));
             }
             let text = send_get(&transport, &node, "/headers", false).await.unwrap().text.unwrap();
-            assert_eq!(text, format!("None Some({:?})", node.trim_start_matches("http://")));
+            assert_eq!(text, format!("None Some({:?})", node.trim_start_matches("http://")).into());
             let busy = send_get(&transport, &node, "/busy", false).await.unwrap();
             assert_eq!((busy.status, busy.retry_after.unwrap().0), (503, 3_000_000));
             let round = expect_error_message(send_get(&transport, &node, "/round", true).await);
@@ -270,9 +278,11 @@ async fn receives_events_over_websocket_and_sse() {
                 assert_eq!(events.next().await, Ok(EventStreamItem::Open));
                 let end = loop {
                     match events.next().await {
-                        Ok(EventStreamItem::Message(text, _)) => texts.push(text),
+                        Ok(EventStreamItem::Message(text, _)) => {
+                            texts.push(text.unmasked().to_owned());
+                        }
                         Ok(_) => {}
-                        Err(end) => break end.to_string(),
+                        Err(end) => break end.message().unmasked().to_owned(),
                     }
                 };
                 assert_eq!(texts, ["one", "two"], "{path}");
@@ -340,7 +350,7 @@ async fn a_websocket_opens_at_a_node_that_prefers_http_2() {
         let mut events = transport.subscribe(&BaseUrl::parse(&node).unwrap(), &stream);
         assert_eq!(events.next().await, Ok(EventStreamItem::Open));
         assert!(
-            matches!(events.next().await, Ok(EventStreamItem::Message(text, _)) if text == "one")
+            matches!(events.next().await, Ok(EventStreamItem::Message(text, _)) if text.unmasked() == "one")
         );
     };
     LocalSet::new().run_until(work).await;

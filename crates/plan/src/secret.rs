@@ -2,12 +2,15 @@
 //! by the names of their fields.
 
 mod api_key;
+mod foreign;
 pub(crate) mod literals;
 mod mask;
 mod names;
 mod quoted;
+mod redactor;
 
 pub use self::api_key::invalid_api_key_message;
+pub use self::foreign::{Foreign, ForeignHeaders, ForeignText};
 pub use self::literals::{
     LiteralSecret, redact_header, redact_path, redact_plan_secrets, redact_secrets_in_json_text,
     redact_setting,
@@ -18,7 +21,8 @@ pub use self::names::{
     is_secret_name, is_secret_parameter, mentions_password, split_into_lowercase_words,
 };
 pub(crate) use self::names::{is_credential_name, is_secret_header};
-pub use self::quoted::{find_quoted_secrets, looks_like_token};
+pub use self::quoted::looks_like_token;
+pub use self::redactor::Redactor;
 
 #[cfg(test)]
 mod tests {
@@ -30,7 +34,7 @@ mod tests {
     #[test]
     fn redacts_key_in_every_encoding() {
         let key = "s3cr/t+key=1 \"x\"";
-        let mask = SecretMask::for_api_key(Some(key));
+        let redactor = Redactor::for_api_key(Some(key));
         let forms = [
             key.to_string(),
             format!("bad key: Bearer {key}!"),
@@ -45,20 +49,20 @@ mod tests {
             format!("Basic {}", STANDARD.encode(format!("a:{key}"))),
         ];
         for text in forms {
-            let clean = mask.apply(&text);
+            let clean = redactor.redact(&text.as_str().into());
             assert!(clean.contains('…'), "{text} -> {clean}");
             assert!(!clean.contains("s3cr") && !clean.contains("key=1"), "{text} -> {clean}");
         }
-        assert_eq!(mask.apply("nothing of it"), "nothing of it");
-        assert!(!format!("{mask:?}").contains("s3cr"));
+        assert_eq!(redactor.redact(&"nothing of it".into()), "nothing of it");
+        assert!(!format!("{redactor:?}").contains("s3cr"));
     }
 
     #[test]
     fn leaves_text_unchanged_without_a_key() {
         for key in [None, Some(""), Some("  ")] {
-            assert_eq!(SecretMask::for_api_key(key).apply("any text"), "any text");
+            assert_eq!(Redactor::for_api_key(key).redact(&"any text".into()), "any text");
         }
-        assert_eq!(SecretMask::for_api_key(Some("abc")).apply("YWJj abc"), "YWJj …");
+        assert_eq!(Redactor::for_api_key(Some("abc")).redact(&"YWJj abc".into()), "YWJj …");
     }
 
     #[test]
@@ -76,11 +80,11 @@ mod tests {
         ) {
             let key = key.trim();
             prop_assume!(key.len() >= 6);
-            let mask = SecretMask::for_api_key(Some(key));
+            let redactor = Redactor::for_api_key(Some(key));
             let text = format!("{before}{key}{after}");
-            prop_assert!(!mask.apply(&text).contains(key));
+            prop_assert!(!redactor.redact(&text.as_str().into()).contains(key));
             let encoded = STANDARD.encode(&text);
-            let clean = mask.apply(&encoded);
+            let clean = redactor.redact(&encoded.as_str().into());
             prop_assert!(clean.len() < encoded.len() - key.len() / 2, "{} {}", encoded, clean);
         }
     }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use fwit_plan::secret::Redactor;
+
 use crate::placeholders::hide_marker_signs;
 
 /// What a note is about, so that a later step of the import can withdraw it.
@@ -91,13 +93,16 @@ impl Notes {
         self.list.retain(|note| !matches!(note.kind, NoteKind::NewPlaceholder(_)));
     }
 
-    /// In order, without duplicates.
+    /// In order, without duplicates, and without the secrets in what they quote.
     pub fn texts(&self) -> Vec<String> {
         let about_headers = self.describe_omitted_headers();
         let texts = self.list.iter().map(|note| &note.text).chain(&about_headers);
         let mut seen = BTreeSet::new();
         // A quoted path may have had the marker of a reference at the time.
-        texts.filter(|text| seen.insert(*text)).map(|text| hide_marker_signs(text)).collect()
+        texts
+            .filter(|text| seen.insert(*text))
+            .map(|text| Redactor::default().redact(&hide_marker_signs(text).into()))
+            .collect()
     }
 
     fn describe_omitted_headers(&self) -> Option<String> {

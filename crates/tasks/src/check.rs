@@ -13,7 +13,7 @@ use fwit_engine::environment::{
 use fwit_engine::identity::authenticator::with_api_key;
 use fwit_plan::plan::{BaseUrl, NodeConfig, Plan};
 use fwit_plan::protocol::Protocol;
-use fwit_plan::secret::SecretMask;
+use fwit_plan::secret::Redactor;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
 
@@ -105,19 +105,12 @@ async fn probe_all_nodes(
         transport: &transport,
         clock: &clock,
         api_key: api_key.as_deref(),
+        redactor: Redactor::for_api_key(api_key.as_deref()),
         options,
         timings: RefCell::default(),
     };
-    let mut nodes = join_all(plan.cluster.nodes.iter().map(|node| prober.probe_node(node))).await;
+    let nodes = join_all(plan.cluster.nodes.iter().map(|node| prober.probe_node(node))).await;
 
-    let mask = SecretMask::for_api_key(api_key.as_deref());
-    for facts in nodes.iter_mut().flat_map(|node| &mut node.addresses) {
-        for text in
-            [&mut facts.failure, &mut facts.redirects_to, &mut facts.node].into_iter().flatten()
-        {
-            *text = mask.apply(text);
-        }
-    }
     Ok(nodes)
 }
 
@@ -128,6 +121,7 @@ struct Prober<'a, H: TaskHost> {
     transport: &'a H::Transport,
     clock: &'a H::Clock,
     api_key: Option<&'a str>,
+    redactor: Redactor,
     options: ProbeOptions,
     /// By ticket. All addresses are probed at once, so a probe that reads the browser's timings
     /// saves them for the others.
@@ -181,7 +175,7 @@ impl<H: TaskHost> Prober<'_, H> {
             let reply = match response {
                 Some(Ok(reply)) => reply,
                 Some(Err(error)) => {
-                    facts.failure = Some(error.to_string());
+                    facts.failure = Some(self.redactor.redact(&error.message()));
                     return;
                 }
                 None => {
@@ -200,7 +194,7 @@ impl<H: TaskHost> Prober<'_, H> {
 
             let elapsed = self.clock.now().since(start);
             record_round_trip(facts, elapsed);
-            record_response(facts, protocol, &reply);
+            record_response(facts, protocol, &reply, &self.redactor);
             if let Some(timing) = self.wait_for_timing(reply.network_timing).await {
                 facts.timing_header = true;
                 facts.http_version = timing.http_version.label().into();
@@ -230,18 +224,23 @@ fn record_round_trip(facts: &mut AddressProbeResult, time: Micros) {
     facts.round_trip_us = Some(facts.round_trip_us.map_or(time.0, |min_us| min_us.min(time.0)));
 }
 
-fn record_response(facts: &mut AddressProbeResult, protocol: &Protocol, reply: &TransportResponse) {
+fn record_response(
+    facts: &mut AddressProbeResult,
+    protocol: &Protocol,
+    reply: &TransportResponse,
+    redactor: &Redactor,
+) {
     facts.reachable = true;
     facts.readable = true;
     facts.status = Some(reply.status);
-    facts.redirects_to.clone_from(&reply.final_url);
+    facts.redirects_to = reply.final_url.as_ref().map(|url| redactor.redact(url));
 
-    let text = reply.text.as_deref();
+    let text = reply.unmasked_text();
     let status = text.and_then(|text| protocol.parse_node_status(text));
     facts.protocol_fits =
         status.is_some() && !protocol.is_foreign_status_response(reply.status, text);
     // After a redirect, the status is that of another node.
     let status = status.filter(|_| facts.redirects_to.is_none()).unwrap_or_default();
-    facts.node = status.name;
+    facts.node = status.name.map(|name| redactor.redact(&name.into()));
     facts.role = status.is_leader.map(|leads| if leads { "leader" } else { "follower" }.into());
 }

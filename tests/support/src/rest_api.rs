@@ -294,13 +294,13 @@ impl Transport for RestApi {
         let path = target.as_ref().filter(|target| target.starts_with('/'));
         Ok(TransportResponse {
             status,
-            location: path.map(|path| format!("{}{path}", call.base)),
+            location: path.map(|path| format!("{}{path}", call.base)).map(Into::into),
             bytes: body_text(&body).len() as u64,
-            text: (call.wants_text)(status).then(|| body_text(&body)),
+            text: (call.wants_text)(status).then(|| body_text(&body)).map(Into::into),
             redirect,
-            leader: target.clone().filter(|_| path.is_none()),
+            leader: target.clone().filter(|_| path.is_none()).map(Into::into),
             retry_after: body["retry_after"].as_f64().map(Micros::from_secs),
-            headers: location.into_iter().chain(cookies).collect(),
+            headers: Vec::from_iter(location.into_iter().chain(cookies)).into(),
             ..TransportResponse::default()
         })
     }
@@ -322,7 +322,7 @@ impl Transport for RestApi {
             .as_array()
             .into_iter()
             .flatten()
-            .map(|message| EventStreamItem::Message(message.to_string(), at));
+            .map(|message| EventStreamItem::Message(message.to_string().into(), at));
         ScriptedEvents([EventStreamItem::Open].into_iter().chain(messages).collect())
     }
 }

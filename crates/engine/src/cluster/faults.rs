@@ -19,7 +19,7 @@ use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
 use crate::events::placement::SubscriberPlacement;
 use crate::identity::revocation::ClientRevoker;
 use crate::load::permits::ConnectionPermit;
-use crate::request::error_message::masked_excerpt;
+use crate::request::error_message::body_excerpt;
 use crate::run_state::SharedRunState;
 use crate::run_state::load_level::LoadLevel;
 use crate::run_state::observer::RunObserver;
@@ -510,10 +510,11 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                 let node = self.run.plan.cluster.nodes.get(usize::from(node));
                 let node = node.ok_or(FaultError::UntrustedLeader)?;
                 let Some(faults) = self.run.transport.fault_injector() else { return Ok(()) };
-                faults
-                    .inject_or_undo(name, node, change == FaultChange::Undo)
-                    .await
-                    .map_err(|output| FaultError::External(self.run.session.mask(&output)))
+                faults.inject_or_undo(name, node, change == FaultChange::Undo).await.map_err(
+                    |output| {
+                        FaultError::External(self.run.session.redactor().redact(&output.into()))
+                    },
+                )
             }
         }
     }
@@ -536,13 +537,11 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         {
             None => Err(FaultError::NoResponse("in time".into())),
             Some(Err(error)) => {
-                Err(FaultError::NoResponse(self.run.session.mask(&error.to_string())))
+                Err(FaultError::NoResponse(self.run.session.redactor().redact(&error.message())))
             }
             Some(Ok(reply)) if (200..300).contains(&reply.status) => Ok(()),
             Some(Ok(reply)) => {
-                let text = reply.text.unwrap_or_default();
-                let text =
-                    masked_excerpt(&text, MAX_REJECTION_CHARS, &|text| self.run.session.mask(text));
+                let text = body_excerpt(&reply, MAX_REJECTION_CHARS, &self.run.session.redactor());
                 Err(FaultError::Rejected(reply.status, text))
             }
         }

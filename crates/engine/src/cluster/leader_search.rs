@@ -8,6 +8,7 @@ use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_plan::protocol::Protocol;
+use fwit_plan::secret::ForeignText;
 use fwit_quantities::units::Micros;
 
 use super::node_probe::{NodeProbe, StatusConnection};
@@ -191,9 +192,13 @@ impl<'a, T: Transport, C: Clock> LeaderSearch<'a, T, C> {
             TransportRequest::new(address, &base, &request).with_redirects(RedirectMode::Any);
         let sent = self.auth.send(&call);
         let reply = with_timeout(self.clock, self.plan.load.timeout, sent).await?.ok()?;
-        let served_by = reply.served_by.as_deref();
-        let leader =
-            self.node_from_redirect_url(&reply.final_url?, &request.path, served_by, node)?;
+        let served_by = reply.served_by.as_ref().map(ForeignText::unmasked);
+        let leader = self.node_from_redirect_url(
+            reply.final_url?.unmasked(),
+            &request.path,
+            served_by,
+            node,
+        )?;
         Some(leader).filter(|leader| *leader != node)
     }
 
@@ -285,7 +290,7 @@ impl<'a, T: Transport, C: Clock> LeaderSearch<'a, T, C> {
         }
         if !self.routing.trust.borrow().is_allowed(base) {
             self.routing.trust.borrow_mut().record_untrusted_leader(
-                self.session.mask(&base.origin()),
+                self.session.redactor().redact(&base.origin().into()),
                 &self.routing.node_name(reporting_node),
             );
             return None;
@@ -296,7 +301,7 @@ impl<'a, T: Transport, C: Clock> LeaderSearch<'a, T, C> {
             .routing
             .topology
             .borrow_mut()
-            .find_or_add_node(base, Some(&self.session.mask(&name)))?;
+            .find_or_add_node(base, Some(&self.session.redactor().redact(&name.into())))?;
         if new {
             self.routing.permits.add_address(self.transport.concurrency_limits().per_address);
             self.recording.recorder.borrow_mut().add_node(self.routing.node_name(node));

@@ -103,7 +103,7 @@ impl<'a, T: Transport, C: Clock> NodeProbe<'a, T, C> {
             TransportRequest::new(address, &base, &request).with_redirects(RedirectMode::Manual);
         let reply = self.auth.send(&call).await.ok()?;
         let target = reply.leader.and_then(|url| {
-            self.routing.topology.borrow().find_node(&BaseUrl::parse(&url).ok()?, None)
+            self.routing.topology.borrow().find_node(&BaseUrl::parse(url.unmasked()).ok()?, None)
         });
         if target.is_none() && reply.status < TOO_MANY_REQUESTS {
             reports.record_no_redirect(node, named);
@@ -144,7 +144,7 @@ impl<'a, T: Transport, C: Clock> NodeProbe<'a, T, C> {
             }
             TimingAvailability::Absent => {}
         }
-        let status = reply.text.as_deref().and_then(|text| self.protocol.parse_node_status(text));
+        let status = reply.unmasked_text().and_then(|text| self.protocol.parse_node_status(text));
         if status.as_ref().is_some_and(|status| status.is_leader == Some(true)) {
             self.routing.node_reports.record_leader_report();
         }

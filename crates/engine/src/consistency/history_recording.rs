@@ -48,7 +48,7 @@ impl<'a, T: Transport> HistoryRecorder<'a, T> {
             return;
         }
         let value = exchange
-            .success_text()
+            .unmasked_success_text()
             .filter(|_| !exchange.is_unproven)
             .and_then(|text| self.extract_value(request.op, request.history_key(), text));
         let mut history = self.recording.history.borrow_mut();

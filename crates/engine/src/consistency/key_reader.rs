@@ -66,7 +66,7 @@ impl<'a, T: Transport, C: Clock> KeyReader<'a, T, C> {
     ) -> Result<KeyReadResult, String> {
         let item = self.workload.written_items.borrow().get(&(pool, key.into())).cloned();
         let sent_key = item.as_ref().map_or_else(|| key.into(), |item| item.borrow().key.clone());
-        let args = OperationArgs { key: &sent_key, ..OperationArgs::default() };
+        let args = OperationArgs { key: sent_key.unmasked(), ..OperationArgs::default() };
         let mut request =
             self.sender.build_unmeasured(&self.protocol.operations()[op], &args, item);
         request.needs_text = self.history.needs_response_value(op);
@@ -77,8 +77,9 @@ impl<'a, T: Transport, C: Clock> KeyReader<'a, T, C> {
                 self.sender.error_message(&request, &exchange)
             ));
         }
-        let value =
-            exchange.success_text().and_then(|text| self.history.extract_value(op, key, text));
+        let value = exchange
+            .unmasked_success_text()
+            .and_then(|text| self.history.extract_value(op, key, text));
         match observed_value_from_outcome(exchange.outcome, value.as_deref()) {
             Some(found) => Ok(KeyReadResult { node: exchange.node, found, text: value }),
             None => Err(self.sender.error_message(&request, &exchange)),

@@ -2,11 +2,11 @@
 //! masked.
 
 use fwit_plan::protocol::file::CaptureSpec;
-use fwit_plan::secret::{is_secret_name, looks_like_token};
+use fwit_plan::secret::{Redactor, is_secret_name, looks_like_token};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::request::error_message::{MaskFn, masked_excerpt};
+use crate::request::error_message::excerpt;
 
 const MAX_FIELDS: usize = 60;
 const MAX_VALUE_CHARS: usize = 80;
@@ -25,9 +25,9 @@ pub(super) fn list_response_fields(
     text: &str,
     headers: &[(String, String)],
     is_login: bool,
-    mask: MaskFn,
+    redactor: &Redactor,
 ) -> Vec<ResponseField> {
-    let mut list = FieldList { fields: Vec::new(), is_login, mask };
+    let mut list = FieldList { fields: Vec::new(), is_login, redactor };
     for (name, value) in headers {
         list.add(CaptureSpec::Header(name.clone()), value, is_secret_name(name));
     }
@@ -46,13 +46,16 @@ fn parse_body(text: &str) -> Value {
 struct FieldList<'a> {
     fields: Vec<ResponseField>,
     is_login: bool,
-    mask: MaskFn<'a>,
+    redactor: &'a Redactor,
 }
 
 impl FieldList<'_> {
     fn add(&mut self, place: CaptureSpec, text: &str, is_secret: bool) {
-        let text =
-            if is_secret { MASK.into() } else { masked_excerpt(text, MAX_VALUE_CHARS, self.mask) };
+        let text = if is_secret {
+            MASK.into()
+        } else {
+            excerpt(&text.into(), MAX_VALUE_CHARS, self.redactor)
+        };
         self.fields.push(ResponseField { place, text, is_secret });
     }
 
@@ -116,14 +119,11 @@ fn find_tokens(json: &Value) -> Vec<&str> {
 
 #[cfg(test)]
 mod tests {
-    use fwit_plan::secret::SecretMask;
 
     use super::*;
-    use crate::request::error_message::mask_beginning;
 
     fn mask_secret_fields(body: &str) -> String {
-        let mask = SecretMask::new(list_tokens(body).iter().map(String::as_str));
-        mask_beginning(body, &|text| mask.apply(text))
+        Redactor::default().with_secrets(&list_tokens(body)).redact_beginning(&body.into())
     }
 
     #[test]

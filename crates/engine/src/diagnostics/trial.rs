@@ -8,6 +8,7 @@ mod report;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use futures_util::future::join_all;
 use fwit_plan::plan::Plan;
@@ -75,7 +76,7 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
         node_problems: None,
         refusal: None,
         successes: Vec::new(),
-        private_texts: SecretMask::default(),
+        private_texts: Arc::default(),
     };
     let is_login_first = shared.plan.steps_before_login() == 0;
     if !is_login_first || trial.log_in(shared.run_identity()).await {
@@ -97,7 +98,7 @@ struct Trial<'a, T, C> {
     /// The pool of each item that was created only to detect an upsert.
     additional_items: Vec<Option<u8>>,
     /// The cells and captured values of all requests so far, because a later read may return them.
-    private_texts: SecretMask,
+    private_texts: Arc<SecretMask>,
 }
 
 struct SuccessfulOperation {
@@ -201,11 +202,10 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             Ok(Some(reply)) => {
                 let text = reply.text.filter(|_| reply.status < 300).unwrap_or_default();
                 step.status = reply.status;
-                step.fields =
-                    list_response_fields(&text, &[], true, &|text| self.shared.session.mask(text));
+                step.fields = list_response_fields(text.unmasked(), &[], true, &self.redactor());
             }
             Ok(None) => {}
-            Err(error) => step.failure = Some(self.excerpt(&error.to_string())),
+            Err(error) => step.failure = Some(self.excerpt(&error.message())),
         }
         let is_logged_in = !step.is_error;
         self.results.push(step);
@@ -240,7 +240,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             )
             .await
             {
-                Some(result) => result.err()?.to_string(),
+                Some(result) => shared.session.redactor().redact(&result.err()?.message()),
                 None => "no connection within the timeout".into(),
             };
             Some(format!("{} can't be reached: {error}", shared.routing.node_name(node)))
@@ -253,7 +253,9 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     }
 
     fn to_sentences(&self, problems: Vec<Option<String>>) -> Vec<String> {
-        let sentence = |problem: String| format!("{}.", self.mask(problem.trim_end_matches('.')));
+        let sentence = |problem: String| {
+            format!("{}.", self.redactor().redact(&problem.trim_end_matches('.').into()))
+        };
         problems.into_iter().flatten().map(sentence).collect()
     }
 }
@@ -332,7 +334,7 @@ mod tests {
         ];
         assert_eq!(list, expected);
         assert_eq!(
-            text_excerpt("é".repeat(700).as_str(), &str::to_owned).chars().count(),
+            text_excerpt(&"é".repeat(700).into(), &Default::default()).chars().count(),
             MAX_EXCERPT_CHARS + 1
         );
     }

@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{EventStreamKind, EventSubscription, StreamPosition};
+use fwit_plan::secret::ForeignText;
 use fwit_quantities::units::Micros;
 
 use super::placement::SubscriberPlacement;
@@ -180,11 +181,12 @@ impl<'a, T: Transport, C: Clock> SubscriptionReader<'a, T, C> {
                     );
                 }
                 Ok(EventStreamItem::Message(text, at)) => {
-                    let position =
-                        shared.protocol.next_resume_position(self.position.clone(), &text);
+                    let position = shared
+                        .protocol
+                        .next_resume_position(self.position.clone(), text.unmasked());
                     self.update_position(position);
                     self.handle_message(&text, at);
-                    if self.error.is_some() && is_gone_status(&text) {
+                    if self.error.is_some() && is_gone_status(text.unmasked()) {
                         self.is_position_expired = true;
                         return StreamEnd::Interrupted("the position has expired".into());
                     }
@@ -192,7 +194,9 @@ impl<'a, T: Transport, C: Clock> SubscriptionReader<'a, T, C> {
                 Ok(EventStreamItem::Position(text))
                     if shared.protocol.has_out_of_band_position() =>
                 {
-                    self.update_position(StreamPosition::new(&text).or(self.position.clone()));
+                    self.update_position(
+                        StreamPosition::new(text.unmasked()).or(self.position.clone()),
+                    );
                 }
                 Ok(EventStreamItem::Position(_)) => {}
                 Ok(EventStreamItem::PollCompleted) => {
@@ -210,7 +214,9 @@ impl<'a, T: Transport, C: Clock> SubscriptionReader<'a, T, C> {
                 }
                 Err(reason) => {
                     self.is_position_expired = reason == TransportError::StreamRefused(GONE);
-                    return StreamEnd::Interrupted(shared.session.mask(&reason.to_string()));
+                    return StreamEnd::Interrupted(
+                        shared.session.redactor().redact(&reason.message()),
+                    );
                 }
             }
         }
@@ -224,11 +230,11 @@ impl<'a, T: Transport, C: Clock> SubscriptionReader<'a, T, C> {
         self.position = position;
     }
 
-    fn handle_message(&mut self, text: &str, at: Micros) {
+    fn handle_message(&mut self, text: &ForeignText, at: Micros) {
         let shared = self.shared;
-        let events = shared.protocol.extract_published_events(text);
+        let events = shared.protocol.extract_published_events(text.unmasked());
         self.error = if events.is_empty() {
-            extract_stream_error(text, &|text| shared.session.mask(text))
+            extract_stream_error(text, &shared.session.redactor())
         } else {
             None
         };

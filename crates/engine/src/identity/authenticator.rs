@@ -315,8 +315,11 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         if self.identity.is_revoked() {
             return Ok(reply);
         }
-        for (_, header) in
-            reply.headers.iter().filter(|(name, _)| name.eq_ignore_ascii_case(SET_COOKIE))
+        for (_, header) in reply
+            .headers
+            .unmasked()
+            .iter()
+            .filter(|(name, _)| name.eq_ignore_ascii_case(SET_COOKIE))
         {
             self.identity.store_cookie(&url, header, |name, value| {
                 self.session.add_secret(

@@ -5,6 +5,7 @@ use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{Login, ProtocolRequest, SET_COOKIE};
 use fwit_plan::secret::mentions_password;
+use fwit_plan::secret::{ForeignHeaders, ForeignText};
 use fwit_plan::url_parts::{split_origin_and_path, without_query};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, capitalize};
@@ -162,14 +163,14 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         };
         let response = response.map(|last| last.map(|last| last.reply));
         let error = result.err().map(|failure| {
-            let mask = |text: &str| values.mask(text);
+            let redactor = values.redactor();
             let reason = match &response {
                 Ok(Some(reply))
                     if let Some(rule) = login.failing_rule(&reply.as_protocol_response()) =>
                 {
-                    failing_rule_message(reply, rule, &mask)
+                    failing_rule_message(reply, rule, &redactor)
                 }
-                _ => failure_message(&response, &mask),
+                _ => failure_message(&response, &redactor),
             };
             failure.describe(&self.describe_login(login), &base_url, &reason)
         });
@@ -219,7 +220,7 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
     ) -> Result<LoginResponse, TransportError> {
         let (origin, prefix) = split_origin_and_path(base_url).unwrap_or((base_url, ""));
         let mut moved = None::<ProtocolRequest>;
-        let mut earlier_headers = Vec::new();
+        let mut earlier_headers = ForeignHeaders::default();
         let mut redirects = 0;
         loop {
             let (base, current) =
@@ -228,10 +229,13 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
                 TransportRequest::with_text(0, base, current).with_redirects(RedirectMode::Manual);
             self.session.count_sent_request();
             let mut reply = self.send_with_cookies(&call).await?;
-            reply.headers.append(&mut earlier_headers);
+            reply.headers.append(&earlier_headers);
             let is_decided = login.classify(&reply.as_protocol_response()).is_some();
-            let location =
-                reply.location.as_deref().filter(|_| !is_decided && redirects < MAX_REDIRECTS);
+            let location = reply
+                .location
+                .as_ref()
+                .map(ForeignText::unmasked)
+                .filter(|_| !is_decided && redirects < MAX_REDIRECTS);
             let next = location.and_then(|location| {
                 let method = method_after_redirect(base, current, reply.status, location)?;
                 let (new_origin, path) = split_origin_and_path(location)?;
@@ -288,7 +292,7 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         let mut headers = reply.headers.clone();
         headers.extend(cookies.into_iter().map(|cookie| (SET_COOKIE.into(), cookie)));
         let (token, lifetime) = login
-            .read_token(reply.text.as_deref(), &headers, self.clock.unix_time_ms())
+            .read_token(reply.unmasked_text(), headers.unmasked(), self.clock.unix_time_ms())
             .map_err(LoginFailure::NoToken)?;
         match self.plan.logs_in_per_client(login) {
             true => self.session.add_secret(self.identity, "token", &token),
@@ -356,7 +360,7 @@ pub(crate) fn is_login_form_again(
     {
         return false;
     }
-    let html = reply.text.as_deref().unwrap_or_default().to_ascii_lowercase();
+    let html = reply.unmasked_text().unwrap_or_default().to_ascii_lowercase();
     ["type=\"password\"", "type='password'", "type=password"]
         .iter()
         .any(|field| html.contains(field))

@@ -1,9 +1,10 @@
 //! The secrets of a session: the supplied credentials, and those that its identities have obtained.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::sync::Arc;
 
 use fwit_plan::data::SecretHeaders;
-use fwit_plan::secret::{LiteralSecret, SecretMask, find_quoted_secrets, quotable_parts};
+use fwit_plan::secret::{LiteralSecret, Redactor, SecretMask, quotable_parts};
 
 /// A response quotes the token of its request, which may have been renewed since. There is at most
 /// one renewal per second.
@@ -17,10 +18,10 @@ pub(crate) struct SessionSecrets {
     credentials: SecretMask,
     /// The newest comes first.
     tokens: VecDeque<String>,
-    mask: SecretMask,
+    mask: Arc<SecretMask>,
     /// The latest values of each identity's secrets, by their names. The newest comes first.
     owned: HashMap<Option<u32>, BTreeMap<String, VecDeque<String>>>,
-    owned_mask: SecretMask,
+    owned_mask: Arc<SecretMask>,
 }
 
 impl SessionSecrets {
@@ -29,11 +30,11 @@ impl SessionSecrets {
         let credentials =
             SecretMask::for_api_key(api_key).with_secrets(parts.iter().map(String::as_str));
         SessionSecrets {
-            mask: credentials.clone(),
+            mask: Arc::new(credentials.clone()),
             credentials,
             tokens: VecDeque::new(),
             owned: HashMap::new(),
-            owned_mask: SecretMask::default(),
+            owned_mask: Arc::default(),
         }
     }
 
@@ -57,20 +58,19 @@ impl SessionSecrets {
         if versions.iter().any(|known| known == value) {
             return;
         }
-        self.owned_mask.insert(value);
+        Arc::make_mut(&mut self.owned_mask).insert(value);
         versions.push_front(value.into());
         for old in versions.drain(MAX_MASKED_VERSIONS.min(versions.len())..) {
-            self.owned_mask.remove(&old);
+            Arc::make_mut(&mut self.owned_mask).remove(&old);
         }
     }
 
-    /// Also masks `others`, and the secrets that the text itself reveals, all in one pass.
-    pub fn apply(&self, others: &SecretMask, text: &str) -> String {
-        let quoted = SecretMask::new(find_quoted_secrets(text).iter().map(String::as_str));
-        SecretMask::apply_all(&[&self.mask, &self.owned_mask, others, &quoted], text)
+    /// It has the secrets so far. Keeping it makes the next new secret copy them.
+    pub fn redactor(&self) -> Redactor {
+        Redactor::default().with_mask(self.mask.clone()).with_mask(self.owned_mask.clone())
     }
 
     fn update_mask(&mut self) {
-        self.mask = self.credentials.with_secrets(self.tokens.iter().map(String::as_str));
+        self.mask = self.credentials.with_secrets(self.tokens.iter().map(String::as_str)).into();
     }
 }

@@ -14,7 +14,7 @@ use crate::environment::{Clock, ConcurrencyLimits, Transport, TransportRequest, 
 use crate::identity::authenticator::Authenticator;
 use crate::identity::state::Identities;
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
-use crate::request::error_message::masked_excerpt;
+use crate::request::error_message::body_excerpt;
 use crate::run_state::{RecordingState, RoutingState, SharedRunState, WorkloadState};
 use crate::workload::session::WorkloadSession;
 
@@ -161,8 +161,7 @@ impl<'a, T: Transport, C: Clock> NodeCheck<'a, T, C> {
         let request =
             self.sender.build_unmeasured(&operations[op], &chosen.as_operation_args(), None);
         let exchange = self.sender.send_unmeasured_attempt(&request, node).await;
-        let text = exchange.reply()?.text.as_deref().unwrap_or_default();
-        (exchange.status() == 401)
-            .then(|| masked_excerpt(text, MAX_REJECTION_CHARS, &|text| self.session.mask(text)))
+        let rejection = exchange.reply().filter(|reply| reply.status == 401)?;
+        Some(body_excerpt(rejection, MAX_REJECTION_CHARS, &self.session.redactor()))
     }
 }

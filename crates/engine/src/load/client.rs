@@ -418,7 +418,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 .borrow_mut()
                 .record_write_acknowledged(sample.done, latency);
         }
-        let version = shared.protocol.extract_version(chosen.op, exchange.success_text());
+        let version = shared.protocol.extract_version(chosen.op, exchange.unmasked_success_text());
         if chosen.is_shared_blob
             && let Some(version) = &version
         {

@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 
 use fwit_plan::protocol::ProtocolRequest;
+use fwit_plan::secret::ForeignText;
 use fwit_quantities::sample::{BodyByteCounts, RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_run_file::other_pages::OtherPageCount;
@@ -279,8 +280,8 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
     }
 
     fn request_id(&self) -> Option<String> {
-        let id = self.exchange.reply()?.id.as_deref()?;
-        Some(self.shared.mask_for_request(self.request, id))
+        let id = self.exchange.reply()?.id.as_ref()?;
+        Some(self.shared.redactor_for(self.request).redact(id))
     }
 
     fn record_redirects(&self) {
@@ -304,16 +305,21 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
     }
 
     /// A redirect's target without secrets, and with a placeholder for the record's key.
-    fn label_for_target(&self, target: &str) -> String {
+    fn label_for_target(&self, target: &ForeignText) -> String {
         // Otherwise each new ID would be a target of its own.
         let captured = self.exchange.captured.iter().flat_map(|captured| &captured.values);
         let is_captured = |segment: &str| captured.clone().any(|(_, value)| value == segment);
-        let segments =
-            target.split('/').map(|segment| if is_captured(segment) { "…" } else { segment });
-        let masked =
-            self.shared.mask_for_request(self.request, &Vec::from_iter(segments).join("/"));
+        let segments = target
+            .unmasked()
+            .split('/')
+            .map(|segment| if is_captured(segment) { "…" } else { segment });
+        let masked = self
+            .shared
+            .redactor_for(self.request)
+            .redact(&Vec::from_iter(segments).join("/").into());
         let new_key = self.new_item.map(|item| item.borrow().key.clone());
-        let key = self.shared.session.mask(new_key.as_deref().unwrap_or(self.key));
+        let key =
+            self.shared.session.redactor().redact(&new_key.unwrap_or_else(|| self.key.into()));
         // A “key” from the address of a login page is one of its words.
         if key.chars().all(char::is_alphabetic) {
             return masked;
@@ -349,7 +355,10 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
             shared.recording.record_resource_error(message.clone(), sample.issued);
             return message;
         }
-        let text = replace_item_key_with_placeholder(message, &shared.session.mask(self.key));
+        let text = replace_item_key_with_placeholder(
+            message,
+            &shared.session.redactor().redact(&self.key.into()),
+        );
         let group = ErrorGroupKey {
             outcome: sample.outcome,
             op: sample.op,

@@ -4,6 +4,7 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::{Protocol, ProtocolRequest};
+use fwit_plan::secret::ForeignText;
 use fwit_quantities::units::Micros;
 
 use super::server_metrics::{ServerMetricsSample, parse_prometheus_metrics};
@@ -21,7 +22,7 @@ const SCRAPE_TIMEOUT: Micros = Micros(2_000_000);
 
 /// A node's metrics in the Prometheus format, and when they arrived.
 struct Scrape {
-    text: String,
+    text: ForeignText,
     at: Micros,
 }
 
@@ -76,10 +77,10 @@ impl<'a, T: Transport, C: Clock> MetricsScraper<'a, T, C> {
             while let Some((node, scrape)) = requests.next().await {
                 let mut reading = None;
                 if let Some(Scrape { text, at }) = scrape {
-                    if text.len() as u64 > LARGE_RESPONSE_BYTES {
+                    if text.unmasked().len() as u64 > LARGE_RESPONSE_BYTES {
                         pause = LARGE_SCRAPE_INTERVAL;
                     }
-                    reading = parse_prometheus_metrics(&text, &names)
+                    reading = parse_prometheus_metrics(text.unmasked(), &names)
                         .map(|values| ServerMetricsSample { at, values });
                 }
                 readings.push((node, reading));
@@ -96,7 +97,11 @@ impl<'a, T: Transport, C: Clock> MetricsScraper<'a, T, C> {
         Some(Scrape { text: response.flatten()?, at: self.clock.now() })
     }
 
-    async fn fetch_metrics_text(&self, node: u16, request: &ProtocolRequest<'_>) -> Option<String> {
+    async fn fetch_metrics_text(
+        &self,
+        node: u16,
+        request: &ProtocolRequest<'_>,
+    ) -> Option<ForeignText> {
         let StatusConnection { address, base, permit: _permit } =
             self.probe.connect_for_status(node).await?;
         let call = TransportRequest::with_text(address, &base, request);

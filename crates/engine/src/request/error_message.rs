@@ -1,5 +1,6 @@
 //! The messages of failed requests: the part of a response that says what went wrong.
 
+use fwit_plan::secret::{ForeignText, Redactor};
 use serde_json::Value;
 
 use crate::environment::{MAX_BODY_BYTES, TransportError, TransportResponse};
@@ -15,17 +16,17 @@ const MESSAGE_FIELDS: [&str; 8] =
     ["message", "reason", "detail", "error_description", "error", "errors", "msg", "title"];
 
 /// The message for a response that does not fit the protocol, with its beginning.
-pub fn protocol_mismatch_message(reply: &TransportResponse, mask: MaskFn) -> String {
-    let start = masked_excerpt(reply.text.as_deref().unwrap_or_default(), MAX_EXAMPLE_CHARS, mask);
+pub fn protocol_mismatch_message(reply: &TransportResponse, redactor: &Redactor) -> String {
+    let start = body_excerpt(reply, MAX_EXAMPLE_CHARS, redactor);
     format!("HTTP {}, but not a valid response for this protocol: {start}", reply.status)
 }
 
 /// The message for a response that is an error only because of this rule.
-pub fn failing_rule_message(reply: &TransportResponse, rule: &str, mask: MaskFn) -> String {
+pub fn failing_rule_message(reply: &TransportResponse, rule: &str, redactor: &Redactor) -> String {
     let subject =
         if reply.redirect { "a redirect".into() } else { format!("HTTP {}", reply.status) };
-    let message = format!("{subject} matches the rule {}", mask(rule));
-    match extract_error_message(reply.text.as_deref().unwrap_or_default(), mask) {
+    let message = format!("{subject} matches the rule {}", redactor.redact(&rule.into()));
+    match extract_error_message(reply.text.as_ref(), redactor) {
         detail if detail.is_empty() => message,
         detail => format!("{message}: {detail}"),
     }
@@ -34,10 +35,10 @@ pub fn failing_rule_message(reply: &TransportResponse, rule: &str, mask: MaskFn)
 /// The message for a failed request. `Ok(None)` is a timeout.
 pub fn failure_message(
     reply: &Result<Option<TransportResponse>, TransportError>,
-    mask: MaskFn,
+    redactor: &Redactor,
 ) -> String {
     match reply {
-        Err(error) => mask(&error.to_string()),
+        Err(error) => redactor.redact(&error.message()),
         Ok(Some(reply)) if reply.redirect => "a redirect".into(),
         Ok(Some(reply)) if reply.too_long => {
             format!(
@@ -47,45 +48,48 @@ pub fn failure_message(
             )
         }
         Ok(None) => "no response within the timeout".into(),
-        Ok(Some(reply)) => {
-            match extract_error_message(reply.text.as_deref().unwrap_or_default(), mask) {
-                message if message.is_empty() => format!("HTTP {}", reply.status),
-                message => format!("HTTP {}: {message}", reply.status),
-            }
-        }
+        Ok(Some(reply)) => match extract_error_message(reply.text.as_ref(), redactor) {
+            message if message.is_empty() => format!("HTTP {}", reply.status),
+            message => format!("HTTP {}: {message}", reply.status),
+        },
     }
 }
 
 /// The message of an error in JSON, XML or HTML; otherwise the body's first line.
-fn extract_error_message(body: &str, mask: MaskFn) -> String {
-    let body = body.trim();
+fn extract_error_message(text: Option<&ForeignText>, redactor: &Redactor) -> String {
+    let Some(text) = text else { return String::new() };
+    let body = text.unmasked().trim();
     if body.starts_with('{')
         && body.len() <= MAX_PARSED_BYTES
         && let Ok(json) = fwit_plan::json::parse_json(body.as_bytes())
         && let Some(message) = json_error_message(&json)
     {
-        return masked_excerpt(&message, MAX_MESSAGE_CHARS, mask);
+        return excerpt(&message, MAX_MESSAGE_CHARS, &redactor.clone().with_secrets_in(text));
     }
-    let body = mask_beginning(body, mask);
+    let body = redactor.redact_beginning(text);
     let message = if body.starts_with('<') { markup_error_message(&body) } else { None };
     let first_line = body.lines().next().unwrap_or_default();
     truncate_to_one_line(message.as_deref().unwrap_or(first_line), MAX_MESSAGE_CHARS)
 }
 
 /// The error in a message of an event stream, if it reports one.
-pub fn extract_stream_error(message: &str, mask: MaskFn) -> Option<String> {
-    let value: Value = fwit_plan::json::parse_json(message.as_bytes()).ok()?;
+pub fn extract_stream_error(message: &ForeignText, redactor: &Redactor) -> Option<String> {
+    let value: Value = fwit_plan::json::parse_json(message.unmasked().as_bytes()).ok()?;
     let kind = value.get("type").and_then(Value::as_str);
     let error = match kind.filter(|kind| kind.eq_ignore_ascii_case("error")) {
         Some(_) => value.get("object").unwrap_or(&value),
         None => value.get("error")?,
     };
-    Some(masked_excerpt(&json_error_message(error)?, MAX_MESSAGE_CHARS, mask))
+    Some(excerpt(
+        &json_error_message(error)?,
+        MAX_MESSAGE_CHARS,
+        &redactor.clone().with_secrets_in(message),
+    ))
 }
 
-fn json_error_message(value: &Value) -> Option<String> {
+fn json_error_message(value: &Value) -> Option<ForeignText> {
     match value {
-        Value::String(text) if !text.is_empty() => Some(text.clone()),
+        Value::String(text) if !text.is_empty() => Some(text.as_str().into()),
         Value::Array(list) => list.iter().find_map(json_error_message),
         Value::Object(fields) => {
             MESSAGE_FIELDS.iter().find_map(|name| json_error_message(fields.get(*name)?))
@@ -104,20 +108,13 @@ fn markup_error_message(body: &str) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join(": "))
 }
 
-/// Messages are taken from this many bytes at the beginning of a text.
-const MAX_MASKED_BYTES: usize = 4 * 1024;
-
-/// Removes the secrets from a server's text.
-pub type MaskFn<'a> = &'a dyn Fn(&str) -> String;
-
-/// The beginning of a server's text. It is masked first, because a part of a secret would not be
-/// recognized.
-pub fn masked_excerpt(text: &str, max_chars: usize, mask: MaskFn) -> String {
-    truncate_to_one_line(&mask_beginning(text, mask), max_chars)
+/// The beginning of a server's text, in one line.
+pub fn excerpt(text: &ForeignText, max_chars: usize, redactor: &Redactor) -> String {
+    truncate_to_one_line(&redactor.redact_beginning(text), max_chars)
 }
 
-pub fn mask_beginning(text: &str, mask: MaskFn) -> String {
-    mask(&text[..text.floor_char_boundary(MAX_MASKED_BYTES)])
+pub fn body_excerpt(reply: &TransportResponse, max_chars: usize, redactor: &Redactor) -> String {
+    reply.text.as_ref().map(|body| excerpt(body, max_chars, redactor)).unwrap_or_default()
 }
 
 fn truncate_to_one_line(text: &str, max_chars: usize) -> String {
@@ -181,7 +178,7 @@ mod tests {
             ("disk full\nat line 3", "disk full"),
             ("", ""),
         ] {
-            assert_eq!(extract_error_message(body, &str::to_owned), message);
+            assert_eq!(extract_error_message(Some(&body.into()), &Redactor::default()), message);
         }
     }
 
@@ -189,18 +186,18 @@ mod tests {
     fn extracts_error_from_stream_message() {
         let expired = r#"{"type":"ERROR","object":{"message":"too old resource version"}}"#;
         assert_eq!(
-            extract_stream_error(expired, &str::to_owned).as_deref(),
+            extract_stream_error(&expired.into(), &Redactor::default()).as_deref(),
             Some("too old resource version")
         );
         let compacted = r#"{"error":{"message":"required revision has been compacted"}}"#;
         assert!(
-            extract_stream_error(compacted, &str::to_owned)
+            extract_stream_error(&compacted.into(), &Redactor::default())
                 .is_some_and(|error| error.ends_with("compacted"))
         );
         assert_eq!(
             extract_stream_error(
-                r#"{"type":"ADDED","object":{"message":"hello"}}"#,
-                &str::to_owned
+                &r#"{"type":"ADDED","object":{"message":"hello"}}"#.into(),
+                &Redactor::default()
             ),
             None
         );

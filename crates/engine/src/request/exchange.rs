@@ -4,6 +4,7 @@ use fwit_plan::protocol::{
     CapturedValues, DynamicValues as _, Operation, OperationArgs, ProtocolRequest,
     is_login_or_logout_path,
 };
+use fwit_plan::secret::{ForeignHeaders, ForeignText};
 use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
@@ -26,7 +27,7 @@ pub(crate) struct MovedRequest {
     pub origin: String,
     pub http: ProtocolRequest<'static>,
     /// The captured headers of the redirect. Its `Location` often has a new item's ID.
-    pub headers: Vec<(String, String)>,
+    pub headers: ForeignHeaders,
 }
 
 /// The transmission of a request to one node.
@@ -82,7 +83,7 @@ pub(super) struct FollowedRedirects {
     /// 0 if the browser hides it.
     first_status: u16,
     /// Where the last one led.
-    target: String,
+    target: ForeignText,
     page: ReachedPage,
 }
 
@@ -113,7 +114,7 @@ impl Exchange {
     }
 
     /// Call it while the redirect is the latest response.
-    pub(super) fn record_followed_redirect(&mut self, target: String, page: ReachedPage) {
+    pub(super) fn record_followed_redirect(&mut self, target: ForeignText, page: ReachedPage) {
         let first_status =
             self.followed.as_ref().map_or(self.status(), |followed| followed.first_status);
         self.followed = Some(Box::new(FollowedRedirects { first_status, target, page }));
@@ -121,32 +122,34 @@ impl Exchange {
 
     /// A browser reveals only the URL at which its redirects have ended.
     pub(super) fn record_redirect_followed_by_browser(&mut self, requested_path: &str, base: &str) {
-        let final_url = self.reply().and_then(|reply| reply.final_url.as_deref());
+        let final_url =
+            self.reply().and_then(|reply| reply.final_url.as_ref().map(ForeignText::unmasked));
         self.followed = final_url.map(|url| {
             let path = split_origin_and_path(url).map_or("", |(_, path)| path);
             Box::new(FollowedRedirects {
                 first_status: 0,
-                target: redirect_target_label(url, base),
+                target: redirect_target_label(url, base).into(),
                 page: ReachedPage::classify(requested_path, path),
             })
         });
     }
 
-    /// The page that a successful response is from, unless that is the requested one. Not masked.
-    pub fn other_page(&self) -> Option<&str> {
+    /// The page that a successful response is from, unless that is the requested one.
+    pub fn other_page(&self) -> Option<&ForeignText> {
         let followed = self.followed.as_deref()?;
         let is_other = followed.page != ReachedPage::Requested;
         (is_other && self.outcome.is_success()).then_some(&followed.target)
     }
 
-    /// Where its last redirect led, without the query. Not masked.
-    pub fn redirect_target(&self) -> Option<&str> {
+    /// Where its last redirect led, without the query.
+    pub fn redirect_target(&self) -> Option<&ForeignText> {
         Some(&self.followed.as_deref()?.target)
     }
 
     /// Whether a request for `path` has ended at a login page, although it is no login or logout.
     pub fn is_sent_to_login(&self, path: &str) -> bool {
-        let is_login_page = self.other_page().is_some_and(is_login_or_logout_path);
+        let is_login_page =
+            self.other_page().is_some_and(|page| is_login_or_logout_path(page.unmasked()));
         self.has_reached_interstitial() || is_login_page && !is_login_or_logout_path(path)
     }
 
@@ -167,7 +170,7 @@ impl Exchange {
     }
 
     /// `label` removes secrets and keys from the target.
-    pub fn redirect_chain(&self, label: impl Fn(&str) -> String) -> Option<RedirectChain> {
+    pub fn redirect_chain(&self, label: impl Fn(&ForeignText) -> String) -> Option<RedirectChain> {
         let FollowedRedirects { first_status, target, .. } = self.followed.as_deref()?;
         Some(RedirectChain {
             first_status: *first_status,
@@ -190,9 +193,9 @@ impl Exchange {
         self.reply()?.retry_after
     }
 
-    /// The text of a response with the outcome `Ok`.
-    pub fn success_text(&self) -> Option<&str> {
-        self.reply()?.text.as_deref().filter(|_| self.outcome == RequestOutcome::Ok)
+    /// The text of a response with the outcome `Ok`, for a parser.
+    pub fn unmasked_success_text(&self) -> Option<&str> {
+        self.reply()?.unmasked_text().filter(|_| self.outcome == RequestOutcome::Ok)
     }
 
     /// Turns a success into an error, because its response lacks something.

@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use futures_util::future::{Either, select};
 use fwit_plan::protocol::{Operation, OperationKind, SET_COOKIE};
+use fwit_plan::secret::{ForeignText, Redactor};
 use fwit_quantities::sample::{NetworkTiming, RequestOutcome, RequestSample};
 
 use super::error_message::{failing_rule_message, failure_message, protocol_mismatch_message};
@@ -65,7 +66,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
             observer.record_hop(http, exchange.reply());
             if let (Some(moved), Ok(Some(reply))) = (&moved, &mut exchange.response) {
-                reply.headers.extend_from_slice(&moved.headers);
+                reply.headers.append(&moved.headers);
             }
             self.interpret_response(request, &mut exchange);
             if is_followed {
@@ -163,7 +164,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let page = moved.map_or(ReachedPage::Requested, |moved| {
                 ReachedPage::classify(&request.http.path, &moved.http.path)
             });
-            exchange.record_followed_redirect(self.redirect_target(first_node, moved, node), page);
+            exchange.record_followed_redirect(
+                self.redirect_target(first_node, moved, node).into(),
+                page,
+            );
         }
     }
 
@@ -214,7 +218,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let random = || request.values.as_ref().map_or(0, |values| values.random_number());
             let uuid_in = |name: &str| request.values.as_ref()?.uuid_in(name);
             exchange.captured =
-                operation.capture(reply.text.as_deref(), &reply.headers, random, uuid_in);
+                operation.capture(reply.unmasked_text(), reply.headers.unmasked(), random, uuid_in);
         } else if exchange.outcome.is_error()
             && let Some(login) = self.auth_for(identity).login()
             && login.is_token_rejection(&reply.as_protocol_response())
@@ -261,7 +265,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Decides whether a response from another page [is unproven](Exchange::is_unproven).
     fn check_other_page(&self, operation: &Operation, exchange: &mut Exchange) {
-        let Some(page) = exchange.other_page() else { return };
+        let Some(page) = exchange.other_page().map(ForeignText::unmasked) else { return };
         let mut pages = self.session.pages_of_reads.borrow_mut();
         if operation.kind == OperationKind::Read {
             pages.add(page);
@@ -275,22 +279,25 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         request: &OperationRequest<'_>,
         exchange: &Exchange,
     ) -> String {
-        let mask = |text: &str| self.mask_for_request(request, text);
+        let redactor = self.redactor_for(request);
         match (&exchange.problem, exchange.reply()) {
             (Some(problem), _) => problem.clone(),
             _ if let Some(page) = exchange.other_page() => {
-                format!("redirected to {}, which says nothing about the record", mask(page))
+                format!(
+                    "redirected to {}, which says nothing about the record",
+                    redactor.redact(page)
+                )
             }
             (_, Some(reply)) if exchange.outcome == RequestOutcome::WrongAnswer => {
-                protocol_mismatch_message(reply, &mask)
+                protocol_mismatch_message(reply, &redactor)
             }
             (_, Some(reply)) if let Some(rule) = self.failing_rule(request, exchange) => {
-                failing_rule_message(reply, rule, &mask)
+                failing_rule_message(reply, rule, &redactor)
             }
             _ if matches!(exchange.response, Ok(None)) => {
                 format!("no response within the timeout of {} (--timeout)", self.plan.load.timeout)
             }
-            _ => failure_message(&exchange.response, &mask),
+            _ => failure_message(&exchange.response, &redactor),
         }
     }
 
@@ -304,9 +311,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.protocol.failing_rule(request.operation, &reply.as_protocol_response())
     }
 
-    /// Removes the session's secrets and the request's own data from a text of its response.
-    pub(crate) fn mask_for_request(&self, request: &OperationRequest<'_>, text: &str) -> String {
-        request.values.as_ref().map_or_else(|| self.session.mask(text), |values| values.mask(text))
+    /// It has the session's secrets and the request's own data.
+    pub(crate) fn redactor_for(&self, request: &OperationRequest<'_>) -> Redactor {
+        request.values.as_ref().map_or_else(|| self.session.redactor(), |values| values.redactor())
     }
 
     /// Passes each request of the load to the transport's log, if it has one.

@@ -2,6 +2,7 @@
 
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{HttpMethod, Protocol, ProtocolRequest};
+use fwit_plan::secret::{ForeignHeaders, ForeignText};
 use fwit_plan::url_parts::{split_origin_and_path, without_query};
 use fwit_quantities::units::Micros;
 
@@ -94,8 +95,8 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
                 "{node_name} redirects to a location that this browser can't see{suffix}"
             );
         };
-        let base = BaseUrl::parse(to);
-        let to = self.session.mask(to);
+        let base = BaseUrl::parse(to.unmasked());
+        let to = self.session.redactor().redact(to);
         if base.is_ok_and(|base| self.routing.trust.borrow().is_allowed(&base)) {
             return format!("{node_name} redirects to {to}{suffix}");
         }
@@ -112,8 +113,12 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         reply: &Result<Option<TransportResponse>, TransportError>,
     ) -> Option<u16> {
         let Ok(Some(reply)) = reply else { return None };
-        let named = reply.leader.clone().or_else(|| reply.leader_hint.clone());
-        let hint = named.or_else(|| self.protocol.extract_leader_hint(reply.text.as_deref()))?;
+        let named = reply
+            .leader
+            .as_ref()
+            .or(reply.leader_hint.as_ref())
+            .map(|url| url.unmasked().to_owned());
+        let hint = named.or_else(|| self.protocol.extract_leader_hint(reply.unmasked_text()))?;
         self.leader_search.leader_node_from_url(&hint, node).filter(|leader| *leader != node)
     }
 
@@ -155,13 +160,16 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         request: &OperationRequest<'_>,
         reply: &TransportResponse,
     ) -> String {
-        let location = reply.location.as_deref().map_or("an unknown location", without_query);
+        let location = reply
+            .location
+            .as_ref()
+            .map_or("an unknown location", |url| without_query(url.unmasked()));
         let origin =
             split_origin_and_path(location).and_then(|(origin, _)| BaseUrl::parse(origin).ok());
         let is_untrusted =
             origin.is_some_and(|origin| !self.routing.trust.borrow().is_allowed(&origin));
         let advice = if is_untrusted { ". To follow it, trust its origin (--trust)" } else { "" };
-        let location = self.sender.mask_for_request(request, location);
+        let location = self.sender.redactor_for(request).redact(&location.into());
         format!("HTTP {} to {location} was not followed{advice}", reply.status)
     }
 
@@ -174,7 +182,7 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         request: &ProtocolRequest<'_>,
         reply: &TransportResponse,
     ) -> Option<Box<MovedRequest>> {
-        let location = reply.location.as_deref()?;
+        let location = reply.location.as_ref()?.unmasked();
         let method = method_after_redirect(base, request, reply.status, location)?;
         let (origin, path) = split_origin_and_path(location)?;
         let keeps_body = method == request.method;
@@ -194,7 +202,7 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
             node,
             origin: origin.into(),
             http,
-            headers: if keeps_body { Vec::new() } else { reply.headers.clone() },
+            headers: if keeps_body { ForeignHeaders::default() } else { reply.headers.clone() },
         }))
     }
 
@@ -207,7 +215,8 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
     /// Whether a response may be passed on to the node that it names, with the operation's own
     /// path. Without a leader, a redirect to any other path must go there, or nowhere.
     pub fn may_name_next_node(&self, request: &OperationRequest<'_>, exchange: &Exchange) -> bool {
-        let location = exchange.reply().and_then(|reply| reply.location.as_deref());
+        let location =
+            exchange.reply().and_then(|reply| reply.location.as_ref().map(ForeignText::unmasked));
         self.protocol.supports_leader_discovery()
             || location.is_none_or(|location| is_same_request(location, &request.http))
     }
@@ -237,7 +246,8 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         exchange: &mut Exchange,
     ) {
         let origin = |url| Some(split_origin_and_path(url)?.0);
-        let target = exchange.reply().and_then(|reply| reply.final_url.as_deref());
+        let target =
+            exchange.reply().and_then(|reply| reply.final_url.as_ref().map(ForeignText::unmasked));
         let has_left = target.is_some_and(|url| origin(url) != origin(base));
         if has_left {
             exchange.reject_response("a redirect leads away from the node".into());

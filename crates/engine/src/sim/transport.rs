@@ -204,8 +204,8 @@ impl SimTransport {
                 {
                     let is_blob = call.request.path.starts_with("/db/api/v1/blob/");
                     reply.text = Some(match is_blob {
-                        true => text.to_string(),
-                        false => format!("{{\"data\":\"{text}\"}}"),
+                        true => text.to_string().into(),
+                        false => format!("{{\"data\":\"{text}\"}}").into(),
                     });
                 }
                 None
@@ -220,11 +220,11 @@ impl SimTransport {
         };
         if let Some(text) = text {
             reply.bytes = text.len() as u64;
-            reply.text = (call.wants_text)(status).then_some(text);
+            reply.text = (call.wants_text)(status).then_some(text.into());
         }
         if node != first_node {
-            reply.final_url = Some(format!("{}{}", sim_node_url(node), call.request.path));
-            reply.served_by = Some(self.inner.borrow().cluster.node_name(node).to_string());
+            reply.final_url = Some(format!("{}{}", sim_node_url(node), call.request.path).into());
+            reply.served_by = Some(self.inner.borrow().cluster.node_name(node).to_string().into());
         }
         reply
     }
@@ -368,7 +368,7 @@ impl EventStream for SimEventStream {
         loop {
             let next = match self.inbox.pop_arrived_event(clock.now()) {
                 NextEvent::Arrived(event) => {
-                    return Ok(EventStreamItem::Message(event.text.to_string(), event.at));
+                    return Ok(EventStreamItem::Message(event.text.to_string().into(), event.at));
                 }
                 NextEvent::Pending { .. } if clock.now() >= crashes_at => {
                     return Err(TransportError::Network("the event stream broke off".into()));

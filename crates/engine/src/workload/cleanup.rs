@@ -5,6 +5,7 @@ use std::pin::pin;
 use futures_util::{StreamExt, stream};
 use fwit_plan::plan::{MIN_UNIQUE_VALUE_BYTES, Plan};
 use fwit_plan::protocol::{CleanupRule, KeySelection, Operation, OperationArgs, Protocol};
+use fwit_plan::secret::ForeignText;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
@@ -155,7 +156,9 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         reason: RemainingReason,
     ) {
         let is_private = created.item.as_ref().is_some_and(|item| item.borrow().is_private);
-        let examples = Vec::from_iter((!is_private).then(|| self.session.mask(key)));
+        let examples = Vec::from_iter(
+            (!is_private).then(|| self.session.redactor().redact(&key.as_str().into())),
+        );
         result.add_remaining(RemainingData {
             op: self.protocol.operations()[created.op].name.clone(),
             reason,
@@ -201,7 +204,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         let CleanupRule::DeleteWith(delete) = self.protocol.operations()[op].cleanup else {
             return None;
         };
-        let key = item.borrow().key.clone();
+        let key = item.borrow().key.unmasked().to_owned();
         let must_exist = deletion != Deletion::Unknown;
         let created =
             CreatedKey { op, node, item: Some(item), writes: 1, pending_writes: 0, must_exist };
@@ -316,7 +319,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
             self.clock.sleep_until(visible_at).await;
             exchange = send().await;
         }
-        let mut headers = exchange.reply().into_iter().flat_map(|reply| &reply.headers);
+        let mut headers = exchange.reply().into_iter().flat_map(|reply| reply.headers.unmasked());
         let keeps_versions = self.protocol.delete_keeps_versions(operation)
             || headers.any(|(name, value)| name == DELETE_MARKER_HEADER && value == "true");
         self.tracker.record_in_journal(&request, key, &exchange, &[]);
@@ -339,7 +342,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         delete: &Operation,
         args: &OperationArgs<'_>,
         created: &CreatedKey,
-        page: &str,
+        page: &ForeignText,
     ) -> Result<DeleteResult, String> {
         let of_pool = delete.key.pool().and_then(|pool| self.reader.read_back_operation(pool));
         let Some(op) = of_pool.or(self.protocol.operations()[created.op].create.read) else {
@@ -352,8 +355,9 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         );
         let exchange =
             self.sender.send_unmeasured(&read, created.node, RetryPolicy::Idempotent).await;
-        let redirected =
-            |rest| format!("redirected to {}, {rest}", self.sender.mask_for_request(&read, page));
+        let redirected = |rest| {
+            format!("redirected to {}, {rest}", self.sender.redactor_for(&read).redact(page))
+        };
         match (exchange.other_page(), exchange.outcome) {
             (Some(of_read), _) if of_read == page => Err(redirected("like a read of the record")),
             (Some(_), _) | (None, RequestOutcome::NotFound) => Ok(DeleteResult::Deleted),

@@ -96,7 +96,7 @@ impl ClientKeys {
         chosen: &mut GeneratedRequest,
     ) -> RequestValues<'a> {
         if let Some(item) = &reserved.item {
-            chosen.key.clone_from(&item.borrow().key);
+            item.borrow().key.unmasked().clone_into(&mut chosen.key);
             chosen.tracked_key.clone_from(&item.borrow().tracked_key);
             chosen.version.clone_from(&item.borrow().version);
         }
@@ -143,7 +143,7 @@ impl ClientKeys {
         for item in new_items {
             // A list returns the same keys again.
             if operation.kind == OperationKind::Write
-                || !self.pools.has_key(pool, &item.borrow().key)
+                || !self.pools.has_key(pool, item.borrow().key.unmasked())
             {
                 self.pools.add_item(pool, item.clone(), shared.plan.keys.known);
             }
@@ -209,7 +209,9 @@ impl ItemPools {
 
     fn has_key(&self, pool: u8, key: &str) -> bool {
         let pools = self.pools.borrow();
-        pools.get(&pool).is_some_and(|items| items.iter().any(|item| item.borrow().key == key))
+        pools
+            .get(&pool)
+            .is_some_and(|items| items.iter().any(|item| item.borrow().key.unmasked() == key))
     }
 
     fn add_item(&self, pool: u8, item: SharedPoolItem, capacity: u32) {

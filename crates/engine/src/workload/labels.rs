@@ -71,12 +71,16 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
 
     /// An item's key as results show it.
     pub(crate) fn label_for_item(&self, item: &PoolItem) -> String {
-        if item.is_private { "…".into() } else { self.session.mask(&item.key) }
+        if item.is_private { "…".into() } else { self.session.redactor().redact(&item.key) }
     }
 
     /// A node's URL for results. That of a discovered node is text from a server.
     pub fn label_for_url(&self, node: &TopologyNode, url: &BaseUrl) -> String {
-        if node.discovered { self.session.mask(&url.to_string()) } else { url.to_string() }
+        if node.discovered {
+            self.session.redactor().redact(&url.to_string().into())
+        } else {
+            url.to_string()
+        }
     }
 
     /// A warning for each operation whose requests the load has withheld.

@@ -9,7 +9,7 @@ use fwit_plan::plan::{Plan, RowOrder};
 use fwit_plan::protocol::{
     CLIENT_PLACEHOLDER, DataCell, DynamicValues, GeneratedValue, Operation, RUN_PLACEHOLDER,
 };
-use fwit_plan::secret::SecretMask;
+use fwit_plan::secret::Redactor;
 use fwit_stats::random::RandomStream;
 
 use super::session::WorkloadSession;
@@ -398,9 +398,8 @@ impl RequestValues<'_> {
         data.chain(captured).map(String::from).collect()
     }
 
-    /// Removes the session's secrets and the request's private texts from a text of the response.
-    pub fn mask(&self, text: &str) -> String {
-        let private = SecretMask::new(self.private_texts().iter().map(String::as_str));
-        self.session.mask_with(&private, text)
+    /// It has the session's secrets and the request's private texts.
+    pub fn redactor(&self) -> Redactor {
+        self.session.redactor().with_secrets(&self.private_texts())
     }
 }

@@ -69,7 +69,7 @@ impl<'a, 'r> ReturnedIds<'a, 'r> {
     /// Gives each ID that was captured from this place its source.
     pub fn sources_at(&self, place: &'a CaptureSpec) -> impl Fn(&str) -> IdSource {
         let body =
-            self.exchange.reply().and_then(|reply| reply.text.as_deref()).unwrap_or_default();
+            self.exchange.reply().and_then(|reply| reply.unmasked_text()).unwrap_or_default();
         let position = IdPosition::find(place, body);
         let is_own_response =
             self.is_write && (position == IdPosition::Header || !self.exchange.is_page_after_write);
@@ -105,7 +105,7 @@ impl<'a, 'r> ReturnedIds<'a, 'r> {
     fn has_redirected_to(&self, id: &str) -> bool {
         let has_id = |path: &str| path.split('/').any(|segment| segment == id);
         self.exchange.is_page_after_write
-            && self.exchange.redirect_target().is_some_and(has_id)
+            && self.exchange.redirect_target().is_some_and(|target| has_id(target.unmasked()))
             && !has_id(&self.request.http.path)
     }
 }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use fwit_plan::data::RunInputs;
 use fwit_plan::plan::{KeyValueConfig, Plan};
 use fwit_plan::protocol::{LoginCredentials, Protocol};
-use fwit_plan::secret::{LiteralSecret, SecretMask};
+use fwit_plan::secret::{LiteralSecret, Redactor};
 use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 use fwit_run_file::workload::LoginResult;
 use fwit_stats::random::RandomStream;
@@ -167,15 +167,9 @@ impl WorkloadSession {
         self.secrets.borrow_mut().add_owned(identity.client, name, value);
     }
 
-    /// Removes the credentials and tokens. All text from a server passes through here before it is
-    /// shown or saved.
-    pub(crate) fn mask(&self, text: &str) -> String {
-        self.mask_with(&SecretMask::default(), text)
-    }
-
-    /// Like [`WorkloadSession::mask`], but removes `others` too.
-    pub(crate) fn mask_with(&self, others: &SecretMask, text: &str) -> String {
-        self.secrets.borrow().apply(others, text)
+    /// It has the credentials, and the tokens and cookies so far.
+    pub(crate) fn redactor(&self) -> Redactor {
+        self.secrets.borrow().redactor()
     }
 
     /// Announces that the session has several loads, which may have the same seed.

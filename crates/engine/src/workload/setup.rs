@@ -123,7 +123,7 @@ impl<'a, T: Transport, C: Clock> RunSetup<'a, T, C> {
         }
         let version = self
             .protocol
-            .extract_version(op, result.reply().and_then(|reply| reply.text.as_deref()));
+            .extract_version(op, result.reply().and_then(|reply| reply.unmasked_text()));
         if let Some(version) = version.filter(|_| pool == KeyPool::Blobs) {
             self.session.preloaded.record_blob_version(chosen.key, version);
         }

@@ -117,7 +117,8 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
         result: &Exchange,
     ) -> Result<(), String> {
         let step = request.operation;
-        let last_path = result.redirect_target().unwrap_or(&request.http.path);
+        let last_path =
+            result.redirect_target().map_or(&*request.http.path, |target| target.unmasked());
         let is_refused_login = |reply: &TransportResponse| {
             is_login_form_again(&request.http, last_path, reply)
                 && !step.has_rule_for(&reply.as_protocol_response())

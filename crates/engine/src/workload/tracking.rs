@@ -207,7 +207,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         let (Ok(captured), Some(values)) = (&exchange.captured, &request.values) else {
             return Vec::new();
         };
-        let version = self.protocol.extract_version(chosen.op, exchange.success_text());
+        let version = self.protocol.extract_version(chosen.op, exchange.unmasked_success_text());
         if let Some(item) = request.item() {
             update_item(&mut item.borrow_mut(), captured, version);
             return Vec::new();
@@ -236,7 +236,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         let new_item = |(key, is_foreign): (&String, bool)| {
             let text = captured_id.as_ref().unwrap_or(key).clone();
             PoolItem {
-                key: key.clone(),
+                key: key.as_str().into(),
                 tracked_key: tenant.as_ref().map(|tenant| format!("{key}\n{tenant}")),
                 origin: match item_origin(&text, chosen, request, exchange.status()) {
                     ItemOrigin::Returned { .. } if is_foreign => ItemOrigin::Foreign,
@@ -324,10 +324,13 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             let item = item.borrow();
             let may_be_old = item.is_duplicate || item.origin == ItemOrigin::Foreign;
             let doubt = if may_be_old { " (may have existed before)" } else { "" };
-            (item.key.clone(), ResultLabels::new(self.sender).label_for_item(&item) + doubt)
+            (
+                item.key.unmasked().to_owned(),
+                ResultLabels::new(self.sender).label_for_item(&item) + doubt,
+            )
         }));
         if keys.is_empty() && operation.sends_key() && operation.key_source().is_none() {
-            keys.push((key.into(), self.session.mask(key)));
+            keys.push((key.into(), self.session.redactor().redact(&key.into())));
         }
         if keys.is_empty() {
             *journal.without_key.entry(operation.name.clone()).or_default() += 1;

@@ -138,7 +138,7 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
         }
         let _guard = RepetitionGuard::begin(&self.session.ledger, op);
         let mut chosen = self.sender.generate_unmeasured(op);
-        chosen.key.clone_from(&item.borrow().key);
+        chosen.key = item.borrow().key.unmasked().into();
         chosen.tracked_key.clone_from(&item.borrow().tracked_key);
         chosen.version.clone_from(&item.borrow().version);
         let request = self.sender.build_unmeasured(

@@ -14,7 +14,7 @@ use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::importer::MAX_RUNS_PER_FILE;
 use crate::input::ImportInput;
-use crate::truncation::truncate_to_line;
+use crate::quotation::quote_line;
 
 /// Hours of progress lines are much shorter.
 const MAX_OUTPUT_BYTES: usize = 32 * 1024 * 1024;
@@ -54,7 +54,7 @@ pub(super) fn read_runs(
         let test = result.test.map(|test| format!(" ({test})")).unwrap_or_default();
         for mut draft in result.drafts {
             if draft.name.is_empty() {
-                draft.name = truncate_to_line(&format!("{}: {name}{test}", run.tool.name));
+                draft.name = quote_line(&format!("{}: {name}{test}", run.tool.name)).into();
             }
             if run.inherits_settings {
                 draft

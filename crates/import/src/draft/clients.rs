@@ -6,7 +6,7 @@ use fwit_run_file::format::{ClientOperationStats, ClientRecord};
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 
 use super::{MAX_CLIENTS, OpNodeIndex, RequestSample, RunDraft};
-use crate::truncation::truncate_to_line;
+use crate::quotation::quote_line;
 
 /// The nodes that have answered a client's requests successfully.
 #[derive(Clone, Copy, Debug, Default)]
@@ -99,7 +99,7 @@ impl DraftClients {
     pub fn entry(&mut self, name: &str) -> (u32, &mut ClientStats) {
         let index = self.indexes.get(name).copied().unwrap_or(self.count());
         if index == self.count() {
-            self.stats.push(ClientStats { name: truncate_to_line(name), ..ClientStats::default() });
+            self.stats.push(ClientStats { name: quote_line(name), ..ClientStats::default() });
             self.indexes.insert(name.to_string(), index);
         }
         (index as u32, &mut self.stats[index])

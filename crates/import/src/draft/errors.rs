@@ -3,9 +3,8 @@
 use fwit_analysis::run::view::{ErrorGroup, ErrorSample};
 use fwit_quantities::sample::RequestOutcome;
 
+use crate::quotation::quote_line;
 use crate::time_span::TimeSpan;
-use crate::truncation::truncate_to_line;
-use crate::url::redact_queries;
 
 /// Beyond this number of groups, new messages are replaced by [`OVERFLOW_TEXT`].
 const MAX_ERROR_GROUPS: usize = 200;
@@ -72,7 +71,7 @@ impl DraftErrors {
                     && group.text == text
             })
         };
-        let mut text = truncate_to_line(&redact_queries(text));
+        let mut text = quote_line(text);
         let mut index = find_group(&text);
         if index.is_none() && self.groups.len() >= MAX_ERROR_GROUPS {
             text = OVERFLOW_TEXT.to_string();

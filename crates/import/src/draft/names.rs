@@ -6,9 +6,9 @@ use fwit_plan::protocol::OperationKind;
 use fwit_run_file::format::{OperationRecord, UNKNOWN_NODE_NAME};
 
 use super::RunDraft;
+use crate::quotation::quote_line;
 use crate::request_classification::UNNAMED_OPERATION;
-use crate::truncation::truncate_to_line;
-use crate::url::{redact_queries, url_host, url_origin};
+use crate::url::{url_host, url_origin};
 
 /// Maximum number of distinct operations. The rest are counted as `(others)`.
 pub const MAX_OPERATIONS: usize = 60;
@@ -50,11 +50,8 @@ impl RunDraft {
             // The number of names is limited, so further ones are not kept.
             return self.register_op(OVERFLOW_NAME, None);
         }
-        let display_name = if name.is_empty() {
-            UNNAMED_OPERATION.to_string()
-        } else {
-            truncate_to_line(&redact_queries(name))
-        };
+        let display_name =
+            if name.is_empty() { UNNAMED_OPERATION.to_string() } else { quote_line(name) };
         let index =
             self.ops.iter().position(|op| op.name == display_name).unwrap_or(self.ops.len());
         if index == self.ops.len() {

@@ -4,6 +4,7 @@ use std::hash::{Hash, Hasher};
 
 use fwit_analysis::run::view::{GeneratorHealth, HealthVerdict};
 use fwit_plan::plan::serialization::{ClusterSection, LoadSection, NodeEntry, PlanFile};
+use fwit_plan::secret::Redactor;
 use fwit_plan::url_parts::has_scheme;
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
@@ -15,7 +16,7 @@ use fwit_run_file::measurements::Measurements;
 
 use super::{MAX_SERIES_SECONDS, RunDraft};
 use crate::error::ImportError;
-use crate::truncation::truncate_to_line;
+use crate::quotation::{quote_foreign_line, quote_line};
 use crate::units::{MAX_DURATION_S, format_rfc3339};
 
 /// A shorter gap between requests is no pause between runs.
@@ -63,16 +64,20 @@ impl RunDraft {
         started_us: i64,
     ) -> RunFile {
         let measured_s = self.measured_duration_s();
-        let name = if self.name.trim().is_empty() {
+        let name = if self.name.unmasked().trim().is_empty() {
             format!("{}: {}", self.source_info.tool, file_stem(source_file_name))
         } else {
-            truncate_to_line(&self.name)
+            quote_foreign_line(&self.name)
         };
         RunFile {
             started_at: format_rfc3339(started_us),
             finished_at: format_rfc3339(started_us.saturating_add((measured_s * 1e6) as i64)),
             window: WindowDurations { warmup_s: 0.0, measured_s },
-            environment: self.environment.iter().cloned().collect(),
+            environment: self
+                .environment
+                .iter()
+                .map(|(label, text)| (label.clone(), Redactor::default().redact(text)))
+                .collect(),
             operations: self.ops.clone(),
             nodes: self.build_node_records(),
             reported: self.reported_summaries.clone(),
@@ -164,9 +169,9 @@ impl RunDraft {
     fn build_import_source(&self, source_file_name: &str) -> ImportSource {
         ImportSource {
             tool: self.source_info.tool.to_string(),
-            version: self.version.as_deref().map(truncate_to_line),
+            version: self.version.as_ref().map(quote_foreign_line),
             form: self.source_info.format.to_string(),
-            file: truncate_to_line(source_file_name),
+            file: quote_line(source_file_name),
             unit: self.source_info.unit.to_string(),
             carries: self.source_info.carries,
             corrected: self.source_info.corrected,

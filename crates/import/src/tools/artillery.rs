@@ -27,8 +27,8 @@ use super::{Importer, MAX_LIST_ENTRIES, RecordLayout};
 use crate::draft::{LatencyDefinition, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::quotation::quote_line;
 use crate::request_classification::outcome_from_status;
-use crate::truncation::truncate_to_line;
 
 pub const REPORT_IMPORTER: Importer = Importer {
     tool: "Artillery",
@@ -84,7 +84,7 @@ fn parse_artillery_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
         times.to_reported_latency().add_for_whole_run(&mut draft);
     }
     let created = all.counter("vusers.created");
-    draft.environment.push(("virtual users".into(), created.to_string()));
+    draft.environment.push(("virtual users".into(), created.to_string().into()));
     spread_periods_over_seconds(&mut draft, &file.intermediate, run_range.as_ref());
     draft.warn("Artillery does not record HTTP methods: all its requests count as reads.");
     Ok(vec![draft])
@@ -199,7 +199,7 @@ impl PeriodMetrics {
                     *all.entry(endpoint).or_default().codes.entry(code).or_default() += n;
                 }
             } else if let Some((endpoint, text)) = rest.split_once("errors.") {
-                let text = truncate_to_line(text);
+                let text = quote_line(text);
                 *all.entry(endpoint).or_default().errors.entry(text).or_default() += n;
             }
         }

@@ -27,7 +27,7 @@ use super::{Importer, MAX_LIST_ENTRIES, RecordLayout};
 use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::truncation::truncate_to_line;
+use crate::quotation::quote_line;
 use crate::units::{parse_go_duration_us, parse_rfc3339_to_epoch_us};
 use crate::url::op_name_from_url;
 
@@ -116,9 +116,9 @@ fn parse_fortio_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
             "all requests, failed ones too",
         ),
     });
-    let text = |value: &Value| value.as_str().map(truncate_to_line).filter(|text| !text.is_empty());
-    draft.version = text(&file.version);
-    draft.name = text(&file.labels).unwrap_or_default();
+    let text = |value: &Value| value.as_str().map(quote_line).filter(|text| !text.is_empty());
+    draft.version = text(&file.version).map(Into::into);
+    draft.name = text(&file.labels).unwrap_or_default().into();
     draft.started_us =
         file.start_time.as_str().and_then(parse_rfc3339_to_epoch_us).filter(|us| *us > 0);
     let unit = match parse_finite_number(&file.actual_duration) {
@@ -133,7 +133,7 @@ fn parse_fortio_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
     draft.offered_per_s = parse_rate(&file.requested_qps);
     for (label, value) in [("kind of run", &file.run_type), ("rate asked for", &file.requested_qps)]
     {
-        draft.environment.extend(text(value).map(|text| (label.to_string(), text)));
+        draft.environment.extend(text(value).map(|text| (label.to_string(), text.into())));
     }
     let url = file.url.as_str().or_else(|| file.destination.as_str()).unwrap_or_default();
     let op_node = draft.op_node_index(op_name_from_url(url), None, url);

@@ -66,7 +66,7 @@ fn parse_fwit_t_output(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
     let several = runs.len() > 1;
     for (i, run) in runs.iter_mut().enumerate() {
         if several && run.name.is_empty() {
-            run.name = format!("fwit-t: {name}, run {}", i + 1);
+            run.name = format!("fwit-t: {name}, run {}", i + 1).into();
         }
     }
     if runs.is_empty() {
@@ -124,7 +124,7 @@ impl OutputParser {
             self.in_table = false;
         }
         self.stage = section;
-        self.run.draft.name = self.heading.take().unwrap_or_default();
+        self.run.draft.name = self.heading.take().unwrap_or_default().into();
         self.closed = false;
     }
 

@@ -20,7 +20,7 @@ use super::{Importer, RecordLayout};
 use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::truncation::truncate_to_line;
+use crate::quotation::quote_line;
 use crate::units::nanos_to_micros;
 
 pub const ALL_JSON_IMPORTER: Importer = Importer {
@@ -192,9 +192,9 @@ fn parse_hyperfoil_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Im
             "only requests with a response",
         ),
     });
-    draft.version = file.version;
+    draft.version = file.version.map(Into::into);
     if !file.info.benchmark.is_empty() {
-        draft.name = format!("Hyperfoil: {}", file.info.benchmark);
+        draft.name = format!("Hyperfoil: {}", file.info.benchmark).into();
     }
     if file.info.cancelled {
         draft.warn("It was cancelled before its planned end.");
@@ -223,9 +223,9 @@ fn parse_hyperfoil_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Im
         let names: Vec<&str> =
             [&failure.phase, &failure.metric].into_iter().flatten().map(String::as_str).collect();
         draft.thresholds.push(ThresholdResult {
-            text: truncate_to_line(&format!("SLA of {}", names.join(", "))),
+            text: quote_line(&format!("SLA of {}", names.join(", "))),
             value: None,
-            value_text: truncate_to_line(failure.message.as_deref().unwrap_or("not met")),
+            value_text: quote_line(failure.message.as_deref().unwrap_or("not met")),
             pass: Some(false),
             stopped: false,
         });

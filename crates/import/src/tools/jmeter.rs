@@ -31,7 +31,7 @@ use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::overrides::{ValueInterpretation, chosen_time_unit_warning};
-use crate::truncation::truncate_to_line;
+use crate::quotation::quote_line;
 use crate::units::MILLISECONDS;
 
 pub const CSV_IMPORTER: Importer = Importer {
@@ -216,7 +216,7 @@ fn describe_unusable_timestamps(
     {
         return Some(format!(
             "Its times, such as “{}”, can't be read: the run has no charts over time.",
-            truncate_to_line(&row.started)
+            quote_line(&row.started)
         ));
     }
     are_wrapping_timestamps_unordered(times).then(|| {

@@ -32,11 +32,11 @@ use crate::csv_rows::{CsvRowReader, is_same_column_name};
 use crate::draft::{MAX_USERS, RequestSample, RunDraft};
 use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::quotation::truncate_name;
 use crate::request_classification::{
     classify_failure, classify_success, kind_from_method, outcome_from_status,
 };
 use crate::time_span::TimeSpan;
-use crate::truncation::truncate_name;
 use crate::units::{millis_to_micros, parse_rfc3339_to_epoch_us};
 use crate::url::url_path;
 

@@ -197,7 +197,7 @@ fn apply_plan(draft: &mut RunDraft, file: Option<PlanFile>, has_node_tags: bool)
     draft.source_info.latency = LATENCY_DEFINITION;
     let results = ScriptPlanAndHopCounts::new(file);
     if let Some(plan) = results.plan() {
-        draft.name.clone_from(&plan.name);
+        draft.name = plan.name.as_str().into();
         if let (LoadModel::Open { rate_per_s, .. }, true) =
             (plan.load.model, plan.load.stages.is_empty())
         {
@@ -233,7 +233,7 @@ pub(super) fn finish_script_run(draft: &mut RunDraft, last_us: Option<i64>) {
         draft.warn("It ended before the plan's time was over.");
     }
     if warmup_s > 0.0 {
-        draft.environment.push(("warm-up".into(), format!("{warmup_s} s, left out")));
+        draft.environment.push(("warm-up".into(), format!("{warmup_s} s, left out").into()));
         // The run's start is that of the measured window.
         draft.started_us = draft.started_us.map(|us| us.saturating_add((warmup_s * 1e6) as i64));
     }

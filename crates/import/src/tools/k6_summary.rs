@@ -31,8 +31,8 @@ use super::{Importer, RecordLayout, k6_points};
 use crate::draft::{MAX_USERS, RunDraft};
 use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::quotation::quote_line;
 use crate::request_classification::{UNNAMED_OPERATION, classify_failure, kind_from_op_name};
-use crate::truncation::truncate_to_line;
 use crate::units::parse_rfc3339_to_epoch_us;
 
 pub const SUMMARY_IMPORTER: Importer = Importer {
@@ -124,7 +124,7 @@ fn parse_k6_summary(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
     let (mut draft, total) = new_summary_draft("summary", &metrics)?;
     draft.duration_s = run_duration_s(document.state, document.config, &metrics);
     if let Some(metadata) = document.metadata {
-        draft.version = metadata.version;
+        draft.version = metadata.version.map(Into::into);
         let end = metadata.generated_at.as_deref().and_then(parse_rfc3339_to_epoch_us);
         let length_us = (draft.duration_s.unwrap_or_default().clamp(0.0, 1e9) * 1e6) as i64;
         draft.started_us = end.map(|end| end.saturating_sub(length_us));
@@ -200,7 +200,7 @@ fn add_checks_summary(draft: &mut RunDraft, metrics: &K6MetricMap, check_metrics
     });
     let check_metrics = || Some((count("checks_succeeded")?, count("checks_total")?));
     if let Some((good, all)) = listed.or_else(check_metrics) {
-        draft.environment.push(("checks".into(), format!("{good} of {all} succeeded")));
+        draft.environment.push(("checks".into(), format!("{good} of {all} succeeded").into()));
     }
 }
 
@@ -277,7 +277,7 @@ fn add_tagged_requests(
         let Some(smaller_rest) = rest.without(RequestCounts { total, failed }) else { continue };
         rest = smaller_rest;
         let name = if key == "name" { value.to_string() } else { format!("{key}:{value}") };
-        let op = truncate_to_line(&name);
+        let op = quote_line(&name);
         add_ok_and_failed_counts(draft, &op, total, failed);
         if let Some(trend) = metrics.get(&tagged_name(metrics, "http_req_duration", tag)) {
             let summary = trend_to_summary(draft, trend, Some(op), total);
@@ -394,7 +394,7 @@ fn add_thresholds(draft: &mut RunDraft, metrics: &K6MetricMap) {
                 (None, None) => "this file does not say".to_string(),
             };
             draft.thresholds.push(ThresholdResult {
-                text: truncate_to_line(&format!("{name} {expression}")),
+                text: quote_line(&format!("{name} {expression}")),
                 value: value.map(|(_, value)| value),
                 value_text,
                 pass: *pass,
@@ -483,7 +483,7 @@ mod tests {
             let text = text(end, version);
             assert!(is_k6_summary(text.as_bytes()));
             let draft = parse_first_draft(&text);
-            assert_eq!(draft.version.as_deref(), Some("1.7.1"));
+            assert_eq!(draft.version, Some("1.7.1".into()));
             let run = draft.into_run_file("x").unwrap();
             assert_eq!(run.started_at, "2026-05-19T13:29:31.000Z");
             assert_eq!((run.totals["request"].issued, run.totals["request"].ok), (42, 40));

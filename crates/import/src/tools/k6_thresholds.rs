@@ -8,7 +8,7 @@ use fwit_analysis::run::view::ThresholdResult;
 use fwit_stats::histogram::{MAX_LATENCY_US, new_latency_histogram, record_latency};
 use hdrhistogram::Histogram;
 
-use crate::truncation::truncate_to_line;
+use crate::quotation::quote_line;
 
 const MAX_METRICS: usize = 50;
 const MAX_THRESHOLDS_PER_METRIC: usize = 20;
@@ -142,7 +142,7 @@ impl K6Thresholds {
             results.extend(metric.expressions.iter().map(|expression| {
                 let (value, pass) = metric.evaluate(expression).unzip();
                 ThresholdResult {
-                    text: truncate_to_line(&format!("{name} {expression}")),
+                    text: quote_line(&format!("{name} {expression}")),
                     value,
                     value_text: value.map_or("this file does not say".into(), |value| {
                         metric.format_value(value)

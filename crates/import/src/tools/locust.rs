@@ -31,9 +31,9 @@ use crate::csv_rows::{csv_error, is_same_column_name};
 use crate::draft::{LatencyDefinition, OpNodeIndex, RoutineWarning, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::quotation::quote_line;
 use crate::request_classification::{classify_failure, kind_from_method};
 use crate::time_span::TimeSpan;
-use crate::truncation::truncate_to_line;
 use crate::units::{
     MAX_LATENCY_US, epoch_secs_to_micros, millis_to_micros, parse_rfc3339_to_epoch_us,
 };
@@ -515,7 +515,7 @@ fn new_locust_draft(format: &'static str, carries: LatencyDetail) -> RunDraft {
 
 /// The name of a request as in Locust's tables: `GET /kv`.
 fn op_name(method: &str, name: &str) -> String {
-    truncate_to_line(format!("{} {}", method.trim(), name.trim()).trim())
+    quote_line(format!("{} {}", method.trim(), name.trim()).trim())
 }
 
 /// Counts `requests` requests, of which `failures` failed.

@@ -26,10 +26,10 @@ use super::{Importer, MAX_LIST_ENTRIES, RecordLayout};
 use crate::draft::{LatencyDefinition, RequestSample, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::quotation::quote_line;
 use crate::request_classification::{
     UNNAMED_OPERATION, classify_failure, kind_from_method, outcome_from_status,
 };
-use crate::truncation::truncate_to_line;
 use crate::units::{nanos_to_micros, parse_rfc3339_to_epoch_us};
 use crate::url::op_name_from_url;
 
@@ -152,7 +152,7 @@ impl VegetaResultCollector {
             self.draft
                 .warn("It contains several attacks: they are one run, as in vegeta's report.");
         } else {
-            self.draft.name = self.attack.unwrap_or_default();
+            self.draft.name = self.attack.unwrap_or_default().into();
         }
         vec![self.draft]
     }
@@ -331,7 +331,7 @@ fn parse_vegeta_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
         .iter()
         .filter_map(Value::as_str)
         .take(3)
-        .map(|e| truncate_to_line(strip_url_from_error(e)))
+        .map(|e| quote_line(strip_url_from_error(e)))
         .collect();
     if !texts.is_empty() {
         draft.warn(format!(
@@ -447,7 +447,7 @@ fn reject_gob(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError>
     Err(ImportError::Unsupported(format!(
         "This is vegeta's binary format (gob), which only vegeta reads. Convert it with “vegeta \
          encode --to json {} > results.json” and open that.",
-        truncate_to_line(name)
+        quote_line(name)
     )))
 }
 

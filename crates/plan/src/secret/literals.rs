@@ -28,7 +28,7 @@ pub struct LiteralSecret {
 }
 
 #[derive(Default)]
-struct Redactor {
+struct LiteralRemover {
     found: Vec<LiteralSecret>,
     /// The headers that the protocols send their API key in, whatever they are called.
     key_headers: Vec<String>,
@@ -36,7 +36,7 @@ struct Redactor {
     secret_variables: BTreeSet<String>,
 }
 
-impl Redactor {
+impl LiteralRemover {
     fn replace(&mut self, name: &str, value: &mut String, range: Range<usize>, replacement: &str) {
         let secret = &value[range.clone()];
         if secret != replacement {
@@ -165,15 +165,15 @@ impl Redactor {
 /// Removes the literal secrets from the requests in the JSON of a plan, run or experiment, and
 /// returns them.
 pub fn redact_plan_secrets(json: &mut Value) -> Vec<LiteralSecret> {
-    let mut redactor = Redactor::default();
-    redactor.visit("", json);
-    redactor.found
+    let mut remover = LiteralRemover::default();
+    remover.visit("", json);
+    remover.found
 }
 
 /// The value of a secret header, without its literal secrets.
 pub fn redact_header(name: &str, value: &str) -> String {
     let mut value = value.to_string();
-    Redactor::default().redact_header(name, &mut value);
+    LiteralRemover::default().redact_header(name, &mut value);
     value
 }
 
@@ -186,11 +186,11 @@ pub fn redact_setting(path: &str, text: &str) -> String {
     let json = crate::json::parse_json::<Value>(text.as_bytes()).ok();
     let json = json.filter(|json| json.is_object() || json.is_array() || json.is_string());
     let is_json = json.is_some();
-    let mut redactor = Redactor::default();
+    let mut remover = LiteralRemover::default();
     let mut value = json.unwrap_or_else(|| text.into());
-    redactor.visit_change(path, &mut value);
+    remover.visit_change(path, &mut value);
     match value {
-        _ if redactor.found.is_empty() => text.into(),
+        _ if remover.found.is_empty() => text.into(),
         Value::String(text) if !is_json => text,
         json => crate::json::to_compact_string(&json),
     }
@@ -221,7 +221,7 @@ pub fn redact_secrets_in_json_text(text: &str) -> Cow<'_, str> {
 /// A path without the literal secrets in its query.
 pub fn redact_path(path: &str) -> String {
     let mut path = path.to_string();
-    Redactor::default().redact_query(&mut path);
+    LiteralRemover::default().redact_query(&mut path);
     path
 }
 

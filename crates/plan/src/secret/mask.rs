@@ -1,4 +1,4 @@
-//! Finds known secrets in a text, however a server has escaped them, and replaces them.
+//! Finds known secrets in a text, however a server has escaped them.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -8,15 +8,14 @@ use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use memchr::memmem;
 
-const REPLACEMENT: &str = "…";
 /// Shorter user names and passwords are masked only as a pair.
-const MIN_KEY_PART_BYTES: usize = 3;
+pub(super) const MIN_KEY_PART_BYTES: usize = 3;
 /// Servers truncate long values. A beginning of this length is masked too.
 const MIN_PREFIX_BYTES: usize = 16;
 /// Nested escapes that are undone, such as those of a URL in JSON that is quoted in JSON.
 const MAX_ESCAPE_DEPTH: u32 = 3;
 
-/// Replaces secrets in text that is about to be shown or saved. Matching ignores ASCII case.
+/// A set of secrets, for a [`Redactor`](super::Redactor). Matching ignores ASCII case.
 #[derive(Clone, Default)]
 pub struct SecretMask {
     /// The unescaped forms of all secrets, in lower case.
@@ -79,30 +78,12 @@ impl SecretMask {
         SecretMask::new(parts.filter(|part| part.len() >= MIN_KEY_PART_BYTES).chain(key))
     }
 
-    /// The text with “…” in place of each secret.
-    pub fn apply(&self, text: &str) -> String {
-        SecretMask::apply_all(&[self], text)
-    }
-
-    /// One mask after the other could cut a secret that begins like another, and miss its rest.
-    pub fn apply_all(masks: &[&SecretMask], text: &str) -> String {
-        let ranges =
-            masks.iter().flat_map(|mask| mask.find_ranges(text.as_bytes(), MAX_ESCAPE_DEPTH));
-        let mut ranges = Vec::from_iter(ranges);
-        ranges.sort_unstable_by_key(|range| range.start);
-        let mut masked = String::new();
-        let mut copied = 0;
-        for range in ranges {
-            if let Some(before) = text.get(copied..text.floor_char_boundary(range.start)) {
-                masked.extend([before, REPLACEMENT]);
-            }
-            copied = copied.max(text.ceil_char_boundary(range.end));
-        }
-        masked + &text[copied..]
+    pub(super) fn find_in(&self, bytes: &[u8]) -> Vec<Range<usize>> {
+        self.find_ranges(bytes, MAX_ESCAPE_DEPTH)
     }
 
     pub fn is_found_in(&self, bytes: &[u8]) -> bool {
-        !self.find_ranges(bytes, MAX_ESCAPE_DEPTH).is_empty()
+        !self.find_in(bytes).is_empty()
     }
 
     /// The length of the longest indexed secret, or of its long beginning, that a text begins with.
@@ -292,6 +273,13 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::secret::Redactor;
+
+    impl SecretMask {
+        fn apply(&self, text: &str) -> String {
+            Redactor::default().with_mask(self.clone()).redact(&text.into())
+        }
+    }
 
     fn escape(text: &str, style: u8) -> String {
         let escape_char = |c: char| match style {

@@ -1,7 +1,9 @@
-//! Detects the secrets that a server's text has in fields with a credential's name.
+//! Detects the secrets that a foreign text reveals by their fields' names, or by their form.
 
 use super::literals::edit_quoted_fields;
-use super::names::{AUTH_SCHEMES, is_secret_name};
+use super::mask::MIN_KEY_PART_BYTES;
+use super::names::{AUTH_SCHEMES, is_json_web_token, is_secret_name, is_secret_parameter};
+use crate::url_parts::UrlParts;
 
 /// Shorter values are not taken for tokens.
 const MIN_TOKEN_BYTES: usize = 8;
@@ -17,9 +19,9 @@ pub fn looks_like_token(name: &str, text: &str) -> bool {
         && (has_short_name || is_secret_name(name) || text.starts_with("eyJ") && text.contains('.'))
 }
 
-/// The tokens in JSON, XML, a form or a URL, without their escapes. The text may be cut off.
-pub fn find_quoted_secrets(text: &str) -> Vec<String> {
-    let mut found = Vec::new();
+/// The tokens in JSON, XML, a form, a URL or prose. The text may be cut off.
+pub(super) fn find_quoted_secrets(text: &str) -> Vec<String> {
+    let mut found = find_in_words(text);
     if !text.contains(['"', '\'', '=', '<', '@']) {
         return found;
     }
@@ -41,6 +43,39 @@ pub fn find_quoted_secrets(text: &str) -> Vec<String> {
     // The quote ends a string that was cut off.
     edit_quoted_fields(&mut format!("{text}\""), &mut inspect);
     found
+}
+
+fn find_in_words(text: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    let mut previous = "";
+    for word in text.split(|c: char| c.is_whitespace() || matches!(c, '"' | '\'' | '<' | '>')) {
+        let word = word.trim_end_matches(['.', ',', ':', ';', ')', '\\']);
+        let is_bearer_token = previous.eq_ignore_ascii_case("bearer")
+            && word.len() >= MIN_TOKEN_BYTES
+            && word.contains(|c: char| c.is_ascii_digit());
+        if is_bearer_token || is_json_web_token(word) {
+            found.push(word.to_owned());
+        } else if word.contains(['?', '@']) {
+            found.extend(find_in_url(word).map(String::from));
+        }
+        previous = word;
+    }
+    found
+}
+
+fn find_in_url(url: &str) -> impl Iterator<Item = &str> {
+    let parts = UrlParts::new(url);
+    let password =
+        parts.scheme.and(parts.credentials).and_then(|pair| Some(pair.split_once(':')?.1));
+    let query = url.split_once('?').unwrap_or_default().1;
+    let parameters = query.split('&').filter_map(|pair| pair.split_once('='));
+    let secrets = parameters
+        .filter(|(name, value)| is_secret_parameter(query, name, value))
+        .map(|(_, value)| value);
+    // Other tools name their requests with placeholders such as `[token]`.
+    secrets.chain(password).filter(|value| {
+        value.len() >= MIN_KEY_PART_BYTES && !value.starts_with(['[', '{', '(', '…'])
+    })
 }
 
 #[cfg(test)]

@@ -229,7 +229,7 @@ impl Transport for FakeCluster {
             return Ok(TransportResponse {
                 status: 200,
                 bytes: text.len() as u64,
-                text: Some(text),
+                text: Some(text.into()),
                 ..TransportResponse::default()
             });
         }
@@ -272,7 +272,7 @@ impl Transport for FakeCluster {
             };
             state.redirects.set(state.redirects.get() + 1);
             if state.sends_leader_header.get() {
-                return Ok(TransportResponse { status: 503, leader: Some(leader), ..reply });
+                return Ok(TransportResponse { status: 503, leader: Some(leader.into()), ..reply });
             }
             if !call.follows_any_redirect() {
                 return Ok(TransportResponse {
@@ -282,8 +282,8 @@ impl Transport for FakeCluster {
                 });
             }
             let path = &call.request.path;
-            reply.final_url = Some(format!("{leader}{path}"));
-            reply.served_by = name;
+            reply.final_url = Some(format!("{leader}{path}").into());
+            reply.served_by = name.map(Into::into);
         }
         state.request_count.set(state.request_count.get() + 1);
         let silent = state.hang_every.get();
@@ -316,7 +316,7 @@ impl Transport for FakeCluster {
         {
             reply.status = status;
             reply.bytes = text.len() as u64;
-            reply.text = (call.wants_text)(status).then_some(text);
+            reply.text = (call.wants_text)(status).then_some(text.into());
         }
         if call.request.path.ends_with("/events") && !state.has_rate_limited.replace(true) {
             let pause = Some(Micros(2_000_000));
@@ -401,7 +401,7 @@ impl EventStream for FakeEventStream {
                 self.next += 1;
                 let lose = self.cluster.state.lose_every.get();
                 if lose == 0 || !self.next.is_multiple_of(lose) {
-                    return Ok(EventStreamItem::Message(event, clock.now()));
+                    return Ok(EventStreamItem::Message(event.into(), clock.now()));
                 }
             } else {
                 clock.sleep_until(clock.now() + Micros(5_000)).await;

@@ -96,7 +96,7 @@ impl Transport for LeaderlessCluster {
             Ok(TransportResponse {
                 status,
                 bytes,
-                text: Some(text),
+                text: Some(text.into()),
                 ..TransportResponse::default()
             })
         };

@@ -131,7 +131,7 @@ impl Transport for ConsulNodes {
         Ok(TransportResponse {
             status,
             bytes: text.len() as u64,
-            text: Some(text),
+            text: Some(text.into()),
             ..TransportResponse::default()
         })
     }

@@ -91,13 +91,13 @@ impl EventStream for WebSocketEventStream {
         }
         if let Some(text) = self.buffered_message.take() {
             let now = Micros::from_millis(self.performance.now());
-            return Ok(EventStreamItem::Message(text, now));
+            return Ok(EventStreamItem::Message(text.into(), now));
         }
         loop {
             match socket.next().await {
                 Some(Ok(Message::Text(text))) => {
                     return Ok(EventStreamItem::Message(
-                        text,
+                        text.into(),
                         Micros::from_millis(self.performance.now()),
                     ));
                 }
@@ -301,8 +301,10 @@ impl StreamInbox {
     /// Adds the parts of a chunk. An error follows the first part that exceeds the limit.
     fn push_parts(&mut self, parts: Vec<MessageOrResumePosition>, now: Micros) {
         let items = parts.into_iter().map(|part| match part {
-            MessageOrResumePosition::Message(text) => Ok(EventStreamItem::Message(text, now)),
-            MessageOrResumePosition::Position(text) => Ok(EventStreamItem::Position(text)),
+            MessageOrResumePosition::Message(text) => {
+                Ok(EventStreamItem::Message(text.into(), now))
+            }
+            MessageOrResumePosition::Position(text) => Ok(EventStreamItem::Position(text.into())),
         });
         let count_before = self.items.len();
         let capacity = MAX_QUEUED_ITEMS.saturating_sub(count_before);
@@ -315,10 +317,10 @@ impl StreamInbox {
     /// Adds the response to a long poll. `position` is empty if the response names none.
     fn push_completed_poll(&mut self, message: Option<String>, position: String, now: Micros) {
         if let Some(message) = message {
-            self.items.push_back(Ok(EventStreamItem::Message(message, now)));
+            self.items.push_back(Ok(EventStreamItem::Message(message.into(), now)));
         }
         if !position.is_empty() {
-            self.items.push_back(Ok(EventStreamItem::Position(position)));
+            self.items.push_back(Ok(EventStreamItem::Position(position.into())));
         }
         self.items.push_back(Ok(EventStreamItem::PollCompleted));
     }

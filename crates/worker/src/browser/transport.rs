@@ -262,15 +262,15 @@ fn to_transport_response(
         status: redirect_status.and_then(|status| status.parse().ok()).unwrap_or(response.status),
         location: location.map(Into::into),
         bytes: response.text.as_ref().map_or(response.bytes, |text| text.len() as u64),
-        text: response.text.filter(|_| (call.wants_text)(response.status)),
+        text: response.text.filter(|_| (call.wants_text)(response.status)).map(Into::into),
         too_long: response.too_long,
-        leader: response.leader,
-        leader_hint: response.leader_hint,
-        id: response.id,
-        headers: headers.collect(),
+        leader: response.leader.map(Into::into),
+        leader_hint: response.leader_hint.map(Into::into),
+        id: response.id.map(Into::into),
+        headers: Vec::from_iter(headers).into(),
         retry_after: retry_after_s.map(Micros::from_secs),
-        final_url: response.final_url,
-        served_by: response.served_by,
+        final_url: response.final_url.map(Into::into),
+        served_by: response.served_by.map(Into::into),
         ..TransportResponse::default()
     }
 }

@@ -204,12 +204,12 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
 
         let mut step = self.describe_operation(op, &request, &result, &items);
         if result.outcome == RequestOutcome::Ok {
-            let text = result.success_text();
+            let text = result.unmasked_success_text();
             step.value = text
                 .and_then(|text| shared.protocol.extract_value(op, text))
-                .map(|value| self.excerpt(&value));
+                .map(|value| self.excerpt(&value.into()));
             let version = shared.protocol.extract_version(op, text);
-            step.version = version.as_deref().map(|version| self.excerpt(version));
+            step.version = version.as_deref().map(|version| self.excerpt(&version.into()));
             generator.remember_key_after_success(operations, &chosen, version);
         }
         let may_pick_id = pass.is_none() && (may_return_id || operation.fills_pool);
@@ -280,7 +280,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     /// The first successful read is repeated at the other nodes.
     async fn record_success(&mut self, request: &OperationRequest<'_>, result: &Exchange) {
         let kind = request.operation.kind;
-        let other_page = result.other_page().map(|page| self.mask(page));
+        let other_page = result.other_page().map(|page| self.redactor().redact(page));
         self.successes.push(SuccessfulOperation { kind, other_page });
         if kind == OperationKind::Read && self.node_problems.is_none() {
             self.read_at_other_nodes(request, result.node).await;

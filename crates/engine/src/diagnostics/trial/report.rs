@@ -1,7 +1,7 @@
 //! The result of a trial, as the page and the CLI show it.
 
 use fwit_plan::protocol::{Operation, OperationKind, ProtocolRequest, SET_COOKIE};
-use fwit_plan::secret::is_secret_name;
+use fwit_plan::secret::{ForeignText, Redactor, is_secret_name};
 use fwit_quantities::sample::RequestOutcome;
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +9,7 @@ use super::{SETUP, SuccessfulOperation, Trial, describe_writes};
 use crate::diagnostics::response_fields::{ResponseField, list_response_fields, list_tokens};
 use crate::environment::{Clock, Transport};
 use crate::records::SharedPoolItem;
-use crate::request::error_message::{MaskFn, mask_beginning};
+
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::workload::setup_records::SetupRecords;
 
@@ -112,10 +112,12 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     ) -> TrialRequestResult {
         self.remember_private_texts(sent, result);
         let (shared, request) = (self.shared, &sent.http);
-        let mask = |text: &str| self.mask(text);
+        let redactor = self.redactor();
+        let mask = |text: &str| redactor.redact(&text.into());
         let own_base = || Some(shared.routing.topology.borrow().first_address(result.node)?.1);
         let base = shared.admin_base_url(sent.operation, result.node).or_else(own_base);
-        let base = base.map(|base| shared.session.mask(&base)).unwrap_or_default();
+        let base =
+            base.map(|base| shared.session.redactor().redact(&(*base).into())).unwrap_or_default();
         let has_key = shared.session.has_credentials(&shared.protocol);
         let reasons = preflight_reasons(
             request,
@@ -123,13 +125,14 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             shared.protocol.token_header("").map(|(name, _)| name),
         )
         .into_iter();
-        let text = result.reply().and_then(|reply| reply.text.as_deref()).unwrap_or_default();
+        let text = result.reply().and_then(|reply| reply.text.clone()).unwrap_or_default();
         let fields = match result.reply() {
             Some(reply) if result.outcome == RequestOutcome::Ok || lacks_captured_value(result) => {
                 let is_listed =
                     |(name, _): &&(String, String)| !name.eq_ignore_ascii_case(SET_COOKIE);
-                let headers = Vec::from_iter(reply.headers.iter().filter(is_listed).cloned());
-                list_response_fields(text, &headers, false, &mask)
+                let headers =
+                    Vec::from_iter(reply.headers.unmasked().iter().filter(is_listed).cloned());
+                list_response_fields(text.unmasked(), &headers, false, &redactor)
             }
             _ => Vec::new(),
         };
@@ -141,16 +144,18 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             headers: self.describe_headers(sent),
             body: match &request.binary_body {
                 Some(bytes) => format!("{} bytes", bytes.len()),
-                None => self.excerpt(&request.body),
+                None => self.excerpt(&(*request.body).into()),
             },
             status: result.reply().map_or(0, |reply| reply.status),
-            redirects: result.redirect_chain(mask).map(|chain| chain.to_string()),
-            response: self.excerpt(text),
+            redirects: result
+                .redirect_chain(|target| redactor.redact(target))
+                .map(|chain| chain.to_string()),
+            response: self.excerpt(&text),
             problem: result.problem.clone().or(rule),
             took_us: shared.clock.now().since(result.sent).0,
             class: result.outcome.label().into(),
             is_error: result.outcome.is_error(),
-            failure: result.response.as_ref().err().map(|error| mask(&error.to_string())),
+            failure: result.response.as_ref().err().map(|error| redactor.redact(&error.message())),
             preflight_reasons: reasons
                 .map(|reason| mask(&reason))
                 .chain(
@@ -166,7 +171,14 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let shared = self.shared;
         let hidden = || "…".to_string();
         let listed = sent.http.headers.list.iter().map(|(name, value)| {
-            (name.clone(), if is_secret_name(name) { hidden() } else { self.mask(value) })
+            (
+                name.clone(),
+                if is_secret_name(name) {
+                    hidden()
+                } else {
+                    self.redactor().redact(&value.as_str().into())
+                },
+            )
         });
         let has_key = shared.session.has_credentials(&shared.protocol);
         let key = shared.protocol.token_header("").filter(|_| has_key).map(|(name, _)| name);
@@ -189,17 +201,19 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         }
         let captured =
             result.captured.as_ref().ok().filter(|_| result.outcome == RequestOutcome::Ok)?;
-        let values =
-            captured.values.iter().map(|(name, value)| format!("{name} = {}", self.excerpt(value)));
+        let values = captured
+            .values
+            .iter()
+            .map(|(name, value)| format!("{name} = {}", self.excerpt(&value.as_str().into())));
         Some(Vec::from_iter(values).join(", "))
     }
 
-    pub(super) fn excerpt(&self, text: &str) -> String {
-        text_excerpt(text, &|text| self.mask(text))
+    pub(super) fn excerpt(&self, text: &ForeignText) -> String {
+        text_excerpt(text, &self.redactor())
     }
 
-    pub(super) fn mask(&self, text: &str) -> String {
-        self.shared.session.mask_with(&self.private_texts, text)
+    pub(super) fn redactor(&self) -> Redactor {
+        self.shared.session.redactor().with_mask(self.private_texts.clone())
     }
 
     fn remember_private_texts(&mut self, sent: &OperationRequest<'_>, result: &Exchange) {
@@ -207,13 +221,13 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let captured = result.captured.iter().flat_map(|captured| &captured.values);
         let tokens = result
             .reply()
-            .and_then(|reply| reply.text.as_deref())
+            .and_then(|reply| reply.unmasked_text())
             .map(list_tokens)
             .unwrap_or_default();
         let texts =
             sent.iter().chain(&tokens).chain(captured.map(|(_, value)| value)).map(String::as_str);
         let texts = texts.filter(|text| text.len() >= MIN_PRIVATE_TEXT_BYTES);
-        self.private_texts = self.private_texts.with_secrets(texts);
+        self.private_texts = self.private_texts.with_secrets(texts).into();
     }
 
     /// Derives a trial's report from all its requests together.
@@ -274,8 +288,8 @@ pub(super) fn lacks_captured_value(result: &Exchange) -> bool {
 }
 
 /// The beginning of a text, with an ellipsis if it is truncated.
-pub(super) fn text_excerpt(text: &str, mask: MaskFn) -> String {
-    let text = mask_beginning(text, mask);
+pub(super) fn text_excerpt(text: &ForeignText, redactor: &Redactor) -> String {
+    let text = redactor.redact_beginning(text);
     let mut short: String = text.chars().take(MAX_EXCERPT_CHARS).collect();
     if short.len() < text.len() {
         short.push('…');

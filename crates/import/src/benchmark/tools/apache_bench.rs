@@ -11,8 +11,8 @@ use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
 use crate::benchmark::text::Lines;
 use crate::benchmark::units::first_number;
 use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft};
+use crate::quotation::quote_line;
 use crate::tools::reported_latency::ReportedLatency;
-use crate::truncation::truncate_to_line;
 use crate::url::op_name_from_url;
 
 pub(in crate::benchmark) const APACHE_BENCH: Tool = Tool {
@@ -104,7 +104,7 @@ fn add_settings(draft: &mut RunDraft, lines: &Lines<'_>) -> OpNodeIndex {
     let origin = origin.map(|(host, port)| format!("{scheme}://{host}:{port}")).unwrap_or_default();
     let kind =
         if lines.has("Total body sent:") { OperationKind::Write } else { OperationKind::Read };
-    let op = truncate_to_line(op_name_from_url(lines.text("Document Path:").unwrap_or_default()));
+    let op = quote_line(op_name_from_url(lines.text("Document Path:").unwrap_or_default()));
     let op_node = draft.op_node_index(&op, Some(kind), &origin);
     check_duration(draft, lines.number("Time taken for tests:"));
     draft.clients_planned = lines.number("Concurrency Level:").map(|n| n as u32);

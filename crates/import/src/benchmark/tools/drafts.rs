@@ -43,7 +43,7 @@ pub(super) fn check_duration(draft: &mut RunDraft, other_s: Option<f64>) {
 }
 
 pub(super) fn note_coarse_latencies(draft: &mut RunDraft, step_us: f64) {
-    draft.environment.push((LATENCY_STEP_US.into(), step_us.to_string()));
+    draft.environment.push((LATENCY_STEP_US.into(), step_us.to_string().into()));
     draft.warn(format!(
         "Its latencies are rounded to {} ms, which is coarse for such short ones.",
         step_us / US_PER_MS

@@ -10,8 +10,8 @@ use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
 use crate::benchmark::text::Lines;
 use crate::benchmark::units::first_number;
 use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft};
+use crate::quotation::quote_line;
 use crate::tools::reported_latency::ReportedLatency;
-use crate::truncation::truncate_to_line;
 
 pub(in crate::benchmark) const PGBENCH: Tool = Tool {
     name: "pgbench",
@@ -73,7 +73,7 @@ fn add_script(draft: &mut RunDraft, script: &str, transactions: &Transactions) -
     let Transactions { processed, failed, skipped, .. } = *transactions;
     let name = script_name(script);
     let kind = if name == "select only" { OperationKind::Read } else { OperationKind::Write };
-    let op_node = draft.op_node_index(&truncate_to_line(name), Some(kind), "");
+    let op_node = draft.op_node_index(&quote_line(name), Some(kind), "");
     draft.add_requests(op_node, RequestOutcome::Ok, processed as u64);
     for (count, text) in [
         (failed, "serialization or deadlock failure"),
@@ -123,7 +123,7 @@ fn add_settings(draft: &mut RunDraft, totals: &Lines<'_>, test: Option<&str>) {
     let version = totals
         .text(r"pgbench \(")
         .and_then(|text| text.split(|c: char| !c.is_ascii_digit() && c != '.').next());
-    draft.version = version.map(String::from);
+    draft.version = version.map(String::from).map(Into::into);
     draft.clients_planned = totals.number("number of clients:").map(|n| n as u32);
     draft.source_info.carries = LatencyDetail::Means;
     if totals.has("rate limit schedule lag") {
@@ -135,7 +135,7 @@ fn add_settings(draft: &mut RunDraft, totals: &Lines<'_>, test: Option<&str>) {
         ("query mode", totals.text("query mode:")),
         ("test", test.map(script_name)),
     ] {
-        draft.environment.extend(value.map(|value| (name.into(), truncate_to_line(value))));
+        draft.environment.extend(value.map(|value| (name.into(), quote_line(value).into())));
     }
 }
 

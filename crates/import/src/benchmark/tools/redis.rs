@@ -12,8 +12,8 @@ use crate::benchmark::pattern::Pattern;
 use crate::benchmark::text::Lines;
 use crate::benchmark::units::{first_number, parse_decimal, parse_time_us};
 use crate::draft::{LatencyDefinition, RunDraft};
+use crate::quotation::quote_line;
 use crate::tools::reported_latency::ReportedLatency;
-use crate::truncation::truncate_to_line;
 
 pub(in crate::benchmark) const REDIS_BENCHMARK: Tool = Tool {
     name: "redis-benchmark",
@@ -173,7 +173,7 @@ fn short_test_name(name: &str) -> String {
         Some((short, _)) if !name.contains("(needed to") => short,
         _ => name,
     };
-    truncate_to_line(short)
+    quote_line(short)
 }
 
 fn build_draft(lines: &Lines<'_>, summary: &Summary<'_>) -> Option<RunDraft> {
@@ -187,9 +187,9 @@ fn build_draft(lines: &Lines<'_>, summary: &Summary<'_>) -> Option<RunDraft> {
     let op_node = draft.op_node_index(&test, Some(kind), "");
     draft.add_requests(op_node, RequestOutcome::Ok, count as u64);
     draft.clients_planned = leading_number(lines, r"\S+ parallel clients").map(|n| n as u32);
-    draft.environment.push(("test".into(), test));
+    draft.environment.push(("test".into(), test.into()));
     if let Some(size) = leading_number(lines, r"\S+ bytes payload") {
-        draft.environment.push(("payload".into(), format!("{size} bytes")));
+        draft.environment.push(("payload".into(), format!("{size} bytes").into()));
     }
 
     let mut points = summary.latencies.percentiles();

@@ -125,7 +125,8 @@ fn add_settings(draft: &mut RunDraft, lines: &Lines<'_>) -> OpNodeIndex {
     let op_node = draft.op_node_index("event", Some(kind), "");
     draft.version = lines
         .rows(r"sysbench \d[^ :]*", |banner, _| banner.rsplit(' ').next().map(String::from))
-        .pop();
+        .pop()
+        .map(Into::into);
     draft.clients_planned = lines.number("Number of threads:").map(|n| n as u32);
     draft.offered_per_s = lines.number("Target transaction rate:");
     if draft.offered_per_s.is_some() {

@@ -22,8 +22,8 @@ use crate::benchmark::pattern::Pattern;
 use crate::benchmark::text::Lines;
 use crate::benchmark::units::{first_number, parse_decimal};
 use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft, SourceInfo};
+use crate::quotation::quote_line;
 use crate::tools::percentile_table::{PercentileTable, is_percentile_header};
-use crate::truncation::truncate_to_line;
 use crate::units::{MAX_LATENCY_US, parse_go_duration_us, to_micros};
 use crate::url::{url_origin, url_path};
 
@@ -221,7 +221,7 @@ impl WrkTestOutput {
     fn to_drafts(&self) -> Vec<RunDraft> {
         if self.is_wrk2 && !self.uncorrected.spectrum.is_empty() {
             let mut sent = self.build_draft(&self.uncorrected, OmissionCorrection::Uncorrected);
-            sent.name = format!("wrk2, uncorrected: {}", redacted_url(&self.url));
+            sent.name = format!("wrk2, uncorrected: {}", redacted_url(&self.url)).into();
             return vec![self.build_draft(&self.main, OmissionCorrection::Corrected), sent];
         }
         let corrected =
@@ -240,9 +240,9 @@ impl WrkTestOutput {
         draft.duration_s = self.duration_s;
         if let Some(Concurrency { threads, connections }) = self.concurrency {
             draft.clients_planned = Some(connections);
-            draft.environment.push(("threads".into(), threads.to_string()));
+            draft.environment.push(("threads".into(), threads.to_string().into()));
         }
-        let op = truncate_to_line(url_path(&self.url));
+        let op = quote_line(url_path(&self.url));
         let op_node = draft.op_node_index(&op, None, &self.url);
         let latency_count = self.add_outcome_counts(&mut draft, op_node, &block.spectrum);
         if carries == LatencyDetail::Histogram {

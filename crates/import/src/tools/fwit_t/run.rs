@@ -10,9 +10,9 @@ use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use super::table::{ClientTable, MAX_CLIENT_NAMES, MAX_SUM, RowTotals};
 use super::{OPERATIONS, Operation, flag_value};
 use crate::draft::{LatencyDefinition, RunDraft, SourceInfo};
+use crate::quotation::quote_line;
 use crate::request_classification::classify_failure;
 use crate::time_span::TimeSpan;
-use crate::truncation::truncate_to_line;
 use crate::units::parse_go_duration_us;
 
 #[derive(Debug)]
@@ -50,7 +50,9 @@ impl FwitTRun {
     pub fn set_environment_entry(&mut self, label: &str, text: Option<&str>) {
         if let Some(text) = text.filter(|t| !t.is_empty()) {
             self.draft.environment.retain(|(known, _)| known != label);
-            self.draft.environment.push((label.to_string(), truncate_to_line(&redact_urls(text))));
+            self.draft
+                .environment
+                .push((label.to_string(), quote_line(&shorten_urls(text)).into()));
         }
     }
 
@@ -217,7 +219,7 @@ impl FailureLog {
         client: &str,
         text: &str,
     ) {
-        let text = redact_urls(text);
+        let text = shorten_urls(text);
         self.first_us = self.first_us.into_iter().chain(at_us).min();
         // The clients beyond the limit become one, without a name.
         let has_room =
@@ -322,13 +324,13 @@ impl Subscribers {
 
     pub(super) fn record_exit(&mut self, id: u32, reason: &str) {
         if let Some(subscriber) = self.entry(id).filter(|_| !is_normal_disconnect(reason)) {
-            subscriber.error = Some(redact_urls(reason));
+            subscriber.error = Some(shorten_urls(reason));
         }
     }
 
     pub(super) fn record_host(&mut self, client: &str, host: &str) {
         if self.host_by_client.len() < MAX_SUBSCRIBERS {
-            self.host_by_client.insert(client.to_string(), truncate_to_line(host));
+            self.host_by_client.insert(client.to_string(), quote_line(host));
         }
     }
 
@@ -343,10 +345,10 @@ impl Subscribers {
                 .get(&client)
                 .map_or(String::new(), |host| format!(" at {host}"));
             list.push(SubscriberStats {
-                node: truncate_to_line(&format!("{client}{host}")),
+                node: quote_line(&format!("{client}{host}")),
                 received,
                 lost: published.unwrap_or_default().saturating_sub(received),
-                last_error: error.as_deref().map(truncate_to_line),
+                last_error: error.as_deref().map(quote_line),
                 ..SubscriberStats::default()
             });
             published_by_client.insert(client, published);
@@ -421,9 +423,8 @@ fn is_normal_disconnect(reason: &str) -> bool {
     reason.contains("close 1000") || is_cancellation_error(reason)
 }
 
-/// Removes credentials and queries from the URLs in a text, because they may contain keys and
-/// tokens.
-fn redact_urls(text: &str) -> String {
+/// Reduces the URLs in a text to their hosts and paths, so that the errors of all keys form one group.
+fn shorten_urls(text: &str) -> String {
     let mut out = String::new();
     let mut rest = text;
     while let Some(at) = rest.find("://") {
@@ -471,10 +472,10 @@ mod tests {
     }
 
     #[test]
-    fn redacts_credentials_and_queries_in_urls() {
+    fn urls_keep_only_their_hosts_and_paths() {
         let text = "Get \"https://me:pw@host:443/v1/get?key=k-1\": EOF";
-        assert_eq!(redact_urls(text), "Get \"https://host:443/v1/get\": EOF");
-        assert_eq!(redact_urls("for GET http://a/b?token=x: no"), "for GET http://a/b: no");
-        assert_eq!(redact_urls("http://me:pw@"), "http://");
+        assert_eq!(shorten_urls(text), "Get \"https://host:443/v1/get\": EOF");
+        assert_eq!(shorten_urls("for GET http://a/b?token=x: no"), "for GET http://a/b: no");
+        assert_eq!(shorten_urls("http://me:pw@"), "http://");
     }
 }

@@ -10,8 +10,8 @@ use fwit_run_file::import_source::ReportedSummary;
 
 use super::{OPERATIONS, OPERATIONS_WITHOUT_BLOBS};
 use crate::draft::RunDraft;
+use crate::quotation::quote_line;
 use crate::tools::skipped_rows::SkippedRows;
-use crate::truncation::truncate_to_line;
 use crate::units::{MAX_LATENCY_US, parse_go_duration_us};
 
 /// Bounds memory.
@@ -56,7 +56,7 @@ impl ClientTable {
             return None;
         }
         if marks.contains('🔥') {
-            self.deleted.push(truncate_to_line(client));
+            self.deleted.push(quote_line(client));
         }
         for ((calls, sum), op) in row.ops.iter().zip(&mut self.row_sums.ops).zip(OPERATIONS) {
             sum.add_calls((calls.count(), calls.mean_us()));

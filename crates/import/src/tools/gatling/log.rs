@@ -60,12 +60,12 @@ fn read_run_header<R: BufRead>(
     draft: &mut RunDraft,
 ) -> Result<RunStartAndUsers, RecordError> {
     let _record_kind = records.read_array::<1>()?;
-    draft.version = Some(records.read_string()?);
+    draft.version = Some(records.read_string()?.into());
     let class = records.read_string()?;
     let start = i64::from_be_bytes(records.read_array()?);
     let description = records.read_string()?;
     let name = if description.trim().is_empty() { &class } else { &description };
-    draft.name = format!("Gatling: {}", name.trim());
+    draft.name = format!("Gatling: {}", name.trim()).into();
     draft.started_us = plausible_epoch_ms_to_us(start);
     if draft.started_us.is_none() {
         return Err(RecordError::Invalid(format!("a start at {start}")));
@@ -377,9 +377,9 @@ fn parse_run_record(draft: &mut RunDraft, fields: &[&str]) -> Option<()> {
     let at = fields.iter().position(|f| parse_epoch_ms_to_us(f).is_some())?;
     draft.started_us = fields.get(at).and_then(|f| parse_epoch_ms_to_us(f));
     let text = |field: Option<&&str>| field.map(|f| f.trim().to_string()).filter(|f| !f.is_empty());
-    draft.version = text(fields.get(at + 2));
+    draft.version = text(fields.get(at + 2)).map(Into::into);
     let title = text(fields.get(at + 1)).or_else(|| text(fields.get(1)));
-    draft.name = title.map(|title| format!("Gatling: {title}")).unwrap_or_default();
+    draft.name = title.map(|title| format!("Gatling: {title}")).unwrap_or_default().into();
     Some(())
 }
 
@@ -521,7 +521,10 @@ mod tests {
                 && !is_binary_log(b"PK\x03\x04")
         );
         let draft = parse_log_bytes(&log).unwrap().remove(0);
-        assert_eq!((draft.version.as_deref(), draft.clients_planned), (Some("3.14.9"), Some(2)));
+        assert_eq!(
+            (draft.version.clone(), draft.clients_planned),
+            (Some("3.14.9".into()), Some(2))
+        );
         let run = draft.into_run_file("x").unwrap();
         assert_eq!((run.name.as_str(), run.totals.len()), ("Gatling: shop.Basket", 2));
         let shop = &run.totals["GET café"];

@@ -6,8 +6,8 @@ use fwit_plan::url_parts::has_scheme;
 use fwit_quantities::sample::RequestOutcome;
 
 use crate::csv_rows::CsvRowReader;
+use crate::quotation::truncate_name;
 use crate::request_classification::classify_failure;
-use crate::truncation::truncate_name;
 
 /// One CSV row or XML sample element, with its fields as text.
 #[derive(Clone, Debug, Default)]

@@ -20,8 +20,8 @@ use super::transactions::has_transaction_marker;
 use crate::draft::RunDraft;
 use crate::error::{ImportError, convert_io_error};
 use crate::input::{ImportInput, RecordLimitedReader, is_record_too_long, record_too_long_error};
+use crate::quotation::{quote_line, truncate_name};
 use crate::tools::{Importer, RecordLayout};
-use crate::truncation::{truncate_name, truncate_to_line};
 
 pub const XML_IMPORTER: Importer = Importer {
     tool: "JMeter",
@@ -138,7 +138,7 @@ fn parse_jtl_xml(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
                 return Err(record_too_long_error(&format!("the element near byte {byte}")));
             }
             Err(quick_xml::Error::Io(io)) => return Err(convert_io_error(&io)),
-            Err(error) => break Some(truncate_to_line(&error.to_string())),
+            Err(error) => break Some(quote_line(&error.to_string())),
         }
     };
     let byte = xml.buffer_position();

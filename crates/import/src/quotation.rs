@@ -1,9 +1,16 @@
-//! Shortens texts from a file before they are kept, because their length is unbounded.
+//! Makes the texts of a file fit for a run or a message: short, and without secrets.
+
+use fwit_plan::secret::{ForeignText, Redactor};
 
 const MAX_LINE_CHARS: usize = 200;
 
-/// Shortens a text to one short line, without a trailing full stop.
-pub fn truncate_to_line(text: &str) -> String {
+/// One short line, without a trailing full stop.
+pub fn quote_line(text: &str) -> String {
+    quote_foreign_line(&text.into())
+}
+
+pub fn quote_foreign_line(text: &ForeignText) -> String {
+    let text = Redactor::default().redact_beginning(text);
     let line: String =
         text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(MAX_LINE_CHARS).collect();
     line.trim().trim_end_matches('.').to_string()

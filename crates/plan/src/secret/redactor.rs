@@ -1,0 +1,102 @@
+//! Turns foreign text into text that can be shown or saved.
+
+use std::sync::Arc;
+
+use super::foreign::ForeignText;
+use super::mask::SecretMask;
+use super::quoted::find_quoted_secrets;
+
+const REPLACEMENT: &str = "…";
+/// Excerpts are taken from this many bytes at the beginning of a text.
+const MAX_EXCERPT_BYTES: usize = 4 * 1024;
+
+/// Replaces the secrets that were registered with it, and those that a text itself reveals.
+#[derive(Clone, Debug, Default)]
+pub struct Redactor {
+    masks: Vec<Arc<SecretMask>>,
+}
+
+impl Redactor {
+    pub fn for_api_key(key: Option<&str>) -> Redactor {
+        Redactor::default().with_mask(SecretMask::for_api_key(key))
+    }
+
+    #[must_use]
+    pub fn with_mask(mut self, mask: impl Into<Arc<SecretMask>>) -> Redactor {
+        self.masks.push(mask.into());
+        self
+    }
+
+    #[must_use]
+    pub fn with_secrets(self, secrets: &[String]) -> Redactor {
+        self.with_mask(SecretMask::new(secrets.iter().map(String::as_str)))
+    }
+
+    /// For showing a part of `whole`, which may repeat a secret without its field's name.
+    #[must_use]
+    pub fn with_secrets_in(self, whole: &ForeignText) -> Redactor {
+        self.with_secrets(&find_quoted_secrets(beginning(whole)))
+    }
+
+    pub fn redact(&self, text: &ForeignText) -> String {
+        self.replace_secrets(text.unmasked())
+    }
+
+    /// Takes bounded time. Shorten a text only after this, because a part of a secret would not be
+    /// recognized.
+    pub fn redact_beginning(&self, text: &ForeignText) -> String {
+        self.replace_secrets(beginning(text))
+    }
+
+    /// In one pass: one mask after the other could cut a secret that begins like another, and miss
+    /// its rest.
+    fn replace_secrets(&self, text: &str) -> String {
+        let detected = SecretMask::new(find_quoted_secrets(text).iter().map(String::as_str));
+        let masks = self.masks.iter().map(Arc::as_ref).chain([&detected]);
+        let mut ranges = Vec::from_iter(masks.flat_map(|mask| mask.find_in(text.as_bytes())));
+        ranges.sort_unstable_by_key(|range| range.start);
+
+        let mut masked = String::new();
+        let mut copied = 0;
+        for range in ranges {
+            if let Some(before) = text.get(copied..text.floor_char_boundary(range.start)) {
+                masked.extend([before, REPLACEMENT]);
+            }
+            copied = copied.max(text.ceil_char_boundary(range.end));
+        }
+        masked + &text[copied..]
+    }
+}
+
+fn beginning(text: &ForeignText) -> &str {
+    let text = text.unmasked().trim_start();
+    &text[..text.floor_char_boundary(MAX_EXCERPT_BYTES)]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_text_reveals_its_own_secrets() {
+        for (text, expected) in [
+            (
+                r#"Get "http://a/b?page=2&api_key=hunter2": why? EOF"#,
+                r#"Get "http://a/b?page=2&api_key=…": why? EOF"#,
+            ),
+            ("from http://a/ to pg://me:abc@b/", "from http://a/ to pg://me:…@b/"),
+            ("-H Authorization: Bearer abcd1234 failed", "-H Authorization: Bearer … failed"),
+            ("expired: eyJhbGc.eyJzdWI.c2ln.", "expired: …."),
+        ] {
+            assert_eq!(Redactor::default().redact(&text.into()), expected);
+        }
+        for text in ["Bearer authentication is required", "/a?token=[token]", "/v/1?session=1"] {
+            assert_eq!(Redactor::default().redact(&text.into()), text);
+        }
+    }
+
+    #[test]
+    fn debug_output_has_no_foreign_text() {
+        assert!(!format!("{:?}", ForeignText::from("hunter2")).contains("hunter2"));
+    }
+}
