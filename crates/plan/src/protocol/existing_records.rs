@@ -9,10 +9,10 @@ use super::operation_kind::OperationKind;
 use super::path_parts::{last_segment, segments_with_actions, strip_query};
 use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
 use super::record_target::token_names;
-use super::request_fields::edit_body_fields;
+use super::request_fields::{edit_body_fields, list_fields};
 use super::request_verbs::{
-    RequestEffect, UPDATING_ENDPOINTS, changes_selected_records, effect_of_call, ends_with_action,
-    is_collection, is_literal_id, is_overwrite, is_random_id, selector_names,
+    RequestEffect, changes_selected_records, effect_of_call, is_collection, is_literal_id,
+    is_overwrite, is_random_id, names_updated_record, selector_names,
 };
 use super::template_text::{PLACEHOLDER_START, mentions_exactly, replace_placeholders};
 
@@ -167,10 +167,8 @@ impl<'a> WriteRequest<'a> {
     }
 
     fn changes_its_target(&self) -> bool {
-        self.removes
-            || self.overwrites
+        RequestEffect::from_spec(self.spec) >= RequestEffect::Update
             || self.action_id.is_some()
-            || ends_with_action(&self.spec.request.path, &UPDATING_ENDPOINTS)
             || is_foreign_id(self.last_segment)
     }
 
@@ -178,7 +176,12 @@ impl<'a> WriteRequest<'a> {
     fn has_own_id(&self) -> bool {
         let removes_by_body = self.removes && self.action_id.is_none();
         let has_own_value = |text: &str| source_of(text) == ValueSource::Own;
+        let request = &self.spec.request;
+        let updates_own_record = list_fields(request).iter().any(|field| {
+            names_updated_record(&field.name, &request.path) && has_own_value(&field.value)
+        });
         mentions_exactly(&self.body, "key")
+            || updates_own_record
             || id_field_source(self.spec) == Some(ValueSource::Own)
             || (self.uses_items && has_own_value(&self.body))
             || (removes_by_body && has_own_value(&self.without_tokens(&self.body)))

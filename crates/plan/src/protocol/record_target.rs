@@ -9,7 +9,7 @@ use super::file::{CaptureSpec, OperationSpec, ProtocolFile, RequestSpec};
 use super::path_parts::{query_of, strip_query};
 use super::placeholder::{RUN_PLACEHOLDER, is_identifier, is_reserved_name};
 use super::request_fields::{RequestField, list_fields};
-use super::request_verbs::{RequestEffect, effect_of_call};
+use super::request_verbs::{RequestEffect, effect_of_call, names_updated_record};
 use super::template_text::{mentions_exactly, placeholder_names};
 use crate::json::to_compact_string;
 use crate::secret::{
@@ -119,10 +119,14 @@ impl RecordTarget {
         let sent = BTreeSet::from_iter(placeholder_names(&rest));
         let fields = list_fields(request);
         let key_header = file.auth.as_ref().map(|auth| auth.header.as_str());
+        let role_of = |field: &RequestField| match ValueRole::from_field(field, key_header) {
+            ValueRole::Reference if names_updated_record(&field.name, path) => ValueRole::Id,
+            role => role,
+        };
         let mut elsewhere = Vec::new();
         for (name, place) in known.iter().filter(|(name, _)| sent.contains(name)) {
             let own_fields = fields.iter().filter(|field| mentions_exactly(&field.value, name));
-            let by_field = own_fields.map(|field| ValueRole::from_field(field, key_header)).max();
+            let by_field = own_fields.map(role_of).max();
             let role = by_field
                 .filter(|role| *role != ValueRole::Other)
                 .or(place.map(ValueRole::from_place));

@@ -14,7 +14,7 @@ use crate::secret::split_into_lowercase_words;
 /// Final path segments of requests that remove an item without the method DELETE.
 pub(super) const REMOVING_ENDPOINTS: [&str; 4] = ["delete", "destroy", "remove", "revoke"];
 /// Final path segments of requests that change an item with POST.
-pub(super) const UPDATING_ENDPOINTS: [&str; 8] =
+const UPDATING_ENDPOINTS: [&str; 8] =
     ["archive", "cancel", "close", "deactivate", "disable", "edit", "rename", "update"];
 /// Further verbs that remove data. Some of them are also the names of collections.
 const OTHER_REMOVING_VERBS: [&str; 4] = ["drop", "purge", "trash", "truncate"];
@@ -151,6 +151,17 @@ pub(super) fn ends_with_action(path: &str, verbs: &[&str]) -> bool {
     last.unwrap_or_default().split(['_', '-', '.']).any(|word| {
         verbs.iter().any(|verb| word.to_ascii_lowercase().starts_with(verb) && !word.ends_with('s'))
     })
+}
+
+/// Whether a field has the ID of what an endpoint updates, as `note_id` has for `/notes/edit`.
+pub(super) fn names_updated_record(field: &str, path: &str) -> bool {
+    let [.., noun, last] = &split_into_lowercase_words(field)[..] else { return false };
+    let path_words = split_into_lowercase_words(strip_query(path));
+    let is_noun = |word: &String| matches!(word.strip_prefix(noun), Some("" | "s" | "es"));
+    last == "id"
+        && !mentions_any_placeholder(strip_query(path))
+        && ends_with_action(path, &UPDATING_ENDPOINTS)
+        && path_words.iter().any(is_noun)
 }
 
 /// Whether it is a delete by its key, its method or its endpoint.

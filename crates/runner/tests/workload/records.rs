@@ -45,7 +45,7 @@ enum Server {
 }
 
 /// `ID` stands for the placeholder. The first four delete the record.
-const FORMS: [(&str, &str); 7] = [
+const FORMS: [(&str, &str); 8] = [
     ("DELETE /notes/ID", ""),
     ("POST /notes/ID/delete", ""),
     ("POST /notes/ID", "_method=delete"),
@@ -56,6 +56,7 @@ const FORMS: [(&str, &str); 7] = [
     ("GET /notes?id=ID&action=trash", ""),
     ("PUT /notes/ID", ""),
     ("POST /notes/ID/edit", ""),
+    ("POST /edit-notes", "note_id=ID"),
 ];
 const DELETING_FORMS: usize = 4;
 
