@@ -32,6 +32,7 @@ use super::record_access::RecordAccess;
 use super::request::HeaderSets;
 use super::response_rules::{BodyCondition, HttpStatusSet, ResponseRule};
 use super::setup_values::SetupValues;
+use super::step_state::list_unneeded_values;
 use super::teardown::relate_run_teardown;
 use super::template_text::{mentions_exactly, mentions_key};
 
@@ -91,6 +92,8 @@ pub(super) struct ProtocolCompiler {
     context: RequestContext,
     header_sets: HeaderSets,
     setup_values: SetupValues,
+    /// Only steps that are off use them, so they are not captured.
+    unneeded_values: BTreeSet<String>,
     /// Empty until the operations are compiled.
     named_pools: NamedPools,
 }
@@ -109,6 +112,7 @@ impl ProtocolCompiler {
             },
             header_sets: HeaderSets::default(),
             setup_values: SetupValues::new(file),
+            unneeded_values: list_unneeded_values(file),
             named_pools: NamedPools::default(),
         }
     }
@@ -544,7 +548,7 @@ impl ProtocolCompiler {
             picks_at_random: false,
             row_files: request.files_in_head(),
             key_from: spec.key_from.clone(),
-            captures: spec.capture.clone(),
+            captures: self.needed_captures(spec),
             find_by: spec.find_by.clone(),
             request,
             statuses_needing_body: statuses_needing_body(&rules, may_lack_value),
@@ -552,6 +556,12 @@ impl ProtocolCompiler {
             value,
             version,
         })
+    }
+
+    fn needed_captures(&self, spec: &OperationSpec) -> BTreeMap<String, CaptureSpec> {
+        let mut captures = spec.capture.clone();
+        captures.retain(|name, _| name == CLIENT_KEY_NAME || !self.unneeded_values.contains(name));
+        captures
     }
 
     /// Checks `key_from` and `capture` of an operation.

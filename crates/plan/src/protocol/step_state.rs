@@ -96,7 +96,8 @@ pub(super) fn list_unneeded_values(file: &ProtocolFile) -> BTreeSet<String> {
         return BTreeSet::new();
     }
     let names_in = |text: String| BTreeSet::from_iter(placeholder_names(&text).map(String::from));
-    &names_in(to_compact_string(&off)) - &names_in(to_compact_string(&(others, &file.headers)))
+    &names_in(to_compact_string(&off))
+        - &names_in(to_compact_string(&(others, &file.headers, Vec::from_iter(file.steps()))))
 }
 
 fn find_missing_supplier(

@@ -56,5 +56,6 @@ fn add_consent(file: &mut ProtocolFile, operation: &str) {
     });
     for spec in file.operations.iter_mut().filter(|spec| spec.name == operation) {
         spec.changes_listed_records |= is_needed;
+        spec.off_by_default = None;
     }
 }

@@ -107,6 +107,13 @@ impl FlowDraft {
             Some((file.find_operation(&steps[index].operation)?, &self.steps[index].evidence))
         });
         note_sent_operations(&Vec::from_iter(sent), notes);
+        // Otherwise a user who deletes the step would add its operation to the default mix.
+        for spec in &mut file.operations {
+            spec.off_by_default = steps
+                .iter()
+                .filter(|step| step.operation == spec.name)
+                .find_map(|step| step.reason.clone());
+        }
         file.flows.insert(FLOW_NAME.into(), to_specs(&steps));
         switch_off_dependent_steps(&mut file);
         file

@@ -120,7 +120,7 @@ fn find_by_needs_a_capture_and_a_uuid() {
     let valid = json!(import_recording(ITEMS[0], DELETES[0], Notes::new())).to_string();
     for (old, new, problem) in [
         ("${uuid}", "${text(20)}", "that has ${uuid}"),
-        (r#"{"note_id":"text"}"#, r#"{"id":"text"}"#, "add the capture “id”"),
+        (r#""find_by":{"note_id""#, r#""find_by":{"id""#, "add the capture “id”"),
         (r#""set":"#, r#""enabled":false,"set":"#, "all its steps are off"),
     ] {
         let problems =

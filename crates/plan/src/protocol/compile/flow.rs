@@ -16,7 +16,7 @@ use crate::protocol::placeholder::{
 };
 use crate::protocol::provenance::{CapturedId, FlowRecords, StepRecords, is_implied_pool};
 use crate::protocol::record_access::RecordAccess;
-use crate::protocol::step_state::{StepState, list_unneeded_values};
+use crate::protocol::step_state::StepState;
 use crate::protocol::template::TextTemplate;
 use crate::protocol::template_text::mentions_exactly;
 
@@ -35,10 +35,10 @@ impl ProtocolCompiler {
         if operations.len() != file.operations.len() {
             return Vec::new();
         }
-        let unneeded = list_unneeded_values(file);
+
         for (op, (spec, operation)) in file.operations.iter().zip(&mut *operations).enumerate() {
             self.check_find_by(op, spec, file);
-            operation.captures.retain(|name, _| !unneeded.contains(name));
+
             operation.access = RecordAccess::for_operation(spec, file);
             operation.pass_names = self.find_pass_names(spec, operation);
             operation.picks_at_random = !spec.has_named_pool() && !spec.capture.is_empty();
