@@ -15,6 +15,7 @@ use crate::id_names::{
 };
 use crate::imported_request::ImportedRequest;
 use crate::json_values::JsonValue;
+use crate::placeholders::Placeholders;
 use crate::recorded_response::RecordedResponse;
 use crate::urls::last_path_segment;
 
@@ -156,9 +157,7 @@ fn returns_new_id(
     earlier: &[ImportedRequest],
 ) -> bool {
     let Some(response) = &request.response else {
-        // A command shows no response.
-        let collection = last_path_segment(strip_query(&request.path).trim_end_matches('/'));
-        return !request.outputs.is_empty() || is_collection(collection);
+        return seems_to_create(request);
     };
     let is_created = response.status == 201;
     // In a new database, the order 1 may be for the product 1.
@@ -189,6 +188,19 @@ fn returns_new_id(
                 || is_created && ids.iter().any(|id| !is_old(&id.text))
         }
     }
+}
+
+/// A command shows no response. Below an ID, a collection may be a part of that record, as the
+/// labels of an issue are.
+fn seems_to_create(command: &ImportedRequest) -> bool {
+    let mut places = command.outputs.iter().flat_map(|output| &output.place);
+    let captures_id = places.any(|place| {
+        let name = place.server_name();
+        is_own_id_name(name) || is_record_id_name(name) || name == "location"
+    });
+    let path = strip_query(&command.path).trim_end_matches('/');
+    let is_below_id = path.has_placeholder() || !list_path_ids(path).is_empty();
+    captures_id || is_collection(last_path_segment(path)) && !is_below_id
 }
 
 /// Whether it is an ID of the record that a response returns, perhaps within a wrapper.

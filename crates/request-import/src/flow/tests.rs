@@ -524,3 +524,15 @@ fn the_type_of_its_input_makes_a_field_a_password() {
     );
     assert!(!format!("{flow:?}{mix:?}").contains("SECRET"));
 }
+
+#[test]
+fn a_command_below_a_fixed_id_is_on_only_if_it_captures_an_id() {
+    for (command, is_off) in [
+        ("curl a:1/issues/1/labels -d a=b", true),
+        ("S=$(curl a:1/issues/1/labels -d a=b | jq -r .state)", true),
+        ("S=$(curl a:1/issues/1/comments -d a=b | jq -r .id)", false),
+        ("curl a:1/orders -d product_id=1", false),
+    ] {
+        assert_eq!(try_import(command).unwrap().has_step_that_is_off(), is_off, "{command}");
+    }
+}
