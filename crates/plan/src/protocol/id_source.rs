@@ -14,6 +14,8 @@ use crate::json::{parse_keeping_digits, text_of_value};
 
 /// The HTML elements that contain one item of a list.
 const ITEM_ELEMENTS: [&str; 3] = ["tr", "li", "article"];
+/// An item needs no end tag before that of its list.
+const LIST_END_TAGS: [&str; 4] = ["</table", "</tbody", "</ul", "</ol"];
 
 /// Where a response has the values of one capture.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -173,8 +175,9 @@ fn own_texts<'a>(item: &'a Value, id_pointer: &str) -> Vec<&'a str> {
 fn find_item_tags(html: &str) -> Vec<usize> {
     let is_item_tag = |at: &usize| {
         let tag = html[at + 1..].trim_start_matches('/');
-        ITEM_ELEMENTS
-            .contains(&tag.split(|c: char| !c.is_ascii_alphabetic()).next().unwrap_or_default())
+        LIST_END_TAGS.iter().any(|end| html[*at..].starts_with(end))
+            || ITEM_ELEMENTS
+                .contains(&tag.split(|c: char| !c.is_ascii_alphabetic()).next().unwrap_or_default())
     };
     html.match_indices('<').map(|(at, _)| at).filter(is_item_tag).collect()
 }
@@ -245,6 +248,8 @@ mod tests {
             (r"n/(\d)", "<tr><a href=n/1>old</a> <a href=n/2>NEW</a></tr>", &["2"]),
             (r"n/(\d)", "<li>NEW was refused</li><a href=n/1>old</a><li>", &[]),
             (r"n/(\d)", "<p><a href=n/1>NEW</a>", &["1"]),
+            (r"n/(\d)", "<tr><td>NEW<td><a href=n/1>x</a></table>", &["1"]),
+            (r"n/(\d)", "<li><a href=n/1>old</a></ul>NEW was refused<li>", &[]),
             // The query of a search is repeated.
             (r"n/(\d)", "<tr><a href=n/1?f=q%3DNEW>old</a><input value=NEW></tr>", &[]),
             ("/0/id", r#"[{"id":1,"url":"/n/1?q=NEW"}]"#, &[]),
