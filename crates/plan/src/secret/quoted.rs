@@ -3,7 +3,7 @@
 use super::literals::edit_quoted_fields;
 use super::mask::MIN_KEY_PART_BYTES;
 use super::names::{AUTH_SCHEMES, is_json_web_token, is_secret_name, is_secret_parameter};
-use crate::url_parts::UrlParts;
+use crate::url_parts::{UrlParts, without_query};
 
 /// Shorter values are not taken for tokens.
 const MIN_TOKEN_BYTES: usize = 8;
@@ -42,25 +42,70 @@ pub(super) fn find_quoted_secrets(text: &str) -> Vec<String> {
     };
     // The quote ends a string that was cut off.
     edit_quoted_fields(&mut format!("{text}\""), &mut inspect);
+    found.dedup();
     found
 }
 
+/// Finds the tokens of headers and URLs, as messages and command lines quote them.
 fn find_in_words(text: &str) -> Vec<String> {
     let mut found = Vec::new();
-    let mut previous = "";
-    for word in text.split(|c: char| c.is_whitespace() || matches!(c, '"' | '\'' | '<' | '>')) {
-        let word = word.trim_end_matches(['.', ',', ':', ';', ')', '\\']);
-        let is_bearer_token = previous.eq_ignore_ascii_case("bearer")
-            && word.len() >= MIN_TOKEN_BYTES
-            && word.contains(|c: char| c.is_ascii_digit());
-        if is_bearer_token || is_json_web_token(word) {
-            found.push(word.to_owned());
-        } else if word.contains(['?', '@']) {
-            found.extend(find_in_url(word).map(String::from));
+    let mut context = WordContext::Prose;
+    for piece in text.split(|c: char| c.is_whitespace() || matches!(c, '"' | '\'' | '<' | '>')) {
+        let word = piece.trim_end_matches(['.', ',', ':', ';', ')', '\\']);
+        if word.is_empty() {
+            continue;
         }
-        previous = word;
+        // Words have no digits, and no capitals within.
+        let is_random = || {
+            word.len() >= MIN_TOKEN_BYTES
+                && word.chars().skip(1).any(|c| c.is_ascii_digit() || c.is_ascii_uppercase())
+                && word.contains(|c: char| c.is_ascii_lowercase() || c.is_ascii_digit())
+        };
+        if context == WordContext::Credential && is_random() || is_json_web_token(word) {
+            found.push(word);
+        }
+        if word.contains(['?', '@']) {
+            found.extend(find_in_url(word));
+        }
+        for (name, value) in
+            without_query(word).split([';', '&']).filter_map(|pair| pair.split_once('='))
+        {
+            let is_cookie = context == WordContext::Cookies && value.len() >= MIN_TOKEN_BYTES;
+            let is_token = !name.contains('/') && looks_like_token(name, value);
+            found.extend(((is_cookie || is_token) && !is_placeholder(value)).then_some(value));
+        }
+        context = context.after(word, piece.ends_with(':'));
     }
-    found
+    found.into_iter().map(String::from).collect()
+}
+
+/// What the words so far say about the next one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum WordContext {
+    Prose,
+    Credential,
+    Cookies,
+}
+
+impl WordContext {
+    fn after(self, word: &str, has_colon: bool) -> WordContext {
+        let is_one_of = |names: &[&str]| names.iter().any(|name| word.eq_ignore_ascii_case(name));
+        let is_name = || word.chars().all(|c| c.is_ascii_alphabetic() || "-_".contains(c));
+        match self {
+            WordContext::Credential if is_one_of(&AUTH_SCHEMES) => self,
+            WordContext::Cookies if word.contains('=') => self,
+            _ if is_one_of(&["cookie", "set-cookie"]) => WordContext::Cookies,
+            _ if is_one_of(&["bearer"]) || has_colon && is_name() && is_secret_name(word) => {
+                WordContext::Credential
+            }
+            _ => WordContext::Prose,
+        }
+    }
+}
+
+/// Other tools name their requests with placeholders such as `[token]`.
+fn is_placeholder(value: &str) -> bool {
+    value.starts_with(['[', '{', '(', '…']) || value.starts_with("${")
 }
 
 fn find_in_url(url: &str) -> impl Iterator<Item = &str> {
@@ -72,10 +117,9 @@ fn find_in_url(url: &str) -> impl Iterator<Item = &str> {
     let secrets = parameters
         .filter(|(name, value)| is_secret_parameter(query, name, value))
         .map(|(_, value)| value);
-    // Other tools name their requests with placeholders such as `[token]`.
-    secrets.chain(password).filter(|value| {
-        value.len() >= MIN_KEY_PART_BYTES && !value.starts_with(['[', '{', '(', '…'])
-    })
+    secrets
+        .chain(password)
+        .filter(|value| value.len() >= MIN_KEY_PART_BYTES && !is_placeholder(value))
 }
 
 #[cfg(test)]

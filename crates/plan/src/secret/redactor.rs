@@ -86,6 +86,12 @@ mod tests {
             ),
             ("from http://a/ to pg://me:abc@b/", "from http://a/ to pg://me:…@b/"),
             ("-H Authorization: Bearer abcd1234 failed", "-H Authorization: Bearer … failed"),
+            (
+                "Authorization: Basic bWUcHcKa, X-Api-Key: abcd1234",
+                "Authorization: Basic …, X-Api-Key: …",
+            ),
+            ("{'Cookie': 'theme=dark; s=abcd1234'}", "{'Cookie': 'theme=dark; s=…'}"),
+            ("GET /d;jsessionid=abcd1234?a=b", "GET /d;jsessionid=…?a=b"),
             ("expired: eyJhbGc.eyJzdWI.c2ln.", "expired: …."),
         ] {
             assert_eq!(Redactor::default().redact(&text.into()), expected);
