@@ -332,7 +332,7 @@ fn describe_remaining(remaining: &RemainingData) -> String {
         RemainingReason::MayBeRealRecord => {
             format!("remaining: {writes}, whose keys may be real records")
         }
-        RemainingReason::UnknownKeys => format!("may remain: {writes}, which has no key"),
+        RemainingReason::UnknownKeys => format!("may remain: {writes}, which no delete addresses"),
         RemainingReason::NoDeleteOperation => {
             format!("remaining: {writes}, for which the protocol has no delete")
         }

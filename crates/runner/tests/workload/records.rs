@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use fwit_plan::plan::serialization;
+use fwit_plan::protocol::{CleanupRule, parse_protocol};
 use fwit_run_file::warning::WarningKind;
 use fwit_test_support::rest_api::{ApiRequest, RestApi};
 use serde_json::{Value, json};
@@ -371,4 +372,11 @@ fn a_flow_deletes_its_additional_record_if_that_id_equals_a_literal_by_chance() 
     let api = start_server(Server::Status201);
     scenario.trial(&api);
     assert_eq!(api.state().requests_to("DELETE", "/notes/6002").len(), 1);
+}
+
+#[test]
+fn an_update_of_a_captured_id_leaves_no_data_of_its_own() {
+    let mut scenario = scenario(Source::Create, Path::Flow, ("POST /notes/ID/edit", ""));
+    let protocol = parse_protocol("custom", &scenario.protocol().to_string()).unwrap();
+    assert_eq!(protocol.operations()[1].cleanup, CleanupRule::CreatesNothing);
 }

@@ -16,6 +16,7 @@ use crate::protocol::placeholder::{
 };
 use crate::protocol::provenance::{CapturedId, FlowRecords, StepRecords, is_implied_pool};
 use crate::protocol::record_access::RecordAccess;
+use crate::protocol::request_verbs::RequestEffect;
 use crate::protocol::step_state::StepState;
 use crate::protocol::template::TextTemplate;
 use crate::protocol::template_text::mentions_exactly;
@@ -36,6 +37,12 @@ impl ProtocolCompiler {
             return Vec::new();
         }
 
+        let steps = file.flows.values().flatten().zip(records.steps.iter().flatten());
+        let changing_ids = BTreeSet::from_iter(
+            steps
+                .filter(|(_, records)| !records.changed_ids.is_empty())
+                .map(|(step, _)| step.operation()),
+        );
         for (op, (spec, operation)) in file.operations.iter().zip(&mut *operations).enumerate() {
             self.check_find_by(op, spec, file);
 
@@ -44,6 +51,12 @@ impl ProtocolCompiler {
             operation.picks_at_random = !spec.has_named_pool() && !spec.capture.is_empty();
             // The next step can't wait for another create, so the first one is repeated at once.
             operation.create.has_supplied_values |= file.is_in_flow(&spec.name);
+            if operation.cleanup == CleanupRule::UnknownKeys
+                && operation.access.effect == RequestEffect::Update
+                && changing_ids.contains(spec.name.as_str())
+            {
+                operation.cleanup = CleanupRule::CreatesNothing;
+            }
             if let Some(created) = records.creates.get(&op) {
                 operation.cleanup =
                     created.delete.map_or(CleanupRule::NoDeleteOperation, CleanupRule::DeleteWith);
