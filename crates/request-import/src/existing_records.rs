@@ -183,6 +183,7 @@ mod tests {
                     "PUT /users/5",
                     "PATCH /me",
                     "POST /users/5/ban",
+                    "POST /users/5/notes",
                     "POST /users/5",
                     "DELETE /users?id=5",
                     "POST /deleteUser",
@@ -194,7 +195,6 @@ mod tests {
                 1,
                 &[
                     "POST /users",
-                    "POST /users/5/notes",
                     "GET /users/5",
                     "PUT /kv/${key}",
                     "DELETE /users/${u.id}",
@@ -325,7 +325,7 @@ paths:
             ('1', "collections/a/points/scroll", r#"{"filter":{}}"#),
             ('1', "api/v1/ask", r#"{"query":"a"}"#),
             ('1', "api/orders", r#"{"product_ids":[1]}"#),
-            ('1', "readers/4/alerts", r#"{"query":"a"}"#),
+            ('0', "readers/4/alerts", r#"{"query":"a"}"#),
         ] {
             let described = describe(&format!("curl -g 'http://a/{path}' -d '{body}'"));
             assert!(described[0].starts_with(weight), "{described:?}");

@@ -491,6 +491,7 @@ fn allowing_a_step_gives_consent_only_to_it_and_switches_on_its_dependents() {
     assert!(
         imported.allow_step("put").unwrap_err().ends_with("delete_notes, get_revisions, put_notes")
     );
+    assert_eq!(imported.file.operations[3].default_weight(), 0);
     imported.allow_step("get_revisions").unwrap();
     assert_eq!(describe(&imported).len(), 1);
 
