@@ -25,6 +25,7 @@ use crate::cluster::leader_cache::{LeaderCache, NodeReports, StatusResponses};
 use crate::cluster::leadership::{
     LeadershipTracker, NodeResponsiveness, WriteGapTracker, WriteOutageTracker,
 };
+use crate::cluster::node_health::NodeHealth;
 use crate::cluster::topology::ClusterTopology;
 use crate::cluster::trust::OriginTrust;
 use crate::consistency::history::OperationHistory;
@@ -200,6 +201,7 @@ pub struct RoutingState {
     pub leader_cache: LeaderCache,
     pub node_reports: NodeReports,
     pub status_responses: StatusResponses,
+    pub(crate) node_health: NodeHealth,
 }
 
 impl RoutingState {
@@ -217,6 +219,7 @@ impl RoutingState {
             leader_cache: LeaderCache::default(),
             node_reports: NodeReports::default(),
             status_responses: StatusResponses::default(),
+            node_health: NodeHealth::default(),
             topology: RefCell::new(topology),
         }
     }

@@ -69,6 +69,7 @@ pub fn export_k6_script(plan: &Plan) -> Result<K6Script, K6ExportError> {
     let features = plan.cluster.protocol.features().into_iter().map(ProtocolFeature::label);
     let unsupported: Vec<&str> = features
         .chain(plan.keys.preload.then_some("preloaded keys"))
+        .chain(plan.switches.read_from.map(|_| "read routing (read_from)"))
         .chain(plan.load.requests.map(|_| "a number of requests"))
         .collect();
     if !unsupported.is_empty() {

@@ -17,6 +17,7 @@ pub mod name;
 mod nodes;
 mod presets;
 mod problem;
+mod read_routing;
 pub mod serialization;
 pub mod settings;
 mod sim;
@@ -53,6 +54,7 @@ pub use self::presets::{
     PLAN_PRESETS, PlanPreset, default_nodes, preset_mix_for_protocol, preset_plan,
 };
 pub use self::problem::ValidationProblem;
+pub use self::read_routing::{READ_FROM_FIELD, ReadRouting};
 pub use self::sim::{
     DistributionShape, FollowerReadMode, FollowerWriteMode, SIM_PRESETS, ServiceTime,
     ServiceTimeDrift, SimCluster, SimEventDelivery, SimNode, SimNodeLink, SimOutage, SimPreset,

@@ -15,6 +15,7 @@ mod health;
 mod load;
 mod mva;
 mod queueing;
+mod read_routing;
 mod recovery;
 mod redirects;
 mod replicas;

@@ -261,18 +261,19 @@ fn find_stickiness_effect(
     Some(StickinessEffect { helps_reads: helps("read.p50"), helps_writes: helps("write.p50") })
 }
 
-/// It says nothing about a kind of operations without a proven difference.
+/// It says nothing about a kind of operations without a proven difference, and advises only a
+/// routing that was measured.
 fn stickiness_recommendation(view: &ExperimentView, c: &VariantComparison) -> Option<&'static str> {
     let effect = find_stickiness_effect(view, c)?;
     Some(match (effect.helps_reads, effect.helps_writes) {
         (Some(true), Some(true)) => "Let clients stick to the leader.",
         (Some(false), Some(false)) => "Don't let clients stick to the leader.",
-        (Some(false), Some(true)) => "Stick to the leader for writes, but not for reads.",
-        (Some(true), Some(false)) => "Stick to the leader for reads, but not for writes.",
-        (Some(true), None) => "Stick to the leader for reads.",
-        (Some(false), None) => "Don't stick to the leader for reads.",
-        (None, Some(true)) => "Stick to the leader for writes.",
-        (None, Some(false)) => "Don't stick to the leader for writes.",
+        (Some(false), Some(true)) => "Stickiness makes writes faster, but reads slower.",
+        (Some(true), Some(false)) => "Stickiness makes reads faster, but writes slower.",
+        (Some(true), None) => "Stickiness makes reads faster.",
+        (Some(false), None) => "Stickiness makes reads slower.",
+        (None, Some(true)) => "Stickiness makes writes faster.",
+        (None, Some(false)) => "Stickiness makes writes slower.",
         (None, None) => return None,
     })
 }
@@ -436,11 +437,11 @@ mod tests {
         view.variants[0].changes = vec![(sticky.clone(), "true".into())];
         view.variants[1].changes = vec![(sticky, "false".into())];
         for (reads, writes, expected) in [
-            (20.0, 0.9, Some("Stick to the leader for writes, but not for reads.")),
+            (20.0, 0.9, Some("Stickiness makes writes faster, but reads slower.")),
             (0.5, 0.9, Some("Let clients stick to the leader.")),
             (2.0, 2.0, Some("Don't let clients stick to the leader.")),
-            (1.0, 0.9, Some("Stick to the leader for writes.")),
-            (1.0, 2.0, Some("Don't stick to the leader for writes.")),
+            (1.0, 0.9, Some("Stickiness makes writes faster.")),
+            (1.0, 2.0, Some("Stickiness makes writes slower.")),
             (1.0, 1.0, None),
         ] {
             assert_eq!(decide(&view, reads, writes), expected, "{reads} {writes}");

@@ -1,7 +1,8 @@
 //! The plan form's fields for the load and the other settings.
 
 use fwit_page_forms::load::{DURATION_FIELD, LoadDraft, LoadKind, level_field};
-use fwit_plan::plan::{PlanDraft, PlanField, PlanFieldKind, fields_in_section};
+use fwit_plan::plan::fields::NO_CHOICE;
+use fwit_plan::plan::{PlanDraft, PlanField, PlanFieldKind, READ_FROM_FIELD, fields_in_section};
 use fwit_view_model::page::plan_form::{
     DISABLE_STICKINESS_FIELD, control_id, has_leader, input_mode,
 };
@@ -95,6 +96,9 @@ fn StickinessSwitch(form: PlanFormState, kind: Memo<LoadKind>) -> impl IntoView 
         form.edit_draft(|draft| {
             draft.set_field_text(DISABLE_STICKINESS_FIELD, (index == NO).to_string());
             draft.send_sticky_clients_to_leader();
+            if index == NO {
+                draft.set_field_text(READ_FROM_FIELD, NO_CHOICE);
+            }
         });
     };
     let count =
@@ -113,8 +117,11 @@ pub(super) fn render_section_fields(form: PlanFormState, section: &'static str) 
     let fields = Memo::new(move |_| {
         let draft = form.draft.read();
         let load = form.load.read();
+        let can_route_reads =
+            || has_leader(&draft) && !draft.is_switch_on(DISABLE_STICKINESS_FIELD);
         Vec::from_iter(
             fields_in_section(section, draft.load_model())
+                .filter(|field| field.path != READ_FROM_FIELD || can_route_reads())
                 .filter(|field| !load.shows_first(&draft, field)),
         )
     });

@@ -1,8 +1,7 @@
 //! An ordinary REST API with CORS: `POST /login` returns a token that expires, and `POST /items`
 //! returns an ID. It runs on a virtual clock or over HTTP, and records every request.
 
-use std::collections::BTreeMap;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex, MutexGuard};

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use fwit_plan::data::{RunInputs, SuppliedInputs};
 use fwit_plan::json;
-use fwit_plan::plan::Plan;
 use fwit_plan::plan::name::GeneratedNameParts;
 use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
 use fwit_plan::plan::settings::set_value_at_path;
+use fwit_plan::plan::{Plan, READ_FROM_FIELD, ReadRouting};
 use fwit_quantities::units::Micros;
 use fwit_stats::design::draw_variant_order_for_pair;
 use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
@@ -249,14 +249,16 @@ impl ExperimentFile {
 /// use the leader that the nodes report.
 pub fn stickiness_experiment(plan: &Plan) -> ExperimentFile {
     let [disable_stickiness, send_to_leader] = STICKINESS_PATHS;
-    let not_sticky = BTreeMap::from([(disable_stickiness.to_owned(), Value::Bool(true))]);
+    let mut not_sticky = BTreeMap::from([(disable_stickiness.to_owned(), Value::Bool(true))]);
     let mut sticky = BTreeMap::from([(disable_stickiness.to_owned(), Value::Bool(false))]);
     if plan.cluster.protocol.supports_leader_discovery() {
         sticky.insert(send_to_leader.to_owned(), Value::Bool(true));
     }
+    let routing = plan.switches.read_from;
+    not_sticky.extend(routing.map(|_| (READ_FROM_FIELD.to_owned(), Value::Null)));
     let variants = vec![
         VariantSpec { name: NOT_STICKY.into(), changes: not_sticky },
-        VariantSpec { name: STICKY.into(), changes: sticky },
+        VariantSpec { name: routing.map_or(STICKY, ReadRouting::label).into(), changes: sticky },
     ];
     let mut file = default_experiment_file(plan, "Sticky or not?", variants);
     file.design = template_design();

@@ -141,11 +141,9 @@ fn client_latencies(file: &RunFile, client: &ClientRecord) -> ClientMeanLatencie
         });
     }
     let node = client.sticky_node.as_ref().unwrap_or(&client.home);
-    ClientMeanLatencies {
-        name: client.name.clone(),
-        node: (!node.is_empty()).then(|| node.clone()),
-        ops,
-    }
+    let has_one_node =
+        !node.is_empty() && !file.plan.read_from.is_some_and(|routing| routing.spreads_reads());
+    ClientMeanLatencies { name: client.name.clone(), node: has_one_node.then(|| node.clone()), ops }
 }
 
 fn histograms_by_route<'a>(file: &'a RunFile, op: &str) -> BTreeMap<Route<'a>, Histogram<u64>> {

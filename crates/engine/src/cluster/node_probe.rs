@@ -154,11 +154,18 @@ impl<'a, T: Transport, C: Clock> NodeProbe<'a, T, C> {
             self.routing.node_reports.record_rate_limit(node, self.clock.now());
             return None;
         }
+        match &status {
+            Some(status) if !status.is_non_member => {
+                self.routing.node_health.record_status(node, elapsed);
+            }
+            _ => self.routing.node_health.mark_down(node),
+        }
         self.record_status(node, status.as_ref());
         status
     }
 
     fn record_missing_status(&self, node: u16) {
+        self.routing.node_health.mark_down(node);
         self.recording.leadership.borrow_mut().record_leader_report(
             node,
             None,

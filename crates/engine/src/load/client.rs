@@ -243,9 +243,12 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
     ) -> Option<RequestEnd> {
         let shared = &*self.shared;
         let identity = shared.identities.of_client(self.number);
-        let loss = self.route.borrow_mut().before_request(self.cluster_view());
+        let cluster = self.cluster_view();
+        let loss = self.route.borrow_mut().before_request(cluster);
         let operations = shared.protocol.operations();
         let op = reserved.op;
+        let is_read = operations[op].kind == OperationKind::Read;
+        let read_node = is_read.then(|| self.route.borrow_mut().route_read(cluster)).flatten();
         shared.recording.recorder.borrow_mut().record_request_arrival(due, now);
         let mut pending = PendingRequest::new(
             shared,
@@ -255,11 +258,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             self.route().target(),
             due,
         );
-        if let Some(loss) = loss {
+        if let (Some(loss), None) = (loss, read_node) {
             // Rare paths are boxed, so that their state is not copied for every request.
             pending.sample.redirect = Box::pin(self.rediscover_leader(loss)).await;
         }
-        let node = self.route().target();
+        let node = read_node.unwrap_or_else(|| self.route().target());
         pending.sample.first_node = node;
         let permit = pending.acquire_permit(node, false).await?;
 
@@ -276,7 +279,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
 
         pending.record_issued();
         let issued = pending.sample.issued;
-        if request.operation.kind != OperationKind::Read {
+        if !is_read {
             self.record_write_attempt(&pending.sample);
         }
         let write = TimedOperation::write(op as u8, pending.sample.first_node, self.number, issued);
@@ -478,6 +481,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             was_leader_ever_reported: routing.node_reports.was_leader_ever_reported(),
             is_leader_hidden: routing.node_reports.is_leader_hidden(),
             unreachable_nodes: &routing.unreachable_nodes,
+            node_health: &routing.node_health,
         }
     }
 

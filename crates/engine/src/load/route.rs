@@ -1,16 +1,21 @@
-//! Decides to which node a client sends its next request: leader stickiness and failover.
+//! Decides to which node a client sends its next request: stickiness, read routing and failover.
 //!
 //! A client starts at its home node. With stickiness, it stays where a redirect ends, and searches
 //! for the leader after a failure there. Without a leader, it leaves a node that does not respond
-//! until that node is back.
+//! until that node is back. With `read_from`, reads may have a route of their own.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-use fwit_plan::plan::Plan;
+use fwit_plan::plan::{Plan, ReadRouting};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
+
+use crate::cluster::node_health::NodeHealth;
+
+/// Nodes within this of the lowest round-trip time are the nearest: MongoDB's `localThresholdMS`.
+const LATENCY_WINDOW: Micros = Micros(15_000);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RoutePolicy {
@@ -34,7 +39,7 @@ impl RoutePolicy {
         }
         if plan.switches.disable_leader_stickiness {
             RoutePolicy::Home
-        } else if plan.switches.send_to_leader {
+        } else if plan.switches.send_to_leader || plan.switches.read_from.is_some() {
             RoutePolicy::ReportedLeader
         } else {
             RoutePolicy::Sticky
@@ -52,6 +57,7 @@ pub(super) struct ClusterView<'a> {
     /// Whether a search that finds no leader says nothing about the cluster.
     pub is_leader_hidden: bool,
     pub unreachable_nodes: &'a UnreachableNodes,
+    pub node_health: &'a NodeHealth,
 }
 
 /// How the last hop of a request has ended.
@@ -101,6 +107,11 @@ impl LeaderLoss {
 #[derive(Debug)]
 pub struct Route {
     policy: RoutePolicy,
+    /// `None` if reads go where writes go.
+    read_from: Option<ReadRouting>,
+    /// Counts its routed reads, to take the nodes in turn. Clients begin at different ones.
+    read_turn: usize,
+    last_read_node: Option<u16>,
     client: u32,
     /// The number of the plan's nodes.
     node_count: u16,
@@ -116,6 +127,9 @@ impl Route {
     pub(super) fn new(plan: &Plan, client: u32) -> Route {
         Route {
             policy: RoutePolicy::from_plan(plan),
+            read_from: plan.switches.read_from.filter(|routing| *routing != ReadRouting::Leader),
+            read_turn: client as usize,
+            last_read_node: None,
             client,
             node_count: plan.cluster.nodes.len() as u16,
             home: home_node(plan, client),
@@ -131,14 +145,40 @@ impl Route {
     }
 
     /// The leader that the client sticks to. If the protocol has no leader, the node that it uses
-    /// instead of its home node.
+    /// instead of its home node. `None` if it keeps reading from its home node.
     pub fn sticky_node(&self) -> Option<u16> {
-        self.sticky_node
+        self.sticky_node.filter(|_| self.read_from != Some(ReadRouting::Home))
     }
 
-    /// The node for the next request.
+    /// The node for the next request, unless that is a routed read.
     pub fn target(&self) -> u16 {
         self.sticky_node.unwrap_or(self.home)
+    }
+
+    /// The one node at which live views count the client.
+    pub fn current_node(&self) -> u16 {
+        self.last_read_node.unwrap_or(self.target())
+    }
+
+    /// The node for a read, which then waits for no search. `None` if the read goes to the target.
+    pub(super) fn route_read(&mut self, cluster: ClusterView<'_>) -> Option<u16> {
+        let routing = self.read_from?;
+        let mut nodes = cluster.node_health.available_nodes();
+        let leader = cluster.leader.or(self.sticky_node);
+        let lowest_rtt = nodes.iter().map(|(_, rtt)| *rtt).min().unwrap_or_default();
+        let is_preferred = |&(node, rtt): &(u16, Micros)| match routing {
+            ReadRouting::Leader => Some(node) == leader,
+            ReadRouting::Home => node == self.home,
+            ReadRouting::Followers => Some(node) != leader,
+            ReadRouting::Nearest => rtt <= lowest_rtt + LATENCY_WINDOW,
+        };
+        if nodes.iter().any(is_preferred) {
+            nodes.retain(is_preferred);
+        }
+        let index = self.read_turn.checked_rem(nodes.len());
+        self.read_turn = self.read_turn.wrapping_add(1);
+        self.last_read_node = Some(index.map_or(self.home, |index| nodes[index].0));
+        self.last_read_node
     }
 
     /// Updates the target. If it returns a loss, the client must search for the leader first, and
@@ -167,6 +207,15 @@ impl Route {
     }
 
     pub(super) fn after_request(&mut self, end: HopEnd, cluster: ClusterView<'_>) {
+        if self.read_from.is_some() {
+            if end.is_unreachable() {
+                cluster.node_health.mark_down(end.node);
+            }
+            // A routed read says nothing about the leader.
+            if !end.is_write {
+                return;
+            }
+        }
         match self.policy {
             RoutePolicy::Sticky | RoutePolicy::ReportedLeader => self.follow_leader(end, cluster),
             RoutePolicy::Failover if end.is_unreachable() => {
@@ -319,18 +368,21 @@ mod tests {
         }
     }
 
-    fn unknown_cluster(unreachable_nodes: &UnreachableNodes) -> ClusterView<'_> {
+    fn unknown_cluster(
+        (unreachable_nodes, node_health): &(UnreachableNodes, NodeHealth),
+    ) -> ClusterView<'_> {
         ClusterView {
             leader: None,
             was_leader_ever_reported: false,
             is_leader_hidden: false,
             unreachable_nodes,
+            node_health,
         }
     }
 
     fn next_after(mut route: Route, events: &[Event]) -> Next {
-        let unreachable_nodes = UnreachableNodes::default();
-        let mut cluster = unknown_cluster(&unreachable_nodes);
+        let nodes = Default::default();
+        let mut cluster = unknown_cluster(&nodes);
         for (at, event) in (1..).map(Micros).zip(events) {
             let loss = route.before_request(cluster);
             let end = |node, outcome| HopEnd {
@@ -351,7 +403,7 @@ mod tests {
                     cluster.was_leader_ever_reported = true;
                 }
                 Found(leader) => route.after_search(loss.unwrap(), leader, at),
-                Recovers(node) => unreachable_nodes.mark_recovered(node, at),
+                Recovers(node) => cluster.unreachable_nodes.mark_recovered(node, at),
             }
         }
         if route.before_request(cluster).is_some() { Search } else { Node(route.target()) }
@@ -365,6 +417,46 @@ mod tests {
     }
 
     #[test]
+    fn reads_take_the_preferred_nodes_in_turn_and_avoid_failed_ones() {
+        use ReadRouting::{Followers, Nearest};
+        for (routing, leader, failed, expected) in [
+            (Followers, 0, &[][..], [1, 2, 1, 2]),
+            (Followers, 1, &[], [0, 2, 0, 2]),
+            (Followers, 0, &[1], [2; 4]),
+            (Followers, 0, &[1, 2], [0; 4]),
+            (Nearest, 0, &[], [0, 1, 0, 1]),
+            (Nearest, 0, &[0], [1, 2, 1, 2]),
+            (Nearest, 0, &[0, 1, 2], [1; 4]),
+            (ReadRouting::Home, 0, &[], [1; 4]),
+            (ReadRouting::Home, 0, &[1], [0, 2, 0, 2]),
+        ] {
+            let nodes = Default::default();
+            let cluster = ClusterView { leader: Some(leader), ..unknown_cluster(&nodes) };
+            for (node, rtt_us) in [(0, 5_000), (1, 20_000), (2, 20_001), (0, 90_000)] {
+                cluster.node_health.record_status(node, Micros(rtt_us));
+            }
+            let mut route = Route { read_from: Some(routing), ..route(ReportedLeader, 0) };
+            for &node in failed {
+                let end = HopEnd {
+                    node,
+                    outcome: Timeout,
+                    has_response: false,
+                    was_redirected: false,
+                    is_write: false,
+                    at: Micros(1),
+                };
+                route.after_request(end, cluster);
+            }
+            assert_eq!(
+                [(); 4].map(|()| route.route_read(cluster)),
+                expected.map(Some),
+                "{routing:?}, {failed:?}"
+            );
+            assert!(route.before_request(cluster).is_none() && route.target() == leader);
+        }
+    }
+
+    #[test]
     fn clients_of_a_dead_node_spread_over_the_others() {
         let next = |client| next_after(route(Failover, client), &[Fails(1, Network)]);
         assert_eq!([0, 1, 2, 3].map(next), [0, 2, 0, 2].map(Node));
@@ -374,8 +466,8 @@ mod tests {
 
     #[test]
     fn a_loss_is_a_false_alarm_only_after_a_response_and_without_an_election() {
-        let unreachable_nodes = UnreachableNodes::default();
-        let cluster = unknown_cluster(&unreachable_nodes);
+        let nodes = Default::default();
+        let cluster = unknown_cluster(&nodes);
         let loss = LeaderLoss { at: Micros(1), had_response: true, leader: Some(0) };
         assert!(loss.is_false_alarm(Some(0), cluster));
         assert!(loss.is_false_alarm(None, ClusterView { is_leader_hidden: true, ..cluster }));

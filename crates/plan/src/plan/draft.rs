@@ -7,8 +7,11 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::fields::{CLOSED_MODEL, OPEN_MODEL, PlanField, find_plan_field, scalar_fields};
+use super::fields::{
+    CLOSED_MODEL, NO_CHOICE, OPEN_MODEL, PlanField, find_plan_field, scalar_fields,
+};
 use super::file::{ClusterSection, LoadSection, NodeEntry, PlanFile, StageEntry};
+use super::read_routing::READ_FROM_FIELD;
 use super::{
     DataFileEntry, Plan, SimCluster, ValidationProblem, serialization, sim_node_index, stages,
     validate_plan,
@@ -195,6 +198,9 @@ impl PlanDraft {
         }
         if self.resolve_protocol().is_some_and(|protocol| protocol.preload_operation().is_none()) {
             self.set_field_text("keys.preload", "false");
+        }
+        if self.resolve_protocol().is_some_and(|protocol| !protocol.supports_leader_discovery()) {
+            self.set_field_text(READ_FROM_FIELD, NO_CHOICE);
         }
         if !self.offers_key_per_client() {
             self.set_field_text(KEY_PER_CLIENT_FIELD, "false");

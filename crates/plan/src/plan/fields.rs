@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::address_list::{AddressListEntry, parse_address_list};
 use super::duration::{parse_duration_to_millis, parse_duration_to_seconds, parse_rate_per_second};
+use super::read_routing::READ_FROM_FIELD;
 use crate::url_parts::has_scheme;
 
 /// The sections of the form.
@@ -21,8 +22,11 @@ pub const SECTION_KEYS: &str = "Keys, events, seed";
 pub const CLOSED_MODEL: &str = "closed";
 pub const OPEN_MODEL: &str = "open";
 
+/// The option that leaves a field out of the file.
+pub const NO_CHOICE: &str = "none";
+
 /// The fields in the form's order. For the weights of operations, see [`mix_weight_field`].
-static FIELDS: [PlanField; 28] = [
+static FIELDS: [PlanField; 29] = [
     PlanField::new("load.entities", "Clients", Integer)
         .in_section(SECTION_LOAD)
         .with_default("50")
@@ -53,6 +57,20 @@ static FIELDS: [PlanField; 28] = [
             "When true, leader-sticky clients send everything to the leader that the nodes name, \
              also if no node redirects them.",
         ),
+    PlanField::new(
+        READ_FROM_FIELD,
+        "Read from",
+        Choice(&[
+            (NO_CHOICE, "where writes go"),
+            ("leader", "the leader"),
+            ("home", "the home node"),
+            ("followers", "followers"),
+            ("nearest", "the nearest nodes"),
+        ]),
+    )
+    .in_section(SECTION_LOAD)
+    .with_default(NO_CHOICE)
+    .with_description("Sends writes to the leader, and reads to these nodes."),
     PlanField::new("load.think_ms", "Think time", Number)
         .in_section(SECTION_LOAD_MODEL)
         .for_model(CLOSED_MODEL)
@@ -431,6 +449,9 @@ fn parse_choice(text: &str, options: &[(&str, &str)]) -> Result<Value, String> {
     if !values.contains(&text) {
         return Err(format!("“{text}” is not known; choose {}", values.join(" or ")));
     }
+    if text == NO_CHOICE {
+        return Ok(Value::Null);
+    }
     Ok(crate::json::parse_json(text.as_bytes()).unwrap_or_else(|_| text.into()))
 }
 
@@ -559,7 +580,12 @@ mod tests {
             let kind = match field.kind {
                 Text | Nodes => "text".into(),
                 Switch => "true, false".into(),
-                Choice(all) => all.iter().map(|(value, _)| *value).collect::<Vec<_>>().join(", "),
+                Choice(all) => all
+                    .iter()
+                    .map(|(value, _)| *value)
+                    .filter(|value| *value != NO_CHOICE)
+                    .collect::<Vec<_>>()
+                    .join(", "),
                 Integer | Number | Seconds => numbers(),
             };
             let model = match field.model {
@@ -587,6 +613,9 @@ mod tests {
                     "true".into(),
                     "When false, clients keep sending to their own node, and are redirected each time. It is saved as its opposite.",
                 ),
+                None if field.default == NO_CHOICE => {
+                    (field.path.to_string(), "", String::new(), field.description)
+                }
                 None => (field.path.to_string(), "", field.default.into(), field.description),
             };
             let [default, saved] = [&default, saved]

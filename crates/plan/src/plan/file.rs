@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
+use super::read_routing::ReadRouting;
 use super::sim::SimCluster;
 use super::threshold::{ThresholdMetric, parse_threshold};
 use crate::protocol::file::{BASE_PROTOCOL_VERSION, ProtocolFile};
@@ -42,6 +43,8 @@ pub struct PlanFile {
     pub disable_leader_stickiness: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub send_to_leader: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub read_from: Option<ReadRouting>,
     #[serde(default)]
     pub subscribers: u32,
     #[serde(default)]
@@ -71,6 +74,8 @@ pub struct PlanSwitches {
     /// Leader-sticky clients send everything to the leader that the nodes report, even if no node
     /// redirects.
     pub send_to_leader: bool,
+    /// If it is set, writes go to the leader that the nodes report.
+    pub read_from: Option<ReadRouting>,
     /// After the load, read back every key whose write was acknowledged.
     pub verify: bool,
     /// After the load and its verification, delete what the run created.
@@ -81,18 +86,31 @@ impl PlanSwitches {
     /// The first version of the format that has all switches that are on.
     fn min_format_version(self) -> u32 {
         // A new switch does not compile until it has its version here.
-        let PlanSwitches { disable_leader_stickiness: _, send_to_leader: _, verify: _, cleanup } =
-            self;
-        if cleanup { 3 } else { 1 }
+        let PlanSwitches {
+            disable_leader_stickiness: _,
+            send_to_leader: _,
+            read_from,
+            verify: _,
+            cleanup,
+        } = self;
+        if read_from.is_some() {
+            6
+        } else if cleanup {
+            3
+        } else {
+            1
+        }
     }
 }
 
 impl PlanFile {
     pub(super) fn from_switches(switches: PlanSwitches) -> PlanFile {
-        let PlanSwitches { disable_leader_stickiness, send_to_leader, verify, cleanup } = switches;
+        let PlanSwitches { disable_leader_stickiness, send_to_leader, read_from, verify, cleanup } =
+            switches;
         PlanFile {
             disable_leader_stickiness,
             send_to_leader,
+            read_from,
             verify,
             cleanup,
             ..PlanFile::default()
@@ -100,8 +118,10 @@ impl PlanFile {
     }
 
     pub(super) fn switches(&self) -> PlanSwitches {
-        let PlanFile { disable_leader_stickiness, send_to_leader, verify, cleanup, .. } = *self;
-        PlanSwitches { disable_leader_stickiness, send_to_leader, verify, cleanup }
+        let PlanFile {
+            disable_leader_stickiness, send_to_leader, read_from, verify, cleanup, ..
+        } = *self;
+        PlanSwitches { disable_leader_stickiness, send_to_leader, read_from, verify, cleanup }
     }
 
     /// Whether the nodes of its protocol report a leader.
@@ -176,6 +196,7 @@ impl Default for PlanFile {
             keys: KeyValueConfig::default(),
             disable_leader_stickiness: false,
             send_to_leader: false,
+            read_from: None,
             subscribers: 0,
             verify: false,
             cleanup: false,

@@ -1,6 +1,7 @@
 //! Generates descriptive names for unnamed plans.
 
 use super::presets::PRESET_PLAN_NAME;
+use super::read_routing::ReadRouting;
 use super::{LoadModel, LoadStage, Plan, SIM_PRESETS, SimCluster, preset_sim_cluster};
 use crate::protocol::HttpMethod;
 use crate::url_parts::has_scheme;
@@ -23,6 +24,7 @@ pub struct GeneratedNameParts {
     pub load_label: String,
     /// Whether leader stickiness is on. `None` if the protocol has no leader.
     pub sticky: Option<bool>,
+    pub read_from: Option<ReadRouting>,
     /// Number of nodes.
     pub nodes: usize,
 }
@@ -43,6 +45,7 @@ impl GeneratedNameParts {
                 .protocol
                 .supports_leader_discovery()
                 .then_some(!plan.switches.disable_leader_stickiness),
+            read_from: plan.switches.read_from,
             nodes: plan.cluster.nodes.len(),
         }
     }
@@ -57,7 +60,7 @@ impl GeneratedNameParts {
         let mut parts = Vec::from_iter(self.scenario.clone());
         parts.push(self.load_label.clone());
         if let Some(sticky) = self.sticky.filter(|_| with_sticky) {
-            parts.push(stickiness_label(sticky).into());
+            parts.push(self.read_from.map_or(stickiness_label(sticky), ReadRouting::label).into());
         }
         if self.scenario.is_none() {
             parts.push(format!("{} node{}", self.nodes, if self.nodes == 1 { "" } else { "s" }));
@@ -139,6 +142,7 @@ impl Plan {
     pub fn with_stickiness_toggled(mut self) -> Plan {
         self.switches.disable_leader_stickiness = !self.switches.disable_leader_stickiness;
         self.switches.send_to_leader &= !self.switches.disable_leader_stickiness;
+        self.switches.read_from = None;
         let label = stickiness_label(!self.switches.disable_leader_stickiness);
         let mut parts: Vec<&str> = self.name.split(", ").collect();
         match parts.iter_mut().find(|part| is_stickiness_label(part)) {
@@ -177,7 +181,8 @@ fn stickiness_label(is_sticky: bool) -> &'static str {
 }
 
 fn is_stickiness_label(part: &str) -> bool {
-    part == stickiness_label(true) || part == stickiness_label(false)
+    [true, false].map(stickiness_label).contains(&part)
+        || ReadRouting::ALL.map(ReadRouting::label).contains(&part)
 }
 
 #[cfg(test)]

@@ -157,7 +157,13 @@ pub fn change_plan(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
     if settings.is_empty() {
         return Ok(plan.clone());
     }
-    let mut changed = change_and_validate(&to_plan_file(plan), settings)?;
+    let mut file = to_plan_file(plan);
+    let ends_stickiness =
+        |setting: &Setting| setting.is_for(STICKY) && setting.parse_value() == Ok(true.into());
+    if settings.iter().any(ends_stickiness) {
+        file.read_from = None;
+    }
+    let mut changed = change_and_validate(&file, settings)?;
     let is_set = |name: &str| settings.iter().any(|setting| setting.name == name);
     if is_set(STICKY) && !is_set("send_to_leader") {
         changed.switches.send_to_leader = changed.needs_sending_to_leader();

@@ -9,16 +9,16 @@ use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
 use super::file::{ClusterSection, LoadSection, PlanFile};
 use super::nodes::{validate_nodes, validate_trusted_origins};
 use super::problem::{ProblemCollector, ValidationProblem};
+use super::read_routing::READ_FROM_FIELD;
 use super::threshold::{self, ThresholdMetric};
 use super::{
     ArrivalDistribution, BaseUrl, ChaosRule, ClusterConfig, DEFAULT_QUEUE_CAPACITY, KeyValueConfig,
     LoadConfig, LoadModel, NodeConfig, Plan, SimCluster, Threshold, chaos, stages,
 };
-use crate::protocol::changes_pool_item;
 use crate::protocol::{
     BUILT_IN_PROTOCOLS, CONSENT_PROTOCOL_VERSION, CUSTOM_PROTOCOL, ExistingRecords, FLOWS_VERSION,
-    MAX_RENDERED_MIB, Operation, Protocol, SIMULATED_PROTOCOL, built_in_protocol, compile_protocol,
-    with_key_per_client,
+    MAX_RENDERED_MIB, Operation, Protocol, SIMULATED_PROTOCOL, built_in_protocol,
+    changes_pool_item, compile_protocol, with_key_per_client,
 };
 
 /// # Errors
@@ -47,9 +47,7 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     let chaos = parse_chaos_rules(file, protocol.as_deref(), &nodes, &mut problems);
 
     let Some(protocol) = protocol else { return Err(problems.into_problems()) };
-    if file.send_to_leader && !protocol.supports_leader_discovery() {
-        problems.add("send_to_leader", "nodes of this protocol do not name a leader: leave it out");
-    }
+    check_routing(file, protocol.supports_leader_discovery(), &mut problems);
     problems.finish()?;
 
     let traceparent = file.cluster.traceparent;
@@ -487,6 +485,23 @@ fn parse_chaos_rules(
         }
     }
     list
+}
+
+fn check_routing(file: &PlanFile, has_leader: bool, problems: &mut ProblemCollector) {
+    let routes_reads = file.read_from.is_some();
+    for (field, is_set) in
+        [("send_to_leader", file.send_to_leader), (READ_FROM_FIELD, routes_reads)]
+    {
+        if is_set && !has_leader {
+            problems.add(field, "nodes of this protocol do not name a leader: leave it out");
+        }
+    }
+    if routes_reads && has_leader && file.disable_leader_stickiness {
+        problems.add(
+            READ_FROM_FIELD,
+            "sends writes to the leader, which “sticky: false” forbids: remove one of them",
+        );
+    }
 }
 
 /// A protocol must state that an operation may change records from a list.

@@ -91,7 +91,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             LoadModel::Open { .. } => usize::MAX,
         };
         let active = self.run.clients.iter().take(active_count);
-        active.filter(|client| client.route().target() == node).count() as u32
+        active.filter(|client| client.route().current_node() == node).count() as u32
     }
 
     /// The planned duration, or less if the request limit will be reached earlier at this pace.

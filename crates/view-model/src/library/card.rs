@@ -5,6 +5,7 @@ use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::judgement::series::RunFigures;
 use fwit_analysis::run::intervals::{IntervalEstimate, interval_quantile_index, settings_hash};
 use fwit_analysis::run::view::{Measure, Percentile, RunEndReason, RunView};
+use fwit_plan::plan::ReadRouting;
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::labels::UserLabels;
 use serde::{Deserialize, Serialize};
@@ -60,6 +61,8 @@ pub struct LibraryCard {
     pub nodes: u32,
     /// Whether leader stickiness was on.
     pub sticky: bool,
+    #[serde(default)]
+    pub read_from: Option<ReadRouting>,
     /// Whether the protocol has no leader, so stickiness has no meaning.
     #[serde(default)]
     pub is_leaderless: bool,
@@ -156,6 +159,7 @@ impl LibraryCard {
             clients: view.file.concurrency.clients,
             nodes: u32::try_from(view.file.nodes.len()).unwrap_or(u32::MAX),
             sticky: view.is_sticky(),
+            read_from: view.file.plan.read_from,
             is_leaderless: !view.file.plan.has_leader(),
             simulated: view.is_simulated(),
             rate_per_s: view.total.rate_per_s,
@@ -227,6 +231,7 @@ impl LibraryCard {
             clients: 0,
             nodes: 0,
             sticky: false,
+            read_from: None,
             is_leaderless: false,
             simulated: view.is_simulated(),
             rate_per_s: 0.0,
@@ -253,6 +258,7 @@ impl LibraryCard {
                 clients: first.clients,
                 nodes: first.nodes,
                 sticky: first.sticky,
+                read_from: first.read_from,
                 is_leaderless: first.is_leaderless,
                 rate_per_s: first.rate_per_s,
                 p50_us: first.p50_us,

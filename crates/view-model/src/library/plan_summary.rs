@@ -21,6 +21,7 @@ pub fn card_plan_summary(card: &LibraryCard) -> String {
     }
     let sticky = match card.sticky {
         _ if card.is_leaderless => "",
+        _ if let Some(routing) = card.read_from => &format!(", {}", routing.label()),
         true => ", sticky",
         false => ", not sticky",
     };

@@ -3,8 +3,9 @@
 use fwit_plan::plan::fields::field_label;
 use fwit_plan::plan::name::{self, GeneratedNameParts};
 use fwit_plan::plan::{
-    NodeConfig, NodeDraft, PlanDraft, PlanFieldKind, SIM_PRESETS, ValidationProblem, default_nodes,
-    preset_mix_for_protocol, preset_sim_cluster, sim_cluster_to_json, sim_node_index, stages,
+    NodeConfig, NodeDraft, PlanDraft, PlanFieldKind, READ_FROM_FIELD, ReadRouting, SIM_PRESETS,
+    ValidationProblem, default_nodes, preset_mix_for_protocol, preset_sim_cluster,
+    sim_cluster_to_json, sim_node_index, stages,
 };
 use fwit_plan::protocol::file::ProtocolFile;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, LEADERLESS_PROTOCOLS};
@@ -164,10 +165,9 @@ pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
             apply_preset_mix(&mut new, preset_name)?;
         }
     }
-    new.set_field_text(
-        DISABLE_STICKINESS_FIELD,
-        draft.field_text(DISABLE_STICKINESS_FIELD).unwrap_or_default(),
-    );
+    for field in [DISABLE_STICKINESS_FIELD, READ_FROM_FIELD] {
+        new.set_field_text(field, draft.field_text(field).unwrap_or_default());
+    }
     if name::is_default_name(&new.name) {
         new.name = automatic_plan_name(&new);
     }
@@ -225,6 +225,7 @@ pub fn automatic_plan_name(draft: &PlanDraft) -> String {
         scenario: draft.is_simulated().then(scenario),
         load_label: name::format_load_label(draft.is_open_model(), level.trim(), &stages),
         sticky: has_leader(draft).then(|| !draft.is_switch_on(DISABLE_STICKINESS_FIELD)),
+        read_from: draft.field_text(READ_FROM_FIELD).and_then(|name| ReadRouting::from_name(&name)),
         nodes: draft.nodes.iter().filter(|n| !n.url.trim().is_empty()).count(),
     };
     parts.name_with_stickiness()

@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::latency_groups::view::LatencyGroup;
 use fwit_analysis::run::view::{OperationKind, RunView, VirtualClientView};
-use fwit_plan::plan::Plan;
+use fwit_plan::plan::{Plan, ReadRouting};
 use fwit_quantities::units::Micros;
 
 use super::browser::find_browser_limit;
@@ -23,7 +23,9 @@ pub(crate) fn nothing_redirects(run: &RunView) -> bool {
         && run.total.redirected == 0
         && !run.clients.is_empty()
         && run.by_node.iter().filter(|row| row.successes() > 0).count() > 1;
-    let has_sent_to_leader = file.plan.send_to_leader && run.is_sticky() && has_known_leader(run);
+    let has_sent_to_leader = (file.plan.send_to_leader || file.plan.read_from.is_some())
+        && run.is_sticky()
+        && has_known_leader(run);
     if !has_no_redirects || has_sent_to_leader {
         return false;
     }
@@ -39,6 +41,13 @@ pub(crate) fn nothing_redirects(run: &RunView) -> bool {
 }
 
 pub(crate) fn stickiness_note(run: &RunView) -> Option<String> {
+    let avoids_leader =
+        run.file.plan.read_from.is_some_and(|routing| routing != ReadRouting::Leader);
+    if avoids_leader && is_often_redirected(run, OperationKind::Read) {
+        return Some(
+            "Followers redirected reads, so `read_from` only added a round trip to those.".into(),
+        );
+    }
     let remedy = if has_known_leader(run) {
         "With `send_to_leader`, all clients use the leader."
     } else {

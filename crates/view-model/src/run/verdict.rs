@@ -102,7 +102,9 @@ fn verdict_on_speed(run: &RunView) -> RunVerdict {
         return RunVerdict { states_only_medians, ..RunVerdict::from_sentences(sentences) };
     }
     RunVerdict {
-        has_distant_leader: explanation.as_ref().is_some_and(has_nearer_nodes) && run.is_sticky(),
+        has_distant_leader: explanation.as_ref().is_some_and(has_nearer_nodes)
+            && run.is_sticky()
+            && run.file.plan.read_from.is_none(),
         states_only_medians,
         ..RunVerdict::from_sentences(errors.into_iter().chain([speed]).chain(cause))
     }
