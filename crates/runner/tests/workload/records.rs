@@ -57,7 +57,7 @@ const FORMS: [(&str, &str); 8] = [
     ("GET /notes?id=ID&action=trash", ""),
     ("PUT /notes/ID", ""),
     ("POST /notes/ID/edit", ""),
-    ("POST /edit-notes", "note_id=ID"),
+    ("POST /notes/edit", "note_id=ID"),
 ];
 const DELETING_FORMS: usize = 4;
 
