@@ -103,7 +103,7 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
             "responses of any status",
         ),
     });
-    draft.name = file.title.as_str().unwrap_or_default().to_string().into();
+    draft.name = file.title.as_str().unwrap_or_default().into();
     draft.duration_s = parse_duration_s(&file.duration, 1.0);
     draft.started_us = file.start.as_str().and_then(parse_rfc3339_to_epoch_us);
     let connections = parse_count(&file.connections).filter(|n| *n <= MAX_CONNECTIONS);

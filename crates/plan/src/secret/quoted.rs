@@ -55,13 +55,7 @@ fn find_in_words(text: &str) -> Vec<String> {
         if word.is_empty() {
             continue;
         }
-        // Words have no digits, and no capitals within.
-        let is_random = || {
-            word.len() >= MIN_TOKEN_BYTES
-                && word.chars().skip(1).any(|c| c.is_ascii_digit() || c.is_ascii_uppercase())
-                && word.contains(|c: char| c.is_ascii_lowercase() || c.is_ascii_digit())
-        };
-        if context == WordContext::Credential && is_random() || is_json_web_token(word) {
+        if context.is_token(word) || is_json_web_token(word) {
             found.push(word);
         }
         if word.contains(['?', '@']) {
@@ -83,21 +77,37 @@ fn find_in_words(text: &str) -> Vec<String> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum WordContext {
     Prose,
+    /// After a name such as `X-Api-Key:`.
     Credential,
+    /// After a scheme such as `Bearer`.
+    Token,
     Cookies,
 }
 
 impl WordContext {
+    /// A request may have a name such as `Authorization: LoginPage`.
+    fn is_token(self, word: &str) -> bool {
+        let has = |is: fn(&u8) -> bool| word.as_bytes().iter().skip(1).any(is);
+        word.len() >= MIN_TOKEN_BYTES
+            && match self {
+                WordContext::Credential => has(u8::is_ascii_digit),
+                WordContext::Token => has(u8::is_ascii_digit) || has(u8::is_ascii_uppercase),
+                WordContext::Prose | WordContext::Cookies => false,
+            }
+    }
+
     fn after(self, word: &str, has_colon: bool) -> WordContext {
         let is_one_of = |names: &[&str]| names.iter().any(|name| word.eq_ignore_ascii_case(name));
-        let is_name = || word.chars().all(|c| c.is_ascii_alphabetic() || "-_".contains(c));
+        let is_name = || {
+            word.chars().all(|c| c.is_ascii_alphabetic() || "-_".contains(c))
+                && (word.contains(['-', '_']) || is_one_of(&["authorization", "password", "token"]))
+        };
         match self {
-            WordContext::Credential if is_one_of(&AUTH_SCHEMES) => self,
+            WordContext::Credential if is_one_of(&AUTH_SCHEMES) => WordContext::Token,
             WordContext::Cookies if word.contains('=') => self,
             _ if is_one_of(&["cookie", "set-cookie"]) => WordContext::Cookies,
-            _ if is_one_of(&["bearer"]) || has_colon && is_name() && is_secret_name(word) => {
-                WordContext::Credential
-            }
+            _ if is_one_of(&["bearer"]) => WordContext::Token,
+            _ if has_colon && is_name() && is_secret_name(word) => WordContext::Credential,
             _ => WordContext::Prose,
         }
     }

@@ -96,7 +96,13 @@ mod tests {
         ] {
             assert_eq!(Redactor::default().redact(&text.into()), expected);
         }
-        for text in ["Bearer authentication is required", "/a?token=[token]", "/v/1?session=1"] {
+        for text in [
+            "Bearer authentication is required",
+            "/a?token=[token]",
+            "/v/1?session=1",
+            "Auth: Step1Login",
+            "Authorization: LoginPage",
+        ] {
             assert_eq!(Redactor::default().redact(&text.into()), text);
         }
     }

@@ -123,7 +123,7 @@ fn add_settings(draft: &mut RunDraft, totals: &Lines<'_>, test: Option<&str>) {
     let version = totals
         .text(r"pgbench \(")
         .and_then(|text| text.split(|c: char| !c.is_ascii_digit() && c != '.').next());
-    draft.version = version.map(String::from).map(Into::into);
+    draft.version = version.map(Into::into);
     draft.clients_planned = totals.number("number of clients:").map(|n| n as u32);
     draft.source_info.carries = LatencyDetail::Means;
     if totals.has("rate limit schedule lag") {
