@@ -175,7 +175,7 @@ impl Linker {
         if let Some(known) = self.markers.get(&key) {
             return known.clone();
         }
-        let source = self.find_value(field, earlier).or_else(|| guess_form(field, earlier));
+        let source = self.find_value(field, is_id, earlier).or_else(|| guess_form(field, earlier));
         let is_authorization = field.name.eq_ignore_ascii_case("authorization");
         let name = if is_authorization { "token" } else { field.name };
         let marker = source.map(|source| self.add_capture(earlier, source, name));
@@ -209,7 +209,12 @@ impl Linker {
         earlier: &[ImportedRequest],
     ) -> Option<Source> {
         let item = self.typed_texts.find_item(wanted, &earlier[..=index])?;
-        Some(Source { index, place: item.place, owner: ValueOwner::ItemWith(item.unique_marker) })
+        Some(Source {
+            index,
+            place: item.place,
+            owner: ValueOwner::ItemWith(item.unique_marker),
+            is_new_id: item.write == index,
+        })
     }
 
     fn find_segment(&self, segment: &Segment<'_>, earlier: &[ImportedRequest]) -> Option<Source> {
@@ -238,7 +243,12 @@ impl Linker {
         (is_safe && is_reproducible).then_some(source)
     }
 
-    fn find_value(&self, field: &Field<'_>, earlier: &[ImportedRequest]) -> Option<Source> {
+    fn find_value(
+        &self,
+        field: &Field<'_>,
+        is_id: bool,
+        earlier: &[ImportedRequest],
+    ) -> Option<Source> {
         let wanted = WantedValue { text: field.value, label: "" };
         recent_responses(earlier).find_map(|exchange| {
             let source = find_value_in(field.value, &exchange)
@@ -250,7 +260,9 @@ impl Linker {
             if is_of_response {
                 return source;
             }
-            self.find_item(&wanted, exchange.index, earlier).or(source)
+            // The item of an edited record has tokens too.
+            let item = self.find_item(&wanted, exchange.index, earlier);
+            item.map(|item| Source { is_new_id: item.is_new_id && is_id, ..item }).or(source)
         })
     }
 
@@ -272,7 +284,7 @@ impl Linker {
     fn add_capture(
         &mut self,
         earlier: &mut [ImportedRequest],
-        Source { index, place, owner }: Source,
+        Source { index, place, owner, is_new_id }: Source,
         name: &str,
     ) -> String {
         let source = &mut earlier[index];
@@ -291,8 +303,7 @@ impl Linker {
         {
             return known.marker.clone();
         }
-        source.evidence.returns_new_id |=
-            matches!(owner, ValueOwner::ItemWith(_)) && is_write(source);
+        source.evidence.returns_new_id |= is_new_id;
         self.count += 1;
         let marker = reference_marker(&format!("link-{}", self.count));
         source.outputs.push(ResponseVariable {
@@ -353,6 +364,8 @@ struct Source {
     index: usize,
     place: CaptureSpec,
     owner: ValueOwner,
+    /// Whether it is the ID of an item that this very request has added to a list.
+    is_new_id: bool,
 }
 
 impl Source {
@@ -376,7 +389,7 @@ impl Source {
         } else {
             ValueOwner::OtherRecord
         };
-        Source { index, place, owner }
+        Source { index, place, owner, is_new_id: false }
     }
 }
 
@@ -480,7 +493,12 @@ fn guess_create(
             && create.outputs.iter().all(|output| Some(output.marker.as_str()) == marker)
             && sent_values(create).iter().all(|sent| sent != segment.id)
     })?;
-    Some(Source { index, place: CaptureSpec::Pointer("/id".into()), owner: ValueOwner::Response })
+    Some(Source {
+        index,
+        place: CaptureSpec::Pointer("/id".into()),
+        owner: ValueOwner::Response,
+        is_new_id: false,
+    })
 }
 
 /// Final path segments that follow the name of a collection.
@@ -572,5 +590,10 @@ fn guess_form(field: &Field<'_>, earlier: &[ImportedRequest]) -> Option<Source> 
         recent_responses(earlier).filter(|exchange| exchange.response.is_page).last()?;
     let is_guess =
         field.place == FieldPlace::Body && is_csrf_name(field.name) && page.body.is_empty();
-    is_guess.then(|| Source { index, place: hidden_field(field.name), owner: ValueOwner::Response })
+    is_guess.then(|| Source {
+        index,
+        place: hidden_field(field.name),
+        owner: ValueOwner::Response,
+        is_new_id: false,
+    })
 }

@@ -12,8 +12,8 @@ use fwit_plan::secret::{
 use super::patterns::list_item_patterns;
 use super::preview_operation;
 use super::unique_names::{NAME_FIELDS, unique_marker};
-use crate::fields::{FieldPlace, list_fields};
-use crate::id_names::{is_distinctive, is_own_id_name};
+use crate::fields::{FieldPlace, list_fields, sent_values};
+use crate::id_names::{is_distinctive, is_own_id_name, is_record_id_name};
 use crate::imported_request::ImportedRequest;
 use crate::observation::MAX_FORM_DISTANCE;
 use crate::placeholders::Placeholders;
@@ -23,6 +23,7 @@ use crate::recorded_response::RecordedResponse;
 const MAX_TEXTS: usize = 50;
 /// A shorter part of a text is in most items.
 const MIN_SEARCHED_BYTES: usize = 3;
+const ID_IN_ANY_LINK: &str = r#"(?:href|action)=["'][^"']*?[/=]([0-9a-f-]{16,}|\d+)"#;
 
 /// The texts that the user has typed into the writes so far.
 #[derive(Default)]
@@ -49,6 +50,8 @@ pub(super) struct ItemCapture {
     pub place: CaptureSpec,
     /// The marker of the unique value that the item shows.
     pub unique_marker: String,
+    /// The index of the write that has saved the item.
+    pub write: usize,
 }
 
 impl TypedTexts {
@@ -112,9 +115,14 @@ impl TypedTexts {
         list_places(wanted, response, &echoes).into_iter().find_map(|place| {
             let typed = texts.iter().find(|typed| {
                 typed.selects(wanted.text, &place, response)
+                    && typed.is_of_item_itself(wanted, requests)
                     && !was_known(wanted, &place, &requests[..=typed.write])
             })?;
-            Some(ItemCapture { place, unique_marker: unique_marker(typed.write, &typed.text) })
+            Some(ItemCapture {
+                place,
+                write: typed.write,
+                unique_marker: unique_marker(typed.write, &typed.text),
+            })
         })
     }
 }
@@ -125,6 +133,30 @@ impl TypedText {
         let parts = self.text.split(|c: char| !c.is_ascii_alphanumeric() && !" -_.@".contains(c));
         let longest = parts.map(str::trim).max_by_key(|part| part.len());
         longest.filter(|part| part.len() >= MIN_SEARCHED_BYTES).unwrap_or(&self.text)
+    }
+
+    /// A row may also link to its author or its category. So the value must be the row's only ID, or
+    /// that of the link with the text, or have a name that the write or the list has too.
+    fn is_of_item_itself(&self, wanted: &WantedValue<'_>, requests: &[ImportedRequest]) -> bool {
+        let (write, list) = (&requests[self.write], &requests[requests.len() - 1]);
+        let Some(page) = list.response.as_deref().filter(|page| page.json.is_empty()) else {
+            return true;
+        };
+        let mut nouns = split_into_lowercase_words(wanted.label);
+        nouns.retain(|word| !is_record_id_name(word));
+        let context = [&write.path, &list.path]
+            .into_iter()
+            .chain(&page.final_path)
+            .cloned()
+            .chain(sent_values(write));
+        let context = String::from_iter(context).to_ascii_lowercase();
+        nouns.is_empty()
+            || nouns.iter().any(|noun| context.contains(noun.trim_end_matches('s')))
+            || self.selects(
+                wanted.text,
+                &CaptureSpec::Regex(ID_IN_ANY_LINK.to_owned().into()),
+                page,
+            )
     }
 
     /// A short name may be a part of other names too. With its UUID, it won't be.

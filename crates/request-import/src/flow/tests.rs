@@ -537,3 +537,20 @@ fn a_command_below_a_fixed_id_is_on_only_if_it_captures_an_id() {
         assert_eq!(try_import(command).unwrap().has_step_that_is_off(), is_off, "{command}");
     }
 }
+
+#[test]
+fn the_other_links_and_tokens_of_an_item_prove_no_new_record() {
+    let row = json!(
+        r#"<li>milk <a href="/notes/5?nonce=a1b2c3d4">Open</a> <a href="/users/3">Ann</a></li>"#
+    );
+    for (write, last, expected) in [
+        ("POST /notes text=milk", "DELETE /notes/5", [true, true]),
+        ("POST /notes text=milk", "DELETE /users/3", [true, false]),
+        ("POST /save note_id=5&text=milk", "GET /preview?nonce=a1b2c3d4", [false, false]),
+    ] {
+        let entries =
+            [redirect(write, "/"), entry("GET /", 200, &row), entry(last, 200, &json!({}))];
+        let steps = &try_import(&har(&entries)).unwrap().file.flows["main"];
+        assert_eq!([steps[0].is_enabled(), steps[1].is_enabled()], expected, "{write}, {last}");
+    }
+}
