@@ -3,6 +3,7 @@
 use super::literals::edit_quoted_fields;
 use super::mask::MIN_KEY_PART_BYTES;
 use super::names::{AUTH_SCHEMES, is_json_web_token, is_secret_name, is_secret_parameter};
+use crate::protocol::percent_decode;
 use crate::url_parts::{UrlParts, without_query};
 
 /// Shorter values are not taken for tokens.
@@ -70,7 +71,11 @@ fn find_in_words(text: &str) -> Vec<String> {
         }
         context = context.after(word, piece.ends_with(':'));
     }
-    found.into_iter().map(String::from).collect()
+    // A mask finds all encodings of a decoded secret, unless decoding has lost bytes.
+    let decode = |secret: &str| {
+        Some(percent_decode(secret)).filter(|text| !text.contains(char::REPLACEMENT_CHARACTER))
+    };
+    found.into_iter().map(|secret| decode(secret).unwrap_or_else(|| secret.into())).collect()
 }
 
 /// What the words so far say about the next one.
