@@ -124,6 +124,11 @@ impl PlanFile {
         PlanSwitches { disable_leader_stickiness, send_to_leader, read_from, verify, cleanup }
     }
 
+    /// Whether reads may go to other nodes than writes do.
+    pub fn routes_reads_separately(&self) -> bool {
+        self.read_from.is_some_and(|routing| routing != ReadRouting::Leader)
+    }
+
     /// Whether the nodes of its protocol report a leader.
     pub fn has_leader(&self) -> bool {
         match &self.cluster.custom {

@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::latency_groups::view::LatencyGroup;
 use fwit_analysis::run::view::{OperationKind, RunView, VirtualClientView};
-use fwit_plan::plan::{Plan, ReadRouting};
+use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
 
 use super::browser::find_browser_limit;
@@ -41,9 +41,7 @@ pub(crate) fn nothing_redirects(run: &RunView) -> bool {
 }
 
 pub(crate) fn stickiness_note(run: &RunView) -> Option<String> {
-    let avoids_leader =
-        run.file.plan.read_from.is_some_and(|routing| routing != ReadRouting::Leader);
-    if avoids_leader && is_often_redirected(run, OperationKind::Read) {
+    if run.file.plan.routes_reads_separately() && is_often_redirected(run, OperationKind::Read) {
         return Some(
             "Followers redirected reads, so `read_from` only added a round trip to those.".into(),
         );

@@ -104,7 +104,7 @@ fn verdict_on_speed(run: &RunView) -> RunVerdict {
     RunVerdict {
         has_distant_leader: explanation.as_ref().is_some_and(has_nearer_nodes)
             && run.is_sticky()
-            && run.file.plan.read_from.is_none(),
+            && !run.file.plan.routes_reads_separately(),
         states_only_medians,
         ..RunVerdict::from_sentences(errors.into_iter().chain([speed]).chain(cause))
     }
