@@ -337,6 +337,16 @@ mod tests {
     }
 
     #[test]
+    fn a_withheld_request_is_named_once() {
+        let mut file = experiment_with_slowdown(1.2);
+        let text = "DELETE /a was not sent.";
+        for period in &mut file.periods {
+            period.run.health.add_hint(fwit_run_file::warning::WarningKind::RequestsWithheld, text);
+        }
+        assert!(analyze_experiment(&file).unwrap().notes.contains(&text.into()));
+    }
+
+    #[test]
     fn the_view_has_every_period_and_the_reasons_for_excluded_ones() {
         let mut file = experiment_with_slowdown(1.2);
         file.periods[4].invalid = Some("the leader changed from n1 to n2".into());

@@ -1,6 +1,7 @@
 //! The caveats that concern all variants of an experiment.
 
 use fwit_run_file::text_format::{format_count_with_noun, format_integer, format_percent};
+use fwit_run_file::warning::WarningKind;
 use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
 
 use super::compare::VariantComparisons;
@@ -40,6 +41,7 @@ pub(super) fn list_caveats(file: &ExperimentFile, compared: &VariantComparisons)
     }
     caveats.add(Cause::Outliers, outlier_period_note(file, compared));
     caveats.add(Cause::Carryover, carryover_effect_note(file, compared));
+    caveats.add(Cause::ExistingRecords, describe_existing_records(file));
     caveats.add(Cause::Errors, describe_errors(file));
     caveats.add(Cause::LeaderChanges, describe_leader_changes(file));
     caveats.add(Cause::Events, event_delivery_note(file));
@@ -114,6 +116,21 @@ fn join_if_any(parts: impl Iterator<Item = String>, separator: &str) -> Option<S
 
 fn periods_of(file: &ExperimentFile, variant: usize) -> impl Iterator<Item = &PeriodRecord> {
     file.periods.iter().filter(move |period| period.variant as usize == variant)
+}
+
+/// The requests that were withheld, or sent without a proof. Later periods only repeat these
+/// warnings with other counts.
+fn describe_existing_records(file: &ExperimentFile) -> Option<String> {
+    let describe = |period: &PeriodRecord| {
+        let warnings = period.run.health.warnings.iter().filter(|warning| {
+            matches!(warning.kind, WarningKind::RequestsWithheld | WarningKind::UnprovenRecord)
+        });
+        join_if_any(warnings.map(|warning| warning.text.clone()), " ")
+    };
+    let of_variant = |variant| periods_of(file, variant).find_map(describe);
+    let mut lines = Vec::from_iter((0..file.variants.len()).filter_map(of_variant));
+    lines.dedup();
+    join_if_any(lines.into_iter(), " ")
 }
 
 fn describe_errors(file: &ExperimentFile) -> Option<String> {
