@@ -210,11 +210,13 @@ fn describe_steps(draft: &PlanDraft, file: &ProtocolFile, operation: &str) -> Op
             let numbers = Vec::from_iter(steps.iter().map(|step| step.number.to_string()));
             let noun = if numbers.len() == 1 { "Step" } else { "Steps" };
             let switch = if state.is_on() { "Allowed" } else { "Off" };
-            let reason =
-                state.reason().map(|reason| format!(". {switch}: it {reason}")).unwrap_or_default();
+            let reason = state
+                .reason()
+                .map(|reason| format!(". {switch}: it {reason}."))
+                .unwrap_or_default();
             format!("{noun} {} of “{flow}”{reason}", numbers.join(", "))
         });
-    descriptions.reduce(|all, text| all + ". " + &text)
+    descriptions.reduce(|all, text| format!("{}. {text}", all.trim_end_matches('.')))
 }
 
 /// A row's part in the load, or why it is off.
