@@ -193,8 +193,11 @@ fn a_range_is_selected_by_touch_and_by_keyboard() {
         send_touch(&browser, "touchMove", Some(point_in(&browser, PLOT, share)));
     }
     send_touch(&browser, "touchEnd", None);
-    let [from_s, to_s] = selected_range(&browser);
-    assert!(to_s - from_s > 5, "{from_s} to {to_s}");
+    // The address follows the drag, so it may still have the range of an earlier move.
+    wait(
+        &browser,
+        "location.hash.match(/range=(\\d+)-(\\d+)/)?.slice(1).reduce((from, to) => to - from) > 5",
+    );
 
     browser.eval("document.querySelector(args[0]).focus();", &[json!(PLOT)]).unwrap();
     press_key(&browser, "Escape", false);
