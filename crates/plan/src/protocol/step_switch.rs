@@ -19,6 +19,8 @@ pub fn switch_steps(file: &mut ProtocolFile, operation: &str, is_on: bool) {
     switch_off_dependent_steps(file);
     if is_on {
         add_consent(file, operation);
+    } else {
+        keep_out_of_default_mix(file, operation);
     }
 }
 
@@ -57,5 +59,14 @@ fn add_consent(file: &mut ProtocolFile, operation: &str) {
     for spec in file.operations.iter_mut().filter(|spec| spec.name == operation) {
         spec.changes_listed_records |= is_needed;
         spec.off_by_default = None;
+    }
+}
+
+/// Otherwise a user who deletes the step would add its operation to the default mix.
+fn keep_out_of_default_mix(file: &mut ProtocolFile, operation: &str) {
+    let mut steps = file.flows.values().flatten().filter(|step| step.operation() == operation);
+    let Some(reason) = steps.find_map(|step| step.reason()) else { return };
+    for spec in file.operations.iter_mut().filter(|spec| spec.name == operation) {
+        spec.off_by_default = Some(reason.into());
     }
 }
