@@ -1,7 +1,7 @@
 //! Lists and replaces the fields in the query, the headers and the body of an imported request.
 
 use fwit_plan::json::to_compact_string;
-use fwit_plan::protocol::edit::edit_body_fields;
+use fwit_plan::protocol::edit::{edit_body_fields, list_unquoted_arguments};
 use fwit_plan::protocol::file::RequestSpec;
 use fwit_plan::protocol::{HttpMethod, is_forbidden_header, percent_decode};
 use serde_json::Value;
@@ -45,13 +45,19 @@ pub(crate) fn list_fields(request: &ImportedRequest, place: FieldPlace) -> Vec<(
     let mut fields = Vec::new();
     let mut list = |field: &Field<'_>| {
         fields.push((field.name.to_owned(), field.value.to_owned()));
+        fields.extend(list_unquoted_arguments(field.value));
         None
     };
     match place {
         FieldPlace::Query => replace_in_query(&mut request.path.clone(), &mut list),
         FieldPlace::Header => return request.headers.clone(),
         FieldPlace::Body => {
-            replace_in_body(&mut request.body.clone().unwrap_or_default(), &mut list);
+            let mut body = request.body.clone().unwrap_or_default();
+            replace_in_body(&mut body, &mut list);
+            // With the type `application/graphql`, the body itself is the document.
+            if body.trim_start().starts_with("mutation") {
+                fields.extend(list_unquoted_arguments(&body));
+            }
         }
     }
     fields

@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::protocol::edit::{is_literal_id, strip_query};
-use fwit_plan::protocol::{HttpMethod, is_collection};
-use fwit_plan::secret::{is_form_token_name, is_secret_name};
+use fwit_plan::protocol::{HttpMethod, is_collection, is_token_field};
+use fwit_plan::secret::is_form_token_name;
 use fwit_plan::url_parts::split_origin_and_path;
 
 use crate::evidence::{Certainty, Evidence};
 use crate::fields::{FieldPlace, list_fields, list_query_and_body_fields};
 use crate::id_names::{
-    WRAPPERS, is_absent_id, is_distinctive, is_fixed_id, is_own_id_name, is_path_of,
-    is_record_id_name, letters_in_lower_case, list_segments,
+    WRAPPERS, is_absent_id, is_distinctive, is_fixed_id, is_id_or_key_name, is_own_id_name,
+    is_path_of, is_record_id_name, letters_in_lower_case, list_segments,
 };
 use crate::imported_request::ImportedRequest;
 use crate::json_values::JsonValue;
@@ -75,10 +75,9 @@ pub(crate) fn observe_requests(requests: &mut [ImportedRequest]) {
 }
 
 fn has_token_at(request: &ImportedRequest, place: FieldPlace) -> bool {
-    // Besides the usual names, those of Laravel, Moodle and DokuWiki.
-    let is_token =
-        |name: &str| is_form_token_name(name) || ["_token", "sesskey", "sectok"].contains(&name);
-    list_fields(request, place).iter().any(|(name, value)| is_token(name) && !value.is_empty())
+    list_fields(request, place)
+        .iter()
+        .any(|(name, value)| is_form_token_name(name) && !value.is_empty())
 }
 
 /// Each with the segment before it.
@@ -94,14 +93,16 @@ fn find_id_fields(
     let mut found = BTreeMap::new();
     for place in [FieldPlace::Query, FieldPlace::Body] {
         for (name, value) in list_fields(request, place) {
-            if is_secret_name(&name) || is_form_token_name(&name) || is_absent_id(&value) {
+            if is_token_field(&name) || is_absent_id(&value) {
                 continue;
             }
             let is_number = is_literal_id(&value)
                 && !TIMESTAMP_DIGITS.contains(&value.len())
                 && !PAGING_NAMES.contains(&letters_in_lower_case(&name).as_str());
             let is_in_link = place == FieldPlace::Query && request.response.is_some();
+            let is_captured_key = is_id_or_key_name(&name) && value.has_marker();
             if is_record_id_name(&name)
+                || is_captured_key
                 || earlier.iter().any(|other| shows_record(other, &name, &value))
             {
                 found.insert(name, Certainty::Certain);

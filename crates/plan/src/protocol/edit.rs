@@ -22,7 +22,7 @@ use crate::secret::is_credential_name;
 use crate::url_parts::without_query;
 
 pub use super::path_parts::strip_query;
-pub use super::request_fields::edit_body_fields;
+pub use super::request_fields::{edit_body_fields, list_unquoted_arguments};
 pub use super::request_verbs::{is_literal_id, removes_item};
 
 // Links operations through a pool, so that they use the keys that one of them gets in its

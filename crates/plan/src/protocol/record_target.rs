@@ -73,6 +73,11 @@ impl ValueRole {
     }
 }
 
+/// Whether a field has a CSRF token or a credential. One such as `issue_key` has an ID instead.
+pub fn is_token_field(name: &str) -> bool {
+    ValueRole::from_field_name(name) >= ValueRole::Credential
+}
+
 /// The placeholders that a request sends as CSRF tokens or credentials, and not in its path.
 pub(super) fn token_names(request: &RequestSpec) -> Vec<String> {
     let fields = list_fields(request);

@@ -95,7 +95,10 @@ pub fn is_csrf_name(name: &str) -> bool {
 
 /// Whether it names a CSRF token, or a nonce, which is such a token for one action.
 pub fn is_form_token_name(name: &str) -> bool {
+    /// Those of Laravel, Moodle and DokuWiki.
+    const OTHER_NAMES: [&str; 3] = ["_token", "sesskey", "sectok"];
     is_csrf_name(name)
+        || OTHER_NAMES.contains(&name)
         || split_into_lowercase_words(name).iter().any(|word| word.ends_with("nonce"))
 }
 
