@@ -28,6 +28,7 @@ use crate::placeholders::{
     restore_variable_syntax,
 };
 use crate::response_variables::{FixedValue, ResponseVariable, ValueOwner};
+use crate::risk::can_be_login;
 use crate::service_filter::{self, LOGIN_ENDPOINTS};
 use crate::shell::{
     self, OutputAssignment, ShellCommand, describe_unusual_shell, explain_generators,
@@ -394,7 +395,7 @@ fn find_token_variable(requests: &[ImportedRequest]) -> Option<(usize, ResponseV
     let found = |(index, request): (usize, &ImportedRequest)| {
         Some((index, request.outputs.iter().find(|output| is_token(output))?.clone()))
     };
-    requests.iter().enumerate().rev().find_map(found)
+    requests.iter().enumerate().filter(|(_, request)| can_be_login(request)).rev().find_map(found)
 }
 
 /// A POST to a path such as `/login`, if other requests send a bearer token and it does not.

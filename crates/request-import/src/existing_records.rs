@@ -19,6 +19,7 @@ use crate::risk::{ForeignValues, find_risk, note_possible_writes};
 pub(crate) fn protect_existing_records(
     file: &mut ProtocolFile,
     evidence: &BTreeMap<String, Evidence>,
+    read_by_setup: &ForeignValues,
     notes: &mut Notes,
 ) {
     let mut fixed_bodies = Vec::new();
@@ -28,10 +29,6 @@ pub(crate) fn protect_existing_records(
         .filter(|spec| spec.kind == OperationKind::Read && spec.fills_named_pool());
     let listed_pools =
         BTreeMap::from_iter(lists.map(|spec| (spec.pool.clone(), spec.request.label())));
-    let reads = file.setup.iter().filter(|step| !step.request.method.has_body());
-    let read_by_setup = ForeignValues::from_iter(
-        reads.flat_map(|step| step.capture.keys().map(|name| (name.clone(), step.request.label()))),
-    );
     for spec in &mut file.operations {
         let Some(evidence) = evidence.get(&spec.name) else { continue };
         let list = listed_pools.get(&spec.pool);

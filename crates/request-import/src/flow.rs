@@ -53,7 +53,7 @@ pub(crate) fn build_flow(
     let cookies = (has_jar || pasted_cookies == PastedCookies::Kept)
         .then(|| credentials::take_cookies(&mut requests))
         .flatten();
-    let setup = login.as_ref().map(|login| login.setup_requests(&requests)).unwrap_or_default();
+    let setup = login.as_ref().map(|login| login.setup.clone()).unwrap_or_default();
     make_names_unique(&mut requests, &setup);
     share_one_key(&mut requests);
     remove_header_secrets_elsewhere(&mut requests, &mut notes);

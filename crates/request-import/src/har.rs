@@ -26,6 +26,7 @@ use crate::placeholders::{
     reference_marker,
 };
 use crate::recorded_response::{RecordedResponse, TimeSpan};
+use crate::risk::can_be_login;
 use crate::urls::{OriginAndPath, parse_http_url};
 use crate::{RequestOrder, service_filter};
 
@@ -561,7 +562,7 @@ fn find_login(
     requests.iter().zip(responses).enumerate().find_map(|(index, (request, values))| {
         // A request that has a token itself renews it.
         let has_token = request.headers.iter().any(|(_, value)| value.starts_with("Bearer "));
-        if request.method != Some(HttpMethod::Post) || has_token {
+        if request.method != Some(HttpMethod::Post) || has_token || !can_be_login(request) {
             return None;
         }
         let later = &requests[index + 1..requests.len().min(index + 1 + MAX_LATER_REQUESTS)];

@@ -31,7 +31,7 @@ use crate::placeholders::{
 };
 use crate::references::{self, CreatedReference};
 use crate::response_variables::{ResponseVariable, replace_markers_by_names};
-use crate::risk::describe_unresolved;
+use crate::risk::{ForeignValues, describe_unresolved, find_risk};
 use crate::search_endpoints::{is_read, method_to_send};
 use crate::urls::last_path_segment;
 use crate::{graphql, request, source_comparison};
@@ -60,7 +60,7 @@ pub(crate) fn build_protocol(
     let auth = mix.auth_headers.into_most_common(&mut notes);
     let title = if title.trim().is_empty() { "My API" } else { title };
     let mut file = ProtocolFile { auth, ..ProtocolFile::new(title, mix.operations.clone()) };
-    connect_operations(&mut file, mix.outputs, &mut notes);
+    let read_by_setup = connect_operations(&mut file, mix.outputs, &mix.evidence, &mut notes);
     connect_ids(&mut file, &mix.id_places, is_generated, &mut notes);
 
     let credentials = match &login {
@@ -75,7 +75,12 @@ pub(crate) fn build_protocol(
         }),
     };
 
-    existing_records::protect_existing_records(&mut file, &mix.evidence, &mut notes);
+    existing_records::protect_existing_records(
+        &mut file,
+        &mix.evidence,
+        &read_by_setup,
+        &mut notes,
+    );
     if is_generated {
         turn_off_unwritten_keys(&mut file);
     }
@@ -233,12 +238,13 @@ impl<'a> RequestIdentity<'a> {
 /// each operation.
 ///
 /// A request whose value is needed to create other items, such as a project's ID, becomes a part of
-/// the setup.
+/// the setup. Returns the values that the setup reads.
 fn connect_operations(
     file: &mut ProtocolFile,
     mut outputs_by_name: BTreeMap<String, Vec<ResponseVariable>>,
+    evidence: &BTreeMap<String, Evidence>,
     notes: &mut Notes,
-) {
+) -> ForeignValues {
     let mut outputs = Vec::from_iter(
         file.operations.iter().map(|spec| outputs_by_name.remove(&spec.name).unwrap_or_default()),
     );
@@ -249,6 +255,7 @@ fn connect_operations(
     }
     let mut setup = Vec::new();
     let mut teardown = Vec::new();
+    let mut foreign = ForeignValues::new();
     for (provider, variables) in
         outputs.iter().enumerate().filter(|(_, variables)| !variables.is_empty())
     {
@@ -261,6 +268,10 @@ fn connect_operations(
                     .any(|later| uses_any(&file.operations[*op], later))
         };
         let is_setup = users.iter().any(needs_other_key);
+        if is_setup && needs_switch(&file.operations[provider], evidence, &foreign) {
+            // Its variables stay unresolved, which turns their users off too.
+            continue;
+        }
         let key = if is_setup { None } else { choose_key(file, variables) };
         replace_markers(file, provider, variables, key, notes);
 
@@ -276,13 +287,34 @@ fn connect_operations(
             notes.push(format!("{label} is sent once before the load, because other requests create items in its result."));
             setup.push(provider);
             if file.operations[provider].kind == OperationKind::Write {
-                let deletes =
-                    users.into_iter().filter(|op| is_resolved_delete(&file.operations[*op]));
+                let deletes = users.into_iter().filter(|op| {
+                    let spec = &file.operations[*op];
+                    spec.request.method == HttpMethod::Delete
+                        && removes_item(spec)
+                        && !needs_switch(spec, evidence, &foreign)
+                });
                 teardown.splice(0..0, deletes);
+            } else {
+                foreign.extend(
+                    variables.iter().map(|variable| (variable.capture_name(), label.clone())),
+                );
             }
         }
     }
     move_to_steps(file, &setup, teardown);
+    foreign
+}
+
+/// Setups and teardowns have no switch, so a request that will be off must remain an operation.
+fn needs_switch(
+    spec: &OperationSpec,
+    evidence: &BTreeMap<String, Evidence>,
+    foreign: &ForeignValues,
+) -> bool {
+    spec.request.has_marker()
+        || evidence
+            .get(&spec.name)
+            .is_some_and(|evidence| find_risk(spec, evidence, foreign).is_some())
 }
 
 fn uses_any(spec: &OperationSpec, variables: &[ResponseVariable]) -> bool {
@@ -335,11 +367,6 @@ fn describe_key(name: &str, place: &CaptureSpec, provider_label: &str) -> String
         _ => "",
     };
     format!("{name} comes from {place} in the response to {provider_label}.{advice}")
-}
-
-/// Whether it deletes an item, and waits for no further variable.
-fn is_resolved_delete(spec: &OperationSpec) -> bool {
-    spec.request.method == HttpMethod::Delete && removes_item(spec) && !spec.request.has_marker()
 }
 
 /// Turns the operations with these indices into the steps of setup and teardown.

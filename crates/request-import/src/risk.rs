@@ -18,6 +18,7 @@ use crate::id_names::{is_absent_id, is_fixed_id, letters_in_lower_case, list_seg
 use crate::imported_request::ImportedRequest;
 use crate::notes::Notes;
 use crate::placeholders::Placeholders;
+use crate::urls::last_path_segment;
 
 /// The placeholders with values of existing records, and the request that each is from.
 pub(crate) type ForeignValues = BTreeMap<String, String>;
@@ -80,15 +81,36 @@ fn as_write(spec: &OperationSpec, evidence: &Evidence) -> Option<OperationSpec> 
     (is_writing_link || RequestEffect::from_spec(spec) != RequestEffect::Read).then_some(write)
 }
 
-fn find_record_risk(write: &OperationSpec, ids: &SentIds, evidence: &Evidence) -> Option<String> {
-    let effect = RequestEffect::from_spec(write);
+/// Whether a write is no update or delete, and its response has a new ID.
+pub(crate) fn only_creates(write: &OperationSpec, evidence: &Evidence) -> bool {
     // Only a recorded response can show that an action such as `/notes/5/copy` creates a record.
     let highest_effect = if evidence.source == RequestSource::Recording {
         RequestEffect::Action
     } else {
         RequestEffect::Write
     };
-    let only_creates = effect <= highest_effect && evidence.returns_new_id;
+    RequestEffect::from_spec(write) <= highest_effect && evidence.returns_new_id
+}
+
+/// A login has no switch. So a request to an existing record is none, even if it yields a token.
+pub(crate) fn can_be_login(request: &ImportedRequest) -> bool {
+    let has_id =
+        list_segments(&request.path).any(|(collection, segment)| is_fixed_id(collection, segment));
+    !has_id || is_login_endpoint(request)
+}
+
+/// The IDs in a request to such an endpoint are those of tenants and applications.
+pub(crate) fn is_login_endpoint(request: &ImportedRequest) -> bool {
+    let endpoint =
+        letters_in_lower_case(last_path_segment(strip_query(&request.path).trim_end_matches('/')));
+    matches!(request.method_or_default(), HttpMethod::Get | HttpMethod::Post)
+        && (LOGIN_WORDS.iter().any(|word| endpoint.contains(word))
+            || ["auth", "authorize"].contains(&endpoint.as_str()))
+}
+
+fn find_record_risk(write: &OperationSpec, ids: &SentIds, evidence: &Evidence) -> Option<String> {
+    let effect = RequestEffect::from_spec(write);
+    let only_creates = only_creates(write, evidence);
     let is_search_command = evidence.source == RequestSource::Command
         && effect == RequestEffect::Write
         && has_reading_verb(&write.request.path)

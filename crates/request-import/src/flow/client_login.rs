@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use fwit_plan::protocol::RequestEffect;
+use fwit_plan::json::to_compact_string;
 use fwit_plan::protocol::edit::strip_query;
+use fwit_plan::protocol::{RequestEffect, placeholder_names};
 use fwit_plan::secret::{is_csrf_name, is_literal_secret, is_secret_name};
 
 use super::preview_operation;
@@ -12,14 +13,15 @@ use crate::fields::{FieldPlace, list_fields, replace_fields};
 use crate::id_names::letters_in_lower_case;
 use crate::imported_protocol::USERS_FILE;
 use crate::imported_request::ImportedRequest;
-use crate::placeholders::{KEY_PLACEHOLDER, Placeholders, VALUE_PLACEHOLDER};
-use crate::risk::LOGIN_WORDS;
+use crate::placeholders::{KEY_PLACEHOLDER, MARKER_SIGN, Placeholders, VALUE_PLACEHOLDER};
+use crate::risk::{LOGIN_WORDS, can_be_login, find_risk, is_login_endpoint};
 
 /// Endings of the fields that name the user, the most specific first.
 const USER_FIELD_ENDINGS: [&str; 6] = ["username", "email", "login", "user", "userid", "name"];
 
 pub(super) struct Login {
-    index: usize,
+    /// The indices of the requests that each client sends once.
+    pub setup: BTreeSet<usize>,
     label: String,
     /// Whether later requests send a value of its response as their secret.
     pub yields_token: bool,
@@ -81,7 +83,9 @@ pub(super) fn prepare_login(requests: &mut [ImportedRequest]) -> Option<Login> {
             && find_credential_fields(request).is_some()
     };
     let index = (0..requests.len())
+        .filter(|index| can_be_login(&requests[*index]))
         .find(|index| yields_token(*index) || is_form_login(&requests[*index]))?;
+    let setup = list_setup_requests(requests, index)?;
     let yields_token = yields_token(index);
     let request = &mut requests[index];
     let credentials = find_credential_fields(request);
@@ -99,7 +103,7 @@ pub(super) fn prepare_login(requests: &mut [ImportedRequest]) -> Option<Login> {
     }
     let has_api_key = replace_first_secret(request);
     Some(Login {
-        index,
+        setup,
         label: request.label(),
         yields_token,
         has_user: credentials.is_some(),
@@ -125,26 +129,41 @@ fn replace_first_secret(request: &mut ImportedRequest) -> bool {
     true
 }
 
-impl Login {
-    /// The indices of the login, of its form, and of the requests that supply their values.
-    pub fn setup_requests(&self, requests: &[ImportedRequest]) -> BTreeSet<usize> {
-        let path = strip_query(&requests[self.index].path);
-        let mut setup = BTreeSet::from([self.index]);
-        for (index, request) in requests[..self.index].iter().enumerate().rev() {
-            let final_path =
-                request.response.as_ref().and_then(|response| response.final_path.as_deref());
-            let is_form = strip_query(final_path.unwrap_or(&request.path)) == path;
-            let is_needed = request
-                .outputs
-                .iter()
-                .any(|output| setup.iter().any(|user| requests[*user].contains(&output.marker)));
-            if is_form || is_needed {
-                setup.insert(index);
-            }
+/// The indices of the login, of its form, and of the requests that supply their values.
+///
+/// `None` if one of them must be off. A setup has no switch, so all remain steps then.
+fn list_setup_requests(requests: &[ImportedRequest], login: usize) -> Option<BTreeSet<usize>> {
+    let path = strip_query(&requests[login].path);
+    let mut setup = BTreeSet::from([login]);
+    for (index, request) in requests[..login].iter().enumerate().rev() {
+        let final_path =
+            request.response.as_ref().and_then(|response| response.final_path.as_deref());
+        let is_form = strip_query(final_path.unwrap_or(&request.path)) == path;
+        let is_needed = request
+            .outputs
+            .iter()
+            .any(|output| setup.iter().any(|user| requests[*user].contains(&output.marker)));
+        if is_needed && !is_form && has_risk(request) {
+            return None;
         }
-        setup
+        if is_form || is_needed {
+            setup.insert(index);
+        }
     }
+    Some(setup)
+}
 
+/// A login creates nothing, so every value that a request before it has captured is foreign.
+fn has_risk(request: &ImportedRequest) -> bool {
+    let spec = preview_operation(request);
+    let text = to_compact_string(&spec.request);
+    let foreign = placeholder_names(&text)
+        .filter(|name| name.contains(MARKER_SIGN))
+        .map(|name| (name.into(), String::new()));
+    !is_login_endpoint(request) && find_risk(&spec, &request.evidence, &foreign.collect()).is_some()
+}
+
+impl Login {
     pub fn describe(&self) -> String {
         let mut text =
             format!("{} is the login, which each client sends once before the load.", self.label);

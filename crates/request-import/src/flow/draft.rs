@@ -25,7 +25,9 @@ use crate::recorded_response::TimeSpan;
 use crate::response_variables::{
     FixedValue, ResponseVariable, ValueOwner, replace_markers_by_names,
 };
-use crate::risk::{ForeignValues, describe_unresolved, find_risk, note_possible_writes};
+use crate::risk::{
+    ForeignValues, describe_unresolved, find_risk, note_possible_writes, only_creates,
+};
 
 const FLOW_NAME: &str = "main";
 /// Pauses are rounded to this, ms.
@@ -93,6 +95,7 @@ impl FlowDraft {
             client_setup: client_setup.collect(),
             ..ProtocolFile::new(title, operations)
         };
+        self.allow_creating_actions(&mut file, &steps);
         self.switch_off_risky_steps(&file, &names, &mut steps);
         let states = StepState::list(&file, &to_specs(&steps));
         let sent = Vec::from_iter((0..steps.len()).filter(|index| states[*index].is_on()));
@@ -149,6 +152,20 @@ impl FlowDraft {
         }
     }
 
+    /// A plan is refused for an action on a listed record, unless it consents. The recording shows that
+    /// one such as `/products/5/buy` only creates another record.
+    fn allow_creating_actions(&self, file: &mut ProtocolFile, steps: &[FlowStepOptions]) {
+        let existing = existing_records_of_steps(file, &to_specs(steps));
+        for (index, existing) in existing.into_iter().enumerate() {
+            for spec in
+                file.operations.iter_mut().filter(|spec| spec.name == steps[index].operation)
+            {
+                spec.changes_listed_records |= existing == Some(ExistingRecords::Listed)
+                    && only_creates(spec, &self.steps[index].evidence);
+            }
+        }
+    }
+
     fn switch_off_risky_steps(
         &self,
         file: &ProtocolFile,
@@ -164,7 +181,8 @@ impl FlowDraft {
         let foreign = self.list_foreign_values(names);
         for ((options, step), existing) in steps.iter_mut().zip(&self.steps).zip(existing) {
             let Some(spec) = file.find_operation(&options.operation) else { continue };
-            let is_listed = existing == Some(ExistingRecords::Listed);
+            let is_listed =
+                existing == Some(ExistingRecords::Listed) && !spec.changes_listed_records;
             let unresolved = step.inputs.iter().find(|marker| names.get(marker).is_none());
             let unresolved = unresolved.map(|marker| describe_unresolved(marker_name(marker)));
             options.reason = find_risk(spec, &step.evidence, &foreign)

@@ -554,3 +554,84 @@ fn the_other_links_and_tokens_of_an_item_prove_no_new_record() {
         assert_eq!([steps[0].is_enabled(), steps[1].is_enabled()], expected, "{write}, {last}");
     }
 }
+
+/// The writes that are sent in any role, as a mix and as a flow.
+fn sent_writes(commands: &str) -> [String; 2] {
+    let mix = crate::import_protocol(commands).unwrap();
+    compile_protocol("custom", mix.file.clone()).unwrap();
+    [mix, try_import(commands).unwrap()].map(|imported| {
+        let file = &imported.file;
+        json!([
+            imported.describe_writes(),
+            file.setup,
+            file.client_setup,
+            file.teardown,
+            file.login
+        ])
+        .to_string()
+    })
+}
+
+#[test]
+fn a_write_to_an_existing_record_gets_no_role_that_lacks_a_switch() {
+    let roles = [
+        "P=$(WRITE | jq -r .id)\nN=$(curl a:1/projects/$P/notes -d a=b | jq -r .id)\ncurl a:1/projects/$P/notes/$N",
+        "E=$(WRITE | jq -r .code)\nT=$(curl a:1/login -d \"user=a&password=b&code=$E\" | jq -r .token)\ncurl a:1/me -H \"Authorization: Bearer $T\"",
+        "T=$(WRITE | jq -r .token)\ncurl a:1/me -H \"Authorization: Bearer $T\"",
+    ];
+    let writes = [
+        ("-X PUT a:1/users/7", false),
+        ("a:1/users/7/reset", false),
+        ("-X DELETE a:1/users/7", false),
+        ("a:1/users", true),
+    ];
+    for role in roles {
+        for (write, is_sent) in writes {
+            let commands = role.replace("WRITE", &format!("curl {write} -d a=b"));
+            for sent in sent_writes(&commands) {
+                assert_eq!(sent.contains("/users"), is_sent, "{commands}\n{sent}");
+            }
+        }
+    }
+    let teardown = roles[0].replace("WRITE", "curl a:1/projects -d a=b")
+        + "\ncurl -X DELETE \"a:1/users/7?project=$P\"";
+    assert!(!sent_writes(&teardown).concat().contains("/users"));
+}
+
+#[test]
+fn an_id_counts_in_the_arguments_of_a_mutation_and_in_a_key_field() {
+    let mutation = |arguments: &str| {
+        format!(r#"--json "{{\"query\":\"mutation {{ complete({arguments}) {{ id }} }}\"}}""#)
+    };
+    for (body, is_sent) in [
+        (mutation("id: 5"), false),
+        (mutation("input: {todoIds: [5, 6]}"), false),
+        (mutation("where: {id: {_eq: 5}}"), false),
+        (mutation("id: $OLD"), false),
+        ("-H 'Content-Type: application/graphql' -d 'mutation { complete(id: 5) }'".into(), false),
+        ("-d \"issue_key=$OLD\"".into(), false),
+        (mutation("count: 5"), true),
+    ] {
+        let commands = format!("OLD=$(curl a:1/todos | jq -r .[0].id)\ncurl a:1/api {body}");
+        for sent in sent_writes(&commands) {
+            assert_eq!(sent.contains("POST /api"), is_sent, "{commands}\n{sent}");
+        }
+    }
+}
+
+#[test]
+fn an_action_on_a_listed_record_is_on_only_if_it_has_returned_a_new_id() {
+    for (id, is_on) in [(901, true), (17, false)] {
+        let mut imported = import(&har(&[
+            entry("GET /products", 200, &json!([{ "id": 17 }])),
+            entry("POST /products/17/buy {}", 200, &json!({ "id": id })),
+        ]));
+        assert_eq!(imported.has_step_that_is_off(), !is_on);
+        assert_eq!(imported.file.operations[1].changes_listed_records, is_on);
+
+        let name = imported.file.operations[1].name.clone();
+        imported.allow_step(&name).unwrap();
+        fwit_plan::protocol::switch_steps(&mut imported.file, &name, false);
+        assert_eq!(imported.file.operations[1].off_by_default.is_none(), is_on);
+    }
+}
