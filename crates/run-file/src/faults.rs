@@ -39,6 +39,9 @@ pub struct RevocationResult {
     pub accepted: Vec<String>,
     /// The same for reads that were never refused, while other operations were.
     pub maybe_public: Vec<String>,
+    /// A node at which the first of the `accepted` operations succeeded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub accepted_at: Option<String>,
 }
 
 /// The result of a fault that is applied to one node after another.

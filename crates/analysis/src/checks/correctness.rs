@@ -394,15 +394,18 @@ pub(super) fn evaluate_revocations(file: &RunFile) -> Option<StatusAndDetail> {
     if all.is_empty() {
         return None;
     }
-    if let Some((client, operation)) =
-        all.iter().find_map(|found| Some((found.client, found.accepted.first()?)))
+    if let Some((example, operation)) =
+        all.iter().find_map(|found| Some((found, found.accepted.first()?)))
     {
+        let client = example.client;
+        let place =
+            example.accepted_at.as_ref().map(|node| format!(" at {node}")).unwrap_or_default();
         let count = all.iter().filter(|found| !found.accepted.is_empty()).count();
         let clients = format_count_with_noun(all.len() as u64, "revoked client");
         return Some((
             Failed,
             format!(
-                "{count} of {clients} still had access after five seconds, such as client {client} with “{operation}”"
+                "{count} of {clients} still had access after five seconds, such as client {client} with “{operation}”{place}"
             ),
         ));
     }

@@ -64,6 +64,8 @@ impl<'a, T: Transport, C: Clock> ClientRevoker<'a, T, C> {
             return;
         };
         client.begin_revocation(rule_text);
+        // A node may keep accepting only the credentials that it has seen.
+        self.read_at_every_node(client).await;
         let node = self.clients.node_for_steps(client, &self.clients.find_step_nodes().await);
         if let Err(error) = self.clients.tear_down_client(client, node, &Cell::default()).await {
             client.cancel_revocation();
@@ -101,6 +103,14 @@ impl<'a, T: Transport, C: Clock> ClientRevoker<'a, T, C> {
         let grace_end = |client: &Identity| client.revocation()?.end_of_grace_period();
         let revoked =
             self.identities.clients.iter().filter_map(|client| Some((client, grace_end(client)?)));
+        for (client, at) in revoked.filter(|_| self.find_probe().is_some()) {
+            self.clock.sleep_until(at).await;
+            self.read_at_every_node(client).await;
+        }
+    }
+
+    /// A read of the mix that needs nothing from other requests.
+    fn find_probe(&self) -> Option<usize> {
         let operations = self.protocol.operations();
         let is_probe = |op: &usize| {
             let operation = &operations[*op];
@@ -110,18 +120,21 @@ impl<'a, T: Transport, C: Clock> ClientRevoker<'a, T, C> {
                 && operation.pass_names.is_empty()
                 && (operation.named_pool().is_none() || operation.fills_pool)
         };
-        let Some(op) = (0..operations.len()).find(is_probe) else { return };
-        for (client, at) in revoked {
-            self.clock.sleep_until(at).await;
-            let chosen = self.sender.generate_for_client(op, client.index());
-            let request =
-                self.sender.build_unmeasured(&operations[op], &chosen.as_operation_args(), None);
-            let nodes = 0..self.plan.cluster.nodes.len() as u16;
-            join_all(
-                nodes
-                    .map(|node| self.sender.send_unmeasured(&request, node, RetryPolicy::SameNode)),
-            )
-            .await;
-        }
+        (0..operations.len()).find(is_probe)
+    }
+
+    async fn read_at_every_node(&self, client: &Identity) {
+        let Some(op) = self.find_probe() else { return };
+        let chosen = self.sender.generate_for_client(op, client.index());
+        let request = self.sender.build_unmeasured(
+            &self.protocol.operations()[op],
+            &chosen.as_operation_args(),
+            None,
+        );
+        let nodes = 0..self.plan.cluster.nodes.len() as u16;
+        join_all(
+            nodes.map(|node| self.sender.send_unmeasured(&request, node, RetryPolicy::SameNode)),
+        )
+        .await;
     }
 }

@@ -96,11 +96,12 @@ impl Identity {
     pub fn record_reaction(
         &self,
         operation: &Operation,
+        node: &str,
         sent: Micros,
         reaction: CredentialReaction,
     ) {
         if let Some(revocation) = self.revocation.borrow_mut().as_mut() {
-            revocation.record(operation, sent, reaction);
+            revocation.record(operation, node, sent, reaction);
         }
     }
 
@@ -181,6 +182,8 @@ pub(crate) struct Revocation {
     is_refused_late: bool,
     /// The operations that succeeded after the grace period.
     accepted_late: BTreeMap<String, OperationKind>,
+    /// For each of them, the name of a node at which it did.
+    accepting_nodes: BTreeMap<String, String>,
 }
 
 /// How a server has treated the credentials of a request.
@@ -211,7 +214,13 @@ impl Revocation {
         self.confirmed_at.map(|at| at + GRACE_PERIOD)
     }
 
-    fn record(&mut self, operation: &Operation, sent: Micros, reaction: CredentialReaction) {
+    fn record(
+        &mut self,
+        operation: &Operation,
+        node: &str,
+        sent: Micros,
+        reaction: CredentialReaction,
+    ) {
         let is_late = self.end_of_grace_period().is_some_and(|end| sent >= end);
         if reaction == CredentialReaction::Refused {
             self.refusals += 1;
@@ -219,6 +228,7 @@ impl Revocation {
             self.is_refused_late |= is_late;
         } else if is_late && reaction == CredentialReaction::Accepted {
             self.accepted_late.insert(operation.name.clone(), operation.kind);
+            self.accepting_nodes.insert(operation.name.clone(), node.into());
         }
     }
 
@@ -231,12 +241,13 @@ impl Revocation {
                 || self.refused.is_empty()
                 || self.refused.contains(name)
         };
-        let (accepted, maybe_public) =
+        let (accepted, maybe_public): (Vec<_>, _) =
             self.accepted_late.keys().cloned().partition(needs_credentials);
         Some(RevocationResult {
             client,
             refusals: self.refusals,
             is_refused_late: self.is_refused_late,
+            accepted_at: accepted.first().and_then(|op| self.accepting_nodes.get(op)).cloned(),
             accepted,
             maybe_public,
         })

@@ -245,7 +245,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.check_other_page(operation, exchange);
         if !operation.is_client_step && request.identity.is_revoked() {
             let reaction = credential_reaction(request, exchange);
-            request.identity.record_reaction(operation, exchange.sent, reaction);
+            let node = &self.plan.cluster.nodes[usize::from(exchange.node)].name;
+            request.identity.record_reaction(operation, node, exchange.sent, reaction);
             exchange.is_expected_refusal = reaction == CredentialReaction::Refused;
         }
     }

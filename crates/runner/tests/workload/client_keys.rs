@@ -208,6 +208,29 @@ fn a_revoked_key_must_stop_working_at_every_node_within_five_seconds() {
 }
 
 #[test]
+fn a_node_that_remembers_keys_is_named_whichever_node_the_client_uses() {
+    for (index, host) in ["http://a:1", "http://b:1", "http://c:1"].into_iter().enumerate() {
+        let mut is_revoked = false;
+        let mut seen = BTreeSet::new();
+        let api = start_server(move |request| {
+            is_revoked |= request.path == "/revoke";
+            if request.path != "/data" || request.headers["host"] != host {
+                return None;
+            }
+            if !is_revoked {
+                seen.insert(key_of(request).to_owned());
+            }
+            seen.contains(key_of(request)).then(|| (200, json!({})))
+        });
+        let mut scenario = scenario(6);
+        scenario.plan["chaos"] = json!(["at 1s: revoke a client"]);
+        let file = scenario.run(&api).unwrap();
+        let place = format!("with “get” at {}", file.nodes[index].name);
+        assert_check(&file, CheckKind::Revocation, CheckStatus::Failed, &place);
+    }
+}
+
+#[test]
 fn a_teardown_that_finds_nothing_is_no_success() {
     let mut scenario = scenario(2);
     scenario.protocol()["client_teardown"] = json!([step("DELETE /wrong/${client}", &json!({}))]);
