@@ -208,7 +208,9 @@ impl Route {
 
     pub(super) fn after_request(&mut self, end: HopEnd, cluster: ClusterView<'_>) {
         if self.read_from.is_some() {
-            if end.is_unreachable() {
+            // During an election, writes time out at nodes that still serve reads.
+            let is_write_timeout = end.is_write && end.outcome == RequestOutcome::Timeout;
+            if end.is_unreachable() && !is_write_timeout {
                 cluster.node_health.mark_down(end.node);
             }
             // A routed read says nothing about the leader.
@@ -454,6 +456,25 @@ mod tests {
             );
             assert!(route.before_request(cluster).is_none() && route.target() == leader);
         }
+    }
+
+    #[test]
+    fn a_follower_keeps_its_reads_when_a_write_times_out_there() {
+        let nodes = Default::default();
+        let cluster = ClusterView { leader: Some(0), ..unknown_cluster(&nodes) };
+        (0..2).for_each(|node| cluster.node_health.record_status(node, Micros(1)));
+        let mut route =
+            Route { read_from: Some(ReadRouting::Followers), ..route(ReportedLeader, 0) };
+        let end = HopEnd {
+            node: 1,
+            outcome: Timeout,
+            has_response: false,
+            was_redirected: false,
+            is_write: true,
+            at: Micros(1),
+        };
+        route.after_request(end, cluster);
+        assert_eq!(route.route_read(cluster), Some(1));
     }
 
     #[test]
