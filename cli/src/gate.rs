@@ -12,12 +12,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, anyhow};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
 use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::run::client_groups::{ClientGroups, Requests, Spread};
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::intervals::regression::{self, BaselineRule, RunWithView};
 use fwit_analysis::run::intervals::{MIN_SECONDS_FOR_INTERVAL, settings_hash};
 use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_plan::plan::serialization::PlanFile;
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome::{Conflict, NotFound};
 use fwit_quantities::units::Micros;
 use fwit_run_file::flows::FlowResult;
@@ -258,6 +260,11 @@ fn summary_json(run: &RunView) -> Value {
     let mut summary = figures_json(&run.total);
     summary["status_codes"] = json!(Some(&run.file.statuses).filter(|counts| !counts.is_empty()));
     summary["operations"] = Map::from_iter(operations).into();
+    let spread = Spread::find(run.client_groups.homes(), Requests::READS)
+        .and_then(Spread::reliable_ratio)
+        .ok();
+    summary["spread"] = json!(spread);
+    summary["client_groups"] = client_groups_json(&run.client_groups);
     if !run.flows.is_empty() {
         let flows = run.file.flows.iter().zip(&run.flows);
         summary["flows"] =
@@ -265,6 +272,20 @@ fn summary_json(run: &RunView) -> Value {
                 .into();
     }
     summary
+}
+
+fn client_groups_json(clients: &ClientGroups) -> Value {
+    let groups = ClientGroups::common_groups(&[clients]).into_iter().map(|group| {
+        let median_ms =
+            |kind| Some(clients.sample_of(&group, Requests::Kind(kind)).quantile_us(0.5)? / 1e3);
+        json!({
+            "homes": group.homes,
+            "clients": clients.clients_in(&group),
+            "read_p50_ms": median_ms(OperationKind::Read),
+            "write_p50_ms": median_ms(OperationKind::Write),
+        })
+    });
+    groups.collect()
 }
 
 fn flow_json(flow: &FlowResult, row: &StatsRow) -> Value {

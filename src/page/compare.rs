@@ -24,6 +24,7 @@ use fwit_view_model::document::{BuiltTabs, Cause, Document, PageControl};
 use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::route::{Route, TrendQuery};
 use fwit_view_model::run::browser::plans_of;
+use fwit_view_model::run::read_routing::plan_with_reads_from_followers;
 use fwit_view_model::run::table_cells::StatColumn;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
@@ -508,6 +509,7 @@ fn render_actions(
         <ComparisonActions link source csv>
             {move || (is_row_of_sweep() && location::can_go_back()).then(all_rows_button)}
             {move || is_limited_by_browser.get().then(|| render_remedy(model, "button"))}
+            {reads_from_followers_button(whole.get_value())}
             {move || repeat_as_experiment_button(&whole.read_value(), names).filter(|_| grouping.read().is_by_single_run)}
         </ComparisonActions>
     }
@@ -564,6 +566,20 @@ fn render_remedy(model: ComparisonModel, class: &'static str) -> AnyView {
 /// Returns to the sweep whose row this is.
 fn all_rows_button() -> impl IntoView {
     view! { <button type="button" class="button" on:click=|_| location::go_back()>"All rows"</button> }
+}
+
+/// `None` unless the runs compare stickiness.
+fn reads_from_followers_button(runs: OpenedComparisonRuns) -> Option<AnyView> {
+    let plan = plan_with_reads_from_followers(&run_views(&runs))?;
+    let actions = expect_context::<PageActions>();
+    let is_busy = move || actions.engine.status.read().is_busy();
+    let start = move |_| actions.run_and_compare(runs.to_vec(), plan.clone());
+    let button = view! {
+        <button type="button" class="button" disabled=is_busy title="Adds a run that sends only writes to the leader" on:click=start>
+            "Try reads from followers"
+        </button>
+    };
+    Some(button.into_any())
 }
 
 /// `None` if the plan of a run is unknown.

@@ -45,7 +45,11 @@ pub fn render_frame(
     let tab = filters.tab;
     let is_printing = watch_printing();
     let document = memo_without_eq(move || {
-        source.run(if is_printing.get() { BuiltTabs::All } else { BuiltTabs::Only(tab.get()) })
+        if is_printing.get() {
+            source.run(BuiltTabs::All)
+        } else {
+            source.run(BuiltTabs::Only(tab.get())).shortened_for_page()
+        }
     });
     let is_enlarged = Memo::new(move |_| {
         filters.enlarged.get().is_some_and(|view| view.column < document.read().board.len())

@@ -77,7 +77,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
             <button type="button" class="button-link" on:click=move |_| pending.set(None)>"Don't compare"</button>
         }
         .into_any(),
-        None if is_demo() => "In this demo, the leader is far away. Should clients stick to it?".into_any(),
+        None if is_demo() => "In this demo, the nodes are slowed on purpose. Should clients stick to the leader?".into_any(),
         None => "Measure the latency and throughput of an API or a cluster.".into_any(),
     }
     };
@@ -515,9 +515,9 @@ impl Example {
 
 static EXAMPLES: [Example; 3] = [
     Example {
-        question: "What does a distant leader cost?",
-        cluster: "three regions",
-        start: start_near_and_far_leader,
+        question: "Who gains and who pays for stickiness?",
+        cluster: "saturated leader",
+        start: start_without_and_with_stickiness,
         lines: [
             ("series-2", "0,10 12,8 25,11 37,9 50,10 62,7 75,10 88,9 100,10"),
             ("series-1", "0,34 12,31 25,35 37,33 50,30 62,35 75,33 88,34 100,32"),
@@ -528,8 +528,8 @@ static EXAMPLES: [Example; 3] = [
         cluster: "busy leader",
         start: start_example_sweep,
         lines: [
-            ("series-1", "0,36 25,36 50,33 75,24 100,2"),
-            ("series-2", "0,38 25,38 50,38 75,37 100,38"),
+            ("series-2", "0,36 25,36 50,33 75,24 100,2"),
+            ("series-1", "0,38 25,38 50,38 75,37 100,38"),
         ],
     },
     Example {
@@ -542,14 +542,10 @@ static EXAMPLES: [Example; 3] = [
     },
 ];
 
-/// Compares the preset, whose first node leads, with the same cluster led by its last node.
-fn start_near_and_far_leader(actions: PageActions, mut plan: Plan) -> Result<(), String> {
-    plan.load.duration = Micros::from_secs(60.0);
-    let mut near = Plan { name: "Near leader".into(), ..plan.clone() };
-    if let Some(sim) = &mut near.cluster.sim {
-        sim.leader = sim.nodes.last().map(|node| node.name.clone()).unwrap_or_default();
-    }
-    actions.run_both_and_compare(near, Plan { name: "Distant leader".into(), ..plan })
+fn start_without_and_with_stickiness(actions: PageActions, mut sticky: Plan) -> Result<(), String> {
+    sticky.load.duration = Micros::from_secs(60.0);
+    let sticky = sticky.with_generated_name_if_unnamed();
+    actions.run_both_and_compare(sticky.clone().with_stickiness_toggled(), sticky)
 }
 
 fn start_example_sweep(actions: PageActions, mut plan: Plan) -> Result<(), String> {
@@ -560,7 +556,7 @@ fn start_example_sweep(actions: PageActions, mut plan: Plan) -> Result<(), Strin
         plan_sweep(
             &plan,
             None,
-            &[Setting::new("clients", "3,6,12,24,48"), Setting::new("sticky", "true,false")],
+            &[Setting::new("clients", "3,6,12,24,48"), Setting::new("sticky", "false,true")],
             3,
             1,
         )?,

@@ -95,7 +95,7 @@ fn run_preview(link: &str, state: &ResultViewState) -> Option<Document> {
             *tile = MetricTile::new(&tile.name, &tile.qualifier, "–".into(), "");
         }
     }
-    Some(document)
+    Some(document.shortened_for_page())
 }
 
 /// Expects the runs' names in the URL, where Share puts them.

@@ -484,7 +484,7 @@ fn stickiness_button(actions: PageActions, run: &Arc<OpenedRun>, plan: &Plan) ->
     let (label, plan) = opposite_stickiness(&run.view, plan.clone())?;
     let baseline = run.clone();
     let busy = move || actions.engine.status.with(EngineStatus::is_busy);
-    let start = move |_| actions.run_and_compare(baseline.clone(), plan.clone());
+    let start = move |_| actions.run_and_compare(vec![baseline.clone()], plan.clone());
     let button = view! {
         <button type="button" class="button button-main" disabled=busy title="Then compares both runs" on:click=start>
             {label}

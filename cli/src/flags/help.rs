@@ -93,7 +93,7 @@ const EVERYDAY_FLAGS: [(&str, &[&str]); 9] = [
         ],
     ),
     ("bisect", &["good", "bad", "build", "run", "load", "period", "json"]),
-    ("demo", &["port", "nodes", "no-open", "busy-leader", "native"]),
+    ("demo", &["port", "nodes", "no-open", "busy-leader", "distant-leader", "native"]),
     ("serve", &["port", "address", "native", "output"]),
     ("gateway", &["node", "protocol", "port", "key-env", "ca", "insecure"]),
 ];

@@ -42,6 +42,7 @@ mod secrets;
 mod server_log;
 mod settings;
 mod shell;
+mod stickiness;
 mod summaries;
 #[cfg(unix)]
 mod sweeps;

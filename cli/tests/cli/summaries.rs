@@ -6,7 +6,7 @@ use tempfile::TempDir;
 
 use crate::shell::run_fwit;
 
-fn run(folder: &TempDir, line: &str) -> String {
+pub fn run(folder: &TempDir, line: &str) -> String {
     let args = shell_words::split(line).unwrap();
     let (code, text, log) =
         run_fwit(folder.path(), &Vec::from_iter(args.iter().map(String::as_str)));

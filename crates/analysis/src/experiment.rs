@@ -12,6 +12,7 @@ mod analyze;
 pub mod benchmark;
 mod caveats;
 mod checks;
+mod client_groups;
 mod combine;
 mod compare;
 mod evidence;

@@ -9,6 +9,7 @@
 //! crates/export/tests/agreement passes generated scenarios through all entry points.
 
 mod builder;
+pub mod by_clients;
 pub mod caveat;
 mod conclusion;
 mod evidence;
@@ -23,6 +24,7 @@ pub mod sentence;
 pub mod series;
 pub mod single_run;
 mod statistic;
+pub mod trade_off;
 pub mod work;
 
 pub use self::builder::EvidenceBuilder;

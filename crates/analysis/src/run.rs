@@ -2,6 +2,7 @@
 //!
 //! More tests are in crates/runner/tests/.
 
+pub mod client_groups;
 pub mod columns;
 pub mod compare;
 mod control_runs;
@@ -14,7 +15,7 @@ mod heat_map;
 pub mod intervals;
 pub mod latency_groups;
 pub mod link;
-mod measured_seconds;
+pub(crate) mod measured_seconds;
 pub mod memory_growth;
 pub mod merge;
 pub mod operation_aliases;

@@ -16,6 +16,7 @@ pub mod caption;
 pub mod color;
 mod cursor;
 pub mod decimate;
+pub mod dots;
 mod event_track;
 pub mod figure;
 pub mod heatmap;

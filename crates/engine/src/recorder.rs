@@ -12,6 +12,7 @@
 //! Times from the network stack can arrive after the response. Until then, the request has a
 //! pending entry. If they never arrive, the page's clock is used instead.
 
+mod homes;
 mod passes;
 mod tallies;
 
@@ -37,6 +38,7 @@ use hdrhistogram::Histogram;
 use self::tallies::EarlierHop;
 use crate::run_windows::RunWindows;
 
+pub use self::homes::HomeTallies;
 pub use self::passes::PassSample;
 pub use self::tallies::{
     ClientTally, HopOverhead, NodeConnectionTally, SecondTally, SlowestSample,
@@ -66,6 +68,7 @@ pub struct Recorder {
     /// The first second with a latency that was not recorded because of `MAX_SERIES_BUCKETS`.
     full_from_s: Option<u32>,
     clients: Vec<ClientTally>,
+    pub homes: HomeTallies,
     /// Up to the last flow that had a pass.
     flows: Vec<passes::FlowTally>,
     nodes: Vec<NodeConnectionTally>,
@@ -120,6 +123,7 @@ impl Recorder {
             cells: 0,
             full_from_s: None,
             clients: vec![ClientTally { ops: vec![Moments::default(); ops], errors: 0 }; clients],
+            homes: HomeTallies::default(),
             flows: Vec::new(),
             nodes: Vec::new(),
             pending_timings: HashMap::new(),
@@ -273,6 +277,12 @@ impl Recorder {
                 && let Some(client) = self.clients.get_mut(sample.client as usize)
             {
                 client.errors += 1;
+            }
+            if is_issued_in_window
+                && sample.outcome == RequestOutcome::Timeout
+                && let Some(home) = self.homes.latency_mut(sample)
+            {
+                home.timeouts = home.timeouts.saturating_add(1);
             }
             self.record_node_failure(sample.done, sample.first_node);
             if let Some(second) = self.second_tally_mut(sample.done) {
@@ -483,6 +493,9 @@ impl Recorder {
             && let Some(moments) = client.ops.get_mut(usize::from(sample.op))
         {
             moments.add(parts.redirect_plus_service_time().0);
+        }
+        if let Some(home) = self.homes.latency_mut(sample) {
+            home.hist.record(parts.redirect_plus_service_time().0);
         }
         if let Some(wire) = wire {
             let stall = parts.browser_queue - sample.redirect_overhead - wire.connect;

@@ -225,6 +225,7 @@ fn convert_threshold(
             return Err("the script has no subscribers");
         }
         ThresholdMetric::Health => return Err("k6 does not check its own health"),
+        ThresholdMetric::Spread => return Err("k6 does not compare the medians of groups"),
         ThresholdMetric::Outage => return Err("k6 does not measure outages"),
         ThresholdMetric::Latency(measure, stat) => {
             let aggregate = match stat {

@@ -1,6 +1,7 @@
 //! Compares what fwit shows of generated request logs with a naive recount. `FWIT_CASES` sets their
 //! number.
 
+mod client_groups;
 pub mod comparisons;
 pub mod formats;
 mod groups;

@@ -101,7 +101,7 @@ impl LoadDraft {
         order_seed: u64,
     ) -> Result<PlannedLoad, String> {
         let mut varied =
-            Vec::from_iter(self.runs_both(draft).then(|| Setting::new("sticky", "true,false")));
+            Vec::from_iter(self.runs_both(draft).then(|| Setting::new("sticky", "false,true")));
         match self.kind {
             LoadKind::Capacity => plan_capacity_search(plan, &self.limit, &self.max_rate),
             LoadKind::Steady if varied.is_empty() => Ok(PlannedLoad::Run(plan)),

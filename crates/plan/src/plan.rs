@@ -51,7 +51,8 @@ pub use self::file::{DataFileEntry, KeyDistribution, KeyValueConfig, PlanSwitche
 pub use self::link::{decode_plan_link, encode_plan_link};
 pub use self::nodes::MAX_NODES;
 pub use self::presets::{
-    PLAN_PRESETS, PlanPreset, default_nodes, preset_mix_for_protocol, preset_plan,
+    PLAN_PRESETS, PlanPreset, default_nodes, demonstrate_stickiness, preset_mix_for_protocol,
+    preset_plan,
 };
 pub use self::problem::ValidationProblem;
 pub use self::read_routing::{READ_FROM_FIELD, ReadRouting};

@@ -2,6 +2,7 @@
 //! meaning needs a new version, and an upgrade step in `upgrade`.
 
 mod gap_encoding;
+mod homes;
 mod series;
 mod totals;
 
@@ -35,6 +36,7 @@ use crate::traffic::TrafficCounts;
 use crate::verification::VerificationResult;
 use crate::workload::{CleanupResult, LoginResult};
 
+pub use self::homes::{HomeLatency, HomeRecord};
 pub use self::series::{
     FlowSecondStats, NodeSecondStats, OperationSecondStats, PerSecondRecord, SeriesResolution,
     TimeSeriesRecord,
@@ -108,6 +110,9 @@ pub struct RunFile {
     pub series: TimeSeriesRecord,
     #[serde(rename = "entities")]
     pub clients: Vec<ClientRecord>,
+    /// Absent in older files, and for a single node.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub homes: Vec<HomeRecord>,
     pub subscribers: SubscriberResults,
     /// Time from publishing to receipt, over all subscribers. Absent without events, and in older
     /// files.
@@ -215,6 +220,7 @@ impl RunFile {
             parts: Vec::new(),
             series: TimeSeriesRecord::new(Vec::new()),
             clients: Vec::new(),
+            homes: Vec::new(),
             subscribers: SubscriberResults::default(),
             deliveries: None,
             errors: Vec::new(),

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use fwit_stats::histogram::{add_buckets, new_latency_histogram, recorded_buckets};
+use fwit_stats::sparse::{SparseHistogram, bucket_index};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
@@ -57,6 +58,14 @@ impl EncodedHistogram {
     /// Adds the counts to an auto-resizing histogram.
     pub fn add_to(&self, sum: &mut Histogram<u64>) {
         add_buckets(sum, &self.buckets);
+    }
+
+    pub fn to_sparse(&self) -> SparseHistogram {
+        let mut sparse = SparseHistogram::default();
+        for (us, count) in &self.buckets {
+            sparse.add_to_bucket(bucket_index(*us), u32::try_from(*count).unwrap_or(u32::MAX));
+        }
+        sparse
     }
 
     pub fn to_histogram(&self) -> Histogram<u64> {

@@ -29,6 +29,7 @@ const MAX_WRITE_GAPS: usize = 1_000;
 const MAX_TIMELINE_EVENTS: usize = 2_000;
 const MAX_METRIC_READINGS: usize = 5_000;
 const MAX_METRIC_NODES: usize = 200;
+const MAX_HOMES: usize = 200;
 const MAX_REPORTED_PERCENTILES: usize = 10_000;
 
 // The coarsest resolution of the seconds' histograms.
@@ -133,6 +134,23 @@ fn validate_latencies(file: &RunFile) -> Result<(), ImplausibleValueError> {
 }
 
 fn validate_nodes_and_clients(file: &RunFile) -> Result<(), ImplausibleValueError> {
+    if file.homes.len() > MAX_HOMES {
+        return implausible_error("homes", "has more nodes than a run can have");
+    }
+    for (i, home) in file.homes.iter().enumerate() {
+        if file.homes[..i].iter().any(|other| other.node == home.node) {
+            return implausible_error(
+                &format!("homes[{i}].node"),
+                "an earlier entry has the same node",
+            );
+        }
+        if home.latency.len() > file.operations.len() {
+            return implausible_error(
+                &format!("homes[{i}].latency"),
+                "it has more entries than the run has operations",
+            );
+        }
+    }
     for (i, node) in file.nodes.iter().enumerate() {
         validate_non_negative(&format!("nodes[{i}].in_flight"), node.in_flight)?;
     }

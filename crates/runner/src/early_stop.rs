@@ -156,7 +156,9 @@ impl ThresholdCheckInput<'_> {
                 sequential::rate_bounds(batches, self.alpha)
             }
             ThresholdMetric::Health => result.value.map(|v| ConfidenceBounds { low: v, high: v }),
-            ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => None,
+            ThresholdMetric::LostEvents
+            | ThresholdMetric::LostEventShare
+            | ThresholdMetric::Spread => None,
             // The longest outage can only grow.
             ThresholdMetric::Outage => {
                 result.value.map(|ms| ConfidenceBounds { low: ms * 1e3, high: f64::INFINITY })
@@ -225,6 +227,7 @@ fn describe_violated_bound(
         // These have no bound, and the threshold's own text is enough.
         ThresholdMetric::Health
         | ThresholdMetric::Outage
+        | ThresholdMetric::Spread
         | ThresholdMetric::LostEvents
         | ThresholdMetric::LostEventShare => {
             return None;

@@ -126,6 +126,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             statuses: recorder.status_counts(),
             traffic: self.traffic_counts(to),
             clients: self.client_records(&recorder),
+            homes: self.home_records(&recorder),
             deliveries: (!delivery.is_empty()).then(|| EncodedHistogram::from_histogram(delivery)),
             slowest: recorder
                 .slowest
@@ -338,7 +339,17 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let (total, by_op) = if measured_s > 0.0 { (total, by_op) } else { (&empty, &none[..]) };
         let longest_outage = RunObserver::new(&self.run.shared).longest_outage();
         let flows = fwit_analysis::run::flows::build_flow_rows(file);
+        let has_spread = self
+            .run
+            .shared
+            .plan
+            .thresholds
+            .iter()
+            .any(|threshold| threshold.metric == ThresholdMetric::Spread);
+        let homes =
+            has_spread.then(|| self.home_records(&self.run.shared.recording.recorder.borrow()));
         let input = ThresholdInput {
+            homes: &homes.unwrap_or_default(),
             flows: &flows,
             total,
             by_op,

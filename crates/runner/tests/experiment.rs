@@ -136,7 +136,7 @@ fn an_experiment_runs_its_pairs_in_order_and_the_difference_is_found() {
     let write = primaries.iter().find(|m| m.name == "write p99").unwrap();
     assert_eq!((write.verdict, write.pairs, write.improves), (ReportedVerdict::Different, 8, true));
     let headline = &view.comparisons[0].headline;
-    assert_eq!(headline, "Sticky: write p99 2.0× faster.");
+    assert_eq!(headline, "Sticky: writes are 2.0× faster for 7 of 12 clients.");
     let read = primaries.iter().find(|m| m.name == "read p50").unwrap();
     assert_eq!(read.verdict, ReportedVerdict::NoRelevantDifference);
 

@@ -4,6 +4,7 @@
 //! data.
 
 pub(crate) mod capacity;
+pub(crate) mod client_groups;
 pub(crate) mod concurrency;
 pub mod distributions;
 pub(crate) mod errors;

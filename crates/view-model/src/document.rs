@@ -30,6 +30,8 @@ mod traffic;
 pub mod trend;
 pub mod watch;
 
+use fwit_analysis::judgement::sentence::UNCONFIRMED_END;
+
 use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::ResultTab;
 use crate::run::start_time::{format_utc, has_start_time};
@@ -128,6 +130,22 @@ impl Document {
         }
     }
 
+    /// The page has the caveats one click away. So they take the place of “(unconfirmed)”, and of all but
+    /// the first sentence below the headline.
+    #[must_use]
+    pub fn shortened_for_page(mut self) -> Document {
+        let Headline { text, reason } = &mut self.headline;
+        if self.caveats.line(Cause::SingleRuns).is_some() {
+            for line in [text, &mut *reason] {
+                *line = line.replace(UNCONFIRMED_END.trim_end_matches('.'), "");
+            }
+        }
+        if let Some(end) = end_of_first_sentence(reason) {
+            self.caveats.add(Cause::FurtherFindings, reason.split_off(end).trim_start().to_owned());
+        }
+        self
+    }
+
     /// The facts on one line, followed by the start time in UTC.
     pub fn byline(&self) -> String {
         let facts = self.facts.iter().cloned().chain(self.started_at.as_deref().map(format_utc));
@@ -158,6 +176,12 @@ impl Document {
         }
         Document { tabs, ..self }
     }
+}
+
+/// `None` if there is no second one. A full stop in quotes ends none.
+fn end_of_first_sentence(text: &str) -> Option<usize> {
+    let mut ends = text.match_indices(". ").map(|(index, _)| index + 1);
+    ends.find(|end| text[..*end].matches('“').count() <= text[..*end].matches('”').count())
 }
 
 /// The faults whose phases the reader can choose to see.

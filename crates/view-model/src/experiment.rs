@@ -250,6 +250,10 @@ fn find_stickiness_effect(
     view: &ExperimentView,
     c: &VariantComparison,
 ) -> Option<StickinessEffect> {
+    // With groups of clients, the headline has both sides of the decision.
+    if c.client_groups.as_ref().is_some_and(|groups| !groups.changed_clients.is_empty()) {
+        return None;
+    }
     let is_candidate_sticky = is_sticky_variant(view, c.variant as usize)?;
     if is_sticky_variant(view, 0)? == is_candidate_sticky {
         return None;
@@ -378,6 +382,7 @@ mod tests {
             settle_s: 5.0,
             metrics: vec![("read p50".into(), MetricUnit::Micros)],
             comparisons: vec![VariantComparison {
+                client_groups: None,
                 a: "plain".into(),
                 b: "sticky".into(),
                 variant: 1,

@@ -14,6 +14,7 @@ pub mod latency_breakdown;
 pub(crate) mod latency_choice;
 pub mod messages;
 pub(crate) mod nodes;
+pub mod read_routing;
 pub mod selection;
 pub mod server_metrics;
 pub mod simulated;

@@ -406,17 +406,21 @@ impl PageActions {
         }
     }
 
-    /// Runs `plan` and then compares it with `baseline`. If the baseline is from a file or a link,
-    /// the form opens first, because it may name nodes that this user does not want to load.
-    pub fn run_and_compare(self, baseline: Arc<OpenedRun>, plan: Plan) {
+    /// Runs `plan` and then compares it with the `earlier` runs. If one is from a file or a link, the
+    /// form opens first, because it may name nodes that this user does not want to load.
+    pub fn run_and_compare(self, earlier: Vec<Arc<OpenedRun>>, plan: Plan) {
         leptos::task::spawn_local(async move {
-            let Some(id) = self.notices.ok_or_show_error(self.ensure_saved(&baseline).await) else {
-                return;
-            };
-            let was_run_here = self.engine.was_run_in_this_tab(&id);
-            let name = baseline.view.file.name.clone();
-            self.pending_baseline.set(Some(PendingBaseline { id, name }));
-            if !was_run_here {
+            let mut ids = Vec::new();
+            for run in &earlier {
+                let Some(id) = self.notices.ok_or_show_error(self.ensure_saved(run).await) else {
+                    return;
+                };
+                ids.push(id);
+            }
+            let were_run_here = ids.iter().all(|id| self.engine.was_run_in_this_tab(id));
+            let name = earlier.first().map(|run| run.view.file.name.clone()).unwrap_or_default();
+            self.pending_baseline.set(Some(PendingBaseline { ids, name }));
+            if !were_run_here {
                 return self.plan_form.open_with_plan(&plan);
             }
             self.plan_form.fill_from_plan(&plan);
@@ -438,7 +442,7 @@ impl PageActions {
                 return;
             }
             self.pending_baseline
-                .set(Some(PendingBaseline { id: file.id.clone(), name: file.name.clone() }));
+                .set(Some(PendingBaseline { ids: vec![file.id.clone()], name: file.name.clone() }));
             let options = RunOptions::with_key(other_key.clone());
             self.notices.ok_or_show_error(self.start_run(other.clone(), options));
         };
@@ -451,8 +455,12 @@ impl PageActions {
     /// The view for a run or experiment that has just ended.
     fn route_after_run(self, item: &LibraryItem) -> Route {
         match (self.pending_baseline.try_update(Option::take).flatten(), item) {
-            (Some(baseline), LibraryItem::Run(run)) if self.library.contains_id(&baseline.id) => {
-                Route::Compare(ComparedRuns::from(vec![baseline.id, run.view.file.id.clone()]))
+            (Some(baseline), LibraryItem::Run(run))
+                if baseline.ids.iter().all(|id| self.library.contains_id(id)) =>
+            {
+                Route::Compare(ComparedRuns::from(
+                    [baseline.ids, vec![run.view.file.id.clone()]].concat(),
+                ))
             }
             _ => item.route(),
         }
@@ -636,9 +644,10 @@ impl RunningSweep {
     }
 }
 
-/// The saved run that the next run is compared with when it ends.
+/// The saved runs that the next run is compared with when it ends.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PendingBaseline {
-    pub id: String,
+    pub ids: Vec<String>,
+    /// Of the first.
     pub name: String,
 }

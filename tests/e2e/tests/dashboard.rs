@@ -174,7 +174,7 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     browser.resize_viewport(1280, 800).unwrap();
     let nodes = cluster.nodes_link_param();
     browser.open(&page.url(&format!("#/?nodes={nodes}&demo_rtt=100"))).unwrap();
-    assert!(text_of(&browser, ".lead").contains("the leader is far away"));
+    assert!(text_of(&browser, ".lead").contains("the nodes are slowed on purpose"));
     choose(&browser, "Yes");
     fill_field(&browser, "f-load-entities", "12");
     // Both runs must last until they are stopped, also on a busy machine.

@@ -71,7 +71,7 @@ fn one_click_in_the_demo_gives_a_comparison_that_is_one_row_and_can_be_repeated(
         &browser,
         "document.querySelector('.compare .answer') && !document.querySelector('.busy-line')",
     );
-    assert!(text_of(&browser, ".keys").starts_with("sticky"));
+    assert!(text_of(&browser, ".keys").starts_with("not sticky"));
     let headline = text_of(&browser, ".answer");
 
     click_button(&browser, "Repeat to confirm");
@@ -87,11 +87,53 @@ fn one_click_in_the_demo_gives_a_comparison_that_is_one_row_and_can_be_repeated(
 
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
     wait(&browser, "document.querySelectorAll('.table-runs tbody tr').length === 2");
-    assert_eq!(wait(&browser, "document.querySelector('.group .row-answer').innerText"), headline);
+    let listed = text_of(&browser, ".group .row-answer");
+    assert_eq!(listed.replace(" (unconfirmed)", ""), headline);
     let is_box_free = "((box, { x, y } = box.getBoundingClientRect()) => document.elementFromPoint(x + 12, y + 8) === box)";
     wait(&browser, &format!("{is_box_free}(document.querySelector('.group input'))"));
     browser.eval("document.querySelector('.group button').click();", &[]).unwrap();
     wait(&browser, "document.querySelectorAll('.is-child').length === 2");
+    assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
+}
+
+#[test]
+fn the_first_example_shows_the_trade_off_and_a_third_run_reads_from_followers() {
+    let page = PageServer::serve().unwrap();
+    let browser = open_form(&page, "#/");
+    click_button(&browser, "Who gains and who pays for stickiness?");
+    let headline = text_of(&browser, ".compare .answer");
+    assert!(
+        headline.starts_with("Sticky: reads even out at") && headline.ends_with("% lower."),
+        "{headline}"
+    );
+    assert_eq!(text_of(&browser, ".outcome"), "More even, but no client's reads are faster.");
+    assert!(text_of(&browser, ".caveats").starts_with("Single runs"));
+    let tile = text_of(&browser, ".tile");
+    assert!(tile.contains(" or ") && tile.contains("all slower"), "{tile}");
+    assert_eq!(is_on_first_screen(&browser, &["#summary table", "#served"]), json!([true, true]));
+
+    click_button(&browser, "Try reads from followers");
+    wait(
+        &browser,
+        "document.querySelector('.compare .answer')?.innerText.startsWith('Reads from followers')",
+    );
+    let runs = shown_runs(&browser);
+    let reads = runs[2]["verification"]["reads"].as_array().unwrap();
+    assert!(reads.iter().all(|entry| entry["node"] != "n1"));
+    let checked: u64 = reads.iter().map(|entry| entry["checked"].as_u64().unwrap()).sum();
+    let table = text_of(&browser, "#summary").replace(char::is_whitespace, "");
+    assert!(
+        table.contains("Stalereadsnotcheckednotchecked")
+            && table.contains(&format!("%of{checked}")),
+        "{table}"
+    );
+    crate::axe::assert_accessible(&browser);
+
+    click_button(&browser, "Repeat to confirm");
+    wait(
+        &browser,
+        "document.querySelector('#repeat[open]')?.innerText.includes('against reads from followers')",
+    );
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
 }
 

@@ -158,11 +158,19 @@ impl<T: Transport + 'static> DynTransport for Adapter<T> {
     }
 }
 
-pub struct AnyTransport(Box<dyn DynTransport>);
+pub struct AnyTransport {
+    inner: Box<dyn DynTransport>,
+    log: Option<Rc<dyn RequestLog>>,
+}
 
 impl AnyTransport {
     pub fn new(transport: impl Transport + 'static) -> Self {
-        Self(Box::new(Adapter(transport)))
+        Self { inner: Box::new(Adapter(transport)), log: None }
+    }
+
+    /// For a transport without a log of its own.
+    pub fn with_log(self, log: Rc<dyn RequestLog>) -> Self {
+        Self { log: Some(log), ..self }
     }
 }
 
@@ -171,54 +179,54 @@ impl Transport for AnyTransport {
     type Events = AnyEventStream;
 
     async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
-        self.0.send(call).await
+        self.inner.send(call).await
     }
 
     fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
-        self.0.drain_resource_timings()
+        self.inner.drain_resource_timings()
     }
 
     fn subscribe(&self, base: &BaseUrl, stream: &EventSubscription) -> AnyEventStream {
-        self.0.subscribe(base, stream)
+        self.inner.subscribe(base, stream)
     }
 
     fn concurrency_limits(&self) -> ConcurrencyLimits {
-        self.0.concurrency_limits()
+        self.inner.concurrency_limits()
     }
 
     fn allows_only_plan_origins(&self) -> bool {
-        self.0.allows_only_plan_origins()
+        self.inner.allows_only_plan_origins()
     }
 
     fn may_resend_writes(&self) -> bool {
-        self.0.may_resend_writes()
+        self.inner.may_resend_writes()
     }
 
     fn stream_limit(&self, url: &BaseUrl) -> Option<u32> {
-        self.0.stream_limit(url)
+        self.inner.stream_limit(url)
     }
 
     fn own_requests(&self) -> TransportRequestCounts {
-        self.0.own_requests()
+        self.inner.own_requests()
     }
 
     fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<HttpVersion, TransportError>> {
-        self.0.check_connection(base)
+        self.inner.check_connection(base)
     }
 
     fn sends_websocket_headers(&self) -> bool {
-        self.0.sends_websocket_headers()
+        self.inner.sends_websocket_headers()
     }
 
     fn includes_connect_time(&self) -> bool {
-        self.0.includes_connect_time()
+        self.inner.includes_connect_time()
     }
 
     fn request_log(&self) -> Option<&dyn RequestLog> {
-        self.0.request_log()
+        self.log.as_deref().or(self.inner.request_log())
     }
 
     fn fault_injector(&self) -> Option<&dyn FaultInjector> {
-        self.0.fault_injector()
+        self.inner.fault_injector()
     }
 }

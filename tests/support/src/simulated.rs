@@ -1,6 +1,9 @@
 //! Deterministic runs on a simulated cluster.
 
+use std::rc::Rc;
+
 use fwit_engine::live_run::StopHandle;
+use fwit_engine::load::request_log::RequestLog;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan::{Plan, SimOutage, SimRateLimit, preset_plan};
@@ -8,6 +11,7 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_runner::report::RunMetadata;
 
+use crate::erased::AnyTransport;
 use crate::test_run::TestRun;
 
 /// The API key of the runs: no export may contain it.
@@ -67,4 +71,18 @@ pub fn simulate_plan(
         TestRun::new(plan, transport.clone(), clock, id.into(), api_key, StopHandle::default());
     let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
     run.to_run_file(ended, metadata)
+}
+
+/// Like [`simulate_plan`], and passes each request to `log`.
+pub fn simulate_with_log(plan: Plan, id: &str, log: Rc<dyn RequestLog>) -> RunFile {
+    let clock = VirtualClock::default();
+    let transport = AnyTransport::new(SimTransport::new(
+        plan.cluster.sim.as_ref().unwrap(),
+        plan.seed,
+        clock.clone(),
+    ))
+    .with_log(log);
+    let run = TestRun::new(plan, transport, clock.clone(), id.into(), None, StopHandle::default());
+    let ended = clock.block_on(run.execute(|_| ())).unwrap().unwrap();
+    run.to_run_file(ended, &RunMetadata::default())
 }

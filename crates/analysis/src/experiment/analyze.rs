@@ -134,7 +134,10 @@ fn describe_experiment(file: &ExperimentFile, compared: &VariantComparisons) -> 
             let open = judgements.first().and_then(|judgement| {
                 describe_open_figures(Conclusion::new(&[judgement]), judgement)
             });
-            Headline { text: first.headline.clone(), reason: open.unwrap_or_default() }
+            let trade_off = compared.trade_offs.first().cloned().flatten();
+            let mut headline = trade_off.unwrap_or_else(|| Headline::new(&first.headline));
+            headline.add_reason(open);
+            headline
         }
         _ => {
             let names = comparisons.iter().map(|comparison| comparison.b.as_str());

@@ -127,6 +127,7 @@ fn compare_benchmark_variants(
         None => describe_comparison(file, pairs.len(), &judgement, names),
     });
     view.comparisons = vec![VariantComparison {
+        client_groups: None,
         a: names.baseline.into(),
         b: names.candidate.into(),
         variant: 1,
@@ -269,6 +270,7 @@ impl BenchmarkMetric {
         let unit =
             if self.unit == MetricUnit::Micros { ValueUnit::Micros } else { ValueUnit::Count };
         let metric = Metric {
+            clients: None,
             name: self.name.clone(),
             unit,
             statistic,

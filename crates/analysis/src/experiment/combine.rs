@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fwit_plan::plan::READ_FROM_FIELD;
 use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
 use fwit_plan::plan::{Plan, ValidationProblem};
 use fwit_run_file::RunFileError;
@@ -91,10 +92,15 @@ pub fn experiment_from_plans(plans: &[(String, Plan)]) -> Option<ExperimentFile>
         |path: &String| settings.iter().any(|other| other.get(path) != settings[0].get(path));
     let variants = plans.iter().zip(&settings).map(|((name, _), own)| {
         let changes = own.iter().filter(|(path, _)| differs(path));
-        let changes = changes.map(|(path, value)| (path.clone(), value.clone())).collect();
+        let mut changes =
+            BTreeMap::from_iter(changes.map(|(path, value)| (path.clone(), value.clone())));
+        if settings[0].contains_key(READ_FROM_FIELD) && !own.contains_key(READ_FROM_FIELD) {
+            changes.insert(READ_FROM_FIELD.into(), Value::Null);
+        }
         VariantSpec { name: name.clone(), changes }
     });
-    let base = Plan { chaos: Vec::new(), thresholds: Vec::new(), ..plans.first()?.1.clone() };
+    let mut base = Plan { chaos: Vec::new(), thresholds: Vec::new(), ..plans.first()?.1.clone() };
+    base.switches.verify = plans.iter().any(|(_, plan)| plan.switches.verify);
     let name = plans.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(" vs. ");
     let file = default_experiment_file(&base, &name, variants.collect());
     Some(ExperimentFile { design: template_design(), ..file })

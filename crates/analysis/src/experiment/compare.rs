@@ -13,6 +13,7 @@ use fwit_stats::metric_family::InferenceDesign;
 use fwit_stats::randomization::RandomizationTest;
 use fwit_stats::shift::log_ratios_by_percentile;
 
+use super::client_groups::{GroupsOfVariants, JudgedGroups};
 use super::evidence::{
     PairEstimator, TestedEvidence, VariantPeriods, paired_values, report_without_gate,
 };
@@ -28,7 +29,7 @@ use super::paired::{PairTests, PairedValues, TestedMetric, to_ratios};
 use super::view::{MetricUnit, VariantComparison};
 use crate::checks::Check;
 use crate::judgement::caveat::{Cause, Caveats};
-use crate::judgement::sentence::describe_conclusion;
+use crate::judgement::sentence::{Headline, describe_conclusion};
 use crate::judgement::work::{OutcomeShift, ResponseCounts, RunResponses};
 use crate::judgement::{
     Basis, Conclusion, EvidenceBuilder, JudgedMetric, Judgement, Metric, Outcome, Policy,
@@ -41,8 +42,10 @@ use crate::run::columns::BetterDirection;
 pub struct VariantComparisons {
     /// Each variant compared with the first.
     pub comparisons: Vec<VariantComparison>,
-    /// One for each comparison.
+    /// One for each comparison, without medians across groups of clients.
     pub(super) judgements: Vec<Judgement>,
+    /// One for each comparison.
+    pub(super) trade_offs: Vec<Option<Headline>>,
     pub(super) checks: Vec<Check>,
     /// The warnings of all comparisons.
     pub(super) caveats: Caveats,
@@ -141,7 +144,7 @@ impl VariantComparisons {
             Analysis::Interim => estimator.primary_evidence(&tests)?,
             Analysis::Final { .. } => estimator.complete_evidence(&tests)?,
         };
-        let judgement = judge(evidence, Policy::Gate);
+        let mut judgement = judge(evidence, Policy::Gate);
 
         let MetricReports { mut listed, mut unlisted_tails } =
             report_metrics(&tests, &tested, &judgement);
@@ -151,11 +154,25 @@ impl VariantComparisons {
             listed.iter().map(|(metric, verdict)| tests.check(metric, *verdict, min_pairs)),
         );
         let warnings = list_warnings(names, runs, periods);
+        let mut trade_off = None;
+        let mut client_groups = None;
+        if let Some(groups) =
+            self.judge_client_groups(file, variant, analysis, runs, &estimator, &judgement)?
+        {
+            judgement = groups.judgement;
+            trade_off = groups.trade_off;
+            client_groups = Some(groups.report);
+        }
+        let headline = match &trade_off {
+            Some(headline) => headline.text.clone(),
+            None => describe_comparison(file, self.pairs.len(), &judgement, names),
+        };
         let mut comparison = VariantComparison {
             a: names.baseline.into(),
             b: names.candidate.into(),
             variant: variant as u32,
-            headline: describe_comparison(file, self.pairs.len(), &judgement, names),
+            headline,
+            client_groups,
             warnings: warnings.lines(),
             orders: tests.permutations.order_counts(),
             excluded: indexes.map(|index| count_periods(file, index)),
@@ -178,7 +195,34 @@ impl VariantComparisons {
         self.caveats.extend(warnings);
         self.comparisons.push(comparison);
         self.judgements.push(judgement);
+        self.trade_offs.push(trade_off);
         Ok(())
+    }
+
+    fn judge_client_groups(
+        &self,
+        file: &ExperimentFile,
+        variant: usize,
+        analysis: Analysis,
+        runs: Sides<&[&RunFile]>,
+        estimator: &PairEstimator,
+        of_all: &Judgement,
+    ) -> Result<Option<JudgedGroups>, StatsError> {
+        if analysis == Analysis::Interim || self.has_different_clocks {
+            return Ok(None);
+        }
+        let Some(groups) = GroupsOfVariants::find(runs, of_all) else { return Ok(None) };
+        let pairs = groups.complete_pairs();
+        if pairs.is_empty() {
+            return Ok(None);
+        }
+        let orders = self.pair_orders(file, variant);
+        let orders = Vec::from_iter(pairs.iter().map(|pair| orders[*pair]));
+        let tests = PairTests {
+            permutations: RandomizationTest::new(&orders, file.seed),
+            ..self.pair_tests(file, variant, analysis)
+        };
+        groups.judge(&pairs, &tests, &estimator.builder(), of_all).map(Some)
     }
 
     fn pair_tests<'a>(

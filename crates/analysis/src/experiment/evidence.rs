@@ -66,7 +66,7 @@ impl<'a> PairEstimator<'a> {
         PairEstimator { file, variants, measure, profiles }
     }
 
-    fn builder(&self) -> EvidenceBuilder<'_> {
+    pub(super) fn builder(&self) -> EvidenceBuilder<'_> {
         EvidenceBuilder::new(&self.profiles.baseline, &self.profiles.candidate, self.measure)
     }
 

@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::judgement::Statistic;
+use crate::judgement::by_clients::ChangedClients;
 
 /// The `format` of every experiment file.
 pub(super) const FORMAT_NAME: &str = "fwit-experiment";
@@ -276,7 +277,22 @@ pub struct MetricComparison {
     pub latency: bool,
 }
 
+/// The estimated ratio allows for the order of the periods and for outliers, and plain means don't.
+/// These values have that ratio, and the same geometric mean as `means`.
+pub(super) fn fit_to_ratio(means: Sides<f64>, ratio: f64) -> Sides<f64> {
+    let correction = (ratio * means.baseline / means.candidate).sqrt();
+    if !correction.is_normal() {
+        return means;
+    }
+    Sides::new(means.baseline / correction, means.candidate * correction)
+}
+
 impl MetricComparison {
+    /// The figures to show beside its change.
+    pub fn displayed_values(&self) -> Sides<f64> {
+        fit_to_ratio(Sides::new(self.a, self.b), self.ratio)
+    }
+
     /// Whether a difference is proven, and may be larger than the margin.
     pub fn is_relevant_difference(&self) -> bool {
         matches!(self.verdict, ReportedVerdict::Different | ReportedVerdict::DifferentMarginOpen)
@@ -362,9 +378,40 @@ pub struct VariantComparison {
     pub control: Vec<MetricComparison>,
     /// The shift function of reads, writes and all operations.
     pub shift: Vec<(String, Vec<VariantPercentileRatio>)>,
+    /// `None` unless the clients of a variant fall into groups.
+    #[serde(default)]
+    pub client_groups: Option<ClientGroupComparison>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ClientGroupComparison {
+    /// The medians of each group, and the spread. Their p-values are corrected for their number.
+    pub metrics: Vec<MetricComparison>,
+    /// By the names of the primary metrics whose change does not hold for each group.
+    pub changed_clients: BTreeMap<String, ChangedClients>,
 }
 
 impl VariantComparison {
+    /// The primary metrics, with the groups' own in place of a median across them, and the spread.
+    pub fn primaries_by_clients(&self) -> Vec<&MetricComparison> {
+        let Some(groups) = &self.client_groups else { return self.primaries.iter().collect() };
+        let mut list = Vec::new();
+        for primary in &self.primaries {
+            if groups.changed_clients.contains_key(&primary.name) {
+                list.extend(
+                    groups
+                        .metrics
+                        .iter()
+                        .filter(|part| part.id.split('@').next() == Some(&primary.id)),
+                );
+            } else {
+                list.push(primary);
+            }
+        }
+        list.extend(groups.metrics.iter().filter(|metric| metric.unit == MetricUnit::Plain));
+        list
+    }
+
     /// The metric that a bisection follows. It has a ratio, and is proven to be worse.
     pub fn largest_slowdown(&self, is_benchmark: bool) -> Option<&MetricComparison> {
         let worse = self.primaries.iter().filter(|m| {

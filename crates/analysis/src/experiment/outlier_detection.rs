@@ -94,6 +94,13 @@ struct VariantOutliers {
 fn find_outliers(compared: &VariantComparisons, variant: usize) -> VariantOutliers {
     let mut found = VariantOutliers::default();
     for metric in primary_metrics() {
+        // A median across groups of clients jumps between them from one period to the next.
+        let name = metric.to_metric(&MetricMargins::default()).name;
+        let mut groups =
+            compared.comparisons.iter().flat_map(|comparison| &comparison.client_groups);
+        if groups.any(|groups| groups.changed_clients.contains_key(&name)) {
+            continue;
+        }
         let periods = list_badness(compared, &metric, variant);
         found.period_count = found.period_count.max(periods.len());
         let limit = OutlierLimit::of(&Vec::from_iter(periods.iter().map(|period| period.badness)));

@@ -8,6 +8,7 @@ use fwit_stats::paired::{LogRatioInterval, paired_log_ratios};
 use fwit_stats::randomization::{PairedComparison, RandomizationTest};
 use fwit_stats::repeats::geometric_mean;
 
+use super::format::fit_to_ratio;
 use super::metrics::{VariantNames, describe_verdict};
 use super::view::{AbsoluteDifference, MetricComparison, MetricUnit, ReportedVerdict};
 use crate::checks::{Check, CheckKind, CheckStatus};
@@ -171,6 +172,8 @@ impl PairTests<'_> {
         difference: Option<AbsoluteDifference>,
     ) -> String {
         let name = &paired.metric.name;
+        let estimate =
+            &Estimate { values: fit_to_ratio(estimate.values, estimate.ratio), ..estimate.clone() };
         if let Some(reason) = verdict.masked_by() {
             return format!("{name}: can't tell, because {}", reason.describe());
         }

@@ -1,5 +1,6 @@
 //! Labels runs with the shortest parts of their paths and names that tell them apart.
 
+use fwit_plan::plan::ReadRouting;
 use fwit_quantities::units::capitalize;
 use fwit_run_file::import_source::file_stem;
 
@@ -144,6 +145,7 @@ pub(crate) fn has_injected_fault(run: &RunView) -> bool {
 pub(crate) fn capitalize_generated(name: &str) -> String {
     let mut rests = [STICKY, NOT_STICKY, WITH_FAULT, NO_FAULT, UNNAMED]
         .into_iter()
+        .chain(ReadRouting::ALL.map(ReadRouting::label))
         .filter_map(|phrase| name.strip_prefix(phrase));
     if rests.any(|rest| rest.is_empty() || rest.starts_with([' ', ','])) {
         capitalize(name)

@@ -1,6 +1,7 @@
 //! The settings in which compared runs differ, as the user knows them from the form.
 
 use fwit_plan::plan::fields::{field_label, format_field_value};
+use fwit_plan::plan::{READ_FROM_FIELD, ReadRouting};
 use fwit_quantities::units::{Micros, capitalize, format_planned_duration};
 use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
 use fwit_run_file::text_format::format_count_with_noun;
@@ -128,6 +129,7 @@ fn describe_value(field: &str, label: &str, value: &str) -> Option<String> {
         (_, ValueKind::On) => format!("{label} on"),
         (_, ValueKind::Off) => format!("{label} off"),
         (RATE_PATH, _) => format!("{}/s", value.strip_suffix(".0").unwrap_or(value)),
+        (READ_FROM_FIELD, _) => ReadRouting::from_name(value)?.label().into(),
         (PROTOCOL_PATH, _) => value.into(),
         _ => format!("{label} {value}"),
     })

@@ -62,8 +62,39 @@ impl<'a> EvidenceBuilder<'a> {
     fn with_objections(&self, mut estimate: Estimate) -> Estimate {
         estimate.is_lower_bound = estimate.limits.iter().any(|limit| *limit != ValueLimit::Exact);
         estimate.flaw = self.find_flaw(&estimate);
+        self.allow_for_peaks(&mut estimate);
         estimate.error = self.generator_error(&estimate);
         estimate
+    }
+
+    /// A median between two peaks may be at either of them. Only a change that holds for both counts.
+    fn allow_for_peaks(&self, estimate: &mut Estimate) {
+        let metric = &estimate.metric;
+        if metric.statistic != Statistic::Percentile(0.5) {
+            return;
+        }
+        let peaks = Sides::new(&self.baseline, &self.candidate).map(|side| {
+            side.iter()
+                .find_map(|run| run.routed_clients.as_ref()?.peaks_us(metric.scope.requests()))
+        });
+        if peaks.iter().all(Option::is_none) {
+            return;
+        }
+        let Sides { baseline: [low_before, high_before], candidate: [low_after, high_after] } =
+            peaks.zip(estimate.values).map(|(peaks, median)| peaks.unwrap_or([median; 2]));
+        let nearest = if estimate.ratio > 1.0 {
+            Sides::new(high_before, low_after)
+        } else {
+            Sides::new(low_before, high_after)
+        };
+        let ratio = nearest.candidate / nearest.baseline;
+        if (ratio > 1.0) != (estimate.ratio > 1.0) || !estimate.is_large_ratio(ratio) {
+            estimate.flaw = Some(Reason::TwoPeaks);
+            return;
+        }
+        estimate.values = nearest;
+        estimate.ratio = ratio;
+        estimate.is_lower_bound = true;
     }
 
     fn generator_error(&self, estimate: &Estimate) -> GeneratorError {
@@ -125,7 +156,9 @@ impl EvidenceBuilder<'_> {
         if self.is_within_rounding(estimate.values) {
             return Some(Reason::Rounding);
         }
-        self.is_beyond_each_operation(estimate).then_some(Reason::Mix)
+        // The percentiles of the operations are those of all clients.
+        (estimate.metric.clients.is_none() && self.is_beyond_each_operation(estimate))
+            .then_some(Reason::Mix)
     }
 
     fn is_within_rounding(&self, values_us: Sides<f64>) -> bool {

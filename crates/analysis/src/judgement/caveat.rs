@@ -88,6 +88,7 @@ pub enum Cause {
     Carryover,
     ExcludedPeriods,
     MissingValues,
+    BlendedGroups,
     EarlierVersion,
     StaleReads,
     // From here on, they are remarks instead of warnings.
@@ -105,7 +106,10 @@ pub enum Cause {
     FirstNode,
     Simulated,
     Unrepeated,
+    SingleRuns,
     Link,
+    /// What the page has no room for below the headline.
+    FurtherFindings,
 }
 
 impl Cause {
@@ -156,6 +160,9 @@ impl Cause {
             Cause::Simulated => "simulated",
             Cause::Unrepeated => "too few repeats",
             Cause::Link => "from a link",
+            Cause::SingleRuns => "single runs",
+            Cause::BlendedGroups => "medians blend groups of clients",
+            Cause::FurtherFindings => "further findings",
         }
     }
 

@@ -86,6 +86,10 @@ impl JudgedMetric {
             let base = if after > before { MORE_FAILURES_WEIGHT } else { FEWER_FAILURES_WEIGHT };
             return base + f64::from(is_broad) + (after - before).abs().min(1.0);
         }
+        // The changes of the groups say more.
+        if metric.statistic == Statistic::Spread {
+            return 0.0;
+        }
         let mut share = 1.0;
         for is_secondary in [!is_broad, metric.is_tail(), !metric.is_latency()] {
             if is_secondary {
@@ -185,8 +189,12 @@ impl<'a> Conclusion<'a> {
         named.into_iter().flatten()
     }
 
+    /// A higher spread is none: if some clients pay for it, their latency is the cost.
     pub fn has_cost(self) -> bool {
-        self.findings().any(|judged| judged.verdict.outcome() == Outcome::Worse)
+        self.findings().any(|judged| {
+            judged.verdict.outcome() == Outcome::Worse
+                && judged.estimate.metric.statistic != Statistic::Spread
+        })
     }
 
     /// For choosing among the conclusions of several variants or steps. A change has a weight of at
@@ -285,7 +293,9 @@ impl Judgement {
     }
 }
 
-fn most_important<'a>(list: impl Iterator<Item = &'a JudgedMetric>) -> Option<&'a JudgedMetric> {
+pub(super) fn most_important<'a>(
+    list: impl Iterator<Item = &'a JudgedMetric>,
+) -> Option<&'a JudgedMetric> {
     list.min_by(|a, b| b.weight().total_cmp(&a.weight()))
 }
 

@@ -68,6 +68,8 @@ pub enum Reason {
     LowerBound,
     /// Two capacity searches had different limits.
     OtherLimit,
+    /// Half of the reads are faster than the other side's median, and half are slower.
+    TwoPeaks,
 }
 
 impl Reason {

@@ -8,6 +8,7 @@ use fwit_stats::repeats::{PooledVariance, RatioTest, find_disturbed_groups, geom
 use serde::Serialize;
 
 use super::builder::EvidenceBuilder;
+use super::by_clients::VerdictsByClients;
 use super::conclusion::Conclusion;
 use super::evidence::{Basis, Estimate, Evidence, Role};
 use super::failures::has_mostly_failed;
@@ -18,6 +19,7 @@ use super::profile::RunProfile;
 use super::statistic::{Statistic, ValueLimit};
 use crate::grouping::Grouping;
 use crate::grouping::labels::has_injected_fault;
+use crate::run::client_groups::{ClientGroup, ClientGroups};
 use crate::run::compare::RunComparison;
 use crate::run::view::{Measure, Percentile, RunView};
 
@@ -33,6 +35,29 @@ pub struct GroupTable<'a> {
     /// median.
     #[serde(skip)]
     pub displayed: Statistic,
+    /// The same rows and groups of runs, with the latencies of each group of clients, and the spread.
+    #[serde(
+        rename = "client_groups",
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "serialize_figures"
+    )]
+    pub by_clients: Option<Box<GroupTable<'a>>>,
+}
+
+#[allow(clippy::ref_option, reason = "serde asks so")]
+fn serialize_figures<S: serde::Serializer>(
+    table: &Option<Box<GroupTable>>,
+    to: S,
+) -> Result<S::Ok, S::Error> {
+    #[derive(Serialize)]
+    struct Figures<'t> {
+        metrics: &'t [Metric],
+        cells: &'t [Vec<GroupCell>],
+    }
+    table
+        .as_ref()
+        .map(|table| Figures { metrics: &table.metrics, cells: &table.cells })
+        .serialize(to)
 }
 
 impl<'a> GroupTable<'a> {
@@ -51,7 +76,10 @@ impl<'a> GroupTable<'a> {
         });
         let displayed = metric_choice::displayed_statistic(runs, measure, percentile);
         let chosen = metric_choice::for_groups(runs, measure, displayed, mix_differs);
-        let table = GroupTable::build(grouping, runs, &profiles, measure, &chosen, single_runs);
+        let mut table = GroupTable::build(grouping, runs, &profiles, measure, &chosen, single_runs);
+        if measure == Measure::Cluster {
+            table.add_client_groups(runs, &profiles, &chosen, displayed);
+        }
         GroupTable {
             displayed: if table.is_of_capacities() { Statistic::Capacity } else { displayed },
             ..table
@@ -118,7 +146,43 @@ impl<'a> GroupTable<'a> {
             cell.is_disturbed = is_disturbed;
             cell.set_judgement(judge(evidence, Policy::Report), &metrics);
         }
-        GroupTable { grouping, displayed: metrics[0].statistic, metrics, cells }
+        GroupTable { grouping, displayed: metrics[0].statistic, metrics, cells, by_clients: None }
+    }
+
+    fn add_client_groups(
+        &mut self,
+        runs: &[&RunView],
+        profiles: &[RunProfile],
+        chosen: &[ChosenMetric],
+        displayed: Statistic,
+    ) {
+        let members = self.grouping.rows.iter().flat_map(|row| &row.runs);
+        for (cell, members) in self.cells.iter_mut().flatten().zip(members) {
+            cell.clients = ClientGroups::from_repeats(&Vec::from_iter(
+                members.iter().map(|run| &runs[*run].client_groups),
+            ));
+        }
+        let groups = ClientGroups::common_groups(&Vec::from_iter(
+            self.cells.iter().flatten().map(|cell| &cell.clients),
+        ));
+        if groups.is_empty() {
+            return;
+        }
+        let chosen = metric_choice::for_client_groups(chosen, displayed, &groups);
+        let by_clients =
+            GroupTable::build(self.grouping, runs, profiles, Measure::Cluster, &chosen, None);
+        for (cells, of_groups) in self.cells.iter_mut().zip(&by_clients.cells) {
+            let Some((baseline, others)) = cells.split_first_mut() else { continue };
+            for (cell, of_groups) in others.iter_mut().zip(&of_groups[1..]) {
+                let verdicts = VerdictsByClients {
+                    of_all: &cell.judgement,
+                    of_groups: &of_groups.judgement,
+                    clients: Sides::new(&baseline.clients, &cell.clients),
+                };
+                cell.unblended = Some(verdicts.without_blended_medians());
+            }
+        }
+        self.by_clients = Some(Box::new(by_clients));
     }
 
     pub fn is_of_capacities(&self) -> bool {
@@ -127,7 +191,7 @@ impl<'a> GroupTable<'a> {
 
     /// One for each row.
     pub fn judgements_of(&self, group: usize) -> Vec<&Judgement> {
-        self.cells.iter().map(|cells| &cells[group].judgement).collect()
+        self.cells.iter().map(|cells| cells[group].shown_judgement()).collect()
     }
 }
 
@@ -189,6 +253,11 @@ pub struct GroupCell {
     /// Empty for a baseline.
     #[serde(rename = "work_difference", serialize_with = "serialize_work")]
     pub judgement: Judgement,
+    #[serde(skip)]
+    pub clients: ClientGroups,
+    /// `None` if the table has no groups of clients.
+    #[serde(skip)]
+    unblended: Option<Judgement>,
 }
 
 fn serialize_work<S: serde::Serializer>(judgement: &Judgement, to: S) -> Result<S::Ok, S::Error> {
@@ -228,6 +297,8 @@ impl GroupCell {
             failed_runs: runs.iter().filter(|run| has_mostly_failed(run)).count(),
             is_disturbed: false,
             judgement: Judgement::default(),
+            clients: ClientGroups::default(),
+            unblended: None,
         }
     }
 
@@ -241,7 +312,13 @@ impl GroupCell {
     }
 
     pub fn judged(&self, metric: &Metric) -> Option<&JudgedMetric> {
-        self.judgement.all().find(|judged| judged.estimate.metric == *metric)
+        let mut all = self.judgement.all().chain(self.unblended.iter().flat_map(Judgement::all));
+        all.find(|judged| judged.estimate.metric == *metric)
+    }
+
+    /// What a headline may state. It has no median that hides a group of clients.
+    pub fn shown_judgement(&self) -> &Judgement {
+        self.unblended.as_ref().unwrap_or(&self.judgement)
     }
 }
 
@@ -395,7 +472,13 @@ impl Estimator<'_> {
             test = self.test_capacities(groups);
         }
         let needs_samples = metric.is_tail() || test.is_none();
-        if needs_samples && !(before.has_enough_samples && after.has_enough_samples) {
+        let has_enough_samples = match &metric.clients {
+            Some(clients) if needs_samples && !metric.is_tail() => {
+                self.are_medians_apart(clients, metric, groups)
+            }
+            _ => before.has_enough_samples && after.has_enough_samples,
+        };
+        if needs_samples && !has_enough_samples {
             estimate.basis = Basis::TooFewSamples;
         } else if let Some(test) = test {
             estimate.basis = Basis::Repeats { p: test.p };
@@ -406,6 +489,29 @@ impl Estimator<'_> {
             estimate.interval = single_runs.interval_of(&estimate, groups.candidate[0]);
         }
         Some(estimate)
+    }
+
+    /// Slow clients send few requests. Those are enough if their scatter can't explain the change.
+    fn are_medians_apart(
+        &self,
+        clients: &ClientGroup,
+        metric: &Metric,
+        groups: Sides<&[usize]>,
+    ) -> bool {
+        let medians = groups.map(|runs| {
+            Vec::from_iter(runs.iter().filter_map(|run| {
+                self.runs[*run]
+                    .client_groups
+                    .sample_of(clients, metric.scope.requests())
+                    .median_among(2)
+            }))
+        });
+        let Sides { baseline, candidate } = &medians;
+        !baseline.is_empty()
+            && !candidate.is_empty()
+            && baseline
+                .iter()
+                .all(|before| candidate.iter().all(|after| before.is_apart_from(after)))
     }
 
     /// Without enough repeats, capacities differ if the confidence intervals of their searches are

@@ -64,6 +64,11 @@ impl Verdict {
         self.certainty
     }
 
+    /// Whether B is better or worse.
+    pub fn is_change(self) -> bool {
+        matches!(self.outcome, Outcome::Better | Outcome::Worse)
+    }
+
     pub fn is_comparable(self) -> bool {
         !matches!(self.outcome, Outcome::NotComparable(_))
     }
@@ -77,7 +82,7 @@ impl Verdict {
     }
 
     /// The ratio in the worst case of the load generator's error, if B is better or worse and that
-    /// error is not negligible.
+    /// error is not negligible. It never claims more than the confidence interval does.
     pub fn bound(self) -> Option<f64> {
         self.bound
     }
@@ -170,8 +175,15 @@ pub fn judge(Evidence { work, estimates, unmeasured }: Evidence, policy: Policy)
             && estimate.certainty() == Certainty::BeyondNoise
             && !estimate.looks_better()
     });
+    let objection_to_spread = find_objection_to_spread(&estimates, &work);
     let judge_one = |estimate: Estimate| {
         let mut verdict = judge_metric(&estimate, &work, policy);
+        if let Some(reason) =
+            objection_to_spread.filter(|_| estimate.metric.statistic == Statistic::Spread)
+        {
+            verdict.outcome = Outcome::NotComparable(reason);
+            verdict.excludes_regression = false;
+        }
         if has_more_failures && verdict.outcome == Outcome::Better {
             verdict.outcome = Outcome::NotComparable(Reason::Responses(ResponseClass::Errors));
             verdict.excludes_regression = false;
@@ -188,6 +200,19 @@ pub fn judge(Evidence { work, estimates, unmeasured }: Evidence, policy: Policy)
     let browser_limit = judgement.masked().find_map(|judged| judged.estimate.error.browser);
     judgement.work.browser_limit = browser_limit;
     judgement
+}
+
+/// The spread is made of the groups' reads, so it is comparable only if some of those are.
+fn find_objection_to_spread(estimates: &[Estimate], work: &WorkDifference) -> Option<Reason> {
+    let mut objection = None;
+    for estimate in estimates.iter().filter(|estimate| estimate.metric.is_of_spread()) {
+        let Outcome::NotComparable(reason) = judge_metric(estimate, work, Policy::Report).outcome
+        else {
+            return None;
+        };
+        objection = Some(reason);
+    }
+    objection
 }
 
 pub fn judge_metric(estimate: &Estimate, work: &WorkDifference, policy: Policy) -> Verdict {
@@ -218,7 +243,7 @@ pub fn judge_metric(estimate: &Estimate, work: &WorkDifference, policy: Policy) 
             && hidden_by.is_none()
             && !estimate.could_error_hide_regression(),
         bound: (has_direction && !estimate.is_error_negligible_at(estimate.cost()))
-            .then(|| estimate.worst_case().ratio),
+            .then(|| estimate.least_ratio()),
     }
 }
 
@@ -351,6 +376,16 @@ impl Estimate {
             ratio: moved(self.ratio),
             interval: self.interval.map(|ends| ends.map(moved)),
             ..self.clone()
+        }
+    }
+
+    /// The smallest change that the load generator's error and the confidence interval each allow.
+    fn least_ratio(&self) -> f64 {
+        let worst = self.worst_case().ratio;
+        match self.interval {
+            Some([low, _]) if low > 1.0 => worst.min(low),
+            Some([_, high]) if high < 1.0 => worst.max(high),
+            _ => worst,
         }
     }
 

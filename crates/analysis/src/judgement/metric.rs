@@ -6,9 +6,11 @@ use serde::Serialize;
 
 use super::failures::{are_most_requests, has_mostly_failed};
 use super::statistic::{Scope, Statistic, ValueLimit};
+use crate::run::client_groups::{ClientGroup, ClientGroups, Requests, Spread};
 use crate::run::columns::{BetterDirection, StatColumn, ValueUnit};
 use crate::run::view::{
-    CapacityFinding, Measure, OperationKind, Percentile, RunFile, RunView, StatsRow,
+    CapacityFinding, Measure, OperationKind, Percentile, PercentileVisibility, RunFile, RunView,
+    StatsRow,
 };
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -20,6 +22,9 @@ pub struct Metric {
     pub statistic: Statistic,
     #[serde(skip)]
     pub scope: Scope,
+    /// `None` for all clients.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub clients: Option<ClientGroup>,
     /// The smallest ratio that matters, minus 1.
     #[serde(skip)]
     pub margin: f64,
@@ -34,6 +39,7 @@ impl Metric {
                 (crate::run::columns::percentile_name(p), ValueUnit::Micros)
             }
             Statistic::Throughput => ("throughput".into(), ValueUnit::PerSecond),
+            Statistic::Spread => ("spread".into(), ValueUnit::Count),
             Statistic::Capacity => ("capacity".into(), ValueUnit::PerSecond),
             Statistic::Share(class) => (class.label().into(), ValueUnit::Share),
             Statistic::Failures | Statistic::Other(_) => (String::new(), ValueUnit::Count),
@@ -44,7 +50,63 @@ impl Metric {
             Scope::Kind(_) => format!("write {name}"),
             Scope::Operation(op) => format!("“{op}” {name}"),
         };
-        Metric { name, unit, statistic, scope, margin: statistic.default_margin() }
+        Metric { name, unit, statistic, scope, clients: None, margin: statistic.default_margin() }
+    }
+
+    pub fn spread() -> Metric {
+        Metric::new(Statistic::Spread, Scope::All)
+    }
+
+    /// The same latency of only these clients.
+    #[must_use]
+    pub fn for_clients(&self, group: &ClientGroup) -> Metric {
+        Metric {
+            name: format!("{} on {}", self.name, group.place),
+            clients: Some(group.clone()),
+            ..self.clone()
+        }
+    }
+
+    /// Whether it is a median of all clients, which says little if they fall into groups.
+    pub fn is_median_of_all_clients(&self) -> bool {
+        self.statistic == Statistic::Percentile(0.5) && self.clients.is_none()
+    }
+
+    /// Whether it is `whole` for a group of clients.
+    pub fn is_part_of(&self, whole: &Metric) -> bool {
+        self.clients.is_some() && self.statistic == whole.statistic && self.scope == whole.scope
+    }
+
+    /// Whether it is a group's median of reads, or of all requests if those are not split by kind.
+    pub(super) fn is_of_spread(&self) -> bool {
+        self.clients.is_some()
+            && !self.is_tail()
+            && matches!(self.scope, Scope::All | Scope::Kind(OperationKind::Read))
+    }
+
+    /// For the spread, or the percentile of a group.
+    pub(crate) fn value_by_home(&self, clients: &ClientGroups) -> Option<RunValue> {
+        let found = |value, has_enough_samples, is_approximate| RunValue {
+            value,
+            limit: ValueLimit::Exact,
+            is_approximate,
+            has_enough_samples,
+            is_of_failures: false,
+        };
+        let Statistic::Percentile(quantile) = self.statistic else {
+            let spread = Spread::find(clients.homes(), Requests::READS).ok()?;
+            return Some(found(spread.ratio, spread.reliable_ratio().is_ok(), false));
+        };
+        let sample = clients.sample_of(self.clients.as_ref()?, self.scope.requests());
+        let visibility = sample.visibility(quantile);
+        if self.is_tail() && visibility == PercentileVisibility::Hidden {
+            return None;
+        }
+        Some(found(
+            sample.quantile_us(quantile)?,
+            visibility == PercentileVisibility::Full,
+            clients.is_approximate(quantile),
+        ))
     }
 
     /// The margin as a log ratio.
@@ -117,6 +179,9 @@ impl Metric {
         };
         let found = match &self.scope {
             _ if self.statistic == Statistic::Capacity => capacity_of(run),
+            _ if self.statistic == Statistic::Spread || self.clients.is_some() => {
+                self.value_by_home(&run.client_groups).filter(|_| !has_mostly_failed(run))
+            }
             Scope::All => of_row(&run.total),
             Scope::Kind(kind) => of_row(&StatsRow {
                 cluster: run.by_kind.iter().find(|(known, _)| known == kind)?.1,
@@ -128,7 +193,7 @@ impl Metric {
     }
 }
 
-pub(super) struct RunValue {
+pub(crate) struct RunValue {
     pub value: f64,
     pub limit: ValueLimit,
     pub is_approximate: bool,

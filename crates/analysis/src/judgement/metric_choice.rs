@@ -8,6 +8,7 @@ use fwit_stats::buckets::{PercentileVisibility, percentile_visibility};
 use super::evidence::Role;
 use super::metric::{Metric, RunValue};
 use super::statistic::{LARGE_TAIL_FACTOR, Scope, Statistic};
+use crate::run::client_groups::ClientGroup;
 use crate::run::view::{Measure, OperationKind, Percentile, RunView};
 
 const MEDIAN: Statistic = Statistic::Percentile(0.5);
@@ -120,6 +121,30 @@ pub(super) fn for_groups(
         }
     }
     list.0
+}
+
+/// The medians and the `displayed` latencies of `chosen` for each group of clients, and the spread.
+pub(crate) fn for_client_groups(
+    chosen: &[ChosenMetric],
+    displayed: Statistic,
+    groups: &[ClientGroup],
+) -> Vec<ChosenMetric> {
+    let mut list = Vec::new();
+    for ChosenMetric { metric, role } in chosen.iter().filter(|choice| {
+        [MEDIAN, displayed].contains(&choice.metric.statistic)
+            && choice.metric.statistic != Statistic::Mean
+    }) {
+        let role = match metric.operation() {
+            _ if metric.is_tail() => Role::Selected,
+            Some(_) => Role::Supplementary,
+            None => *role,
+        };
+        list.extend(
+            groups.iter().map(|group| ChosenMetric { metric: metric.for_clients(group), role }),
+        );
+    }
+    list.push(ChosenMetric { metric: Metric::spread(), role: Role::Supplementary });
+    list
 }
 
 /// For the operations of an experiment, besides its primary metrics.

@@ -10,6 +10,7 @@ use super::generator_error::{GeneratorProfile, LoadGenerator};
 use super::metric::latency_step_us;
 use super::statistic::Scope;
 use super::work::{MIN_ERROR_RISE, RunResponses};
+use crate::run::client_groups::ClientGroups;
 use crate::run::view::{LatencyBreakdown, Measure, OperationKind, Percentile, RunFile, RunView};
 
 /// Libraries store it with the figures of a series.
@@ -30,6 +31,9 @@ pub struct RunProfile {
     pub(super) percentiles_by_op: BTreeMap<String, [Option<u64>; Percentile::ALL.len()]>,
     #[serde(default)]
     pub(super) steps_by_flow: BTreeMap<String, usize>,
+    /// Only if it routes its reads. Stored profiles have none.
+    #[serde(skip)]
+    pub(super) routed_clients: Option<ClientGroups>,
 }
 
 impl RunProfile {
@@ -74,6 +78,9 @@ impl RunProfile {
                 .map(|flow| (flow.name.clone(), flow.steps.len()))
                 .collect(),
             percentiles_by_op: percentiles.collect(),
+            routed_clients: (run.file.plan.routes_reads_separately()
+                && measure == Measure::Cluster)
+                .then(|| run.client_groups.clone()),
             ..RunProfile::from_metadata(&run.file)
         }
     }
@@ -94,6 +101,10 @@ impl RunProfile {
         let parts = LatencyBreakdown::from_sums(&sums);
         RunProfile {
             responses: RunResponses::of_period(run),
+            routed_clients: run
+                .plan
+                .routes_reads_separately()
+                .then(|| ClientGroups::from_run(run, false)),
             generator: GeneratorProfile::new(
                 run,
                 kind,

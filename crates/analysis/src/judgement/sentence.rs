@@ -32,10 +32,13 @@ impl Reason {
             Reason::Rounding => "the difference is within the rounding of the files",
             Reason::LowerBound => "a value is only a lower bound",
             Reason::OtherLimit => "the limits differ",
+            Reason::TwoPeaks => "reads alternate between fast and slow nodes",
         }
         .into()
     }
 }
+
+pub const UNCONFIRMED_END: &str = " (unconfirmed).";
 
 /// The end of a sentence that names these findings.
 pub fn sentence_end<'a>(mut findings: impl Iterator<Item = &'a JudgedMetric>) -> &'static str {
@@ -44,7 +47,7 @@ pub fn sentence_end<'a>(mut findings: impl Iterator<Item = &'a JudgedMetric>) ->
         judged.verdict.certainty() == Certainty::Unconfirmed
             && !judged.estimate.metric.counts_failures()
     });
-    if is_unconfirmed { " (unconfirmed)." } else { "." }
+    if is_unconfirmed { UNCONFIRMED_END } else { "." }
 }
 
 /// `names` are those of the baseline and of the other side. `place` is empty, or a part of a sweep
@@ -251,7 +254,7 @@ impl<'a> Variants<'a> {
     }
 }
 
-/// One sentence of at most 16 words, and an optional second line.
+/// One short sentence, and an optional second line.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Headline {
     pub text: String,
@@ -297,7 +300,15 @@ impl Metric {
 
     /// `reads` for their median, and otherwise its name.
     pub fn subject(&self) -> String {
+        if let Some(group) = self.clients.as_ref().filter(|_| self.is_typical_latency()) {
+            return format!(
+                "{} on {}",
+                Metric::new(self.statistic, self.scope.clone()).subject(),
+                group.place
+            );
+        }
         match &self.scope {
+            _ if self.statistic == Statistic::Spread => "reads".into(),
             Scope::Kind(OperationKind::Read) if self.is_typical_latency() => "reads".into(),
             Scope::Kind(_) if self.is_typical_latency() => "writes".into(),
             Scope::Operation(op) if self.is_typical_latency() => format!("“{op}”"),
@@ -307,8 +318,21 @@ impl Metric {
 }
 
 impl JudgedMetric {
+    /// `slower`, `lower` or `more even`.
+    pub fn comparative(&self) -> &'static str {
+        let Estimate { metric, ratio, .. } = &self.estimate;
+        match metric.statistic {
+            Statistic::Spread if *ratio < 1.0 => "more even",
+            Statistic::Spread => "less even",
+            _ => metric.unit.ratio_wording().comparative(*ratio),
+        }
+    }
+
     /// `48 % slower`. `at_least` precedes a size that is a bound.
     pub fn describe_size(&self, at_least: &str) -> String {
+        if self.estimate.metric.statistic == Statistic::Spread {
+            return self.comparative().into();
+        }
         let wording = self.estimate.metric.unit.ratio_wording();
         if let Some(ratio) = self.verdict.bound() {
             return format!("{at_least}{}", describe_ratio_rounded_down(ratio, wording));
@@ -335,6 +359,7 @@ impl JudgedMetric {
                 values.map(format_three_significant_digits);
             return format!("{} {verb} from {before} to {after}", metric.name);
         }
+        let qualifier = if metric.statistic == Statistic::Spread { "" } else { qualifier };
         format!("{} {qualifier}{}", metric.subject(), self.describe_size(AT_LEAST))
     }
 }
@@ -343,7 +368,8 @@ impl JudgedMetric {
 pub fn describe_variant(name: &str, judged: &JudgedMetric, qualifier: &str) -> String {
     let metric = &judged.estimate.metric;
     let name = capitalize_generated(name);
-    let is_overall = metric.is_typical_latency() && metric.scope == Scope::All;
+    let is_overall =
+        metric.is_typical_latency() && metric.scope == Scope::All && metric.clients.is_none();
     // “50 clients is slower” would not be English.
     let is_noun = !name.starts_with(|c: char| c.is_ascii_digit()) && !name.contains(", ");
     if is_overall && is_noun {

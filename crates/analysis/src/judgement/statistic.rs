@@ -3,6 +3,8 @@
 use fwit_plan::protocol::OperationKind;
 use serde::{Deserialize, Serialize};
 
+use crate::run::client_groups::Requests;
+
 /// Tails are noisy, so only a change by this factor is worth stating without a confidence interval.
 pub(super) const LARGE_TAIL_FACTOR: f64 = 2.0;
 
@@ -13,6 +15,8 @@ pub enum Statistic {
     Percentile(f64),
     Throughput,
     Capacity,
+    /// The highest median of reads per home node, divided by the lowest.
+    Spread,
     /// Of the requests that ended, 0 to 1.
     Share(ResponseClass),
     /// A benchmark's count or percentage of failures.
@@ -43,6 +47,14 @@ pub enum Scope {
 impl Scope {
     pub(crate) fn of_operation(op: Option<&str>) -> Scope {
         op.map_or(Scope::All, |op| Scope::Operation(op.into()))
+    }
+
+    pub fn requests(&self) -> Requests<'_> {
+        match self {
+            Scope::All => Requests::All,
+            Scope::Kind(kind) => Requests::Kind(*kind),
+            Scope::Operation(op) => Requests::Operation(op),
+        }
     }
 
     pub(super) fn operation(&self) -> Option<&str> {

@@ -1,7 +1,7 @@
 //! Finds the latency groups of a run, from its file or from other data with a mean per client, and
 //! computes their view. The statistical tests are in `fwit_stats::latency_groups`.
 //!
-//! Known labels are considered first, then the requests' histograms, then the clients' means. If
+//! Groups by home node are taken as they are. Otherwise, known labels are considered first, then the requests' histograms, then the clients' means. If
 //! there is only one group, the text says so and why.
 
 mod descriptions;
@@ -32,6 +32,7 @@ use self::descriptions::{
     describe_operation_grouping,
 };
 use self::view::{FOLLOWER_ROLE, LEADER_ROLE, NODE_LABEL, REDIRECT_LABEL, ROLE_LABEL};
+use super::client_groups::{ClientGroups, Requests};
 
 pub use self::view::{
     BimodalSplit, GroupMeanLatency, GroupingEvidence, LabelValueLatency, LatencyByRequestLabel,
@@ -57,6 +58,8 @@ struct LatencyGroupInput {
     requests: Vec<OperationLatencies>,
     /// The clock's resolution, µs; 0 if it is finer than that of the histograms.
     clock_resolution_us: f64,
+    /// `None` if the home nodes are unknown, or explain nothing.
+    by_home: Option<ClientSplit>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -69,13 +72,36 @@ struct OperationLatencies {
 }
 
 /// Finds the latency groups of a run file.
-pub(super) fn latency_groups_of_run(file: &RunFile) -> LatencyGroupsView {
-    find_latency_groups(&grouping_input_from_run(file))
+pub(super) fn latency_groups_of_run(file: &RunFile, by_home: &ClientGroups) -> LatencyGroupsView {
+    find_latency_groups(&LatencyGroupInput {
+        by_home: split_by_home(file, by_home),
+        ..grouping_input_from_run(file)
+    })
+}
+
+fn split_by_home(file: &RunFile, by_home: &ClientGroups) -> Option<ClientSplit> {
+    let kind = by_home.dividing_kind()?;
+    let members = by_home.groups_of(Requests::Kind(kind)).iter().map(|group| {
+        Vec::from_iter(
+            (0..file.clients.len())
+                .filter(|client| group.homes.contains(&file.clients[*client].home)),
+        )
+    });
+    let groups = Vec::from_iter(members);
+    let operations = if kind == OperationKind::Read { "reads" } else { "writes" };
+    groups.iter().all(|group| !group.is_empty()).then_some(ClientSplit { operations, groups })
 }
 
 /// Finds the latency groups in any data.
 fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
-    let (split, evidence) = split_clients(&input.clients);
+    let (searched, mut evidence) = split_clients(&input.clients);
+    if let Some(split) = &input.by_home {
+        // The tests of the clients' means need more requests, and may have missed these groups.
+        evidence.retain(|tested| {
+            tested.operations != split.operations || tested.groups as usize == split.groups.len()
+        });
+    }
+    let split = input.by_home.clone().or(searched);
     let all_clients = 0..input.clients.len();
     let members = match &split {
         Some(split) => split.groups.clone(),
@@ -121,6 +147,7 @@ fn grouping_input_from_run(file: &RunFile) -> LatencyGroupInput {
         requests: requests.collect(),
         clock_resolution_us: parse_clock_resolution_us(clock_step),
         roles,
+        by_home: None,
     }
 }
 
@@ -208,6 +235,7 @@ fn parse_clock_resolution_us(text: &str) -> f64 {
 }
 
 /// Several groups of clients, and the operations whose means separate them.
+#[derive(Clone, Debug, PartialEq)]
 struct ClientSplit {
     /// As in [`GroupingEvidence::operations`].
     operations: &'static str,

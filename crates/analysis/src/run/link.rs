@@ -23,7 +23,8 @@ use serde_json::Value;
 
 use self::compact::{CompactHistograms, choose_cell_boundaries};
 use self::omissions::{
-    NOT_IN_COMPARISONS, OMISSION_ORDER, OMITTED_RESOLUTION_LABEL, OmittableData, SUMMARY_OMISSION,
+    HOME_DETAILS_OMISSION, NOT_IN_COMPARISONS, OMISSION_ORDER, OMITTED_RESOLUTION_LABEL,
+    OmittableData, SUMMARY_OMISSION,
 };
 use super::intervals::PerSecondLatencies;
 use super::select::{RunSelection, extract_selection};
@@ -42,6 +43,7 @@ const COARSE_CELLS_PER_DECADE: u32 = 20;
 pub fn encode_run_link(file: &RunFile, options: &LinkOptions) -> Result<String, LinkError> {
     let view = summary::build_run_view(file);
     let mut run = file.clone();
+    run.homes = view.client_groups.homes().to_vec();
     run.shared_view = collect_shared_view(file, options);
     strip_undisplayed_data(&mut run);
     note_omission(&mut run, OMITTED_RESOLUTION_LABEL);
@@ -53,6 +55,7 @@ pub fn encode_run_link(file: &RunFile, options: &LinkOptions) -> Result<String, 
     }
     if options.is_summary {
         omit(&mut run, &SUMMARY_OMISSION, options);
+        omit(&mut run, &HOME_DETAILS_OMISSION, options);
     }
 
     if let Some(link) = encode_if_it_fits(&run, &view, options)? {

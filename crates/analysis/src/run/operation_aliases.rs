@@ -37,6 +37,9 @@ pub fn rename_operations(file: &mut RunFile, aliases: &OperationAliases) {
             .chain(file.counts.iter_mut().map(|entry| &mut entry.op))
             .chain(file.latency.iter_mut().map(|entry| &mut entry.op))
             .chain(file.censored.iter_mut().map(|entry| &mut entry.op))
+            .chain(
+                file.homes.iter_mut().flat_map(|home| &mut home.latency).map(|entry| &mut entry.op),
+            )
             .chain(file.parts.iter_mut().map(|entry| &mut entry.op))
             .chain(file.errors.iter_mut().map(|entry| &mut entry.op))
             .chain(file.reported.iter_mut().filter_map(|entry| entry.op.as_mut()))

@@ -16,6 +16,7 @@ use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
+use super::client_groups::{ClientGroups, read_homes};
 use super::measured_seconds::{end_of_series_s, first_measured_second};
 use super::operation_aliases::{OperationAliases, applicable_aliases, rename_operations};
 use super::summary;
@@ -59,6 +60,10 @@ fn extract_selection_with_view(
     part.series.seconds = seconds;
     view.by_op.retain(|row| row.issued > 0);
     view.by_node.retain(|row| row.issued > 0);
+    if selection.is_whole_run() {
+        // An older file's groups need its clients, which a part lacks.
+        view.client_groups = ClientGroups::from_run(file, view.is_steady());
+    }
     if let Some((from, to)) = counted_seconds(file, selection) {
         view.by_node = node_rows_for_time_range(file, selection, from, to);
     }
@@ -93,6 +98,12 @@ pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
         if ops.is_some() {
             second.parts.fill(0);
         }
+    }
+    // Latencies by home node are split neither by time nor by the first hop.
+    let has_homes = selection.seconds.is_none() && selection.nodes.is_empty();
+    part.homes = has_homes.then(|| read_homes(file)).flatten().unwrap_or_default();
+    for home in &mut part.homes {
+        home.latency.retain(|latency| selection.includes_operation(&latency.op, latency.kind));
     }
     match counted_seconds(file, selection) {
         Some((from, to)) => restrict_to_time_range(&mut part, from, to),

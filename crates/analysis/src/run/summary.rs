@@ -17,8 +17,9 @@ use super::heat_map::{self, build_log_histogram};
 use super::selection::RunSelection;
 use super::time_buckets::{BucketGrid, build_time_buckets};
 use super::view::{
-    ClientOpStats, LatencyBreakdown, LatencyPercentileCurve, LatencySummary, LogHistogram, Measure,
-    OpSeries, PerSecondView, RunView, StatsRow, VirtualClientView,
+    ClientGroups, ClientOpStats, KindDistribution, LatencyBreakdown, LatencyPercentileCurve,
+    LatencySummary, LogHistogram, Measure, OpSeries, PerSecondView, RunView, StatsRow,
+    VirtualClientView,
 };
 
 pub(super) use super::row_figures::rate_per_second;
@@ -38,6 +39,7 @@ pub fn build_run_view(file: &RunFile) -> RunView {
         by_op_node: cells.filter(|row| row.issued > 0).collect(),
         op_seconds: series_by_operation(file, used),
         histograms: build_log_histograms(&measured, used),
+        distributions_by_kind: build_kind_distributions(&measured, &view),
         heat: heat_map::build_heat_map(file, &times),
         ..view
     };
@@ -65,6 +67,7 @@ pub(super) fn build_compared_view(file: &RunFile) -> RunView {
     let measured = Measurements::from_run(file);
     let (mut view, _) = build_overview(file, &measured, &Measure::ALL);
     view.histograms = build_log_histograms(&measured, &[]);
+    view.distributions_by_kind = build_kind_distributions(&measured, &view);
     [view.cluster_curves, view.response_curves] = [Measure::Cluster, Measure::Response]
         .map(|measure| percentile_curves(file, &measured, measure, &[], &[]));
     super::exact_figures::apply_exact_figures(file, &mut view);
@@ -101,9 +104,13 @@ fn build_overview(
     // Otherwise the figures of reads and writes would be guesses.
     let has_kinds =
         !file.operations.iter().any(|op| op.is_kind_unknown && file.totals.contains_key(&op.name));
-    let view = RunView {
+    let mut view = RunView {
+        reads_by_node: nodes
+            .iter()
+            .map(|node| summarize_operation_kind(measured, &used, OperationKind::Read, Some(node)))
+            .collect(),
         by_kind: [OperationKind::Read, OperationKind::Write]
-            .map(|kind| (kind, summarize_operation_kind(measured, &used, kind)))
+            .map(|kind| (kind, summarize_operation_kind(measured, &used, kind, None)))
             .into_iter()
             .filter(|(_, summary)| has_kinds && summary.count_including_censored() > 0)
             .collect(),
@@ -126,12 +133,14 @@ fn build_overview(
         common_page: crate::checks::describe_common_page(file),
         inconclusive_reason: super::useless_responses::describe_useless_operation(file),
         clients: build_client_views(file, &used),
-        latency_groups: super::latency_groups::latency_groups_of_run(file),
+
         event_impacts: super::event_impact::compute_event_impacts(file),
         ops: used,
         warnings: list_count_warnings(file),
         ..RunView::new(file_for_view(file))
     };
+    view.client_groups = ClientGroups::from_run(file, view.is_steady());
+    view.latency_groups = super::latency_groups::latency_groups_of_run(file, &view.client_groups);
     (view, times)
 }
 
@@ -230,8 +239,11 @@ fn summarize_operation_kind(
     measured: &Measurements,
     ops: &[(String, OperationKind)],
     kind: OperationKind,
+    node: Option<&str>,
 ) -> LatencySummary {
-    let is_selected = |op: &str, _: &str| ops.contains(&(op.to_string(), kind));
+    let is_selected = |op: &str, first: &str| {
+        node.is_none_or(|node| node == first) && ops.contains(&(op.to_string(), kind))
+    };
     summarize_with_censored(
         &measured.success_latency_histogram(Measure::Cluster, &is_selected),
         &measured.censored_histogram(Measure::Cluster, &is_selected),
@@ -317,6 +329,24 @@ fn percentile_curves(
         .chain(nodes.iter().map(|node| curve(None, Some(node))))
         .filter(|c| c.count > 0)
         .collect()
+}
+
+fn build_kind_distributions(measured: &Measurements, view: &RunView) -> Vec<KindDistribution> {
+    if view.by_kind.len() < 2 {
+        return Vec::new();
+    }
+    let distribution = |&(kind, _): &(OperationKind, LatencySummary)| {
+        let is_selected = |op: &str, _: &str| view.ops.contains(&(op.to_string(), kind));
+        let latencies = measured.success_latency_histogram(Measure::Cluster, &is_selected);
+        let curve = LatencyPercentileCurve {
+            op: None,
+            node: None,
+            count: latencies.len(),
+            points: quantile_curve(&latencies),
+        };
+        KindDistribution { kind, histogram: build_log_histogram(None, &latencies), curve }
+    };
+    view.by_kind.iter().map(distribution).collect()
 }
 
 fn build_log_histograms(

@@ -4,9 +4,11 @@ use fwit_plan::plan::Threshold;
 use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_run_file::format::HomeRecord;
 use fwit_run_file::health::{HealthVerdict, ThresholdResult};
 use fwit_run_file::text_format::format_integer;
 
+use super::client_groups::{MissingSpread, Requests, Spread};
 use super::view::{
     Measure, Percentile, PercentileVisibility, RunView, StatsRow, SubscriberResults,
     percentile_visibility,
@@ -18,6 +20,7 @@ pub struct ThresholdInput<'a> {
     pub total: &'a StatsRow,
     pub by_op: &'a [StatsRow],
     pub flows: &'a [StatsRow],
+    pub homes: &'a [HomeRecord],
     pub events: &'a SubscriberResults,
     pub health: HealthVerdict,
     /// The time that was measured so far, s.
@@ -38,6 +41,7 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
             total: &run.total,
             by_op: &run.by_op,
             flows: &run.flows,
+            homes: run.client_groups.homes(),
             events: &run.file.subscribers,
             health: run.file.health.verdict,
             measured_s: run.file.window.measured_s,
@@ -60,7 +64,7 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         return ThresholdResult {
             text: threshold.text.clone(),
             value: None,
-            value_text: describe_missing_value(metric).into(),
+            value_text: describe_missing_value(threshold, &input),
             pass: None,
             stopped: false,
         };
@@ -90,14 +94,34 @@ fn would_fail_if_higher(threshold: &Threshold, value: f64) -> bool {
     passes(threshold, value) && !passes(threshold, f64::MAX)
 }
 
-fn describe_missing_value(metric: ThresholdMetric) -> &'static str {
-    if metric.is_event_metric() {
-        "no result yet, or no event was published while a subscriber listened"
-    } else if metric == ThresholdMetric::Outage {
-        "no write was attempted"
-    } else {
-        "too few requests to say"
-    }
+fn describe_missing_value(threshold: &Threshold, input: &ThresholdInput) -> String {
+    let text = match threshold.metric {
+        metric if metric.is_event_metric() => {
+            "no result yet, or no event was published while a subscriber listened"
+        }
+        ThresholdMetric::Outage => "no write was attempted",
+        ThresholdMetric::Spread => match read_spread(threshold, input) {
+            Err(MissingSpread::OneNode) => "it needs clients on two or more nodes",
+            Err(MissingSpread::TooFewAt(node)) => {
+                return format!("the clients of {node} had too few responses");
+            }
+            Err(MissingSpread::UnstableMedians) => {
+                "the latencies of each node's clients vary too much to compare their medians"
+            }
+            _ if threshold.op.is_none() => "no read succeeded. For a write, use OPERATION.spread",
+            _ => "too few requests to say",
+        },
+        _ => "too few requests to say",
+    };
+    text.into()
+}
+
+fn read_spread<'a>(
+    threshold: &Threshold,
+    input: &ThresholdInput<'a>,
+) -> Result<f64, MissingSpread<'a>> {
+    let requests = threshold.op.as_deref().map_or(Requests::READS, Requests::Operation);
+    Spread::find(input.homes, requests)?.reliable_ratio()
 }
 
 /// Minimum measured time to evaluate a rate, s.
@@ -131,6 +155,7 @@ impl Reading {
                 format!("{}%", format_three_significant_digits(100.0 * value))
             }
             ThresholdMetric::Rate => format!("{}/s", format_three_significant_digits(value)),
+            ThresholdMetric::Spread => format!("{}×", format_three_significant_digits(value)),
             ThresholdMetric::Health => health.name().to_string(),
         };
         match self {
@@ -157,6 +182,7 @@ fn read_metric(threshold: &Threshold, row: &StatsRow, input: &ThresholdInput) ->
         }
         ThresholdMetric::LostEvents => (expected_events > 0.0).then_some(lost),
         ThresholdMetric::LostEventShare => (expected_events > 0.0).then(|| lost / expected_events),
+        ThresholdMetric::Spread => read_spread(threshold, input).ok(),
         ThresholdMetric::Outage => input.longest_outage.map(|outage| outage.0 as f64),
     };
     match value {
@@ -257,7 +283,9 @@ fn find_reservation(
     }
     let could_fail = would_fail_if_higher(threshold, reading.value());
     match threshold.metric {
-        ThresholdMetric::Latency(..) if could_fail && input.has_unsent_load => {
+        ThresholdMetric::Latency(..) | ThresholdMetric::Spread
+            if could_fail && input.has_unsent_load =>
+        {
             Some(Reservation::UnsentLoad)
         }
         ThresholdMetric::Latency(Measure::Service, stat) if passes(threshold, reading.value()) => {
@@ -315,6 +343,7 @@ mod tests {
             let r = evaluate_threshold(
                 &t,
                 ThresholdInput {
+                    homes: &[],
                     has_unsent_load: false,
                     is_final: false,
                     longest_outage: None,
@@ -354,6 +383,7 @@ mod tests {
             let found = evaluate_threshold(
                 &t,
                 ThresholdInput {
+                    homes: &[],
                     has_unsent_load: false,
                     is_final: false,
                     longest_outage: None,

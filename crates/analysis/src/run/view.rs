@@ -15,6 +15,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use super::fault_phases::FaultPhases;
 use super::intervals::view::RunIntervalEstimates;
 
+pub use super::client_groups::ClientGroups;
 pub use super::event_impact::{EventImpact, ThroughputRecovery, TimeRangeStats};
 pub use super::latency_groups::view::LatencyGroupsView;
 pub use super::outages::Outage;
@@ -86,6 +87,9 @@ pub struct RunView {
     pub response_curves: Vec<LatencyPercentileCurve>,
     /// Histograms of latencies at the cluster: all, each operation.
     pub histograms: Vec<LogHistogram>,
+    /// Empty unless the run has both reads and writes.
+    #[serde(default)]
+    pub distributions_by_kind: Vec<KindDistribution>,
     /// Latencies at the cluster over time.
     pub heat: LatencyHeatMap,
     /// Warnings to show before all numbers, one sentence each.
@@ -97,6 +101,11 @@ pub struct RunView {
     #[serde(default)]
     pub common_page: Option<String>,
     pub clients: Vec<VirtualClientView>,
+    #[serde(default)]
+    pub client_groups: ClientGroups,
+    /// The cluster latencies of the reads that went to each of the file's nodes first.
+    #[serde(default)]
+    pub reads_by_node: Vec<LatencySummary>,
     /// Latency groups of clients and of requests.
     pub latency_groups: LatencyGroupsView,
     /// The events, elections included, with the numbers before, during and after.
@@ -126,6 +135,17 @@ impl RunView {
 
     pub fn op_names(&self) -> Vec<&str> {
         self.ops.iter().map(|(name, _)| name.as_str()).collect()
+    }
+
+    /// Whether figures of the whole run are typical of each client's requests.
+    pub fn is_steady(&self) -> bool {
+        /// From this share of errors on, the successful requests are not representative.
+        const MAX_ERROR_SHARE: f64 = 0.01;
+        self.outages.is_empty()
+            && self.total.error_share() < MAX_ERROR_SHARE
+            && self.file.capacity.is_none()
+            && self.file.plan.load.stages.is_empty()
+            && self.file.leadership.iter().all(|history| history.elections().is_empty())
     }
 
     /// Whether leader stickiness was on.
@@ -377,6 +397,14 @@ pub struct LatencyPercentileCurve {
     pub count: u64,
     /// `(percentile 0..1, value µs)`, both rising.
     pub points: Vec<(f64, u64)>,
+}
+
+/// The cluster latencies of reads, or of writes.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct KindDistribution {
+    pub kind: OperationKind,
+    pub histogram: LogHistogram,
+    pub curve: LatencyPercentileCurve,
 }
 
 /// One latency's histogram in bins of equal width on a log axis.

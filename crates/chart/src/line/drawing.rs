@@ -227,7 +227,7 @@ impl DrawnLine {
     }
 }
 
-/// A name in one row, or in two if it is too wide and has a comma.
+/// A name in one row, or in two if it is too wide and has a comma, or words that fit into two.
 fn wrap<'a>(
     name: &'a str,
     max_width: f64,
@@ -238,6 +238,13 @@ fn wrap<'a>(
     let is_too_wide = may_wrap && measure(name, TextSize::Strong) > max_width;
     match name.rfind(SEPARATOR).filter(|_| is_too_wide) {
         Some(comma) => vec![&name[..=comma], &name[comma + SEPARATOR.len()..]],
+        None if is_too_wide => {
+            let mut splits =
+                name.rmatch_indices(' ').map(|(space, _)| vec![&name[..space], &name[space + 1..]]);
+            splits
+                .find(|rows| rows.iter().all(|row| measure(row, TextSize::Strong) <= max_width))
+                .unwrap_or(vec![name])
+        }
         None => vec![name],
     }
 }

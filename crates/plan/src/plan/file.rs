@@ -146,7 +146,9 @@ impl PlanFile {
     /// version 5 keys and rows per client, admin addresses, and protocols of version 4;
     /// version 6 protocols of version 5.
     pub fn min_format_version(&self) -> u32 {
-        let without_switches = if self.has_protocol_newer_than(FLOWS_VERSION) {
+        let without_switches = if self.has_protocol_newer_than(FLOWS_VERSION)
+            || self.threshold_metrics().any(|metric| metric == ThresholdMetric::Spread)
+        {
             6
         } else if self.needs_identities_version() {
             IDENTITIES_PLAN_VERSION
@@ -181,9 +183,12 @@ impl PlanFile {
         self.cluster.custom.as_ref().is_some_and(|protocol| protocol.version > version)
     }
 
-    /// The metrics of the valid thresholds that name no operation.
+    /// The metrics of the valid thresholds, whichever operation they name.
     fn threshold_metrics(&self) -> impl Iterator<Item = ThresholdMetric> {
-        self.thresholds.iter().filter_map(|text| Some(parse_threshold(text, &[]).ok()?.metric))
+        self.thresholds.iter().filter_map(|text| {
+            let operation = text.trim().split('.').next()?;
+            Some(parse_threshold(text, &[operation]).ok()?.metric)
+        })
     }
 }
 

@@ -144,6 +144,18 @@ impl Plan {
         self.switches.send_to_leader &= !self.switches.disable_leader_stickiness;
         self.switches.read_from = None;
         let label = stickiness_label(!self.switches.disable_leader_stickiness);
+        self.with_routing_label(label)
+    }
+
+    /// The plan with this routing, and a name that says so.
+    #[must_use]
+    pub fn with_read_routing(mut self, routing: ReadRouting) -> Plan {
+        self.switches.disable_leader_stickiness = false;
+        self.switches.read_from = Some(routing);
+        self.with_routing_label(routing.label())
+    }
+
+    fn with_routing_label(mut self, label: &str) -> Plan {
         let mut parts: Vec<&str> = self.name.split(", ").collect();
         match parts.iter_mut().find(|part| is_stickiness_label(part)) {
             Some(part) => *part = label,
@@ -180,7 +192,7 @@ fn stickiness_label(is_sticky: bool) -> &'static str {
     if is_sticky { "sticky" } else { "not sticky" }
 }
 
-fn is_stickiness_label(part: &str) -> bool {
+pub fn is_stickiness_label(part: &str) -> bool {
     [true, false].map(stickiness_label).contains(&part)
         || ReadRouting::ALL.map(ReadRouting::label).contains(&part)
 }

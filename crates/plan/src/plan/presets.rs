@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use fwit_quantities::units::Micros;
 
-use super::sim::LOSES_VALUES_PRESET;
+use super::sim::{LOSES_VALUES_PRESET, SATURATED_LEADER_PRESET};
 use super::{
     BaseUrl, ClusterConfig, KeyDistribution, KeyValueConfig, LoadConfig, LoadModel, NodeConfig,
     Plan, SimCluster, preset_sim_cluster,
@@ -131,6 +131,10 @@ pub fn preset_plan(name: &str) -> Option<Plan> {
     if name == LOSES_VALUES_PRESET {
         demonstrate_verification(&mut plan);
     }
+    if name == SATURATED_LEADER_PRESET {
+        demonstrate_stickiness(&mut plan);
+        plan = plan.with_generated_name_if_unnamed();
+    }
     if name == KEY_PER_CLIENT_PRESET {
         plan.cluster.protocol = crate::protocol::with_key_per_client(&plan.cluster.protocol)?;
         plan.keys.space *= plan.load.clients;
@@ -194,6 +198,21 @@ fn base_plan(preset: PlanPreset, cluster: ClusterConfig) -> Plan {
         data: BTreeMap::new(),
         thresholds: Vec::new(),
         chaos: Vec::new(),
+    }
+}
+
+/// Few clients, so that each has its dot, and enough reads for followers to relieve the leader. Slow
+/// nodes can read back and delete its few keys in seconds.
+pub fn demonstrate_stickiness(plan: &mut Plan) {
+    plan.load.clients = 12;
+    plan.keys.space = 40;
+    plan.subscribers = 0;
+    for (op, weight) in &mut plan.mix {
+        *weight = match op.as_str() {
+            "set" => 3,
+            "get" => 2,
+            _ => 0,
+        };
     }
 }
 

@@ -472,7 +472,7 @@ pub struct SimPreset {
 }
 
 /// All presets. New visitors get the first one.
-pub const SIM_PRESETS: [SimPreset; 5] = [
+pub const SIM_PRESETS: [SimPreset; 6] = [
     SimPreset {
         name: THREE_REGIONS_PRESET,
         description: "Two followers near the clients, the leader far away: local reads are fast, \
@@ -498,10 +498,15 @@ pub const SIM_PRESETS: [SimPreset; 5] = [
         description: "The leader shows writes too early and a node crashes every 20 seconds: values that \
                 clients have read are gone. See what “Check correctness” finds.",
     },
+    SimPreset {
+        name: SATURATED_LEADER_PRESET,
+        description: "Twelve clients and three slow nodes: stickiness evens out the reads, but costs throughput.",
+    },
 ];
 
 const THREE_REGIONS_PRESET: &str = "three regions";
 const BUSY_LEADER_PRESET: &str = "busy leader";
+pub(super) const SATURATED_LEADER_PRESET: &str = "saturated leader";
 const DRIFTING_PRESET: &str = "drifting";
 const NO_DIFFERENCE_PRESET: &str = "no difference";
 /// The cluster that is not linearizable.
@@ -522,6 +527,7 @@ pub fn preset_sim_cluster(name: &str) -> Option<SimCluster> {
             ..shared_parameters()
         },
         LOSES_VALUES_PRESET => loses_values(),
+        SATURATED_LEADER_PRESET => saturated_leader(),
         _ => return None,
     };
     Some(cluster)
@@ -551,6 +557,19 @@ fn busy_leader() -> SimCluster {
         between: round_trip(2.0, 0.5),
         fsync: lognormal(2.0, 0.5),
         ..shared_parameters()
+    }
+}
+
+fn saturated_leader() -> SimCluster {
+    let slow_node = |name: &str, round_trip_ms| SimNode {
+        read: lognormal(20.0, 0.2),
+        write: lognormal(20.0, 0.2),
+        ..node(name, round_trip(round_trip_ms, 2.0))
+    };
+    SimCluster {
+        nodes: vec![slow_node("n1", 30.0), slow_node("n2", 20.0), slow_node("n3", 20.0)],
+        between: round_trip(50.0, 5.0),
+        ..SimCluster::default()
     }
 }
 

@@ -1,5 +1,5 @@
 //! Thresholds: `get.service.p95 < 50ms`, `errors < 0.1%`, `rate > 200/s`, `events.lost = 0`,
-//! `outage < 2s`, `health = healthy`.
+//! `outage < 2s`, `spread < 1.5`, `health = healthy`.
 //!
 //! The form is `[abort:] [OPERATION.]MEASURE.STATISTIC SIGN VALUE`. The operation may be `all`, or
 //! be left out, and so may the measure `cluster`. With `abort:`, the run ends when the threshold is
@@ -20,7 +20,7 @@ pub struct Threshold {
     /// The metric that is compared with the limit.
     pub metric: ThresholdMetric,
     pub operator: ComparisonOperator,
-    /// The limit: µs, a fraction (0 to 1), a count, successful requests per second, or 0, 1, 2 for
+    /// The limit: µs, a fraction (0 to 1), a count, a ratio, successful requests per second, or 0, 1, 2 for
     /// `healthy`, `doubtful`, `client-limited`.
     pub limit: f64,
 }
@@ -42,6 +42,8 @@ pub enum ThresholdMetric {
     LostEventShare,
     /// The longest time during which writes were attempted and none was acknowledged, µs.
     Outage,
+    /// The highest median of reads per home node, divided by the lowest.
+    Spread,
 }
 
 impl ThresholdMetric {
@@ -127,6 +129,10 @@ pub fn parse_threshold(text: &str, ops: &[&str]) -> Result<Threshold, ThresholdE
         parse_operation_and_metric(left, ops).map_err(|(part, reason)| error_at(part, reason))?;
     if abort && metric.is_event_metric() {
         let reason = "an event is only known to be lost after the load: remove “abort:”";
+        return Err(error_at(text, reason.into()));
+    }
+    if abort && metric == ThresholdMetric::Spread {
+        let reason = "the spread is only decided after the load: remove “abort:”";
         return Err(error_at(text, reason.into()));
     }
     let metric = match metric {
@@ -232,12 +238,13 @@ fn parse_metric(text: &str) -> Result<ThresholdMetric, String> {
         "rate" => return Ok(ThresholdMetric::Rate),
         "health" => return Ok(ThresholdMetric::Health),
         "outage" => return Ok(ThresholdMetric::Outage),
+        "spread" => return Ok(ThresholdMetric::Spread),
         _ => {}
     }
     let (measure, stat) = text.split_once('.').unwrap_or((text, ""));
     let Some(measure) = Measure::ALL.into_iter().find(|m| m.name() == measure) else {
         return Err(format!(
-            "“{text}” is not known: write p95 (or service.p95, wait.p95, response.p95, first_byte.p95), errors, rate, outage, events.lost or health, as in p95 < 200ms, errors < 1% or rate > 100"
+            "“{text}” is not known: write p95 (or service.p95, wait.p95, response.p95, first_byte.p95), errors, rate, spread, outage, events.lost or health, as in p95 < 200ms, errors < 1% or rate > 100"
         ));
     };
     let stat = match stat {
@@ -282,6 +289,11 @@ fn parse_limit(metric: ThresholdMetric, text: &str) -> Result<f64, String> {
         .ok_or_else(|| format!("“{text}” is not a share: write a number and %, such as 0.1%")),
         ThresholdMetric::Rate => number(text.strip_suffix("/s").unwrap_or(text))
             .ok_or_else(|| format!("“{text}” is not a rate: write a number and /s, such as 200/s")),
+        ThresholdMetric::Spread => {
+            number(text.trim_end_matches(['x', '×'])).filter(|ratio| *ratio >= 1.0).ok_or_else(
+                || format!("“{text}” is not a spread: write a ratio of 1 or more, such as 1.5"),
+            )
+        }
         ThresholdMetric::Health => {
             HEALTH_LEVELS.iter().position(|v| *v == text).map(|i| i as f64).ok_or_else(|| {
                 format!("“{text}” is not a verdict: choose {}", HEALTH_LEVELS.join(", "))

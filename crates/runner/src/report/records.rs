@@ -18,7 +18,7 @@ use fwit_plan::plan::LoadModel;
 use fwit_quantities::sample::HttpVersion;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{
-    ClientOperationStats, ClientRecord, ConcurrencyStats, FlowSecondStats, NodeRecord,
+    ClientOperationStats, ClientRecord, ConcurrencyStats, FlowSecondStats, HomeRecord, NodeRecord,
     PerSecondRecord,
 };
 use fwit_run_file::histogram_codec::round_to_three_decimals;
@@ -152,15 +152,28 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
 
     /// Clients beyond the plan are included only if the user added them.
     pub(super) fn client_records(&self, recorder: &Recorder) -> Vec<ClientRecord> {
+        self.reported_clients(recorder)
+            .map(|(client, tally)| client_record(client, tally, recorder.measurements()))
+            .collect()
+    }
+
+    pub(super) fn home_records(&self, recorder: &Recorder) -> Vec<HomeRecord> {
+        let numbers = self.reported_clients(recorder).map(|(client, _)| client.number);
+        recorder.homes.to_records(numbers, &recorder.measurements().nodes)
+    }
+
+    fn reported_clients<'r>(
+        &'r self,
+        recorder: &'r Recorder,
+    ) -> impl Iterator<Item = (&'r VirtualClient<T, C>, &'r ClientTally)> {
         let planned = self.run.shared.plan.load.clients;
-        let mut records = Vec::new();
-        for (client, tally) in self.run.clients.iter().zip(recorder.client_tallies()) {
-            let has_requests = tally.errors > 0 || tally.ops.iter().any(|op| op.count() > 0);
-            if client.number < planned || has_requests {
-                records.push(client_record(client, tally, recorder.measurements()));
-            }
-        }
-        records
+        self.run.clients.iter().map(|client| &**client).zip(recorder.client_tallies()).filter(
+            move |(client, tally)| {
+                client.number < planned
+                    || tally.errors > 0
+                    || tally.ops.iter().any(|op| op.count() > 0)
+            },
+        )
     }
 
     /// The run file's entry for one second.

@@ -3,12 +3,15 @@
 
 use std::collections::BTreeMap;
 
+use fwit_analysis::judgement::Scope;
+use fwit_analysis::run::client_groups::Requests;
 use fwit_analysis::run::intervals::{
     ComparisonIntervals, INTERVAL_QUANTILES, RunIntervalEstimates,
 };
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{
-    LatencyPercentileCurve, LogHistogram, Measure, OperationKind, RunView, VirtualClientView,
+    KindDistribution, LatencyPercentileCurve, LogHistogram, Measure, OperationKind, RunView,
+    VirtualClientView,
 };
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
@@ -20,33 +23,20 @@ use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank
 use fwit_chart::scene::DashPattern;
 use fwit_chart::strip::{StripChart, StripClient, StripClientGroup, StripRow};
 
+use super::client_groups::client_mean_us;
 use super::measure::{time_series_measure, title_with_measure};
 use super::time_series::without_partial_last_second;
 use super::timeline_marks::TimelineMarks;
 use super::{OptionalChart, some_chart};
 use crate::comparison::compared_runs::RunStyle;
 use crate::filter_names::OPERATION_KINDS;
+use crate::run::api::is_api;
 
 struct ChartedClient<'a> {
     /// The index of its run's style among the distinct styles.
     group: usize,
     run: &'a RunView,
     client: &'a VirtualClientView,
-}
-
-impl ChartedClient<'_> {
-    /// Over its selected operations of this kind. NaN if it has no successful request.
-    fn mean_us(&self, kind: OperationKind, selection: &RunSelection) -> f64 {
-        let mut sum_us = 0.0;
-        let mut count = 0.0;
-        for ((name, op_kind), op) in self.run.ops.iter().zip(&self.client.ops) {
-            if *op_kind == kind && selection.includes_operation(name, kind) {
-                sum_us += op.mean_us * op.count as f64;
-                count += op.count as f64;
-            }
-        }
-        if count > 0.0 { sum_us / count } else { f64::NAN }
-    }
 }
 
 /// One dot per client at its mean latency, with a row for each run's reads and one for its writes.
@@ -97,7 +87,12 @@ fn client_rows(
     for (kind, kind_name) in OPERATION_KINDS {
         for (group, style) in groups.iter().enumerate() {
             let mean_us = |client: &ChartedClient| {
-                if client.group == group { client.mean_us(kind, selection) } else { f64::NAN }
+                if client.group == group {
+                    client_mean_us(client.run, client.client, Requests::Kind(kind), selection)
+                        .unwrap_or(f64::NAN)
+                } else {
+                    f64::NAN
+                }
             };
             let means: Vec<f64> = clients.iter().map(mean_us).collect();
             if !means.iter().any(|mean| mean.is_finite()) {
@@ -249,14 +244,18 @@ pub(crate) fn comparison_percentile_chart(
     styles: &[RunStyle],
     measure: Measure,
     intervals: Option<&ComparisonIntervals>,
+    kind: Option<OperationKind>,
 ) -> Result<OptionalChart, ChartError> {
     let intervals = intervals.filter(|c| c.measure == time_series_measure(measure));
-    let spreads = intervals.and_then(|c| c.for_operation(None));
+    let spreads = intervals.and_then(|all| {
+        all.scopes.iter().find(|known| known.scope == kind.map_or(Scope::All, Scope::Kind))
+    });
     let mut curves = Vec::new();
     for (index, (run, style)) in runs.iter().zip(styles).enumerate() {
         let of_all =
             curves_for_measure(run, measure).iter().find(|c| c.node.is_none() && c.op.is_none());
-        let Some(measured) = of_all.filter(|curve| curve.count > 0) else { continue };
+        let selected = kind.map_or(of_all, |kind| Some(&distribution_of(run, kind)?.curve));
+        let Some(measured) = selected.filter(|curve| curve.count > 0) else { continue };
         let mut curve = percentile_curve(&style.name, style.color(), measured);
         let spread = spreads.and_then(|s| s.runs.get(index)).and_then(Option::as_ref);
         curve.band = spread.map(|run| confidence_band(&curve.ranks, &curve.values, run));
@@ -267,7 +266,11 @@ pub(crate) fn comparison_percentile_chart(
         return Ok(None);
     }
     let has_imported_run = runs.iter().any(|run| run.file.source.is_some());
-    let title = title_with_measure("Latency by percentile", has_imported_run, measure);
+    let title = title_with_measure(
+        &format!("{} by percentile", latency_name(kind)),
+        has_imported_run,
+        measure,
+    );
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
     Ok(some_chart(PercentileChart::new(&title, axis, curves)?))
 }
@@ -332,11 +335,40 @@ fn confidence_band(ranks: &[f64], values: &[f64], run: &RunIntervalEstimates) ->
     [lower, upper]
 }
 
+/// Reads and writes get their own charts, because they would look like two groups of clients. `None`
+/// stands for all operations, which an API's endpoints are shown as.
+pub(crate) fn distribution_kinds(runs: &[&RunView]) -> Vec<Option<OperationKind>> {
+    let is_split = runs.iter().all(|run| !run.distributions_by_kind.is_empty() && !is_api(run));
+    if is_split { OPERATION_KINDS.map(|(kind, _)| Some(kind)).into() } else { vec![None] }
+}
+
+fn latency_name(kind: Option<OperationKind>) -> &'static str {
+    match kind {
+        None => "Latency",
+        Some(OperationKind::Read) => "Read latency",
+        Some(_) => "Write latency",
+    }
+}
+
+fn distribution_of(run: &RunView, kind: OperationKind) -> Option<&KindDistribution> {
+    run.distributions_by_kind.iter().find(|distribution| distribution.kind == kind)
+}
+
+fn histogram_of(run: &RunView, kind: Option<OperationKind>) -> Option<&LogHistogram> {
+    match kind {
+        Some(kind) => Some(&distribution_of(run, kind)?.histogram),
+        None => run.histograms.iter().find(|histogram| histogram.op.is_none()),
+    }
+}
+
 /// The distribution of latencies, with its modes.
-pub(crate) fn latency_histogram(run: &RunView) -> Result<OptionalChart, ChartError> {
-    let title = "Latency distribution";
+pub(crate) fn latency_histogram(
+    run: &RunView,
+    kind: Option<OperationKind>,
+) -> Result<OptionalChart, ChartError> {
+    let title = &format!("{} distribution", latency_name(kind));
     let color = RunStyle::for_run(run).color();
-    let Some(h) = run.histograms.iter().find(|h| h.op.is_none()) else { return Ok(None) };
+    let Some(h) = histogram_of(run, kind) else { return Ok(None) };
     if h.counts.iter().all(|c| *c == 0) {
         return Ok(None);
     }
@@ -362,10 +394,11 @@ pub(crate) fn latency_histogram(run: &RunView) -> Result<OptionalChart, ChartErr
 pub(crate) fn comparison_histogram(
     runs: &[&RunView],
     styles: &[RunStyle],
+    kind: Option<OperationKind>,
 ) -> Result<OptionalChart, ChartError> {
     let mut histograms = Vec::new();
     for (run, style) in runs.iter().zip(styles) {
-        let total = run.histograms.iter().find(|histogram| histogram.op.is_none());
+        let total = histogram_of(run, kind);
         histograms.extend(total.map(|histogram| (histogram, style)));
     }
     // All runs have their edges on one logarithmic grid.
@@ -395,8 +428,14 @@ pub(crate) fn comparison_histogram(
     }
     let edges_us = (first..=last).map(|index| (index as f64 * log_step).exp()).collect();
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
-    HistogramChart::new("Latency distribution", axis, edges_us, series, BarHeightMode::Fraction)
-        .map(some_chart)
+    HistogramChart::new(
+        &format!("{} distribution", latency_name(kind)),
+        axis,
+        edges_us,
+        series,
+        BarHeightMode::Fraction,
+    )
+    .map(some_chart)
 }
 
 fn log_step_of(histogram: &LogHistogram) -> Option<f64> {
@@ -457,7 +496,7 @@ mod tests {
     #[test]
     fn the_dots_of_a_run_have_its_marker_in_any_order() {
         let run = build_run_view(&sample_run_with_slowdown("a", 1.0));
-        let styles = RunStyle::for_names(&["not sticky".into(), "sticky".into()]);
+        let styles = RunStyle::for_names(&["sticky".into(), "not sticky".into()]);
         let (chart, _) = comparison_client_chart(&[&run, &run], &styles, &RunSelection::default());
         let symbols =
             Vec::from_iter(chart.unwrap().unwrap().legend().iter().map(|entry| entry.symbol));

@@ -48,9 +48,19 @@ impl ChartedGroups<'_> {
         metric: &Metric,
         position: &dyn Fn(usize, usize) -> Option<(f64, String)>,
     ) -> Result<OptionalChart, ChartError> {
-        let curve = |group: &usize| {
+        // With groups of clients, the slowest has the solid line, and the fastest a dashed one.
+        let curve = |group: &usize, is_fastest: bool| {
             let point = |row: &usize| {
                 let (x, label) = position(*row, *group)?;
+                if let [fastest, .., slowest] = self.figures.group_medians(*row, *group, metric)[..]
+                {
+                    return Some(CurvePoint {
+                        x,
+                        y: if is_fastest { fastest } else { slowest },
+                        range: None,
+                        label,
+                    });
+                }
                 let value: GroupValue = self.figures.value(*row, *group, metric);
                 let range = value.range().filter(|_| value.values.len() > 1);
                 Some(CurvePoint { x, y: value.typical.unwrap_or(f64::NAN), range, label })
@@ -67,8 +77,19 @@ impl ChartedGroups<'_> {
             ValueUnit::Share => ChartAxis::linear("errors", AxisQuantity::Fraction),
             _ => ChartAxis::linear("requests", AxisQuantity::PerSecond),
         };
-        let chart =
-            LineChart::from_curves(title, x_axis, y_axis, self.groups.iter().map(curve).collect())?;
+        let mut curves = Vec::from_iter(self.groups.iter().map(|group| curve(group, false)));
+        for (index, group) in self.groups.iter().enumerate() {
+            if self
+                .rows
+                .iter()
+                .any(|row| self.figures.group_medians(*row, *group, metric).len() > 1)
+            {
+                let label = format!("{}, fast clients", curves[index].label);
+                curves[index].label += ", slow clients";
+                curves.push(Curve { label, is_dashed: true, ..curve(group, true) });
+            }
+        }
+        let chart = LineChart::from_curves(title, x_axis, y_axis, curves)?;
         Ok(some_chart(chart))
     }
 

@@ -237,7 +237,7 @@ fn empty_run_has_no_charts_and_no_errors() {
     );
     assert!(
         latency_heatmap(&run, TimelineMarks::default()).unwrap().is_none()
-            && latency_histogram(&run).unwrap().is_none()
+            && latency_histogram(&run, None).unwrap().is_none()
     );
 }
 
@@ -257,7 +257,7 @@ fn each_chart_names_its_series() {
     );
     assert!(
         latency_heatmap(&run, TimelineMarks::default()).unwrap().is_some()
-            && latency_histogram(&run).unwrap().is_some()
+            && latency_histogram(&run, None).unwrap().is_some()
     );
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use fwit_analysis::grouping::Grouping;
+use fwit_analysis::judgement::by_clients::blends_groups;
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::generator_error::LoadGenerator;
 use fwit_analysis::judgement::groups::{GroupCell, GroupTable};
@@ -11,6 +12,7 @@ use fwit_analysis::judgement::{Basis, JudgedMetric, Reason, ResponseClass, Stati
 use fwit_analysis::run::compare::have_different_clocks;
 use fwit_analysis::run::view::{HealthVerdict, OperationKind, RunEndReason, RunView};
 use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::sides::Sides;
 use fwit_quantities::units::capitalize;
 use fwit_run_file::import_source::{
     ASSUMED_DURATION, LATENCY_STEP_US, UNCOUNTED_FAILURES, UNREAD_DATA,
@@ -25,6 +27,7 @@ use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::share_link_messages::omitted_data_message;
 use crate::run::browser::describe_browser_limit;
 use crate::run::facts::late_responses_note;
+use crate::run::read_routing::describe_stale_reads;
 use crate::run::stickiness::stickiness_note;
 use crate::run::verdict::describe_added_delay;
 
@@ -82,6 +85,7 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
 
     for (name, run) in input.names.iter().zip(input.whole_runs) {
         add_notes_of_run(caveats, name, run);
+        caveats.add(Cause::StaleReads, describe_stale_reads(name, run));
     }
     // Older files don't count their unsent requests.
     caveats.add(Cause::UnsentLoad, sentence("The load fell behind its rate in", has_fallen_behind));
@@ -389,7 +393,10 @@ fn add_limits_of_table(caveats: &mut Caveats, table: &GroupTable) {
     caveats.add(Cause::MissingValues, describe_empty_cells(table.grouping));
     caveats.add(Cause::MissingValues, describe_too_few_samples(table));
     if lacks_repeats(table.grouping) {
-        caveats.add(Cause::Unrepeated, advice_on_repeats(table.grouping));
+        let are_single =
+            table.grouping.rows.iter().flat_map(|row| &row.runs).all(|runs| runs.len() <= 1);
+        let cause = if are_single { Cause::SingleRuns } else { Cause::Unrepeated };
+        caveats.add(cause, advice_on_repeats(table.grouping));
     }
 }
 
@@ -419,12 +426,15 @@ fn disagreeing_range(cell: &GroupCell) -> Option<[f64; 2]> {
     (cell.is_disturbed || high > MAX_REPEAT_RATIO * low).then_some([low, high])
 }
 
-/// Names only the first such cell.
+/// Names only the first such cell. A median across groups of clients differs even between good repeats.
 fn describe_disagreeing_repeats(table: &GroupTable) -> Option<String> {
     for (row, cells) in table.cells.iter().enumerate() {
         for (group, cell) in cells.iter().enumerate() {
-            let Some([low, high]) = disagreeing_range(cell) else { continue };
             let metric = &table.metrics[0];
+            if blends_groups(metric, Sides::new(&cell.clients, &cell.clients)) {
+                continue;
+            }
+            let Some([low, high]) = disagreeing_range(cell) else { continue };
             return Some(format!(
                 "The repeats of {} disagree, with {} from {} to {}.",
                 cell_name(table.grouping, row, group),
@@ -434,7 +444,7 @@ fn describe_disagreeing_repeats(table: &GroupTable) -> Option<String> {
             ));
         }
     }
-    None
+    describe_disagreeing_repeats(table.by_clients.as_deref()?)
 }
 
 fn describe_empty_cells(grouping: &Grouping) -> Option<String> {

@@ -1,6 +1,7 @@
 //! Describes a judged change, identically in tiles and tables, on the page and in exports. Colour is
 //! never the only cue.
 
+use fwit_analysis::judgement::by_clients::ChangedClients;
 use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome, Statistic};
 use fwit_analysis::run::columns::ValueUnit;
 use fwit_quantities::ratio::{format_percentage_points, format_ratio_range, format_ratio_short};
@@ -23,6 +24,7 @@ pub(crate) const AT_LEAST: &str = "≥\u{202f}";
 pub(crate) fn format_number(metric: &Metric, value: f64) -> String {
     match metric.unit {
         _ if metric.statistic == Statistic::Capacity => format_sustained_rate(value),
+        _ if metric.statistic == Statistic::Spread => format!("{value:.1}"),
         ValueUnit::Micros => format_ms(value),
         ValueUnit::Share => format_three_significant_digits(100.0 * value),
         _ => format_three_significant_digits(value),
@@ -31,6 +33,7 @@ pub(crate) fn format_number(metric: &Metric, value: f64) -> String {
 
 pub(crate) fn unit_label(metric: &Metric) -> &'static str {
     match metric.unit {
+        _ if metric.statistic == Statistic::Spread => "×",
         ValueUnit::Micros => "ms",
         ValueUnit::Share => "%",
         _ => "/s",
@@ -147,6 +150,25 @@ pub(crate) fn capitalize_metric(metric: &Metric) -> String {
         metric.name.clone()
     } else {
         capitalize(&metric.name)
+    }
+}
+
+/// In place of the change of a median across groups: `all slower`, `5 of 12 faster`.
+pub(crate) fn describe_changed_clients(counts: ChangedClients) -> (ColorTone, String) {
+    match counts {
+        ChangedClients { faster: 0, slower: 0, unknown: 0, .. } => {
+            (ColorTone::Faint, "no clear change".into())
+        }
+        ChangedClients { faster: 0, slower: 0, .. } => (ColorTone::Faint, CANT_TELL.into()),
+        ChangedClients { faster: 0, slower, .. } => {
+            (ColorTone::Bad, counts.describe_share(slower) + " slower")
+        }
+        ChangedClients { faster, slower: 0, .. } => {
+            (ColorTone::Good, counts.describe_share(faster) + " faster")
+        }
+        ChangedClients { faster, slower, .. } => {
+            (ColorTone::Warn, format!("{faster} faster, {slower} slower"))
+        }
     }
 }
 

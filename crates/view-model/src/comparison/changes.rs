@@ -2,11 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fwit_analysis::experiment::STICKINESS_PATHS;
 use fwit_analysis::grouping::settings::{
     DifferingSetting, differing_settings, load_generator_name,
 };
 use fwit_analysis::grouping::{Dimension, Grouping};
 use fwit_analysis::run::view::{RunView, UserLabels};
+use fwit_plan::plan::READ_FROM_FIELD;
+use fwit_plan::plan::fields::field_label;
+use fwit_plan::plan::name::is_stickiness_label;
 use fwit_quantities::sides::Sides;
 
 use crate::name_parts::is_part_of_name;
@@ -76,8 +80,16 @@ fn changed_tags(sides: &Sides<ChangedSide>, runs: &[&RunView]) -> Vec<String> {
 
 /// `runs` are those of both sides.
 fn changed_settings(sides: &Sides<ChangedSide>, runs: &[&RunView]) -> Vec<String> {
+    // The names say where the clients go.
+    let names_routing = sides.iter().all(|side| side.name.split(", ").any(is_stickiness_label))
+        && runs.windows(2).any(|pair| pair[0].is_sticky() != pair[1].is_sticky());
+    let routing_labels =
+        Vec::from_iter(STICKINESS_PATHS.into_iter().chain([READ_FROM_FIELD]).map(field_label));
+    let is_implied =
+        |setting: &DifferingSetting| names_routing && routing_labels.contains(&setting.label);
     let mut changes = Vec::new();
-    for setting in listed_settings(runs).filter(|setting| !is_seed(setting)) {
+    for setting in listed_settings(runs).filter(|setting| !is_seed(setting) && !is_implied(setting))
+    {
         let Some(values) = values_by_side(sides, &setting.values) else { continue };
         let phrases = values_by_side(sides, &setting.phrases);
         if !phrases.is_some_and(|phrases| is_in_names(sides, phrases)) {

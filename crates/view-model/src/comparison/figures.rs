@@ -1,13 +1,16 @@
 //! The values and judged changes that tiles, charts and tables of a comparison all read.
 
 use fwit_analysis::judgement::ResponseClass;
+use fwit_analysis::judgement::by_clients::ChangedClients;
 use fwit_analysis::judgement::groups::{GroupTable, GroupValue};
 use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
+use fwit_analysis::run::client_groups::format_medians_ms;
 use fwit_analysis::run::view::OperationKind;
 
-use super::change::{CANT_TELL, ChangeDescription, format_number};
+use super::change::{CANT_TELL, ChangeDescription, describe_changed_clients, format_number};
 use super::compared_runs::RunStyle;
 use crate::document::TableCell;
+use crate::tone::ColorTone;
 
 #[derive(Debug)]
 pub struct Figures<'a> {
@@ -26,11 +29,56 @@ pub(crate) fn error_metric() -> Metric {
 }
 
 impl Figures<'_> {
+    /// The metric by which the tables know it.
+    pub(crate) fn resolve(&self, metric: &Metric) -> Metric {
+        if self.only_kind.is_none_or(|kind| metric.scope != Scope::Kind(kind)) {
+            return metric.clone();
+        }
+        let of_all = Metric::new(metric.statistic, Scope::All);
+        metric.clients.as_ref().map_or(of_all.clone(), |group| of_all.for_clients(group))
+    }
+
+    /// Those of the groups of clients, ascending. Empty unless the metric would blend them.
+    pub(crate) fn group_medians(&self, row: usize, group: usize, metric: &Metric) -> Vec<f64> {
+        if metric.statistic != Statistic::Percentile(0.5) {
+            return Vec::new();
+        }
+        let clients = &self.table.cells[row][group].clients;
+        let requests = metric.scope.requests();
+        if metric.clients.is_some() {
+            return clients.peaks_us(requests).map(Vec::from).unwrap_or_default();
+        }
+        clients.medians_us(requests)
+    }
+
+    /// `None` unless the groups of clients have changed differently.
+    fn describe_clients(
+        &self,
+        row: usize,
+        group: usize,
+        metric: &Metric,
+    ) -> Option<(ColorTone, String)> {
+        let cells = &self.table.cells[row];
+        let metric = Some(self.resolve(metric)).filter(Metric::is_median_of_all_clients)?;
+        ChangedClients::count(cells[group].shown_judgement(), &metric, &cells[0].clients)
+            .map(describe_changed_clients)
+    }
+
+    pub(crate) fn tile_change(
+        &self,
+        row: usize,
+        group: usize,
+        metric: &Metric,
+    ) -> Option<(ColorTone, String)> {
+        self.describe_clients(row, group, metric).or_else(|| {
+            Some(ChangeDescription::new(self.judged(row, group, metric)?).tone_and_text())
+        })
+    }
+
     fn find(&self, metric: &Metric) -> Option<(&GroupTable<'_>, usize)> {
-        let is_all = self.only_kind.is_some_and(|kind| metric.scope == Scope::Kind(kind));
-        let metric =
-            &if is_all { Metric::new(metric.statistic, Scope::All) } else { metric.clone() };
-        let mut tables = [self.table].into_iter().chain(&self.details);
+        let metric = &self.resolve(metric);
+        let mut tables =
+            [self.table].into_iter().chain(self.table.by_clients.as_deref()).chain(&self.details);
         tables.find_map(|table| {
             Some((table, table.metrics.iter().position(|known| known == metric)?))
         })
@@ -86,6 +134,10 @@ impl Figures<'_> {
 
     /// Without its unit. `≈` marks a rough value, as in the tables of a run.
     pub(crate) fn text(&self, row: usize, group: usize, metric: &Metric) -> String {
+        let medians = self.group_medians(row, group, metric);
+        if medians.len() > 1 {
+            return format_medians_ms(&medians);
+        }
         let value = self.value(row, group, metric);
         let Some(typical) = value.typical.or(value.of_failed_runs) else {
             return if value.is_rounded_to_zero { "≈0" } else { "–" }.into();
@@ -108,6 +160,9 @@ impl Figures<'_> {
 
     /// The change and its confidence interval.
     pub(crate) fn change_cells(&self, row: usize, group: usize, metric: &Metric) -> [TableCell; 2] {
+        if let Some((tone, text)) = self.describe_clients(row, group, metric) {
+            return [TableCell::with_tone(text, tone), TableCell::default()];
+        }
         ChangeDescription::cells(self.judged(row, group, metric))
     }
 
@@ -119,9 +174,10 @@ impl Figures<'_> {
         metric: &Metric,
     ) -> [TableCell; 2] {
         let [mut change, interval] = self.change_cells(row, group, metric);
-        if self
-            .judged(row, group, metric)
-            .is_some_and(|judged| judged.verdict.masked_by().is_some())
+        if self.describe_clients(row, group, metric).is_none()
+            && self
+                .judged(row, group, metric)
+                .is_some_and(|judged| judged.verdict.masked_by().is_some())
         {
             change.text = CANT_TELL.into();
         }

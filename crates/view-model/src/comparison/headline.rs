@@ -13,9 +13,11 @@ use fwit_analysis::judgement::series::{
     JudgedStep, RunFigures, find_series, judge_steps, main_step,
 };
 use fwit_analysis::judgement::single_run::saturated_leader_rate;
+use fwit_analysis::judgement::trade_off::{TradeOff, is_throughput_apart};
 use fwit_analysis::judgement::{
     Conclusion, JudgedMetric, Judgement, Outcome, Ranking, Reason, ResponseClass, Statistic,
 };
+use fwit_analysis::run::client_groups::format_medians_ms;
 use fwit_analysis::run::view::{Outage, RunView};
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
@@ -27,8 +29,9 @@ use super::input::HeadlineInput;
 use crate::library::trend::RunTrend;
 use crate::number_format::{format_percent, join_some_with_and};
 use crate::run::checks::check_headline;
+use crate::run::read_routing::StaleReads;
 use crate::run::stickiness::{
-    describe_cause, describe_client_groups, dividing_kind, nothing_redirects,
+    describe_cause, describe_client_groups, describe_home_groups, dividing_kind, nothing_redirects,
 };
 
 /// The index of the baseline among the groups.
@@ -52,10 +55,12 @@ pub struct ComparisonAnswer {
 pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer {
     let mut answer = step_answer(input)
         .or_else(|| own_figures_answer(input.table))
+        .or_else(|| trade_off_answer(input))
         .unwrap_or_else(|| table_answer(input, caveats));
     if answer.is_of_step {
         // The runs of each level are its repeats.
         caveats.remove(Cause::Unrepeated);
+        caveats.remove(Cause::SingleRuns);
     }
     answer.headline = answer.headline.below(describe_worst_problem(input, &answer.findings));
     answer
@@ -87,6 +92,61 @@ fn own_figures_answer(table: &GroupTable) -> Option<ComparisonAnswer> {
     Some(ComparisonAnswer { headline, findings: Vec::new(), is_of_step: false, row: 0, group })
 }
 
+/// The last of three groups, if only it routes its reads. It is then compared with the first, and
+/// not ranked.
+pub(crate) fn added_routing(
+    HeadlineInput { table, whole_runs, .. }: HeadlineInput,
+) -> Option<usize> {
+    let [row] = &table.grouping.rows[..] else { return None };
+    let routes_reads = row
+        .runs
+        .iter()
+        .map(|runs| runs.iter().any(|run| whole_runs[*run].file.plan.routes_reads_separately()));
+    routes_reads.eq([false, false, true]).then(|| row.runs.len() - 1)
+}
+
+/// For two sides whose groups of clients fare differently.
+fn trade_off_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
+    let HeadlineInput { table, whole_runs, .. } = input;
+    let ([cells], [row]) = (&table.cells[..], &table.grouping.rows[..]) else { return None };
+    let group = if cells.len() == 2 { 1 } else { added_routing(input)? };
+    let is_throughput_apart = match (&row.runs[BASELINE][..], &row.runs[group][..]) {
+        ([baseline], [candidate]) if is_unfiltered(input) => {
+            is_throughput_apart(Sides::new(whole_runs[*baseline], whole_runs[*candidate]))
+        }
+        _ => false,
+    };
+    let routed = row.runs[group]
+        .iter()
+        .map(|run| whole_runs[*run])
+        .filter(|run| run.file.plan.routes_reads_separately());
+    let trade_off = TradeOff {
+        name: &table.grouping.names[group],
+        judgement: cells[group].shown_judgement(),
+        of_all: &cells[group].judgement,
+        clients: Sides::new(&cells[BASELINE].clients, &cells[group].clients),
+        is_throughput_apart,
+        stale_share: StaleReads::count(routed)
+            .filter(|_| is_unfiltered(input))
+            .map(|stale| stale.share),
+    };
+    let (mut headline, findings) = trade_off.headline()?;
+    if headline.reason.is_empty() {
+        headline.add_reason(describe_stickiness(input));
+    } else {
+        headline.add_reason(explain_groups(input));
+    }
+    headline.add_reason(describe_open_figures(
+        Conclusion::new(&[trade_off.judgement]),
+        trade_off.judgement,
+    ));
+    Some(ComparisonAnswer { headline, findings, is_of_step: false, row: ONLY_ROW, group })
+}
+
+fn is_unfiltered(HeadlineInput { runs, whole_runs, .. }: HeadlineInput) -> bool {
+    runs.iter().zip(whole_runs).all(|(part, whole)| part.total.issued == whole.total.issued)
+}
+
 fn describe_other_load(grouping: &Grouping) -> Option<String> {
     let SideEffect { name, values } =
         side_effects(grouping).find(SideEffect::changes_load_level)?;
@@ -95,7 +155,8 @@ fn describe_other_load(grouping: &Grouping) -> Option<String> {
 
 fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer {
     let table = input.table;
-    let groups = table.ranked_groups(input.whole_runs);
+    let groups = added_routing(input)
+        .map_or_else(|| table.ranked_groups(input.whole_runs), |last| vec![last]);
     if groups.is_empty() {
         return ComparisonAnswer {
             headline: curve_headline(table),
@@ -147,7 +208,7 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
         headline.add_reason(other_load);
     }
     if groups.len() == 1 {
-        let judgement = &table.cells[row][group].judgement;
+        let judgement = table.cells[row][group].shown_judgement();
         if !is_sweep {
             let operations = input.runs.iter().map(|run| run.by_op.len()).min().unwrap_or_default();
             headline.add_reason(describe_failing_operations(judgement, &findings, operations));
@@ -161,7 +222,7 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
 fn variants_headline(table: &GroupTable, groups: &[usize]) -> Headline {
     let names = &table.grouping.names;
     let variant =
-        |group: &usize| (names[*group].as_str(), &table.cells[ONLY_ROW][*group].judgement);
+        |group: &usize| (names[*group].as_str(), table.cells[ONLY_ROW][*group].shown_judgement());
     describe_variants(&names[BASELINE], &Vec::from_iter(groups.iter().map(variant)))
 }
 
@@ -181,7 +242,10 @@ fn explain_conclusion(
 }
 
 fn row_of(table: &GroupTable, group: usize, finding: &JudgedMetric) -> Option<usize> {
-    table.cells.iter().position(|cells| cells[group].judgement.all().any(|other| other == finding))
+    table
+        .cells
+        .iter()
+        .position(|cells| cells[group].shown_judgement().all().any(|other| other == finding))
 }
 
 /// The main step with the change of the plan at it, and the latest other step. `name_of` names a
@@ -399,6 +463,11 @@ fn at_row(table: &GroupTable, row: usize) -> String {
 }
 
 fn describe_value(table: &GroupTable, row: usize, metric: usize) -> Option<String> {
+    let medians =
+        table.cells[row][ONLY_GROUP].clients.medians_us(table.metrics[metric].scope.requests());
+    if medians.len() > 1 && table.metrics[metric].is_median_of_all_clients() {
+        return Some(format!("{} ms", format_medians_ms(&medians)));
+    }
     let value = &table.cells[row][ONLY_GROUP].metrics[metric];
     let bound = if value.is_lower_bound { "at least " } else { "" };
     Some(format!("{bound}{}", format_value(&table.metrics[metric], value.typical?)))
@@ -484,6 +553,10 @@ fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> H
         );
         if second.verdict.outcome() != first.verdict.outcome() {
             headline.text += &describe_trade_off(table, group, first, second);
+            // A spread is described without a size, so the second line would add nothing.
+            if second.estimate.metric.statistic == Statistic::Spread {
+                headline.reason.clear();
+            }
         }
     }
     headline.text += sentence_end([first].into_iter());
@@ -518,7 +591,7 @@ fn describe_trade_off(
     second: &JudgedMetric,
 ) -> String {
     let metric = &second.estimate.metric;
-    let change = metric.unit.ratio_wording().comparative(second.estimate.ratio);
+    let change = second.comparative();
     let subject = if *metric == first.estimate.metric {
         String::new()
     } else {
@@ -556,32 +629,43 @@ fn is_rise_in_operation(judged: &JudgedMetric) -> bool {
         && judged.verdict.outcome() == Outcome::Worse
 }
 
-/// The groups of clients in one of two whole runs or groups of repeats, or that stickiness had no effect.
-fn describe_stickiness(
-    HeadlineInput { runs, whole_runs, table, .. }: HeadlineInput,
-) -> Option<String> {
-    let [row] = &table.grouping.rows[..] else { return None };
+/// The first run of each side, if two are compared without a filter.
+fn whole_pair(input: HeadlineInput<'_>) -> Option<Sides<&RunView>> {
+    let [row] = &input.table.grouping.rows[..] else { return None };
     let [baseline, candidate] = &row.runs[..] else { return None };
-    let a = whole_runs[*baseline.first()?];
-    let b = whole_runs[*candidate.first()?];
-    if runs.iter().zip(whole_runs).any(|(part, whole)| part.total.issued != whole.total.issued) {
-        return None;
-    }
-    if a.is_sticky() != b.is_sticky() && whole_runs.iter().all(|run| nothing_redirects(run)) {
+    let runs = Sides::new(baseline.first()?, candidate.first()?).map(|run| input.whole_runs[*run]);
+    is_unfiltered(input).then_some(runs)
+}
+
+/// The groups of clients on one of two sides, or that stickiness had no effect.
+fn describe_stickiness(input: HeadlineInput) -> Option<String> {
+    let HeadlineInput { whole_runs, table, .. } = input;
+    let pair = whole_pair(input)?;
+    if pair.baseline.is_sticky() != pair.candidate.is_sticky()
+        && whole_runs.iter().all(|run| nothing_redirects(run))
+    {
         return Some("Nothing redirected, so stickiness had no effect.".into());
     }
-    table.grouping.names.iter().zip(&row.runs).rev().find_map(|(name, repeats)| {
+    let groups = table.grouping.names.iter().enumerate().rev().find_map(|(group, name)| {
+        if let Some(groups) = describe_home_groups(&table.cells[ONLY_ROW][group].clients) {
+            return Some(format!("In “{name}”, {groups}."));
+        }
+        let repeats = &table.grouping.rows[ONLY_ROW].runs[group];
         let run = whole_runs[*repeats.first()?];
-        let kind = dividing_kind(run)?;
-        if repeats.iter().any(|repeat| dividing_kind(whole_runs[*repeat]) != Some(kind)) {
+        if repeats.iter().any(|repeat| dividing_kind(whole_runs[*repeat]) != dividing_kind(run)) {
             return None;
         }
         let scope = if repeats.len() > 1 { "one run of " } else { "" };
-        let groups = format!("In {scope}“{name}”, {} (means).", describe_client_groups(run, kind)?);
-        let cause =
-            describe_saturated_leader(Sides::new(a, b)).or_else(|| describe_cause(run, kind));
-        Some(cause.map_or(groups.clone(), |cause| format!("{groups} {cause}")))
-    })
+        Some(format!("In {scope}“{name}”, {}.", describe_client_groups(run)?))
+    })?;
+    Some(explain_groups(input).map_or(groups.clone(), |cause| format!("{groups} {cause}")))
+}
+
+fn explain_groups(input: HeadlineInput) -> Option<String> {
+    let pair = whole_pair(input)?;
+    describe_saturated_leader(pair)
+        .or_else(|| describe_cause(pair.candidate))
+        .or_else(|| describe_cause(pair.baseline))
 }
 
 fn describe_saturated_leader(runs: Sides<&RunView>) -> Option<String> {

@@ -51,18 +51,15 @@ impl RunStyle {
         }
     }
 
-    /// The style of a run that is shown alone. It is the one that it has among [`Self::for_names`]
-    /// if its stickiness is compared.
+    /// The style of a run that is shown alone.
     pub fn for_run(run: &RunView) -> RunStyle {
-        let is_not_sticky =
-            run.file.source.is_none() && run.file.plan.has_leader() && !run.is_sticky();
         let name = if run.file.name.is_empty() { "Without a name" } else { &run.file.name };
-        RunStyle { name: name.into(), ..RunStyle::default_for_index(is_not_sticky.into()) }
+        RunStyle { name: name.into(), ..RunStyle::default_for_index(0) }
     }
 
     /// The default styles of runs or groups with these names.
     pub fn for_names(names: &[String]) -> Vec<RunStyle> {
-        let is_swapped = names == ["not sticky", "sticky"];
+        let is_swapped = names == ["sticky", "not sticky"];
         let style = |(index, name): (usize, &String)| RunStyle {
             name: name.clone(),
             ..RunStyle::default_for_index(if is_swapped { 1 - index } else { index })

@@ -387,7 +387,7 @@ fn each_difference_of_the_setup_is_one_caveat() {
         }
         change(&mut runs[1].file);
         let (_, caveats) = answer(&group(&runs), &Vec::from_iter(&runs));
-        Vec::from_iter(caveats.causes().filter(|cause| *cause != Cause::Unrepeated))
+        Vec::from_iter(caveats.causes().filter(|cause| *cause != Cause::SingleRuns))
     };
     assert_eq!(causes(|_| ()), []);
     assert_eq!(causes(|file| file.window.measured_s = 40.0), [Cause::Durations]);

@@ -10,9 +10,11 @@ use fwit_quantities::sides::Sides;
 use fwit_quantities::units::capitalize;
 
 use super::table::DocumentTable;
+use crate::charts::client_groups::DOTS_NOTE;
 use crate::charts::explorer::{ExploredChart, TimeExplorer};
 use crate::charts::{ChartWithNote, OptionalChart};
 use crate::comparison::change::{ChangeDescription, format_number, unit_label};
+use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::ResultTab;
 use crate::run::latency_breakdown::LatencyBreakdownBar;
 use crate::run::nodes::NodeStatusRow;
@@ -155,12 +157,16 @@ pub struct MetricTile {
     pub name: String,
     /// `p50`, `at 48 clients`.
     pub qualifier: String,
+    /// Follows the qualifier where the chart is directly below the tile.
+    pub chart_note: &'static str,
     /// The baseline's value.
     pub before: Option<String>,
     pub value: String,
     pub unit: String,
     pub tone: ColorTone,
     pub change: Option<(ColorTone, String)>,
+    /// The runs of `before` and of `value`, if the charts have a further one.
+    pub keys: Option<Sides<RunStyle>>,
 }
 
 impl MetricTile {
@@ -186,6 +192,10 @@ impl MetricTile {
             Scope::All => ("Latency".into(), &*statistic),
             Scope::Kind(kind) => (kind_heading(*kind).into(), &*statistic),
             Scope::Operation(op) => (op.clone(), &*statistic),
+        };
+        let name = match &metric.clients {
+            Some(group) => format!("{name} on {}", group.place),
+            None => name,
         };
         MetricTile::new(&name, qualifier, "–".into(), unit_label(metric))
     }
@@ -381,12 +391,23 @@ impl BoardColumn {
         let mut panel = self.chart.clone()?;
         if let Some(explored) = explored {
             panel.chart = Ok(Some(explored.chart.clone()));
+            panel.link = ChartSync::Time;
         }
         let chart = panel.chart.iter().flatten().next();
         let max_height = chart.and_then(|chart| chart.max_height());
         panel.height = max_height
             .map_or(ENLARGED_CHART_HEIGHT, |max| max.min(ENLARGED_CHART_HEIGHT).max(panel.height));
         Some(panel)
+    }
+
+    /// The dots of the clients take the place of its chart, which stays in the enlarged view.
+    pub(super) fn with_dots(self, dots: Option<ChartWithNote>) -> BoardColumn {
+        let Some(dots) = dots else { return self };
+        let tiles = self.tiles.into_iter().map(|tile| MetricTile { chart_note: DOTS_NOTE, ..tile });
+        BoardColumn {
+            explorer: self.explorer,
+            ..BoardColumn::new(tiles.collect(), ChartSync::None, dots)
+        }
     }
 
     pub(super) fn with_explorer(self, explorer: Option<TimeExplorer>) -> BoardColumn {

@@ -2,6 +2,7 @@
 
 mod board;
 mod brief;
+mod client_groups;
 mod main_table;
 mod metrics;
 mod tabs;
@@ -33,6 +34,7 @@ use super::{
     Legend, MetricTile, SectionLayout, TableCell, charts_block, hint_block, number_column,
     text_column, trend,
 };
+use crate::charts::client_groups::{DottedRuns, client_groups_chart};
 use crate::charts::groups::ChartedGroups;
 use crate::charts::over_time::TimeCharts;
 use crate::comparison::caveats::{caveats_of_list, list_caveats};
@@ -40,7 +42,9 @@ use crate::comparison::change::ChangeDescription;
 use crate::comparison::changes::{ChangedSide, describe_changes, describe_other_leaders};
 use crate::comparison::compared_runs::{MAX_COMPARED_RUNS, MAX_NAMED_GROUPS, RunStyle};
 use crate::comparison::figures::{Figures, error_metric};
-use crate::comparison::headline::{ComparisonAnswer, comparison_answer, list_headline};
+use crate::comparison::headline::{
+    ComparisonAnswer, added_routing, comparison_answer, list_headline,
+};
 use crate::comparison::input::HeadlineInput;
 use crate::library::trend::RunTrend;
 use crate::number_format::format_count_with_noun;
@@ -49,6 +53,7 @@ use crate::page::view_state::{ResultTab, ResultViewState, percentile_label};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{Fact, FactKind};
 use crate::run::selection::NODES_IGNORED_NOTE;
+use crate::run::stickiness::BLENDED_GROUPS_NOTE;
 use crate::run::table_cells::format_compared_metric;
 use crate::run::{import_source, messages};
 
@@ -126,6 +131,8 @@ struct Compared<'a> {
     figures: Figures<'a>,
     answer: ComparisonAnswer,
     shape: Shape,
+    /// Whether a third run tries a routing of reads.
+    has_added_routing: bool,
     /// One for each column of the board. The whole runs decide them, so that a filter moves none.
     board_metrics: Vec<Metric>,
     labels: EndpointLabels,
@@ -134,6 +141,11 @@ struct Compared<'a> {
 impl Compared<'_> {
     fn grouping(&self) -> &Grouping {
         self.figures.table.grouping
+    }
+
+    /// Whether each group has a column in tables and a line in charts, and the last is the candidate.
+    fn is_side_by_side(&self) -> bool {
+        self.shape == Shape::Pair || self.has_added_routing
     }
 
     /// Group by group.
@@ -198,6 +210,7 @@ fn build_document(mut input: ComparisonInput) -> Document {
         figures: figures_of(input, &table, shape),
         answer,
         shape,
+        has_added_routing: added_routing(headline_input).is_some(),
         board_metrics: board_metrics(input, &table, shape),
         labels: EndpointLabels::new(input.whole_runs),
     };
@@ -311,6 +324,25 @@ fn add_caveats_of_view(caveats: &mut Caveats, input: ComparisonInput, table: &Gr
             Cause::MissingValues,
             format!("Most requests failed in {runs}, of which only the errors count."),
         );
+    }
+    let cells = || table.cells.iter().flatten();
+    let has_lost_groups = match &table.by_clients {
+        Some(groups) => {
+            table.grouping.names.len() > 1
+                && groups
+                    .cells
+                    .iter()
+                    .flatten()
+                    .flat_map(|cell| &cell.judgement.metrics)
+                    .all(|judged| judged.estimate.metric.clients.is_none())
+        }
+        None => {
+            input.whole_runs.iter().any(|run| run.client_groups.has_groups())
+                && cells().all(|cell| !cell.clients.is_known())
+        }
+    };
+    if has_lost_groups && input.selection.nodes.len() != 1 {
+        caveats.add(Cause::BlendedGroups, BLENDED_GROUPS_NOTE.to_owned());
     }
     // The facts say so.
     caveats.remove(Cause::Simulated);
@@ -505,8 +537,22 @@ pub fn preview_board(
     metrics.extend(runs.iter().any(|run| run.total.errors() > 0).then(error_metric));
     let charts =
         TimeCharts::new(runs, runs, styles, &state.selection, state.measure, state.percentile);
-    let column = |(metric, chart)| {
-        BoardColumn::new(vec![MetricTile::from_metric(metric)], ChartSync::Time, chart)
+    let sides = Vec::from_iter(runs.iter().zip(styles).map(|(run, style)| DottedRuns {
+        style,
+        groups: &run.client_groups,
+        whole_runs: vec![run],
+    }));
+    let has_groups = state.selection.seconds.is_none()
+        && state.selection.nodes.is_empty()
+        && state.measure == Measure::Cluster;
+    let column = |(metric, over_time): (&Metric, _)| {
+        let dots = (has_groups && metric.is_median_of_all_clients())
+            .then(|| client_groups_chart(&sides, metric.scope.requests(), &state.selection));
+        BoardColumn::new(
+            vec![MetricTile::from_metric(metric)],
+            ChartSync::Time,
+            dots.flatten().unwrap_or(over_time),
+        )
     };
     metrics.iter().zip(time_charts(&charts, &metrics)).map(column).collect()
 }

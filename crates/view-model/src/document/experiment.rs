@@ -5,11 +5,14 @@ use fwit_analysis::experiment::format::ReportedVerdict;
 use fwit_analysis::experiment::view::{
     ExperimentView, MetricComparison, MetricUnit, PeriodView, VariantComparison, VariantView,
 };
+use fwit_analysis::judgement::caveat::Cause;
+use fwit_analysis::run::client_groups::{Requests, format_medians_ms};
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{Percentile, RunEndReason};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
 use fwit_chart::number::AxisQuantity;
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::ratio::format_ratio_short;
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::capitalize;
@@ -27,9 +30,10 @@ use super::{
     Legend, MetricTile, PageControl, Section, TableCell, TextStyle, charts_block, hint_block,
     latency_groups, number_column, text_block, text_column,
 };
+use crate::charts::client_groups::{DottedRuns, client_groups_chart};
 use crate::charts::value_axis::{extent_of, latency_axis};
 use crate::charts::{ChartWithNote, OptionalChart};
-use crate::comparison::change::{CANT_TELL, format_number};
+use crate::comparison::change::{CANT_TELL, describe_changed_clients, format_number};
 use crate::comparison::figures::error_metric;
 use crate::experiment::{
     experiment_headline, format_e_value, format_metric_change, format_metric_value, format_p_value,
@@ -40,6 +44,7 @@ use crate::number_format::{format_elapsed, format_percent};
 use crate::page::view_state::{ResultTab, percentile_label};
 use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
 use crate::run::messages;
+use crate::run::read_routing::describe_stale_reads;
 use crate::statistical_methods;
 use crate::tone::ColorTone;
 
@@ -55,10 +60,17 @@ pub fn experiment_document(
         runs().any(|run| !run.clients.is_empty()).then_some(ResultTab::Nodes),
         Some(ResultTab::Details),
     ];
+    let mut caveats = view.caveats.clone();
+    for variant in &view.variants {
+        caveats.add(
+            Cause::StaleReads,
+            variant.run.as_ref().and_then(|run| describe_stale_reads(&variant.name, run)),
+        );
+    }
     let document = Document {
         keys: variant_styles(view),
         headline: experiment_headline(view),
-        caveats: view.caveats.clone(),
+        caveats,
         board: experiment_board(view, percentile),
         is_limited_by_browser: view.is_limited_by_browser(),
         legend: Legend::Margins,
@@ -142,7 +154,10 @@ fn experiment_board(view: &ExperimentView, percentile: Percentile) -> Vec<BoardC
     let mut columns = Vec::new();
     for index in shown_metrics(view, Some(focus), percentile) {
         if let Some(metric) = primary_of(view, focus, index) {
-            columns.push(column(metric_tile(metric), metric_chart(view, index)));
+            let tile = with_client_groups(metric_tile(metric), view, focus, metric);
+            columns.push(
+                column(tile, metric_chart(view, index)).with_dots(dots_chart(view, focus, metric)),
+            );
         }
     }
     if let Some(tile) = error_share_tile(view, focus) {
@@ -168,7 +183,8 @@ fn error_share_tile(view: &ExperimentView, focus: &VariantComparison) -> Option<
 }
 
 fn metric_tile(metric: &MetricComparison) -> MetricTile {
-    let [before, after] = [metric.a, metric.b].map(|value| format_metric_value(metric.unit, value));
+    let Sides { baseline: before, candidate: after } =
+        metric.displayed_values().map(|value| format_metric_value(metric.unit, value));
     // The formatter chooses a unit for each value, and returns the two only as one text.
     let (value, unit) = after.split_at(after.find([' ', '/']).unwrap_or(after.len()));
     let change =
@@ -179,6 +195,64 @@ fn metric_tile(metric: &MetricComparison) -> MetricTile {
         change: Some((verdict_tone(metric), change)),
         ..MetricTile::new(&name, qualifier, value.into(), unit.trim())
     }
+}
+
+/// The requests whose median a primary metric is, if the clients fall into groups.
+fn grouped_requests(
+    focus: &VariantComparison,
+    metric: &MetricComparison,
+) -> Option<Requests<'static>> {
+    focus.client_groups.as_ref()?;
+    match metric.id.as_str() {
+        "read.p50" => Some(Requests::READS),
+        "write.p50" => Some(Requests::Kind(OperationKind::Write)),
+        _ => None,
+    }
+}
+
+fn with_client_groups(
+    tile: MetricTile,
+    view: &ExperimentView,
+    focus: &VariantComparison,
+    metric: &MetricComparison,
+) -> MetricTile {
+    let Some(requests) = grouped_requests(focus, metric) else { return tile };
+    let changed =
+        focus.client_groups.iter().find_map(|groups| groups.changed_clients.get(&metric.name));
+    let of_all =
+        if changed.is_some() { Sides::new(metric.a, metric.b) } else { metric.displayed_values() };
+    let figures = Sides::new(0, focus.variant as usize).zip(of_all).map(|(variant, of_all)| {
+        let run = view.variants.get(variant).and_then(|variant| variant.run.as_ref());
+        let medians = run
+            .map(|run| run.client_groups.medians_us(requests))
+            .filter(|medians| medians.len() > 1);
+        format_medians_ms(&medians.unwrap_or(vec![of_all]))
+    });
+    MetricTile {
+        before: Some(figures.baseline),
+        value: figures.candidate,
+        unit: "ms".into(),
+        change: changed.copied().map(describe_changed_clients).or(tile.change),
+        ..tile
+    }
+}
+
+/// Each period's clients have their own dots.
+fn dots_chart(
+    view: &ExperimentView,
+    focus: &VariantComparison,
+    metric: &MetricComparison,
+) -> Option<ChartWithNote> {
+    let styles = variant_styles(view);
+    let sides = view.variants.iter().zip(&styles).filter_map(|(variant, style)| {
+        let run = variant.run.as_ref()?;
+        Some(DottedRuns { style, groups: &run.client_groups, whole_runs: vec![run] })
+    });
+    client_groups_chart(
+        &Vec::from_iter(sides),
+        grouped_requests(focus, metric)?,
+        &RunSelection::default(),
+    )
 }
 
 const MAX_METRIC_COLUMNS: usize = 3;
@@ -313,8 +387,8 @@ fn statistics_table(
         let equivalence = m.p_equivalence.filter(|_| m.p_valid).map_or("–".into(), format_p_value);
         table_row![
             &m.name,
-            format_metric_value(m.unit, m.a),
-            format_metric_value(m.unit, m.b),
+            format_metric_value(m.unit, m.displayed_values().baseline),
+            format_metric_value(m.unit, m.displayed_values().candidate),
             format_metric_change(m),
             format_metric_interval(m),
             p,
@@ -340,7 +414,16 @@ fn statistics_table(
 
 fn primary_test_blocks(c: &VariantComparison) -> Vec<Block> {
     let label = format!("Primary metrics, {}", comparison_label(c));
-    vec![statistics_table(label, Sides::new(&c.a, &c.b), &c.primaries, true)]
+    let names = Sides::new(c.a.as_str(), &c.b);
+    let of_groups = c.client_groups.iter().map(|groups| {
+        statistics_table(
+            format!("Groups of clients, {}", comparison_label(c)),
+            names,
+            &groups.metrics,
+            true,
+        )
+    });
+    [statistics_table(label, names, &c.primaries, true)].into_iter().chain(of_groups).collect()
 }
 
 fn aa_control_blocks(c: &VariantComparison) -> Vec<Block> {
@@ -492,7 +575,10 @@ fn summary_blocks(view: &ExperimentView) -> Vec<Block> {
                 .then(|| Block::Text(TextStyle::Heading, comparison_label(c))),
         );
         blocks.push(primary_table(view, c).into_block());
-        let undecided = c.primaries.iter().filter(|m| m.verdict == ReportedVerdict::Inconclusive);
+        let undecided = c
+            .primaries_by_clients()
+            .into_iter()
+            .filter(|m| m.verdict == ReportedVerdict::Inconclusive);
         blocks.extend(undecided.filter_map(more_pairs_hint).map(hint_block));
     }
     // If only comparison checks are notable, the tables above already cover them.
@@ -524,8 +610,9 @@ fn primary_table(view: &ExperimentView, c: &VariantComparison) -> DocumentTable 
     ];
 
     // A pooled tail without a verdict has no check, but it is the only figure of the tail.
-    let metrics =
-        Vec::from_iter(c.primaries.iter().chain(c.exploratory.iter().filter(|m| m.pooled)));
+    let metrics = Vec::from_iter(
+        c.primaries_by_clients().into_iter().chain(c.exploratory.iter().filter(|m| m.pooled)),
+    );
     let extent = plot_extent(&metrics);
     let rows = metrics.iter().map(|metric| primary_row(metric, extent));
     DocumentTable::new(comparison_label(c), headers, rows.collect()).without_empty_columns()
@@ -554,8 +641,8 @@ fn primary_row(metric: &MetricComparison, extent: f64) -> Vec<TableCell> {
     let margin_percent = (1e3 * metric.margin).round() / 10.0;
     table_row![
         &metric.name,
-        format_metric_value(metric.unit, metric.a),
-        format_metric_value(metric.unit, metric.b),
+        format_metric_value(metric.unit, metric.displayed_values().baseline),
+        format_metric_value(metric.unit, metric.displayed_values().candidate),
         TableCell::with_tone(format_metric_change(metric), tone),
         TableCell { plot: log_plot(metric, extent), ..TableCell::with_tone("", tone) },
         format_metric_interval(metric),

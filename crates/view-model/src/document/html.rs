@@ -8,6 +8,7 @@ use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::sentence::Headline;
 use fwit_chart::color::ColorName;
 use fwit_chart::legend_symbol::render_symbol_svg;
+use fwit_chart::scene::MarkerShape;
 use fwit_chart::tooltip::Tooltip;
 use fwit_quantities::units::capitalize;
 use maud::{Markup, PreEscaped, Render, html};
@@ -89,10 +90,12 @@ pub fn render_tiles(tiles: &[MetricTile]) -> Markup {
     html! {
         dl.tiles {
             @for tile in tiles {
-                div.tile data-tone=(tile.tone.css_name()) {
-                    dt { (UntrustedText(&tile.name)) " " (render_span("tile-qualifier", &tile.qualifier)) }
+                div.tile.is-long[has_long_figures(tile)] data-tone=(tile.tone.css_name()) {
+                    dt data-chart-note=[Some(tile.chart_note).filter(|note| !note.is_empty())] { (UntrustedText(&tile.name)) " " (render_span("tile-qualifier", &tile.qualifier)) }
                     dd {
+                        @if let Some(keys) = &tile.keys { (render_tile_key(&keys.baseline)) }
                         @if let Some(before) = &tile.before { span.tile-before { (before) " → " } }
+                        @if let Some(keys) = &tile.keys { (render_tile_key(&keys.candidate)) }
                         (render_span("tile-value", &tile.value))
                         (render_span("tile-unit", &tile.unit))
                         @if let Some((tone, text)) = &tile.change {
@@ -103,6 +106,27 @@ pub fn render_tiles(tiles: &[MetricTile]) -> Markup {
             }
         }
     }
+}
+
+/// The medians of groups are set smaller, so that they stay on one line with their change.
+fn has_long_figures(tile: &MetricTile) -> bool {
+    const MAX_CHARS: usize = 14;
+    tile.change.is_some()
+        && tile.before.iter().chain([&tile.value]).map(|text| text.chars().count()).sum::<usize>()
+            >= MAX_CHARS
+}
+
+fn key_css_class(key: &RunStyle) -> String {
+    let shape = match key.marker() {
+        MarkerShape::Circle => " key-round",
+        MarkerShape::TriangleUp => " key-triangle",
+        _ => "",
+    };
+    format!("key {}{shape}", color_css_class(key.color()))
+}
+
+fn render_tile_key(key: &RunStyle) -> Markup {
+    html! { span class=(key_css_class(key)) role="img" aria-label=(UntrustedText(&key.name)) {} }
 }
 
 /// The table beside a chart's cursor.
@@ -394,7 +418,7 @@ pub fn render_keys(keys: &[RunStyle]) -> Markup {
     html! {
         @for (index, key) in shown.iter().enumerate() {
             @if index == 1 { span.versus { " → " } }
-            span class={ "key " (color_css_class(key.color())) @if key.line_style == 0 { " key-round" } }
+            span class=(key_css_class(key))
                 title=(UntrustedText(&key.name)) { (UntrustedText(&key.name)) }
             " "
         }
@@ -429,11 +453,16 @@ pub fn render_reason(headline: &Headline) -> Markup {
 }
 
 /// The label of the button for the caveats. `None` if there are none.
+///
+/// It always names single runs, because the page's headline relies on that.
 pub fn caveats_label(caveats: &Caveats) -> Option<String> {
-    let first = capitalize(caveats.causes().next()?.title());
-    Some(match caveats.causes().count() - 1 {
-        0 => first,
-        more => format!("{first}; {more} more"),
+    let first = caveats.causes().next()?;
+    let (named, others): (Vec<_>, Vec<_>) =
+        caveats.causes().partition(|cause| [first, Cause::SingleRuns].contains(cause));
+    let label = capitalize(&Vec::from_iter(named.into_iter().map(Cause::title)).join("; "));
+    Some(match others.len() {
+        0 => label,
+        more => format!("{label}; {more} more"),
     })
 }
 

@@ -53,7 +53,8 @@ use crate::run::faults::describe_rolling_fault;
 use crate::run::import_source::{self, unavailable_views};
 use crate::run::nodes::shorten_name;
 use crate::run::selection::NODES_IGNORED_NOTE;
-use crate::run::stickiness::stickiness_note;
+use crate::run::stickiness::describe_home_groups;
+use crate::run::stickiness::{BLENDED_GROUPS_NOTE, stickiness_note};
 use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict};
 use crate::run::{messages, subscribers, verification};
 use crate::tone::ColorTone;
@@ -118,6 +119,10 @@ pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     let mut caveats = list_caveats(run);
     let other_problems = sentences.filter(|sentence| run.headlines.contains(sentence));
     caveats.add(Cause::OtherProblems, other_problems.reduce(|line, next| line + " " + &next));
+    let has_groups = shown.selected.client_groups.is_known() && shown.measure == Measure::Cluster;
+    if run.client_groups.has_groups() && !has_groups && shown.selection.nodes.len() != 1 {
+        caveats.add(Cause::BlendedGroups, BLENDED_GROUPS_NOTE.to_owned());
+    }
     if shown.selection.seconds.is_some() && !shown.selection.nodes.is_empty() {
         caveats.add(Cause::MissingValues, NODES_IGNORED_NOTE.to_owned());
     }
@@ -266,7 +271,8 @@ fn answer_sentences(shown: &ShownRun) -> Vec<String> {
     let whole = shown.whole;
     let verdict = run_verdict(shown.selected);
     let mut sentences = Vec::new();
-    if let Some(failure) = describe_failed_check(whole) {
+    if let Some(mut failure) = describe_failed_check(whole) {
+        failure.add_reason(describe_home_groups(&whole.client_groups).map(|groups| groups + "."));
         sentences.extend([failure.text, failure.reason]);
     }
     // A search has its result only as a whole.
@@ -579,6 +585,7 @@ fn error_bars(groups: &[&ErrorGroup], names_nodes: bool) -> Block {
         BarRow {
             name,
             bars: vec![Bar {
+                note: String::new(),
                 series: String::new(),
                 value,
                 text,

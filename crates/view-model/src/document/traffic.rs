@@ -2,7 +2,9 @@
 
 use fwit_analysis::judgement::single_run::is_unresponsive;
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::view::{LiveSnapshot, NodeRecord, RunView, StatsRow};
+use fwit_analysis::run::view::{
+    LiveSnapshot, NodeRecord, OperationKind, Percentile, RunView, StatsRow,
+};
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::traffic::{TrafficChart, TrafficNode};
 use fwit_quantities::units::Micros;
@@ -16,11 +18,12 @@ use super::{
 };
 use crate::charts::{ChartWithNote, some_chart};
 use crate::comparison::compared_runs::RunStyle;
-use crate::number_format::{format_bytes, format_percent};
+use crate::number_format::{format_bytes, format_ms, format_percent};
 use crate::run::browser;
 use crate::run::nodes::{
     NodeTraffic, contacted_row, has_last_hops, may_forward, shorten_name, traffic_by_node,
 };
+use crate::run::stickiness::is_often_redirected;
 use crate::tone::ColorTone;
 
 /// A diagram names a node's errors above this share.
@@ -190,6 +193,7 @@ fn served_bars(runs: &[&RunView], styles: &[RunStyle]) -> Option<Vec<BarRow>> {
         rows.push(BarRow { name: format!("{}{role}", shorten_name(&node.name)), bars: Vec::new() });
     }
 
+    let has_groups = runs.iter().any(|run| run.client_groups.has_groups());
     let styled = Vec::from_iter(runs.iter().zip(styles));
     for repeats in styled.chunk_by(|(_, a), (_, b)| a == b) {
         let mut served = vec![0.0; nodes.len()];
@@ -200,8 +204,13 @@ fn served_bars(runs: &[&RunView], styles: &[RunStyle]) -> Option<Vec<BarRow>> {
         }
         let total = Some(served.iter().sum::<f64>()).filter(|total| *total > 0.0)?;
         let (_, style) = repeats[0];
-        for (row, count) in rows.iter_mut().zip(served) {
+        for (node, (row, count)) in rows.iter_mut().zip(served).enumerate() {
+            let note = match repeats {
+                [(run, _)] if has_groups => describe_reads_at(run, node),
+                _ => None,
+            };
             row.bars.push(Bar {
+                note: note.unwrap_or_default(),
                 series: if runs.len() > 1 { style.name.clone() } else { String::new() },
                 value: count / total,
                 text: format!("{:.0}\u{202f}%", 100.0 * count / total),
@@ -211,6 +220,21 @@ fn served_bars(runs: &[&RunView], styles: &[RunStyle]) -> Option<Vec<BarRow>> {
         }
     }
     Some(rows)
+}
+
+/// Their median. `None` if reads were redirected, because latencies count at the first node.
+fn describe_reads_at(run: &RunView, node: usize) -> Option<String> {
+    let reads = run.reads_by_node.get(node).filter(|_| {
+        run.summary_of_kind(OperationKind::Read).is_some()
+            && !is_often_redirected(run, OperationKind::Read)
+    })?;
+    if reads.count == 0 {
+        return Some("no reads".into());
+    }
+    Some(format!(
+        "reads {} ms",
+        format_ms(reads.percentile_us_if_enough_samples(Percentile::P50)? as f64)
+    ))
 }
 
 /// The section with the bytes that a run sent and received.

@@ -1,5 +1,6 @@
 //! Describes what leader stickiness did in a run, and offers the opposite plan.
 
+use fwit_analysis::run::client_groups::{ClientGroups, Requests};
 use fwit_analysis::run::latency_groups::view::LatencyGroup;
 use fwit_analysis::run::view::{OperationKind, RunView, VirtualClientView};
 use fwit_plan::plan::Plan;
@@ -9,7 +10,10 @@ use super::browser::find_browser_limit;
 use crate::filter_names::OPERATION_KINDS;
 use crate::number_format::{format_count_with_noun, join_with_and};
 
-fn has_known_leader(run: &RunView) -> bool {
+pub(crate) const BLENDED_GROUPS_NOTE: &str = "Some clients are much faster than others, so a median of all says little. Their groups \
+    need the cluster latency of whole runs, by the same home nodes.";
+
+pub(super) fn has_known_leader(run: &RunView) -> bool {
     run.file.nodes.iter().any(|node| node.leads == Some(true))
 }
 
@@ -55,40 +59,66 @@ pub(crate) fn stickiness_note(run: &RunView) -> Option<String> {
         .then(|| format!("Nothing redirected, so stickiness had no effect. {remedy}"))
 }
 
-/// `9 clients on followers read in 66.0 ms, and 6 on the leader in 206 ms`. These are means.
-pub(crate) fn describe_client_groups(run: &RunView, kind: OperationKind) -> Option<String> {
-    let groups = &run.latency_groups.groups;
-    let has_all_clients = run.latency_groups.of_client.iter().all(Option::is_some);
-    if groups.is_empty()
-        || groups.len() > MAX_DESCRIBED_GROUPS
-        || !is_steady(run)
-        || !has_all_clients
-    {
-        return None;
+/// `9 clients on followers read in 66.0 ms, and 6 on the leader in 206 ms (medians)`. `None` unless
+/// groups differ clearly.
+pub(crate) fn describe_client_groups(run: &RunView) -> Option<String> {
+    if let Some(text) = describe_home_groups(&run.client_groups) {
+        return Some(text);
     }
+    let kind =
+        dividing_kind(run).filter(|_| run.latency_groups.of_client.iter().all(Option::is_some))?;
+    let figures = run.latency_groups.groups.iter().map(|group| {
+        Some(GroupFigure {
+            clients: group.clients.len() as u64,
+            place: Place::find(run, group).map(|place| place.describe()).unwrap_or_default(),
+            latency_us: mean_of_kind_us(group, kind)?,
+        })
+    });
+    Some(list_figures(&figures.collect::<Option<Vec<_>>>()?, kind) + " (means)")
+}
 
+/// Like [`describe_client_groups`], if the home nodes explain them.
+pub(crate) fn describe_home_groups(clients: &ClientGroups) -> Option<String> {
+    let kind = clients.dividing_kind()?;
+    let figures = clients.groups_of(Requests::Kind(kind)).iter().map(|group| {
+        Some(GroupFigure {
+            clients: clients.clients_in(group),
+            place: format!(" on {}", group.place),
+            latency_us: clients.sample_of(group, Requests::Kind(kind)).quantile_us(0.5)?,
+        })
+    });
+    Some(list_figures(&figures.collect::<Option<Vec<_>>>()?, kind) + " (medians)")
+}
+
+struct GroupFigure {
+    clients: u64,
+    /// Empty, or with a leading space.
+    place: String,
+    latency_us: f64,
+}
+
+fn list_figures(groups: &[GroupFigure], kind: OperationKind) -> String {
     let mut text = String::new();
-    for (index, group) in groups.iter().enumerate() {
-        let count = group.clients.len();
-        let place = Place::find(run, group).map(|place| place.describe()).unwrap_or_default();
-        let time = Micros(mean_of_kind_us(group, kind)? as u64);
+    for (index, GroupFigure { clients, place, latency_us }) in groups.iter().enumerate() {
+        let time = Micros(*latency_us as u64);
         if index == 0 {
-            let all = if count == run.clients.len() && count > 1 { "all " } else { "" };
-            let clients = format_count_with_noun(count as u64, "client");
             let verb = if kind == OperationKind::Read { "read" } else { "write" };
-            let ending = if count == 1 { "s" } else { "" };
-            text += &format!("{all}{clients}{place} {verb}{ending} in {time}");
+            let ending = if *clients == 1 { "s" } else { "" };
+            text += &format!(
+                "{}{place} {verb}{ending} in {time}",
+                format_count_with_noun(*clients, "client")
+            );
         } else {
             let separator = if index + 1 == groups.len() { ", and " } else { ", " };
-            text += &format!("{separator}{count}{place} in {time}");
+            text += &format!("{separator}{clients}{place} in {time}");
         }
     }
-    Some(text)
+    text
 }
 
 /// Why the slowest clients are slow: their nodes' distance, a redirect, or the nodes themselves.
-pub(crate) fn describe_cause(run: &RunView, kind: OperationKind) -> Option<String> {
-    let cause = find_slowness_cause(run, kind)?;
+pub(crate) fn describe_cause(run: &RunView) -> Option<String> {
+    let cause = find_slowness_cause(run, dividing_kind(run)?)?;
     let slow = run.latency_groups.groups.last()?;
     let (subject, bound) = match &slow.nodes[..] {
         _ if is_on_leader(slow) => ("The leader".into(), ""),
@@ -192,7 +222,7 @@ fn round_trips_of(run: &RunView, group: &LatencyGroup) -> Option<Vec<Micros>> {
     group.nodes.iter().map(round_trip).collect()
 }
 
-fn is_often_redirected(run: &RunView, kind: OperationKind) -> bool {
+pub(crate) fn is_often_redirected(run: &RunView, kind: OperationKind) -> bool {
     let mut operations = run.by_op.iter().zip(&run.ops);
     operations.any(|(row, (_, op_kind))| *op_kind == kind && row.is_often_redirected())
 }
@@ -233,20 +263,9 @@ fn find_slowness_cause(run: &RunView, kind: OperationKind) -> Option<SlownessCau
 /// Groups that differ by less are left to the tab Clients.
 const MIN_GROUP_RATIO: f64 = 1.5;
 const MAX_DESCRIBED_GROUPS: usize = 3;
-/// From this share of errors on, the means of successful requests are not representative.
-const MAX_STEADY_ERROR_SHARE: f64 = 0.01;
 
 pub(crate) fn mean_of_kind_us(group: &LatencyGroup, kind: OperationKind) -> Option<f64> {
     if kind == OperationKind::Read { group.read_us } else { group.write_us }
-}
-
-/// The means of clients are for the whole run, and leave out failures.
-fn is_steady(run: &RunView) -> bool {
-    run.outages.is_empty()
-        && run.total.error_share() < MAX_STEADY_ERROR_SHARE
-        && run.file.capacity.is_none()
-        && run.file.plan.load.stages.is_empty()
-        && run.file.leadership.iter().all(|history| history.elections().is_empty())
 }
 
 /// The kind of operations in which groups of clients differ clearly.
@@ -254,7 +273,7 @@ pub(crate) fn dividing_kind(run: &RunView) -> Option<OperationKind> {
     let by = run.latency_groups.by.as_deref()?;
     let (kind, _) = OPERATION_KINDS.into_iter().find(|(_, name)| *name == by)?;
     let groups = &run.latency_groups.groups;
-    if !is_steady(run) || groups.len() > MAX_DESCRIBED_GROUPS {
+    if !run.is_steady() || groups.len() > MAX_DESCRIBED_GROUPS {
         return None;
     }
     let fastest_us = mean_of_kind_us(groups.first()?, kind)?;

@@ -6,13 +6,14 @@ use fwit_analysis::judgement::single_run::{
     self, DistantLeader, FailingNodes, LatencyCause, LatencyExplanation, LatencyShift, Medians,
     RoundTripShare,
 };
-use fwit_analysis::run::view::{NodeRecord, OperationKind, RunView};
+use fwit_analysis::run::client_groups::{Requests, format_medians_ms};
+use fwit_analysis::run::view::{NodeRecord, OperationKind, Percentile, RunView};
 use fwit_quantities::units::{Micros, capitalize};
 
 use super::capacity;
 use super::faults::{self, describe_faults};
 use super::nodes::{Slowness, describe_election_outcome, find_slowness, format_node_names};
-use super::stickiness::{describe_cause, describe_client_groups, dividing_kind};
+use super::stickiness::{describe_cause, describe_client_groups};
 use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -94,11 +95,9 @@ fn verdict_on_speed(run: &RunView) -> RunVerdict {
     let cause = slow_node.or_else(|| Some(describe_explanation(run, explanation.as_ref()?)));
     let states_only_medians = shift.is_none() && errors.is_none() && delay.is_none();
 
-    if let Some(kind) = dividing_kind(run).filter(|_| errors.is_none())
-        && let Some(groups) = describe_group_means(run, kind)
-    {
-        let cause = describe_cause(run, kind).or(cause);
-        let sentences = [speed, groups].into_iter().chain(cause);
+    if let Some(groups) = describe_client_groups(run).filter(|_| errors.is_none()) {
+        let sentences = [speed, groups + "."].into_iter().chain(describe_cause(run).or(cause));
+
         return RunVerdict { states_only_medians, ..RunVerdict::from_sentences(sentences) };
     }
     RunVerdict {
@@ -123,7 +122,9 @@ fn describe_speed(
         Some(LatencyShift { event, before, after }) => {
             format!("Requests took {before} before “{event}”, and {after} after it (medians).")
         }
-        None => Medians::find(run).map_or_else(|| describe_successes(run), describe_medians),
+        None => describe_medians_of_groups(run)
+            .or_else(|| Medians::find(run).map(describe_medians))
+            .unwrap_or_else(|| describe_successes(run)),
     };
     match client_delay {
         Some(delay) => format!("{}; {delay}.", speed.trim_end_matches('.')),
@@ -148,8 +149,22 @@ fn describe_last_election(run: &RunView) -> Option<String> {
     elections.last().map(|last| describe_election_outcome(&last) + ".")
 }
 
-fn describe_group_means(run: &RunView, kind: OperationKind) -> Option<String> {
-    describe_client_groups(run, kind).map(|groups| format!("{groups} (means)."))
+/// `Reads take 45.0 or 95.0 ms, writes 260 ms (medians).` `None` without groups of clients.
+fn describe_medians_of_groups(run: &RunView) -> Option<String> {
+    if !run.client_groups.has_groups() && run.client_groups.peaks_us(Requests::READS).is_none() {
+        return None;
+    }
+    let describe = |kind| match &run.client_groups.medians_us(Requests::Kind(kind))[..] {
+        [] => Some(
+            Micros(run.summary_of_kind(kind)?.percentile_us_if_enough_samples(Percentile::P50)?)
+                .to_string(),
+        ),
+        medians => Some(format!("{} ms", format_medians_ms(medians))),
+    };
+    Some(match (describe(OperationKind::Read), describe(OperationKind::Write)) {
+        (Some(reads), Some(writes)) => format!("Reads take {reads}, writes {writes} (medians)."),
+        (reads, writes) => format!("Requests take {} (medians).", reads.or(writes)?),
+    })
 }
 
 pub(crate) fn describe_added_delay(generator: LoadGenerator, delay_us: f64) -> String {

@@ -322,6 +322,7 @@ fn to_rule_metric(metric: ThresholdMetric) -> Result<RuleMetric, &'static str> {
         ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => {
             Err("write a threshold into the plan, such as “events.lost = 0”")
         }
+        ThresholdMetric::Spread => Err("write a threshold into the plan, such as “spread < 1.5”"),
         ThresholdMetric::Outage => Err("write a threshold into the plan, such as “outage < 2s”"),
         ThresholdMetric::Health => Err("health has no confidence interval: write a threshold"),
     }

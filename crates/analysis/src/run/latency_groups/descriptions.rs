@@ -21,7 +21,11 @@ pub(super) fn describe_finding(finding: GroupingFinding, view: &LatencyGroupsVie
     match finding {
         GroupingFinding::SeveralGroups => {
             let members: Vec<String> = view.groups.iter().map(describe_group_members).collect();
-            let count = if view.groups.len() == 2 { "Two" } else { "Three" };
+            let count = match view.groups.len() {
+                2 => "Two".into(),
+                3 => "Three".into(),
+                count => count.to_string(),
+            };
             format!("{count} groups of clients: {}.", join_with_and(&members))
         }
         GroupingFinding::NoClients => {

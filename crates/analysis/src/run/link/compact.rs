@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile, SeriesResolution};
 use fwit_stats::histogram::{new_latency_histogram, recorded_buckets};
-use fwit_stats::sparse::SparseHistogram;
+use fwit_stats::sparse::{SparseHistogram, bucket_index};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Number, Value};
 
 use super::LinkOptions;
+use crate::run::client_groups::{LatencySample, Requests};
 use crate::run::measured_seconds::first_measured_second;
 use crate::run::select::RunSelection;
 use crate::run::view::{Measure, RunView};
@@ -81,13 +82,49 @@ fn edges_s(
 }
 
 fn merge_adjacent_buckets(histogram: &SparseHistogram, step: u16) -> SparseHistogram {
+    move_buckets(histogram, &|index| merged_bucket(index, step))
+}
+
+fn merged_bucket(index: u16, step: u16) -> u16 {
+    if index < FIRST_MERGED_BUCKET { index } else { index - index % step + step / 2 }
+}
+
+fn move_buckets(histogram: &SparseHistogram, target_of: &dyn Fn(u16) -> u16) -> SparseHistogram {
     let mut merged = SparseHistogram::default();
     for &(index, count) in histogram.bucket_counts() {
-        let middle =
-            if index < FIRST_MERGED_BUCKET { index } else { index - index % step + step / 2 };
-        merged.add_to_bucket(middle, count);
+        merged.add_to_bucket(target_of(index), count);
     }
     merged
+}
+
+/// Adds up each home's operations by their kinds, unless single ones are selected. The median of any
+/// group lies between those of its homes, so the buckets there stay exact.
+pub(super) fn coarsen_homes(run: &mut RunFile, step: u16, options: &LinkOptions) -> bool {
+    let exact = run.homes.clone();
+    for home in &mut run.homes {
+        for mut latency in std::mem::take(&mut home.latency) {
+            if !options.selection.ops.contains(&latency.op) {
+                latency.op.clear();
+            }
+            home.add_latency(&latency);
+        }
+        for latency in home.latency.iter_mut().filter(|latency| latency.op.is_empty()) {
+            let samples = exact
+                .chunks(1)
+                .map(|home| LatencySample::new(home.iter(), Requests::Kind(latency.kind)));
+            let medians = samples.filter_map(|sample| sample.median_among(exact.len()));
+            let ends = medians
+                .flat_map(|median| [median.low_us, median.high_us])
+                .map(|us| bucket_index(us as u64));
+            let Some((low, high)) = ends.clone().min().zip(ends.max()) else { continue };
+            latency.hist = move_buckets(&latency.hist, &|index| match index {
+                _ if index < low => merged_bucket(index, step).min(low - 1),
+                _ if index > high => merged_bucket(index, step).max(high + 1),
+                _ => index,
+            });
+        }
+    }
+    run.homes != exact
 }
 
 /// From this length of merged seconds on, their counts by operation are merged too.
@@ -306,6 +343,7 @@ pub(super) fn choose_cell_boundaries(
         .iter()
         .flat_map(|(_, summary)| summary.at_us)
         .for_each(|us| ends.add_own_cell_for(us));
+    view.reads_by_node.iter().for_each(|reads| ends.add_own_cell_for(reads.at_us[0]));
     // Keep exact values for censored latencies, so that their order relative to the other latencies
     // does not change.
     for histogram in histograms.iter().skip(run.latency.len()) {

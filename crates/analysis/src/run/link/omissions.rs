@@ -5,7 +5,8 @@ use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
 use fwit_run_file::format::{PerSecondRecord, RunFile};
 
 use super::LinkOptions;
-use super::compact::coarsen_seconds;
+use super::compact::{coarsen_homes, coarsen_seconds};
+use crate::run::client_groups::OMITTED_TAILS_LABEL;
 use crate::run::view::Measure;
 
 /// One kind of data that can be omitted.
@@ -25,6 +26,9 @@ const fn omit(label: &'static str, remove: RemoveData) -> OmittableData {
 pub(super) const SUMMARY_OMISSION: OmittableData =
     omit("details per second and per client", reduce_to_summary);
 
+pub(super) const HOME_DETAILS_OMISSION: OmittableData =
+    omit(OMITTED_TAILS_LABEL, |run, options| coarsen_homes(run, COARSE_STEP, options));
+
 /// Comparisons never show this many of the first entries of [`OMISSION_ORDER`].
 pub(super) const NOT_IN_COMPARISONS: usize = 4;
 
@@ -37,20 +41,22 @@ const MEDIUM_STEP: u16 = 4;
 const COARSE_STEP: u16 = 16;
 
 const FINE_STEPS: &str = "fine steps of latencies over time";
+const HOME_LATENCIES: &str = "latencies by home node";
 const EXACT_FIGURES: &str = "exact figures and confidence intervals of the shared view";
 
 /// Whether the reader of a link may get other figures than its sender, and so another verdict.
 pub fn lacks_exact_figures(linked: &RunFile) -> bool {
-    linked.left_out.iter().any(|label| label == EXACT_FIGURES)
+    linked.left_out.iter().any(|label| label == EXACT_FIGURES || label == HOME_LATENCIES)
 }
 
 /// All data that can be omitted, in the order of removal. Tables and percentile curves are never
 /// omitted.
-pub(super) const OMISSION_ORDER: [OmittableData; 21] = [
+pub(super) const OMISSION_ORDER: [OmittableData; 23] = [
     omit("the slowest requests", |run, _| remove_slowest_requests(run)),
     omit("the parts of latencies over time", remove_per_second_breakdown),
     omit("the nodes’ metrics", |run, _| run.vitals.take().is_some()),
     omit("samples of errors", |run, _| remove_error_samples(run)),
+    HOME_DETAILS_OMISSION,
     omit(FINE_STEPS, |run, options| coarsen_seconds(run, 1, MEDIUM_STEP, options)),
     omit("service and waiting times", remove_secondary_latencies),
     omit(FINE_STEPS, |run, options| coarsen_seconds(run, 1, COARSE_STEP, options)),
@@ -73,6 +79,7 @@ pub(super) const OMISSION_ORDER: [OmittableData; 21] = [
     omit("browser and machine", |run, _| remove_environment(run)),
     omit("error messages", |run, _| remove_error_groups(run)),
     omit(EXACT_FIGURES, |run, _| run.shared_view.take().is_some()),
+    omit(HOME_LATENCIES, |run, _| clear_if_nonempty(&mut run.homes)),
 ];
 
 // Removes one kind of data from a run. Each function returns whether there was any.

@@ -12,7 +12,7 @@ use fwit_run_file::browsers::BrowserResult;
 use fwit_run_file::faults::{FaultResult, merge_fault_results};
 use fwit_run_file::flows::{FlowResult, merge_flow_results};
 use fwit_run_file::format::{
-    ClientRecord, ConcurrencyStats, FlowSecondStats, NodeRecord, NodeSecondStats,
+    ClientRecord, ConcurrencyStats, FlowSecondStats, HomeRecord, NodeRecord, NodeSecondStats,
     OperationSecondStats, PerSecondRecord, RunFile, WindowDurations,
 };
 use fwit_run_file::health::{GeneratorHealth, HealthVerdict};
@@ -47,6 +47,7 @@ pub(crate) struct RunSums {
     arrangement: Arrangement,
     window: WindowDurations,
     measurements: Measurements,
+    homes: Vec<HomeRecord>,
     nodes: MergedNodes,
     findings: MergedErrorsAndViolations,
     statuses: BTreeMap<u16, u64>,
@@ -70,6 +71,7 @@ impl RunSums {
             arrangement,
             window: WindowDurations::default(),
             measurements: Measurements::default(),
+            homes: Vec::new(),
             nodes: MergedNodes::new(plan, arrangement),
             findings: MergedErrorsAndViolations::default(),
             statuses: BTreeMap::new(),
@@ -107,6 +109,7 @@ impl RunSums {
             login,
             cleanup,
             clients,
+            homes,
             health,
             environment,
             // Added above.
@@ -162,6 +165,7 @@ impl RunSums {
             *sum = sum.saturating_add(count);
         }
         self.traffic.merge(traffic);
+        homes.iter().for_each(|home| home.add_to(&mut self.homes));
         self.published = self.published.saturating_add(subscribers.published);
         deliveries.unwrap_or_default().add_to(&mut self.deliveries);
         self.concurrency.add_part(&concurrency, window.measured_s);
@@ -209,6 +213,7 @@ impl RunSums {
         (merged.errors, merged.verification) =
             self.findings.into_errors_and_verification(start_us, client_ranges);
         merged.statuses = self.statuses;
+        merged.homes = self.homes;
         merged.traffic = self.traffic;
         merged.subscribers.published = self.published;
         merged.subscribers.delivery = summarize_histogram(&self.deliveries);

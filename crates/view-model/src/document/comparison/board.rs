@@ -3,14 +3,16 @@
 use fwit_analysis::judgement::Metric;
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::color::ColorName;
+use fwit_quantities::sides::Sides;
 
 use super::brief::ranked_groups;
 use super::tabs::{explorer_of, time_chart};
 use super::{BASELINE, Compared, ONLY_ROW, Shape, focused_groups};
+use crate::charts::client_groups::{DottedRuns, client_groups_chart};
 use crate::charts::groups::ChartedGroups;
 use crate::charts::over_time::TimeCharts;
 use crate::charts::{ChartWithNote, some_chart};
-use crate::comparison::change::{ChangeDescription, capitalize_metric};
+use crate::comparison::change::capitalize_metric;
 use crate::comparison::compared_runs::MAX_NAMED_GROUPS;
 use crate::document::block::BOARD_CHART_HEIGHT;
 use crate::document::{BoardColumn, ChartSync, MetricTile};
@@ -31,11 +33,33 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
     }
 
     let runs = compared.runs_of_first_row();
-    if compared.shape == Shape::Pair && runs.whole.iter().all(|run| !run.seconds.is_empty()) {
-        let charts = compared.input.time_charts(&runs);
-        return metrics.iter().map(|metric| time_column(compared, &charts, metric)).collect();
+    let has_seconds =
+        compared.is_side_by_side() && runs.whole.iter().all(|run| !run.seconds.is_empty());
+    let charts = has_seconds.then(|| compared.input.time_charts(&runs));
+    let column = |metric| {
+        let column = match &charts {
+            Some(charts) => time_column(compared, charts, metric),
+            None => groups_column(compared, &charted, metric),
+        };
+        column.with_dots(dots_chart(compared, metric))
+    };
+    metrics.iter().map(column).collect()
+}
+
+/// `None` unless the metric would blend groups of clients.
+fn dots_chart(compared: &Compared, metric: &Metric) -> Option<ChartWithNote> {
+    if compared.shape == Shape::Sweep || !metric.is_median_of_all_clients() {
+        return None;
     }
-    metrics.iter().map(|metric| groups_column(compared, &charted, metric)).collect()
+    let Compared { figures, input, .. } = compared;
+    let sides = compared.grouping().rows[ONLY_ROW].runs.iter().enumerate().map(|(group, runs)| {
+        DottedRuns {
+            style: &figures.styles[group],
+            groups: &figures.table.cells[ONLY_ROW][group].clients,
+            whole_runs: runs.iter().map(|run| input.whole_runs[*run]).collect(),
+        }
+    });
+    client_groups_chart(&Vec::from_iter(sides), metric.scope.requests(), input.selection)
 }
 
 fn time_column(compared: &Compared, charts: &TimeCharts, metric: &Metric) -> BoardColumn {
@@ -91,9 +115,7 @@ fn metric_tile(compared: &Compared, metric: &Metric) -> MetricTile {
     let mut tile = MetricTile {
         before: (group != BASELINE && has_value).then(|| figures.text(row, BASELINE, metric)),
         value: figures.text(row, group, metric),
-        change: figures
-            .judged(row, group, metric)
-            .map(|judged| ChangeDescription::new(judged).tone_and_text()),
+        change: figures.tile_change(row, group, metric),
         ..MetricTile::from_metric(metric)
     };
     if metric.counts_failures() && group == BASELINE && errors_of(&BASELINE) > 0.0 {
@@ -102,7 +124,12 @@ fn metric_tile(compared: &Compared, metric: &Metric) -> MetricTile {
     if compared.shape == Shape::Sweep {
         tile = tile.qualified(&format!("at {}", compared.grouping().rows[row].label));
     }
-    if names.len() > 2 {
+    if compared.has_added_routing {
+        MetricTile {
+            keys: Some(Sides::new(BASELINE, group).map(|side| figures.styles[side].clone())),
+            ..tile
+        }
+    } else if names.len() > 2 {
         tile.qualified(&format!("({} → {})", names[BASELINE], names[group]))
     } else {
         tile
@@ -153,6 +180,14 @@ fn group_bar(compared: &Compared, row: usize, group: usize, metric: &Metric) -> 
     } else {
         figures.styles[group].color()
     };
-    let value = figures.value(row, group, metric).typical.unwrap_or_default();
-    Bar { series: String::new(), value, text: figures.text(row, group, metric), color, style }
+    let slowest_clients = figures.group_medians(row, group, metric).pop();
+    let value = slowest_clients.or(figures.value(row, group, metric).typical).unwrap_or_default();
+    Bar {
+        note: String::new(),
+        series: String::new(),
+        value,
+        text: figures.text(row, group, metric),
+        color,
+        style,
+    }
 }

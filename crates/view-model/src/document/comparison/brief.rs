@@ -6,6 +6,7 @@ use fwit_analysis::judgement::{Conclusion, Metric, Scope, Statistic};
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
+use super::client_groups::{split_by_clients, stale_reads_row};
 use super::metrics::tails_of;
 use super::{BASELINE, CANDIDATE, Compared, ONLY_ROW, Shape};
 use crate::comparison::change::{format_number, unit_label};
@@ -26,7 +27,9 @@ const MAX_GROUP_COLUMNS: usize = 5;
 /// `None` if the page's table is as short.
 fn brief_table(compared: &Compared) -> Option<Block> {
     let table = match compared.shape {
-        Shape::Pair if !compared.figures.table.is_of_capacities() => pair_table(compared),
+        _ if compared.is_side_by_side() && !compared.figures.table.is_of_capacities() => {
+            pair_table(compared)
+        }
         Shape::Sweep if compared.figures.styles.len() <= MAX_GROUP_COLUMNS => sweep_table(compared),
         _ => return None,
     };
@@ -45,6 +48,10 @@ fn label_with_unit(metric: &Metric) -> String {
 fn metrics_of(compared: &Compared, further: impl IntoIterator<Item = Metric>) -> Vec<Metric> {
     let named = compared.named_metrics().cloned();
     let mut metrics = compared.board_metrics.clone();
+    if compared.is_side_by_side() && compared.figures.table.by_clients.is_some() {
+        metrics = metrics.iter().flat_map(|metric| split_by_clients(compared, metric)).collect();
+        metrics.insert(metrics.partition_point(Metric::is_latency), Metric::spread());
+    }
     for metric in further.into_iter().chain(named) {
         if !metrics.contains(&metric) {
             metrics.push(metric);
@@ -54,7 +61,7 @@ fn metrics_of(compared: &Compared, further: impl IntoIterator<Item = Metric>) ->
         Statistic::Percentile(p) if metric.is_tail() => p,
         _ => 0.0,
     };
-    if compared.shape == Shape::Pair {
+    if compared.is_side_by_side() {
         metrics.sort_by(|a, b| tail_rank(a).total_cmp(&tail_rank(b)));
         metrics.sort_by_key(|metric| metric.operation().is_some());
     }
@@ -77,7 +84,11 @@ fn pair_table(compared: &Compared) -> DocumentTable {
         flows.map(|flow| Metric::new(figures.table.displayed, Scope::Operation(flow.name.clone())));
     let metrics = metrics_of(compared, tail.into_iter().chain(durations).chain([error_metric()]));
     let rows = metrics.iter().filter_map(|metric| metric_row(compared, metric));
-    DocumentTable::new("Changes", headers, rows.collect())
+    DocumentTable::new(
+        "Changes",
+        headers,
+        rows.chain(stale_reads_row(compared, "stale reads")).collect(),
+    )
 }
 
 /// `None` if no group has a value.
@@ -97,7 +108,7 @@ fn metric_row(compared: &Compared, metric: &Metric) -> Option<Vec<TableCell>> {
                 only.range().map(|ends| ends.map(|end| format_number(metric, end)).join(" to "));
             [range.unwrap_or_default().into(), TableCell::default()]
         }
-        _ => figures.text_change_cells(ONLY_ROW, CANDIDATE, metric),
+        _ => figures.text_change_cells(ONLY_ROW, values.len() - 1, metric),
     });
     Some(cells)
 }

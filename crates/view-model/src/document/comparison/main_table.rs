@@ -32,7 +32,9 @@ pub(super) fn main_table(compared: &Compared) -> DocumentTable {
     }
     let mut metrics = compared.board_metrics.clone();
     let tail = tails_of(table).next_back().filter(|_| compared.shape == Shape::Ranking);
-    let named = compared.named_metrics().filter(|metric| !metric.counts_failures());
+    let named = compared
+        .named_metrics()
+        .filter(|metric| !metric.counts_failures() && metric.statistic != Statistic::Spread);
     for metric in tail.into_iter().chain(named) {
         if !metrics.contains(metric) {
             metrics.insert(metrics.partition_point(Metric::is_latency), metric.clone());

@@ -7,11 +7,14 @@ use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
 use fwit_plan::plan::fields::{field_label, format_field_value};
 
 use super::brief::runs_apart_blocks;
+use super::client_groups::client_groups_table;
 use super::main_table::{main_table, metrics_table};
 use super::metrics::tails_of;
 use super::{Compared, ComparisonInput, Shape, StyledRuns, chart_pages, run_metadata_table};
 use crate::charts::ChartWithNote;
-use crate::charts::distributions::{comparison_histogram, comparison_percentile_chart};
+use crate::charts::distributions::{
+    comparison_histogram, comparison_percentile_chart, distribution_kinds,
+};
 use crate::charts::explorer::TimeExplorer;
 use crate::charts::groups::ChartedGroups;
 use crate::charts::over_time::TimeCharts;
@@ -30,6 +33,7 @@ use crate::document::{
 };
 use crate::library::trend::RunTrend;
 use crate::page::view_state::ResultTab;
+use crate::run::api::is_api;
 use crate::run::time_origin::time_origin_s;
 use crate::run::{checks, latency_breakdown};
 use crate::statistical_methods;
@@ -44,7 +48,7 @@ pub(super) fn list_tabs(compared: &Compared) -> Vec<ResultTab> {
         any_run(|run| !run.histograms.is_empty() || !run.cluster_curves.is_empty());
 
     let mut tabs = vec![ResultTab::Summary];
-    match compared.shape {
+    match if compared.is_side_by_side() { Shape::Pair } else { compared.shape } {
         Shape::Pair => {
             if has_distribution {
                 tabs.push(ResultTab::Distribution);
@@ -100,11 +104,17 @@ fn summary_sections(compared: &Compared, series: Option<&RunTrend>) -> Vec<Secti
         Some(series) => trend::runs_table(series, false),
         None => main_table(compared),
     };
-    let mut blocks = vec![table.into_block(), Block::Control(PageControl::PairOperations)];
+    let by_clients = client_groups_table(compared).filter(|_| series.is_none());
+    // The table of groups has neither the errors nor the flows of an API.
+    let is_replaced =
+        by_clients.is_some() && !compared.input.whole_runs.iter().all(|run| is_api(run));
+    let tables = (!is_replaced).then_some(table).into_iter().chain(by_clients);
+    let mut blocks = Vec::from_iter(tables.map(Block::Table));
+    blocks.push(Block::Control(PageControl::PairOperations));
     blocks.extend(runs_apart_blocks(compared.grouping(), compared.input.comparison.measure));
     let mut sections = vec![new_section(Main, "summary", "Summary", blocks).in_text_if(true)];
 
-    if compared.shape == Shape::Pair {
+    if compared.is_side_by_side() {
         let StyledRuns { selected, styles, .. } = compared.runs_of_first_row();
         let aside = time_parts_section(&selected, &styles)
             .unwrap_or_else(|| served_section(&selected, &styles, compared.input.selection));
@@ -117,7 +127,7 @@ fn distribution_sections(compared: &Compared) -> Vec<Section> {
     let runs = compared.runs_of_first_row();
     let charts = distribution_charts(compared, &runs);
     let mut sections = vec![new_section(Main, "percentiles", "Distribution", vec![charts])];
-    if compared.shape == Shape::Ranking {
+    if !compared.is_side_by_side() {
         sections.push(clients_section(compared, &runs));
     }
     sections
@@ -352,14 +362,22 @@ fn distribution_charts(compared: &Compared, runs: &StyledRuns) -> Block {
     let StyledRuns { selected, whole, styles } = runs;
     let has_repeats = selected.len() > compared.figures.styles.len();
     let mut list = Vec::new();
+    let kinds = distribution_kinds(selected);
     if has_repeats || selected.len() <= MAX_OVERLAID_HISTOGRAMS {
         let note = histogram_note(whole, comparison.measure, has_repeats);
-        list.push(ChartWithNote::new(comparison_histogram(selected, styles), note));
+        for kind in &kinds {
+            list.push(ChartWithNote::new(comparison_histogram(selected, styles, *kind), &note));
+        }
     }
     if !has_repeats {
         let intervals = intervals.filter(|_| compared.grouping().is_by_single_run);
-        let curves = comparison_percentile_chart(selected, styles, comparison.measure, intervals);
-        list.push(ChartWithNote::without_note(curves));
+        // Only cluster latencies are known by kind.
+        let kinds = if comparison.measure == Measure::Cluster { kinds } else { vec![None] };
+        for kind in kinds {
+            let curves =
+                comparison_percentile_chart(selected, styles, comparison.measure, intervals, kind);
+            list.push(ChartWithNote::without_note(curves));
+        }
     }
     annotated_charts_block(TAB_CHART_HEIGHT, ChartSync::None, list)
 }

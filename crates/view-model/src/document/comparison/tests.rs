@@ -204,15 +204,13 @@ fn a_ranking_has_the_best_first_and_a_variant_with_more_errors_last() {
 }
 
 #[test]
-fn stickiness_keeps_its_colour_alone_and_in_either_order() {
+fn stickiness_keeps_its_colour_in_either_order() {
     let files = [run(true, 1, 1, 0), run(false, 1, 1, 0)];
-    let alone =
-        Vec::from_iter(files.iter().map(|file| RunStyle::for_run(&build_run_view(file)).color));
     let colors = |files: &[RunFile]| {
         Vec::from_iter(compare(files, &RunSelection::default()).keys.iter().map(|key| key.color))
     };
-    assert_eq!(colors(&files), alone);
-    assert_eq!(colors(&[files[1].clone(), files[0].clone()]), [alone[1], alone[0]]);
+    assert_eq!(colors(&files), [1, 0]);
+    assert_eq!(colors(&[files[1].clone(), files[0].clone()]), [0, 1]);
 }
 
 #[test]
@@ -407,12 +405,16 @@ fn a_difference_within_the_rounding_of_a_file_is_no_change() {
 #[test]
 fn latency_groups_are_named_also_if_the_clocks_differ() {
     let mut files = [
-        &include_bytes!("../../../../../tools/builder/runs/sticky.json.gz")[..],
-        include_bytes!("../../../../../tools/builder/runs/not-sticky.json.gz"),
+        &include_bytes!("../../../../../tests/fixtures/distant-leader/sticky.json.gz")[..],
+        include_bytes!("../../../../../tests/fixtures/distant-leader/not-sticky.json.gz"),
     ]
     .map(|bytes| fwit_analysis::run::read_run_with_view(bytes).unwrap().0);
     let with_one_clock = compare(&files, &RunSelection::default());
-    assert!(reason(&with_one_clock).contains("(means)."), "{}", reason(&with_one_clock));
+    assert!(
+        reason(&with_one_clock).contains("reads split into 64.6 and 204 ms"),
+        "{}",
+        reason(&with_one_clock)
+    );
     // As in WebKit, which does not time concurrent requests to one URL.
     files[0].time_sources.page_clock = files[0].time_sources.wire;
     let document = compare(&files, &RunSelection::default());

@@ -1,6 +1,7 @@
 //! The board of a run's document.
 
-use fwit_analysis::run::view::RunView;
+use fwit_analysis::run::client_groups::{Requests, format_medians_ms};
+use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_chart::line::Level;
 use fwit_quantities::units::Micros;
 
@@ -86,18 +87,23 @@ fn latency_tiles(shown: &ShownRun, is_split: bool) -> Vec<MetricTile> {
     let selected = shown.selected.total.latency(shown.measure);
     if is_split {
         let tiles = OPERATION_KINDS.map(|(kind, _)| {
-            percentile_tile(
+            let tile = percentile_tile(
                 kind_heading(kind),
                 shown.selected.summary_of_kind(kind),
                 shown.percentile,
-            )
+            );
+            with_group_medians(tile, shown, Requests::Kind(kind))
         });
         return tiles.into_iter().chain([tail_tile("All", all, selected)]).collect();
     }
 
     let first = match all.has_percentile(shown.percentile) {
         false if all.has_mean() => MetricTile::new("Latency", "mean", format_mean(selected), "ms"),
-        _ => percentile_tile("Latency", Some(selected), shown.percentile),
+        _ => with_group_medians(
+            percentile_tile("Latency", Some(selected), shown.percentile),
+            shown,
+            Requests::All,
+        ),
     };
     let has_higher_tail =
         best_tail(&[all]).is_some_and(|tail| tail.quantile() > shown.percentile.quantile());
@@ -107,6 +113,15 @@ fn latency_tiles(shown: &ShownRun, is_split: bool) -> Vec<MetricTile> {
         all.has_max().then(|| MetricTile::new("Latency", "max", format_max(selected), "ms"))
     };
     [first].into_iter().chain(second).collect()
+}
+
+fn with_group_medians(tile: MetricTile, shown: &ShownRun, requests: Requests) -> MetricTile {
+    let medians = shown.selected.client_groups.medians_us(requests);
+    if medians.len() < 2 || shown.percentile != Percentile::P50 || shown.measure != Measure::Cluster
+    {
+        return tile;
+    }
+    MetricTile { value: format_medians_ms(&medians), ..tile }
 }
 
 fn rate_tiles(shown: &ShownRun) -> Vec<MetricTile> {

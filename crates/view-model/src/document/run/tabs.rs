@@ -12,7 +12,7 @@ use super::board::node_status_blocks;
 use super::{ShownRun, checks_table, error_bars, faults, origin_sections, steps_table};
 use crate::charts::concurrency::concurrency_chart;
 use crate::charts::distributions::{
-    CurveGrouping, latency_heatmap, latency_histogram, run_percentile_chart,
+    CurveGrouping, distribution_kinds, latency_heatmap, latency_histogram, run_percentile_chart,
 };
 use crate::charts::time_series::without_partial_last_second;
 use crate::charts::timeline_marks::TimelineMarks;
@@ -439,7 +439,9 @@ pub(super) fn has_distribution(run: &RunView) -> bool {
 
 pub(super) fn distribution_sections(shown: &ShownRun) -> Vec<Section> {
     let ShownRun { whole, selected, measure, .. } = *shown;
-    let mut plots = vec![latency_histogram(selected)];
+    let mut plots = Vec::from_iter(
+        distribution_kinds(&[selected]).into_iter().map(|kind| latency_histogram(selected, kind)),
+    );
     plots.extend(
         (!whole.seconds.is_empty())
             .then(|| run_percentile_chart(selected, measure, CurveGrouping::Operation)),

@@ -1,0 +1,92 @@
+//! The trade-off of stickiness in each kind of result, and the threshold `spread`.
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+use crate::shell::run_fwit;
+use crate::summaries::run;
+
+const LOAD: &str = "run 'saturated leader' -z 20s";
+
+#[test]
+fn every_kind_of_result_has_the_gain_and_the_price() {
+    let folder = TempDir::new().unwrap();
+    let assert_has = |line: &str, parts: &[&str]| {
+        let text = Vec::from_iter(run(&folder, line).split_whitespace()).join(" ");
+        assert!(parts.iter().all(|part| text.contains(part)), "{line}: {text}");
+    };
+    assert_has(
+        &format!("{LOAD} --set sticky=false -o a.json"),
+        &["7 clients on followers read in"],
+    );
+    run(&folder, &format!("{LOAD} -o b.json"));
+    run(
+        &folder,
+        &format!(
+            "{LOAD} --set read_from=followers --set cluster.sim.between.mean_ms=300 --set keys.space=5 --verify -o c.json"
+        ),
+    );
+
+    let trade_off = ["reads even out at", "but throughput", "read p50 on followers", "spread"];
+    assert_has("compare a.json b.json", &trade_off);
+    assert_has(
+        &format!("{LOAD} --vary sticky=false,true --repeat 3 -o repeats"),
+        &["faster for all clients, but split into", "throughput is"],
+    );
+    assert_has("experiment 'saturated leader' --period 8s -o experiment.json", &trade_off);
+    assert_has("compare b.json a.json", &["faster for 7 of 12 clients, but split into"]);
+    assert_has("compare a.json b.json c.json", &["of the reads are stale", "not checked"]);
+    assert_has(
+        &format!("{LOAD} --vary clients=12,24 --vary sticky=false,true -o sweep"),
+        &["reads on followers up to", "but reads less even"],
+    );
+
+    let json: Value = serde_json::from_str(&run(&folder, "compare a.json b.json --json")).unwrap();
+    assert_eq!(json["groups"]["client_groups"]["metrics"][1]["clients"]["homes"][0], "n1");
+}
+
+#[test]
+fn a_spread_passes_only_if_the_clients_of_each_node_were_measured() {
+    let folder = TempDir::new().unwrap();
+    for (settings, threshold, status) in [
+        ("-z 20s", "spread < 1.5", "passed"),
+        ("-z 20s --set sticky=false", "spread < 1.5", "failed"),
+        ("-z 20s --set sticky=false", "get.spread < 1.5", "failed"),
+        ("-z 20s --set sticky=false", "set.spread < 1.5", "passed"),
+        ("-z 1s", "spread < 1.5", "not_checked"),
+        ("-z 20s -c 1", "spread < 1.5", "not_checked"),
+    ] {
+        let mut args = vec!["run", "saturated leader", "--threshold", threshold, "-o", "run.json"];
+        args.extend(settings.split(' '));
+        let (code, ..) = run_fwit(folder.path(), &args);
+        let file: Value =
+            serde_json::from_slice(&std::fs::read(folder.path().join("run.json")).unwrap())
+                .unwrap();
+        let check =
+            file["checks"].as_array().unwrap().iter().find(|check| check["name"] == threshold);
+        assert_eq!(check.unwrap()["status"], status, "{settings}, {threshold}");
+        assert_eq!(code == Some(0), status == "passed");
+        assert_eq!(file["plan"]["version"], 6, "earlier releases don't know the threshold");
+    }
+}
+
+#[test]
+fn reads_that_alternate_between_unequal_followers_have_no_single_median() {
+    let folder = TempDir::new().unwrap();
+    let plan = "{cluster: {protocol: sim, sim: {nodes: [{distance: {mean_ms: 100}}, {distance: {mean_ms: 10}}, {distance: {mean_ms: 40}}]}}, \
+        load: {clients: 24, duration: 15, warmup: 2, think: 100ms}, mix: {get: 3, set: 1}}";
+    std::fs::write(folder.path().join("plan.yaml"), format!("---\n{plan}")).unwrap();
+    run(&folder, "run plan.yaml -o leader.json");
+    for seed in 1..=5 {
+        let line = format!(
+            "run plan.yaml --set read_from=followers --set seed={seed} -o {seed}.json --json"
+        );
+        let json: Value = serde_json::from_str(&run(&folder, &line)).unwrap();
+        let spread = json["summary"].get("spread").unwrap();
+        assert!(spread.as_f64().is_none_or(|ratio| ratio < 1.5), "{spread}");
+        let text = run(&folder, &format!("compare leader.json {seed}.json"));
+        assert!(text.contains("reads >2.5× faster") && text.contains(" or 40."), "{text}");
+    }
+    let text = run(&folder, "compare 1.json 2.json 3.json 4.json 5.json --by run");
+    assert!(!text.contains("faster") && !text.contains("slower"), "{text}");
+}

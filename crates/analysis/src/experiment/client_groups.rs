@@ -1,0 +1,123 @@
+//! Compares the groups of clients of two variants, pair by pair. No check rests on them.
+
+use fwit_quantities::sides::Sides;
+use fwit_stats::error::StatsError;
+
+use super::evidence::build_evidence;
+use super::format::{ClientGroupComparison, MetricUnit};
+use super::paired::{PairTests, PairedValues, TestedMetric};
+use crate::judgement::by_clients::{ChangedClients, VerdictsByClients};
+use crate::judgement::metric_choice::for_client_groups;
+use crate::judgement::sentence::Headline;
+use crate::judgement::trade_off::TradeOff;
+use crate::judgement::{
+    ChosenMetric, EvidenceBuilder, Judgement, Metric, Policy, Statistic, judge,
+};
+use crate::run::client_groups::ClientGroups;
+use crate::run::view::RunFile;
+
+pub(super) struct GroupsOfVariants {
+    /// One for each pair.
+    periods: Sides<Vec<ClientGroups>>,
+    pooled: Sides<ClientGroups>,
+    chosen: Vec<ChosenMetric>,
+}
+
+pub(super) struct JudgedGroups {
+    pub report: ClientGroupComparison,
+    /// Without medians across groups.
+    pub judgement: Judgement,
+    pub trade_off: Option<Headline>,
+}
+
+impl GroupsOfVariants {
+    /// `None` if neither variant has groups.
+    pub fn find(runs: Sides<&[&RunFile]>, of_all: &Judgement) -> Option<GroupsOfVariants> {
+        let is_steady = |run: &RunFile| run.faults.is_empty() && run.plan.load.stages.is_empty();
+        let periods = runs.map(|runs| {
+            Vec::from_iter(runs.iter().map(|run| ClientGroups::from_run(run, is_steady(run))))
+        });
+        let pooled =
+            periods.as_ref().map(|periods| ClientGroups::from_repeats(&Vec::from_iter(periods)));
+        let groups = ClientGroups::common_groups(&[&pooled.baseline, &pooled.candidate]);
+        let broad = of_all.metrics.iter().filter(|judged| judged.is_broad());
+        let broad =
+            Vec::from_iter(broad.map(|judged| ChosenMetric::from(judged.estimate.metric.clone())));
+        let chosen = for_client_groups(&broad, Statistic::Percentile(0.5), &groups);
+        (!groups.is_empty()).then_some(GroupsOfVariants { periods, pooled, chosen })
+    }
+
+    fn values_in_pair(&self, metric: &Metric, pair: usize) -> Option<Sides<f64>> {
+        self.periods
+            .as_ref()
+            .map(|periods| Some(metric.value_by_home(&periods[pair])?.value))
+            .transpose()
+    }
+
+    /// Each pair has its own seed, which may leave a group without clients.
+    pub fn complete_pairs(&self) -> Vec<usize> {
+        let latencies =
+            || self.chosen.iter().map(|choice| &choice.metric).filter(|metric| metric.is_latency());
+        (0..self.periods.baseline.len())
+            .filter(|pair| latencies().all(|metric| self.values_in_pair(metric, *pair).is_some()))
+            .collect()
+    }
+
+    fn paired_values(&self, metric: &Metric, pairs: &[usize]) -> Option<PairedValues> {
+        let mut values = Sides::<Vec<f64>>::default();
+        for pair in pairs {
+            let Sides { baseline, candidate } = self.values_in_pair(metric, *pair)?;
+            values.baseline.push(baseline);
+            values.candidate.push(candidate);
+        }
+        let whole = Metric::new(metric.statistic, metric.scope.clone()).name.replace(' ', ".");
+        let (id, unit) = match &metric.clients {
+            Some(group) => (format!("{whole}@{}", group.homes.join(",")), MetricUnit::Micros),
+            None => (whole, MetricUnit::Plain),
+        };
+        Some(PairedValues { id, metric: metric.clone(), unit, values })
+    }
+
+    /// `tests` are those of the `pairs`, of which there must be some.
+    pub fn judge(
+        &self,
+        pairs: &[usize],
+        tests: &PairTests,
+        builder: &EvidenceBuilder,
+        of_all: &Judgement,
+    ) -> Result<JudgedGroups, StatsError> {
+        let family =
+            self.chosen.iter().filter_map(|choice| self.paired_values(&choice.metric, pairs));
+        let mut tested: Vec<TestedMetric> = tests.test_family(family.collect())?;
+        let of_groups = judge(build_evidence(builder, &self.chosen, &mut tested), Policy::Report);
+        let clients = self.pooled.as_ref();
+        let judgement =
+            VerdictsByClients { of_all, of_groups: &of_groups, clients }.without_blended_medians();
+
+        let changed_clients = of_all.metrics.iter().filter_map(|judged| {
+            let metric = &judged.estimate.metric;
+            Some((
+                metric.name.clone(),
+                ChangedClients::count(&judgement, metric, clients.baseline)?,
+            ))
+        });
+        let metrics = tested
+            .iter()
+            .zip(&of_groups.metrics)
+            .map(|(tested, judged)| tests.report(tested, judged.verdict));
+        let report = ClientGroupComparison {
+            metrics: metrics.collect(),
+            changed_clients: changed_clients.collect(),
+        };
+        let trade_off = TradeOff {
+            name: tests.variants.b,
+            judgement: &judgement,
+            of_all,
+            clients,
+            is_throughput_apart: false,
+            stale_share: None,
+        };
+        let trade_off = trade_off.headline().map(|(headline, _)| headline);
+        Ok(JudgedGroups { report, judgement, trade_off })
+    }
+}

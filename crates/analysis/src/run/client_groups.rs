@@ -1,0 +1,282 @@
+//! Groups the clients of a run by their home nodes, and merges the nodes whose latencies are alike.
+//! docs/reference/statistics.md describes the method.
+
+mod recorded;
+mod sample;
+
+use std::collections::BTreeSet;
+
+use fwit_plan::plan::ReadRouting;
+use fwit_plan::protocol::OperationKind;
+use fwit_quantities::units::format_three_significant_digits;
+use fwit_run_file::format::{HomeRecord, RunFile};
+use fwit_run_file::text_format::join_with_and;
+use serde::{Deserialize, Serialize};
+
+pub(crate) use self::recorded::{average_homes, read_homes};
+pub use self::sample::{LatencySample, Median, MissingSpread, Requests, Spread};
+
+/// What a link says if only the medians of its home nodes are exact.
+pub(super) const OMITTED_TAILS_LABEL: &str = "details of latencies by home node";
+/// Medians that differ by less are alike.
+const MIN_GROUP_RATIO: f64 = 1.5;
+const MAX_NAMED_NODES: usize = 3;
+const DIVIDING_KINDS: [OperationKind; 2] = [OperationKind::Read, OperationKind::Write];
+
+/// The clients of some home nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClientGroup {
+    /// Sorted.
+    pub homes: Vec<String>,
+    /// It follows “on”: `the leader`, `followers`, `n1 and n2`.
+    pub place: String,
+}
+
+/// Of one run, or of its repeats together.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ClientGroups {
+    homes: Vec<HomeRecord>,
+    /// `None` if it is unknown, or differs between the repeats.
+    leader: Option<String>,
+    /// Otherwise a median of the whole run says little about a client, and there are no groups.
+    is_steady: bool,
+    /// The file lacks the homes' own latencies. All clients used one node, so each home has those of all.
+    is_assumed: bool,
+    has_coarse_tails: bool,
+    /// Whether each client sends its reads to several nodes in turn.
+    alternates_reads: bool,
+    /// Only the kinds that have several groups, the fastest first.
+    by_kind: Vec<(OperationKind, Vec<ClientGroup>)>,
+}
+
+impl ClientGroups {
+    pub(crate) fn from_run(file: &RunFile, is_steady: bool) -> ClientGroups {
+        let own = read_homes(file);
+        let leader = file.nodes.iter().find(|node| node.leads == Some(true));
+        let ungrouped = ClientGroups {
+            is_assumed: own.is_none(),
+            homes: own.unwrap_or_else(|| recorded::assume_equal_homes(file)),
+            leader: leader.map(|node| node.name.clone()),
+            is_steady,
+            has_coarse_tails: file.left_out.iter().any(|label| label == OMITTED_TAILS_LABEL),
+            alternates_reads: matches!(
+                file.plan.read_from,
+                Some(ReadRouting::Followers | ReadRouting::Nearest)
+            ),
+            by_kind: Vec::new(),
+        };
+        ungrouped.with_groups()
+    }
+
+    pub fn from_repeats(repeats: &[&ClientGroups]) -> ClientGroups {
+        if let [only] = repeats {
+            return (*only).clone();
+        }
+        let ungrouped = ClientGroups {
+            homes: average_homes(&Vec::from_iter(repeats.iter().map(|run| &run.homes[..]))),
+            leader: common_leader(repeats).cloned(),
+            is_steady: repeats.iter().all(|run| run.is_steady),
+            is_assumed: repeats.iter().any(|run| run.is_assumed),
+            has_coarse_tails: repeats.iter().any(|run| run.has_coarse_tails),
+            alternates_reads: repeats.iter().all(|run| run.alternates_reads),
+            by_kind: Vec::new(),
+        };
+        ungrouped.with_groups()
+    }
+
+    fn with_groups(mut self) -> ClientGroups {
+        if !self.is_steady || self.is_assumed {
+            return self;
+        }
+        for kind in DIVIDING_KINDS {
+            if self.peaks_us(Requests::Kind(kind)).is_some() {
+                continue;
+            }
+            let parts = split_homes(&self.homes, kind);
+            if parts.len() > 1 {
+                self.by_kind.push((kind, name_groups(parts, self.leader.as_ref())));
+            }
+        }
+        self
+    }
+
+    /// Empty unless they were measured.
+    pub fn homes(&self) -> &[HomeRecord] {
+        if self.is_assumed { &[] } else { &self.homes }
+    }
+
+    pub fn has_groups(&self) -> bool {
+        !self.by_kind.is_empty()
+    }
+
+    /// Whether it can be compared group by group.
+    pub fn is_known(&self) -> bool {
+        !self.homes.is_empty()
+    }
+
+    pub fn is_approximate(&self, quantile: f64) -> bool {
+        self.is_assumed || self.has_coarse_tails && quantile > 0.5
+    }
+
+    /// Reads if they have groups, or else writes.
+    pub fn dividing_kind(&self) -> Option<OperationKind> {
+        self.by_kind.first().map(|(kind, _)| *kind)
+    }
+
+    /// The groups that a median of these requests would blend. Empty if there is only one.
+    pub fn groups_of(&self, requests: Requests) -> &[ClientGroup] {
+        let mut latencies = self.homes.iter().flat_map(|home| &home.latency);
+        let kind = match requests {
+            Requests::All => self.dividing_kind(),
+            Requests::Kind(kind) => Some(kind),
+            Requests::Operation(op) => {
+                latencies.find(|latency| latency.op == op).map(|latency| latency.kind)
+            }
+        };
+        // Events take the same path as writes.
+        let kind =
+            kind.map(|kind| if kind == OperationKind::Read { kind } else { OperationKind::Write });
+        self.by_kind
+            .iter()
+            .find(|(known, _)| Some(*known) == kind)
+            .map_or(&[], |(_, groups)| groups)
+    }
+
+    /// The two typical latencies of reads, if each client sends half of them to slower nodes.
+    pub fn peaks_us(&self, requests: Requests) -> Option<[f64; 2]> {
+        let latencies = self.homes.iter().flat_map(|home| &home.latency);
+        let mut included = latencies.filter(|part| requests.includes(&part.op, part.kind));
+        if !self.alternates_reads || included.any(|part| part.kind != OperationKind::Read) {
+            return None;
+        }
+        LatencySample::new(self.homes.iter(), requests).peaks_us()
+    }
+
+    /// What replaces a median of all clients, ascending: its peaks, or the medians of its groups.
+    pub fn medians_us(&self, requests: Requests) -> Vec<f64> {
+        if let Some(peaks) = self.peaks_us(requests) {
+            return peaks.into();
+        }
+        let groups = self.groups_of(requests).iter();
+        let mut medians = Vec::from_iter(
+            groups.filter_map(|group| self.sample_of(group, requests).quantile_us(0.5)),
+        );
+        medians.sort_unstable_by(f64::total_cmp);
+        medians
+    }
+
+    fn homes_of(&self, group: &ClientGroup) -> impl Iterator<Item = &HomeRecord> + Clone {
+        self.homes.iter().filter(|home| group.homes.contains(&home.node))
+    }
+
+    pub fn sample_of(&self, group: &ClientGroup, requests: Requests) -> LatencySample {
+        let distinct = if self.is_assumed { 1 } else { usize::MAX };
+        LatencySample::new(self.homes_of(group).take(distinct), requests)
+    }
+
+    pub fn clients_in(&self, group: &ClientGroup) -> u64 {
+        self.homes_of(group).map(|home| u64::from(home.clients)).sum()
+    }
+
+    pub fn client_count(&self) -> u64 {
+        self.homes.iter().map(|home| u64::from(home.clients)).sum()
+    }
+
+    /// The fewest groups whose clients fare alike on each side, in reads and in writes. Empty if no
+    /// side has groups.
+    pub fn common_groups(sides: &[&ClientGroups]) -> Vec<ClientGroup> {
+        let divisions =
+            Vec::from_iter(sides.iter().flat_map(|side| &side.by_kind).map(|(_, groups)| groups));
+        let are_apart = |a: &String, b: &String| {
+            divisions.iter().any(|groups| {
+                let [a, b] =
+                    [a, b].map(|home| groups.iter().position(|group| group.homes.contains(home)));
+                a.is_some() && b.is_some() && a != b
+            })
+        };
+        let mut seen = BTreeSet::new();
+        let homes = divisions.iter().copied().flatten().flat_map(|group| &group.homes);
+        let mut parts = Vec::<Vec<String>>::new();
+        for home in homes.filter(|home| seen.insert(*home)) {
+            match parts.iter_mut().find(|part| part.iter().all(|other| !are_apart(home, other))) {
+                Some(part) => part.push(home.clone()),
+                None => parts.push(vec![home.clone()]),
+            }
+        }
+        name_groups(parts, common_leader(sides))
+    }
+}
+
+/// `45.0 or 95.0`, in milliseconds. More than two medians become a range.
+pub fn format_medians_ms(ascending_us: &[f64]) -> String {
+    let ms = |us: &f64| format_three_significant_digits(us / 1e3);
+    match ascending_us {
+        [] => String::new(),
+        [only] => ms(only),
+        [low, high] => format!("{} or {}", ms(low), ms(high)),
+        [low, .., high] => format!("{} to {}", ms(low), ms(high)),
+    }
+}
+
+fn common_leader<'a>(runs: &[&'a ClientGroups]) -> Option<&'a String> {
+    let mut leaders = runs.iter().filter(|run| run.is_known()).map(|run| run.leader.as_ref());
+    let first = leaders.next()?;
+    first.filter(|_| leaders.all(|other| other == first))
+}
+
+fn name_groups(parts: Vec<Vec<String>>, leader: Option<&String>) -> Vec<ClientGroup> {
+    let is_leader = |homes: &Vec<String>| homes.iter().eq(leader);
+    let is_by_role = parts.len() == 2 && parts.iter().any(is_leader);
+    let name = |mut homes: Vec<String>| {
+        homes.sort_unstable();
+        let place = match homes.len() {
+            _ if is_leader(&homes) => "the leader".into(),
+            _ if is_by_role => "followers".into(),
+            ..=MAX_NAMED_NODES => join_with_and(&homes),
+            count => format!("{} and {} more nodes", homes[0], count - 1),
+        };
+        ClientGroup { homes, place }
+    };
+    parts.into_iter().map(name).collect()
+}
+
+/// The nodes of each group, the fastest first. A node with too few requests for a median is in none.
+fn split_homes(homes: &[HomeRecord], kind: OperationKind) -> Vec<Vec<String>> {
+    let median_of = |part: &[&HomeRecord]| {
+        LatencySample::new(part.iter().copied(), Requests::Kind(kind)).median_among(homes.len())
+    };
+    let mut sorted = Vec::<&HomeRecord>::new();
+    let mut medians = Vec::<Median>::new();
+    for home in homes {
+        let Some(median) = median_of(&[home]) else { continue };
+        let index = medians.partition_point(|other| other.us <= median.us);
+        sorted.insert(index, home);
+        medians.insert(index, median);
+    }
+
+    let differ = |fast: &Median, slow: &Median| {
+        slow.us >= MIN_GROUP_RATIO * fast.us && fast.is_apart_from(slow)
+    };
+    let gap_before = |index: &usize| medians[*index].us / medians[index - 1].us;
+    let mut parts = Vec::new();
+    let mut pending = vec![(0, sorted.len())];
+    while let Some((from, to)) = pending.pop() {
+        // Nodes with few requests may differ clearly only together.
+        let separates = |cut: &usize| {
+            medians[from..*cut]
+                .iter()
+                .any(|fast| medians[*cut..to].iter().any(|slow| differ(fast, slow)))
+                || median_of(&sorted[from..*cut])
+                    .zip(median_of(&sorted[*cut..to]))
+                    .is_some_and(|(fast, slow)| differ(&fast, &slow))
+        };
+        match (from + 1..to)
+            .filter(separates)
+            .max_by(|a, b| gap_before(a).total_cmp(&gap_before(b)))
+        {
+            Some(cut) => pending.extend([(cut, to), (from, cut)]),
+            None => parts.push(sorted[from..to].iter().map(|home| home.node.clone()).collect()),
+        }
+    }
+    parts
+}

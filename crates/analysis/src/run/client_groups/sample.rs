@@ -1,0 +1,179 @@
+//! The percentiles of the clients of some home nodes.
+
+use fwit_plan::protocol::OperationKind;
+use fwit_run_file::format::HomeRecord;
+use fwit_run_file::percentiles::{PercentileVisibility, percentile_visibility};
+use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
+
+use super::MIN_GROUP_RATIO;
+
+/// The range of fewer values covers their median with less than 93 %.
+const MIN_SAMPLES_FOR_MEDIAN: u64 = 5;
+/// Of a 95 % confidence interval.
+const MIN_Z_SCORE: f64 = 1.96;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Requests<'a> {
+    All,
+    Kind(OperationKind),
+    Operation(&'a str),
+}
+
+impl Requests<'_> {
+    pub const READS: Requests<'static> = Requests::Kind(OperationKind::Read);
+
+    pub fn includes(self, operation: &str, its_kind: OperationKind) -> bool {
+        match self {
+            Requests::All => true,
+            Requests::Kind(kind) => its_kind == kind,
+            Requests::Operation(op) => operation == op,
+        }
+    }
+}
+
+/// Timeouts count as slower than all responses.
+#[derive(Clone, Debug)]
+pub struct LatencySample {
+    successes: SparseHistogram,
+    count: u64,
+}
+
+impl LatencySample {
+    pub fn new<'a>(
+        homes: impl Iterator<Item = &'a HomeRecord>,
+        requests: Requests,
+    ) -> LatencySample {
+        let parts = Vec::from_iter(
+            homes
+                .flat_map(|home| &home.latency)
+                .filter(|part| requests.includes(&part.op, part.kind)),
+        );
+        let successes = SparseHistogram::sum(parts.iter().map(|part| &part.hist));
+        let timeouts: u64 = parts.iter().map(|part| u64::from(part.timeouts)).sum();
+        LatencySample { count: successes.count() + timeouts, successes }
+    }
+
+    pub fn count(&self) -> u64 {
+        self.count
+    }
+
+    pub fn visibility(&self, quantile: f64) -> PercentileVisibility {
+        percentile_visibility(quantile, self.count)
+    }
+
+    /// At least 1. `None` without requests, or if it is among the timeouts.
+    pub fn quantile_us(&self, quantile: f64) -> Option<f64> {
+        self.value_at_rank((quantile * self.count as f64).ceil() as u64)
+    }
+
+    /// The medians of its lower and its upper half, if there is a gap between the halves. The median of
+    /// all is then at either end of that gap, by chance.
+    pub(super) fn peaks_us(&self) -> Option<[f64; 2]> {
+        let rise = |from, to| Some(self.quantile_us(to)? / self.quantile_us(from)?);
+        // A single peak is densest in its middle.
+        let has_gap = rise(0.4, 0.6)? >= MIN_GROUP_RATIO.max(rise(0.2, 0.4)?).max(rise(0.6, 0.8)?);
+        let peaks = [self.quantile_us(0.25)?, self.quantile_us(0.75)?];
+        (has_gap && self.visibility(0.5) == PercentileVisibility::Full).then_some(peaks)
+    }
+
+    /// The middle of its bucket. The lowest rank is 1.
+    fn value_at_rank(&self, rank: u64) -> Option<f64> {
+        let mut seen = 0;
+        let (bucket, _) = self.successes.bucket_counts().iter().find(|(_, count)| {
+            seen += u64::from(*count);
+            seen >= rank
+        })?;
+        let (start, width) = bucket_start_and_width(*bucket);
+        Some((start + width / 2).max(1) as f64)
+    }
+
+    /// Its interval widens with the number of `compared` samples, as the most extreme of them does.
+    pub fn median_among(&self, compared: usize) -> Option<Median> {
+        let z_score = (2.0 * libm::log(2.0 * compared as f64)).sqrt().max(MIN_Z_SCORE);
+        let count = self.count as f64;
+        let low_rank = ((count + 1.0 - z_score * count.sqrt()) / 2.0).round() as u64;
+        if self.count < MIN_SAMPLES_FOR_MEDIAN || low_rank == 0 {
+            return None;
+        }
+        Some(Median {
+            us: self.quantile_us(0.5)?,
+            low_us: self.value_at_rank(low_rank)?,
+            high_us: self.value_at_rank(self.count + 1 - low_rank).unwrap_or(f64::INFINITY),
+        })
+    }
+}
+
+/// With a confidence interval from the ranks. That covers only the scatter of single requests, so it
+/// can refute a change between runs, but not confirm one.
+#[derive(Clone, Copy, Debug)]
+pub struct Median {
+    pub us: f64,
+    pub low_us: f64,
+    pub high_us: f64,
+}
+
+impl Median {
+    pub fn is_apart_from(&self, other: &Median) -> bool {
+        self.high_us < other.low_us || other.high_us < self.low_us
+    }
+}
+
+/// The highest median per home node, divided by the lowest.
+#[derive(Clone, Copy, Debug)]
+pub struct Spread<'a> {
+    pub ratio: f64,
+    /// A node whose clients have too few requests for a reliable median.
+    sparse_node: Option<&'a str>,
+}
+
+/// Why a spread is unknown.
+#[derive(Clone, Copy, Debug)]
+pub enum MissingSpread<'a> {
+    OneNode,
+    NoRequests,
+    TooFewAt(&'a str),
+    /// The medians differ as much as those of groups, but their confidence intervals overlap.
+    UnstableMedians,
+}
+
+impl<'a> Spread<'a> {
+    /// # Errors
+    /// When the medians of two or more nodes are not all known.
+    pub fn find(
+        homes: &'a [HomeRecord],
+        requests: Requests,
+    ) -> Result<Spread<'a>, MissingSpread<'a>> {
+        if homes.len() < 2 {
+            return Err(MissingSpread::OneNode);
+        }
+        if LatencySample::new(homes.iter(), requests).count() == 0 {
+            return Err(MissingSpread::NoRequests);
+        }
+        let mut medians = Vec::new();
+        let mut sparse_node = None;
+        for home in homes {
+            let sample = LatencySample::new(std::iter::once(home), requests);
+            medians
+                .push(sample.median_among(homes.len()).ok_or(MissingSpread::TooFewAt(&home.node))?);
+            if sample.visibility(0.5) != PercentileVisibility::Full {
+                sparse_node = Some(home.node.as_str());
+            }
+        }
+        medians.sort_by(|a, b| a.us.total_cmp(&b.us));
+        let [lowest, .., highest] = &medians[..] else { return Err(MissingSpread::OneNode) };
+        let ratio = highest.us / lowest.us;
+        let are_any_apart = medians
+            .iter()
+            .any(|median| median.is_apart_from(lowest) || median.is_apart_from(highest));
+        if ratio >= MIN_GROUP_RATIO && !are_any_apart {
+            return Err(sparse_node.map_or(MissingSpread::UnstableMedians, MissingSpread::TooFewAt));
+        }
+        Ok(Spread { ratio, sparse_node })
+    }
+
+    /// # Errors
+    /// When a median rests on few requests.
+    pub fn reliable_ratio(self) -> Result<f64, MissingSpread<'a>> {
+        self.sparse_node.map_or(Ok(self.ratio), |node| Err(MissingSpread::TooFewAt(node)))
+    }
+}

@@ -1,0 +1,57 @@
+//! The latencies of a run by its clients' home nodes, wherever their requests went.
+
+use fwit_plan::protocol::OperationKind;
+use fwit_stats::sparse::SparseHistogram;
+use serde::{Deserialize, Serialize};
+
+use super::gap_encoding;
+
+/// The clients that have one home node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HomeRecord {
+    pub node: String,
+    pub clients: u32,
+    /// Sorted by operation.
+    pub latency: Vec<HomeLatency>,
+}
+
+/// The requests of the measured window.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HomeLatency {
+    /// Empty in a link that has only all operations of a kind together.
+    pub op: String,
+    pub kind: OperationKind,
+    /// The cluster latencies of successful requests.
+    #[serde(with = "gap_encoding")]
+    pub hist: SparseHistogram,
+    pub timeouts: u32,
+}
+
+impl HomeRecord {
+    /// The entry of a node, which is added if it is missing. `homes` stay sorted by node.
+    pub fn find_or_add<'a>(homes: &'a mut Vec<HomeRecord>, node: &str) -> &'a mut HomeRecord {
+        let index = homes.partition_point(|home| home.node.as_str() < node);
+        if homes.get(index).is_none_or(|home| home.node != node) {
+            homes.insert(index, HomeRecord { node: node.into(), clients: 0, latency: Vec::new() });
+        }
+        &mut homes[index]
+    }
+
+    pub fn add_latency(&mut self, more: &HomeLatency) {
+        let is_same = |known: &&mut HomeLatency| known.op == more.op && known.kind == more.kind;
+        if let Some(sum) = self.latency.iter_mut().find(is_same) {
+            sum.hist.merge(&more.hist);
+            sum.timeouts = sum.timeouts.saturating_add(more.timeouts);
+        } else if !more.hist.is_empty() || more.timeouts > 0 {
+            let index = self.latency.partition_point(|known| known.op <= more.op);
+            self.latency.insert(index, more.clone());
+        }
+    }
+
+    /// Adds its clients and their requests.
+    pub fn add_to(&self, homes: &mut Vec<HomeRecord>) {
+        let sum = HomeRecord::find_or_add(homes, &self.node);
+        sum.clients = sum.clients.saturating_add(self.clients);
+        self.latency.iter().for_each(|more| sum.add_latency(more));
+    }
+}

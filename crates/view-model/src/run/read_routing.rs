@@ -1,0 +1,67 @@
+//! The third way beside stickiness and its absence: reads from followers, and their price.
+
+use fwit_analysis::checks::{CheckKind, planned_checks};
+use fwit_analysis::run::view::{OperationKind, RunView};
+use fwit_plan::plan::{Plan, ReadRouting};
+
+use super::browser::plans_of;
+use super::stickiness::has_known_leader;
+use crate::number_format::{format_integer, format_percent};
+
+/// The plan to run after these, if they compare stickiness.
+pub fn plan_with_reads_from_followers(runs: &[&RunView]) -> Option<Plan> {
+    let [first, second] = runs else { return None };
+    let can_route = |run: &&RunView| {
+        let file = &run.file;
+        has_known_leader(run)
+            && file.nodes.len() > 1
+            && file.plan.read_from.is_none()
+            && file.capacity.is_none()
+            && run.summary_of_kind(OperationKind::Read).is_some()
+    };
+    if first.is_sticky() == second.is_sticky() || !runs.iter().all(can_route) {
+        return None;
+    }
+    let sticky = if first.is_sticky() { first } else { second };
+    let plan = plans_of(&[sticky])?.pop()?.with_read_routing(ReadRouting::Followers);
+    let mut verifying = plan.clone();
+    verifying.switches.verify = true;
+    let counts_stale_reads =
+        planned_checks(&verifying).iter().any(|check| check.kind == CheckKind::ReadsAreFresh);
+    Some(if counts_stale_reads { verifying } else { plan })
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct StaleReads {
+    pub share: f64,
+    checked: u64,
+}
+
+impl StaleReads {
+    /// Of these repeats together. `None` if no read was checked.
+    pub fn count<'a>(runs: impl IntoIterator<Item = &'a RunView>) -> Option<StaleReads> {
+        let mut stale = 0.0;
+        let mut checked = 0_u64;
+        for reads in runs
+            .into_iter()
+            .flat_map(|run| &run.file.verification)
+            .flat_map(|results| &results.reads)
+        {
+            stale += reads.stale as f64;
+            checked = checked.saturating_add(reads.checked);
+        }
+        (checked > 0).then(|| StaleReads { share: stale / checked as f64, checked })
+    }
+
+    /// `1.20 % of 752`.
+    pub fn describe(self) -> String {
+        format!("{} of {}", format_percent(self.share), format_integer(self.checked))
+    }
+}
+
+/// A caveat for a compared run that routes its reads. `None` unless some were found to be stale.
+pub(crate) fn describe_stale_reads(name: &str, run: &RunView) -> Option<String> {
+    let stale = StaleReads::count([run])
+        .filter(|stale| stale.share > 0.0 && run.file.plan.routes_reads_separately())?;
+    Some(format!("In “{name}”, {} checked reads returned a stale value.", stale.describe()))
+}
