@@ -8,22 +8,13 @@ use fwit_http_server::page as page_server;
 use fwit_http_server::shutdown::shutdown_signal;
 use fwit_view_model::page::route::{PlanPrefill, Route};
 
+use crate::demo_latency::DemoLatency;
 use crate::exit::ExitOutcome;
 use crate::flags::DemoFlags;
 use crate::runtime::block_on_multi_thread;
 use crate::serve::{TOKEN_NOTICE, page_router_and_engine};
 use crate::terminal;
 use crate::user_browser::open_in_browser;
-
-/// Round-trip times to the demo's nodes, ms, unless the user sets the cluster's latency. One node
-/// is on the other side of the world, as in `cargo xtask demo`.
-const FAR_NODE_RTT_MS: u32 = 400;
-const NEAR_NODE_RTT_MS: &str = "5";
-/// One node then serves 25 requests/s, so that even a weak browser saturates it.
-const BUSY_LEADER_FLAGS: [&str; 2] = ["--read-ms=40", "--write-ms=40"];
-/// The flags that set a cluster's latency.
-const LATENCY_FLAGS: [&str; 5] =
-    ["--client-ms", "--hop-ms", "--read-ms", "--write-ms", "--redirect-ms"];
 
 /// Starts a cluster and the page until Ctrl-C.
 ///
@@ -58,8 +49,9 @@ pub fn run_demo(flags: &DemoFlags) -> Result<ExitOutcome> {
                 nodes: nodes.collect(),
                 extra_ports,
                 protocol: Some("insi".into()),
-                demo_rtt_ms: Some(if should_add_distant_node(flags) { FAR_NODE_RTT_MS } else { 0 }),
+                demo_rtt_ms: Some(latency_of(flags).leader_rtt_ms()),
                 has_light_load: true,
+                has_demo_mix: latency_of(flags) == DemoLatency::SaturatedLeader,
                 ..PlanPrefill::default()
             };
             let link =
@@ -73,13 +65,10 @@ pub fn run_demo(flags: &DemoFlags) -> Result<ExitOutcome> {
     })
 }
 
-/// Explains the distant node, and opens the browser unless the link is secret.
+/// Explains the delays, and opens the browser unless the link is secret.
 fn guide_to_page(flags: &DemoFlags, link: &str, has_token: bool) {
-    if should_add_distant_node(flags) {
-        terminal::print_stderr_line(&format!(
-            "n1 has a {FAR_NODE_RTT_MS} ms round-trip time on purpose, like a node on another \
-             continent."
-        ));
+    if let Some(notice) = latency_of(flags).notice() {
+        terminal::print_stderr_line(&notice);
     }
     // Other users could read the token in the browser's command line.
     if has_token {
@@ -89,12 +78,8 @@ fn guide_to_page(flags: &DemoFlags, link: &str, has_token: bool) {
     }
 }
 
-/// Whether the demo gives the first node a high round-trip time. It does unless the user passes
-/// latency flags.
-fn should_add_distant_node(flags: &DemoFlags) -> bool {
-    let shapes_network =
-        |arg: &String| LATENCY_FLAGS.contains(&arg.split('=').next().unwrap_or_default());
-    !flags.busy_leader && !flags.cluster.iter().any(shapes_network)
+fn latency_of(flags: &DemoFlags) -> DemoLatency {
+    DemoLatency::choose(flags.busy_leader, flags.distant_leader, flags.cluster.iter())
 }
 
 /// The command line of the demo's cluster; the user's own flags come last.
@@ -106,16 +91,7 @@ fn demo_cluster_args(flags: &DemoFlags, origin: &str) -> Vec<String> {
     args.push(format!("--nodes={}", flags.nodes));
     args.push(format!("--port={}", flags.cluster_port));
     args.push(format!("--page-origin={origin}"));
-    if should_add_distant_node(flags) {
-        let near =
-            std::iter::repeat_n(NEAR_NODE_RTT_MS, usize::from(flags.nodes).saturating_sub(1));
-        let far = FAR_NODE_RTT_MS.to_string();
-        let rtts: Vec<&str> = std::iter::once(far.as_str()).chain(near).collect();
-        args.push(format!("--client-ms={}", rtts.join(",")));
-    }
-    if flags.busy_leader {
-        args.extend(BUSY_LEADER_FLAGS.map(String::from));
-    }
+    args.extend(latency_of(flags).cluster_flags(flags.nodes.into()));
     args.extend(flags.cluster.iter().cloned());
     args
 }

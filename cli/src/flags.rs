@@ -147,9 +147,12 @@ pub struct DemoFlags {
     /// Don't open the browser
     #[arg(long)]
     pub no_open: bool,
-    /// Make the leader slow because it is busy, instead of giving it a high round-trip time
+    /// Let each request take 40 ms at its node, without delays in the network
     #[arg(long)]
     pub busy_leader: bool,
+    /// Give the leader a round-trip time of 400 ms, instead of slowing the nodes
+    #[arg(long, conflicts_with = "busy_leader")]
+    pub distant_leader: bool,
     /// More flags for the cluster, as for `fwit-cluster up`: --client-ms 2,40,2
     #[arg(last = true, value_name = "CLUSTER FLAGS")]
     pub cluster: Vec<String>,
@@ -176,7 +179,7 @@ pub struct OpenFlags {
 #[derive(Debug, Args)]
 pub struct PlanFlags {
     /// URLs, a plan file, or a preset: quick, fwit-t, ycsb-a, ycsb-b, ycsb-c, or a simulated
-    /// cluster: three regions, busy leader, drifting, no difference, loses values
+    /// cluster: three regions, busy leader, drifting, no difference, loses values, saturated leader
     #[arg(default_value = "quick", value_name = "URL|PLAN")]
     pub name: Vec<String>,
     /// Print YAML in the manual's words, with only what differs from the defaults

@@ -19,6 +19,8 @@ mod compare;
 mod convert;
 #[cfg(feature = "cluster")]
 mod demo;
+#[cfg(feature = "cluster")]
+mod demo_latency;
 mod exit;
 mod experiment;
 mod export;

@@ -59,9 +59,12 @@ pub struct DemoOptions {
     /// Don't open the browser
     #[arg(long = "no-open", action = clap::ArgAction::SetFalse)]
     pub open: bool,
-    /// Make the leader busy instead of distant
+    /// Let each request take 40 ms at its node, without delays in the network
     #[arg(long)]
     pub busy_leader: bool,
+    /// Give the leader a round-trip time of 400 ms, instead of slowing the nodes
+    #[arg(long, conflicts_with = "busy_leader")]
+    pub distant_leader: bool,
     /// Flags for `fwit-cluster up`
     #[arg(last = true)]
     pub cluster_flags: Vec<OsString>,

@@ -8,6 +8,7 @@ use fwit_builder::PageBuildProfile;
 
 use crate::cli::DemoOptions;
 use crate::cluster::{AnnouncedNode, ClusterProcess};
+use crate::demo_latency::DemoLatency;
 use crate::page_server::PageServerProcess;
 use crate::ports::ensure_port_free;
 use crate::priority::with_low_priority;
@@ -62,10 +63,8 @@ fn print_ready_message(
         println!("node: {} {} {}", node.name, node.url, node.role);
     }
     println!("page: {page}");
-    if has_distant_leader(options) {
-        eprintln!(
-            "n1 has a round-trip time of {LEADER_RTT_MS} ms on purpose, like a node on another continent."
-        );
+    if let Some(notice) = latency_of(options).notice() {
+        eprintln!("{notice}");
     }
     println!(
         "Ready after {:.1} s. Ctrl-C stops the page and the cluster.",
@@ -121,8 +120,9 @@ fn build_page_and_cluster() -> Result<()> {
 /// The page's URL with the demo's cluster and a light load in it.
 fn demo_link(options: &DemoOptions, origin: &str, cluster: &ClusterProcess) -> String {
     let url = page_url(origin, cluster.nodes());
-    let rtt_ms = if has_distant_leader(options) { LEADER_RTT_MS } else { "0" };
-    format!("{url}{}&load=light&demo_rtt={rtt_ms}", cluster.extra_ports_link_param())
+    let rtt_ms = latency_of(options).leader_rtt_ms();
+    let mix = if latency_of(options) == DemoLatency::SaturatedLeader { "&mix=demo" } else { "" };
+    format!("{url}{}&load=light{mix}&demo_rtt={rtt_ms}", cluster.extra_ports_link_param())
 }
 
 /// Returns the page's URL with the nodes in it, so that the form is prefilled.
@@ -131,15 +131,6 @@ fn page_url(origin: &str, nodes: &[AnnouncedNode]) -> String {
         nodes.iter().map(|node| format!("{}={}", node.name, node.url)).collect();
     format!("{origin}/#/?nodes={}&dialect=insi", nodes.join(","))
 }
-
-/// Round-trip time to the first node (the leader), unless the user sets the cluster's latency. It
-/// simulates a leader on the other side of the world, so that the browser can sustain its clients
-/// while sharing the machine with the cluster, and so that stickiness makes a difference.
-const LEADER_RTT_MS: &str = "400";
-/// Round-trip time to the other nodes.
-const FOLLOWER_RTT_MS: &str = "5";
-/// One node then serves 25 requests/s, so that even a weak browser saturates it.
-const BUSY_LEADER_FLAGS: [&str; 2] = ["--read-ms=40", "--write-ms=40"];
 
 fn cluster_args(options: &DemoOptions) -> Vec<OsString> {
     let mut flags: Vec<OsString> = [
@@ -150,29 +141,18 @@ fn cluster_args(options: &DemoOptions) -> Vec<OsString> {
     .into_iter()
     .flat_map(|(flag, value)| [flag.into(), value.into()])
     .collect();
-    if options.busy_leader {
-        flags.extend(BUSY_LEADER_FLAGS.map(OsString::from));
-    } else if has_distant_leader(options) {
-        let others =
-            std::iter::repeat_n(FOLLOWER_RTT_MS, usize::from(options.nodes).saturating_sub(1));
-        let list: Vec<&str> = std::iter::once(LEADER_RTT_MS).chain(others).collect();
-        flags.extend(["--client-ms".into(), list.join(",").into()]);
-    }
+    flags.extend(
+        latency_of(options).cluster_flags(options.nodes.into()).into_iter().map(OsString::from),
+    );
     // Allow the demo's page, and no other, to inject faults.
     flags.extend(["--faults".into(), "--restart-s".into(), "3".into()]);
     flags.extend(options.cluster_flags.iter().cloned());
     flags
 }
 
-fn has_distant_leader(options: &DemoOptions) -> bool {
-    !options.busy_leader && !options.cluster_flags.iter().any(is_latency_flag)
-}
-
-/// Whether a user's flag sets the cluster's latency. If so, the demo's own latencies are not used.
-fn is_latency_flag(flag: &OsString) -> bool {
-    let flag = flag.to_string_lossy();
-    let name = flag.split('=').next().unwrap_or_default();
-    ["--client-ms", "--hop-ms", "--read-ms", "--write-ms", "--redirect-ms"].contains(&name)
+fn latency_of(options: &DemoOptions) -> DemoLatency {
+    let user_flags = options.cluster_flags.iter().map(|flag| flag.to_string_lossy());
+    DemoLatency::choose(options.busy_leader, options.distant_leader, user_flags)
 }
 
 #[cfg(test)]
@@ -195,10 +175,17 @@ mod tests {
     }
 
     #[test]
+    fn the_readme_starts_the_cluster_of_the_demo() {
+        let flags = DemoLatency::SaturatedLeader.cluster_flags(3).join(" ").replace('=', " ");
+        assert!(include_str!("../../README.md").contains(&format!("fwit-cluster -- up {flags}")));
+    }
+
+    #[test]
     fn user_cluster_flags_come_last() {
         let cluster_flags = vec!["--hop-ms".into(), "2".into()];
         let options = DemoOptions {
             busy_leader: false,
+            distant_leader: false,
             port: 80,
             nodes: 5,
             cluster_port: 7201,
@@ -225,10 +212,8 @@ mod tests {
             ["--read-ms=40", "--write-ms=40", "--faults", "--restart-s", "3"]
         );
         let cluster_flags = vec!["--rate=50".into()];
-        let far = cluster_args(&DemoOptions { nodes: 3, cluster_flags, ..options });
-        assert_eq!(
-            far[6..],
-            ["--client-ms", "400,5,5", "--faults", "--restart-s", "3", "--rate=50"]
-        );
+        let far =
+            cluster_args(&DemoOptions { nodes: 3, distant_leader: true, cluster_flags, ..options });
+        assert_eq!(far[6..], ["--client-ms=400,5,5", "--faults", "--restart-s", "3", "--rate=50"]);
     }
 }

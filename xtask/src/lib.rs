@@ -43,6 +43,8 @@ pub mod cli;
 pub mod cluster;
 mod container_image;
 pub mod demo;
+#[path = "../../cli/src/demo_latency.rs"]
+mod demo_latency;
 pub mod dist;
 pub mod e2e;
 pub mod install;

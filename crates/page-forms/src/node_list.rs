@@ -211,7 +211,7 @@ impl NodeProblem {
             NodeProblem::KeyNeeded => "An API key is needed. Enter it below.".into(),
             NodeProblem::LocalClusterDown => {
                 "No response. Start the local cluster with “cargo run -p fwit-cluster -- up \
-                 --client-ms 400,5,5”, or enter your own URLs."
+                 --client-ms 30,12,12 --read-ms 50 --write-ms 40 --hop-ms 5”, or enter your own URLs."
                     .into()
             }
             NodeProblem::TimedOut => {

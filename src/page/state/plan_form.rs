@@ -15,7 +15,8 @@ use fwit_page_forms::target::{
 };
 use fwit_plan::json;
 use fwit_plan::plan::{
-    BaseUrl, Plan, PlanDraft, PlanSwitches, decode_plan_link, preset_plan, serialization,
+    BaseUrl, Plan, PlanDraft, PlanSwitches, decode_plan_link, demonstrate_stickiness, preset_plan,
+    serialization,
 };
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, MAX_OPERATIONS, SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_request_import::{OperationChoice, SECRET_MASK};
@@ -653,13 +654,18 @@ impl TargetBox {
 /// The form of a first visit.
 fn default_draft() -> PlanDraft {
     let has_native_engine = native_socket::stored_token().is_some();
-    // A link that fills in the form keeps the load that it has always meant.
-    let is_linked = match Route::parse(&location::location_hash()) {
-        Route::Plan(prefill) => !prefill.is_empty() && !prefill.has_light_load,
-        _ => false,
+    let prefill = match Route::parse(&location::location_hash()) {
+        Route::Plan(prefill) => prefill,
+        _ => PlanPrefill::default(),
     };
+    // A link that fills in the form keeps the load that it has always meant.
+    let is_linked = !prefill.is_empty() && !prefill.has_light_load;
     let Some(plan) = preset_plan("quick") else { return PlanDraft::default() };
-    let plan = if is_linked || has_native_engine { plan } else { with_default_browser_load(plan) };
+    let mut plan =
+        if is_linked || has_native_engine { plan } else { with_default_browser_load(plan) };
+    if prefill.has_demo_mix {
+        demonstrate_stickiness(&mut plan);
+    }
     let mut draft = PlanDraft::from_plan(&Plan {
         switches: PlanSwitches { cleanup: true, ..plan.switches },
         ..plan

@@ -1,5 +1,5 @@
-//! Creates the sample runs of the hosted page: two runs on a local cluster whose leader has a
-//! higher round-trip time than its followers, one with sticky clients and one without, and the
+//! Creates the sample runs of the hosted page: two runs on a local cluster whose leader is
+//! saturated, one without sticky clients and one with them, and the
 //! experiment that compares the two. Needs FWIT_DIST, FWIT_CLUSTER_BIN, CHROME and CHROMEDRIVER.
 //! Argument: the folder for the gzipped files. `cargo xtask publish` lists them.
 
@@ -17,7 +17,10 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 fn main() -> Result<()> {
     let folder = std::env::args().nth(1).context("the argument is missing: a folder")?;
-    let cluster = TestCluster::start(3, &["--client-ms", "200,60,60", "--write-ms", "2"])?;
+    let cluster = TestCluster::start(
+        3,
+        &["--client-ms=30,12,12", "--read-ms=50", "--write-ms=40", "--hop-ms=5"],
+    )?;
     let page = PageServer::serve()?;
     let browser = Browser::start()?;
     browser.open(&page.url("#/runs"))?;
@@ -35,8 +38,8 @@ fn main() -> Result<()> {
         json!({
             "format": "fwit-plan", "name": name,
             "cluster": { "dialect": "insi", "nodes": nodes },
-            "load": { "entities": 15, "think_ms": 200, "warmup_s": 2, "duration_s": 60 },
-            "mix": { "get": 3, "set": 2, "bump": 1 },
+            "load": { "entities": 12, "think_ms": 80, "warmup_s": 2, "duration_s": 60 },
+            "mix": { "get": 2, "set": 2, "bump": 1 },
             "disable_leader_stickiness": !sticky,
         })
     };
@@ -51,14 +54,14 @@ fn main() -> Result<()> {
         Ok(())
     };
     let run = "fwit.start(args[0])";
-    save("sticky.json.gz", run, plan("Local cluster, sticky", true))?;
     save("not-sticky.json.gz", run, plan("Local cluster, not sticky", false))?;
+    save("sticky.json.gz", run, plan("Local cluster, sticky", true))?;
     let experiment = json!({
         "format": "fwit-experiment", "version": 1, "name": "Sticky or not?",
         "base": plan("", true),
         "arms": [
-            { "name": "sticky", "changes": { "disable_leader_stickiness": false } },
             { "name": "not sticky", "changes": { "disable_leader_stickiness": true } },
+            { "name": "sticky", "changes": { "disable_leader_stickiness": false } },
         ],
         "design": { "pairs": 8, "period_s": 6.0, "settle_s": 1.0 },
     });

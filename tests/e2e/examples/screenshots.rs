@@ -70,7 +70,7 @@ fn main() -> Result<()> {
 /// Saves the screenshots for the manual: the start screen, and results of simulated clusters.
 fn save_user_manual_screenshots(browser: &Browser, page: &PageServer, folder: &Path) -> Result<()> {
     let compare = "const ids = [];
-        for (const sticky of [true, false]) {
+        for (const sticky of [false, true]) {
             const plan = { ...fwit.preset('three regions'), name: sticky ? 'sticky' : 'not sticky' };
             Object.assign(plan.load, { duration_s: 60 });
             plan.disable_leader_stickiness = !sticky;

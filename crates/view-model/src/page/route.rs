@@ -207,6 +207,8 @@ pub struct PlanPrefill {
     pub demo_rtt_ms: Option<u32>,
     /// `load=light`: the load that the form has without a link, instead of the preset's.
     pub has_light_load: bool,
+    /// `mix=demo`: more reads, of fewer keys.
+    pub has_demo_mix: bool,
 }
 
 impl PlanPrefill {
@@ -259,6 +261,7 @@ fn parse_prefill(query: &str) -> PlanPrefill {
             "raft" => prefill.raft = Some(percent_decode(value)),
             "demo_rtt" => prefill.demo_rtt_ms = value.parse().ok(),
             "load" => prefill.has_light_load = value == "light",
+            "mix" => prefill.has_demo_mix = value == "demo",
             "dialect" => prefill.protocol = Some(percent_decode(value)),
             _ => {}
         }
@@ -308,6 +311,7 @@ fn format_prefill_query(prefill: &PlanPrefill) -> String {
         pairs.push(format!("dialect={}", encode_query_value(protocol)));
     }
     pairs.extend(prefill.has_light_load.then(|| "load=light".into()));
+    pairs.extend(prefill.has_demo_mix.then(|| "mix=demo".into()));
     if pairs.is_empty() { String::new() } else { format!("?{}", pairs.join("&")) }
 }
 
@@ -321,6 +325,7 @@ mod tests {
     fn routes_round_trip_through_url() {
         let prefill = PlanPrefill {
             has_light_load: true,
+            has_demo_mix: true,
             raft: None,
             admin: None,
             demo_rtt_ms: Some(400),
