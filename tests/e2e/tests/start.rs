@@ -178,7 +178,9 @@ fn one_button_repeats_a_comparison_that_the_browser_has_limited() {
     let is_shown =
         "document.querySelector('.compare .answer') && !document.querySelector('.busy-line')";
     wait(&browser, is_shown);
-    assert!(text_of(&browser, ".compare").contains("Can't tell for"));
+    // Beside a finding, that sentence is among the caveats, whose list is closed.
+    let text = wait(&browser, "document.querySelector('.compare').textContent").to_string();
+    assert!(text.contains("Can't tell for"), "{text}");
     let address = wait(&browser, "location.hash");
     let heavy = shown_runs(&browser);
 
