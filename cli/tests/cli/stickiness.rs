@@ -1,6 +1,6 @@
 //! The trade-off of stickiness in each kind of result, and the threshold `spread`.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::shell::run_fwit;
@@ -34,7 +34,7 @@ fn every_kind_of_result_has_the_gain_and_the_price() {
         &["faster for all clients, but split into", "throughput is"],
     );
     assert_has("experiment 'saturated leader' --period 8s -o experiment.json", &trade_off);
-    assert_has("compare b.json a.json", &["faster for 7 of 12 clients, but split into"]);
+    assert_has("compare b.json a.json", &["faster for all clients, but split into"]);
     assert_has("compare a.json b.json c.json", &["of the reads are stale", "not checked"]);
     assert_has(
         &format!("{LOAD} --vary clients=12,24 --vary sticky=false,true -o sweep"),
@@ -73,13 +73,18 @@ fn a_spread_passes_only_if_the_clients_of_each_node_were_measured() {
 #[test]
 fn reads_that_alternate_between_unequal_followers_have_no_single_median() {
     let folder = TempDir::new().unwrap();
-    let plan = "{cluster: {protocol: sim, sim: {nodes: [{distance: {mean_ms: 100}}, {distance: {mean_ms: 10}}, {distance: {mean_ms: 40}}]}}, \
-        load: {clients: 24, duration: 15, warmup: 2, think: 100ms}, mix: {get: 3, set: 1}}";
-    std::fs::write(folder.path().join("plan.yaml"), format!("---\n{plan}")).unwrap();
-    run(&folder, "run plan.yaml -o leader.json");
+    let nodes =
+        [100, 10, 40].map(|ms| json!({ "distance": { "mean_ms": ms, "jitter_ms": ms / 10 } }));
+    let plan = json!({
+        "cluster": { "protocol": "sim", "sim": { "nodes": nodes } },
+        "load": { "clients": 24, "duration": 15, "warmup": 2, "think": "100ms" },
+        "mix": { "get": 3, "set": 1 },
+    });
+    std::fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
+    run(&folder, "run plan.json -o leader.json");
     for seed in 1..=5 {
         let line = format!(
-            "run plan.yaml --set read_from=followers --set seed={seed} -o {seed}.json --json"
+            "run plan.json --set read_from=followers --set seed={seed} -o {seed}.json --json"
         );
         let json: Value = serde_json::from_str(&run(&folder, &line)).unwrap();
         let spread = json["summary"].get("spread").unwrap();
@@ -87,6 +92,9 @@ fn reads_that_alternate_between_unequal_followers_have_no_single_median() {
         let text = run(&folder, &format!("compare leader.json {seed}.json"));
         assert!(text.contains("reads >2.5× faster") && text.contains(" or 40."), "{text}");
     }
+    run(&folder, "run plan.json --set sticky=false -o home.json");
+    let text = run(&folder, "compare home.json 1.json");
+    assert!(text.contains("clients, but take 10."), "{text}");
     let text = run(&folder, "compare 1.json 2.json 3.json 4.json 5.json --by run");
     assert!(!text.contains("faster") && !text.contains("slower"), "{text}");
 }

@@ -137,7 +137,11 @@ impl DotChart {
             ];
             // Between many groups, a label could be taken for its neighbour's.
             if self.columns.iter().any(|column| column.groups.len() > 3) {
-                corners.reverse();
+                corners.rotate_left(2);
+                // The curves leave the first column to the right.
+                if area.x < plot.x + plot.w / self.columns.len() as f64 {
+                    corners.swap(0, 1);
+                }
             }
             let is_free = |place: &Rect| {
                 let is_inside = place.x >= plot.x

@@ -11,7 +11,7 @@ use super::metric::Metric;
 use super::sentence::{Headline, sentence_end};
 use super::statistic::{Scope, Statistic};
 use crate::grouping::labels::capitalize_generated;
-use crate::run::client_groups::{ClientGroups, format_medians_ms};
+use crate::run::client_groups::{ClientGroups, Requests, format_medians_ms};
 use crate::run::measured_seconds::{end_of_complete_seconds, first_measured_second};
 use crate::run::view::{OperationKind, RunView};
 
@@ -64,6 +64,7 @@ impl<'a> TradeOff<'a> {
         }
         clauses.extend(self.describe_throughput());
         clauses.extend(self.describe_stale_reads());
+        clauses.extend(self.describe_peaks());
         self.add_other_findings(&mut clauses, first);
         let evenness = self.add_evenness(&mut clauses);
 
@@ -177,6 +178,18 @@ impl<'a> TradeOff<'a> {
         })
     }
 
+    /// Clients that had a fast node pay with half of their reads, which no median shows.
+    fn describe_peaks(&self) -> Option<Clause<'a>> {
+        let peaks = self.clients.candidate.peaks_us(Requests::READS)?;
+        Some(Clause {
+            subject: "reads".into(),
+            predicate: format!("take {} ms for every client", format_medians_ms(&peaks)),
+            is_gain: false,
+            is_required: true,
+            findings: Vec::new(),
+        })
+    }
+
     /// A tail or a single operation, if it is the `first` finding or the only price.
     fn add_other_findings(&self, clauses: &mut Vec<Clause<'a>>, first: &'a JudgedMetric) {
         if clauses.iter().all(|clause| !clause.findings.contains(&first)) {
@@ -203,10 +216,11 @@ impl<'a> TradeOff<'a> {
         let medians = self.clients.map(|side| side.medians_us(metric.scope.requests()));
         let findings = changed.findings.clone();
         if medians.baseline.is_empty() && !medians.candidate.is_empty() {
-            let predicate = format!(
-                "split into {} ms",
-                format_medians_ms(&medians.candidate).replace(" or ", " and ")
-            );
+            let levels = format_medians_ms(&medians.candidate);
+            let predicate = match medians.candidate.len() {
+                2 => format!("split into {} ms", levels.replace(" or ", " and ")),
+                count => format!("split into {count} groups, from {levels} ms"),
+            };
             clauses.push(Clause {
                 subject,
                 predicate,
@@ -278,9 +292,17 @@ fn join(clauses: &[Clause]) -> String {
     let (gains, prices): (Vec<_>, Vec<_>) = clauses.iter().partition(|clause| clause.is_gain);
     let mut text = String::new();
     let mut previous: Option<&Clause> = None;
-    for clause in gains.into_iter().chain(prices) {
+    let mut ordered = gains.into_iter().chain(prices).peekable();
+    while let Some(clause) = ordered.next() {
         if let Some(previous) = previous {
-            text += if previous.is_gain == clause.is_gain { ", and " } else { ", but " };
+            let continues = ordered.peek().is_some_and(|next| next.is_gain == clause.is_gain);
+            text += if previous.is_gain != clause.is_gain {
+                ", but "
+            } else if continues {
+                ", "
+            } else {
+                ", and "
+            };
         }
         if previous.is_none_or(|previous| previous.subject != clause.subject) {
             text += &format!("{} ", clause.subject);

@@ -149,24 +149,24 @@ impl<'a> Spread<'a> {
         if LatencySample::new(homes.iter(), requests).count() == 0 {
             return Err(MissingSpread::NoRequests);
         }
+        let mut lowest_us = f64::INFINITY;
+        let mut highest_us = 0.0_f64;
         let mut medians = Vec::new();
         let mut sparse_node = None;
         for home in homes {
             let sample = LatencySample::new(std::iter::once(home), requests);
-            medians
-                .push(sample.median_among(homes.len()).ok_or(MissingSpread::TooFewAt(&home.node))?);
+            let median_us = sample.quantile_us(0.5).ok_or(MissingSpread::TooFewAt(&home.node))?;
+            lowest_us = lowest_us.min(median_us);
+            highest_us = highest_us.max(median_us);
+            medians.extend(sample.median_among(homes.len()));
             if sample.visibility(0.5) != PercentileVisibility::Full {
                 sparse_node = Some(home.node.as_str());
             }
         }
-        medians.sort_by(|a, b| a.us.total_cmp(&b.us));
-        let [lowest, .., highest] = &medians[..] else { return Err(MissingSpread::OneNode) };
-        let ratio = highest.us / lowest.us;
-        let are_any_apart = medians
-            .iter()
-            .any(|median| median.is_apart_from(lowest) || median.is_apart_from(highest));
-        if ratio >= MIN_GROUP_RATIO && !are_any_apart {
-            return Err(sparse_node.map_or(MissingSpread::UnstableMedians, MissingSpread::TooFewAt));
+        let ratio = highest_us / lowest_us;
+        let are_any_apart = medians.iter().any(|a| medians.iter().any(|b| a.is_apart_from(b)));
+        if sparse_node.is_none() && ratio >= MIN_GROUP_RATIO && !are_any_apart {
+            return Err(MissingSpread::UnstableMedians);
         }
         Ok(Spread { ratio, sparse_node })
     }

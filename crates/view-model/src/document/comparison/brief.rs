@@ -121,7 +121,11 @@ fn group_columns<'a>(compared: &'a Compared) -> impl Iterator<Item = ColumnHeade
 fn sweep_table(compared: &Compared) -> DocumentTable {
     let mut others = metrics_of(compared, []);
     let named = compared.named_metrics().next();
-    let position = others.iter().position(|metric| Some(metric) == named);
+    // The cells of all clients list the medians of their groups.
+    others.retain(|metric| metric.clients.is_none() && metric.statistic != Statistic::Spread);
+    let position = others
+        .iter()
+        .position(|metric| named.is_some_and(|named| named == metric || named.is_part_of(metric)));
     let main = others.remove(position.unwrap_or_default());
     match compared.figures.styles.len() {
         1 => curve_table(compared, &[vec![main], others].concat()),
@@ -169,7 +173,10 @@ fn with_changes(
 ) -> DocumentTable {
     table.headers.push(number_column("change"));
     for (metric, position) in others.iter().zip(1..) {
-        let hide_priority = if metric.counts_failures() { 0 } else { position };
+        let is_price_of_groups = metric.statistic == Statistic::Throughput
+            && compared.figures.table.by_clients.is_some();
+        let hide_priority =
+            if metric.counts_failures() || is_price_of_groups { 0 } else { position };
         table.headers.push(number_column(&metric.name).with_hide_priority(hide_priority));
     }
     for (row, cells) in table.rows.iter_mut().enumerate() {
