@@ -247,19 +247,19 @@ fn assert_sample_runs_open(browser: &Browser, isolated: bool) {
     let caveats = "return [...document.querySelectorAll('.caveats strong')].map((title) => title.textContent);";
     assert_eq!(
         browser.eval(caveats, &[]).unwrap(),
-        json!(["Client-side delay", "Too few repeats"])
+        json!(["Client-side delay", "Single runs", "Further findings"])
     );
     // The address names the published files, so it works in a browser without the runs.
     crate::clicks::click_button(browser, "Share");
     let link =
         browser.wait_for("document.querySelector('.share-link')?.value", RUN_TIMEOUT).unwrap();
     let link = link.as_str().unwrap();
-    assert!(link.len() < 400 && link.ends_with("not-sticky.json.gz"), "{link}");
+    assert!(link.len() < 400 && link.contains("not-sticky.json.gz"), "{link}");
     let other = Browser::from_pool().unwrap();
     other.open(link).unwrap();
     other
         .wait_for(
-            "document.querySelector('main')?.innerText.match(/Not sticky: reads .* faster[^]* on followers/)",
+            "document.querySelector('main')?.innerText.match(/Sticky: reads even out at[^]* on followers/)",
             RUN_TIMEOUT,
         )
         .unwrap();

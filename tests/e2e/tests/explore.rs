@@ -241,12 +241,12 @@ fn repeats_show_their_groups_of_clients_also_in_a_link() {
             ids.push((await fwit.start({ ...plan, disable_leader_stickiness, seed })).id);
         location.hash = `#/compare/${ids}`;";
     browser.eval(script, &[]).unwrap();
-    assert!(content_with(&browser, "compare")[1].contains("slow clients"));
-    assert!(text_of(&browser, ".outcome").contains("In one run of “not sticky”"));
+    assert!(content_with(&browser, "compare")[1].contains("on followers"));
+    assert!(text_of(&browser, ".answer").contains("of 50 clients"));
     let other = Browser::from_pool().unwrap();
     other.open(&shared_link(&browser)).unwrap();
     let content = content_with(&other, "compare");
-    assert!(content[1].contains("slow clients"), "{content:?}");
+    assert!(content[1].contains("on followers"), "{content:?}");
 }
 
 #[test]

@@ -61,7 +61,7 @@ fn simulated_examples_run_without_contacting_a_node() {
     open_detail(&browser, "correctness");
     browser.wait_for("document.querySelector('#correctness .chart-plot')", RUN_TIMEOUT).unwrap();
     for (question, headline) in [
-        ("What does a distant leader cost?", "Distant leader: reads "),
+        ("Who gains and who pays for stickiness?", "Sticky: reads even out at "),
         ("How much load does a cluster sustain?", "The cluster sustains"),
     ] {
         browser.open(&page.url("#/")).unwrap();
