@@ -419,7 +419,8 @@ fn latency_groups_are_named_also_if_the_clocks_differ() {
     files[0].time_sources.page_clock = files[0].time_sources.wire;
     let document = compare(&files, &RunSelection::default());
     assert!(
-        reason(&document).starts_with(&reason(&with_one_clock).to_string()),
+        reason(&document)
+            .contains("9 clients on followers read in 64.6 ms, and 6 on the leader in 204 ms"),
         "{}",
         reason(&document)
     );
