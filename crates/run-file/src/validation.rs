@@ -1,6 +1,7 @@
 //! Rejects numbers that no run can have. Otherwise they would show up later as nonsense, far from
 //! their cause.
 
+use crate::format::HomeRecord;
 use crate::format::{OutcomeCounts, RunFile};
 use crate::import_source::ReportedSummary;
 use crate::latencies::EncodedHistogram;
@@ -29,7 +30,6 @@ const MAX_WRITE_GAPS: usize = 1_000;
 const MAX_TIMELINE_EVENTS: usize = 2_000;
 const MAX_METRIC_READINGS: usize = 5_000;
 const MAX_METRIC_NODES: usize = 200;
-const MAX_HOMES: usize = 200;
 const MAX_REPORTED_PERCENTILES: usize = 10_000;
 
 // The coarsest resolution of the seconds' histograms.
@@ -134,7 +134,7 @@ fn validate_latencies(file: &RunFile) -> Result<(), ImplausibleValueError> {
 }
 
 fn validate_nodes_and_clients(file: &RunFile) -> Result<(), ImplausibleValueError> {
-    if file.homes.len() > MAX_HOMES {
+    if file.homes.len() > HomeRecord::MAX_PER_RUN {
         return implausible_error("homes", "has more nodes than a run can have");
     }
     for (i, home) in file.homes.iter().enumerate() {

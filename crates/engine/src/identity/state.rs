@@ -181,9 +181,13 @@ pub(crate) struct Revocation {
     /// Whether a request that was sent after the grace period was refused.
     is_refused_late: bool,
     /// The operations that succeeded after the grace period.
-    accepted_late: BTreeMap<String, OperationKind>,
-    /// For each of them, the name of a node at which it did.
-    accepting_nodes: BTreeMap<String, String>,
+    accepted_late: BTreeMap<String, Acceptance>,
+}
+
+#[derive(Debug)]
+struct Acceptance {
+    kind: OperationKind,
+    node: String,
 }
 
 /// How a server has treated the credentials of a request.
@@ -227,8 +231,10 @@ impl Revocation {
             self.refused.insert(operation.name.clone());
             self.is_refused_late |= is_late;
         } else if is_late && reaction == CredentialReaction::Accepted {
-            self.accepted_late.insert(operation.name.clone(), operation.kind);
-            self.accepting_nodes.insert(operation.name.clone(), node.into());
+            self.accepted_late.insert(
+                operation.name.clone(),
+                Acceptance { kind: operation.kind, node: node.into() },
+            );
         }
     }
 
@@ -237,7 +243,7 @@ impl Revocation {
         self.confirmed_at?;
         // A read that was never refused, while other operations were, may need no credentials.
         let needs_credentials = |name: &String| {
-            self.accepted_late[name] != OperationKind::Read
+            self.accepted_late[name].kind != OperationKind::Read
                 || self.refused.is_empty()
                 || self.refused.contains(name)
         };
@@ -247,7 +253,7 @@ impl Revocation {
             client,
             refusals: self.refusals,
             is_refused_late: self.is_refused_late,
-            accepted_at: accepted.first().and_then(|op| self.accepting_nodes.get(op)).cloned(),
+            accepted_at: accepted.first().map(|op| self.accepted_late[op].node.clone()),
             accepted,
             maybe_public,
         })

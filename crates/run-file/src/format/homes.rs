@@ -28,6 +28,9 @@ pub struct HomeLatency {
 }
 
 impl HomeRecord {
+    /// Bounds the work for a damaged file.
+    pub const MAX_PER_RUN: usize = 200;
+
     /// The entry of a node, which is added if it is missing. `homes` stay sorted by node.
     pub fn find_or_add<'a>(homes: &'a mut Vec<HomeRecord>, node: &str) -> &'a mut HomeRecord {
         let index = homes.partition_point(|home| home.node.as_str() < node);

@@ -37,13 +37,11 @@ fn collect_by_first_hop(
     file: &RunFile,
     is_of_home: &dyn Fn(&str, &str) -> bool,
 ) -> Vec<HomeRecord> {
-    /// Bounds the work for a damaged file.
-    const MAX_HOMES: usize = 200;
     let mut homes = Vec::new();
     for client in file.clients.iter().filter(|_| file.source.is_none()) {
         HomeRecord::find_or_add(&mut homes, &client.home).clients += 1;
     }
-    if !(2..=MAX_HOMES).contains(&homes.len()) {
+    if !(2..=HomeRecord::MAX_PER_RUN).contains(&homes.len()) {
         return Vec::new();
     }
     for entry in file.latency.iter().filter(|entry| entry.measure == Measure::Cluster) {
