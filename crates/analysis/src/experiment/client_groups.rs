@@ -33,10 +33,8 @@ pub(super) struct JudgedGroups {
 impl GroupsOfVariants {
     /// `None` if neither variant has groups.
     pub fn find(runs: Sides<&[&RunFile]>, of_all: &Judgement) -> Option<GroupsOfVariants> {
-        let is_steady = |run: &RunFile| run.faults.is_empty() && run.plan.load.stages.is_empty();
-        let periods = runs.map(|runs| {
-            Vec::from_iter(runs.iter().map(|run| ClientGroups::from_run(run, is_steady(run))))
-        });
+        let periods =
+            runs.map(|runs| Vec::from_iter(runs.iter().map(|run| ClientGroups::from_period(run))));
         let pooled =
             periods.as_ref().map(|periods| ClientGroups::from_repeats(&Vec::from_iter(periods)));
         let groups = ClientGroups::common_groups(&[&pooled.baseline, &pooled.candidate]);

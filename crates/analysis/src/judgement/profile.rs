@@ -104,7 +104,7 @@ impl RunProfile {
             routed_clients: run
                 .plan
                 .routes_reads_separately()
-                .then(|| ClientGroups::from_run(run, false)),
+                .then(|| ClientGroups::from_period(run)),
             generator: GeneratorProfile::new(
                 run,
                 kind,

@@ -68,6 +68,10 @@ impl ClientGroups {
         ungrouped.with_groups()
     }
 
+    pub(crate) fn from_period(file: &RunFile) -> ClientGroups {
+        ClientGroups::from_run(file, file.faults.is_empty() && file.plan.load.stages.is_empty())
+    }
+
     pub fn from_repeats(repeats: &[&ClientGroups]) -> ClientGroups {
         if let [only] = repeats {
             return (*only).clone();
@@ -146,7 +150,11 @@ impl ClientGroups {
     pub fn peaks_us(&self, requests: Requests) -> Option<[f64; 2]> {
         let latencies = self.homes.iter().flat_map(|home| &home.latency);
         let mut included = latencies.filter(|part| requests.includes(&part.op, part.kind));
-        if !self.alternates_reads || included.any(|part| part.kind != OperationKind::Read) {
+        // A fault or a stage also gives the latencies two peaks.
+        if !self.is_steady
+            || !self.alternates_reads
+            || included.any(|part| part.kind != OperationKind::Read)
+        {
             return None;
         }
         LatencySample::new(self.homes.iter(), requests).peaks_us()
