@@ -17,6 +17,9 @@ use crate::request::write_effect::may_have_taken_effect;
 use crate::run_state::SharedRunState;
 
 const UNAUTHORIZED: u16 = 401;
+const NOT_FOUND: u16 = 404;
+const MISSING_ADMIN_ADVICE: &str =
+    "If the admin API has its own port, give each node its “admin” address";
 
 const MISSING_KEY_ADVICE: &str = "No API key was given: enter one in the form, or use --key-env";
 
@@ -148,6 +151,15 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
             }
             _ if result.status() == UNAUTHORIZED && self.lacks_api_key() => {
                 Err(format!("{}. {MISSING_KEY_ADVICE}", self.sender.error_message(request, result)))
+            }
+            _ if result.status() == NOT_FOUND
+                && step.is_sent_to_admin
+                && self.sender.admin_base_url(step, result.node).is_none() =>
+            {
+                Err(format!(
+                    "{}. {MISSING_ADMIN_ADVICE}",
+                    self.sender.error_message(request, result)
+                ))
             }
             _ => Err(self.sender.error_message(request, result)),
         }
