@@ -581,13 +581,18 @@ fn summary_blocks(view: &ExperimentView) -> Vec<Block> {
             .filter(|m| m.verdict == ReportedVerdict::Inconclusive);
         blocks.extend(undecided.filter_map(more_pairs_hint).map(hint_block));
     }
-    // If only comparison checks are notable, the tables above already cover them.
+    // The tables above cover the comparisons. Only a gate makes a difference a failure.
+    let checks = Vec::from_iter(
+        view.checks
+            .iter()
+            .filter(|check| view.is_benchmark || check.kind != CheckKind::Comparison)
+            .cloned(),
+    );
     let is_notable = |check: &Check| match check.kind {
-        CheckKind::Comparison => view.is_benchmark && check.is_failed_or_unchecked(),
-        CheckKind::BenchmarkNumbers => check.is_failed_or_unchecked(),
+        CheckKind::Comparison | CheckKind::BenchmarkNumbers => check.is_failed_or_unchecked(),
         kind => !kind.applies_to_every_run() || check.status != CheckStatus::Passed,
     };
-    blocks.extend(checks_summary_note(&view.checks).filter(|_| view.checks.iter().any(is_notable)));
+    blocks.extend(checks_summary_note(&checks).filter(|_| checks.iter().any(is_notable)));
     blocks
 }
 
