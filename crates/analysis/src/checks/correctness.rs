@@ -252,7 +252,9 @@ pub(super) fn evaluate_cleanup(cleanup: &CleanupResult) -> StatusAndDetail {
 
 fn cleanup_status(cleanup: &CleanupResult) -> CheckStatus {
     let has = |reason| cleanup.remaining.iter().any(|remaining| remaining.reason == reason);
-    let has_found_nothing = cleanup.deleted == 0 && cleanup.not_found > 0;
+    let has_found_nothing = cleanup.deleted == 0
+        && (cleanup.not_found > 0
+            || cleanup.teardown_requests == 0 && has(RemainingReason::UnknownKeys));
     let is_uncertain = has(RemainingReason::NoResponse)
         || has(RemainingReason::KeyLimit)
         || has(RemainingReason::NotProvenNew)
