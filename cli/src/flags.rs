@@ -19,7 +19,7 @@ use fwit_plan::plan::duration::parse_duration_to_seconds;
 use self::help::{find_hint, with_examples, with_hints, with_output_hint, with_short_help};
 use crate::files::STDIO_PATH;
 use crate::request_log::RequestLogFile;
-use crate::targets::{COMPARE_URLS_HINT, is_url, is_url_file, is_url_list};
+use crate::targets::{COMPARE_URLS_HINT, is_short_plan_file, is_url, is_url_file, is_url_list};
 
 pub use self::ab::{AbFlags, BenchmarkFlags, BisectFlags, ComparedBuildsFlags, ProcessGuardFlags};
 pub use self::load::{
@@ -196,6 +196,9 @@ pub struct ProtocolImportFlags {
     /// Write a whole plan with this protocol and the addresses in the file
     #[arg(long)]
     pub plan: bool,
+    /// Write a whole plan as YAML. A flow gets the short form, if it fits
+    #[arg(long, conflicts_with = "list")]
+    pub yaml: bool,
     /// Keep the order: make the commands or the recording one flow, with a login for each client
     #[arg(long, conflicts_with_all = ["only", "list"])]
     pub flow: bool,
@@ -313,7 +316,10 @@ fn resolve_implied_flags(task: &mut CliCommand) -> Result<(), clap::Error> {
             if is_for_urls {
                 infer_load_for_urls(flags);
             }
-            let is_implied = is_for_urls || flags.trial || flags.part.part.is_some();
+            let is_implied = is_for_urls
+                || is_short_plan_file(&flags.plan)
+                || flags.trial
+                || flags.part.part.is_some();
             resolve_native(
                 &mut flags.native,
                 is_implied,
@@ -323,7 +329,7 @@ fn resolve_implied_flags(task: &mut CliCommand) -> Result<(), clap::Error> {
         }
         CliCommand::Experiment(flags) => resolve_native(
             &mut flags.native,
-            is_url_list(&flags.file),
+            is_url_list(&flags.file) || is_short_plan_file(&flags.file),
             flags.sim_and_save.sim.is_some(),
             &flags.browsers,
         ),

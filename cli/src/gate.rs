@@ -289,13 +289,17 @@ fn client_groups_json(clients: &ClientGroups) -> Value {
 }
 
 fn flow_json(flow: &FlowResult, row: &StatsRow) -> Value {
+    let steps = flow
+        .steps
+        .iter()
+        .map(|step| json!({ "op": step.op, "failed": step.failed, "reached": step.reached }));
     json!({
         "completed": flow.completed,
         "failed": flow.failed(),
         "cut_off": flow.cut_off,
         "passes_per_s": row.rate_per_s,
         "duration_ms": figures_json(row)["latency_ms"],
-        "steps": flow.steps,
+        "steps": Vec::from_iter(steps),
     })
 }
 

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Percentile};
 use fwit_plan::data::SuppliedInputs;
 use fwit_plan::plan::Plan;
+use fwit_plan::protocol::list_protocol_hints;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_view_model::run::{capacity, messages};
 use fwit_view_model::{latency_format, number_format};
@@ -213,6 +214,7 @@ pub fn announce_plans(plans: &[&Plan], supplied: &SuppliedInputs, progress: &Pro
     for line in messages::describe_unmeasured_requests(first)
         .into_iter()
         .chain(warnings.into_iter().flatten())
+        .chain(list_protocol_hints(&first.cluster.protocol))
     {
         progress.print_line(&line);
     }

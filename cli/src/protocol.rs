@@ -3,6 +3,7 @@
 
 use anyhow::{Context as _, Result, anyhow};
 use fwit_page_forms::target::{ProtocolChoice, Target};
+use fwit_plan::plan::written_yaml::{plan_to_short_yaml, plan_to_yaml};
 use fwit_plan::plan::{Plan, PlanDraft, preset_plan, serialization};
 use fwit_plan::protocol::file::ProtocolFile;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, compile_protocol};
@@ -42,25 +43,34 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
         return Err(in_file(format!("All steps are off. {}", about_steps.join(" "))));
     }
 
-    let json = if flags.plan {
+    let is_plan = flags.plan || flags.yaml;
+    let text = if is_plan {
         let plan = plan_for_import(&mut imported)?;
         progress::warn_of_literal_secrets(&plan, &[]);
-        serialization::plan_to_json(&plan)
+        if flags.yaml {
+            to_shortest_yaml(&plan)?
+        } else {
+            serialization::plan_to_json(&plan) + "\n"
+        }
     } else {
-        fwit_plan::json::to_pretty_string(&imported.file)
+        fwit_plan::json::to_pretty_string(&imported.file) + "\n"
     };
-    files::write_to_file_or_stdout(flags.output.as_deref(), &(json + "\n"))?;
+    files::write_to_file_or_stdout(flags.output.as_deref(), &text)?;
 
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     for note in imported.notes.iter().chain(&about_steps) {
         sheet.add_list_item("-", TerminalTone::Plain, note);
     }
     sheet.add_list_item("-", TerminalTone::Plain, &imported.describe_writes());
-    if let Some(advice) = advise_flags(&imported.file).filter(|_| flags.plan) {
+    if let Some(advice) = advise_flags(&imported.file).filter(|_| is_plan) {
         sheet.add_list_item("-", TerminalTone::Plain, advice);
     }
     terminal::print_stderr_line(sheet.into_text().trim_end());
     Ok(())
+}
+
+fn to_shortest_yaml(plan: &Plan) -> Result<String> {
+    plan_to_short_yaml(plan).map_or_else(|| plan_to_yaml(plan).map_err(anyhow::Error::msg), Ok)
 }
 
 /// One line for each operation.

@@ -14,10 +14,11 @@ use fwit_plan::plan::serialization::{
     self, ClusterSection, LoadSection, NodeEntry, PlanFile, to_plan_file,
 };
 use fwit_plan::plan::settings::{Setting, change_plan, complete_plan};
+use fwit_plan::plan::source::{WrittenKind, detect_written_kind};
 use fwit_plan::plan::threshold::Threshold;
 use fwit_plan::plan::{
-    ClusterConfig, OPEN_MODEL, PLAN_PRESETS, Plan, SIM_PRESETS, preset_mix_for_protocol,
-    preset_plan, preset_sim_cluster, validate_plan,
+    ArrivalDistribution, ClusterConfig, LoadModel, OPEN_MODEL, PLAN_PRESETS, Plan, SIM_PRESETS,
+    preset_mix_for_protocol, preset_plan, preset_sim_cluster, validate_plan,
 };
 use fwit_plan::protocol::file::{AuthSpec, ProtocolFile, RequestSpec, ResponseRuleSpec};
 use fwit_plan::protocol::{
@@ -71,7 +72,17 @@ impl Target {
             [name] => {
                 let plan = plan_from_file_or_preset(name, flags.protocol.as_deref())
                     .or_else(|error| complete_with_flags(error, flags))?;
-                Target::from_plan(name, plan, flags, sim, key_env)
+                let was_closed = matches!(plan.load.model, LoadModel::Closed { .. });
+                let mut target = Target::from_plan(name, plan, flags, sim, key_env)?;
+                // As for a URL, `--rate` has equal gaps.
+                if let LoadModel::Open { arrivals, .. } = &mut target.plan.load.model
+                    && was_closed
+                    && is_short_plan_file(args)
+                    && !flags.set.iter().any(|setting| setting.is_for("load.arrivals"))
+                {
+                    *arrivals = ArrivalDistribution::Constant;
+                }
+                Ok(target)
             }
             _ => {
                 let other = args.iter().rfind(|arg| !is_url(arg)).map_or("", String::as_str);
@@ -132,11 +143,21 @@ impl Target {
 const HEAD_BYTES: u64 = 64 * 1024;
 
 /// Reads only a regular file, because a pipe can't be read twice.
-fn read_first_origin(path: &str) -> Option<String> {
+fn read_head(path: &str) -> Option<String> {
     let file = Path::new(path).is_file().then(|| File::open(path))?.ok()?;
     let mut head = Vec::new();
     file.take(HEAD_BYTES).read_to_end(&mut head).ok()?;
-    Some(first_origin(&decode_text_file(&head).ok()?)?.into())
+    Some(decode_text_file(&head).ok()?.into())
+}
+
+fn read_first_origin(path: &str) -> Option<String> {
+    Some(first_origin(&read_head(path)?)?.into())
+}
+
+pub fn is_short_plan_file(args: &[String]) -> bool {
+    let [path] = args else { return false };
+    read_head(path).and_then(|head| detect_written_kind(head.as_bytes()))
+        == Some(WrittenKind::ShortPlan)
 }
 
 pub fn is_url_file(args: &[String]) -> bool {
@@ -171,8 +192,6 @@ fn plan_for_url_file(
         .map_err(|problems| validation_error("the plan for this command", &problems))
 }
 
-const DEFAULT_DURATION_S: f64 = 10.0;
-
 /// Builds the plan for URLs on the command line.
 fn plan_for_urls(
     args: &[String],
@@ -189,7 +208,8 @@ fn plan_for_urls(
         raft: None,
         admin: None,
     };
-    let mut file = PlanFile { load: default_load(flags), ..PlanFile::default() };
+    let mut file =
+        PlanFile { load: LoadSection::for_urls(flags.rate.is_some()), ..PlanFile::default() };
     if let Some(name) = &flags.protocol {
         ensure!(
             flags.method.is_none() && flags.body.is_none(),
@@ -238,18 +258,6 @@ fn supply_basic_auth(urls: &[TypedUrl], supplied: &mut SuppliedInputs) -> Result
     Ok(())
 }
 
-/// No think time and no warm-up, and equal gaps at a fixed rate, as in other tools.
-fn default_load(flags: &TargetFlags) -> LoadSection {
-    let load =
-        LoadSection { warmup_s: 0.0, duration_s: DEFAULT_DURATION_S, ..LoadSection::default() };
-    match flags.rate {
-        Some(_) => {
-            LoadSection { model: OPEN_MODEL.into(), arrivals: Some("constant".into()), ..load }
-        }
-        None => LoadSection { think_ms: Some(0.0), think_jitter_ms: Some(0.0), ..load },
-    }
-}
-
 fn distinct<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
     let mut seen = std::collections::BTreeSet::new();
     texts.filter(|text| seen.insert(*text)).collect()
@@ -286,13 +294,7 @@ fn protocol_for_urls(
         request.body = Some(template.into());
     }
     // For --key-env, and for the page.
-    let auth = AuthSpec {
-        header: "Authorization".into(),
-        prefix: "Bearer ".into(),
-        basic: false,
-        sigv4: false,
-    };
-    Ok(ProtocolFile { auth: Some(auth), ..protocol_for_paths(&paths, &request) })
+    Ok(ProtocolFile { auth: Some(AuthSpec::bearer()), ..protocol_for_paths(&paths, &request) })
 }
 
 fn find_protocol(name: &str) -> Result<std::sync::Arc<Protocol>> {
@@ -333,7 +335,7 @@ pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
 
     let items = files::open_items(path).map_err(|error| match error.downcast_ref() {
         Some(fwit_import::ImportError::UnknownFormat { .. }) => anyhow!(
-            "{name} is no plan: a plan has the fields `cluster` and `load`. To get one, name the request with flags, such as\n  \
+            "{name} is no plan: a plan has the fields `url` and `steps`, or `cluster` and `load`. To get one, name the request with flags, such as\n  \
              fwit plan URL -X POST --body TEXT -H 'NAME: VALUE' -c 10 --duration 30s --threshold 'p95 < 500ms' > plan.json\n  \
              fwit run plan.json --native\n\
              For different requests, write each as a curl command, and use `fwit protocol FILE --plan`. \

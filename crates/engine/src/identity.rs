@@ -3,8 +3,9 @@
 
 pub mod authenticator;
 pub(crate) mod client_steps;
-mod cookies;
+pub(crate) mod cookies;
 pub(crate) mod login;
+pub(crate) mod login_pages;
 pub(crate) mod renewal;
 pub(crate) mod revocation;
 pub(crate) mod secrets;

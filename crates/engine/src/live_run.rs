@@ -33,7 +33,8 @@ use crate::identity::client_steps::ClientLifecycle;
 use crate::identity::renewal::TokenRenewal;
 use crate::identity::revocation::ClientRevoker;
 use crate::load::arrivals::ArrivalSchedule;
-use crate::load::client::VirtualClient;
+use crate::load::client::{MixEntry, VirtualClient};
+use crate::load::client_queue::{Arrival, ClientQueue};
 use crate::load::controls::UserActions;
 use crate::monitoring::disturbance_monitor::HEARTBEAT_INTERVAL;
 use crate::monitoring::metrics_scraper::MetricsScraper;
@@ -555,6 +556,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     async fn run_open_load(&self, schedule: ArrivalSchedule) {
         let shared = &self.shared;
         let RunWindows { start, measured_from, measured_to } = shared.recording.windows.get();
+        let queue = ClientQueue::new(shared, &self.clients);
         let mut in_flight: FuturesUnordered<BoxedTask> = FuturesUnordered::new();
         let mut arrivals = UpcomingArrivals::new(schedule, start, None);
         let mut clients = self.clients.iter().cycle();
@@ -582,12 +584,19 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             arrivals.advance();
             let is_measured = due >= measured_from;
             shared.workload.due.increment(is_measured);
-            if self.is_queue_full(in_flight.len()) {
+            if self.is_queue_full(
+                in_flight.len() + queue.as_ref().map_or(0, ClientQueue::waiting_count),
+            ) {
                 shared.workload.dropped.increment(is_measured);
                 continue;
             }
             shared.workload.request_limit.record_begin();
-            in_flight.push(Box::pin(client.execute_pass(due, shared.clock.now()).map(drop)));
+            in_flight.push(match (client.pick_from_mix(), &queue) {
+                (MixEntry::Flow(flow), Some(queue)) => Box::pin(queue.serve(Arrival { flow, due })),
+                (picked, _) => {
+                    Box::pin(client.execute_pass(picked, due, shared.clock.now()).map(drop))
+                }
+            });
         }
         while in_flight.next().await.is_some() {}
     }

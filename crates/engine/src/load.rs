@@ -4,6 +4,8 @@ pub mod arrivals;
 pub mod backoff;
 pub mod capacity;
 pub mod client;
+pub mod client_demand;
+pub(crate) mod client_queue;
 pub mod controls;
 pub mod parking;
 mod pending_request;

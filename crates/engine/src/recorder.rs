@@ -39,7 +39,7 @@ use self::tallies::EarlierHop;
 use crate::run_windows::RunWindows;
 
 pub use self::homes::HomeTallies;
-pub use self::passes::PassSample;
+pub use self::passes::{PassSample, StepSample};
 pub use self::tallies::{
     ClientTally, HopOverhead, NodeConnectionTally, SecondTally, SlowestSample,
 };

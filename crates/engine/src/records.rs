@@ -8,9 +8,11 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use fwit_plan::protocol::ValueText;
 use fwit_plan::secret::ForeignText;
 
 use self::ledger::Refusal;
+use crate::identity::cookies::SharedJar;
 
 /// A key of a named pool, with everything that later requests for it need.
 #[derive(Debug)]
@@ -26,9 +28,11 @@ pub(crate) struct PoolItem {
     pub is_private: bool,
     pub version: String,
     /// Names and values.
-    pub captured: Vec<(String, String)>,
+    pub captured: Vec<(String, ValueText)>,
     /// The data files and rows for its later requests.
     pub rows: Vec<(String, usize)>,
+    /// Those of the pass that has created it.
+    pub cookies: Option<SharedJar>,
 }
 
 impl PoolItem {

@@ -4,6 +4,7 @@
 pub(crate) mod error_message;
 pub(crate) mod exchange;
 mod hops;
+mod last_response;
 pub(crate) mod rate_limit;
 pub mod redirect_rules;
 mod redirects;

@@ -34,6 +34,7 @@ use crate::events::ledger::EventDeliveryLedger;
 use crate::identity::authenticator::Authenticator;
 use crate::identity::state::{Identities, Identity};
 use crate::load::arrivals::ArrivalCount;
+use crate::load::client_demand::ClientDemand;
 use crate::load::parking::ClientParking;
 use crate::load::permits::PermitPool;
 use crate::load::request_limit::RequestLimit;
@@ -170,6 +171,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             clock,
             rng,
             identity,
+            cookies: &identity.cookies,
             is_client_step: false,
         }
     }
@@ -242,6 +244,7 @@ pub struct WorkloadState {
     /// Pauses the clients that the load does not need at the moment.
     pub parking: ClientParking,
     pub request_limit: RequestLimit,
+    pub client_demand: RefCell<ClientDemand>,
     /// The number of clients, or the rate, that the user has set.
     pub load_override: Cell<Option<f64>>,
     /// The requests of an open load that were due.
@@ -258,6 +261,7 @@ impl WorkloadState {
             written_items: RefCell::default(),
             parking: ClientParking::default(),
             request_limit: RequestLimit::new(plan.load.requests),
+            client_demand: RefCell::default(),
             load_override: Cell::default(),
             due: ArrivalCount::default(),
             dropped: ArrivalCount::default(),

@@ -278,7 +278,7 @@ impl FwitFileKind {
     /// A plan or an experiment, which people write.
     fn from_written_keys(head: &[u8]) -> Option<FwitFileKind> {
         source::detect_written_kind(head).map(|kind| match kind {
-            WrittenKind::Plan => FwitFileKind::Plan,
+            WrittenKind::Plan | WrittenKind::ShortPlan => FwitFileKind::Plan,
             WrittenKind::Experiment => FwitFileKind::Experiment,
         })
     }

@@ -427,7 +427,10 @@ impl ThreadHttpClient {
             reply.id = found.request_id.map(str::to_owned).map(Into::into);
         }
         for name in &request.headers.captured {
-            let values = headers.get_all(name).into_iter().filter_map(|value| value.to_str().ok());
+            let values = headers
+                .get_all(name)
+                .into_iter()
+                .filter_map(|value| str::from_utf8(value.as_bytes()).ok());
             reply.headers.extend(values.map(|value| (name.clone(), value.to_owned())));
         }
     }
@@ -589,7 +592,8 @@ struct OutgoingRequest<'a> {
 
 /// Whether the same request may be sent to the redirect's target.
 fn keeps_method(call: &TransportRequest<'_>, status: u16, target: &str) -> bool {
-    method_after_redirect(call.base, call.request, status, target) == Some(call.request.method)
+    method_after_redirect(call.base, call.request, status, target, false)
+        == Some(call.request.method)
 }
 
 /// A response whose body has not been read yet, with its times.

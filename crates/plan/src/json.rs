@@ -223,17 +223,17 @@ const PLACEHOLDER: Affixes = Affixes { prefix: "${number(", suffix: ")}" };
 /// Marks such a number in other documents. It is a private-use character.
 const MARKER: &str = "\u{e002}";
 
-/// With `member`, only the numbers within members of that name are quoted.
+/// With `members`, only the numbers within members of that name are quoted.
 fn quote_inexact_numbers<'a>(
     text: &'a str,
     Affixes { prefix, suffix }: Affixes,
-    member: Option<&str>,
+    members: Option<&[&str]>,
 ) -> Cow<'a, str> {
     let bytes = text.as_bytes();
     let mut out = String::new();
     let mut copied = 0;
     let mut at = 0;
-    // The current depth, and that of the object whose `member` is being read.
+    // The current depth, and that of the object in which one of the `members` is being read.
     let mut depth = 0_usize;
     let mut member_depth = None;
     let mut last_string = "";
@@ -246,7 +246,9 @@ fn quote_inexact_numbers<'a>(
                 last_string = text.get(start + 1..at).unwrap_or_default();
                 at += 1;
             }
-            b':' if Some(last_string) == member => member_depth = member_depth.or(Some(depth)),
+            b':' if members.is_some_and(|names| names.contains(&last_string)) => {
+                member_depth = member_depth.or(Some(depth));
+            }
             b'{' | b'[' => depth += 1,
             b',' | b'}' | b']' => {
                 member_depth = member_depth.filter(|outer| *outer < depth);
@@ -257,7 +259,8 @@ fn quote_inexact_numbers<'a>(
             b'-' | b'0'..=b'9' => {
                 at += bytes[at..].iter().take_while(|b| b"0123456789+-.eE".contains(b)).count();
                 let digits = &text[start..at];
-                let is_inside = member.is_none() || member_depth.is_some_and(|outer| outer < depth);
+                let is_inside =
+                    members.is_none() || member_depth.is_some_and(|outer| outer < depth);
                 if is_inside && is_inexact(digits) {
                     out.extend([&text[copied..start], "\"", prefix, digits, suffix, "\""]);
                     copied = at;
@@ -283,8 +286,11 @@ pub fn keep_digits_of_body(text: &str) -> Cow<'_, str> {
 
 /// The same for all bodies in a plan, an experiment or a protocol.
 pub(crate) fn keep_digits_in_bodies(text: &str) -> Cow<'_, str> {
-    quote_inexact_numbers(text, PLACEHOLDER, Some("body"))
+    quote_inexact_numbers(text, PLACEHOLDER, Some(&BODY_FIELDS))
 }
+
+/// The fields in which people write the body of a request.
+pub(crate) const BODY_FIELDS: [&str; 4] = ["body", "form", "json", "multipart"];
 
 /// The number of a string that is such a placeholder.
 pub fn digits_of_placeholder(text: &str) -> Option<&str> {

@@ -20,6 +20,7 @@ mod problem;
 mod read_routing;
 pub mod serialization;
 pub mod settings;
+mod short_form;
 mod sim;
 pub mod source;
 pub mod spellings;
@@ -35,7 +36,7 @@ use std::sync::Arc;
 use fwit_quantities::units::Micros;
 
 use self::chaos::{ChaosAction, FaultId, unknown_fault_message};
-use crate::protocol::{Login, Protocol};
+use crate::protocol::{Login, Protocol, ThinkTime};
 
 pub use self::address_list::parse_address_list;
 pub use self::base_url::BaseUrl;
@@ -114,6 +115,18 @@ impl Plan {
     pub fn has_identity_per_client(&self) -> bool {
         self.cluster.protocol.source_file().has_client_state()
             || self.data.values().any(|entry| entry.order == RowOrder::PerClient)
+    }
+
+    /// The sum of the mean think times in a pass, for the flow of the mix that pauses longest.
+    pub fn longest_pauses_of_pass(&self) -> Micros {
+        let usual = match self.load.model {
+            LoadModel::Closed { think, jitter } => ThinkTime { min: think, jitter },
+            LoadModel::Open { .. } => ThinkTime::default(),
+        };
+        let sums = self.flows_in_mix().map(|(_, flow)| {
+            flow.steps.iter().map(|step| step.think.unwrap_or(usual).at(0.5).0).sum()
+        });
+        Micros(sums.max().unwrap_or_default())
     }
 
     /// Whether each client sends this login itself.
@@ -322,7 +335,8 @@ mod tests {
     }
 
     fn generate_schema() -> Value {
-        let generator = schemars::generate::SchemaSettings::draft07().into_generator();
+        let mut generator = schemars::generate::SchemaSettings::draft07().into_generator();
+        let short = generator.root_schema_for::<super::short_form::ShortForm>().to_value();
         let mut schema = generator.into_root_schema_for::<PlanFile>().to_value();
         (schema["title"], schema["description"]) =
             ("fwit plan".into(), "What a load test runs.".into());
@@ -358,6 +372,16 @@ mod tests {
             schema["properties"][list]["items"] =
                 json!({ "type": ["string", "object"], "minProperties": 1, "maxProperties": 1 });
         }
+        for (name, property) in short["properties"].as_object().unwrap() {
+            schema["properties"][name] = property.clone();
+            schema["dependencies"][name] = json!(["url", "steps"]);
+        }
+        schema["properties"]["url"]["type"] = json!(["string", "array"]);
+        schema.as_object_mut().unwrap().shift_remove("required");
+        schema["oneOf"] = json!([{ "required": ["cluster"] }, { "required": ["steps"] }]);
+        let methods = crate::protocol::HttpMethod::ALL
+            .map(|method| json!({ "required": [method.name().to_lowercase()] }));
+        schema["definitions"]["ShortStep"]["oneOf"] = json!(methods);
         for spelling in PLAN_SPELLINGS {
             add_spelling(
                 object_at(&mut schema, spelling.object),

@@ -16,17 +16,20 @@ pub mod edit;
 mod encoding;
 mod events;
 mod existing_records;
+mod expectation;
 mod faults;
 mod features;
 pub mod file;
 mod flow;
 mod generated;
 mod headers;
+mod hints;
 mod http_method;
 mod id_source;
 mod json_lookup;
 mod leader;
 mod login;
+mod login_stage;
 mod operation;
 mod operation_kind;
 mod path_parts;
@@ -62,7 +65,7 @@ use self::response_rules::ResponseBody;
 pub use self::built_in::{
     BUILT_IN_PROTOCOLS, LEADERLESS_PROTOCOLS, built_in_protocol, with_key_per_client,
 };
-pub use self::capture::{CapturedValues, SET_COOKIE, ValueExtractor};
+pub use self::capture::{CapturedValues, SET_COOKIE, ValueExtractor, decode_html};
 pub use self::classification::outcome_for_http_status;
 pub use self::client_steps::ClientSteps;
 pub use self::compile::request::MULTIPART_BOUNDARY;
@@ -72,24 +75,27 @@ pub use self::encoding::{
 };
 pub use self::events::{PublishedEvent, StreamPosition};
 pub use self::existing_records::{ExistingRecords, existing_records_addressed_by};
+pub use self::expectation::{Expectation, MissedExpectation};
 pub use self::faults::{ProtocolFault, validate_fault_name};
 pub(crate) use self::features::FLOWS_VERSION;
 pub use self::features::{DataFileUse, ProtocolFeature, required_version};
-pub use self::flow::{Flow, FlowStep, MAX_FLOW_STEPS};
+pub use self::flow::{Flow, FlowStep, MAX_FLOW_STEPS, ThinkTime};
 pub use self::generated::GeneratedValue;
-pub use self::headers::{header_problems, is_forbidden_header};
+pub use self::headers::{NODE_PLACEHOLDER, header_problems, is_forbidden_header};
+pub use self::hints::list_protocol_hints;
 pub use self::http_method::HttpMethod;
 pub use self::id_source::{IdPosition, find_ids_of_items_with};
 pub use self::json_lookup::with_json_encoders;
 pub use self::leader::NodeStatus;
 pub use self::login::{Login, LoginCredentials};
+pub use self::login_stage::LoginStage;
 pub use self::operation::{
     CleanupRule, CreateTraits, KeyPool, KeySelection, Operation, OperationArgs,
 };
 pub use self::operation_kind::OperationKind;
 pub use self::placeholder::{
     CLIENT_KEY_NAME, CLIENT_PLACEHOLDER, DataCell, DynamicValues, PASSWORD_PLACEHOLDER,
-    RUN_PLACEHOLDER, USER_PLACEHOLDER, is_identifier, is_reserved_name,
+    RUN_PLACEHOLDER, USER_PLACEHOLDER, ValueText, is_identifier, is_reserved_name,
 };
 pub(crate) use self::provenance::existing_records_from_setup;
 pub use self::provenance::{CapturedId, existing_records_of_steps};
@@ -100,7 +106,7 @@ pub(crate) use self::request::MAX_RENDERED_MIB;
 pub use self::request::{ProtocolRequest, ProtocolResponse, RequestHeaders};
 pub use self::request_verbs::{
     RequestEffect, changes_pool_item, changes_selected_records, has_reading_verb, is_collection,
-    is_login_or_logout_path, is_random_id,
+    is_login_path, is_random_id, is_session_path,
 };
 pub use self::response_rules::HttpStatusSet;
 pub use self::server_metrics::DEFAULT_SERVER_METRIC_NAMES;

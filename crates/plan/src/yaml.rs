@@ -77,8 +77,8 @@ pub fn yaml_to_json(text: &str) -> Result<Value, String> {
 pub fn to_json_text(text: &str) -> Result<String, String> {
     let mut reader = YamlToJsonBuilder { lines: Some(HashMap::new()), ..Default::default() };
     for event in Parser::new_from_str(text) {
-        let (event, span) =
-            event.map_err(|error| format!("line {}: {}", error.marker().line(), error.info()))?;
+        let (event, span) = event
+            .map_err(|error| describe_syntax_error(text, error.marker().line(), error.info()))?;
         let line = span.start.line();
         let is_value = matches!(
             event,
@@ -108,6 +108,18 @@ pub fn to_json_text(text: &str) -> Result<String, String> {
         LineKeepingWriter { lines: reader.lines.unwrap_or_default(), line: 1, text: String::new() };
     writer.write(&reader.root.ok_or("it is empty")?, 0);
     Ok(writer.text)
+}
+
+fn describe_syntax_error(text: &str, line: usize, problem: &str) -> String {
+    let source = text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
+    let has_bare_placeholder =
+        source.split(['"', '\'']).step_by(2).any(|unquoted| unquoted.contains("${"));
+    let advice = if has_bare_placeholder {
+        ". Between braces or brackets, put a text with ${…} in quotes"
+    } else {
+        ""
+    };
+    format!("line {line}: {problem}{advice}")
 }
 
 struct LineKeepingWriter {
@@ -233,7 +245,7 @@ impl YamlToJsonBuilder {
             return parse_plain_scalar(text);
         }
         let is_in_body = self.open.iter().rev().skip(1).any(|outer| {
-            matches!(&outer.content, UnclosedYamlCollection::Map(_, Some(key)) if key == "body")
+            matches!(&outer.content, UnclosedYamlCollection::Map(_, Some(key)) if crate::json::BODY_FIELDS.contains(&key.as_str()))
         });
         let json = if is_in_body { crate::json::keep_digits_of_body(text) } else { text.into() };
         crate::json::parse_json(json.as_bytes()).unwrap_or_default()

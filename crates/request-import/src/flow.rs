@@ -11,6 +11,7 @@ mod unique_names;
 
 use std::collections::BTreeSet;
 
+use fwit_plan::protocol::edit::is_read;
 use fwit_plan::protocol::file::{KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile};
 use fwit_plan::protocol::{MAX_FLOW_STEPS, OperationKind};
 use fwit_plan::secret::{is_csrf_name, is_secret_name};
@@ -31,7 +32,7 @@ use crate::placeholders::{
     KEY_PLACEHOLDER_START, Placeholders, VALUE_PLACEHOLDER, reference_marker,
 };
 use crate::response_variables::FixedValue;
-use crate::search_endpoints::{is_read, method_to_send};
+use crate::search_endpoints::method_to_send;
 use crate::{graphql, request, source_comparison};
 
 pub(crate) fn build_flow(

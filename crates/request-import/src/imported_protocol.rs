@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use fwit_plan::protocol::edit::strip_query;
+use fwit_plan::protocol::edit::{is_read, strip_query};
 use fwit_plan::protocol::file::{OperationSpec, ProtocolFile, RequestSpec};
 use fwit_plan::protocol::{
     CUSTOM_PROTOCOL, OperationKind, StepState, required_version, switch_steps,
@@ -10,7 +10,6 @@ use fwit_plan::protocol::{
 
 use crate::credentials::ImportedCredentials;
 use crate::notes::{NoteKind, Notes};
-use crate::search_endpoints::is_read;
 
 /// The result of an import.
 #[derive(Clone, Debug, PartialEq, Eq)]

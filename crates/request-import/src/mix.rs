@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::protocol::edit::{
-    is_literal_id, item_id_in_path, known_key_selection, link_item_operations, make_key_provider,
-    removes_item, strip_query, unique_operation_name, unused_pool_name, use_pool,
+    is_literal_id, is_read, item_id_in_path, known_key_selection, link_item_operations,
+    make_key_provider, removes_item, strip_query, unique_operation_name, unused_pool_name,
+    use_pool,
 };
 use fwit_plan::protocol::file::{
     CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
@@ -32,7 +33,7 @@ use crate::placeholders::{
 use crate::references::{self, CreatedReference};
 use crate::response_variables::{ResponseVariable, replace_markers_by_names};
 use crate::risk::{ForeignValues, describe_unresolved, find_risk};
-use crate::search_endpoints::{is_read, method_to_send};
+use crate::search_endpoints::method_to_send;
 use crate::urls::last_path_segment;
 use crate::{graphql, request, source_comparison};
 
@@ -376,6 +377,7 @@ fn move_to_steps(file: &mut ProtocolFile, setup: &[usize], mut teardown: Vec<usi
     let step = |op: &usize| {
         let spec = &file.operations[*op];
         StepSpec {
+            expect: None,
             changes_listed_records: false,
             at: None,
             request: spec.request.clone(),

@@ -3,12 +3,10 @@
 use std::collections::BTreeSet;
 
 use fwit_plan::protocol::OperationKind;
-use fwit_plan::protocol::edit::unique_operation_name;
+use fwit_plan::protocol::edit::{is_read, unique_operation_name};
 use fwit_plan::protocol::file::{
     KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, RequestSpec,
 };
-
-use crate::search_endpoints::is_read;
 
 /// One operation for each path. `request` has the method, the body and its type.
 pub fn protocol_for_paths(paths: &[&str], request: &RequestSpec) -> ProtocolFile {

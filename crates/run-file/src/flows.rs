@@ -1,10 +1,12 @@
 //! The results of flows. A pass is never counted as a request.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::latencies::EncodedHistogram;
 
-/// The passes through a flow that began in the measured window.
+/// The passes through a flow that ended in the measured window.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FlowResult {
     pub name: String,
@@ -23,6 +25,22 @@ pub struct FlowStepResult {
     pub op: String,
     /// The passes that failed at this step.
     pub failed: u64,
+    /// The same by HTTP status, which is 0 without a response.
+    #[serde(default)]
+    pub failed_by_status: BTreeMap<u16, u64>,
+    /// The passes that have sent it. Absent in older files.
+    #[serde(default)]
+    pub reached: Option<u64>,
+    /// Only if the response times of its operation are not those of this step.
+    #[serde(default)]
+    pub times: Option<StepTimes>,
+}
+
+/// The response times of a step's requests in the measured window.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StepTimes {
+    pub durations: EncodedHistogram,
+    pub timed_out: EncodedHistogram,
 }
 
 impl FlowResult {
@@ -47,6 +65,15 @@ pub fn merge_flow_results(sums: &mut Vec<FlowResult>, more: Vec<FlowResult>) {
         sum.timed_out = add(&sum.timed_out, &flow.timed_out);
         for (sum, step) in sum.steps.iter_mut().zip(&flow.steps) {
             sum.failed = sum.failed.saturating_add(step.failed);
+            sum.reached = sum.reached.zip(step.reached).map(|(a, b)| a.saturating_add(b));
+            for (status, count) in &step.failed_by_status {
+                let known = sum.failed_by_status.entry(*status).or_default();
+                *known = known.saturating_add(*count);
+            }
+            sum.times = sum.times.as_ref().zip(step.times.as_ref()).map(|(a, b)| StepTimes {
+                durations: add(&a.durations, &b.durations),
+                timed_out: add(&a.timed_out, &b.timed_out),
+            });
         }
     }
 }

@@ -1,8 +1,7 @@
 //! Rejects numbers that no run can have. Otherwise they would show up later as nonsense, far from
 //! their cause.
 
-use crate::format::HomeRecord;
-use crate::format::{OutcomeCounts, RunFile};
+use crate::format::{HomeRecord, OutcomeCounts, RunFile};
 use crate::import_source::ReportedSummary;
 use crate::latencies::EncodedHistogram;
 use crate::leadership::LeadershipHistory;

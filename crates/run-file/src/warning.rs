@@ -62,6 +62,10 @@ pub enum WarningKind {
     UnclearNumber,
     /// A data file has fewer rows than there are clients, each of which should have its own.
     RowsRepeated,
+    /// Passes have waited for a client whose session was free.
+    TooFewClients,
+    /// The plan probably does not do what its author means.
+    DoubtfulPlan,
     /// A warning of an older file, which has only its text, or a kind of a newer release.
     #[serde(other)]
     Unknown,

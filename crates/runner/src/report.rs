@@ -22,6 +22,7 @@ use fwit_engine::workload::labels::ResultLabels;
 use fwit_engine::workload::setup_records::SetupRecords;
 use fwit_plan::plan::serialization;
 use fwit_plan::plan::threshold::ThresholdMetric;
+use fwit_plan::protocol::list_protocol_hints;
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{OperationRecord, RunFile, WindowDurations};
@@ -153,6 +154,16 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         for text in shared.session.input_warnings() {
             file.health.add_warning(WarningLevel::Limit, WarningKind::UnclearNumber, &text);
         }
+        if let Some(text) =
+            shared.workload.client_demand.borrow().describe_shortage(shared.plan.load.clients)
+        {
+            file.health.add_warning(WarningLevel::Limit, WarningKind::TooFewClients, &text);
+        }
+        if let Some(text) =
+            list_protocol_hints(&shared.protocol).into_iter().reduce(|all, next| all + " " + &next)
+        {
+            file.health.add_hint(WarningKind::DoubtfulPlan, text);
+        }
         for text in ResultLabels::new(shared).describe_repeated_rows() {
             file.health.add_hint(WarningKind::RowsRepeated, text);
         }
@@ -223,7 +234,15 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             flows: shared
                 .plan
                 .flows_in_mix()
-                .map(|(index, flow)| recorder.flow_result(index, flow))
+                .map(|(index, flow)| {
+                    let plan = fwit_plan::plan::serialization::to_plan_file(&shared.plan);
+                    // The response time of a pass's first request includes its wait for a free client.
+                    let first = &shared.protocol.operations()[flow.steps[0].op].name;
+                    let may_wait = plan.load.is_open() && shared.protocol.keeps_cookies();
+                    recorder.flow_result(index, flow, &|op| {
+                        !plan.is_only_one_step(op) || may_wait && op == first
+                    })
+                })
                 .collect(),
             health,
             leadership: collect_leadership(self.run, to),

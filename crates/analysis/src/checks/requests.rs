@@ -289,7 +289,7 @@ pub(super) fn evaluate_flow(flow: &FlowResult) -> StatusAndDetail {
                 format_count_with_noun(flow.cut_off, "pass")
             ),
         ),
-        None => (Inconclusive, "no pass began in the measured time".into()),
+        None => (Inconclusive, "no pass ended in the measured time".into()),
     }
 }
 

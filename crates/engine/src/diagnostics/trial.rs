@@ -157,7 +157,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 return false;
             }
         }
-        client.setup.mark_complete();
+        client.complete_setup();
         true
     }
 

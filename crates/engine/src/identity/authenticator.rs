@@ -20,6 +20,7 @@ use fwit_plan::protocol::{
 use fwit_plan::url_parts::{UrlParts, split_origin_and_path};
 use fwit_stats::random::RandomStream;
 
+use super::cookies::SharedJar;
 use super::state::Identity;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
 use crate::start_error::RunStartError;
@@ -39,6 +40,26 @@ pub fn with_api_key(
     Some(RequestHeaders { index, ..headers.with_credential(name, value) })
 }
 
+/// Adds `Origin` and `Referer` for the node at `base`. `None` if there is nothing to add, as in a
+/// browser, which sends its own.
+fn with_paths_on_node(base: &str, headers: &RequestHeaders) -> Option<RequestHeaders> {
+    if headers.paths_on_node.is_empty() || cfg!(target_arch = "wasm32") {
+        return None;
+    }
+    let origin = origin_as_named(split_origin_and_path(base)?.0, headers);
+    Some(headers.paths_on_node.iter().fold(headers.clone(), |all, (name, path)| {
+        all.with_header(name, format!("{origin}{path}"))
+    }))
+}
+
+/// A `Host` header gives the server another name.
+fn origin_as_named(origin: &str, headers: &RequestHeaders) -> String {
+    match (headers.get("host"), UrlParts::new(origin).scheme) {
+        (Some(host), Some(scheme)) => format!("{scheme}://{host}"),
+        _ => origin.into(),
+    }
+}
+
 /// Authenticates the requests of one identity.
 #[derive(Debug)]
 pub(crate) struct Authenticator<'a, T, C> {
@@ -50,6 +71,7 @@ pub(crate) struct Authenticator<'a, T, C> {
     /// For the generated values of logins.
     pub(crate) rng: &'a RefCell<RandomStream>,
     pub(crate) identity: &'a Identity,
+    pub(crate) cookies: &'a SharedJar,
     /// Whether the requests belong to a client's setup or teardown, which the run's key authorizes.
     pub(crate) is_client_step: bool,
 }
@@ -96,8 +118,10 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         call: &'a TransportRequest<'a>,
     ) -> impl Future<Output = Result<TransportResponse, TransportError>> + 'a {
         self.session.count_sent_request();
+        let adds_headers = self.session.has_credentials(self.protocol)
+            || !call.request.headers.paths_on_node.is_empty();
         // Redirects that the transport follows may lead anywhere.
-        match self.session.has_credentials(self.protocol) && !call.follows_any_redirect() {
+        match adds_headers && !call.follows_any_redirect() {
             true => Either::Left(Box::pin(self.send_authorized(call))),
             false => Either::Right(self.transport.send(call)),
         }
@@ -304,6 +328,10 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         &self,
         call: &TransportRequest<'_>,
     ) -> Result<TransportResponse, TransportError> {
+        let page_headers = with_paths_on_node(call.base, &call.request.headers);
+        let request =
+            call.request.with_headers(page_headers.as_ref().unwrap_or(&call.request.headers));
+        let call = &TransportRequest { request: &request, ..*call };
         if !self.protocol.keeps_cookies() {
             return self.transport.send(call).await;
         }
@@ -321,13 +349,13 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             .iter()
             .filter(|(name, _)| name.eq_ignore_ascii_case(SET_COOKIE))
         {
-            self.identity.store_cookie(&url, header, |name, value| {
+            if let Some((name, value)) = self.cookies.borrow_mut().store(&url, header) {
                 self.session.add_secret(
                     self.identity,
                     &format!("cookie {name}"),
                     value.trim_matches('"'),
                 );
-            });
+            }
         }
         Ok(reply)
     }
@@ -341,16 +369,13 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             .first()
             .filter(|_| is_node)
             .map_or_else(|| origin.into(), |node| node.url.origin());
-        let site = match (headers.get("host"), UrlParts::new(&site).scheme) {
-            (Some(host), Some(scheme)) => format!("{scheme}://{host}"),
-            _ => site,
-        };
+        let site = origin_as_named(&site, headers);
         format!("{site}{}{path}", prefix.trim_end_matches('/'))
     }
 
     /// The jar's cookies follow those that the request has already.
     fn with_cookies(&self, url: &str, headers: &RequestHeaders) -> Option<RequestHeaders> {
-        let cookies = self.identity.cookies().header_for(url)?;
+        let cookies = self.cookies.borrow().header_for(url)?;
         let all = headers
             .get(COOKIE)
             .map_or_else(|| cookies.clone(), |fixed| format!("{fixed}; {cookies}"));

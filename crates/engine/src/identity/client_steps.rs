@@ -127,7 +127,7 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
                 }
             }
         }
-        client.setup.mark_complete();
+        client.complete_setup();
         Ok(())
     }
 

@@ -1,9 +1,29 @@
-//! The cookies of one identity, by the rules of RFC 6265.
+//! The cookies of one identity or pass, by the rules of RFC 6265.
+
+use fwit_plan::protocol::SET_COOKIE;
+use fwit_plan::secret::ForeignHeaders;
 
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use self::native::CookieJar;
 #[cfg(target_arch = "wasm32")]
 pub(crate) use self::page::CookieJar;
+
+/// An item keeps the jar of its pass, because the cleanup may need that session.
+pub(crate) type SharedJar = std::rc::Rc<std::cell::RefCell<CookieJar>>;
+
+/// Adds the jar's cookies to the headers of a response, for a capture, which takes the last of a name.
+pub(crate) fn append_cookies(jar: &SharedJar, headers: &mut ForeignHeaders) {
+    let mut cookies = jar.borrow().list();
+    // The jar may have that name for other paths too.
+    cookies.sort_by_key(|cookie| headers.unmasked().iter().any(|(_, set)| set.starts_with(cookie)));
+    headers.extend(cookies.into_iter().map(|cookie| (SET_COOKIE.into(), cookie)));
+}
+
+impl std::fmt::Debug for CookieJar {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("CookieJar").finish_non_exhaustive()
+    }
+}
 
 #[cfg(not(target_arch = "wasm32"))]
 mod native {
@@ -33,7 +53,7 @@ mod native {
         /// value, unless the jar is full or the header is invalid.
         pub fn store(&mut self, url: &str, header: &str) -> Option<(String, String)> {
             let url = Url::parse(url).ok()?;
-            let cookie = RawCookie::parse(header.to_owned()).ok()?;
+            let cookie = RawCookie::parse(with_dates_in_gmt(header)).ok()?;
             let is_new = || self.0.iter_any().all(|known| known.name() != cookie.name());
             let count = self.0.iter_any().count();
             // A known name may come with another path, so it has a limit too.
@@ -58,6 +78,17 @@ mod native {
         }
     }
 
+    /// Browsers ignore the time zone of `Expires`, but the parser accepts only `GMT`.
+    fn with_dates_in_gmt(header: &str) -> String {
+        let parts = header.split(';').enumerate().map(|(index, part)| {
+            let date = [" UTC", " +0000", " -0000"]
+                .iter()
+                .find_map(|zone| part.trim_end().strip_suffix(zone));
+            date.filter(|_| index > 0).map_or(part.into(), |date| format!("{date} GMT"))
+        });
+        Vec::from_iter(parts).join(";")
+    }
+
     #[cfg(test)]
     mod tests {
         use super::*;
@@ -73,6 +104,8 @@ mod native {
                 "d=5; Secure",
                 "e=6; Path=/",
                 "e=; Path=/; Max-Age=0",
+                "f=8; Path=/; Expires=Thu, 01 Jan 1970 00:00:00 UTC",
+                "g=9; Expires=Thu, 01 Jan 1970 00:00:00 -0000; Path=/",
             ] {
                 jar.store("http://shop.test/admin/login", header);
             }

@@ -3,13 +3,15 @@
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{Login, ProtocolRequest, SET_COOKIE};
-use fwit_plan::secret::{ForeignHeaders, ForeignText, mentions_password};
-use fwit_plan::url_parts::{split_origin_and_path, without_query};
+use fwit_plan::protocol::{Login, ProtocolRequest};
+use fwit_plan::secret::{ForeignHeaders, ForeignText};
+use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, capitalize};
 
 use super::authenticator::Authenticator;
+use super::cookies::append_cookies;
+use super::login_pages::LOGIN_FORM_AGAIN;
 use super::token::MIN_LOGIN_INTERVAL;
 use crate::environment::{
     Clock, RedirectMode, Transport, TransportError, TransportRequest, TransportResponse,
@@ -236,17 +238,21 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
                 .map(ForeignText::unmasked)
                 .filter(|_| !is_decided && redirects < MAX_REDIRECTS);
             let next = location.and_then(|location| {
-                let method = method_after_redirect(base, current, reply.status, location)?;
+                let method = method_after_redirect(
+                    base,
+                    current,
+                    reply.status,
+                    location,
+                    self.protocol.keeps_cookies(),
+                )?;
                 let (new_origin, path) = split_origin_and_path(location)?;
                 (new_origin == origin).then(|| redirected_request(current, method, path))
             });
             if next.is_none() {
-                let last_path = current
-                    .path
-                    .strip_prefix(prefix.trim_end_matches('/'))
-                    .unwrap_or(&current.path);
+                let path = format!("{}{}", prefix.trim_end_matches('/'), request.path);
+                let last_path = moved.as_ref().map_or(&*path, |moved| &moved.path);
                 let is_login_form_again =
-                    !is_decided && is_login_form_again(request, last_path, &reply);
+                    !is_decided && self.session.login_pages.is_refusal(&path, last_path, &reply);
                 return Ok(LoginResponse { reply, is_login_form_again });
             }
             moved = next;
@@ -284,12 +290,12 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             _ => return Err(LoginFailure::Rejected),
         }
         // A cookie may be from an earlier request.
-        let cookies = self.identity.cookies().list();
+        let cookies = self.cookies.borrow().list();
         if login.token_place().is_none() && cookies.is_empty() {
             return Err(LoginFailure::NoCookie);
         }
         let mut headers = reply.headers.clone();
-        headers.extend(cookies.into_iter().map(|cookie| (SET_COOKIE.into(), cookie)));
+        append_cookies(self.cookies, &mut headers);
         let (token, lifetime) = login
             .read_token(reply.unmasked_text(), headers.unmasked(), self.clock.unix_time_ms())
             .map_err(LoginFailure::NoToken)?;
@@ -337,30 +343,4 @@ impl LoginFailure {
         };
         LoginError { message, is_permanent: !matches!(self, LoginFailure::Temporary) }
     }
-}
-
-// Recognizes a form login that was refused. Web applications show the form again, with status 200.
-
-pub(crate) const LOGIN_FORM_AGAIN: &str = "the response asks for the password again";
-
-/// Whether a request has sent a password, and ended on its own page with a password field.
-/// `last_path` is the path after its redirects.
-pub(crate) fn is_login_form_again(
-    request: &ProtocolRequest<'_>,
-    last_path: &str,
-    reply: &TransportResponse,
-) -> bool {
-    let page_of = |path: &'_ str| without_query(path).trim_end_matches('/').to_owned();
-    let mut fields = request.body.split('&').filter_map(|field| field.split_once('='));
-    let sends_password = fields.any(|(name, _)| mentions_password(name));
-    if !sends_password
-        || !(200..300).contains(&reply.status)
-        || page_of(last_path) != page_of(&request.path)
-    {
-        return false;
-    }
-    let html = reply.unmasked_text().unwrap_or_default().to_ascii_lowercase();
-    ["type=\"password\"", "type='password'", "type=password"]
-        .iter()
-        .any(|field| html.contains(field))
 }

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
 
-use fwit_plan::protocol::{Operation, OperationKind, RequestHeaders, TeardownStep};
+use fwit_plan::protocol::{Operation, OperationKind, RequestHeaders, TeardownStep, ValueText};
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::RevocationResult;
 
-use super::cookies::CookieJar;
+use super::cookies::SharedJar;
 use super::token::TokenState;
 use crate::records::receipt::SetupReceipts;
 use crate::workload::captured_values::CapturedValues;
@@ -23,7 +23,12 @@ pub(crate) struct Identity {
     key: RefCell<Option<String>>,
     /// That of the run, unless each client logs in.
     pub token: Rc<TokenState>,
-    cookies: RefCell<CookieJar>,
+    pub cookies: SharedJar,
+    /// Whether its setup or its login has set cookies. Then no other jar can serve its passes.
+    has_session_cookies: Cell<bool>,
+    is_jar_lent: Cell<bool>,
+    /// The further jars of passes that have overlapped, unless each pass gets a new one.
+    spare_jars: RefCell<Vec<SharedJar>>,
     /// What its setup has captured.
     values: RefCell<CapturedValues>,
     pub setup: SetupProgress,
@@ -60,19 +65,31 @@ impl Identity {
         self.values.borrow()
     }
 
-    pub(crate) fn set_values(&self, names_and_values: &[(String, String)]) {
+    pub(crate) fn set_values(&self, names_and_values: &[(String, ValueText)]) {
         self.values.borrow_mut().replace(names_and_values);
     }
 
-    pub fn cookies(&self) -> Ref<'_, CookieJar> {
-        self.cookies.borrow()
+    pub fn complete_setup(&self) {
+        self.setup.is_complete.set(true);
+        self.has_session_cookies.set(!self.cookies.borrow().list().is_empty());
     }
 
-    /// Stores the cookie of a `Set-Cookie` header, and passes its name and value to `mask`.
-    pub(super) fn store_cookie(&self, url: &str, header: &str, mask: impl FnOnce(&str, &str)) {
-        if let Some((name, value)) = self.cookies.borrow_mut().store(url, header) {
-            mask(&name, &value);
+    pub fn has_session_cookies(&self) -> bool {
+        self.has_session_cookies.get()
+    }
+
+    /// A jar for one pass. `None` while another pass has the only one.
+    pub fn lend_jar(&self, is_new_per_pass: bool) -> Option<JarLoan<'_>> {
+        let has_session = self.has_session_cookies();
+        if is_new_per_pass && !has_session {
+            return Some(JarLoan { jar: SharedJar::default(), lender: None });
         }
+        let jar = match self.is_jar_lent.replace(true) {
+            false => self.cookies.clone(),
+            true if has_session => return None,
+            true => self.spare_jars.borrow_mut().pop().unwrap_or_default(),
+        };
+        Some(JarLoan { jar, lender: Some(self) })
     }
 
     /// It counts as revoked from now on, because the server may refuse it before the teardown ends.
@@ -120,6 +137,24 @@ impl Identity {
     }
 }
 
+/// Returns the jar when it is dropped.
+pub(crate) struct JarLoan<'a> {
+    pub jar: SharedJar,
+    /// `None` if no later pass gets the jar.
+    lender: Option<&'a Identity>,
+}
+
+impl Drop for JarLoan<'_> {
+    fn drop(&mut self) {
+        let Some(lender) = self.lender else { return };
+        if Rc::ptr_eq(&self.jar, &lender.cookies) {
+            lender.is_jar_lent.set(false);
+        } else {
+            lender.spare_jars.borrow_mut().push(self.jar.clone());
+        }
+    }
+}
+
 /// How far a client's setup has come, which determines what its teardown must undo.
 #[derive(Debug, Default)]
 pub(crate) struct SetupProgress {
@@ -139,10 +174,6 @@ impl SetupProgress {
 
     pub fn set_step_unconfirmed(&self, is_unconfirmed: bool) {
         self.has_unconfirmed_step.set(is_unconfirmed);
-    }
-
-    pub fn mark_complete(&self) {
-        self.is_complete.set(true);
     }
 
     pub fn is_complete(&self) -> bool {

@@ -4,7 +4,7 @@ use std::cell::{Cell, Ref, RefCell};
 use std::rc::Rc;
 
 use fwit_plan::plan::LoadModel;
-use fwit_plan::protocol::{Operation, OperationKind};
+use fwit_plan::protocol::{Operation, OperationKind, ThinkTime};
 use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
@@ -18,13 +18,13 @@ use crate::consistency::history_recording::HistoryRecorder;
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, TimingAvailability, Transport};
 use crate::events::placement::SubscriberPlacement;
-use crate::recorder::PassSample;
+use crate::identity::state::JarLoan;
+use crate::recorder::{PassSample, StepSample};
 use crate::records::SharedPoolItem;
 use crate::request::exchange::{Exchange, Hop, OperationRequest};
 use crate::run_state::SharedRunState;
 use crate::run_state::observer::RunObserver;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
-use crate::workload::pass::step_outcome;
 use crate::workload::request_values::Pass;
 use crate::workload::tracking::WriteTracker;
 use crate::workload::upsert_check::UpsertCheck;
@@ -34,12 +34,25 @@ const MAX_RETRY_AFTER: Micros = Micros(60_000_000);
 /// Pause after a search that found no leader, because an election is probably in progress.
 const NO_LEADER_PAUSE: Micros = Micros(250_000);
 
+const JAR_POLL_INTERVAL: Micros = Micros(20_000);
+
+/// The fractional parts of its multiples are spread evenly, for any number of clients.
+const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
+
+/// With its index in the protocol.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum MixEntry {
+    Operation(usize),
+    Flow(usize),
+}
+
 /// How a request has ended, for its pass.
 #[derive(Clone, Copy, Debug)]
 struct RequestEnd {
     outcome: RequestOutcome,
     response_time: Micros,
     node: u16,
+    status: u16,
 }
 
 /// The time before which a client sends no request.
@@ -104,15 +117,29 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
     }
 
-    /// Sends the next operation or flow, whose first request is due at `due`. Returns the think
-    /// time of a flow's last step, if that has its own.
-    pub(crate) async fn execute_pass(&self, due: Micros, now: Micros) -> Option<Micros> {
-        let shared = &*self.shared;
+    pub(crate) fn pick_from_mix(&self) -> MixEntry {
         let deferred = self.keys.as_ref().and_then(|keys| keys.take_deferred());
         let picked = deferred.unwrap_or_else(|| self.generator.borrow_mut().pick_operation());
-        if let Some(flow) = picked.checked_sub(shared.protocol.operations().len()) {
-            return Box::pin(self.execute_flow(flow, due, now)).await;
-        }
+        picked
+            .checked_sub(self.shared.protocol.operations().len())
+            .map_or(MixEntry::Operation(picked), MixEntry::Flow)
+    }
+
+    /// Sends an operation or a flow, whose first request is due at `due`. Returns the think time of a
+    /// flow's last step, if that has its own.
+    pub(crate) async fn execute_pass(
+        &self,
+        picked: MixEntry,
+        due: Micros,
+        now: Micros,
+    ) -> Option<ThinkTime> {
+        let shared = &*self.shared;
+        let picked = match picked {
+            MixEntry::Flow(flow) => {
+                return Box::pin(self.execute_flow(flow, due, Micros::ZERO)).await;
+            }
+            MixEntry::Operation(op) => op,
+        };
         let reserved = match &self.keys {
             Some(keys) => keys.reserve(shared, picked),
             None => ReservedOperation::without_item(picked),
@@ -127,9 +154,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let shared = &*self.shared;
         shared.workload.parking.wait_until_active(self.number).await;
         let mut active_guard = ActiveClientGuard::new(shared);
-        let round_trip = shared.routing.status_responses.max_rtt().min(shared.plan.load.warmup);
-        let initial_delay = self.generator.borrow_mut().initial_delay(round_trip);
-        shared.clock.sleep_until(shared.clock.now() + initial_delay).await;
+        shared.clock.sleep_until(shared.clock.now() + self.initial_delay()).await;
         let mut due = shared.clock.now();
         let identity = shared.identities.of_client(self.number);
         loop {
@@ -142,7 +167,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             }
             shared.workload.request_limit.record_begin();
             // `due` is the latest reading of the clock.
-            let own_think_time = self.execute_pass(due, due).await;
+            let own_think_time = self.execute_pass(self.pick_from_mix(), due, due).await;
             if shared.routing.permits.is_closed_to_new_requests() {
                 return;
             }
@@ -163,50 +188,103 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
     }
 
+    /// Clients with the same pauses would otherwise arrive in waves.
+    fn initial_delay(&self) -> Micros {
+        let shared = &*self.shared;
+        let rest_of_warmup = shared.recording.windows.get().measured_from.since(shared.clock.now());
+        let spread = shared.plan.longest_pauses_of_pass().min(rest_of_warmup);
+        if spread > Micros::ZERO {
+            let share = (f64::from(shared.session.inputs.client_in_whole_run(self.number))
+                * GOLDEN_RATIO)
+                .fract();
+            return Micros::from_secs(share * spread.as_secs());
+        }
+        let round_trip = shared.routing.status_responses.max_rtt().min(shared.plan.load.warmup);
+        self.generator.borrow_mut().initial_delay(round_trip)
+    }
+
+    /// A client that the user has added during the load shares its identity, and may have to wait.
+    /// Also returns for how long it did.
+    async fn borrow_jar(&self) -> (JarLoan<'_>, Micros) {
+        let shared = &*self.shared;
+        let identity = shared.identities.of_client(self.number);
+        let mut waiting_since = None;
+        loop {
+            if let Some(loan) = identity.lend_jar(shared.protocol.source_file().cookies_per_pass) {
+                return (
+                    loan,
+                    waiting_since.map_or(Micros::ZERO, |since| shared.clock.now().since(since)),
+                );
+            }
+            if waiting_since.is_none() {
+                waiting_since = Some(shared.clock.now());
+                shared.workload.client_demand.borrow_mut().record_delay(self.number as usize);
+            }
+            shared.clock.sleep_until(shared.clock.now() + JAR_POLL_INTERVAL).await;
+        }
+    }
+
+    /// It has waited for a free client for the time `queued`, which is no part of the pass's duration.
     /// Returns the think time of the last step that was sent, if that has its own.
-    async fn execute_flow(&self, flow: usize, due: Micros, now: Micros) -> Option<Micros> {
+    pub(super) async fn execute_flow(
+        &self,
+        flow: usize,
+        due: Micros,
+        queued: Micros,
+    ) -> Option<ThinkTime> {
         let shared = &*self.shared;
         let keys = self.keys.as_deref()?;
         let steps = &shared.protocol.flows().get(flow)?.steps;
         let identity = shared.identities.of_client(self.number);
-        let pass = Pass::default();
-        let sample = PassSample {
-            flow,
-            due,
-            step: 0,
-            outcome: RequestOutcome::Aborted,
-            duration: Micros::ZERO,
-        };
-        let mut pending = PendingPass { shared, sample };
+        let (loan, waited) = self.borrow_jar().await;
+        let pass = Pass::new(shared.protocol.keeps_cookies().then(|| loan.jar.clone()));
+        let mut pending = PendingPass { shared, sample: PassSample::new(flow) };
         let mut think = None;
         for (index, step) in steps.iter().enumerate() {
             if index > 0 {
                 self.pause_between_steps(think).await;
             }
-            pass.fix_values(shared, step, &keys.values(shared, identity, None));
+            pass.begin_step(shared, step, &keys.values(shared, identity, None));
             let reserved = pass.reserve(shared, step).await?;
-            let (due, now) = if index == 0 {
-                (due, now)
+            let (due, queued) = if index == 0 {
+                (due, queued + waited)
             } else {
-                self.begin_later_step().map(|now| (now, now))?
+                (self.begin_later_step()?, Micros::ZERO)
             };
-            let end = self.execute_request(&reserved, Some(&pass), due, now).await?;
+            let end = self.execute_request(&reserved, Some(&pass), due, shared.clock.now()).await?;
             think = step.think;
-            pending.sample.step = index;
-            pending.sample.duration += end.response_time;
+            let sample = StepSample {
+                due,
+                outcome: end.outcome,
+                status: end.status,
+                time: end.response_time.since(queued),
+                is_last: index + 1 == steps.len(),
+            };
+            shared.recording.recorder.borrow_mut().record_step(&mut pending.sample, sample);
             if end.outcome != RequestOutcome::Ok {
-                pending.sample.outcome = end.outcome;
                 break;
-            }
-            if index + 1 == steps.len() {
-                pending.sample.outcome = RequestOutcome::Ok;
             }
             pass.delete_additional_items(shared, step, end.node).await;
         }
         think
     }
 
-    async fn pause_between_steps(&self, think: Option<Micros>) {
+    /// Records that the first request of a pass was due, but never sent.
+    pub(super) fn record_unsent_pass(&self, flow: usize, due: Micros) {
+        let shared = &*self.shared;
+        let op = shared.protocol.flows()[flow].steps[0].op;
+        shared.recording.recorder.borrow_mut().record_request_arrival(due, shared.clock.now());
+        drop(PendingRequest::new(
+            shared,
+            &self.addresses,
+            self.number,
+            op as u8,
+            self.route().target(),
+            due,
+        ));
+    }
+
+    async fn pause_between_steps(&self, think: Option<ThinkTime>) {
         let shared = &*self.shared;
         let now = shared.clock.now();
         let next = self.end_of_pause(now, think);
@@ -307,7 +385,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             &exchange,
         );
 
-        let outcome = step_outcome(&request, &exchange);
+        let outcome = pending.sample.outcome;
         if let (Some(keys), Some(item)) = (&self.keys, items.first())
             && UpsertCheck::new(shared).must_repeat_create(op, item)
         {
@@ -324,6 +402,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             outcome,
             response_time: pending.sample.response_time(),
             node: exchange.node,
+            status: exchange.status(),
         })
     }
 
@@ -462,8 +541,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
 
     /// When the next request may follow one that has ended at `now`. `think` replaces the plan's
     /// think time.
-    fn end_of_pause(&self, now: Micros, think: Option<Micros>) -> Micros {
-        let next = now + think.unwrap_or_else(|| self.generator.borrow_mut().next_think_time());
+    fn end_of_pause(&self, now: Micros, think: Option<ThinkTime>) -> Micros {
+        let next = now + self.generator.borrow_mut().next_think_time(think);
         let NotBefore { until, cause } = self.not_before.get();
         // A fixed rate does not back off.
         if until <= next || matches!(self.shared.plan.load.model, LoadModel::Open { .. }) {

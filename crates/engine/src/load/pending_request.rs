@@ -308,7 +308,7 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
     fn label_for_target(&self, target: &ForeignText) -> String {
         // Otherwise each new ID would be a target of its own.
         let captured = self.exchange.captured.iter().flat_map(|captured| &captured.values);
-        let is_captured = |segment: &str| captured.clone().any(|(_, value)| value == segment);
+        let is_captured = |segment: &str| captured.clone().any(|(_, value)| value.text == segment);
         let segments = target
             .unmasked()
             .split('/')

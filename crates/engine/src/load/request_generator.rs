@@ -5,7 +5,7 @@
 use std::collections::HashMap;
 
 use fwit_plan::plan::{KeyDistribution, KeyValueConfig, LoadModel, Plan};
-use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationArgs};
+use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationArgs, ThinkTime};
 use fwit_quantities::units::{Micros, append_integer};
 use fwit_stats::random::RandomStream;
 
@@ -135,10 +135,10 @@ impl RequestGenerator {
         request
     }
 
-    /// A random think time: the minimum, plus up to the jitter.
-    pub fn next_think_time(&mut self) -> Micros {
-        let spread = (self.think_time_rng.uniform_unit() * self.jitter.0 as f64) as u64;
-        self.think + Micros(spread)
+    /// `own` replaces the plan's think time.
+    pub fn next_think_time(&mut self, own: Option<ThinkTime>) -> Micros {
+        own.unwrap_or(ThinkTime { min: self.think, jitter: self.jitter })
+            .at(self.think_time_rng.uniform_unit())
     }
 
     /// The delay of the client's first request: a random fraction of a cycle (think time plus round
@@ -447,7 +447,10 @@ mod tests {
                 if succeeds {
                     c.remember_key_after_success(ops, &chosen, None);
                 }
-                (chosen.op, format!("{} {} {}", chosen.key, chosen.value, c.next_think_time().0))
+                (
+                    chosen.op,
+                    format!("{} {} {}", chosen.key, chosen.value, c.next_think_time(None).0),
+                )
             })
             .collect()
     }

@@ -1,9 +1,11 @@
-//! Aggregates the passes of flows. A pass belongs to the window in which it began.
+//! Aggregates the passes of flows. A pass belongs to the window in which it ends.
+
+use std::collections::BTreeMap;
 
 use fwit_plan::protocol::Flow;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
-use fwit_run_file::flows::{FlowResult, FlowStepResult};
+use fwit_run_file::flows::{FlowResult, FlowStepResult, StepTimes};
 use fwit_run_file::format::MAX_SERIES_BUCKETS;
 use fwit_run_file::latencies::EncodedHistogram;
 use fwit_stats::histogram::{new_latency_histogram, record_latency};
@@ -11,38 +13,78 @@ use hdrhistogram::Histogram;
 
 use super::Recorder;
 
+/// A pass so far.
 #[derive(Clone, Copy, Debug)]
 pub struct PassSample {
-    pub flow: usize,
-    /// When its first request was due.
-    pub due: Micros,
-    /// The index of its last request that has ended.
-    pub step: usize,
+    flow: usize,
+    /// The number of its requests that have ended.
+    steps: usize,
     /// `Ok` if it was completed, `Aborted` if it was cut off, and otherwise that of the failed step.
-    pub outcome: RequestOutcome,
+    outcome: RequestOutcome,
+    /// Of its last response; 0 without one.
+    status: u16,
     /// The sum of its response times.
-    pub duration: Micros,
+    duration: Micros,
+}
+
+impl PassSample {
+    pub(crate) fn new(flow: usize) -> PassSample {
+        PassSample {
+            flow,
+            steps: 0,
+            outcome: RequestOutcome::Aborted,
+            status: 0,
+            duration: Micros::ZERO,
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct StepSample {
+    pub due: Micros,
+    pub outcome: RequestOutcome,
+    pub status: u16,
+    /// Its response time.
+    pub time: Micros,
+    pub is_last: bool,
+}
+
+#[derive(Clone, Debug)]
+struct Durations {
+    completed: Histogram<u64>,
+    timed_out: Histogram<u64>,
+}
+
+impl Default for Durations {
+    fn default() -> Durations {
+        Durations { completed: new_latency_histogram(), timed_out: new_latency_histogram() }
+    }
+}
+
+impl Durations {
+    fn record(&mut self, outcome: RequestOutcome, duration: Micros) {
+        match outcome {
+            RequestOutcome::Ok => record_latency(&mut self.completed, duration.0),
+            RequestOutcome::Timeout => record_latency(&mut self.timed_out, duration.0),
+            _ => {}
+        }
+    }
 }
 
 /// The passes of one flow in the measured window.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct FlowTally {
-    completed: Histogram<u64>,
-    timed_out: Histogram<u64>,
-    /// By step, up to the last one that has failed.
-    failures: Vec<u64>,
+    durations: Durations,
+    /// Up to the last one that a pass has reached.
+    steps: Vec<StepTally>,
     cut_off: u64,
 }
 
-impl Default for FlowTally {
-    fn default() -> FlowTally {
-        FlowTally {
-            completed: new_latency_histogram(),
-            timed_out: new_latency_histogram(),
-            failures: Vec::new(),
-            cut_off: 0,
-        }
-    }
+#[derive(Clone, Debug, Default)]
+struct StepTally {
+    reached: u64,
+    failed_by_status: BTreeMap<u16, u64>,
+    durations: Durations,
 }
 
 fn entry_at<T: Default + Clone>(list: &mut Vec<T>, index: usize) -> &mut T {
@@ -53,48 +95,82 @@ fn entry_at<T: Default + Clone>(list: &mut Vec<T>, index: usize) -> &mut T {
 }
 
 impl Recorder {
+    pub(crate) fn record_step(&mut self, pass: &mut PassSample, step: StepSample) {
+        if self.is_in_measured_window(step.due) {
+            entry_at(&mut entry_at(&mut self.flows, pass.flow).steps, pass.steps)
+                .durations
+                .record(step.outcome, step.time);
+        }
+        pass.steps += 1;
+        pass.duration += step.time;
+        pass.status = step.status;
+        if step.is_last || step.outcome != RequestOutcome::Ok {
+            pass.outcome = step.outcome;
+        }
+    }
+
     pub(crate) fn record_pass(&mut self, pass: &PassSample, now: Micros) {
-        if pass.outcome == RequestOutcome::Ok && self.cells < MAX_SERIES_BUCKETS {
+        if pass.outcome != RequestOutcome::Aborted && self.cells < MAX_SERIES_BUCKETS {
             self.record_pass_in_second(pass, now);
         }
-        if !self.is_in_measured_window(pass.due) {
+        if !self.is_in_measured_window(now) {
             return;
         }
         let tally = entry_at(&mut self.flows, pass.flow);
+        tally.durations.record(pass.outcome, pass.duration);
+        (0..pass.steps).for_each(|step| entry_at(&mut tally.steps, step).reached += 1);
         match pass.outcome {
-            RequestOutcome::Ok => record_latency(&mut tally.completed, pass.duration.0),
+            RequestOutcome::Ok => {}
             RequestOutcome::Aborted => tally.cut_off += 1,
-            _ => *entry_at(&mut tally.failures, pass.step) += 1,
-        }
-        if pass.outcome == RequestOutcome::Timeout {
-            record_latency(&mut tally.timed_out, pass.duration.0);
+            _ => *tally.steps[pass.steps - 1].failed_by_status.entry(pass.status).or_default() += 1,
         }
     }
 
     fn record_pass_in_second(&mut self, pass: &PassSample, now: Micros) {
         let Some(second) = self.second_tally_mut(now) else { return };
-        let durations = entry_at(&mut second.flows, pass.flow);
-        let before = durations.bucket_counts().len();
-        durations.record(pass.duration.0);
-        let added = durations.bucket_counts().len() - before;
+        let stats = entry_at(&mut second.flows, pass.flow);
+        let before = stats.cell_count();
+        match pass.outcome {
+            RequestOutcome::Ok => stats.durations.record(pass.duration.0),
+            _ => *stats.failed_by_step.entry(pass.steps as u16 - 1).or_default() += 1,
+        }
+        let added = stats.cell_count() - before;
         self.cells += added;
     }
 
-    /// The result so far of the flow with this index.
-    pub fn flow_result(&self, index: usize, flow: &Flow) -> FlowResult {
-        let empty = FlowTally::default();
-        let tally = self.flows.get(index).unwrap_or(&empty);
-        let steps = flow.steps.iter().enumerate().map(|(index, step)| FlowStepResult {
-            op: self.measurements.operations.get(step.op).cloned().unwrap_or_default(),
-            failed: tally.failures.get(index).copied().unwrap_or_default(),
+    /// The result so far of the flow with this index. `needs_own_times` gets the name of a step's operation.
+    pub fn flow_result(
+        &self,
+        index: usize,
+        flow: &Flow,
+        needs_own_times: &dyn Fn(&str) -> bool,
+    ) -> FlowResult {
+        let (no_passes, no_requests) = (FlowTally::default(), StepTally::default());
+        let tally = self.flows.get(index).unwrap_or(&no_passes);
+        let steps = flow.steps.iter().enumerate().map(|(index, step)| {
+            let StepTally { reached, failed_by_status, durations } =
+                tally.steps.get(index).unwrap_or(&no_requests);
+            let op = self.measurements.operations.get(step.op).cloned().unwrap_or_default();
+            let times = needs_own_times(&op).then(|| StepTimes {
+                durations: EncodedHistogram::from_histogram(&durations.completed),
+                timed_out: EncodedHistogram::from_histogram(&durations.timed_out),
+            });
+            FlowStepResult {
+                op,
+                failed: failed_by_status.values().sum(),
+                failed_by_status: failed_by_status.clone(),
+                reached: Some(*reached),
+                times,
+            }
         });
+        let Durations { completed, timed_out } = &tally.durations;
         FlowResult {
             name: flow.name.clone(),
             steps: steps.collect(),
-            completed: tally.completed.len(),
+            completed: completed.len(),
             cut_off: tally.cut_off,
-            durations: EncodedHistogram::from_histogram(&tally.completed),
-            timed_out: EncodedHistogram::from_histogram(&tally.timed_out),
+            durations: EncodedHistogram::from_histogram(completed),
+            timed_out: EncodedHistogram::from_histogram(timed_out),
         }
     }
 }

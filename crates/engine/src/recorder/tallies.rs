@@ -5,11 +5,10 @@ use std::rc::Rc;
 
 use fwit_quantities::sample::{HttpVersion, NetworkTiming, RequestSample, TimeSourceCounts};
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::{NodeSecondStats, OperationSecondStats};
+use fwit_run_file::format::{FlowSecondStats, NodeSecondStats, OperationSecondStats};
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use fwit_stats::gauge::WindowedGauge;
 use fwit_stats::moments::Moments;
-use fwit_stats::sparse::SparseHistogram;
 
 use super::Recorder;
 use crate::environment::TimingAvailability;
@@ -20,7 +19,7 @@ pub struct SecondTally {
     /// One entry per operation.
     pub ops: Vec<OperationSecondStats>,
     /// The durations of completed passes, up to the last flow that has one.
-    pub flows: Vec<SparseHistogram>,
+    pub flows: Vec<FlowSecondStats>,
     /// One entry per node (of the first hop), up to the last node with a request that ended in this
     /// second.
     pub nodes: Vec<NodeSecondStats>,

@@ -56,7 +56,7 @@ pub fn failure_message(
 }
 
 /// The message of an error in JSON, XML or HTML; otherwise the body's first line.
-fn extract_error_message(text: Option<&ForeignText>, redactor: &Redactor) -> String {
+pub(super) fn extract_error_message(text: Option<&ForeignText>, redactor: &Redactor) -> String {
     let Some(text) = text else { return String::new() };
     let body = text.unmasked().trim();
     if body.starts_with('{')

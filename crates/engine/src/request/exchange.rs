@@ -1,8 +1,7 @@
 //! An operation's request, and the result of its way through the nodes.
 
 use fwit_plan::protocol::{
-    CapturedValues, DynamicValues as _, Operation, OperationArgs, ProtocolRequest,
-    is_login_or_logout_path,
+    CapturedValues, DynamicValues as _, LoginStage, Operation, OperationArgs, ProtocolRequest,
 };
 use fwit_plan::secret::{ForeignHeaders, ForeignText};
 use fwit_plan::url_parts::split_origin_and_path;
@@ -12,6 +11,7 @@ use fwit_run_file::traffic::RedirectChain;
 
 use super::redirect_rules::{ReachedPage, redirect_target_label};
 use crate::environment::{TimingAvailability, TransportError, TransportResponse};
+use crate::identity::cookies::SharedJar;
 use crate::identity::state::Identity;
 use crate::load::permits::ConnectionPermit;
 use crate::records::SharedPoolItem;
@@ -76,6 +76,8 @@ pub(crate) struct Exchange {
     pub is_page_after_write: bool,
     /// Whether it refuses the credentials of a client that a fault has revoked.
     pub is_expected_refusal: bool,
+    /// “Not found” or a conflict, which stay true of the record whatever the operation expects.
+    pub(super) record_outcome: Option<RequestOutcome>,
 }
 
 #[derive(Debug)]
@@ -104,19 +106,19 @@ impl Exchange {
             is_unproven: false,
             is_page_after_write: false,
             is_expected_refusal: false,
+            record_outcome: None,
         }
     }
 
     /// Whether the response is one with which servers refuse a duplicate.
     pub fn is_refusal(&self) -> bool {
         let is_invalid = [400, 422].contains(&self.status()) && !self.is_token_rejected;
-        self.outcome == RequestOutcome::Conflict || is_invalid
+        self.record_outcome.unwrap_or(self.outcome) == RequestOutcome::Conflict || is_invalid
     }
 
     /// Call it while the redirect is the latest response.
     pub(super) fn record_followed_redirect(&mut self, target: ForeignText, page: ReachedPage) {
-        let first_status =
-            self.followed.as_ref().map_or(self.status(), |followed| followed.first_status);
+        let first_status = self.first_status();
         self.followed = Some(Box::new(FollowedRedirects { first_status, target, page }));
     }
 
@@ -146,11 +148,9 @@ impl Exchange {
         Some(&self.followed.as_deref()?.target)
     }
 
-    /// Whether a request for `path` has ended at a login page, although it is no login or logout.
-    pub fn is_sent_to_login(&self, path: &str) -> bool {
-        let is_login_page =
-            self.other_page().is_some_and(|page| is_login_or_logout_path(page.unmasked()));
-        self.has_reached_interstitial() || is_login_page && !is_login_or_logout_path(path)
+    /// The status of the request's own response, before any redirect. 0 if the browser hides it.
+    pub(super) fn first_status(&self) -> u16 {
+        self.followed.as_ref().map_or(self.status(), |followed| followed.first_status)
     }
 
     /// Whether it was sent to a page that comes before the requested one, such as a login form.
@@ -160,7 +160,11 @@ impl Exchange {
 
     /// The outcome for the requested record, for the verification and the cleanup.
     pub fn proven_outcome(&self) -> RequestOutcome {
-        if self.is_unproven { RequestOutcome::WrongAnswer } else { self.outcome }
+        if self.is_unproven {
+            RequestOutcome::WrongAnswer
+        } else {
+            self.record_outcome.unwrap_or(self.outcome)
+        }
     }
 
     /// The same for a write. An earlier attempt without a response may still overwrite a later
@@ -198,6 +202,15 @@ impl Exchange {
         self.reply()?.unmasked_text().filter(|_| self.outcome == RequestOutcome::Ok)
     }
 
+    /// An error keeps its class. A missing capture is only a consequence, so it is not reported.
+    pub(super) fn reject_unexpected_response(&mut self, problem: String) {
+        if self.outcome.is_success() {
+            self.outcome = RequestOutcome::WrongAnswer;
+        }
+        self.problem = Some(problem);
+        self.captured = Ok(CapturedValues::default());
+    }
+
     /// Turns a success into an error, because its response lacks something.
     pub fn reject_response(&mut self, problem: String) {
         self.outcome = RequestOutcome::WrongAnswer;
@@ -229,6 +242,24 @@ impl<'a> OperationRequest<'a> {
         values.iter().for_each(|values| values.select_rows_of_key(operation, args.key));
         let http = operation.build_request(args, values.as_deref().map(|values| values as _));
         OperationRequest { operation, identity, http, values, needs_text: false, repeats: None }
+    }
+
+    pub fn cookies(&self) -> &SharedJar {
+        self.values
+            .as_ref()
+            .and_then(|values| values.cookies.as_ref())
+            .unwrap_or(&self.identity.cookies)
+    }
+
+    pub fn is_step_of_flow(&self) -> bool {
+        self.values.as_ref().is_some_and(|values| values.is_in_pass())
+    }
+
+    pub fn login_stage(&self) -> LoginStage {
+        self.values
+            .as_ref()
+            .and_then(|values| values.login_stage())
+            .unwrap_or(self.operation.login_stage)
     }
 
     /// Makes the transport return another header of the response.

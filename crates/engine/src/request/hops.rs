@@ -4,17 +4,20 @@ use std::pin::pin;
 use std::rc::Rc;
 
 use futures_util::future::{Either, select};
-use fwit_plan::protocol::{Operation, OperationKind, SET_COOKIE};
+use fwit_plan::protocol::{LoginStage, Operation, OperationKind, is_login_path};
 use fwit_plan::secret::{ForeignText, Redactor};
+use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::{NetworkTiming, RequestOutcome, RequestSample};
 
 use super::error_message::{failing_rule_message, failure_message, protocol_mismatch_message};
 use super::exchange::{Exchange, Hop, HopObserver, MAX_REDIRECTS, MovedRequest, OperationRequest};
+use super::last_response::{LastResponse, Mismatch};
 use super::redirect_rules::{ReachedPage, redirect_target_label};
 use super::redirects::RedirectResolver;
 use super::write_effect::may_have_taken_effect;
 use crate::environment::{Clock, RedirectMode, Transport, TransportRequest};
 use crate::identity::authenticator::Authenticator;
+use crate::identity::cookies::append_cookies;
 use crate::identity::state::CredentialReaction;
 use crate::load::request_log::{LoggedRequest, ResponseDetails};
 use crate::run_state::SharedRunState;
@@ -32,8 +35,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let first_node = hop.node;
         let operation = request.operation;
         let mut deadline = issued + self.plan.load.timeout;
-        let wants_text =
-            |status| request.needs_text || self.protocol.needs_body_text(operation, status);
+        let may_show_login_form =
+            matches!(request.login_stage(), LoginStage::BeforeLogin | LoginStage::Login);
         let mut exchange = Exchange::new(hop.node, issued);
         let mut moved: Option<Box<MovedRequest>> = None;
         for redirects in 0.. {
@@ -41,12 +44,18 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let base = self.base_url_for_hop(operation, exchange.node, address);
             let auth = Authenticator {
                 is_client_step: operation.is_client_step,
+                cookies: request.cookies(),
                 ..self.auth_for(request.identity)
             };
             let (base, http) = moved
                 .as_ref()
                 .map_or((&*base, &request.http), |moved| (&moved.origin, &moved.http));
             let is_followed = self.session.followed_in_browser.is_followed(&operation.name);
+            let needs_text = request.needs_text
+                || may_show_login_form
+                || moved.is_some() && self.session.login_pages.contains(&http.path);
+            let wants_text =
+                |status| needs_text || self.protocol.needs_body_text(operation, status);
             let call = TransportRequest {
                 address,
                 base,
@@ -112,6 +121,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     exchange.problem = Some("the leader was not found within the timeout".into());
                     break;
                 }
+                Err(_) if redirects == 0 && operation.expects_status(exchange.status()) => {
+                    self.accept_unfollowed_redirect(request, &mut exchange);
+                    break;
+                }
                 Err(problem) => {
                     self.record_missing_next_node(request, &mut exchange, redirects, problem);
                     break;
@@ -131,6 +144,32 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             moved.is_some_and(|moved| moved.http.method != request.http.method);
         self.interpret_last_response(request, has_changed_method, &mut exchange);
         Some(exchange)
+    }
+
+    /// An expected redirect is a success even if it can't be followed.
+    fn accept_unfollowed_redirect(&self, request: &OperationRequest<'_>, exchange: &mut Exchange) {
+        exchange.outcome = RequestOutcome::Ok;
+        capture_values(request, exchange);
+        let Some(location) =
+            exchange.reply().and_then(|reply| reply.location.as_ref()).map(ForeignText::unmasked)
+        else {
+            return;
+        };
+        let page = ReachedPage::classify(
+            &request.http.path,
+            split_origin_and_path(location).map_or("", |(_, path)| path),
+        );
+        let target = redirect_target_label(location, &self.node_url(exchange.node));
+        exchange.record_followed_redirect(target.into(), page);
+    }
+
+    fn node_url(&self, node: u16) -> String {
+        self.plan
+            .cluster
+            .nodes
+            .get(usize::from(node))
+            .map(|node| node.url.to_string())
+            .unwrap_or_default()
     }
 
     /// Ends a request that can't be passed on. `problem` is what the search for the next node
@@ -208,17 +247,18 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             Err(error) if error.is_client_side() => RequestOutcome::Aborted,
             Err(_) => RequestOutcome::Network,
         };
-        let Ok(Some(reply)) = &mut exchange.response else { return };
-        if exchange.outcome == RequestOutcome::Ok && operation.has_captures() {
-            // A cookie may be from an earlier response.
-            if operation.captures_cookie() {
-                let cookies = identity.cookies().list().into_iter();
-                reply.headers.extend(cookies.map(|cookie| (SET_COOKIE.into(), cookie)));
-            }
-            let random = || request.values.as_ref().map_or(0, |values| values.random_number());
-            let uuid_in = |name: &str| request.values.as_ref()?.uuid_in(name);
-            exchange.captured =
-                operation.capture(reply.unmasked_text(), reply.headers.unmasked(), random, uuid_in);
+        let Ok(Some(reply)) = &exchange.response else { return };
+        if operation.expectation.is_some()
+            && !exchange.was_redirected
+            && matches!(exchange.outcome, RequestOutcome::NotFound | RequestOutcome::Conflict)
+        {
+            exchange.record_outcome = Some(exchange.outcome);
+        }
+        if reply.status >= 400 && operation.expects_status(reply.status) {
+            exchange.outcome = RequestOutcome::Ok;
+        }
+        if exchange.outcome == RequestOutcome::Ok {
+            capture_values(request, exchange);
         } else if exchange.outcome.is_error()
             && let Some(login) = self.auth_for(identity).login()
             && login.is_token_rejection(&reply.as_protocol_response())
@@ -243,12 +283,48 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             self.interpret_response_after_write(request, exchange);
         }
         self.check_other_page(operation, exchange);
+        let problem = self.check_last_response(request, exchange);
         if !operation.is_client_step && request.identity.is_revoked() {
             let reaction = credential_reaction(request, exchange);
             let node = &self.plan.cluster.nodes[usize::from(exchange.node)].name;
             request.identity.record_reaction(operation, node, exchange.sent, reaction);
             exchange.is_expected_refusal = reaction == CredentialReaction::Refused;
         }
+        if let Some(problem) = problem {
+            exchange.reject_unexpected_response(problem);
+        }
+    }
+
+    /// Returns what is wrong with the response. A login page is also [unproven](Exchange::is_unproven).
+    fn check_last_response(
+        &self,
+        request: &OperationRequest<'_>,
+        exchange: &mut Exchange,
+    ) -> Option<String> {
+        let is_plain = request.operation.expectation.is_none()
+            && !request.operation.sends_password
+            && request.login_stage() == LoginStage::LoggedIn
+            && exchange.redirect_target().is_none();
+        if is_plain || exchange.problem.is_some() || exchange.outcome == RequestOutcome::Aborted {
+            return None;
+        }
+        let url = self.node_url(exchange.node);
+        let prefix =
+            split_origin_and_path(&url).map_or("", |(_, prefix)| prefix.trim_end_matches('/'));
+        let path = &format!("{prefix}{}", request.http.path);
+        let last = LastResponse {
+            request,
+            exchange,
+            reply: exchange.reply()?,
+            protocol: &self.protocol,
+            login_pages: &self.session.login_pages,
+            path,
+        };
+        let mismatch = last.find_mismatch()?;
+        let is_login_page = matches!(mismatch, Mismatch::SentToLogin);
+        let problem = last.describe(mismatch, &self.redactor_for(request));
+        exchange.is_unproven |= is_login_page;
+        Some(problem)
     }
 
     /// A write that redirects to a GET has been executed, whatever the response to that GET says.
@@ -349,10 +425,26 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 }
 
+fn capture_values(request: &OperationRequest<'_>, exchange: &mut Exchange) {
+    let operation = request.operation;
+    let (true, Ok(Some(reply))) = (operation.has_captures(), &mut exchange.response) else {
+        return;
+    };
+    // A cookie may be from an earlier response.
+    if operation.captures_cookie() {
+        append_cookies(request.cookies(), &mut reply.headers);
+    }
+    let random = || request.values.as_ref().map_or(0, |values| values.random_number());
+    let uuid_in = |name: &str| request.values.as_ref()?.uuid_in(name);
+    exchange.captured =
+        operation.capture(reply.unmasked_text(), reply.headers.unmasked(), random, uuid_in);
+}
+
 fn credential_reaction(request: &OperationRequest<'_>, exchange: &Exchange) -> CredentialReaction {
     // A web application redirects to its login page.
     let is_sent_away = matches!(exchange.status(), 301..=303) && exchange.outcome.is_error()
-        || exchange.is_sent_to_login(&request.http.path);
+        || exchange.other_page().is_some_and(|page| is_login_path(page.unmasked()))
+            && !is_login_path(&request.http.path);
     let is_unauthorized = matches!(exchange.status(), 401 | 403) || exchange.is_token_rejected;
     if is_unauthorized || is_sent_away || exchange.is_unproven {
         CredentialReaction::Refused

@@ -15,6 +15,7 @@ pub fn method_after_redirect(
     request: &ProtocolRequest<'_>,
     status: u16,
     location: &str,
+    keeps_cookies: bool,
 ) -> Option<HttpMethod> {
     let (origin, prefix) = split_origin_and_path(base)?;
     let (new_origin, new_path) = split_origin_and_path(location)?;
@@ -40,7 +41,9 @@ pub fn method_after_redirect(
         }
         (method, _) => method,
     };
-    (method != request.method || !is_loop).then_some(method)
+    // A site may set a cookie, and have the page requested again.
+    let may_repeat = keeps_cookies && method == HttpMethod::Get;
+    (method != request.method || !is_loop || may_repeat).then_some(method)
 }
 
 /// The request that follows a redirect to this path. It loses its body if its method changes.
@@ -52,6 +55,8 @@ pub(crate) fn redirected_request(
     let keeps_body = method == request.method;
     let mut headers = request.headers.list.clone();
     headers.retain(|(name, _)| keeps_body || !name.to_ascii_lowercase().starts_with("content-"));
+    let mut paths_on_node = request.headers.paths_on_node.clone();
+    paths_on_node.retain(|(name, _)| keeps_body || !name.eq_ignore_ascii_case("origin"));
     ProtocolRequest {
         method,
         path: Cow::Owned(path.into()),
@@ -59,6 +64,7 @@ pub(crate) fn redirected_request(
         binary_body: request.binary_body.clone().filter(|_| keeps_body),
         headers: Cow::Owned(RequestHeaders {
             captured: request.headers.captured.clone(),
+            paths_on_node,
             ..RequestHeaders::new(None, headers)
         }),
         safe: request.safe || !keeps_body,
@@ -188,7 +194,13 @@ mod tests {
         ] {
             let request = ProtocolRequest { method, ..ProtocolRequest::get("/items/k") };
             assert_eq!(
-                method_after_redirect("http://a:1/n1", &request, status, &format!("http://{to}")),
+                method_after_redirect(
+                    "http://a:1/n1",
+                    &request,
+                    status,
+                    &format!("http://{to}"),
+                    false
+                ),
                 expected,
                 "{method:?} {status} {to}"
             );

@@ -183,7 +183,13 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         reply: &TransportResponse,
     ) -> Option<Box<MovedRequest>> {
         let location = reply.location.as_ref()?.unmasked();
-        let method = method_after_redirect(base, request, reply.status, location)?;
+        let method = method_after_redirect(
+            base,
+            request,
+            reply.status,
+            location,
+            self.protocol.keeps_cookies(),
+        )?;
         let (origin, path) = split_origin_and_path(location)?;
         let keeps_body = method == request.method;
         let is_same_origin = split_origin_and_path(base)?.0 == origin;

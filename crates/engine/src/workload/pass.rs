@@ -18,12 +18,13 @@ const EVIDENCE_POLL_INTERVAL: Micros = Micros(2_000);
 
 impl Pass {
     /// Generates the values that a step fixes. `values` are used for nothing else.
-    pub fn fix_values<T, C>(
+    pub fn begin_step<T, C>(
         &self,
         shared: &SharedRunState<T, C>,
         step: &FlowStep,
         values: &RequestValues<'_>,
     ) {
+        self.login_stage.set(step.login_stage);
         let fixed = step.generate_values(values);
         self.add_unique_values(values);
         self.add_values(shared.protocol.operations(), &fixed);
@@ -137,21 +138,5 @@ impl Pass {
         for item in self.take_additional_items(creator) {
             UpsertCheck::new(shared).delete_additional_item(step.op, item, node).await;
         }
-    }
-}
-
-/// What a request means for its pass, which continues only after `Ok`.
-pub(crate) fn step_outcome(request: &OperationRequest<'_>, exchange: &Exchange) -> RequestOutcome {
-    // A read with captures has found what the pass needs, for example in the login form.
-    let has_found_values =
-        request.operation.kind == OperationKind::Read && request.operation.has_captures();
-    match exchange.outcome {
-        _ if exchange.is_expected_refusal => RequestOutcome::Aborted,
-        RequestOutcome::Ok
-            if !has_found_values && exchange.is_sent_to_login(&request.http.path) =>
-        {
-            RequestOutcome::WrongAnswer
-        }
-        outcome => outcome,
     }
 }

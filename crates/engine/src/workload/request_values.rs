@@ -7,13 +7,15 @@ use std::sync::Arc;
 
 use fwit_plan::plan::{Plan, RowOrder};
 use fwit_plan::protocol::{
-    CLIENT_PLACEHOLDER, DataCell, DynamicValues, GeneratedValue, Operation, RUN_PLACEHOLDER,
+    CLIENT_PLACEHOLDER, DataCell, DynamicValues, GeneratedValue, LoginStage, Operation,
+    RUN_PLACEHOLDER, ValueText,
 };
 use fwit_plan::secret::Redactor;
 use fwit_stats::random::RandomStream;
 
 use super::session::WorkloadSession;
 use crate::consistency::register::hash_value;
+use crate::identity::cookies::SharedJar;
 use crate::identity::state::Identity;
 use crate::records::receipt::Receipt;
 use crate::records::{ColumnSet, SharedPoolItem};
@@ -33,6 +35,8 @@ pub(crate) struct RequestValues<'a> {
     unix_time_ms: i64,
     pub item: Option<SharedPoolItem>,
     pass: Option<&'a Pass>,
+    /// The jar of its pass or its item, which replaces the identity's.
+    pub cookies: Option<SharedJar>,
     /// For a login, the names and values of the key's parts.
     pub credentials: Vec<(&'static str, &'a str)>,
     /// The data files that the request has used, and their rows.
@@ -72,6 +76,7 @@ impl<'a> RequestValues<'a> {
             rng,
             credentials: Vec::new(),
             unix_time_ms,
+            cookies: item.as_ref().and_then(|item| item.borrow().cookies.clone()),
             item,
             pass: None,
             rows,
@@ -87,12 +92,17 @@ impl<'a> RequestValues<'a> {
     /// The values of a step of this pass.
     pub fn in_pass(self, pass: Option<&'a Pass>) -> RequestValues<'a> {
         self.rows.borrow_mut().extend(pass.iter().flat_map(|pass| pass.rows().to_vec()));
-        RequestValues { pass, ..self }
+        RequestValues { pass, cookies: pass.and_then(|pass| pass.cookies.clone()), ..self }
     }
 
     /// Names and values. Empty outside a flow.
-    pub fn pass_values(&self) -> Vec<(String, String)> {
+    pub fn pass_values(&self) -> Vec<(String, ValueText)> {
         self.pass.map(|pass| pass.values().to_vec()).unwrap_or_default()
+    }
+
+    /// `None` outside a flow.
+    pub fn login_stage(&self) -> Option<LoginStage> {
+        Some(self.pass?.login_stage.get())
     }
 
     pub fn is_in_pass(&self) -> bool {
@@ -159,7 +169,7 @@ impl<'a> RequestValues<'a> {
         let pass = self.pass?;
         let (values, uuids, renewed) = (pass.values(), pass.uuids.borrow(), self.renewed.borrow());
         let (_, value) = values.iter().find(|(other, _)| other == name)?;
-        let first = uuids.iter().find(|uuid| value.contains(*uuid))?;
+        let first = uuids.iter().find(|uuid| value.text.contains(*uuid))?;
         Some(
             renewed
                 .iter()
@@ -177,7 +187,7 @@ impl<'a> RequestValues<'a> {
 
 impl DynamicValues for RequestValues<'_> {
     fn generate(&self, value: &GeneratedValue) -> String {
-        let salt = if *value == GeneratedValue::Uuid { self.session.uuid_salt() } else { 0 };
+        let salt = if value.is_new_in_each_run() { self.session.uuid_salt() } else { 0 };
         let text = value.generate(&|| self.rng.borrow_mut().next_u64() ^ salt, self.unix_time_ms);
         let mut unique_values = self.unique_values.borrow_mut();
         if value.is_unique()
@@ -214,19 +224,19 @@ impl DynamicValues for RequestValues<'_> {
         Some(content)
     }
 
-    fn named_value(&self, name: &str) -> Option<String> {
+    fn named_value(&self, name: &str) -> Option<ValueText> {
         if let Some((_, part)) = self.credentials.iter().find(|(other, _)| *other == name) {
-            return Some((*part).into());
+            return Some(part.to_string().into());
         }
-        let find = |values: &[(String, String)]| {
+        let find = |values: &[(String, ValueText)]| {
             values.iter().rev().find(|(other, _)| other == name).map(|(_, value)| value.clone())
         };
         let of_pass = || {
             let pass = self.pass?;
-            find(&pass.values()).inspect(|value| self.adopt_unique_values(pass, value))
+            find(&pass.values()).inspect(|value| self.adopt_unique_values(pass, &value.text))
         };
         match name {
-            RUN_PLACEHOLDER => Some(self.session.id.clone()),
+            RUN_PLACEHOLDER => Some(self.session.id.clone().into()),
             _ => self
                 .item
                 .as_ref()
@@ -236,7 +246,7 @@ impl DynamicValues for RequestValues<'_> {
                 .or_else(|| self.session.setup.values().latest(name))
                 .or_else(|| {
                     let client = self.session.inputs.client_in_whole_run(self.identity.index());
-                    (name == CLIENT_PLACEHOLDER).then(|| client.to_string())
+                    (name == CLIENT_PLACEHOLDER).then(|| client.to_string().into())
                 }),
         }
     }
@@ -253,7 +263,10 @@ impl DynamicValues for RequestValues<'_> {
 /// Invariant: a pass holds an item only while it still has the values that identify it.
 #[derive(Default)]
 pub(crate) struct Pass {
-    values: RefCell<Vec<(String, String)>>,
+    cookies: Option<SharedJar>,
+    /// That of its current step.
+    pub(super) login_stage: Cell<LoginStage>,
+    values: RefCell<Vec<(String, ValueText)>>,
     unsent_unique_values: RefCell<Vec<String>>,
     rows: RefCell<Vec<(String, usize)>>,
     items: RefCell<Vec<PassItem>>,
@@ -272,17 +285,21 @@ struct PassItem {
 }
 
 impl Pass {
+    pub fn new(cookies: Option<SharedJar>) -> Pass {
+        Pass { cookies, ..Pass::default() }
+    }
+
     /// Names and values, captured or fixed.
-    fn values(&self) -> Ref<'_, Vec<(String, String)>> {
+    fn values(&self) -> Ref<'_, Vec<(String, ValueText)>> {
         self.values.borrow()
     }
 
     /// Replaces values with the same names, and drops the items that those have identified.
-    pub(super) fn add_values(&self, operations: &[Operation], new: &[(String, String)]) {
+    pub(super) fn add_values(&self, operations: &[Operation], new: &[(String, ValueText)]) {
         let is_replaced = |name: &String| new.iter().any(|(other, _)| other == name);
         let mut items = self.items.borrow_mut();
         items.retain(|held| !operations[held.op].create.id_captures.iter().any(is_replaced));
-        let update = |values: &mut Vec<(String, String)>| {
+        let update = |values: &mut Vec<(String, ValueText)>| {
             values.retain(|(name, _)| !is_replaced(name));
             values.extend_from_slice(new);
         };
@@ -382,10 +399,10 @@ impl RequestValues<'_> {
         let captured = item
             .iter()
             .flat_map(|item| &item.captured)
-            .map(|(_, value)| value.as_str())
+            .map(|(_, value)| value.text.as_str())
             .chain(setup.all())
             .chain(of_client.all())
-            .chain(of_pass.iter().map(|(_, value)| value.as_str()));
+            .chain(of_pass.iter().map(|(_, value)| value.text.as_str()));
         let cells = self.cells.borrow();
         let files = self.files.borrow();
         let files = files.iter().filter_map(|bytes| {
@@ -395,7 +412,11 @@ impl RequestValues<'_> {
         let data = data
             .take(MAX_MASKED_CELLS)
             .map(|value| &value[..value.floor_char_boundary(MAX_MASKED_VALUE_BYTES)]);
-        data.chain(captured).map(String::from).collect()
+        // The session masks only the latest cookies of an identity, which may have many passes.
+        let cookies = self.cookies.as_ref().map(|jar| jar.borrow().list()).unwrap_or_default();
+        let cookie_values =
+            cookies.iter().filter_map(|cookie| Some(cookie.split_once('=')?.1.trim_matches('"')));
+        data.chain(captured).map(String::from).chain(cookie_values.map(String::from)).collect()
     }
 
     /// It has the session's secrets and the request's private texts.

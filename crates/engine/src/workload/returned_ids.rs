@@ -50,7 +50,7 @@ impl<'a, 'r> ReturnedIds<'a, 'r> {
         let captured = self.exchange.captured.iter().flat_map(|captured| &captured.values);
         let sources = captured.filter_map(|(name, value)| {
             let source_of = self.sources_at(operation.capture_place(name)?);
-            Some((name.clone(), source_of(value)))
+            Some((name.clone(), source_of(&value.text)))
         });
         let status = self.exchange.status();
         let is_sent = |value: &String| http.path.contains(value) || http.body.contains(value);

@@ -9,13 +9,14 @@ use std::sync::Arc;
 
 use fwit_plan::data::RunInputs;
 use fwit_plan::plan::{KeyValueConfig, Plan};
-use fwit_plan::protocol::{LoginCredentials, Protocol};
+use fwit_plan::protocol::{LoginCredentials, Protocol, ValueText};
 use fwit_plan::secret::{LiteralSecret, Redactor};
 use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 use fwit_run_file::workload::LoginResult;
 use fwit_stats::random::RandomStream;
 
 use super::captured_values::CapturedValues;
+use crate::identity::login_pages::LoginPages;
 use crate::identity::secrets::SessionSecrets;
 use crate::identity::state::{AuthorizedHeaderCache, Identities, Identity};
 use crate::records::WithheldCounts;
@@ -52,6 +53,7 @@ pub struct WorkloadSession {
     pub(crate) followed_in_browser: FollowedOperations,
     /// A write that ends on one of them was not taken to its result.
     pub(crate) pages_of_reads: RefCell<RecentPages>,
+    pub(crate) login_pages: LoginPages,
     /// Set for a trial, which reports all its writes.
     journal: RefCell<Option<WriteJournal>>,
     pub(crate) preloaded: PreloadedKeys,
@@ -87,6 +89,7 @@ impl WorkloadSession {
             salt: Cell::default(),
             followed_in_browser: FollowedOperations::default(),
             pages_of_reads: RefCell::default(),
+            login_pages: LoginPages::default(),
             journal: RefCell::default(),
             preloaded: PreloadedKeys::default(),
             created: RefCell::default(),
@@ -233,7 +236,7 @@ pub(crate) struct SetupState {
 }
 
 impl SetupState {
-    pub fn add_values(&self, names_and_values: &[(String, String)]) {
+    pub fn add_values(&self, names_and_values: &[(String, ValueText)]) {
         self.values.borrow_mut().add(names_and_values);
     }
 

@@ -1,15 +1,14 @@
 //! Sends one request of a setup or a teardown, and decides whether it has succeeded.
 
 use fwit_plan::protocol::{
-    CLIENT_KEY_NAME, HttpMethod, Operation, Protocol, is_login_or_logout_path,
+    CLIENT_KEY_NAME, HttpMethod, Operation, Protocol, ValueText, is_session_path,
 };
 use fwit_plan::secret::invalid_api_key_message;
 use fwit_quantities::sample::RequestOutcome;
 
 use super::returned_ids::ReturnedIds;
 use super::session::WorkloadSession;
-use crate::environment::{Clock, Transport, TransportResponse};
-use crate::identity::login::{LOGIN_FORM_AGAIN, is_login_form_again};
+use crate::environment::{Clock, Transport};
 use crate::identity::state::Identity;
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
@@ -108,7 +107,7 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
         }
         // After a sign-up, a logout or a revocation, that page is also where a success leads.
         let may_lead_to_login = is_among(step, &self.protocol.client_steps().setup)
-            || is_login_or_logout_path(&request.http.path)
+            || is_session_path(&request.http.path)
             || request.identity.is_revoked();
         result.has_reached_interstitial() || result.is_unproven && !may_lead_to_login
     }
@@ -120,21 +119,9 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
         result: &Exchange,
     ) -> Result<(), String> {
         let step = request.operation;
-        let last_path =
-            result.redirect_target().map_or(&*request.http.path, |target| target.unmasked());
-        let is_refused_login = |reply: &TransportResponse| {
-            is_login_form_again(&request.http, last_path, reply)
-                && !step.has_rule_for(&reply.as_protocol_response())
-        };
         match (result.outcome, &result.captured) {
             (RequestOutcome::Ok, _) if self.is_write_turned_away(request, result) => {
                 Err(self.sender.error_message(request, result))
-            }
-            (RequestOutcome::Ok, _)
-                if step.is_client_step && result.reply().is_some_and(is_refused_login) =>
-            {
-                // It may be a sign-up as well as a login.
-                Err(format!("{LOGIN_FORM_AGAIN}. Check the values that the request sends"))
             }
             (RequestOutcome::Ok, Ok(captured)) if step.is_client_step => {
                 self.store_client_values(request.identity, &captured.values)
@@ -169,12 +156,14 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
     pub fn store_client_values(
         &self,
         client: &Identity,
-        values: &[(String, String)],
+        values: &[(String, ValueText)],
     ) -> Result<(), String> {
         for (name, value) in values {
-            self.session.add_secret(client, name, value);
+            self.session.add_secret(client, name, &value.text);
         }
-        if let Some((_, key)) = values.iter().find(|(name, _)| name == CLIENT_KEY_NAME) {
+        if let Some((_, ValueText { text: key, .. })) =
+            values.iter().find(|(name, _)| name == CLIENT_KEY_NAME)
+        {
             // The teardown would delete it.
             if Some(key) == self.session.api_key.as_ref() {
                 return Err(format!("“{CLIENT_KEY_NAME}” is the run's own key, and not a new one"));

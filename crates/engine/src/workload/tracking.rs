@@ -4,10 +4,11 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use fwit_plan::plan::Plan;
-
 use fwit_plan::protocol::{
-    CapturedValues, CleanupRule, CreateTraits, Operation, OperationKind, Protocol, percent_decode,
+    CapturedValues, CleanupRule, CreateTraits, Operation, OperationKind, Protocol, ValueText,
+    percent_decode,
 };
+
 use fwit_plan::secret::looks_like_token;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::workload::RemainingReason;
@@ -253,6 +254,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
                 is_private: values.has_cell(key) || is_token(operation, key),
                 version: version.clone().unwrap_or_else(|| UNKNOWN_VERSION.into()),
                 captured: all_values.clone(),
+                cookies: values.cookies.clone(),
                 rows: if values.is_in_pass() { values.rows.borrow().clone() } else { rows.clone() },
             }
         };
@@ -359,12 +361,12 @@ fn update_item(item: &mut PoolItem, captured: &CapturedValues, version: Option<S
     }
 }
 
-fn latest_value<'a>(values: &'a [(String, String)], name: &str) -> Option<&'a String> {
-    values.iter().rfind(|(other, _)| other == name).map(|(_, value)| value)
+fn latest_value<'a>(values: &'a [(String, ValueText)], name: &str) -> Option<&'a String> {
+    values.iter().rfind(|(other, _)| other == name).map(|(_, value)| &value.text)
 }
 
 /// The values besides its own ID by which a delete addresses a record.
-fn parent_ids(operation: &Operation, values: &[(String, String)]) -> Vec<String> {
+fn parent_ids(operation: &Operation, values: &[(String, ValueText)]) -> Vec<String> {
     let Some(id_name) = &operation.create.id_name else { return Vec::new() };
     let names = operation.create.id_captures.iter().filter(|name| *name != id_name);
     names.filter_map(|name| latest_value(values, name)).cloned().collect()
@@ -377,7 +379,7 @@ fn id_from_captures(operation: &Operation, captured: &CapturedValues) -> Option<
     }
     let ids =
         captured.values.iter().filter(|(name, _)| operation.create.id_captures.contains(name));
-    ids.map(|(_, value)| value.clone()).reduce(|path, id| path + "/" + &id)
+    ids.map(|(_, value)| value.text.clone()).reduce(|path, id| path + "/" + &id)
 }
 
 /// Each user may have IDs of its own, so a new record can have the ID of another user's. `None` if

@@ -124,6 +124,19 @@ impl PlanFile {
         PlanSwitches { disable_leader_stickiness, send_to_leader, read_from, verify, cleanup }
     }
 
+    /// Whether all requests of an operation are those of one step of a flow.
+    pub fn is_only_one_step(&self, operation: &str) -> bool {
+        let is_in_mix = |name: &str| self.mix.get(name).is_some_and(|weight| *weight > 0);
+        let flows = self
+            .cluster
+            .custom
+            .iter()
+            .flat_map(|protocol| &protocol.flows)
+            .filter(|(name, _)| is_in_mix(name));
+        let steps = flows.flat_map(|(_, steps)| steps).filter(|step| step.operation() == operation);
+        !is_in_mix(operation) && steps.count() == 1
+    }
+
     /// Whether reads may go to other nodes than writes do.
     pub fn routes_reads_separately(&self) -> bool {
         self.read_from.is_some_and(|routing| routing != ReadRouting::Leader)
@@ -144,7 +157,7 @@ impl PlanFile {
     /// threshold `events.lost`; version 3 cleanup, data files, skewed keys, preloading, rolling
     /// faults, the threshold `outage`, and protocols of version 2; version 4 a number of requests;
     /// version 5 keys and rows per client, admin addresses, and protocols of version 4;
-    /// version 6 protocols of version 5.
+    /// version 6 later protocols.
     pub fn min_format_version(&self) -> u32 {
         let without_switches = if self.has_protocol_newer_than(FLOWS_VERSION)
             || self.threshold_metrics().any(|metric| metric == ThresholdMetric::Spread)
@@ -314,6 +327,20 @@ pub struct StageEntry {
 }
 
 impl LoadSection {
+    /// For URLs and the short form: ten seconds without think time or warm-up, and equal gaps at a
+    /// fixed rate, as in other tools.
+    pub fn for_urls(is_open: bool) -> LoadSection {
+        let load = LoadSection { warmup_s: 0.0, duration_s: 10.0, ..LoadSection::default() };
+        if is_open {
+            return LoadSection {
+                model: OPEN_MODEL.into(),
+                arrivals: Some("constant".into()),
+                ..load
+            };
+        }
+        LoadSection { think_ms: Some(0.0), think_jitter_ms: Some(0.0), ..load }
+    }
+
     /// Whether requests are due on a schedule, and not after earlier responses.
     pub fn is_open(&self) -> bool {
         self.model == OPEN_MODEL

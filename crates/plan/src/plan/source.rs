@@ -10,6 +10,8 @@ const MAX_YAML_HEAD_LINES: usize = 2_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WrittenKind {
     Plan,
+    /// A plan with `url` and `steps`.
+    ShortPlan,
     Experiment,
 }
 
@@ -40,6 +42,8 @@ pub fn detect_written_kind(head: &[u8]) -> Option<WrittenKind> {
         None
     } else if has_any(&["base"]) && has_any(&["arms", "variants", "design", "format"]) {
         Some(WrittenKind::Experiment)
+    } else if has_any(&["steps"]) && (has_settings || has_any(&["url", "nodes"])) {
+        Some(WrittenKind::ShortPlan)
     } else if has_any(&["cluster"]) || has_any(&["nodes", "load"]) && has_settings {
         Some(WrittenKind::Plan)
     } else {

@@ -8,6 +8,7 @@ use serde_json::{Map, Value, json};
 use super::duration::{parse_duration_to_millis, parse_duration_to_seconds, parse_rate_per_second};
 use super::fields::{OPEN_MODEL, PlanFieldKind, field_range, scalar_fields};
 use super::problem::ValidationProblem;
+use super::short_form::{Expansion, ShortForm, add_load_defaults};
 use crate::json::{self, JsonError};
 
 /// How a value is converted for the saved field.
@@ -276,6 +277,11 @@ impl<'t> WrittenFile<'t> {
 
     fn normalize_plan(&mut self, plan: &mut Value, prefix: &str) {
         self.remove_schema(plan);
+        let is_short = plan.get("steps").is_some();
+        if is_short && let Err(mut problem) = self.expand_short_form(plan, prefix) {
+            problem.field = join_path(prefix, &problem.field);
+            return self.problems.push(problem);
+        }
         let stages = plan.pointer("/load/stages").and_then(Value::as_array);
         let has_rate = stages
             .into_iter()
@@ -298,6 +304,48 @@ impl<'t> WrittenFile<'t> {
         if has_requests {
             self.add_implied_fields(load, "load.requests");
         }
+        if is_short {
+            add_load_defaults(load);
+        }
+    }
+
+    fn expand_short_form(
+        &mut self,
+        plan: &mut Value,
+        prefix: &str,
+    ) -> Result<(), ValidationProblem> {
+        if plan.get("cluster").is_some() {
+            return Err(ValidationProblem::new(
+                "steps",
+                "can't stand beside “cluster”: write “url” instead of it, or a flow in its protocol",
+            ));
+        }
+        if plan.get("url").is_none() {
+            return Err(ValidationProblem::new(
+                "steps",
+                "need a server: add a line such as “url: http://localhost:3000”",
+            ));
+        }
+        if plan.get("headers").is_some() {
+            return Err(ValidationProblem::new(
+                "headers",
+                "belong into a step. For all requests, use -H, or the long form",
+            ));
+        }
+        let short: ShortForm = json::from_value(plan).map_err(describe_json_error)?;
+        let Expansion { cluster, sources } = short.expand()?;
+        self.renamed.extend(
+            sources
+                .iter()
+                .map(|(saved, written)| (join_path(prefix, saved), join_path(prefix, written))),
+        );
+        self.is_changed = true;
+        if let Value::Object(fields) = plan {
+            fields.retain(|name, _| !ShortForm::FIELDS.contains(&name.as_str()));
+            fields.insert("cluster".into(), cluster);
+            fields.entry("load").or_insert(json!({}));
+        }
+        Ok(())
     }
 
     /// Programs may write a whole number as `10.0`.

@@ -1,9 +1,11 @@
 //! Writes a plan as a person would: in YAML, in the manual's words, and without defaults.
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::Plan;
+use super::file::PlanFile;
 use super::serialization::{parse_plan, to_plan_file};
+use super::short_form::ShortForm;
 use super::spellings::{Conversion, PLAN_SPELLINGS, Spelling, for_each_object};
 use crate::{json, yaml};
 
@@ -15,11 +17,31 @@ const MAX_SEARCHED_ITEMS: usize = 16;
 /// The text would not read back as the same plan.
 pub fn plan_to_yaml(plan: &Plan) -> Result<String, String> {
     let file = to_plan_file(plan);
-    let is_same = |json: &str| parse_plan(json).is_ok_and(|read| to_plan_file(&read) == file);
-    let mut root = serde_json::to_value(&file).map_err(|error| error.to_string())?;
+    write_yaml(json!(file), &file)
+}
+
+/// `None` unless the short form can send the same load. It has its own title and node names.
+pub fn plan_to_short_yaml(plan: &Plan) -> Option<String> {
+    let file = to_plan_file(plan);
+    let url = match &file.cluster.nodes[..] {
+        [only] => json!(only.url),
+        nodes => nodes.iter().map(|node| node.url.as_str()).collect(),
+    };
+    let short = ShortForm::from_protocol(url, file.cluster.custom.as_ref()?)?;
+    let mut fields = json!(short).as_object()?.clone();
+    fields
+        .extend(json!(file).as_object()?.clone().into_iter().filter(|(name, _)| name != "cluster"));
+    let expanded = parse_plan(&json::to_compact_string(&fields)).ok()?;
+    write_yaml(fields.into(), &to_plan_file(&expanded)).ok()
+}
+
+/// `root` is a spelling of `file`.
+fn write_yaml(mut root: Value, file: &PlanFile) -> Result<String, String> {
+    let is_same = |json: &str| parse_plan(json).is_ok_and(|read| to_plan_file(&read) == *file);
     use_written_names(&mut root);
     remove_defaults(&mut root, "", &|root| is_same(&json::to_compact_string(root)));
-    for node in root["cluster"].get_mut("nodes").and_then(Value::as_array_mut).into_iter().flatten()
+    for node in
+        root.pointer_mut("/cluster/nodes").and_then(Value::as_array_mut).into_iter().flatten()
     {
         if node.as_object().is_some_and(|node| node.len() == 1) {
             *node = node["url"].take();
@@ -63,7 +85,11 @@ fn remove_defaults(root: &mut Value, pointer: &str, is_same: &dyn Fn(&Value) -> 
             }
             _ => Vec::new(),
         };
-    for name in names {
+    let has_flows = root.pointer("/cluster/custom/flows").is_some();
+    // The steps have no defaults. Without its version, an older fwit would not ask for a newer one.
+    let is_kept =
+        |name: &String| pointer.is_empty() && name == "steps" || has_flows && name == "version";
+    for name in names.into_iter().filter(|name| !is_kept(name)) {
         let mut shorter = root.clone();
         let object = shorter.pointer_mut(pointer).and_then(Value::as_object_mut);
         if object.and_then(|object| object.shift_remove(&name)).is_some() && is_same(&shorter) {
@@ -124,7 +150,9 @@ fn block_lines(value: &Value, depth: usize) -> Vec<String> {
                     lines.push(format!("{}: {}", scalar_text(name), flow_text(value)));
                 } else {
                     lines.push(format!("{}:", scalar_text(name)));
-                    lines.extend(block_lines(value, depth + 1).into_iter().map(indented));
+                    // Even a short step has a line for each field, so that people can add one.
+                    let depth = if depth == 0 && name == "steps" { 0 } else { depth + 1 };
+                    lines.extend(block_lines(value, depth).into_iter().map(indented));
                 }
             }
         }

@@ -8,6 +8,7 @@ use super::encoding::{is_unsafe_path_segment, percent_decode};
 use super::file::{CaptureSpec, ValueEncoding, ValueExtractorSpec};
 use super::id_source::find_ids_of_items_with;
 use super::json_lookup::JsonPointer;
+use super::placeholder::ValueText;
 use super::request_verbs::is_literal_id;
 use super::response_rules::ResponseBody;
 use crate::json::{parse_keeping_digits, text_of_value};
@@ -29,7 +30,19 @@ pub struct CapturedValues {
     /// One key, or any number if the pointer has a step `*`.
     pub keys: Vec<String>,
     /// Names and values.
-    pub values: Vec<(String, String)>,
+    pub values: Vec<(String, ValueText)>,
+}
+
+/// The protocol's `typed_captures` and `decode_html`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct CaptureFormat {
+    pub keeps_types: bool,
+    pub decodes_html: bool,
+}
+
+/// Replaces character references, such as `&amp;` and `&#43;`.
+pub fn decode_html(text: &str) -> String {
+    html_escape::decode_html_entities(text).into()
 }
 
 /// The parts of a response that values are captured from.
@@ -38,35 +51,57 @@ pub(super) struct CaptureSource<'a> {
     headers: &'a [(String, String)],
     /// Of several values at a place, the one with this index is taken, modulo their number.
     pub choice: u64,
+    pub format: CaptureFormat,
 }
 
 impl<'a> CaptureSource<'a> {
     pub fn new(text: Option<&'a str>, headers: &'a [(String, String)]) -> CaptureSource<'a> {
-        CaptureSource { body: ResponseBody::new(0, text), headers, choice: 0 }
+        CaptureSource {
+            body: ResponseBody::new(0, text),
+            headers,
+            choice: 0,
+            format: CaptureFormat::default(),
+        }
     }
 
-    /// The value at a place. `purpose` names it in the error: `token`.
+    /// The text at a place, which must not be empty. `purpose` names it in the error: `token`.
     pub fn capture_value(&mut self, place: &CaptureSpec, purpose: &str) -> Result<String, String> {
+        let text = self.capture_any_value(place, purpose)?.text;
+        if text.is_empty() { Err(missing_value_message(place, purpose)) } else { Ok(text) }
+    }
+
+    pub fn capture_any_value(
+        &mut self,
+        place: &CaptureSpec,
+        purpose: &str,
+    ) -> Result<ValueText, String> {
         let all = self.find_all(place).unwrap_or_default();
         let index = self.choice.checked_rem(all.len() as u64).unwrap_or_default();
         let found = all.into_iter().nth(index as usize);
-        found.filter(|value| is_usable(value)).ok_or_else(|| missing_value_message(place, purpose))
+        check_length(found.ok_or_else(|| missing_value_message(place, purpose))?, purpose)
     }
 
     /// The value in the one item of a list that shows `uuid`, which is that of the value `name`.
     pub fn capture_from_item(
-        &self,
+        &mut self,
         place: &CaptureSpec,
         purpose: &str,
         name: &str,
         uuid: Option<&str>,
-    ) -> Result<String, String> {
+    ) -> Result<ValueText, String> {
         let body = self.body.text().unwrap_or_default();
         let mut values = find_ids_of_items_with(uuid.map(String::from).as_slice(), place, body)
             .into_iter()
             .flatten();
         match (values.next(), values.next()) {
-            (Some(value), None) if is_usable(&value) => Ok(value),
+            (Some(text), None) => {
+                let with_type =
+                    self.find_all(place).into_iter().flatten().find(|value| value.text == text);
+                check_length(
+                    with_type.unwrap_or_else(|| self.decode_if_html(&text).into()),
+                    purpose,
+                )
+            }
             (_, Some(_)) => {
                 Err(format!("several items show ${{{name}}}, so {purpose} is ambiguous"))
             }
@@ -91,7 +126,8 @@ impl<'a> CaptureSource<'a> {
                 "the list at {place} has more than 500,000 objects: request one page of it"
             ));
         }
-        let mut keys = self.find_all(place).ok_or_else(|| missing_value_message(place, "ID"))?;
+        let found = self.find_all(place).ok_or_else(|| missing_value_message(place, "ID"))?;
+        let mut keys = Vec::from_iter(found.into_iter().map(|value| value.text));
         if matches!(place, CaptureSpec::Header(name) if name.to_ascii_lowercase().ends_with("location"))
         {
             keys = keys.iter().map(|url| id_in_url(url, collections)).collect();
@@ -110,30 +146,38 @@ impl<'a> CaptureSource<'a> {
     }
 
     /// `None` if the place does not exist.
-    fn find_all(&mut self, place: &CaptureSpec) -> Option<Vec<String>> {
-        let pointer = match place {
-            CaptureSpec::Header(name) => {
-                let (_, value) =
-                    self.headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name))?;
-                return Some(vec![value.clone()]);
-            }
-            CaptureSpec::Regex(pattern) => {
-                return Some(vec![pattern.find(self.body.text()?)?.into()]);
-            }
-            CaptureSpec::Location(pattern) => {
-                let (_, url) =
-                    self.headers.iter().find(|(name, _)| name.eq_ignore_ascii_case(LOCATION))?;
-                return Some(vec![percent_decode(pattern.find(url)?)]);
-            }
-            CaptureSpec::Cookie(name) => {
-                // As scripts read it, for example for the header `X-XSRF-TOKEN`.
-                return Some(vec![percent_decode(find_cookie(self.headers, name)?)]);
-            }
+    fn find_all(&mut self, place: &CaptureSpec) -> Option<Vec<ValueText>> {
+        let text: String = match place {
+            CaptureSpec::Header(name) => self.header(name)?.into(),
+            CaptureSpec::Regex(pattern) => self.decode_if_html(pattern.find(self.body.text()?)?),
+            CaptureSpec::Location(pattern) => percent_decode(pattern.find(self.header(LOCATION)?)?),
+            // As scripts read it, for example for the header `X-XSRF-TOKEN`.
+            CaptureSpec::Cookie(name) => percent_decode(find_cookie(self.headers, name)?),
             CaptureSpec::Pointer(pointer) if pointer.is_empty() => {
-                return Some(vec![self.body.text()?.trim().trim_matches('"').into()]);
+                let is_json = self.format.keeps_types
+                    && self.body.json().is_some_and(|json| !json.is_string());
+                return Some(vec![ValueText {
+                    text: self.body.text()?.trim().trim_matches('"').into(),
+                    is_json,
+                }]);
             }
-            CaptureSpec::Pointer(pointer) => pointer,
+            CaptureSpec::Pointer(pointer) => return self.find_in_json(pointer),
         };
+        Some(vec![text.into()])
+    }
+
+    fn header(&self, name: &str) -> Option<&str> {
+        let (_, value) = self.headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name))?;
+        Some(value)
+    }
+
+    fn decode_if_html(&self, text: &str) -> String {
+        let is_html = self.header("Content-Type").is_some_and(|kind| kind.contains("html"))
+            || self.body.text().is_some_and(|body| body.trim_start().starts_with('<'));
+        if self.format.decodes_html && is_html { decode_html(text) } else { text.into() }
+    }
+
+    fn find_in_json(&mut self, pointer: &str) -> Option<Vec<ValueText>> {
         let text = self.body.text()?;
         let steps = JsonPointer::parse(pointer).ok()?;
         let json = self.body.json()?;
@@ -145,20 +189,28 @@ impl<'a> CaptureSource<'a> {
         if let Some(exact) = &exact {
             values = steps.find_all(exact);
         }
-        let found =
-            Vec::from_iter(values.into_iter().map(|value| text_of_value(value).0.into_owned()));
+        let found = Vec::from_iter(values.into_iter().map(text_of_value).map(|(text, is_json)| {
+            ValueText { text: text.into(), is_json: is_json && self.format.keeps_types }
+        }));
         let list = pointer.split_once("/*").and_then(|(list, _)| json.pointer(list)?.as_array());
         (!found.is_empty() || list.is_some_and(Vec::is_empty)).then_some(found)
     }
 }
 
-fn is_usable(value: &str) -> bool {
-    !is_unsafe_path_segment(value) && value.len() <= MAX_VALUE_BYTES
+fn check_length(value: ValueText, purpose: &str) -> Result<ValueText, String> {
+    if value.text.len() > MAX_VALUE_BYTES {
+        return Err(format!(
+            "{purpose} is longer than {} KiB, the limit of a captured value",
+            MAX_VALUE_BYTES / 1024
+        ));
+    }
+    Ok(value)
 }
 
-/// The value of the first cookie of this name that the headers set.
+/// The value of the last cookie of this name that the headers set.
 fn find_cookie<'a>(headers: &'a [(String, String)], name: &str) -> Option<&'a str> {
-    let mut cookies = headers.iter().filter(|(header, _)| header.eq_ignore_ascii_case(SET_COOKIE));
+    let mut cookies =
+        headers.iter().rev().filter(|(header, _)| header.eq_ignore_ascii_case(SET_COOKIE));
     cookies.find_map(|(_, cookie)| {
         let (found, value) = cookie.split(';').next()?.split_once('=')?;
         let value = value.trim().trim_matches('"');

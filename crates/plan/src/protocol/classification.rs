@@ -13,7 +13,13 @@ impl Protocol {
     pub fn needs_body_text(&self, operation: &Operation, status: u16) -> bool {
         let checks_markup =
             (200..300).contains(&status) && self.forbids_html_or_xml_response(operation);
-        status >= 400 || checks_markup || operation.statuses_needing_body.contains(status)
+        status >= 400
+            || checks_markup
+            || operation
+                .expectation
+                .as_ref()
+                .is_some_and(|expected| expected.needs_body_text(status))
+            || operation.statuses_needing_body.contains(status)
     }
 
     /// Classifies a response: by the operation's rules, then by the protocol's, then by the

@@ -2,6 +2,7 @@
 
 use super::file::{CaptureSpec, ProtocolFile};
 use super::login::Login;
+use super::login_stage::LoginStage;
 use super::operation::Operation;
 use super::record_access::RecordAccess;
 use super::teardown::{TeardownStep, count_capturing_steps, is_chosen_by_user, is_write, uses};
@@ -24,7 +25,19 @@ impl ClientSteps {
         file: &ProtocolFile,
         login: Option<&Login>,
     ) -> ClientSteps {
-        setup.iter_mut().chain(&mut teardown).for_each(|step| step.is_client_step = true);
+        let steps_before_login =
+            login.map_or(0, |login| count_steps_before_login(&setup, file, login));
+        let teardown_requests =
+            Vec::from_iter(file.client_teardown.iter().map(|step| &step.request));
+        let stages = [
+            LoginStage::list_for_client_setup(file, steps_before_login),
+            LoginStage::list(file, &teardown_requests),
+        ]
+        .concat();
+        for (step, stage) in setup.iter_mut().chain(&mut teardown).zip(stages) {
+            step.is_client_step = true;
+            step.login_stage = stage;
+        }
         let teardown =
             teardown.into_iter().zip(&file.client_teardown).map(|(mut operation, spec)| {
                 operation.access =
@@ -33,8 +46,7 @@ impl ClientSteps {
             });
         ClientSteps {
             teardown: teardown.collect(),
-            steps_before_login: login
-                .map_or(0, |login| count_steps_before_login(&setup, file, login)),
+            steps_before_login,
             session_values: login
                 .map(|login| list_session_values(&setup, login))
                 .unwrap_or_default(),

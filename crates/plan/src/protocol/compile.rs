@@ -10,17 +10,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use self::cleanup::{NamedPools, assign_create_traits};
 use super::Protocol;
-use super::capture::ValueExtractor;
+use super::capture::{CaptureFormat, ValueExtractor};
 use super::client_steps::ClientSteps;
-use super::features::{DYNAMIC_VALUES_VERSION, required_version};
+use super::expectation::Expectation;
+use super::features::{DYNAMIC_VALUES_VERSION, required_version, uses_node_placeholder};
 use super::file::{
-    BLOBS_POOL, BodyConditionSpec, CaptureSpec, FlowStepSpec, KeySelectionSpec, MAX_TITLE_CHARS,
-    NO_POOL, OperationSpec, PROTOCOL_FORMAT_VERSION, ProtocolFile, ResponseRuleSpec, StepAddress,
-    StepSpec, protocol_format_name,
+    BLOBS_POOL, BodyConditionSpec, CaptureSpec, ExpectationSpec, FlowStepSpec, KeySelectionSpec,
+    MAX_TITLE_CHARS, NO_POOL, OperationSpec, PROTOCOL_FORMAT_VERSION, ProtocolFile,
+    ResponseRuleSpec, StepAddress, StepSpec, protocol_format_name,
 };
 use super::headers::header_problems;
 use super::http_method::HttpMethod;
 use super::json_lookup::JsonPointer;
+use super::login_stage::{LoginStage, list_passwords};
 use super::operation::{CleanupRule, CreateTraits, KeyPool, KeySelection, Operation};
 use super::operation_kind::OperationKind;
 use super::placeholder::{
@@ -29,6 +31,7 @@ use super::placeholder::{
 };
 use super::provenance::FlowRecords;
 use super::record_access::RecordAccess;
+use super::record_target::list_id_names;
 use super::request::HeaderSets;
 use super::response_rules::{BodyCondition, HttpStatusSet, ResponseRule};
 use super::setup_values::SetupValues;
@@ -43,6 +46,8 @@ const MAX_STEPS: usize = 255;
 
 /// Maximum number of rules in one list.
 const MAX_RULES: usize = 64;
+/// Maximum number of captures and values of `set` in a protocol.
+const MAX_NAMED_VALUES: usize = 5_000;
 
 /// Compiles a protocol from its JSON text.
 ///
@@ -60,6 +65,14 @@ pub fn parse_protocol(name: &str, json: &str) -> Result<Protocol, Vec<(String, S
 /// # Errors
 /// All problems, each as a field path and a message.
 pub fn compile_protocol(name: &str, file: ProtocolFile) -> Result<Protocol, Vec<(String, String)>> {
+    let captures: usize = file.all_as_operations().map(|spec| spec.capture.len()).sum();
+    let count =
+        captures + file.flows.values().flatten().flat_map(FlowStepSpec::fixed_values).count();
+    if count > MAX_NAMED_VALUES {
+        let message =
+            format!("{count} values in “capture” and “set” are too many: up to {MAX_NAMED_VALUES}");
+        return Err(vec![("operations".into(), message)]);
+    }
     let version = required_version(name, &file);
     let mut compiler = ProtocolCompiler::new(&file, version);
     compiler.check_format_and_title(&file);
@@ -88,6 +101,9 @@ pub(super) struct ProtocolCompiler {
     browser_problems: Vec<(String, String)>,
     version: u32,
     keeps_cookies: bool,
+    capture_format: CaptureFormat,
+    id_names: BTreeSet<String>,
+    has_node_placeholder: bool,
     /// It differs from that of a status request only during [`ProtocolCompiler::with_context`].
     context: RequestContext,
     header_sets: HeaderSets,
@@ -106,6 +122,12 @@ impl ProtocolCompiler {
             browser_problems: Vec::new(),
             version,
             keeps_cookies: file.cookies,
+            capture_format: CaptureFormat {
+                keeps_types: file.typed_captures,
+                decodes_html: file.decode_html,
+            },
+            id_names: list_id_names(file),
+            has_node_placeholder: uses_node_placeholder(file),
             context: RequestContext {
                 shared_headers: file.headers.clone(),
                 ..RequestContext::default()
@@ -500,7 +522,13 @@ impl ProtocolCompiler {
         rules.extend_from_slice(shared_rules);
         let captures: Vec<&CaptureSpec> =
             spec.key_from.iter().chain(spec.capture.values()).collect();
-        let tested_headers = Vec::from_iter(rules.iter().filter_map(ResponseRule::tested_header));
+        let expectation = spec
+            .expect
+            .as_ref()
+            .and_then(|expect| self.compile_expectation(&format!("{field_path}.expect"), expect));
+        let mut tested_headers =
+            Vec::from_iter(rules.iter().filter_map(ResponseRule::tested_header));
+        tested_headers.extend(expectation.as_ref().and_then(Expectation::tested_header));
         let places = Vec::from_iter(captures.iter().copied().chain(&tested_headers));
         let request = self.with_context(self.operation_context(spec), |compiler| {
             compiler.compile_capturing_request(
@@ -546,6 +574,16 @@ impl ProtocolCompiler {
             is_sent_to_admin: false,
             pass_names: Vec::new(),
             picks_at_random: false,
+            expectation,
+            sends_password: !list_passwords(&spec.request).is_empty(),
+            login_stage: LoginStage::default(),
+            capture_format: self.capture_format,
+            id_names: spec
+                .capture
+                .keys()
+                .filter(|name| *name == CLIENT_KEY_NAME || self.id_names.contains(*name))
+                .cloned()
+                .collect(),
             row_files: request.files_in_head(),
             key_from: spec.key_from.clone(),
             captures: self.needed_captures(spec),
@@ -556,6 +594,17 @@ impl ProtocolCompiler {
             value,
             version,
         })
+    }
+
+    fn compile_expectation(
+        &mut self,
+        field_path: &str,
+        spec: &ExpectationSpec,
+    ) -> Option<Expectation> {
+        for problem in spec.condition.header.iter().flat_map(|name| header_problems(name, "")) {
+            self.add_problem(field_path, problem);
+        }
+        self.ok_or_report(field_path, Expectation::compile(spec))
     }
 
     fn needed_captures(&self, spec: &OperationSpec) -> BTreeMap<String, CaptureSpec> {

@@ -339,3 +339,14 @@ fn replace_credentials_by_placeholders(request: &mut RequestSpec) -> Vec<String>
     });
     emptied
 }
+
+/// Final path segments of endpoints that read with POST, because the request has a body. Those that
+/// begin with `_` are Elasticsearch's, and accept GET as well.
+pub const SEARCH_ENDPOINTS: [&str; 9] =
+    ["_count", "_mget", "_msearch", "_search", "count", "find", "query", "range", "search"];
+
+/// The kind of a request that states none.
+pub fn is_read(method: HttpMethod, path: &str) -> bool {
+    let endpoint = without_query(path).rsplit('/').next().unwrap_or_default();
+    !method.has_body() || method == HttpMethod::Post && SEARCH_ENDPOINTS.contains(&endpoint)
+}

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::encoding::PlaceholderEncoding;
-use super::file::{CaptureSpec, ProtocolFile, RequestSpec};
+use super::file::{CaptureSpec, FlowStepSpec, ProtocolFile, RequestSpec};
+use super::headers::path_on_node;
 use super::http_method::HttpMethod;
 use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
 use super::template::parse_repetition;
@@ -27,6 +28,8 @@ pub enum ProtocolFeature {
     RepeatedItems,
     HeaderPlaceholders,
     MultipartBody,
+    Expectations,
+    ShortUniqueValues,
 }
 
 impl ProtocolFeature {
@@ -44,6 +47,8 @@ impl ProtocolFeature {
             ProtocolFeature::RepeatedItems => "repeated items ($repeat)",
             ProtocolFeature::HeaderPlaceholders => "placeholders in headers",
             ProtocolFeature::MultipartBody => "multipart bodies",
+            ProtocolFeature::Expectations => "expectations",
+            ProtocolFeature::ShortUniqueValues => "the placeholder unique",
         }
     }
 }
@@ -60,6 +65,8 @@ impl Protocol {
                 !self.file.client_setup.is_empty() || !self.file.client_teardown.is_empty(),
             ),
             (ProtocolFeature::Cookies, self.file.cookies),
+            (ProtocolFeature::Expectations, has_expectations(&self.file)),
+            (ProtocolFeature::ShortUniqueValues, has_short_unique_value(&self.file)),
             (ProtocolFeature::Flows, has_flows(&self.file)),
             (ProtocolFeature::HeaderOrSizeRules, tests_header_or_size(&self.file)),
             (
@@ -73,7 +80,9 @@ impl Protocol {
             ),
             (
                 ProtocolFeature::HeaderPlaceholders,
-                requests().any(|request| !request.header_templates.is_empty()),
+                requests().any(|request| {
+                    !request.header_templates.is_empty() || !request.paths_on_node.is_empty()
+                }),
             ),
             (
                 ProtocolFeature::MultipartBody,
@@ -86,8 +95,11 @@ impl Protocol {
     pub(crate) fn data_file_uses(&self) -> Vec<DataFileUse<'_>> {
         let mut uses = Vec::new();
         for (name, request) in self.dynamic_requests() {
-            let headers =
-                request.header_templates.iter().map(|(_, template)| ("a header", template));
+            let headers = request
+                .header_templates
+                .iter()
+                .chain(&request.paths_on_node)
+                .map(|(_, template)| ("a header", template));
             for (part, template) in
                 headers.chain([("the path", &request.path), ("the body", &request.body)])
             {
@@ -163,11 +175,16 @@ pub(crate) const FLOWS_VERSION: u32 = 4;
 
 /// The first version with `changes_listed_records` in a teardown, `enabled` and `find_by`.
 pub(crate) const RECORD_SAFETY_VERSION: u32 = 5;
+/// The first version with `expect`, and with what the short form of a plan needs.
+const EXPECTATIONS_VERSION: u32 = 6;
 /// Version 1 allows this many operations.
 const MAX_VERSION_1_OPERATIONS: usize = 64;
 
 /// The file's version, raised to the one that its features need.
 pub fn required_version(name: &str, file: &ProtocolFile) -> u32 {
+    if needs_version_6(file) {
+        return file.version.max(EXPECTATIONS_VERSION);
+    }
     if needs_version_5(file) {
         return file.version.max(RECORD_SAFETY_VERSION);
     }
@@ -226,6 +243,41 @@ fn needs_version_5(file: &ProtocolFile) -> bool {
     file.steps().any(|step| step.changes_listed_records)
         || file.operations.iter().any(|spec| !spec.find_by.is_empty())
         || file.flows.values().flatten().any(|step| !step.is_enabled() || step.reason().is_some())
+}
+
+fn needs_version_6(file: &ProtocolFile) -> bool {
+    let mut think_times =
+        file.flows.values().flatten().filter_map(|step| step.options()?.think.as_ref()?.as_str());
+    file.cookies_per_pass
+        || file.typed_captures
+        || file.decode_html
+        || has_expectations(file)
+        || has_short_unique_value(file)
+        || uses_node_placeholder(file)
+        || think_times.any(|text| text.contains(".."))
+}
+
+fn has_expectations(file: &ProtocolFile) -> bool {
+    file.operations.iter().any(|spec| spec.expect.is_some())
+        || file.steps().any(|step| step.expect.is_some())
+}
+
+fn has_short_unique_value(file: &ProtocolFile) -> bool {
+    placeholder_names(&crate::json::to_compact_string(file)).any(|name| name.starts_with("unique("))
+}
+
+/// A value of the protocol's own with the name `node` takes precedence.
+pub(super) fn uses_node_placeholder(file: &ProtocolFile) -> bool {
+    let requests = file.requests().chain(file.login.iter().map(|login| &login.request));
+    let mut headers = requests.flat_map(|request| &request.headers).chain(&file.headers);
+    headers.any(|(name, value)| path_on_node(name, value).is_some())
+        && !file.all_as_operations().any(|spec| spec.capture.contains_key("node"))
+        && !file
+            .flows
+            .values()
+            .flatten()
+            .flat_map(FlowStepSpec::fixed_values)
+            .any(|(name, _)| name == "node")
 }
 
 fn is_dynamic_body(body: &Value) -> bool {

@@ -2,6 +2,7 @@
 
 mod cluster;
 mod responses;
+mod written_request;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -19,12 +20,14 @@ pub use self::cluster::{
     StreamResumeSpec,
 };
 pub use self::responses::{
-    BodyConditionSpec, CaptureSpec, ResponseRuleSpec, ValueEncoding, ValueExtractorSpec,
+    BodyConditionSpec, CaptureSpec, ExpectationSpec, ResponseRuleSpec, ValueEncoding,
+    ValueExtractorSpec,
 };
+pub(crate) use self::written_request::{FORM_CONTENT_TYPE, WrittenRequest, decode_form};
 pub use super::capture_pattern::CapturePattern;
 
 /// The newest version of the format.
-pub(super) const PROTOCOL_FORMAT_VERSION: u32 = 5;
+pub(super) const PROTOCOL_FORMAT_VERSION: u32 = 6;
 /// The version of new protocols. They need a later one only if they use its fields.
 pub(crate) const BASE_PROTOCOL_VERSION: u32 = 3;
 pub(super) const MAX_TITLE_CHARS: usize = 60;
@@ -69,6 +72,15 @@ pub struct ProtocolFile {
     /// Each client has a cookie jar of its own.
     #[serde(default, skip_serializing_if = "is_false")]
     pub cookies: bool,
+    /// Each pass of a flow starts without cookies, unless a login or a setup has set some.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub cookies_per_pass: bool,
+    /// A captured JSON value keeps its type where it is a whole value of a JSON body.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub typed_captures: bool,
+    /// Character references in values that a regex captures from HTML are decoded.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub decode_html: bool,
     /// Requests that each client sends once before the load.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub client_setup: Vec<StepSpec>,
@@ -128,6 +140,17 @@ pub struct AuthSpec {
     pub sigv4: bool,
 }
 
+impl AuthSpec {
+    pub fn bearer() -> AuthSpec {
+        AuthSpec {
+            header: default_auth_header(),
+            prefix: "Bearer ".into(),
+            basic: false,
+            sigv4: false,
+        }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
@@ -143,6 +166,9 @@ pub struct OperationSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[serde(rename = "answers")]
     pub response_rules: Vec<ResponseRuleSpec>,
+    /// Any other response is an error.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expect: Option<ExpectationSpec>,
     /// Where a successful response has the value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<ValueExtractorSpec>,
@@ -199,6 +225,7 @@ impl OperationSpec {
             pool: pool.into(),
             request,
             response_rules: Vec::new(),
+            expect: None,
             value: None,
             linearizable: false,
             version_at: None,
@@ -276,6 +303,9 @@ pub struct StepSpec {
     pub request: RequestSpec,
     #[serde(default, rename = "answers", skip_serializing_if = "Vec::is_empty")]
     pub response_rules: Vec<ResponseRuleSpec>,
+    /// Any other response is an error.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expect: Option<ExpectationSpec>,
     /// Values of the response that all later requests may use.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub capture: BTreeMap<String, CaptureSpec>,
@@ -289,6 +319,7 @@ impl StepSpec {
     pub fn new(request: RequestSpec) -> StepSpec {
         StepSpec {
             at: None,
+            expect: None,
             request,
             response_rules: Vec::new(),
             capture: BTreeMap::new(),
@@ -301,6 +332,7 @@ impl StepSpec {
         let kind = if is_read { OperationKind::Read } else { OperationKind::Write };
         OperationSpec {
             response_rules: self.response_rules.clone(),
+            expect: self.expect.clone(),
             capture: self.capture.clone(),
             changes_listed_records: self.changes_listed_records,
             ..OperationSpec::new(
@@ -352,7 +384,7 @@ pub enum KeySelectionSpec {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
+#[serde(try_from = "WrittenRequest")]
 pub struct RequestSpec {
     pub method: HttpMethod,
     /// Path and query.
@@ -420,6 +452,9 @@ impl ProtocolFile {
             setup: Vec::new(),
             teardown: Vec::new(),
             cookies: false,
+            cookies_per_pass: false,
+            typed_captures: false,
+            decode_html: false,
             client_setup: Vec::new(),
             client_teardown: Vec::new(),
             spare_parameter: None,
@@ -434,6 +469,13 @@ impl ProtocolFile {
             vitals: None,
             faults: Vec::new(),
         }
+    }
+
+    /// Switches on what the short form and imported flows have. No version implies it, so that editing
+    /// a plan does not change what it sends.
+    #[must_use]
+    pub fn with_flow_defaults(self) -> ProtocolFile {
+        ProtocolFile { cookies_per_pass: true, typed_captures: true, decode_html: true, ..self }
     }
 
     pub fn find_operation(&self, name: &str) -> Option<&OperationSpec> {
@@ -458,6 +500,11 @@ impl ProtocolFile {
         [&self.setup, &self.client_setup, &self.client_teardown, &self.teardown]
             .into_iter()
             .flatten()
+    }
+
+    /// The operations, then the requests of setups and teardowns.
+    pub(super) fn all_as_operations(&self) -> impl Iterator<Item = OperationSpec> {
+        self.operations.iter().cloned().chain(self.steps().map(StepSpec::to_operation))
     }
 
     /// The requests of all operations, setups and teardowns.
@@ -516,7 +563,7 @@ pub struct FlowStepOptions {
     /// The name of the operation.
     #[serde(rename = "do")]
     pub operation: String,
-    /// The pause after its response, such as `2s`. By default, the plan's think time.
+    /// The pause after its response, such as `2s` or `1s..3s`. By default, the plan's think time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub think: Option<Value>,
     /// Values that are generated once, for this step and the later ones: `{"title": "a-${uuid}"}`.
@@ -568,7 +615,7 @@ impl FlowStepSpec {
         }
     }
 
-    pub(super) fn to_options(&self) -> FlowStepOptions {
+    pub(crate) fn to_options(&self) -> FlowStepOptions {
         self.options().cloned().unwrap_or_else(|| FlowStepOptions::new(self.operation().into()))
     }
 

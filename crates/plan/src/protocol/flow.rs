@@ -2,7 +2,8 @@
 
 use fwit_quantities::units::Micros;
 
-use super::placeholder::DynamicValues;
+use super::login_stage::LoginStage;
+use super::placeholder::{DynamicValues, ValueText};
 use super::provenance::StepRecords;
 use super::template::{TemplateValues, TextTemplate};
 
@@ -20,18 +21,33 @@ pub struct FlowStep {
     /// The index of its operation.
     pub op: usize,
     /// The pause after it, if that is not the plan's.
-    pub think: Option<Micros>,
+    pub think: Option<ThinkTime>,
+    pub login_stage: LoginStage,
     pub records: StepRecords,
     pub(super) fixed_values: Vec<(String, TextTemplate)>,
 }
 
 impl FlowStep {
     /// The values of `set`, with their names.
-    pub fn generate_values(&self, dynamic: &dyn DynamicValues) -> Vec<(String, String)> {
+    pub fn generate_values(&self, dynamic: &dyn DynamicValues) -> Vec<(String, ValueText)> {
         let values = TemplateValues { dynamic: Some(dynamic), ..TemplateValues::default() };
         let render = |(name, template): &(String, TextTemplate)| {
-            (name.clone(), template.render(&values).into_owned())
+            (name.clone(), template.render(&values).into_owned().into())
         };
         self.fixed_values.iter().map(render).collect()
+    }
+}
+
+/// A pause of `min`, plus a uniform random part of `jitter`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ThinkTime {
+    pub min: Micros,
+    pub jitter: Micros,
+}
+
+impl ThinkTime {
+    /// `share` is from 0 to 1.
+    pub fn at(self, share: f64) -> Micros {
+        self.min + Micros((share * self.jitter.0 as f64) as u64)
     }
 }

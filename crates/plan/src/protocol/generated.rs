@@ -8,6 +8,9 @@ const MIN_UNIQUE_TEXT_CHARS: i64 = 12;
 const UUID_CHARS: u64 = 36;
 const TEXT_ALPHABET: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
+/// 64 random bits fill the longest one.
+const UNIQUE_CHARS: std::ops::RangeInclusive<usize> = 10..=12;
+const UNIQUE_RADIX: u32 = 36;
 /// Maximum length of a generated text.
 const MAX_TEXT_CHARS: i64 = 16 * 1024 * 1024;
 /// Maximum offset of a time: 1,000 years, in milliseconds.
@@ -20,6 +23,10 @@ const MAX_DECIMALS: usize = 17;
 pub enum GeneratedValue {
     /// A random UUID of version 4.
     Uuid,
+    /// Lower-case letters and digits. Like a UUID, it differs between runs with the same seed.
+    Unique {
+        chars: usize,
+    },
     Integer {
         min: i64,
         max: i64,
@@ -53,8 +60,14 @@ impl GeneratedValue {
     pub fn is_unique(&self) -> bool {
         matches!(
             self,
-            GeneratedValue::Uuid | GeneratedValue::Text { min_chars: MIN_UNIQUE_TEXT_CHARS.., .. }
+            GeneratedValue::Uuid
+                | GeneratedValue::Unique { .. }
+                | GeneratedValue::Text { min_chars: MIN_UNIQUE_TEXT_CHARS.., .. }
         )
+    }
+
+    pub fn is_new_in_each_run(&self) -> bool {
+        matches!(self, GeneratedValue::Uuid | GeneratedValue::Unique { .. })
     }
 
     /// Whether JSON has it as a number.
@@ -94,6 +107,14 @@ impl GeneratedValue {
                 let mut text = format!("{high:016x}{low:016x}");
                 [20, 16, 12, 8].into_iter().for_each(|at| text.insert(at, '-'));
                 text
+            }
+            GeneratedValue::Unique { chars } => {
+                let radix = u64::from(UNIQUE_RADIX);
+                let rests = std::iter::successors(Some(random_bits()), |rest| Some(rest / radix));
+                rests
+                    .take(*chars)
+                    .filter_map(|rest| char::from_digit((rest % radix) as u32, UNIQUE_RADIX))
+                    .collect()
             }
             GeneratedValue::Integer { min, max } => between(*min, *max).to_string(),
             GeneratedValue::Float { min, max, decimals } => {
@@ -141,6 +162,14 @@ impl GeneratedValue {
         };
         let (parsed, usage) = match name.trim() {
             "uuid" => (arguments.is_empty().then_some(GeneratedValue::Uuid), "${uuid}"),
+            // Without parentheses, it may be the name of a captured value.
+            "unique" if call.is_some() => {
+                let chars = list.trim().parse().ok().filter(|chars| UNIQUE_CHARS.contains(chars));
+                (
+                    chars.map(|chars| GeneratedValue::Unique { chars }),
+                    "a length from 10 to 12: ${unique(10)}",
+                )
+            }
             "int" => (parse_integer(&arguments), "the lowest and the highest value: ${int(1,100)}"),
             "float" => (
                 parse_float(&arguments),

@@ -56,6 +56,15 @@ pub fn header_problems(name: &str, value: &str) -> Vec<String> {
     problems
 }
 
+/// At the start of `Origin` or `Referer`, it stands for the origin of the node that gets the request.
+pub const NODE_PLACEHOLDER: &str = "${node}";
+
+/// What follows [`NODE_PLACEHOLDER`] in such a header. A browser sends its own header instead.
+pub(super) fn path_on_node<'a>(name: &str, value: &'a str) -> Option<&'a str> {
+    let names_page = ["origin", "referer"].iter().any(|known| name.eq_ignore_ascii_case(known));
+    value.strip_prefix(NODE_PLACEHOLDER).filter(|_| names_page)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::capture::{CaptureSource, CapturedValues, ValueExtractor};
-use super::encoding::PlaceholderEncoding;
+use super::capture::{CaptureFormat, CaptureSource, CapturedValues, ValueExtractor};
+use super::encoding::{PlaceholderEncoding, is_unsafe_path_segment};
+use super::expectation::Expectation;
 use super::file::CaptureSpec;
 use super::generated::GeneratedValue;
 use super::http_method::HttpMethod;
+use super::login_stage::LoginStage;
 use super::operation_kind::OperationKind;
 use super::placeholder::{DynamicValues, Placeholder, RUN_PLACEHOLDER, TemplateVariable};
 use super::record_access::RecordAccess;
@@ -73,6 +75,13 @@ pub struct Operation {
     pub pass_names: Vec<String>,
     /// Whether a capture with `*` takes a random item, instead of the first.
     pub picks_at_random: bool,
+    pub expectation: Option<Expectation>,
+    pub sends_password: bool,
+    /// A step of a flow has its own.
+    pub login_stage: LoginStage,
+    pub(super) capture_format: CaptureFormat,
+    /// The captures that select a record. If one is empty, a request may reach all records.
+    pub(super) id_names: Vec<String>,
     pub(super) request: RequestTemplate,
     pub(super) rules: Vec<ResponseRule>,
     /// Statuses whose responses can only be classified with their body text.
@@ -196,6 +205,10 @@ impl Operation {
         })
     }
 
+    pub fn expects_status(&self, status: u16) -> bool {
+        self.expectation.as_ref().is_some_and(|expected| expected.names_status(status))
+    }
+
     pub fn captures_cookie(&self) -> bool {
         self.key_from
             .iter()
@@ -231,6 +244,7 @@ impl Operation {
         uuid_in: impl Fn(&str) -> Option<String>,
     ) -> Result<CapturedValues, String> {
         let mut response = CaptureSource::new(text, headers);
+        response.format = self.capture_format;
         // One number for all captures, so that they are of the same item.
         response.choice = if self.picks_at_random { random() } else { 0 };
         let keys = self
@@ -244,8 +258,13 @@ impl Operation {
                 Some(value) => {
                     response.capture_from_item(place, &purpose, value, uuid_in(value).as_deref())?
                 }
-                None => response.capture_value(place, &purpose)?,
+                None => response.capture_any_value(place, &purpose)?,
             };
+            if is_unsafe_path_segment(&value.text) && self.id_names.contains(name) {
+                return Err(format!(
+                    "{purpose} is empty or has only dots, but a request needs it as an ID"
+                ));
+            }
             Ok((name.clone(), value))
         });
         Ok(CapturedValues {
@@ -268,6 +287,7 @@ impl Operation {
         self.named_pool().is_some()
             || !self.captures.is_empty()
             || !self.request.header_templates.is_empty()
+            || !self.request.paths_on_node.is_empty()
             || self.request.body.has_repetition()
             || self
                 .request

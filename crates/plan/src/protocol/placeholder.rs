@@ -79,9 +79,23 @@ pub trait DynamicValues: Debug {
     /// All cells of one file come from the same row.
     fn cell(&self, file: &str, column: &str) -> Option<DataCell<'_>>;
     fn file_content(&self, file: &str) -> Option<&Arc<[u8]>>;
-    fn named_value(&self, name: &str) -> Option<String>;
+    fn named_value(&self, name: &str) -> Option<ValueText>;
     /// Calls `render` for one item of a repetition, which has rows of its own.
     fn with_new_rows(&self, render: &mut dyn FnMut());
+}
+
+/// The value of a [`Placeholder::Named`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ValueText {
+    pub text: String,
+    /// Whether the text is JSON, such as a number or a list, which a JSON body has without quotes.
+    pub is_json: bool,
+}
+
+impl From<String> for ValueText {
+    fn from(text: String) -> ValueText {
+        ValueText { text, is_json: false }
+    }
 }
 
 impl Placeholder {
@@ -103,7 +117,7 @@ impl Placeholder {
                 let names: String = scope.names.iter().map(|name| format!("{name}, ")).collect();
                 Err(format!(
                     "“{text}” is not known. Placeholders here are key, value, version, {names}uuid, \
-                     int(1,9), float(0,1), choice(a,b), text(20), now, FILE.COLUMN and file(FILE). A \
+                     int(1,9), float(0,1), choice(a,b), text(20), unique(10), now, FILE.COLUMN and file(FILE). A \
                      captured value must come from a step of a flow, or from every operation that fills this pool. Write \
                      ${{$}} for a plain $"
                 ))

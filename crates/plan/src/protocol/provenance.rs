@@ -16,7 +16,9 @@ use super::record_access::{SetupId, list_setup_captures};
 use super::record_target::RecordTarget;
 use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_overwrite, is_plain_delete};
 use super::step_state::StepState;
-use super::template_text::{mentions_exactly, placeholder_names, replace_placeholders};
+use super::template_text::{
+    mentions_exactly, mentions_new_value, placeholder_names, replace_placeholders,
+};
 use crate::json::{parse_json, to_compact_string};
 
 /// Begins the name of a pool that a flow implies. The name of the write follows.
@@ -415,7 +417,7 @@ impl<'a> KnownValues<'a> {
                 if is_write && !is_plain_delete(spec) {
                     writer.get_or_insert(op);
                 }
-                sends_written_uuid |= writer.is_some() && mentions_exactly(template, "uuid");
+                sends_written_uuid |= writer.is_some() && mentions_new_value(template);
             }
         }
         for (name, place) in &spec.capture {

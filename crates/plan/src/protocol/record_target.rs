@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::file::{CaptureSpec, OperationSpec, ProtocolFile, RequestSpec};
+use super::headers::path_on_node;
 use super::path_parts::{query_of, strip_query};
 use super::placeholder::{RUN_PLACEHOLDER, is_identifier, is_reserved_name};
 use super::request_fields::{RequestField, list_fields};
@@ -112,7 +113,9 @@ impl RecordTarget {
         file: &ProtocolFile,
         known: &[(&str, Option<&CaptureSpec>)],
     ) -> RecordTarget {
-        let request = &spec.request;
+        let mut request = spec.request.clone();
+        request.headers.retain(|name, value| path_on_node(name, value).is_none());
+        let request = &request;
         let path = strip_query(&request.path);
         let is_known = |name: &&str| *name == "key" || known.iter().any(|(other, _)| other == name);
         let in_path = Vec::from_iter(placeholder_names(path).filter(is_known).map(String::from));
@@ -205,4 +208,25 @@ impl RecordTarget {
             self.elsewhere.iter().filter(|(_, role)| is_changed(*role)).map(|(name, _)| name);
         self.in_path.last().filter(|name| *name != "key").into_iter().chain(others).collect()
     }
+}
+
+/// The named values that are in a path, or by which a request changes a record.
+pub(super) fn list_id_names(file: &ProtocolFile) -> BTreeSet<String> {
+    let mut names = BTreeSet::new();
+    for spec in file.all_as_operations() {
+        let text = to_compact_string(&spec.request);
+        let sent = Vec::from_iter(
+            BTreeSet::from_iter(placeholder_names(&text)).into_iter().map(|name| (name, None)),
+        );
+        let target = RecordTarget::new(&spec, file, &sent);
+        names.extend(
+            target
+                .changed_ids(RequestEffect::from_spec(&spec))
+                .into_iter()
+                .chain(&target.in_path)
+                .cloned(),
+        );
+        names.extend(placeholder_names(&to_compact_string(&spec.cleanup)).map(String::from));
+    }
+    names
 }

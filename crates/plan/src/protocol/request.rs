@@ -22,6 +22,8 @@ pub(super) struct RequestTemplate {
     /// The headers without placeholders.
     pub headers: RequestHeaders,
     pub header_templates: Vec<(String, TextTemplate)>,
+    /// For [`RequestHeaders::paths_on_node`].
+    pub paths_on_node: Vec<(String, TextTemplate)>,
 }
 
 impl RequestTemplate {
@@ -46,6 +48,12 @@ impl RequestTemplate {
             let value = escape_header_value(template.render(values)).into_owned();
             headers = Cow::Owned(headers.with_header(name, value));
         }
+        for (name, path) in &self.paths_on_node {
+            headers
+                .to_mut()
+                .paths_on_node
+                .push((name.clone(), escape_path(path.render(values)).into()));
+        }
         let path = escape_path(self.path.render(values));
         let (body, binary_body) = match self.body.is_binary() {
             true => (Cow::Borrowed(""), Some(self.body.render_bytes(values))),
@@ -61,7 +69,11 @@ impl RequestTemplate {
 
     /// The templates of its headers and its path.
     fn head_templates(&self) -> impl Iterator<Item = &TextTemplate> {
-        self.header_templates.iter().map(|(_, template)| template).chain([&self.path])
+        self.header_templates
+            .iter()
+            .chain(&self.paths_on_node)
+            .map(|(_, template)| template)
+            .chain([&self.path])
     }
 
     /// The data files whose cells are in its headers or its path.
@@ -101,6 +113,8 @@ pub struct RequestHeaders {
     /// The names of the headers with the sender's key and cookies. They take precedence over the
     /// headers that a transport adds to every request.
     pub credentials: Vec<String>,
+    /// The names of further headers, and what follows the node's origin in their values.
+    pub paths_on_node: Vec<(String, String)>,
 }
 
 impl RequestHeaders {
@@ -117,7 +131,7 @@ impl RequestHeaders {
             _ => false,
         };
         let simple = list.iter().all(safe);
-        RequestHeaders { index, list, simple, captured: Vec::new(), credentials: Vec::new() }
+        RequestHeaders { index, list, simple, ..RequestHeaders::default() }
     }
 
     /// Whether it has `Connection: close`.
@@ -132,7 +146,8 @@ impl RequestHeaders {
         list.push((name.into(), value));
         let captured = self.captured.clone();
         let credentials = self.credentials.clone();
-        RequestHeaders { captured, credentials, ..RequestHeaders::new(None, list) }
+        let paths_on_node = self.paths_on_node.clone();
+        RequestHeaders { captured, credentials, paths_on_node, ..RequestHeaders::new(None, list) }
     }
 
     /// Like [`RequestHeaders::with_header`], for one of its `credentials`.

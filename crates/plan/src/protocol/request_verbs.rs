@@ -138,11 +138,24 @@ fn has_removing_verb(spec: &OperationSpec) -> bool {
     has_verb && (has_id || spec.kind != OperationKind::Read)
 }
 
-/// Whether a path has a word such as `login` or `sign_out`.
-pub fn is_login_or_logout_path(path: &str) -> bool {
-    let letters = strip_query(path).to_ascii_lowercase().replace(['_', '-'], "");
-    let words = ["login", "logon", "signin", "logout", "logoff", "signout", "session", "sessions"];
+fn has_word(text: &str, words: &[&str]) -> bool {
+    let letters = text.to_ascii_lowercase().replace(['_', '-'], "");
     letters.split(|c: char| !c.is_ascii_alphabetic()).any(|word| words.contains(&word))
+}
+
+pub fn is_login_path(path: &str) -> bool {
+    has_word(strip_query(path), &["login", "logon", "signin"])
+}
+
+/// Its query counts too, as in `?action=logout`.
+pub(super) fn is_logout_path(path: &str) -> bool {
+    has_word(path, &["logout", "logoff", "signout"])
+}
+
+/// Whether a request to it may begin or end a session.
+pub fn is_session_path(path: &str) -> bool {
+    let path = strip_query(path);
+    is_login_path(path) || is_logout_path(path) || has_word(path, &["session", "sessions"])
 }
 
 /// Whether a word of the path's last segment begins with one of these verbs.

@@ -6,6 +6,7 @@ use serde_json::Value;
 use super::file::{BodyConditionSpec, CaptureSpec, ResponseRuleSpec};
 use super::json_lookup::JsonPointer;
 use super::request::ProtocolResponse;
+use crate::url_parts::without_query;
 
 /// Assigns an outcome to the responses that match it.
 #[derive(Clone, Debug, PartialEq)]
@@ -74,9 +75,45 @@ impl ResponseRule {
         status: u16,
         body: &mut ResponseBody,
     ) -> Option<RequestOutcome> {
-        let mut statuses = if status == 0 { 301..=303 } else { status..=status };
-        statuses.find_map(|status| self.classify(status, body))
+        possible_statuses(status).find_map(|status| self.classify(status, body))
     }
+}
+
+/// The status 0 is a redirect that a browser hides.
+pub(super) fn possible_statuses(status: u16) -> std::ops::RangeInclusive<u16> {
+    if status == 0 { 301..=303 } else { status..=status }
+}
+
+/// The first rule that earlier ones leave no response to.
+pub(super) fn find_unreachable_rule(rules: &[ResponseRule]) -> Option<&str> {
+    let is_unreachable = |(index, rule): &(usize, &ResponseRule)| {
+        let decisive = Vec::from_iter(
+            rules[..*index]
+                .iter()
+                .filter(|earlier| earlier.when.is_none() || earlier.when == rule.when),
+        );
+        rule.statuses
+            .iter()
+            .all(|status| decisive.iter().any(|earlier| earlier.statuses.contains(status)))
+    };
+    rules.iter().enumerate().find(is_unreachable).map(|(_, rule)| rule.text.as_str())
+}
+
+/// The first rule that accepts responses with a status 2xx, although no later rule refuses any.
+pub(super) fn find_needless_acceptance(rules: &[ResponseRule]) -> Option<&str> {
+    let is_success = |status| (200..300).contains(&status);
+    let is_needless = |(index, rule): &(usize, &ResponseRule)| {
+        let is_for_successes = if rule.names_statuses() {
+            rule.statuses.iter().all(is_success)
+        } else {
+            rule.when.is_some()
+        };
+        let mut refusals = rules[*index..].iter().filter(|later| later.class != RequestOutcome::Ok);
+        rule.class == RequestOutcome::Ok
+            && is_for_successes
+            && !refusals.any(|later| later.statuses.iter().any(is_success))
+    };
+    rules.iter().enumerate().find(is_needless).map(|(_, rule)| rule.text.as_str())
 }
 
 /// The text of the rule that makes an error of a response whose status shows none.
@@ -99,11 +136,11 @@ const MAX_STATUS: u16 = 999;
 
 /// Ranges of statuses, both ends included.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct HttpStatusRanges(Vec<(u16, u16)>);
+pub(super) struct HttpStatusRanges(Vec<(u16, u16)>);
 
 impl HttpStatusRanges {
     /// Without a text, all statuses.
-    fn parse(text: Option<&str>) -> Result<HttpStatusRanges, String> {
+    pub fn parse(text: Option<&str>) -> Result<HttpStatusRanges, String> {
         let Some(text) = text else { return Ok(HttpStatusRanges(vec![(100, MAX_STATUS)])) };
         let number = |text: &str| {
             text.trim().parse::<u16>().ok().filter(|status| (100..=599).contains(status))
@@ -128,7 +165,11 @@ impl HttpStatusRanges {
         self.contains(MAX_STATUS)
     }
 
-    fn contains(&self, status: u16) -> bool {
+    fn iter(&self) -> impl Iterator<Item = u16> {
+        self.0.iter().flat_map(|(from, to)| *from..=*to)
+    }
+
+    pub fn contains(&self, status: u16) -> bool {
         self.0.iter().any(|(from, to)| (*from..=*to).contains(&status))
     }
 }
@@ -258,7 +299,7 @@ impl BodyCondition {
         BodyCondition::compile_for_rule(spec)
     }
 
-    fn compile_for_rule(spec: &BodyConditionSpec) -> Result<BodyCondition, String> {
+    pub(super) fn compile_for_rule(spec: &BodyConditionSpec) -> Result<BodyCondition, String> {
         let pointer = spec.pointer.as_deref().map(JsonPointer::parse).transpose()?;
         let test = BodyPredicate::compile(spec)?;
         if spec.header.is_some() {
@@ -279,7 +320,7 @@ impl BodyCondition {
 
     /// Whether the condition needs the body's text. A size does, because the body is not
     /// decompressed otherwise.
-    fn needs_text(&self) -> bool {
+    pub(super) fn needs_text(&self) -> bool {
         self.header.is_none() && !matches!(self.test, BodyPredicate::Empty(_))
     }
 
@@ -292,6 +333,22 @@ impl BodyCondition {
             None => self.test.matches_whole_body(body),
             Some(pointer) => body.json().is_some_and(|json| self.test.matches_at(pointer, json)),
         }
+    }
+
+    /// What a response has at the tested place. `None` for the text of the body.
+    pub(super) fn describe_tested_value(&self, body: &mut ResponseBody) -> Option<String> {
+        if let Some(name) = &self.header {
+            // A location may have secrets in its query.
+            let value = body
+                .header(name)
+                .map(|value| crate::secret::redact_header(name, without_query(value)));
+            return Some(value.unwrap_or("no such header".into()));
+        }
+        if matches!(self.test, BodyPredicate::LargerThan(_) | BodyPredicate::SmallerThan(_)) {
+            return Some(format!("{} bytes", body.bytes()));
+        }
+        let found = self.pointer.as_ref()?.find_all(body.json()?);
+        Some(found.first().map_or("no such value".into(), crate::json::to_compact_string))
     }
 
     /// Like [`BodyCondition::matches`], but `None` if there is no value at the pointer.

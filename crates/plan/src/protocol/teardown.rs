@@ -10,7 +10,7 @@ use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
 use super::record_access::RecordAccess;
 use super::record_target::token_names;
 use super::request::RequestTemplate;
-use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_login_or_logout_path};
+use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_session_path};
 use super::template_text::{PLACEHOLDER_START, mentions_exactly};
 
 /// A request of the run's teardown, or of a client's.
@@ -105,7 +105,7 @@ impl TeardownStep {
 
 fn is_logout(request: &RequestSpec) -> bool {
     let segments = strip_query(&request.path).split('/');
-    segments.filter(|segment| !segment.contains(PLACEHOLDER_START)).any(is_login_or_logout_path)
+    segments.filter(|segment| !segment.contains(PLACEHOLDER_START)).any(is_session_path)
 }
 
 fn values_in_path_and_body(step: &Operation) -> impl Iterator<Item = &Placeholder> {

@@ -56,8 +56,8 @@ enum TemplateSegment {
     /// A placeholder within a JSON string that has another encoder, such as `sql`. It is escaped
     /// for JSON afterwards.
     InJsonString(Placeholder, PlaceholderEncoding),
-    /// A cell that is a whole JSON value, with the type that it has in its file.
-    JsonCell(Placeholder),
+    /// A cell or a captured value that is a whole JSON value, with the type of its source.
+    JsonValue(Placeholder),
     /// The items of a JSON array, separated by commas.
     Repeat(u64, TextTemplate),
 }
@@ -142,7 +142,7 @@ impl TextTemplate {
             TemplateSegment::Text(_) => Vec::new(),
             TemplateSegment::Placeholder(found, encoder)
             | TemplateSegment::InJsonString(found, encoder) => vec![(found, *encoder)],
-            TemplateSegment::JsonCell(found) => vec![(found, PlaceholderEncoding::Json)],
+            TemplateSegment::JsonValue(found) => vec![(found, PlaceholderEncoding::Json)],
             TemplateSegment::Repeat(_, item) => item.placeholders(),
         });
         each.collect()
@@ -184,7 +184,7 @@ impl TextTemplate {
             }
             TemplateSegment::Placeholder(found, _)
             | TemplateSegment::InJsonString(found, _)
-            | TemplateSegment::JsonCell(found) => length_of(found).unwrap_or(ASSUMED_VALUE_BYTES),
+            | TemplateSegment::JsonValue(found) => length_of(found).unwrap_or(ASSUMED_VALUE_BYTES),
         });
         lengths.fold(0, u64::saturating_add)
     }
@@ -380,7 +380,9 @@ impl TemplateSegment {
             Placeholder::Generated(value) if value.is_number() => {
                 Some(TemplateSegment::Placeholder(placeholder.clone(), PlaceholderEncoding::Raw))
             }
-            Placeholder::Column { .. } => Some(TemplateSegment::JsonCell(placeholder.clone())),
+            Placeholder::Column { .. } | Placeholder::Named(_) => {
+                Some(TemplateSegment::JsonValue(placeholder.clone()))
+            }
             _ => None,
         }
     }
@@ -405,7 +407,18 @@ impl TemplateSegment {
                 append_placeholder(placeholder, *encoder, values, &mut text);
                 append_encoded(&text, PlaceholderEncoding::Json, out);
             }
-            TemplateSegment::JsonCell(placeholder) => {
+            TemplateSegment::JsonValue(Placeholder::Named(name)) => {
+                let value = values
+                    .dynamic
+                    .and_then(|dynamic| dynamic.named_value(name))
+                    .unwrap_or_default();
+                out.push_str(&if value.is_json {
+                    value.text
+                } else {
+                    crate::json::to_compact_string(&value.text)
+                });
+            }
+            TemplateSegment::JsonValue(placeholder) => {
                 let cell = match (placeholder, values.dynamic) {
                     (Placeholder::Column { file, column }, Some(dynamic)) => {
                         dynamic.cell(file, column)
@@ -458,7 +471,9 @@ fn append_placeholder(
                 number.map_or(cell.text.into(), Cow::Owned)
             })
         }
-        (Placeholder::Named(name), Some(dynamic)) => dynamic.named_value(name).map(Cow::Owned),
+        (Placeholder::Named(name), Some(dynamic)) => {
+            dynamic.named_value(name).map(|value| value.text.into())
+        }
         (Placeholder::File(name), Some(dynamic)) => match dynamic.file_content(name) {
             Some(bytes) if encoder == PlaceholderEncoding::Base64 => {
                 return STANDARD.encode_string(bytes, out);

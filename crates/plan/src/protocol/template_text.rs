@@ -5,6 +5,7 @@
 //! begin with it.
 
 use super::file::RequestSpec;
+use super::generated::GeneratedValue;
 
 pub(super) const PLACEHOLDER_START: &str = "${";
 /// How a placeholder for the key begins, whatever its encoder is.
@@ -23,6 +24,14 @@ pub(super) fn mentions(text: &str, name: &str) -> bool {
 /// Like [`mentions`], but a longer name does not count.
 pub(super) fn mentions_exactly(text: &str, name: &str) -> bool {
     text.contains(&format!("${{{name}}}")) || text.contains(&format!("${{{name}|"))
+}
+
+/// Whether it has a generated value that no other run has.
+pub(super) fn mentions_new_value(text: &str) -> bool {
+    placeholder_names(text)
+        .filter_map(GeneratedValue::parse)
+        .flatten()
+        .any(|value| value.is_new_in_each_run())
 }
 
 pub(super) fn mentions_key(text: &str) -> bool {

@@ -120,7 +120,9 @@ impl LiteralRemover {
                     }
                 }
                 ("path" | "path_with_key", Value::String(path)) => self.redact_query(path),
-                ("body" | "send" | "multipart", body) if is_request => self.redact_body(body),
+                ("body" | "form" | "send" | "multipart", body) if is_request => {
+                    self.redact_body(body);
+                }
                 (path, value) if path.starts_with("cluster.custom") => {
                     self.visit_change(path, value);
                 }

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use fwit_plan::protocol::edit::{is_literal_id, strip_query};
+use fwit_plan::protocol::edit::{is_literal_id, is_read, strip_query};
 use fwit_plan::protocol::file::CaptureSpec;
 use fwit_plan::protocol::{HttpMethod, IdPosition, existing_records_addressed_by, percent_decode};
 use fwit_plan::secret::{is_csrf_name, is_form_token_name, is_secret_name};
@@ -25,7 +25,6 @@ use crate::notes::Notes;
 use crate::placeholders::{KEY_PLACEHOLDER, Placeholders, reference_marker};
 use crate::recorded_response::RecordedResponse;
 use crate::response_variables::{ResponseVariable, ValueOwner};
-use crate::search_endpoints::is_read;
 
 pub(super) fn link_values(requests: &mut [ImportedRequest], notes: &mut Notes) {
     complete_places_of_variables(requests, notes);

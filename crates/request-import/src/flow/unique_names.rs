@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
-use fwit_plan::protocol::edit::{is_literal_id, strip_query};
+use fwit_plan::protocol::edit::{is_literal_id, is_read, strip_query};
 use fwit_plan::protocol::{HttpMethod, percent_decode};
 
 use crate::existing_records::IDENTIFYING_FIELDS;
@@ -12,7 +12,6 @@ use crate::fields::{FieldPlace, innermost_name, list_fields, replace_fields};
 use crate::imported_request::ImportedRequest;
 use crate::placeholders::{Placeholders, UUID_PLACEHOLDER, reference_marker};
 use crate::response_variables::FixedValue;
-use crate::search_endpoints::is_read;
 
 /// Other identifying fields, such as `sku`, more often refer to an existing record.
 pub(super) const NAME_FIELDS: [&str; 5] = ["email", "name", "slug", "title", "username"];

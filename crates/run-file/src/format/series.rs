@@ -95,6 +95,32 @@ impl PerSecondRecord {
 pub struct FlowSecondStats {
     #[serde(with = "gap_encoding")]
     pub durations: SparseHistogram,
+    /// The failed passes, by the index of their last step. Absent in older files.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub failed_by_step: BTreeMap<u16, u32>,
+}
+
+impl FlowSecondStats {
+    /// What it counts towards the limit of a series.
+    pub fn cell_count(&self) -> usize {
+        self.durations.bucket_counts().len() + self.failed_by_step.len()
+    }
+
+    pub fn completed(&self) -> u64 {
+        self.durations.count()
+    }
+
+    pub fn failed(&self) -> u64 {
+        self.failed_by_step.values().map(|count| u64::from(*count)).sum()
+    }
+
+    pub fn merge(&mut self, more: &FlowSecondStats) {
+        self.durations.merge(&more.durations);
+        for (step, count) in &more.failed_by_step {
+            let known = self.failed_by_step.entry(*step).or_default();
+            *known = known.saturating_add(*count);
+        }
+    }
 }
 
 /// One second of the requests to one node, while it is added up.

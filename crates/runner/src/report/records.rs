@@ -18,8 +18,7 @@ use fwit_plan::plan::LoadModel;
 use fwit_quantities::sample::HttpVersion;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{
-    ClientOperationStats, ClientRecord, ConcurrencyStats, FlowSecondStats, HomeRecord, NodeRecord,
-    PerSecondRecord,
+    ClientOperationStats, ClientRecord, ConcurrencyStats, HomeRecord, NodeRecord, PerSecondRecord,
 };
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::leadership::{LeaderSpan, LeadershipHistory, WriteGap};
@@ -200,10 +199,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             target: self.staged_load_at_second(second),
             reported_us: None,
             flows: flows
-                .filter(|(_, durations)| !durations.is_empty())
-                .map(|(flow, durations)| {
-                    (flow.name.clone(), FlowSecondStats { durations: durations.clone() })
-                })
+                .filter(|(_, passes)| passes.cell_count() > 0)
+                .map(|(flow, passes)| (flow.name.clone(), passes.clone()))
                 .collect(),
             ops: ops.filter(|(_, op)| !op.is_empty()).collect(),
             nodes: nodes

@@ -53,8 +53,7 @@ use crate::run::faults::describe_rolling_fault;
 use crate::run::import_source::{self, unavailable_views};
 use crate::run::nodes::shorten_name;
 use crate::run::selection::NODES_IGNORED_NOTE;
-use crate::run::stickiness::describe_home_groups;
-use crate::run::stickiness::{BLENDED_GROUPS_NOTE, stickiness_note};
+use crate::run::stickiness::{BLENDED_GROUPS_NOTE, describe_home_groups, stickiness_note};
 use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict};
 use crate::run::{messages, subscribers, verification};
 use crate::tone::ColorTone;
@@ -351,8 +350,12 @@ pub(super) fn list_caveats(run: &RunView) -> Caveats {
     caveats.add(Cause::Events, describe_delivery_problem(run));
     caveats.add(Cause::Stickiness, stickiness_note(run));
     caveats.add(Cause::LateResponses, late_responses_note(run));
-    if let Some(hint) = health.warning(WarningKind::ConnectTime) {
-        caveats.add(Cause::ConnectTime, hint.text.clone());
+    for (kind, cause) in [
+        (WarningKind::ConnectTime, Cause::ConnectTime),
+        (WarningKind::TooFewClients, Cause::TooFewClients),
+        (WarningKind::DoubtfulPlan, Cause::DoubtfulPlan),
+    ] {
+        caveats.add(cause, health.warning(kind).map(|warning| warning.text.clone()));
     }
     if !run.file.left_out.is_empty() {
         caveats.add(Cause::Link, omitted_data_message(&run.file.left_out));

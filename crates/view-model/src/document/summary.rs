@@ -136,6 +136,8 @@ fn list_warnings(run: &RunView) -> Vec<String> {
             WarningKind::UnclearNumber
                 | WarningKind::RequestsWithheld
                 | WarningKind::UnprovenRecord
+                | WarningKind::TooFewClients
+                | WarningKind::DoubtfulPlan
         ) {
             warnings.push(warning.text.clone());
         }

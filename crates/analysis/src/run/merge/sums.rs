@@ -485,7 +485,7 @@ impl PerSecondSums {
             self.ops.entry(name).or_default().merge(&op);
         }
         for (name, flow) in more.flows {
-            self.flows.entry(name).or_default().durations.merge(&flow.durations);
+            self.flows.entry(name).or_default().merge(&flow);
         }
         for (name, node) in more.nodes {
             self.nodes.entry(name).or_default().merge(node);

@@ -16,7 +16,6 @@ use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
 use crate::workload::labels::EXISTING_RECORDS_ADVICE;
-use crate::workload::pass::step_outcome;
 use crate::workload::request_values::Pass;
 use crate::workload::tracking::WriteTracker;
 use crate::workload::upsert_check::UpsertCheck;
@@ -136,12 +135,14 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         generator: &mut RequestGenerator,
     ) {
         let shared = self.shared;
-        let pass = Pass::default();
+        let loan =
+            shared.identities.of_client(0).lend_jar(shared.protocol.source_file().cookies_per_pass);
+        let pass = Pass::new(loan.as_ref().map(|loan| loan.jar.clone()));
         let operations = shared.protocol.operations();
         for (index, step) in flow.steps.iter().enumerate() {
             let name =
                 format!("{} (step {} of {})", operations[step.op].name, index + 1, flow.name);
-            pass.fix_values(
+            pass.begin_step(
                 shared,
                 step,
                 &keys.values(shared, shared.identities.of_client(0), None),
@@ -221,7 +222,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             self.record_success(&request, &result).await;
         }
 
-        let outcome = step_outcome(&request, &result);
+        let outcome = result.outcome;
         if let Some(item) =
             items.first().filter(|item| UpsertCheck::new(shared).must_repeat_create(op, item))
         {

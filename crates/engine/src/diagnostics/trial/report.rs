@@ -204,7 +204,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let values = captured
             .values
             .iter()
-            .map(|(name, value)| format!("{name} = {}", self.excerpt(&value.as_str().into())));
+            .map(|(name, value)| format!("{name} = {}", self.excerpt(&value.text.as_str().into())));
         Some(Vec::from_iter(values).join(", "))
     }
 
@@ -224,8 +224,11 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             .and_then(|reply| reply.unmasked_text())
             .map(list_tokens)
             .unwrap_or_default();
-        let texts =
-            sent.iter().chain(&tokens).chain(captured.map(|(_, value)| value)).map(String::as_str);
+        let texts = sent
+            .iter()
+            .chain(&tokens)
+            .chain(captured.map(|(_, value)| &value.text))
+            .map(String::as_str);
         let texts = texts.filter(|text| text.len() >= MIN_PRIVATE_TEXT_BYTES);
         self.private_texts = self.private_texts.with_secrets(texts).into();
     }

@@ -9,7 +9,8 @@ use super::ProtocolCompiler;
 use crate::plan::duration::parse_duration_to_millis;
 use crate::protocol::encoding::PlaceholderEncoding;
 use crate::protocol::file::{CaptureSpec, FlowStepSpec, OperationSpec, ProtocolFile};
-use crate::protocol::flow::{Flow, FlowStep, MAX_FLOW_STEPS};
+use crate::protocol::flow::{Flow, FlowStep, MAX_FLOW_STEPS, ThinkTime};
+use crate::protocol::login_stage::LoginStage;
 use crate::protocol::operation::{CleanupRule, Operation};
 use crate::protocol::placeholder::{
     MAX_IDENTIFIER_CHARS, Placeholder, PlaceholderScope, RUN_PLACEHOLDER, is_identifier,
@@ -19,7 +20,7 @@ use crate::protocol::record_access::RecordAccess;
 use crate::protocol::request_verbs::RequestEffect;
 use crate::protocol::step_state::StepState;
 use crate::protocol::template::TextTemplate;
-use crate::protocol::template_text::mentions_exactly;
+use crate::protocol::template_text::mentions_new_value;
 
 const MAX_FLOWS: usize = 100;
 
@@ -47,6 +48,7 @@ impl ProtocolCompiler {
             self.check_find_by(op, spec, file);
 
             operation.access = RecordAccess::for_operation(spec, file);
+            operation.login_stage = LoginStage::list(file, &[&spec.request])[0];
             operation.pass_names = self.find_pass_names(spec, operation);
             operation.picks_at_random = !spec.has_named_pool() && !spec.capture.is_empty();
             // The next step can't wait for another create, so the first one is repeated at once.
@@ -78,10 +80,13 @@ impl ProtocolCompiler {
             .map(|((name, steps), records)| {
                 let states = StepState::list(file, steps);
                 self.check_flow(name, &states, operations);
-                Flow {
-                    name: name.clone(),
-                    steps: self.compile_flow_steps(name, steps, &states, records, operations),
+                let mut steps = self.compile_flow_steps(name, steps, &states, records, operations);
+                let requests =
+                    Vec::from_iter(steps.iter().map(|step| &file.operations[step.op].request));
+                for (step, stage) in steps.iter_mut().zip(LoginStage::list(file, &requests)) {
+                    step.login_stage = stage;
                 }
+                Flow { name: name.clone(), steps }
             })
             .collect()
     }
@@ -96,11 +101,9 @@ impl ProtocolCompiler {
             );
             let problem = if !is_in_body {
                 format!("add the capture “{capture}”, with a pointer or a regex")
-            } else if !fixed_values
-                .any(|(name, text)| name == value && mentions_exactly(text, "uuid"))
-            {
+            } else if !fixed_values.any(|(name, text)| name == value && mentions_new_value(text)) {
                 format!(
-                    "“{value}” must be the name of a value in a step's “set” that has ${{uuid}}"
+                    "“{value}” must be the name of a value in a step's “set” that has ${{uuid}} or ${{unique(10)}}"
                 )
             } else {
                 continue;
@@ -181,6 +184,7 @@ impl ProtocolCompiler {
                     self.ok_or_report(&format!("{field_path}.think"), parse_think_time(think))
                 }),
                 records: records.clone(),
+                login_stage: LoginStage::default(),
                 fixed_values: self.compile_fixed_values(&field_path, spec),
             });
         }
@@ -242,10 +246,16 @@ impl ProtocolCompiler {
     }
 }
 
-fn parse_think_time(think: &Value) -> Result<Micros, String> {
+fn parse_think_time(think: &Value) -> Result<ThinkTime, String> {
     let text = think.as_str().map_or_else(|| think.to_string(), String::from);
-    let ms = parse_duration_to_millis(text.trim()).filter(|ms| (0.0..=MAX_THINK_MS).contains(ms));
-    ms.map(|ms| Micros::from_secs(ms / 1e3)).ok_or_else(|| {
-        "write a duration of up to an hour with its unit, such as 500ms or 2s".into()
-    })
+    let parse = |text: &str| {
+        let ms =
+            parse_duration_to_millis(text.trim()).filter(|ms| (0.0..=MAX_THINK_MS).contains(ms))?;
+        Some(Micros::from_secs(ms / 1e3))
+    };
+    let (min, max) = text.split_once("..").unwrap_or((&text, &text));
+    match (parse(min), parse(max)) {
+(Some(min), Some(max)) if min <= max => Ok(ThinkTime { min, jitter: max.since(min) }),
+_ => Err("write a duration of up to an hour with its unit, such as 500ms or 2s, or a range such as 1s..3s".into()),
+}
 }

@@ -8,8 +8,8 @@ use super::ProtocolCompiler;
 use crate::protocol::capture::{LOCATION, SET_COOKIE};
 use crate::protocol::encoding::{PlaceholderEncoding, encode_query_value, is_url_safe_char};
 use crate::protocol::features::{DYNAMIC_VALUES_VERSION, INFERRED_JSON_VERSION};
-use crate::protocol::file::{CaptureSpec, MultipartSpec, RequestSpec};
-use crate::protocol::headers::{header_problems, is_forbidden_header};
+use crate::protocol::file::{CaptureSpec, FORM_CONTENT_TYPE, MultipartSpec, RequestSpec};
+use crate::protocol::headers::{header_problems, is_forbidden_header, path_on_node};
 use crate::protocol::json_lookup::with_json_encoders;
 use crate::protocol::placeholder::{Placeholder, TemplateVariable};
 use crate::protocol::request::{
@@ -20,8 +20,6 @@ use crate::protocol::template_text::{is_whole_file, mentions_any_placeholder};
 
 /// Separates the parts of a `multipart` body. Data files must not contain it.
 pub const MULTIPART_BOUNDARY: &str = "fwit-part-Zq8VnK3xWb7TfR1m";
-
-const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
 
 /// Maximum length of a path or a body in the file.
 const MAX_TEMPLATE_BYTES: usize = 65_536;
@@ -57,6 +55,11 @@ impl ProtocolCompiler {
             self.add_browser_problem(&format!("{field_path}.body"), &text);
         }
 
+        let paths = headers.iter().filter_map(|(name, value)| {
+            Some((name.clone(), self.path_on_node(name, value)?.into()))
+        });
+        let paths_on_node = self.compile_header_templates(field_path, paths.collect());
+        headers.retain(|name, value| self.path_on_node(name, value).is_none());
         let (templates, fixed): (Vec<_>, Vec<_>) =
             headers.into_iter().partition(|(_, value)| self.is_header_template(value));
         let header_templates = self.compile_header_templates(field_path, templates);
@@ -68,6 +71,7 @@ impl ProtocolCompiler {
             body: body?,
             headers,
             header_templates,
+            paths_on_node,
         })
     }
 
@@ -111,6 +115,10 @@ impl ProtocolCompiler {
         let mut headers = self.context().shared_headers.clone();
         headers.retain(|_, value| !self.is_header_template(value));
         self.header_sets.intern(headers.into_iter().collect(), Vec::new())
+    }
+
+    fn path_on_node<'a>(&self, name: &str, value: &'a str) -> Option<&'a str> {
+        path_on_node(name, value).filter(|_| self.has_node_placeholder)
     }
 
     fn is_header_template(&self, value: &str) -> bool {
@@ -168,6 +176,9 @@ impl ProtocolCompiler {
                 CaptureSpec::Header(name) => names.push(name.clone()),
                 CaptureSpec::Location(_) => names.push(LOCATION.into()),
                 CaptureSpec::Cookie(_) => names.push(SET_COOKIE.into()),
+                CaptureSpec::Regex(_) if self.capture_format.decodes_html => {
+                    names.push("Content-Type".into());
+                }
                 CaptureSpec::Pointer(_) | CaptureSpec::Regex(_) => {}
             }
         }
@@ -188,7 +199,9 @@ impl ProtocolCompiler {
         for problem in header_problems(name, value) {
             self.add_problem(field_path, problem);
         }
-        if is_forbidden_header(&name.to_ascii_lowercase()) {
+        if is_forbidden_header(&name.to_ascii_lowercase())
+            && self.path_on_node(name, value).is_none()
+        {
             self.add_browser_problem(
                 field_path,
                 &format!("browsers do not allow a page to set “{name}”"),

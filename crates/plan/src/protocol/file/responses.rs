@@ -62,6 +62,18 @@ pub struct ResponseRuleSpec {
     pub class: String,
 }
 
+/// The response that a request must get: a status, a condition, or both.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ExpectationSpec {
+    /// `201`, `2xx`, `301-303`, or a list. An expected redirect is still followed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub status: Option<Value>,
+    #[serde(flatten)]
+    pub condition: BodyConditionSpec,
+}
+
 /// A condition on a body's whole text, on the value at a pointer in its JSON, or on a header.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

@@ -466,7 +466,7 @@ fn a_flow_that_begins_to_fail_comes_first_with_its_tail_and_steps_that_filter() 
         let of_step = file.latency.iter().find(|latency| latency.op == "set").unwrap();
         file.flows = vec![FlowResult {
             name: "buy".into(),
-            steps: vec![FlowStepResult { op: "set".into(), failed }],
+            steps: vec![FlowStepResult { op: "set".into(), failed, ..Default::default() }],
             completed: 2_000,
             durations: of_step.hist.clone(),
             ..FlowResult::default()

@@ -1,0 +1,58 @@
+//! Recognizes a response that asks for a login. Web applications send it with status 200.
+
+use std::cell::RefCell;
+
+use fwit_plan::protocol::is_login_path;
+
+use crate::environment::TransportResponse;
+
+pub(crate) const LOGIN_FORM_AGAIN: &str = "the response asks for the password again";
+
+/// A path may differ for each visitor.
+const MAX_PAGES: usize = 64;
+
+/// The paths at which the plan's own reads have found a password field, before their login.
+#[derive(Debug, Default)]
+pub(crate) struct LoginPages(RefCell<Vec<String>>);
+
+impl LoginPages {
+    pub fn record_read_before_login(&self, path: &str, reply: &TransportResponse) {
+        if !self.contains(path) && self.0.borrow().len() < MAX_PAGES && asks_for_password(reply) {
+            self.0.borrow_mut().push(page_of(path).into());
+        }
+    }
+
+    pub fn contains(&self, path: &str) -> bool {
+        self.0.borrow().iter().any(|page| page == page_of(path))
+    }
+
+    /// The path alone is not enough, because it may show other content to a member.
+    pub fn is_login_form(&self, path: &str, reply: &TransportResponse) -> bool {
+        self.contains(path) && asks_for_password(reply)
+    }
+
+    /// For a request to `path` that has sent a password, and whose redirects have ended at `last_path`.
+    pub fn is_refusal(&self, path: &str, last_path: &str, reply: &TransportResponse) -> bool {
+        (page_of(path) == page_of(last_path) || self.contains(last_path))
+            && asks_for_password(reply)
+    }
+
+    /// A guess from the words of a path, only for plans that read no login page.
+    pub fn is_presumed_login_page(&self, path: &str) -> bool {
+        self.0.borrow().is_empty() && is_login_path(path)
+    }
+}
+
+fn page_of(path: &str) -> &str {
+    path.split(['?', ';']).next().unwrap_or_default().trim_end_matches('/')
+}
+
+fn asks_for_password(reply: &TransportResponse) -> bool {
+    let html = reply.unmasked_text().unwrap_or_default().to_ascii_lowercase();
+    // Styles and scripts have the attribute in brackets, as a selector.
+    let is_attribute = |(at, _): (usize, &str)| !html[..at].ends_with('[');
+    (200..300).contains(&reply.status)
+        && ["type=\"password\"", "type='password'", "type=password"]
+            .iter()
+            .any(|field| html.match_indices(field).any(is_attribute))
+}

@@ -1,0 +1,158 @@
+//! Decides whether the last response to a request is what its user expects. The load, setups,
+//! teardowns and trials all use this.
+
+use fwit_plan::protocol::{
+    Expectation, LoginStage, MissedExpectation, OperationKind, Protocol, is_login_path,
+};
+use fwit_plan::secret::Redactor;
+
+use super::error_message::extract_error_message;
+use super::exchange::{Exchange, OperationRequest};
+use crate::environment::TransportResponse;
+use crate::identity::login_pages::{LOGIN_FORM_AGAIN, LoginPages};
+
+/// Of a body or a value that was not expected.
+const MAX_QUOTED_CHARS: usize = 200;
+
+pub(super) struct LastResponse<'a, 'r> {
+    pub request: &'a OperationRequest<'r>,
+    pub exchange: &'a Exchange,
+    pub reply: &'a TransportResponse,
+    pub protocol: &'a Protocol,
+    pub login_pages: &'a LoginPages,
+    /// The requested one, with the prefix of the node's URL.
+    pub path: &'a str,
+}
+
+pub(super) enum Mismatch {
+    RefusedLogin,
+    SentToLogin,
+    Expectation(MissedExpectation),
+}
+
+impl LastResponse<'_, '_> {
+    /// Also learns where the login page is.
+    pub fn find_mismatch(&self) -> Option<Mismatch> {
+        let operation = self.request.operation;
+        if self.request.login_stage() == LoginStage::BeforeLogin
+            && !self.request.http.method.has_body()
+        {
+            self.login_pages.record_read_before_login(self.last_path(), self.reply);
+        }
+        if self.exchange.outcome.is_success()
+            && !operation.expectation.as_ref().is_some_and(Expectation::names_location)
+        {
+            if self.is_refused_login() {
+                return Some(Mismatch::RefusedLogin);
+            }
+            if self.is_sent_to_login() {
+                return Some(Mismatch::SentToLogin);
+            }
+        }
+        let checked = operation
+            .expectation
+            .as_ref()?
+            .check(self.exchange.first_status(), &self.reply.as_protocol_response());
+        checked.err().map(Mismatch::Expectation)
+    }
+
+    fn last_path(&self) -> &str {
+        self.exchange.redirect_target().map_or(self.path, |target| target.unmasked())
+    }
+
+    fn is_refused_login(&self) -> bool {
+        let operation = self.request.operation;
+        let is_refused = match self.request.login_stage() {
+            LoginStage::Login => {
+                self.login_pages.is_refusal(self.path, self.last_path(), self.reply)
+            }
+            // A sign-up may lead to the login page, but not back to its own form.
+            stage
+                if operation.sends_password
+                    && (operation.is_client_step || stage == LoginStage::BeforeLogin) =>
+            {
+                LoginPages::default().is_refusal(self.path, self.last_path(), self.reply)
+            }
+            _ => false,
+        };
+        is_refused && !operation.has_rule_for(&self.reply.as_protocol_response())
+    }
+
+    fn is_sent_to_login(&self) -> bool {
+        let Some(page) = self.exchange.redirect_target().map(|target| target.unmasked()) else {
+            return false;
+        };
+        let (operation, stage) = (self.request.operation, self.request.login_stage());
+        if matches!(stage, LoginStage::BeforeLogin | LoginStage::LoggedOut) {
+            return false;
+        }
+        // What a teardown deletes may be the account itself.
+        let is_teardown = self
+            .protocol
+            .client_steps()
+            .teardown
+            .iter()
+            .any(|step| std::ptr::eq(&step.operation, operation));
+        let is_unfollowed = self.reply.location.is_some();
+        if self.login_pages.is_login_form(page, self.reply)
+            || is_unfollowed && self.login_pages.contains(page) && is_login_path(page)
+        {
+            return !is_teardown || !self.request.identity.is_revoked();
+        }
+
+        // The rest are guesses. For lone operations, the check of their redirects makes them.
+        let has_later_login =
+            || self.protocol.operations().iter().any(|other| other.sends_password);
+        let is_login_of_setup =
+            operation.is_client_step && stage == LoginStage::Login && !has_later_login();
+        let has_found_values = operation.kind == OperationKind::Read
+            && operation.has_captures()
+            && self.exchange.captured.is_ok();
+        let is_presumed =
+            self.login_pages.is_presumed_login_page(page) && !is_login_path(self.path);
+        (self.request.is_step_of_flow() || is_login_of_setup)
+            && !has_found_values
+            && (is_presumed || self.exchange.has_reached_interstitial())
+    }
+
+    pub fn describe(&self, mismatch: Mismatch, redactor: &Redactor) -> String {
+        let page = self.exchange.redirect_target().map(|page| redactor.redact(page));
+        let advice = if self.protocol.keeps_cookies() {
+            ""
+        } else {
+            ". If the session is in a cookie, set “cookies: true”"
+        };
+        let MissedExpectation { expected, found } = match mismatch {
+            Mismatch::RefusedLogin => {
+                return format!(
+                    "{LOGIN_FORM_AGAIN}. Check the values that the request sends{advice}"
+                );
+            }
+            Mismatch::SentToLogin => {
+                return format!(
+                    "redirected to {}, which asks for a login{advice}",
+                    page.unwrap_or_default()
+                );
+            }
+            Mismatch::Expectation(missed) => missed,
+        };
+        let status = match (self.exchange.first_status(), page) {
+            (0, _) => "a redirect".into(),
+            (status, Some(page)) => format!("HTTP {status} to {page}"),
+            (status, None) => format!("HTTP {status}"),
+        };
+        let text = self.reply.text.as_ref();
+        let detail = match found {
+            Some(value) => text
+                .into_iter()
+                .fold(redactor.clone(), Redactor::with_secrets_in)
+                .redact(&value.into()),
+            None => extract_error_message(text, redactor),
+        };
+        let separator = if detail.is_empty() { "" } else { ": " };
+        format!(
+            "expected {expected}, got {status}{separator}{}",
+            String::from_iter(detail.chars().take(MAX_QUOTED_CHARS))
+        )
+    }
+}

@@ -1,0 +1,176 @@
+//! The short form of a plan: a `url` and its `steps`. It is only a spelling of a plan with one flow.
+
+mod step;
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+
+use self::step::ShortStep;
+use super::file::LoadSection;
+use super::problem::ValidationProblem;
+use crate::protocol::edit::unique_operation_name;
+use crate::protocol::file::{AuthSpec, FlowStepSpec, LoginSpec, ProtocolFile, StepSpec};
+use crate::protocol::{CUSTOM_PROTOCOL, MAX_FLOW_STEPS};
+
+const FLOW_NAME: &str = "main";
+const PROTOCOL_PATH: &str = "cluster.custom";
+
+/// The fields that take the place of `cluster`.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(super) struct ShortForm {
+    /// The base URL of the server, or a list with one for each node.
+    url: Value,
+    /// Keep the cookies that the server sets. This needs the native engine.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    cookies: bool,
+    /// By default, the API key is a bearer token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    auth: Option<AuthSpec>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    login: Option<LoginSpec>,
+    /// Requests that each client sends once before the load.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    client_setup: Vec<StepSpec>,
+    /// The requests of the flow `main`, in order.
+    steps: Vec<ShortStep>,
+}
+
+pub(super) struct Expansion {
+    pub cluster: Value,
+    /// Paths in the expanded plan, and where the user has written those fields. Outer ones first.
+    pub sources: Vec<(String, String)>,
+}
+
+impl ShortForm {
+    pub const FIELDS: [&str; 6] = ["url", "cookies", "auth", "login", "client_setup", "steps"];
+
+    pub fn expand(&self) -> Result<Expansion, ValidationProblem> {
+        let protocol = self.to_protocol()?;
+        let mut sources =
+            vec![("cluster".to_owned(), "url".to_owned()), ("cluster.nodes".into(), "url".into())];
+        let urls = self.url.as_array().map_or(std::slice::from_ref(&self.url), Vec::as_slice);
+        if !self.url.is_array() {
+            sources.extend(
+                ["cluster.nodes.0", "cluster.nodes.0.url"].map(|path| (path.into(), "url".into())),
+            );
+        }
+        let mut add = |saved: &str, written: &str| {
+            sources.push((format!("{PROTOCOL_PATH}.{saved}"), written.into()));
+        };
+        ShortForm::FIELDS.iter().for_each(|field| add(field, field));
+        add("operations", "steps");
+        add(&format!("flows.{FLOW_NAME}"), "steps");
+        for (op, spec) in protocol.operations.iter().enumerate() {
+            let first_use = protocol.flows[FLOW_NAME]
+                .iter()
+                .position(|step| step.operation() == spec.name)
+                .unwrap_or_default();
+            for (saved, written) in self.steps[first_use].field_sources() {
+                add(&format!("operations.{op}{saved}"), &format!("steps.{first_use}{written}"));
+            }
+        }
+        Ok(Expansion {
+            cluster: json!({ "dialect": CUSTOM_PROTOCOL, "nodes": urls, "custom": protocol }),
+            sources,
+        })
+    }
+
+    fn to_protocol(&self) -> Result<ProtocolFile, ValidationProblem> {
+        if !(1..=MAX_FLOW_STEPS).contains(&self.steps.len()) {
+            return Err(ValidationProblem::new(
+                "steps",
+                format!("needs 1 to {MAX_FLOW_STEPS} steps, such as “- get: /”"),
+            ));
+        }
+        let mut file = ProtocolFile {
+            auth: Some(self.auth.clone().unwrap_or_else(AuthSpec::bearer)),
+            login: self.login.clone(),
+            cookies: self.cookies,
+            client_setup: self.client_setup.clone(),
+            no_status_requests: true,
+            ..ProtocolFile::new("HTTP", Vec::new()).with_flow_defaults()
+        };
+        let mut taken = BTreeSet::from_iter(self.steps.iter().filter_map(|step| step.name.clone()));
+        taken.insert(FLOW_NAME.into());
+        let mut flow = Vec::new();
+        for (index, step) in self.steps.iter().enumerate() {
+            let problem = |message| ValidationProblem::new(format!("steps.{index}"), message);
+            let mut operation = step.to_operation().map_err(problem)?;
+            operation.name = step
+                .name
+                .clone()
+                .unwrap_or_else(|| unique_operation_name("", &operation.request, &mut taken));
+            flow.push(FlowStepSpec::from(step.to_options(&operation.name)));
+            match file.find_operation(&operation.name) {
+                _ if operation.name == FLOW_NAME => {
+                    return Err(problem(format!(
+                        "“{FLOW_NAME}” is the name of the whole flow: choose another"
+                    )));
+                }
+                None => file.operations.push(operation),
+                Some(earlier) if *earlier == operation => {}
+                Some(_) => {
+                    return Err(problem(format!(
+                        "a different step is called “{}” too: rename one",
+                        operation.name
+                    )));
+                }
+            }
+        }
+        file.flows.insert(FLOW_NAME.into(), flow);
+        Ok(file)
+    }
+
+    /// `None` unless it sends the same requests as the protocol, and judges them alike.
+    pub fn from_protocol(url: Value, protocol: &ProtocolFile) -> Option<ShortForm> {
+        let mut file = protocol.clone();
+        let shared = std::mem::take(&mut file.headers);
+        let setup = file.client_setup.iter_mut().map(|step| &mut step.request);
+        let operations = file.operations.iter_mut().map(|spec| &mut spec.request);
+        for request in
+            operations.chain(setup).chain(file.login.iter_mut().map(|login| &mut login.request))
+        {
+            request.headers = shared.clone().into_iter().chain(request.headers.clone()).collect();
+        }
+        file.operations.iter_mut().for_each(|spec| step::move_type_to_headers(&mut spec.request));
+
+        let flow = file.flows.get(FLOW_NAME)?;
+        let steps = flow.iter().map(|step| {
+            let is_repeated =
+                flow.iter().filter(|other| other.operation() == step.operation()).count() > 1;
+            Some(ShortStep::new(
+                file.find_operation(step.operation())?,
+                step.to_options(),
+                is_repeated,
+            ))
+        });
+        let short = ShortForm {
+            url,
+            cookies: file.cookies,
+            auth: file.auth.clone().filter(|auth| *auth != AuthSpec::bearer()),
+            login: file.login.clone(),
+            client_setup: file.client_setup.clone(),
+            steps: steps.collect::<Option<_>>()?,
+        };
+        let expanded = short.to_protocol().ok()?;
+        // In the short form, an operation exists only as long as its step does.
+        file.operations.iter_mut().for_each(|spec| spec.off_by_default = None);
+        let ProtocolFile { title, version, auth, no_status_requests, .. } = expanded.clone();
+        (expanded == ProtocolFile { title, version, auth, no_status_requests, ..file })
+            .then_some(short)
+    }
+}
+
+/// Gives the fields that `load` leaves out the values that they have for a URL. It has saved names.
+pub(super) fn add_load_defaults(load: &mut Map<String, Value>) {
+    let is_open = load.get("model").is_some_and(|model| model == "open");
+    let (defaults, usual) = (json!(LoadSection::for_urls(is_open)), json!(LoadSection::default()));
+    for (name, value) in
+        defaults.as_object().into_iter().flatten().filter(|(name, value)| usual[name] != **value)
+    {
+        load.entry(name).or_insert_with(|| value.clone());
+    }
+}

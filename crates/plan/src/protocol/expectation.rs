@@ -1,0 +1,114 @@
+//! What an operation's `expect` demands of its responses.
+
+use serde_json::Value;
+
+use super::file::{BodyConditionSpec, CaptureSpec, ExpectationSpec};
+use super::request::ProtocolResponse;
+use super::response_rules::{BodyCondition, HttpStatusRanges, ResponseBody, possible_statuses};
+use crate::json::{text_of_value, to_compact_string};
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Expectation {
+    /// With their text.
+    statuses: Option<(HttpStatusRanges, String)>,
+    condition: Option<BodyCondition>,
+    spec: BodyConditionSpec,
+}
+
+/// How a response differs from the expected one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MissedExpectation {
+    /// It follows “expected”.
+    pub expected: String,
+    /// What the condition has tested, unless that is the whole body. It may have secrets.
+    pub found: Option<String>,
+}
+
+impl Expectation {
+    pub(super) fn compile(spec: &ExpectationSpec) -> Result<Expectation, String> {
+        if *spec == ExpectationSpec::default() {
+            return Err("is empty: write a status or a condition, such as {status: 201}".into());
+        }
+        let statuses = match spec.status.as_ref().map(status_text) {
+            Some(text) => Some((HttpStatusRanges::parse(Some(&text))?, text)),
+            None => None,
+        };
+        let has_condition = spec.condition != BodyConditionSpec::default();
+        let condition =
+            has_condition.then(|| BodyCondition::compile_for_rule(&spec.condition)).transpose()?;
+        Ok(Expectation { statuses, condition, spec: spec.condition.clone() })
+    }
+
+    /// The status 0 is a redirect that a browser hides.
+    pub fn names_status(&self, status: u16) -> bool {
+        self.statuses.as_ref().is_some_and(|(named, _)| {
+            possible_statuses(status).any(|status| named.contains(status))
+        })
+    }
+
+    /// Whether it says where a redirect must lead.
+    pub fn names_location(&self) -> bool {
+        self.spec.present.is_none()
+            && self.spec.header.as_ref().is_some_and(|name| name.eq_ignore_ascii_case("location"))
+    }
+
+    /// The message about an unexpected status quotes the body too.
+    pub(super) fn needs_body_text(&self, status: u16) -> bool {
+        !self.names_status(status) || self.condition.as_ref().is_some_and(BodyCondition::needs_text)
+    }
+
+    pub(super) fn tested_header(&self) -> Option<CaptureSpec> {
+        self.spec.header.clone().map(CaptureSpec::Header)
+    }
+
+    /// `last` is the response after all redirects, and `first_status` that of the first response.
+    pub fn check(
+        &self,
+        first_status: u16,
+        last: &ProtocolResponse,
+    ) -> Result<(), MissedExpectation> {
+        if let Some((_, text)) = &self.statuses
+            && !self.names_status(first_status)
+            && !self.names_status(last.status)
+        {
+            let is_redirect =
+                text.split(',').all(|part| part.trim().starts_with('3')) && text != "304";
+            let expected =
+                if is_redirect { format!("a redirect ({text})") } else { format!("status {text}") };
+            return Err(MissedExpectation { expected, found: None });
+        }
+        let body = &mut ResponseBody::of_response(last);
+        match &self.condition {
+            Some(condition) if !condition.matches(body) => Err(MissedExpectation {
+                expected: self.describe_condition(),
+                found: condition.describe_tested_value(body),
+            }),
+            _ => Ok(()),
+        }
+    }
+
+    fn describe_condition(&self) -> String {
+        let spec = &self.spec;
+        let subject = match (&spec.header, &spec.pointer) {
+            (Some(name), _) => format!("the header {name}"),
+            (None, Some(pointer)) => pointer.clone(),
+            (None, None) => "the body".into(),
+        };
+        let tests = [
+            spec.present.map(|is_present| if is_present { "exist" } else { "be absent" }.into()),
+            spec.is.as_ref().map(|value| format!("be {}", to_compact_string(value))),
+            spec.same_as.as_ref().map(|other| format!("equal {other}")),
+            spec.starts_with.as_ref().map(|text| format!("start with “{text}”")),
+            spec.contains.as_ref().map(|text| format!("contain “{text}”")),
+            spec.empty.map(|is_empty| if is_empty { "be empty" } else { "have content" }.into()),
+            spec.larger_than.map(|bytes| format!("be larger than {bytes} bytes")),
+            spec.smaller_than.map(|bytes| format!("be smaller than {bytes} bytes")),
+        ];
+        format!("{subject} to {}", String::from_iter(tests.into_iter().flatten()))
+    }
+}
+
+fn status_text(status: &Value) -> String {
+    let list = status.as_array().map_or(std::slice::from_ref(status), Vec::as_slice);
+    Vec::from_iter(list.iter().map(|status| text_of_value(status).0)).join(", ")
+}

@@ -1,0 +1,92 @@
+//! A request as people write it. `form` is only a spelling of a text body, so no other code knows it.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde_json::{Map, Value};
+
+use super::{MultipartSpec, RequestSpec};
+use crate::json::digits_of_placeholder;
+use crate::protocol::encoding::{encode_form_value, percent_decode};
+use crate::protocol::http_method::HttpMethod;
+
+pub(crate) const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
+
+#[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub(crate) struct WrittenRequest {
+    pub method: HttpMethod,
+    /// Path and query.
+    pub path: String,
+    /// A text, or JSON, which is sent as text.
+    pub body: Option<Value>,
+    /// The fields of a URL-encoded form, instead of `body`. A list repeats its field.
+    pub form: Option<Map<String, Value>>,
+    /// Content type of the body.
+    #[serde(rename = "type")]
+    pub content_type: Option<String>,
+    #[serde(default)]
+    pub headers: BTreeMap<String, String>,
+    /// The parts of a multipart body, instead of `body`.
+    #[serde(default)]
+    pub multipart: Vec<MultipartSpec>,
+}
+
+impl TryFrom<WrittenRequest> for RequestSpec {
+    type Error = String;
+
+    fn try_from(written: WrittenRequest) -> Result<RequestSpec, String> {
+        let WrittenRequest { method, path, mut body, form, mut content_type, headers, multipart } =
+            written;
+        if let Some(form) = form {
+            if body.is_some() || !multipart.is_empty() {
+                return Err("has “form” and another body: choose one".into());
+            }
+            body = Some(encode_form(&form)?.into());
+            if !headers.keys().any(|name| name.eq_ignore_ascii_case("content-type")) {
+                content_type.get_or_insert(FORM_CONTENT_TYPE.into());
+            }
+        }
+        Ok(RequestSpec { method, path, body, content_type, headers, multipart })
+    }
+}
+
+fn encode_form(form: &Map<String, Value>) -> Result<String, String> {
+    let mut pairs = Vec::new();
+    for (name, value) in form {
+        for value in value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice) {
+            let text = match value {
+                Value::String(text) => digits_of_placeholder(text).unwrap_or(text).into(),
+                Value::Null => String::new(),
+                Value::Bool(_) | Value::Number(_) => value.to_string(),
+                Value::Array(_) | Value::Object(_) => {
+                    return Err(format!(
+                        "a form has no nested values: write a field such as “{name}[a]” for each"
+                    ));
+                }
+            };
+            pairs.push(format!("{}={}", encode_literals(name), encode_literals(&text)));
+        }
+    }
+    Ok(pairs.join("&"))
+}
+
+/// Placeholders are encoded when they get their values.
+fn encode_literals(template: &str) -> String {
+    let mut parts = template.split("${");
+    let mut encoded = encode_form_value(parts.next().unwrap_or_default());
+    for part in parts {
+        let (placeholder, literal) = part.split_at(part.find('}').map_or(part.len(), |at| at + 1));
+        encoded.extend(["${", placeholder, &encode_form_value(literal)]);
+    }
+    encoded
+}
+
+/// The `form` that has exactly this body, if there is one.
+pub(crate) fn decode_form(body: &str) -> Option<Map<String, Value>> {
+    let decode = |text: &str| percent_decode(&text.replace('+', " "));
+    let pairs = body.split('&').filter_map(|pair| pair.split_once('='));
+    let form = pairs.map(|(name, value)| (decode(name), decode(value).into())).collect();
+    (encode_form(&form).ok()? == body).then_some(form)
+}

@@ -1,0 +1,71 @@
+//! Finds what is valid in a protocol, but probably does not do what its author means.
+
+use serde_json::Value;
+
+use super::file::{FORM_CONTENT_TYPE, ProtocolFile, RequestSpec};
+use super::login_stage::LoginStage;
+use super::response_rules::{find_needless_acceptance, find_unreachable_rule};
+use super::{CUSTOM_PROTOCOL, Protocol};
+
+/// At most one sentence of each kind.
+pub fn list_protocol_hints(protocol: &Protocol) -> Vec<String> {
+    if protocol.name() != CUSTOM_PROTOCOL {
+        return Vec::new();
+    }
+    let hints = [
+        describe_useless_rule(protocol),
+        describe_json_sent_as_form(protocol.source_file()),
+        describe_inherited_cookies(protocol),
+    ];
+    hints.into_iter().flatten().collect()
+}
+
+fn describe_useless_rule(protocol: &Protocol) -> Option<String> {
+    protocol.operations().iter().zip(&protocol.source_file().operations).find_map(|(operation, spec)| {
+        let name = &operation.name;
+        // An operation may override the shared rules on purpose.
+        if let Some(rule) = find_unreachable_rule(&operation.rules[..spec.response_rules.len()]) {
+            return Some(format!("The rule {rule} of “{name}” has no effect, because an earlier rule matches first. Change their order."));
+        }
+        // For a login, such a rule accepts a page with a password field.
+        let rule = find_needless_acceptance(&operation.rules).filter(|_| !operation.sends_password)?;
+        Some(format!("The rule {rule} of “{name}” tests nothing: a response with a status 2xx succeeds without it. To require it, write “expect”."))
+    })
+}
+
+fn describe_json_sent_as_form(file: &ProtocolFile) -> Option<String> {
+    let is_form = |request: &RequestSpec| {
+        let headers = request.headers.iter().chain(&file.headers);
+        let types = headers
+            .filter(|(name, _)| name.eq_ignore_ascii_case("content-type"))
+            .map(|(_, value)| value);
+        request
+            .content_type
+            .iter()
+            .chain(types)
+            .next()
+            .is_some_and(|kind| kind.starts_with(FORM_CONTENT_TYPE))
+    };
+    let mut requests = file.requests().chain(file.login.iter().map(|login| &login.request));
+    let request = requests
+        .find(|request| request.body.as_ref().is_some_and(Value::is_object) && is_form(request))?;
+    Some(format!(
+        "{} has the content type of a form, but its body is sent as JSON. To send form fields, write “form” instead of “body”.",
+        request.label()
+    ))
+}
+
+fn describe_inherited_cookies(protocol: &Protocol) -> Option<String> {
+    let file = protocol.source_file();
+    if !file.cookies || file.cookies_per_pass {
+        return None;
+    }
+    let flow = protocol
+        .flows()
+        .iter()
+        .find(|flow| flow.steps.iter().any(|step| step.login_stage == LoginStage::Login))?;
+    Some(format!(
+        "The flow “{}” logs in with the cookies of an earlier pass, so the server may skip the login. To start each pass as a new visitor, set “cookies_per_pass: true”.",
+        flow.name
+    ))
+}
