@@ -11,3 +11,4 @@ pub(crate) mod node_health;
 pub(crate) mod node_probe;
 pub mod topology;
 pub mod trust;
+pub mod write_outages;

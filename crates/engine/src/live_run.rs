@@ -373,7 +373,6 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     fn end_measurement(&self) {
         let shared = &self.shared;
         shared.recording.recorder.borrow_mut().end_measured_window(shared.clock.now());
-        shared.recording.write_gaps.borrow_mut().record_load_end(shared.clock.now());
         shared.recording.write_outages.borrow_mut().end_at(shared.clock.now());
         self.phase.end_measurement();
     }

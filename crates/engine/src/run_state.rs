@@ -22,12 +22,11 @@ use self::load_level::LoadLevel;
 use self::observer::RunObserver;
 use crate::cluster::fault_state::FaultState;
 use crate::cluster::leader_cache::{LeaderCache, NodeReports, StatusResponses};
-use crate::cluster::leadership::{
-    LeadershipTracker, NodeResponsiveness, WriteGapTracker, WriteOutageTracker,
-};
+use crate::cluster::leadership::{LeadershipTracker, NodeResponsiveness};
 use crate::cluster::node_health::NodeHealth;
 use crate::cluster::topology::ClusterTopology;
 use crate::cluster::trust::OriginTrust;
+use crate::cluster::write_outages::WriteOutageTracker;
 use crate::consistency::history::OperationHistory;
 use crate::environment::{Clock, ConcurrencyLimits, Transport, TransportRequestCounts};
 use crate::events::ledger::EventDeliveryLedger;
@@ -280,7 +279,6 @@ pub struct RecordingState {
     /// Writes and reads, for the checks.
     pub history: RefCell<OperationHistory>,
     pub leadership: RefCell<LeadershipTracker>,
-    pub write_gaps: RefCell<WriteGapTracker>,
     /// It is kept when the load starts.
     pub(crate) responsiveness: RefCell<NodeResponsiveness>,
     /// Nodes of status requests whose network timing is expected, by ticket.
@@ -290,7 +288,7 @@ pub struct RecordingState {
     /// Faults, notes and changes of the load.
     pub timeline: RefCell<RunTimeline>,
     /// Of the measured window.
-    pub(crate) write_outages: RefCell<WriteOutageTracker>,
+    pub write_outages: RefCell<WriteOutageTracker>,
     /// The nodes' own metrics.
     pub server_metrics: RefCell<ServerMetricsLog>,
     resource_errors: RefCell<BTreeMap<String, u64>>,
@@ -310,7 +308,6 @@ impl RecordingState {
                 plan.keys.value_bytes,
             )),
             leadership: RefCell::default(),
-            write_gaps: RefCell::default(),
             responsiveness: RefCell::default(),
             status_tickets: RefCell::default(),
             disturbances: RefCell::default(),
@@ -329,7 +326,6 @@ impl RecordingState {
         self.windows.set(windows);
         self.write_outages.replace(WriteOutageTracker::new(measured_from, measured_to));
         self.leadership.borrow_mut().reset_at_load_start(start);
-        self.write_gaps.borrow_mut().reset_at_load_start(start);
         self.timeline.borrow_mut().clear();
         self.server_metrics.borrow_mut().clear();
         self.disturbances.borrow_mut().reset_for_load_start(start, windows.measured());

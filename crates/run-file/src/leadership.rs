@@ -33,24 +33,27 @@ pub struct LeaderSpan {
     pub term: Option<u64>,
 }
 
-/// A time without an acknowledged write.
+/// A time in which writes were pending or failing, and none succeeded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct WriteGap {
     /// Since the start, s.
     pub from_s: f64,
     /// Since the start, s.
     pub until_s: f64,
-    /// The part of it in which fwit itself did not run, s. Absent in older files, and in those of
-    /// several browsers.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// The pauses of fwit that may explain a part of it, s. Absent in older files.
+#[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused_s: Option<f64>,
+/// Whether such pauses have already been subtracted.
+#[serde(default, skip_serializing_if = "std::ops::Not::not")]
+pub is_lower_bound: bool,
 }
 
 impl WriteGap {
     /// For a gap whose pauses are unknown.
     pub fn new(from_s: f64, until_s: f64) -> WriteGap {
-        WriteGap { from_s, until_s, paused_s: None }
-    }
+        WriteGap { from_s, until_s, paused_s: None, is_lower_bound: false } }
+
+pub fn length_s(&self) -> f64 { self.until_s - self.from_s }
 }
 
 /// A write gap belongs to an election if it ends at most this long before the old leader was last
@@ -71,8 +74,8 @@ pub struct LeaderElection {
     pub term: Option<u64>,
     /// How long no node reported that it leads, s.
     pub no_leader_s: f64,
-    /// How long no write was acknowledged around the election, s; `None` if not longer than usual.
-    pub no_writes_s: Option<f64>,
+    /// The longest one around the election.
+pub write_gap: Option<WriteGap>,
 }
 
 impl LeadershipHistory {
@@ -105,14 +108,14 @@ impl LeadershipHistory {
             gap.from_s <= until_s + GAP_MARGIN_AFTER_S
                 && gap.until_s >= before.until_s - GAP_MARGIN_BEFORE_S
         };
-        let longest = self.gaps.iter().filter(around).map(|gap| gap.until_s - gap.from_s);
+        let longest = self.gaps.iter().filter(around).max_by(|a, b| a.length_s().total_cmp(&b.length_s()));
         LeaderElection {
             at_s: before.until_s,
             from: before.node.clone().unwrap_or_default(),
             to: to.cloned(),
             term,
             no_leader_s: until_s - before.until_s,
-            no_writes_s: longest.max_by(f64::total_cmp),
+            write_gap: longest.copied(),
         }
     }
 }
@@ -141,7 +144,7 @@ mod tests {
         let elections: Vec<_> = leadership
             .elections()
             .into_iter()
-            .map(|e| (e.at_s, e.from, e.to, e.no_leader_s, e.no_writes_s.map(f64::round)))
+            .map(|e| (e.at_s, e.from, e.to, e.no_leader_s, e.write_gap.map(|gap| gap.length_s().round())))
             .collect();
         let n = |name: &str| Some(name.to_string());
         assert_eq!(

@@ -11,7 +11,7 @@ use fwit_run_file::leadership::WriteGap;
 use fwit_run_file::text_format::format_integer;
 use fwit_run_file::timeline::TimelineEventKind;
 
-use super::outages::{Outage, was_frozen_in_second, write_gaps_of_cluster};
+use super::outages::{Outage, was_frozen_in_second, was_pending_throughout, write_gaps_of_cluster};
 use super::useless_responses::is_create;
 use super::view::{ErrorGroup, StatsRow};
 use crate::judgement::failures::are_most_requests;
@@ -79,14 +79,14 @@ pub struct SecondActivity {
     pub t_s: u32,
     /// Requests that succeeded in this second.
     pub successes: u32,
-    /// Requests in flight or waiting, on average.
+    /// Requests in flight or waiting, on average. One that has failed counts for the whole second.
     pub pending_requests: f32,
 }
 
 impl SecondActivity {
     /// Whether no request succeeded, although some were pending.
     fn is_silent(&self) -> bool {
-        self.successes == 0 && self.pending_requests > 0.0
+        self.successes == 0 && was_pending_throughout(self.pending_requests)
     }
 
     fn begins_between(&self, from_s: f64, until_s: f64) -> bool {
@@ -105,7 +105,9 @@ fn list_second_activity(file: &RunFile) -> Vec<SecondActivity> {
             seconds.push(SecondActivity {
                 t_s: second.t_s,
                 successes: second.ops.values().map(|op| op.successes).fold(0, u32::saturating_add),
-                pending_requests: second.in_flight + second.waiting,
+                pending_requests: second.in_flight
+                    + second.waiting
+                    + second.ops.values().map(|op| op.errors as f32).sum::<f32>(),
             });
         }
     }
@@ -127,11 +129,17 @@ fn list_second_activity(file: &RunFile) -> Vec<SecondActivity> {
     seconds
 }
 
-/// Whether clients want to send requests all the time, also while they pause.
+/// Whether only failures can keep the clients of a closed load quiet for a second. They then back off.
 fn has_continuous_demand(file: &RunFile) -> bool {
     let load = &file.plan.load;
     let changed = file.timeline.iter().any(|event| event.kind == TimelineEventKind::Level);
-    file.source.is_none() && !load.is_open() && load.stages.is_empty() && !changed
+    let longest_think_ms: f64 = load.think_ms.iter().chain(&load.think_jitter_ms).sum();
+    let has_planned_pauses = !file.flows.is_empty() || longest_think_ms > 1_000.0;
+    file.source.is_none()
+        && !load.is_open()
+        && load.stages.is_empty()
+        && !changed
+        && !has_planned_pauses
 }
 
 /// The longest gap between acknowledged writes that has several silent seconds, and that ended
@@ -144,9 +152,9 @@ fn longest_exact_outage(file: &RunFile, seconds: &[SecondActivity]) -> Option<Ou
     };
     let length_s = |gap: &WriteGap| gap.until_s - gap.from_s;
     let gaps = write_gaps_of_cluster(file).into_iter().filter(is_outage);
-    let WriteGap { from_s, until_s, .. } =
+    let WriteGap { from_s, until_s, is_lower_bound, .. } =
         gaps.max_by(|a, b| length_s(a).total_cmp(&length_s(b)))?;
-    Some(Outage { from_s, until_s, is_writes_only: false, is_exact: true })
+    Some(Outage { from_s, until_s, is_writes_only: false, is_exact: !is_lower_bound })
 }
 
 /// A gap without successful requests is reported if it lasts at least this many seconds …

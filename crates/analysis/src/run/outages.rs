@@ -18,7 +18,7 @@ pub struct Outage {
     pub until_s: f64,
     /// Whether some reads succeeded in each of its whole seconds.
     pub is_writes_only: bool,
-    /// If not, only its whole seconds are known.
+    /// If not, only its whole seconds are known, or pauses of fwit were subtracted.
     pub is_exact: bool,
 }
 
@@ -31,6 +31,8 @@ impl Outage {
     pub fn describe_duration(&self) -> String {
         if self.is_exact {
             self.duration().to_string()
+        } else if (self.until_s - self.from_s).fract() > 0.0 {
+            format!("at least {}", self.duration())
         } else {
             format!("at least {:.0} s", self.until_s - self.from_s)
         }
@@ -44,7 +46,7 @@ impl Outage {
         let start_s = self.from_s as u64;
         format!(
             "The run had an outage of {}, from {}:{:02} on.",
-            self.duration(),
+            self.describe_duration(),
             start_s / 60,
             start_s % 60
         )
@@ -64,7 +66,7 @@ pub(super) fn find_outages(file: &RunFile) -> Vec<Outage> {
                 from_s: gap.from_s,
                 until_s: gap.until_s,
                 is_writes_only: true,
-                is_exact: true,
+                is_exact: !gap.is_lower_bound,
             };
             Outage { is_writes_only: !idle.iter().any(|other| overlaps(&outage, other)), ..outage }
         })
@@ -108,6 +110,13 @@ fn idle_periods(file: &RunFile) -> Vec<Outage> {
     periods
 }
 
+/// `mean_pending` is that of one second. With less than one request, clients paused in a part of it.
+pub fn was_pending_throughout(mean_pending: f32) -> bool {
+    /// Leaves room for the moments between a client's requests, and for rounding.
+    const MIN_MEAN_PENDING: f32 = 0.9;
+    mean_pending >= MIN_MEAN_PENDING
+}
+
 /// Whether requests were pending or failing in a second. Scattered timeouts don't count, because
 /// they still expire after the load has paused. Nor do the errors of an operation that never works.
 fn has_demand(
@@ -116,7 +125,7 @@ fn has_demand(
     max_scattered_timeouts: u64,
     working: &BTreeSet<&String>,
 ) -> bool {
-    let has_pending = second.in_flight + second.waiting > 0.0;
+    let has_pending = was_pending_throughout(second.in_flight + second.waiting);
     let operations = second.ops.iter().filter(|(name, _)| working.contains(name));
     let errors: u64 = operations.map(|(_, op)| u64::from(op.errors)).sum();
     let was_waiting = has_pending && !was_frozen_in_second(file, second.t_s);
@@ -170,13 +179,11 @@ pub(super) fn write_gaps_of_cluster(file: &RunFile) -> Vec<WriteGap> {
     gaps.filter_map(|gap| without_own_pauses(file, gap)).collect()
 }
 
-/// Two corrections apply to the whole gap, and the shorter result counts: its part beside the known
-/// pauses, and its length less the sum of the delays in it. They are not added, because the delays
-/// include those pauses.
+/// An older file does not say which pauses may explain a gap, so its disturbances stand in.
 fn without_own_pauses(file: &RunFile, gap: &WriteGap) -> Option<WriteGap> {
     /// The recorder ignores shorter gaps too.
     const MIN_GAP_S: f64 = 0.5;
-    let rest = part_beside_freezes(file, *gap)?;
+    let rest = if gap.paused_s.is_some() { *gap } else { part_beside_freezes(file, *gap)? };
     let paused_s = gap.paused_s.unwrap_or_else(|| assumed_pause_s(file, gap));
     if paused_s <= 0.0 {
         return Some(rest);
@@ -187,7 +194,7 @@ fn without_own_pauses(file: &RunFile, gap: &WriteGap) -> Option<WriteGap> {
     }
     let until_s = rest.until_s.min(rest.from_s + remaining_s);
     // No pause is left to subtract.
-    Some(WriteGap { until_s, paused_s: Some(0.0), ..rest })
+    Some(WriteGap { until_s, paused_s: Some(0.0), is_lower_bound: true, ..rest })
 }
 
 /// Older files have only the spans in which fwit was late repeatedly. One such delay lasts up to a
@@ -215,7 +222,8 @@ fn part_beside_freezes(file: &RunFile, gap: WriteGap) -> Option<WriteGap> {
         } else {
             WriteGap { from_s: freeze.until_s, ..gap }
         };
-        (before_s.max(after_s) >= MIN_REMAINING_S).then_some(rest)
+        (before_s.max(after_s) >= MIN_REMAINING_S)
+            .then_some(WriteGap { is_lower_bound: true, ..rest })
     };
     pauses_between(file, gap.from_s, gap.until_s).try_fold(gap, shorten)
 }
@@ -256,12 +264,12 @@ mod tests {
             description: String::new(),
         });
         let mut durations = |until_s, paused_s| {
-            let gaps = vec![WriteGap { from_s: 14.157, until_s, paused_s }];
+            let gaps = vec![WriteGap { from_s: 14.157, until_s, paused_s, is_lower_bound: false }];
             file.leadership = Some(LeadershipHistory { gaps, ..Default::default() });
             Vec::from_iter(find_outages(&file).iter().map(Outage::describe_duration))
         };
         assert_eq!(durations(14.666, Some(0.0)), ["509 ms"]);
-        assert_eq!(durations(16.157, Some(0.4)), ["1.60 s"]);
+        assert_eq!(durations(16.157, Some(0.4)), ["at least 1.60 s"]);
         assert!(durations(14.666, Some(0.43)).is_empty());
         // An older file.
         assert!(durations(14.666, None).is_empty());

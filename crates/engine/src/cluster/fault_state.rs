@@ -10,7 +10,7 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::faults::{FaultResult, RollingResult};
 use hdrhistogram::Histogram;
 
-use super::leadership::WriteOutageTracker;
+use super::write_outages::WriteOutageTracker;
 use crate::load::permits::ConnectionPermit;
 
 #[derive(Debug, Default)]

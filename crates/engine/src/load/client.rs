@@ -492,14 +492,6 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             return;
         }
 
-        if operations[chosen.op].kind != OperationKind::Read {
-            let latency = sample.done.since(sample.issued);
-            shared
-                .recording
-                .write_gaps
-                .borrow_mut()
-                .record_write_acknowledged(sample.done, latency);
-        }
         let version = shared.protocol.extract_version(chosen.op, exchange.unmasked_success_text());
         if chosen.is_shared_blob
             && let Some(version) = &version

@@ -30,6 +30,16 @@ const MAX_SPANS: usize = 500;
 /// Older pauses are forgotten. They cover more than three minutes even if all heartbeats are late.
 const MAX_PAUSES: usize = 4_096;
 
+/// Once fwit has run for this long, it has handled the responses that arrived while it did not.
+const CATCH_UP_TIME: Micros = Micros(100_000);
+
+#[derive(Clone, Copy, Debug)]
+struct Pause {
+    time: TimeWindow,
+    /// Whether a write that was sent before it still had no response after it.
+    is_outlasted: bool,
+}
+
 /// A disturbance, with times of the engine's clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecordedDisturbance {
@@ -43,7 +53,7 @@ pub struct RecordedDisturbance {
 pub struct DisturbanceMonitor {
     last_heartbeat: Option<Micros>,
     /// The times in which a whole heartbeat was missed, in order.
-    pauses: VecDeque<TimeWindow>,
+    pauses: VecDeque<Pause>,
     lag: Histogram<u64>,
     /// The lag of the heartbeats that ran, without the missed ones.
     observed_lag: Histogram<u64>,
@@ -98,7 +108,8 @@ impl DisturbanceMonitor {
             if self.pauses.len() == MAX_PAUSES {
                 self.pauses.pop_front();
             }
-            self.pauses.push_back(TimeWindow { from: due, to: now });
+            self.pauses
+                .push_back(Pause { time: TimeWindow { from: due, to: now }, is_outlasted: false });
         }
         if self.window.from <= due && due < self.window.to {
             // An auto-resizing histogram accepts every value.
@@ -116,16 +127,49 @@ impl DisturbanceMonitor {
         }
     }
 
-    /// For how long the thread did not run between these times, of which `until` is at most now.
-    pub fn paused_between(&self, from: Micros, until: Micros) -> Micros {
+    /// The pauses that overlap a time, which ends now at the latest. The last one is first.
+    fn pauses_in(&self, time: TimeWindow) -> impl Iterator<Item = Pause> {
         // After a pause, responses may be handled before the next heartbeat.
         let next_due = self.last_heartbeat.map(|last| last + HEARTBEAT_INTERVAL);
         let ongoing = next_due
-            .filter(|due| until.since(*due) > HEARTBEAT_INTERVAL)
-            .map(|due| TimeWindow { from: due, to: until });
-        let finished = self.pauses.iter().rev().copied().take_while(|pause| pause.to > from);
-        let overlaps = finished.chain(ongoing).map(|pause| pause.overlap(from, until));
-        overlaps.fold(Micros::ZERO, |sum, overlap| sum + overlap)
+            .filter(|due| time.to.since(*due) > HEARTBEAT_INTERVAL)
+            .map(|from| Pause { time: TimeWindow { from, to: time.to }, is_outlasted: false });
+        let finished =
+            self.pauses.iter().rev().copied().take_while(move |pause| pause.time.to > time.from);
+        ongoing.into_iter().chain(finished.filter(move |pause| pause.time.from < time.to))
+    }
+
+    /// The latest moment of a time after which fwit has still run for [`CATCH_UP_TIME`].
+    fn caught_up_with(&self, time: TimeWindow) -> Micros {
+        let skip = |at: Micros, pause: Pause| {
+            if pause.time.to > at { at.since(pause.time.overlap(time.from, time.to)) } else { at }
+        };
+        self.pauses_in(time).fold(time.to.since(CATCH_UP_TIME), skip)
+    }
+
+    /// Records the time from a write's last hop to its end.
+    pub(crate) fn record_unanswered_write(&mut self, time: TimeWindow) {
+        let until = self.caught_up_with(time);
+        // A pause may begin before its heartbeat is due, and keep a request from being sent.
+        let later = self
+            .pauses
+            .iter_mut()
+            .rev()
+            .take_while(|pause| pause.time.from > time.from + HEARTBEAT_INTERVAL);
+        later.for_each(|pause| pause.is_outlasted |= pause.time.to <= until);
+    }
+
+    /// For how long fwit did not run during an outage, while the cluster may have been well.
+    pub fn pauses_that_may_explain(&self, outage: TimeWindow) -> Micros {
+        let until = self.caught_up_with(outage);
+        let doubtful =
+            self.pauses_in(outage).filter(|pause| !pause.is_outlasted || pause.time.to > until);
+        doubtful.fold(Micros::ZERO, |sum, pause| sum + pause.time.overlap(outage.from, outage.to))
+    }
+
+    pub(crate) fn remembers_pauses_since(&self, from: Micros) -> bool {
+        self.pauses.len() < MAX_PAUSES
+            || self.pauses.front().is_some_and(|oldest| oldest.time.from <= from)
     }
 
     /// Records the start or the end of a disturbance.

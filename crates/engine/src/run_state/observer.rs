@@ -12,13 +12,12 @@ use fwit_stats::error_groups::{ErrorGroupKey, ErrorSample};
 use super::load_level::LoadLevel;
 use super::{MAX_MULTIPLEXED_STREAMS, RecordingState, RoutingState, SharedRunState};
 use crate::cluster::fault_state::{FaultState, proves_membership};
-use crate::cluster::leadership::{LongestOutage, WriteOutageTracker};
+use crate::cluster::write_outages::{LongestOutage, WriteOutageTracker};
 use crate::environment::{Clock, ConcurrencyLimits, Transport};
 use crate::identity::state::Identities;
 use crate::load::route::home_node;
-use crate::recorder::HomeTallies;
-use crate::recorder::Recorder;
-use crate::run_windows::RunWindows;
+use crate::recorder::{HomeTallies, Recorder};
+use crate::run_windows::{RunWindows, TimeWindow};
 use crate::workload::session::WorkloadSession;
 
 /// If a network timing has not arrived this long after the response, the browser has dropped it.
@@ -139,12 +138,18 @@ impl<'a, T: Transport, C: Clock> RunObserver<'a, T, C> {
 
     /// The same when any request ends.
     pub(crate) fn observe_request_end(&self, is_write: bool, sample: &RequestSample) {
+        if is_write {
+            self.recording
+                .disturbances
+                .borrow_mut()
+                .record_unanswered_write(TimeWindow { from: sample.sent, to: sample.done });
+        }
         let record = |outages: &mut WriteOutageTracker| {
             if is_write {
                 outages.record_end(
                     sample.due,
                     sample.outcome,
-                    sample.done,
+                    TimeWindow { from: sample.issued, to: sample.done },
                     &self.recording.disturbances.borrow(),
                 );
             }

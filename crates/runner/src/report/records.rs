@@ -340,18 +340,18 @@ pub(super) fn collect_leadership<T: Transport, C: Clock>(
             term: span.term,
         })
         .collect();
-    // If the load itself changes, a pause in writes does not mean an outage.
+    // If the load itself changes, its mean rate does not show which waits are usual.
     let load_varies =
         !shared.plan.load.stages.is_empty() || shared.workload.load_override.get().is_some();
     let gaps = if load_varies {
         Vec::new()
     } else {
-        shared.recording.write_gaps.borrow().significant_write_gaps(end.since(start))
+        shared.recording.write_outages.borrow().significant_outages(TimeWindow { from: start, to: end })
     };
     let gaps: Vec<WriteGap> = gaps
         .into_iter()
         .map(|TimeWindow { from, to }| {
-            let paused = shared.recording.disturbances.borrow().paused_between(from, to.min(end));
+            let paused = shared.recording.disturbances.borrow().pauses_that_may_explain(TimeWindow { from, to });
             WriteGap {
                 paused_s: Some(round_to_three_decimals(paused.as_secs())),
                 ..WriteGap::new(seconds(from), seconds(to))

@@ -1,5 +1,6 @@
 //! Formats durations with the precision that they were measured or estimated with.
 
+use fwit_run_file::leadership::WriteGap;
 use fwit_quantities::units::Micros;
 
 use super::messages::format_planned_duration;
@@ -24,3 +25,9 @@ pub(super) fn format_rough_duration(seconds: f64) -> String {
 pub(crate) fn format_whole_seconds(t: Micros) -> String {
     format_planned_duration(Micros(t.0 / 1_000_000 * 1_000_000))
 }
+
+pub(crate) fn format_gap_length(gap: &WriteGap) -> String {
+let bound = if gap.is_lower_bound { "at least " } else { "" };
+format!("{bound}{}", format_duration(gap.length_s()))
+}
+

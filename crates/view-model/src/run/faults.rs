@@ -2,22 +2,24 @@
 
 use fwit_analysis::checks::{CheckKind, CheckStatus, overall_status};
 use fwit_analysis::run::fault_phases::MAX_FAULT_EFFECT_DELAY_S;
+use fwit_analysis::run::outages::was_pending_throughout;
 use fwit_analysis::run::view::{
     DisturbanceKind, DisturbanceSpan, EventImpact, LiveSnapshot, PerSecondView, RunView,
     ThroughputRecovery, TimeRangeStats, TimelineEventKind,
 };
 use fwit_quantities::units::{Micros, capitalize, format_three_significant_digits};
 use fwit_run_file::faults::{FaultResult, RollingStep};
+use fwit_run_file::leadership::WriteGap;
 
-use super::duration_format::{format_approximate_duration, format_duration};
+use super::duration_format::{format_approximate_duration, format_gap_length};
 use crate::number_format::{format_count_with_noun, format_elapsed, format_integer};
 
 /// Describes the effect of the worst fault.
 fn describe_worst_fault(run: &RunView) -> Option<Vec<String>> {
     let faults = list_faults(run);
     let worst = find_worst_fault(run)?;
-    let writes = longest_write_gap_s(run, worst)
-        .map(|s| format!("no write was acknowledged for {}", format_duration(s)));
+    let writes = longest_write_gap(run, worst)
+        .map(|gap| format!("no write was acknowledged for {}", format_gap_length(&gap)));
     let throughput = match worst.recovery {
         ThroughputRecovery::Unknown => None,
         ThroughputRecovery::Undisturbed => {
@@ -81,18 +83,18 @@ fn list_faults(run: &RunView) -> Vec<&EventImpact> {
     if injected.is_empty() { of_kind(None) } else { injected }
 }
 
-fn longest_write_gap_s(run: &RunView, fault: &EventImpact) -> Option<f64> {
+fn longest_write_gap(run: &RunView, fault: &EventImpact) -> Option<WriteGap> {
     let gaps = run.file.leadership.iter().flat_map(|leadership| &leadership.gaps);
     let near = gaps.filter(|gap| {
         gap.until_s >= fault.at_s && gap.from_s <= fault.until_s + MAX_FAULT_EFFECT_DELAY_S
     });
-    near.map(|gap| gap.until_s - gap.from_s).reduce(f64::max)
+    near.copied().max_by(|a, b| a.length_s().total_cmp(&b.length_s()))
 }
 
 /// The one whose effect lasted longest.
 pub(crate) fn find_worst_fault(run: &RunView) -> Option<&EventImpact> {
     let effect_s = |fault: &EventImpact| {
-        let gap_s = longest_write_gap_s(run, fault).unwrap_or_default();
+        let gap_s = longest_write_gap(run, fault).unwrap_or_default().length_s();
         match fault.recovery {
             ThroughputRecovery::Never => f64::INFINITY,
             ThroughputRecovery::After(s) => s.max(gap_s),
@@ -229,7 +231,14 @@ pub(crate) fn find_ongoing_outage_s(
     live: &LiveSnapshot,
     seconds: &[PerSecondView],
 ) -> Option<usize> {
-    let idle_s = seconds.iter().rev().take_while(|second| second.successes == 0).count();
+    let idle_s = seconds
+        .iter()
+        .rev()
+        .take_while(|second| {
+            second.successes == 0
+                && (second.errors > 0 || was_pending_throughout(second.in_flight + second.waiting))
+        })
+        .count();
     let before = seconds.iter().rev().skip(idle_s).take(USUAL_RATE_SECONDS);
     let usual_per_s =
         before.clone().map(|s| f64::from(s.successes)).sum::<f64>() / before.count().max(1) as f64;

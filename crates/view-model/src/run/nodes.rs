@@ -8,6 +8,7 @@ use fwit_analysis::run::view::{
 };
 use fwit_quantities::units::Micros;
 
+use super::duration_format::format_gap_length;
 use super::duration_format::format_duration;
 use super::stickiness::nothing_redirects;
 use super::table_cells::format_error_outcomes;
@@ -338,11 +339,11 @@ pub fn describe_leadership(leadership: &LeadershipHistory) -> Vec<String> {
 
 /// An election records the length of its gap, and its sentence reports that.
 fn is_of_election(gap: &WriteGap, elections: &[LeaderElection]) -> bool {
-    elections.iter().any(|election| election.no_writes_s == Some(gap.until_s - gap.from_s))
+    elections.iter().any(|election| election.write_gap == Some(*gap))
 }
 
 fn describe_write_gap(gap: &WriteGap) -> String {
-    let length = format_duration(gap.until_s - gap.from_s);
+    let length = format_gap_length(gap);
     format!("No write was acknowledged for {length} from {} on.", format_elapsed(gap.from_s))
 }
 
@@ -383,7 +384,7 @@ fn describe_election(e: &LeaderElection) -> String {
     if e.no_leader_s > 0.0 {
         cost.push(format!("no leader seen for {}", format_duration(e.no_leader_s)));
     }
-    cost.extend(e.no_writes_s.map(|s| format!("no acknowledged write for {}", format_duration(s))));
+    cost.extend(e.write_gap.map(|gap| format!("no acknowledged write for {}", format_gap_length(&gap))));
     let cost = if cost.is_empty() { String::new() } else { format!(": {}", cost.join(", ")) };
     // A new leader takes over at the end of the time without one.
     let at_s = if e.to.is_some() { e.at_s + e.no_leader_s } else { e.at_s };

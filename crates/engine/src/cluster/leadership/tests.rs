@@ -1,7 +1,5 @@
 //! Unit tests of `leadership`.
 
-use RequestOutcome::{Conflict, Network, Ok};
-
 use super::*;
 
 fn seconds_to_micros(s: f64) -> Micros {
@@ -138,86 +136,4 @@ fn node_that_responds_to_load_is_responsive() {
         nodes.record_response(1, seconds_to_micros(0.01), seconds_to_micros(10.0));
     });
     assert!(!nodes.has_responded_recently(1, seconds_to_micros(11.1)));
-}
-
-#[test]
-fn random_pauses_are_not_write_gaps() {
-    let mut steady = WriteGapTracker::default();
-    steady.reset_at_load_start(seconds_to_micros(0.0));
-    // 100 writes per second, and none between 10 and 12.5 s.
-    for i in 0..3_000 {
-        let t = 0.01 * f64::from(i);
-        if !(10.0..12.5).contains(&t) {
-            steady.record_write_acknowledged(seconds_to_micros(t), seconds_to_micros(0.01));
-        }
-    }
-    steady.record_load_end(seconds_to_micros(31.0));
-    let gaps = steady.significant_write_gaps(seconds_to_micros(31.0));
-    let seconds: Vec<f64> = gaps.iter().map(|gap| gap.duration().as_secs()).collect();
-    assert!((seconds[0] - 2.51).abs() < 1e-6 && (seconds[1] - 1.01).abs() < 1e-6, "{gaps:?}");
-    assert_eq!(seconds.len(), 2);
-    // With one write per second, pauses of a second are normal.
-    let mut slow = WriteGapTracker::default();
-    slow.reset_at_load_start(seconds_to_micros(0.0));
-    (0..60).for_each(|i| {
-        slow.record_write_acknowledged(seconds_to_micros(f64::from(i)), seconds_to_micros(0.01));
-    });
-    slow.record_load_end(seconds_to_micros(60.0));
-    assert!(slow.significant_write_gaps(seconds_to_micros(60.0)).is_empty());
-    // Twenty clients whose writes take 0.6 s, and come in waves.
-    let mut waves = WriteGapTracker::default();
-    waves.reset_at_load_start(seconds_to_micros(0.0));
-    for i in 0..600 {
-        waves.record_write_acknowledged(
-            seconds_to_micros(0.6 * f64::from(i / 20 + 1)),
-            seconds_to_micros(0.6),
-        );
-    }
-    assert!(waves.significant_write_gaps(seconds_to_micros(20.0)).is_empty());
-}
-
-#[test]
-fn stored_gaps_are_bounded() {
-    let mut tracker = WriteGapTracker::default();
-    tracker.reset_at_load_start(seconds_to_micros(0.0));
-    for i in 0..10_000_u32 {
-        tracker.record_write_acknowledged(seconds_to_micros(f64::from(i)), seconds_to_micros(0.01));
-    }
-    assert_eq!(tracker.gaps.len(), MAX_WRITE_GAPS);
-}
-
-/// The longest outage between 100 and 1,000 µs, for writes in the order of their ends.
-fn longest(writes: &[(u64, RequestOutcome, u64)]) -> Option<u64> {
-    let mut tracker = WriteOutageTracker::new(Micros(100), Micros(1_000));
-    for (due, outcome, ended) in writes {
-        tracker.record_end(Micros(*due), *outcome, Micros(*ended), &DisturbanceMonitor::default());
-    }
-    tracker
-        .longest_until(Micros(2_000), &DisturbanceMonitor::default())
-        .map(|outage| outage.duration.0)
-}
-
-#[test]
-fn only_time_with_attempts_counts() {
-    assert_eq!(longest(&[(10, Ok, 90)]), None);
-    assert_eq!(longest(&[(200, Ok, 210), (500, Conflict, 505), (900, Ok, 905)]), Some(10));
-    assert_eq!(longest(&[(200, Network, 201), (300, Conflict, 301), (490, Ok, 500)]), Some(300));
-    assert_eq!(longest(&[(200, Ok, 210), (205, Network, 600), (600, Ok, 610)]), Some(400));
-    assert_eq!(longest(&[(50, Network, 60), (140, Ok, 150)]), Some(50));
-    assert_eq!(longest(&[(700, Network, 701)]), Some(300));
-}
-
-#[test]
-fn pauses_of_fwit_are_subtracted_from_an_outage() {
-    let ms = |ms: u64| Micros(1_000 * ms);
-    let mut monitor = DisturbanceMonitor::default();
-    let mut tracker = WriteOutageTracker::new(ms(0), ms(10_000));
-    tracker.record_attempt(ms(100));
-    // One pause began before the write, and the last one has had no heartbeat yet.
-    for (due, ran) in [(50, 300), (325, 326), (351, 500)] {
-        monitor.record_heartbeat(ms(due), ms(ran));
-    }
-    tracker.record_end(ms(100), Ok, ms(700), &monitor);
-    let outage = tracker.longest_until(ms(700), &monitor);
-    assert_eq!(outage, Some(LongestOutage { duration: ms(76), with_pauses: ms(600) }));
 }
