@@ -71,7 +71,8 @@ pub use self::client_steps::ClientSteps;
 pub use self::compile::request::MULTIPART_BOUNDARY;
 pub use self::compile::{MAX_OPERATIONS, compile_protocol, parse_protocol};
 pub use self::encoding::{
-    encode_form_value, encode_query_value, is_unsafe_path_segment, is_url_safe_char, percent_decode,
+    encode_form_template, encode_form_value, encode_query_value, is_unsafe_path_segment,
+    is_url_safe_char, percent_decode,
 };
 pub use self::events::{PublishedEvent, StreamPosition};
 pub use self::existing_records::{ExistingRecords, existing_records_addressed_by};

@@ -124,6 +124,17 @@ pub fn encode_form_value(text: &str) -> String {
     String::from_iter(utf8_percent_encode(text, FORM)).replace(' ', "+")
 }
 
+/// Placeholders are encoded when they get their values.
+pub fn encode_form_template(template: &str) -> String {
+    let mut parts = template.split("${");
+    let mut encoded = encode_form_value(parts.next().unwrap_or_default());
+    for part in parts {
+        let (placeholder, literal) = part.split_at(part.find('}').map_or(part.len(), |at| at + 1));
+        encoded.extend(["${", placeholder, &encode_form_value(literal)]);
+    }
+    encoded
+}
+
 /// Percent-encodes the characters of a rendered path that a URL can't contain.
 pub(super) fn escape_path(path: Cow<'_, str>) -> Cow<'_, str> {
     escape(path, PATH)

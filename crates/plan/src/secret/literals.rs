@@ -11,7 +11,9 @@ use super::names::{
     choice_options, field_literals, has_placeholder, header_literals, is_credential_name,
     is_json_web_token, is_literal, is_secret_header, is_secret_parameter,
 };
-use crate::protocol::{encode_query_value, percent_decode, placeholder_names};
+use crate::protocol::{
+    encode_form_template, encode_query_value, percent_decode, placeholder_names,
+};
 
 const REDACTED_HEADER_VALUE: &str = "left out";
 /// It is valid in a URL and in any body, so the plan stays valid.
@@ -326,8 +328,8 @@ fn edit_form(form: &str, depth: u32, edit: FieldEditor) -> String {
         edit_value(&percent_decode(name), &mut edited, depth, edit);
         match edited {
             _ if edited == decoded => field.into(),
-            // Percent-encoding would turn a placeholder into plain text.
-            _ if edited.contains("${") => format!("{name}={edited}"),
+
+            _ if edited.contains("${") => format!("{name}={}", encode_form_template(&edited)),
             _ => format!("{name}={}", encode_query_value(&edited)),
         }
     });

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 use super::{MultipartSpec, RequestSpec};
 use crate::json::digits_of_placeholder;
-use crate::protocol::encoding::{encode_form_value, percent_decode};
+use crate::protocol::encoding::{encode_form_template, percent_decode};
 use crate::protocol::http_method::HttpMethod;
 
 pub(crate) const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
@@ -66,21 +66,10 @@ fn encode_form(form: &Map<String, Value>) -> Result<String, String> {
                     ));
                 }
             };
-            pairs.push(format!("{}={}", encode_literals(name), encode_literals(&text)));
+            pairs.push(format!("{}={}", encode_form_template(name), encode_form_template(&text)));
         }
     }
     Ok(pairs.join("&"))
-}
-
-/// Placeholders are encoded when they get their values.
-fn encode_literals(template: &str) -> String {
-    let mut parts = template.split("${");
-    let mut encoded = encode_form_value(parts.next().unwrap_or_default());
-    for part in parts {
-        let (placeholder, literal) = part.split_at(part.find('}').map_or(part.len(), |at| at + 1));
-        encoded.extend(["${", placeholder, &encode_form_value(literal)]);
-    }
-    encoded
 }
 
 /// The `form` that has exactly this body, if there is one.
