@@ -4,6 +4,7 @@
 
 use fwit_plan::json::to_pretty_string;
 use fwit_plan::plan::address_list::{AddressListEntry, parse_address_list};
+use fwit_plan::plan::duration::parse_duration_to_seconds;
 use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft, RowOrder, default_nodes};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_request_import::{
@@ -136,6 +137,15 @@ impl Target {
         draft.mix.clear();
         draft.adapt_to_new_protocol();
         draft.trusted_origins.clear();
+        // The clients begin during one pass, and each completes several.
+        for (field, passes) in [("load.warmup_s", 1), ("load.duration_s", 3)] {
+            let needed_s = passes * imported.pass_s;
+            let current_s =
+                draft.field_text(field).and_then(|text| parse_duration_to_seconds(text.trim()));
+            if current_s.is_some_and(|current_s| current_s < needed_s.into()) {
+                draft.set_field_text(field, needed_s.to_string());
+            }
+        }
         if imported.needs_users() {
             draft.data.entry(USERS_FILE.into()).or_default().order = RowOrder::PerClient;
         }

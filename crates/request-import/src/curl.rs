@@ -6,9 +6,9 @@ mod variables;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::protocol::file::CaptureSpec;
+use fwit_plan::protocol::{HttpMethod, MAX_FLOW_STEPS};
 use fwit_plan::secret::is_secret_name;
 use fwit_plan::url_parts::UrlParts;
 
@@ -85,6 +85,10 @@ fn collect_curl_requests(
     let in_urls = variables_in_urls(&commands);
     let mut fixed_values = Vec::new();
     for ShellCommand { args: words, stdin, assignment, .. } in commands {
+        if order == RequestOrder::Kept && requests.len() > MAX_FLOW_STEPS {
+            notes.push(format!("Only the first {MAX_FLOW_STEPS} requests were taken."));
+            break;
+        }
         let assignment = assignment.and_then(|assignment| assignment.for_order(order));
         let mut generator_notes = Notes::default();
         let mut mark =

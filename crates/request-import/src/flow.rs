@@ -6,15 +6,19 @@ mod client_login;
 mod draft;
 mod links;
 mod list_items;
+mod page_headers;
 mod patterns;
 mod unique_names;
 
 use std::collections::BTreeSet;
 
 use fwit_plan::protocol::edit::is_read;
-use fwit_plan::protocol::file::{KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile};
-use fwit_plan::protocol::{MAX_FLOW_STEPS, OperationKind};
+use fwit_plan::protocol::file::{
+    BodyConditionSpec, ExpectationSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile,
+};
+use fwit_plan::protocol::{HttpMethod, MAX_FLOW_STEPS, OperationKind};
 use fwit_plan::secret::{is_csrf_name, is_secret_name};
+use serde_json::Value;
 
 use self::client_login::{Login, prepare_login};
 use self::draft::{FlowDraft, Step};
@@ -35,6 +39,8 @@ use crate::response_variables::FixedValue;
 use crate::search_endpoints::method_to_send;
 use crate::{graphql, request, source_comparison};
 
+pub(crate) use self::links::link_values;
+
 pub(crate) fn build_flow(
     title: &str,
     (mut requests, mut notes): RequestsAndNotes,
@@ -48,7 +54,8 @@ pub(crate) fn build_flow(
         requests.truncate(MAX_FLOW_STEPS);
         notes.push(format!("Only the first {MAX_FLOW_STEPS} requests were taken."));
     }
-    links::link_values(&mut requests, &mut notes);
+    let recorded_paths = Vec::from_iter(requests.iter().map(|raw| raw.path.clone()));
+    link_values(&mut requests, &mut notes);
     let login = foreign_login.is_none().then(|| prepare_login(&mut requests)).flatten();
     let has_jar = needs_cookie_jar(&requests, login.as_ref());
     let cookies = (has_jar || pasted_cookies == PastedCookies::Kept)
@@ -57,6 +64,9 @@ pub(crate) fn build_flow(
     let setup = login.as_ref().map(|login| login.setup.clone()).unwrap_or_default();
     make_names_unique(&mut requests, &setup);
     share_one_key(&mut requests);
+    for (raw, recorded_path) in requests.iter_mut().zip(&recorded_paths) {
+        page_headers::derive_from_node(raw, recorded_path);
+    }
     remove_header_secrets_elsewhere(&mut requests, &mut notes);
     let steps = requests.iter_mut().enumerate().filter(|(index, _)| !setup.contains(index));
     mark_conflicting_credentials(&mut Vec::from_iter(steps.map(|(_, raw)| raw)));
@@ -68,7 +78,8 @@ pub(crate) fn build_flow(
         return Err(no_request_error(&notes));
     }
 
-    let mut file = draft.into_protocol(title, &mut notes);
+    let pass_s = draft.recorded_length_s();
+    let mut file = draft.into_protocol(title, &mut notes).with_flow_defaults();
     share_common_headers(&mut file);
     file.auth = keys.into_most_common(&mut notes);
     file.cookies = has_jar;
@@ -95,7 +106,11 @@ pub(crate) fn build_flow(
         notes.push_front(NoteKind::Other, login.describe());
     }
     let cookies = credentials::cookies_beside_key(&file, cookies, &mut notes);
-    Ok(ImportedProtocol { cookies, ..ImportedProtocol::new(file, nodes, notes, credentials) })
+    Ok(ImportedProtocol {
+        cookies,
+        pass_s,
+        ..ImportedProtocol::new(file, nodes, notes, credentials)
+    })
 }
 
 /// `setup` has the indices of the requests that each client sends once. With a cookie jar, no
@@ -111,10 +126,8 @@ fn build_draft(
     for (index, raw) in requests.iter_mut().enumerate() {
         raw.has_cookies &= !has_jar;
         let mut step = Step::new(to_operation(raw, keys, notes), raw);
-        // Frameworks such as Django refuse a form over https that names no origin.
-        if has_jar && raw.origin.starts_with("https:") && raw.header("origin").is_some() {
-            step.operation.request.headers.insert("Origin".into(), raw.origin.clone());
-        }
+        step.operation.expect = expect_recorded_response(raw, has_jar)
+            .filter(|_| step.operation.kind == OperationKind::Write);
         draft.fixed_values.extend(raw.fixed_values.iter().cloned());
         if setup.contains(&index) {
             draft.setup.push(step);
@@ -123,6 +136,27 @@ fn build_draft(
         }
     }
     draft
+}
+
+/// Applications refuse a form with another kind of response, and often without an error status.
+fn expect_recorded_response(write: &ImportedRequest, has_jar: bool) -> Option<ExpectationSpec> {
+    let response = write.response.as_deref()?;
+    let with_status =
+        |status: Value| ExpectationSpec { status: Some(status), ..ExpectationSpec::default() };
+    let no_redirect = BodyConditionSpec {
+        header: Some("Location".into()),
+        present: Some(false),
+        ..BodyConditionSpec::default()
+    };
+    match response.redirect_status.unwrap_or(response.status) {
+        301..=303 => Some(with_status("301-303".into())),
+        // A PUT creates its record only once.
+        201 if write.method_or_default() == HttpMethod::Post => Some(with_status(201.into())),
+        200..=299 if has_jar && response.location().is_none() => {
+            Some(ExpectationSpec { condition: no_redirect, ..with_status("2xx".into()) })
+        }
+        _ => None,
+    }
 }
 
 /// Each step would choose its own `${key}`, but commands in order mean the same record.

@@ -5,29 +5,24 @@ use std::rc::Rc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use fwit_plan::json::{parse_keeping_digits, text_of_value};
-use fwit_plan::protocol::edit::{is_literal_id, strip_query};
 use fwit_plan::protocol::file::CaptureSpec;
-use fwit_plan::protocol::{HttpMethod, encode_query_value, is_identifier, percent_decode};
+use fwit_plan::protocol::{HttpMethod, encode_query_value};
 use fwit_plan::secret::is_secret_name;
-use fwit_plan::url_parts::{has_scheme, without_query};
+use fwit_plan::url_parts::without_query;
 use serde_json::Value;
 
 use crate::credentials::auth_spec_from_header;
 use crate::evidence::{Evidence, RequestSource};
 use crate::fields::list_query_and_body_fields;
-use crate::id_names::{is_id_or_key_name, is_path_of, referenced_noun};
 use crate::imported_request::{ImportedRequest, RequestsAndNotes};
-use crate::json_values::{escape_json_pointer_segment, parse_lenient_json};
+use crate::json_values::escape_json_pointer_segment;
 use crate::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use crate::notes::Notes;
 use crate::passwords::RecordedPasswords;
-use crate::placeholders::{
-    KEY_PLACEHOLDER, VALUE_MARKER, VALUE_PLACEHOLDER, escape_unintended_placeholders,
-    reference_marker,
-};
+use crate::placeholders::{VALUE_MARKER, VALUE_PLACEHOLDER, escape_unintended_placeholders};
 use crate::recorded_response::{RecordedResponse, TimeSpan};
 use crate::risk::can_be_login;
-use crate::urls::{OriginAndPath, parse_http_url};
+use crate::urls::{OriginAndPath, parse_http_url, resolve_reference};
 use crate::{RequestOrder, service_filter};
 
 /// Reads all requests of an archive, except those for page assets.
@@ -60,6 +55,13 @@ pub(crate) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAn
         }
     }
 
+    let cached = entries.iter().filter(|entry| is_from_cache(entry)).count();
+    notes.extend((cached > 0).then(|| {
+        format!("Requests that the browser answered from its cache were left out: {cached}.")
+    }));
+    if requests.is_empty() && order == RequestOrder::Ignored && entries.iter().any(is_page) {
+        return Err("The recording has pages, but no calls to an API. To replay the pages, use --flow, or “In this order” in the form.".into());
+    }
     mark_passwords(entries, &mut requests);
     notes.extend((!requests.is_empty()).then(|| RECORDING_WARNING.into()));
     if order == RequestOrder::Kept {
@@ -70,7 +72,7 @@ pub(crate) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAn
         return Ok((login.into_iter().chain(requests).collect(), notes));
     }
     // The login may be at another service.
-    let login = connect_responses(&mut requests, &responses);
+    let login = take_login(&mut requests, &responses);
     let requests = service_filter::keep_page_service_requests(requests, &pages, &mut notes);
     Ok((login.into_iter().chain(requests).collect(), notes))
 }
@@ -136,7 +138,11 @@ fn is_browser_traffic(entry: &Value, method: &str, url: &str, order: RequestOrde
     let is_preflight =
         method == "OPTIONS" && request_header(entry, "access-control-request-method").is_some();
     let is_local = ["data:", "blob:", "about:"].iter().any(|scheme| url.starts_with(scheme));
-    if is_preflight || is_local {
+    if is_preflight
+        || is_local
+        || is_from_cache(entry)
+        || method == "GET" && is_media(response_mime_type(entry))
+    {
         return true;
     }
     // Only a GET can load a page asset. Only some browsers record the resource type.
@@ -147,6 +153,20 @@ fn is_browser_traffic(entry: &Value, method: &str, url: &str, order: RequestOrde
         "" | "other" => method == "GET" && is_page_asset(response_mime_type(entry), url),
         _ => method == "GET",
     }
+}
+
+/// Whether the server never got the request. Chromium and Safari have their own fields for that.
+fn is_from_cache(entry: &Value) -> bool {
+    let is_marked = entry["_fromCache"] == true
+        || text_at(entry, "/_fromCache").is_some()
+        || text_at(entry, "/_fetchType").is_some_and(|kind| kind.ends_with("Cache"));
+    is_marked && entry["response"]["status"] != 304
+}
+
+/// A player's script fetches these, so they have the resource type of API calls.
+fn is_media(mime: &str) -> bool {
+    let mime = mime.to_ascii_lowercase();
+    ["audio/", "video/", "mpegurl", "dash+xml"].iter().any(|kind| mime.contains(kind))
 }
 
 /// Whether a response is probably a page asset: by its MIME type, or else by the URL's extension.
@@ -239,6 +259,7 @@ fn read_response(entry: &Value) -> RecordedResponse {
     let headers = response_headers(entry).into_iter().chain(redirect);
     let response = RecordedResponse {
         status,
+        redirect_status: matches!(status, 301..=303 | 307 | 308).then_some(status),
         is_page: is_page(entry),
         headers: headers.map(|(name, value)| (name.into(), value.into())).collect(),
         span: start_ms.map(|start_ms| TimeSpan { start_ms, end_ms: start_ms + duration_ms }),
@@ -372,6 +393,7 @@ fn merge_redirects(requests: &mut Vec<ImportedRequest>) {
         let last = Rc::unwrap_or_clone(last);
         requests[index].response = Some(Rc::new(RecordedResponse {
             headers: [first.headers.clone(), last.headers].concat(),
+            redirect_status: first.redirect_status,
             final_path: last.final_path.or(Some(next.path)),
             span: first
                 .span
@@ -385,105 +407,29 @@ fn merge_redirects(requests: &mut Vec<ImportedRequest>) {
 fn find_next_hop(request: &ImportedRequest, later: &[ImportedRequest]) -> Option<usize> {
     let response = request.response.as_ref().filter(|response| response.is_redirect())?;
     let location = response.location()?;
-    let path = match parse_http_url(location).filter(|_| has_scheme(location)) {
-        Some(OriginAndPath { origin, path }) => (origin == request.origin).then_some(path)?,
-        None if location.starts_with('/') => location.split('#').next()?.into(),
-        None => format!("{}/{location}", request.path.split('?').next()?.rsplit_once('/')?.0),
-    };
+    let OriginAndPath { origin, path } =
+        resolve_reference(&request.origin, &request.path, location)?;
     // Only 307 and 308 keep the method.
     let method = if response.status >= 307 { request.method } else { Some(HttpMethod::Get) };
     let mut candidates = later.iter().take(MAX_REQUESTS_BEFORE_NEXT_HOP);
     candidates.position(|next| {
-        next.origin == request.origin && next.path == path && next.method == method
+        next.origin == origin
+            && origin == request.origin
+            && next.path == path
+            && next.method == method
     })
 }
 
 /// `responses` has one entry per request. Returns the login, which is removed from the requests.
-fn connect_responses(
+fn take_login(
     requests: &mut Vec<ImportedRequest>,
     responses: &[ResponseValues],
 ) -> Option<ImportedRequest> {
     let login = find_login(requests, responses);
-    for (index, values) in responses.iter().enumerate() {
-        let Some((request, later)) = requests[index..].split_first_mut() else { continue };
-        let later = later.split_at_mut(later.len().min(MAX_LATER_REQUESTS)).0;
-        if request.method == Some(HttpMethod::Post) {
-            request.id_place = link_items(request, values, later);
-            link_references(request, values, later);
-        }
-    }
     if let Some(login) = &login {
         requests.retain(|request| (&request.origin, &request.path) != (&login.origin, &login.path));
     }
     login
-}
-
-/// Marks the fields of later bodies that have the ID of a create's record, such as `boardId`.
-fn link_references(
-    create: &mut ImportedRequest,
-    values: &ResponseValues,
-    later: &mut [ImportedRequest],
-) {
-    let is_id = |place: &CaptureSpec| matches!(place, CaptureSpec::Pointer(pointer) if pointer.ends_with("/id"));
-    let returned = values.iter().find(|ResponseValue { place, .. }| {
-        create.id_place.as_ref().map_or(is_id(place), |known| known == place)
-    });
-    let Some(ResponseValue { place, text: id }) = returned else { return };
-    for body in later
-        .iter_mut()
-        .filter_map(|request| request.body.as_mut())
-        .filter(|body| body.contains(id))
-    {
-        let Some(Value::Object(mut fields)) = parse_lenient_json(body) else { continue };
-        let reference = fields.iter_mut().find_map(|(name, value)| {
-            let noun = referenced_noun(name).filter(|noun| is_path_of(noun, &create.path))?;
-            (text_of_value(value).0 == *id).then_some((format!("{noun}_id"), value))
-        });
-        let Some((name, value)) = reference.filter(|(name, _)| is_identifier(name)) else {
-            continue;
-        };
-        let encoder = if value.as_str() == Some(id) { "" } else { "|typed" };
-        *value = format!("{}{encoder}}}", reference_marker(&name)).into();
-        *body = fwit_plan::json::to_compact_string(&fields);
-        create.reference_name = Some(name);
-        create.id_place = Some(place.clone());
-    }
-}
-
-/// Where a create's response has the ID by which later requests address its item.
-fn link_items(
-    create: &ImportedRequest,
-    values: &ResponseValues,
-    later: &mut [ImportedRequest],
-) -> Option<CaptureSpec> {
-    let collection = format!("{}/", strip_query(&create.path).trim_end_matches('/'));
-    let names_id = |place: &CaptureSpec| matches!(place, CaptureSpec::Pointer(pointer) if pointer.rsplit('/').next().is_some_and(is_id_or_key_name));
-    let mut found = None;
-    for request in later {
-        let Some(id) =
-            request.path.strip_prefix(&collection).and_then(|rest| rest.split(['/', '?']).next())
-        else {
-            continue;
-        };
-        let decoded = percent_decode(id);
-        // A name that the client has chosen is no returned ID.
-        let is_own =
-            create.body.as_ref().is_some_and(|body| body.contains(&format!("\"{decoded}\"")));
-        let places = values.iter().filter(|value| {
-            !is_own && !id.is_empty() && (value.text == id || value.text == decoded)
-        });
-        let Some(ResponseValue { place, .. }) = places.min_by_key(|value| !names_id(&value.place))
-        else {
-            continue;
-        };
-        found.get_or_insert(place.clone());
-        if !is_literal_id(id) {
-            request
-                .path
-                .replace_range(collection.len()..collection.len() + id.len(), KEY_PLACEHOLDER);
-        }
-    }
-    found
 }
 
 /// Maximum depth of the objects in a response that are searched.
@@ -538,16 +484,9 @@ impl<'a> Member<'a> {
     }
 }
 
-/// The last segment of a `Location`, or the last word of a secret such as `Bearer …`.
+/// The last word of a secret such as `Bearer …`.
 fn header_value(name: &str, value: &str) -> Option<ResponseValue> {
-    let separator = if name.eq_ignore_ascii_case("location") {
-        '/'
-    } else if is_secret_name(name) {
-        ' '
-    } else {
-        return None;
-    };
-    let last = strip_query(value).trim_end_matches('/').rsplit(separator).next()?;
+    let last = value.rsplit(' ').next().filter(|_| is_secret_name(name))?;
     Some(ResponseValue { place: CaptureSpec::Header(name.into()), text: last.into() })
 }
 

@@ -25,6 +25,8 @@ pub struct ImportedProtocol {
     pub cookies: Option<ImportedCredentials>,
     /// The notes without those about credentials and single operations, which the form shows itself.
     pub notes_for_form: Vec<String>,
+    /// How long the flow took in its recording. 0 if that is unknown.
+    pub pass_s: u32,
 }
 
 impl ImportedProtocol {
@@ -45,6 +47,7 @@ impl ImportedProtocol {
             notes_for_form: notes.texts(),
             credentials,
             cookies: None,
+            pass_s: 0,
         }
     }
 

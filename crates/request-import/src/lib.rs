@@ -29,6 +29,7 @@ mod origins;
 mod passwords;
 mod placeholders;
 mod plain_urls;
+mod pool_links;
 mod recorded_response;
 mod references;
 mod request;
@@ -103,7 +104,13 @@ pub fn import_requests(text: &str, options: &ImportOptions) -> Result<ImportedPr
         _ if !only.is_empty() => {
             return Err("Operations can only be selected from an OpenAPI document.".into());
         }
-        ImportInput::Har(archive) => ("From a HAR file", har::import_har(&archive, order)?),
+        ImportInput::Har(archive) => {
+            let (mut requests, notes) = har::import_har(&archive, order)?;
+            if order == RequestOrder::Ignored {
+                pool_links::link_created_records(&mut requests);
+            }
+            ("From a HAR file", (requests, notes))
+        }
         ImportInput::Commands(text) => ("From curl", curl::import_curl_commands(text, order)?),
     };
     observation::observe_requests(&mut requests.0);

@@ -33,7 +33,7 @@ pub(crate) fn build_parts(parts: &[MultipartField], boundary: &str, disposition:
         if let Some(file) = file {
             out += &format!("; filename=\"{}\"", escape(file));
         }
-        let is_file = text == VALUE_MARKER;
+        let is_file = text == VALUE_MARKER || text.starts_with("${file(");
         let guess =
             file.as_deref().map(guess_content_type).filter(|kind| is_file || *kind != UNKNOWN_TYPE);
         if let Some(kind) = kind.as_deref().or(guess) {

@@ -7,6 +7,8 @@ use crate::json_values::{JsonValue, list_json_values};
 pub(crate) struct RecordedResponse {
     /// After redirects, that of the last response. 0 if it was not recorded.
     pub status: u64,
+    /// That of the first response, if it was a redirect.
+    pub redirect_status: Option<u64>,
     /// Those of all hops, in order.
     pub headers: Vec<(String, String)>,
     /// Empty if it was not recorded.

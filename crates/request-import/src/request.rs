@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use fwit_plan::protocol::edit::edit_body_fields;
 use fwit_plan::protocol::file::{AuthSpec, RequestSpec};
-use fwit_plan::protocol::{HttpMethod, is_forbidden_header};
+use fwit_plan::protocol::{HttpMethod, NODE_PLACEHOLDER, is_forbidden_header};
 use fwit_plan::secret::{has_placeholder, is_csrf_name, is_literal_secret, is_secret_name};
 use serde_json::Value;
 
@@ -213,7 +213,7 @@ fn sort_headers(raw: &ImportedRequest, notes: &mut Notes) -> SortedHeaders {
     SortedHeaders { headers, content_type, secrets }
 }
 
-/// Whether a header has a value of its pass, or the run's key.
+/// Whether a header has a value of its pass, the run's key or the node's origin.
 fn is_template(value: &str) -> bool {
-    value.has_marker() || value.contains("${api_key")
+    value.has_marker() || value.contains("${api_key") || value.starts_with(NODE_PLACEHOLDER)
 }

@@ -174,3 +174,36 @@ pub(crate) fn last_path_segment(path: &str) -> &str {
     let path = path.split('?').next().unwrap_or_default();
     path.rsplit('/').next().unwrap_or_default()
 }
+
+/// Where a `Location` leads from a path with its query (RFC 3986, section 5). The `url` crate would
+/// add its Unicode tables to the page.
+pub(crate) fn resolve_reference(
+    origin: &str,
+    from: &str,
+    reference: &str,
+) -> Option<OriginAndPath> {
+    let reference = reference.split('#').next()?;
+    let (path, query) = reference.split_at(reference.find('?').unwrap_or(reference.len()));
+    let base = from.split('?').next()?;
+    let path = match path {
+        _ if path.contains("://") => return parse_http_url(reference),
+        _ if path.starts_with("//") => {
+            return parse_http_url(&format!("{}:{reference}", origin.split(':').next()?));
+        }
+        _ if path.starts_with('/') => path.into(),
+        "" => base.into(),
+        _ => format!("{}/{path}", base.rsplit_once('/')?.0),
+    };
+    let mut segments = Vec::new();
+    for segment in path.split('/').skip(1) {
+        match segment {
+            "." => {}
+            ".." => drop(segments.pop()),
+            name => segments.push(name),
+        }
+    }
+    if path.ends_with("/.") || path.ends_with("/..") {
+        segments.push("");
+    }
+    parse_http_url(&format!("{origin}/{}{query}", segments.join("/")))
+}

@@ -1,6 +1,10 @@
 //! Parses the values of curl's options for data and forms.
 
-use fwit_plan::protocol::encode_query_value;
+use std::collections::BTreeSet;
+
+use fwit_plan::protocol::edit::unique_operation_name;
+use fwit_plan::protocol::file::RequestSpec;
+use fwit_plan::protocol::{HttpMethod, encode_query_value};
 
 use crate::multipart::MultipartField;
 use crate::notes::Notes;
@@ -105,15 +109,29 @@ pub(super) fn parse_multipart_argument(
     }
     part.text = match sign {
         Some(sign) => {
-            notes.push(unreadable_file_note(&value));
             if sign == '@' && part.file_name.is_none() {
                 part.file_name = Some(value.rsplit(['/', '\\']).next().unwrap_or_default().into());
             }
-            VALUE_MARKER.into()
+            ask_for_file(&value, notes)
         }
         None => value,
     };
     part
+}
+
+/// The placeholder for an upload. A plan never reads a file by itself.
+fn ask_for_file(path: &str, notes: &mut Notes) -> String {
+    let path = restore_variable_syntax(path);
+    // Files of one name may be in several folders.
+    let name = unique_operation_name(
+        &format!("file {path}"),
+        &RequestSpec::new(HttpMethod::Post, ""),
+        &mut BTreeSet::new(),
+    );
+    notes.push(format!(
+        "The plan does not contain {path}. Supply it in the form, or with --data {name}={path}."
+    ));
+    format!("${{file({name})}}")
 }
 
 /// A value that may be in quotes, and the text after it. `;` ends it.

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_plan::json::to_compact_string;
+use fwit_plan::json::{parse_json, to_compact_string};
 use fwit_plan::protocol::edit::unique_operation_name;
 use fwit_plan::protocol::file::{
-    FlowStepOptions, FlowStepSpec, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
+    CaptureSpec, FlowStepOptions, FlowStepSpec, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
 };
 use fwit_plan::protocol::{
     ExistingRecords, HttpMethod, MAX_OPERATIONS, OperationKind, RequestEffect, StepState,
@@ -40,6 +40,8 @@ pub(super) struct Step {
     /// The request as it was in the source.
     pub label: String,
     pub outputs: Vec<ResponseVariable>,
+    /// The markers of those that may be JSON numbers.
+    number_outputs: Vec<String>,
     /// The markers in its request, without their closing braces.
     pub inputs: BTreeSet<String>,
     pub span: Option<TimeSpan>,
@@ -55,7 +57,22 @@ impl Step {
             Some(name) => format!("{} ({name})", raw.label()),
             None => raw.label(),
         };
+        let may_be_number = |output: &&ResponseVariable| match (&output.place, &raw.response) {
+            (Some(place @ CaptureSpec::Pointer(_)), Some(response)) => {
+                response.json.is_empty()
+                    || response.json.iter().any(|value| {
+                        value.name() == place.server_name() && value.text.parse::<f64>().is_ok()
+                    })
+            }
+            (place, _) => matches!(place, Some(CaptureSpec::Pointer(_))),
+        };
         Step {
+            number_outputs: raw
+                .outputs
+                .iter()
+                .filter(may_be_number)
+                .map(|output| output.marker.clone())
+                .collect(),
             inputs: names.map(|(name, _)| reference_marker(name)).collect(),
             operation,
             label,
@@ -74,9 +91,18 @@ pub(super) struct FlowDraft {
 }
 
 impl FlowDraft {
+    /// From the first step to the end of the last, rounded up. 0 for commands.
+    pub fn recorded_length_s(&self) -> u32 {
+        let spans = Vec::from_iter(self.steps.iter().filter_map(|step| step.span));
+        spans.first().zip(spans.last()).map_or(0, |(first, last)| {
+            ((last.end_ms - first.start_ms).min(MAX_PAUSE_MS) / 1e3).ceil() as u32
+        })
+    }
+
     pub fn into_protocol(mut self, title: &str, notes: &mut Notes) -> ProtocolFile {
         self.inline_fixed_values_of_setup();
         self.mark_deleting_links();
+        self.keep_quotes_of_numbers();
         let names = Names::new(&self);
         let (operations, mut steps) = self.to_operations(&names);
         if steps.len() < self.steps.len() {
@@ -88,8 +114,9 @@ impl FlowDraft {
         }
 
         let client_setup = self.setup.iter().map(|step| {
-            let OperationSpec { request, capture, response_rules, .. } = names.operation_of(step);
-            StepSpec { capture, response_rules, ..StepSpec::new(request) }
+            let OperationSpec { request, capture, response_rules, expect, .. } =
+                names.operation_of(step);
+            StepSpec { capture, response_rules, expect, ..StepSpec::new(request) }
         });
         let mut file = ProtocolFile {
             client_setup: client_setup.collect(),
@@ -133,6 +160,24 @@ impl FlowDraft {
             if RequestEffect::from_spec(&step.operation) == RequestEffect::Delete {
                 step.operation.kind = OperationKind::Write;
             }
+        }
+    }
+
+    /// Where the source has sent a captured number in quotes, it stays a string.
+    fn keep_quotes_of_numbers(&mut self) {
+        let markers = BTreeSet::from_iter(
+            self.setup.iter().chain(&self.steps).flat_map(|step| step.number_outputs.clone()),
+        );
+        for step in self.setup.iter_mut().chain(&mut self.steps) {
+            let Some(body) = step.operation.request.body.as_mut().filter(|body| !body.is_string())
+            else {
+                continue;
+            };
+            let quoted =
+                step.inputs.intersection(&markers).fold(to_compact_string(body), |text, marker| {
+                    text.replace(&format!("\"{marker}}}\""), &format!("\"{marker}|json}}\""))
+                });
+            *body = parse_json(quoted.as_bytes()).unwrap_or_else(|_| body.take());
         }
     }
 
@@ -220,8 +265,11 @@ impl FlowDraft {
         let mut unset = Vec::from_iter(&self.fixed_values);
         for step in &self.steps {
             let mut operation = names.operation_of(step);
+            let request = without_referer(&operation.request);
             let same = operations.iter().find(|other| {
-                other.request == operation.request && other.capture == operation.capture
+                without_referer(&other.request) == request
+                    && other.capture == operation.capture
+                    && other.expect == operation.expect
             });
             let known_name = same.map(|same| same.name.clone());
             if known_name.is_none() && operations.len() == MAX_OPERATIONS {
@@ -269,6 +317,12 @@ impl FlowDraft {
             )));
         }
     }
+}
+
+fn without_referer(request: &RequestSpec) -> RequestSpec {
+    let mut request = request.clone();
+    request.headers.retain(|name, _| !name.eq_ignore_ascii_case("referer"));
+    request
 }
 
 fn to_specs(steps: &[FlowStepOptions]) -> Vec<FlowStepSpec> {

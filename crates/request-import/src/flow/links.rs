@@ -16,8 +16,8 @@ use super::patterns::{hidden_field, list_item_patterns, segment_after};
 use super::preview_operation;
 use crate::fields::{Field, FieldPlace, list_fields, replace_fields, sent_values};
 use crate::id_names::{
-    MIN_DISTINCTIVE_CHARS, WRAPPERS, is_distinctive, is_id_or_key_name, is_own_id_name, is_path_of,
-    letters_in_lower_case, referenced_noun,
+    MIN_DISTINCTIVE_CHARS, WRAPPERS, is_absent_id, is_distinctive, is_id_or_key_name,
+    is_own_id_name, is_path_of, is_record_id_name, letters_in_lower_case, referenced_noun,
 };
 use crate::imported_request::ImportedRequest;
 use crate::json_values::JsonValue;
@@ -26,19 +26,21 @@ use crate::placeholders::{KEY_PLACEHOLDER, Placeholders, reference_marker};
 use crate::recorded_response::RecordedResponse;
 use crate::response_variables::{ResponseVariable, ValueOwner};
 
-pub(super) fn link_values(requests: &mut [ImportedRequest], notes: &mut Notes) {
+pub(crate) fn link_values(requests: &mut [ImportedRequest], notes: &mut Notes) {
     complete_places_of_variables(requests, notes);
     let mut linker = Linker::default();
     for index in 0..requests.len() {
         let Some((request, earlier)) = requests[..=index].split_last_mut() else { continue };
-        linker.link_path(request, earlier);
         let label = request.label();
+        linker.link_path(request, earlier);
+
+        let path = request.path.clone();
         let id_fields = request.evidence.id_fields.clone();
         replace_fields(request, &mut |field| {
             let is_id = id_fields.contains_key(field.name);
-            let marker = linker.link_field(field, is_id, earlier);
+            let marker = linker.link_field(field, &path, is_id, earlier);
             if marker.is_none() {
-                notes.extend(describe_short_id(field, &label, earlier));
+                notes.extend(describe_short_id(field, &without_markers(&label), earlier));
             }
             marker
         });
@@ -159,6 +161,7 @@ impl Linker {
     fn link_field(
         &mut self,
         field: &Field<'_>,
+        path: &str,
         is_id: bool,
         earlier: &mut [ImportedRequest],
     ) -> Option<String> {
@@ -166,15 +169,24 @@ impl Linker {
         let is_long = field.value.chars().count() >= MIN_DISTINCTIVE_CHARS;
         let is_unique = is_distinctive(field.value) || (is_token && is_long);
         if !is_unique {
-            return self
-                .find_linked_short_id(field)
-                .or_else(|| is_id.then(|| self.link_listed_id(field, earlier))?);
+            return self.find_linked_short_id(field).or_else(|| {
+                (is_id || is_record_id_name(field.name))
+                    .then(|| self.link_short_id(field, path, earlier))?
+            });
         }
         let key = SentValue { scope: String::new(), text: field.value.to_owned() };
         if let Some(known) = self.markers.get(&key) {
             return known.clone();
         }
-        let source = self.find_value(field, is_id, earlier).or_else(|| guess_form(field, earlier));
+        let first = self.find_value(field, is_id, earlier);
+        // A form may replace its values, and its field is a surer place than any other text.
+        let is_in_any_text = first.as_ref().is_none_or(|source| {
+            matches!(source.place, CaptureSpec::Regex(_)) && source.owner == ValueOwner::OtherRecord
+        });
+        let hidden = (is_in_any_text && !is_id && !is_token)
+            .then(|| find_hidden_field(field, earlier))
+            .flatten();
+        let source = hidden.or(first).or_else(|| guess_form(field, earlier));
         let is_authorization = field.name.eq_ignore_ascii_case("authorization");
         let name = if is_authorization { "token" } else { field.name };
         let marker = source.map(|source| self.add_capture(earlier, source, name));
@@ -182,19 +194,32 @@ impl Linker {
         marker
     }
 
-    /// A short ID is linked only to the item that shows what the recording has created.
-    fn link_listed_id(
+    /// A short ID may be in any response by chance. So it must be that of the item which shows what the
+    /// recording has created, or be supplied under its own name, by a create or a hidden field.
+    fn link_short_id(
         &mut self,
         field: &Field<'_>,
+        path: &str,
         earlier: &mut [ImportedRequest],
     ) -> Option<String> {
+        if is_absent_id(field.value) {
+            return None;
+        }
         let key = SentValue { scope: field.name.into(), text: field.value.into() };
         if let Some(known) = self.markers.get(&key) {
             return known.clone();
         }
         let wanted = WantedValue { text: field.value, label: field.name };
         let source = recent_responses(earlier)
-            .find_map(|exchange| self.find_item(&wanted, exchange.index, earlier));
+            .find_map(|exchange| self.find_item(&wanted, exchange.index, earlier))
+            .or_else(|| {
+                recent_responses(earlier)
+                    .find_map(|exchange| find_created_id(field, path, &exchange))
+            })
+            .or_else(|| {
+                find_hidden_field(field, earlier)
+                    .filter(|_| is_record_id_name(field.name) && is_literal_id(field.value))
+            });
         let marker = source.map(|source| self.add_capture(earlier, source, field.name));
         self.markers.insert(key, marker.clone());
         marker
@@ -328,6 +353,12 @@ impl Linker {
     }
 }
 
+/// The values have no names yet.
+fn without_markers(label: &str) -> String {
+    Vec::from_iter(label.split('/').map(|segment| if segment.has_marker() { "…" } else { segment }))
+        .join("/")
+}
+
 /// A note for a short ID outside of a path, which an earlier write may have returned.
 fn describe_short_id(
     field: &Field<'_>,
@@ -353,7 +384,7 @@ fn describe_short_id(
         field.name,
         field.value,
         found.pointer,
-        source.label()
+        without_markers(&source.label())
     ))
 }
 
@@ -575,12 +606,59 @@ fn looks_like_id(segment: &str) -> bool {
 fn find_value_in(value: &str, exchange: &Exchange<'_>) -> Option<CaptureSpec> {
     let Exchange { request, response, .. } = *exchange;
     let in_json = response.json.iter().find(|found| found.text == value);
-    let in_text = || {
-        let text = response.body.contains(value).then_some(response)?;
-        text.find_in_text("", value, &sent_values(request))
-    };
+    let in_text =
+        || response.find_in_text("", response.find_spelling(value)?, &sent_values(request));
     let place = in_json.map(|found| CaptureSpec::Pointer(found.pointer.clone()));
     place.or_else(|| response.find_in_headers(value)).or_else(in_text)
+}
+
+/// Finds a field's short ID in the response to a create. `path` is that of the field's request.
+fn find_created_id(field: &Field<'_>, path: &str, exchange: &Exchange<'_>) -> Option<Source> {
+    let Exchange { request, response, .. } = *exchange;
+    if request.method_or_default() != HttpMethod::Post
+        || request.evidence.sent_ids.iter().any(|id| id == field.value) && response.status != 201
+    {
+        return None;
+    }
+    let collection = collection_of(&request.path);
+    let names_collection = referenced_noun(field.name).map_or_else(
+        || letters_in_lower_case(path).contains(&singular(&collection)),
+        |noun| is_path_of(&noun, &collection),
+    );
+    let is_meant = |value: &&JsonValue| {
+        let is_of_record = value.pointer.rsplit('/').skip(1).all(|parent| {
+            parent.is_empty() || WRAPPERS.contains(&parent) || is_path_of(parent, &collection)
+        });
+        let has_name = if is_own_id_name(value.name()) {
+            names_collection
+        } else {
+            letters_in_lower_case(value.name()) == letters_in_lower_case(field.name)
+        };
+        value.text == field.value && is_of_record && has_name
+    };
+    let in_json = response
+        .json
+        .iter()
+        .find(is_meant)
+        .map(|value| CaptureSpec::Pointer(value.pointer.clone()));
+    let place = in_json
+        .or_else(|| {
+            response.find_in_location(&collection, field.value).filter(|_| names_collection)
+        })
+        .or_else(|| response.find_parameter(field.name, field.value))?;
+    let source = Source::new(exchange, place, field.value);
+    (source.owner == ValueOwner::Response).then_some(source)
+}
+
+/// In the latest page that has it.
+fn find_hidden_field(field: &Field<'_>, earlier: &[ImportedRequest]) -> Option<Source> {
+    let (exchange, place) = recent_responses(earlier)
+        .filter_map(|exchange| {
+            let place = exchange.response.find_hidden_field(field.name, field.value)?;
+            Some((exchange, place))
+        })
+        .last()?;
+    Some(Source::new(&exchange, place, field.value))
 }
 
 /// Without recorded pages, a form's CSRF token is taken to be a hidden field of the last page.

@@ -1,7 +1,7 @@
 //! Finds where a recorded response has a value, so that later responses can be read alike.
 
 use fwit_plan::protocol::file::{CapturePattern, CaptureSpec};
-use fwit_plan::protocol::percent_decode;
+use fwit_plan::protocol::{decode_html, percent_decode};
 
 use crate::recorded_response::RecordedResponse;
 
@@ -26,6 +26,50 @@ impl RecordedResponse {
         let place = segment_after(collection);
         let CaptureSpec::Location(pattern) = &place else { return None };
         (percent_decode(pattern.find(self.location()?)?) == id).then_some(place)
+    }
+
+    /// The value as the body has it, perhaps with character references in an attribute.
+    pub(super) fn find_spelling<'a>(&'a self, value: &'a str) -> Option<&'a str> {
+        if self.body.contains(value) {
+            return Some(value);
+        }
+        if !self.is_page || value.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c)) {
+            return None;
+        }
+        self.body.split(['"', '\'']).find(|text| {
+            text.len() > value.len() && text.contains('&') && decode_html(text) == value
+        })
+    }
+
+    /// In the query of its `Location`, or of a link.
+    pub(super) fn find_parameter(&self, name: &str, value: &str) -> Option<CaptureSpec> {
+        let pattern =
+            CapturePattern::from(format!("[?&;]{}=({})", escape(name), group_for(value, None)?));
+        let is_in = |text: &str| {
+            text.contains(&format!("{name}={value}")) && pattern.find(text) == Some(value)
+        };
+        if self.location().is_some_and(is_in) {
+            return Some(CaptureSpec::Location(pattern));
+        }
+        is_in(&self.body).then_some(CaptureSpec::Regex(pattern))
+    }
+
+    /// `None` also if the page's forms differ in that field.
+    pub(super) fn find_hidden_field(&self, name: &str, value: &str) -> Option<CaptureSpec> {
+        let mut named = self.inputs.iter().filter(|input| input.name == name);
+        let input = named
+            .next()
+            .filter(|input| input.kind == "hidden" && decode_html(&input.value) == value)?;
+        if named.any(|other| other.value != input.value) {
+            return None;
+        }
+        let (name, value) = (format!(r#"name=["']{}["']"#, escape(name)), r#"value=["']([^"']*)"#);
+        let patterns = [format!(r"{name}[^>]*?\s{value}"), format!(r"{value}[^>]*?\s{name}")]
+            .map(CapturePattern::from);
+        patterns
+            .into_iter()
+            .find(|pattern| pattern.find(&self.body) == Some(&input.value))
+            .map(CaptureSpec::Regex)
     }
 
     /// For a value that is too long to be there by chance.

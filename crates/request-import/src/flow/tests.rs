@@ -635,3 +635,58 @@ fn an_action_on_a_listed_record_is_on_only_if_it_has_returned_a_new_id() {
         assert_eq!(imported.file.operations[1].off_by_default.is_none(), is_on);
     }
 }
+
+fn import_entries(entries: &[Value]) -> ImportedProtocol {
+    import(&json!({ "log": { "entries": entries } }).to_string())
+}
+
+#[test]
+fn a_recorded_redirect_is_expected_and_followed_once() {
+    for (location, target) in [
+        ("../list", "/list"),
+        ("?saved=1", "/notes/new?saved=1"),
+        ("//a/b#c", "/b"),
+        (".", "/notes/"),
+    ] {
+        let page = entry(&format!("GET {target}"), 200, &json!("page"));
+        let file = import_entries(&[redirect("POST /notes/new a=b", location), page]).file;
+        assert_eq!(
+            json!(Vec::from_iter(file.operations.iter().map(|spec| &spec.expect))),
+            json!([{ "status": "301-303" }])
+        );
+    }
+}
+
+#[test]
+fn it_replays_what_the_browser_sent() {
+    let (mut cached, mut video) =
+        (entry("GET /a", 200, &json!({})), entry("GET /b", 200, &json!({})));
+    cached["_fromCache"] = "disk".into();
+    video["_resourceType"] = "xhr".into();
+    video["response"]["content"]["mimeType"] = "video/mp2t".into();
+    let mut post = entry("POST /c csrf=ab%2Bcdefgh1", 200, &json!({}));
+    post["request"]["headers"] = json!([{ "name": "Origin", "value": "http://a" }, { "name": "Referer", "value": "http://a/form?token=x" }]);
+    let form = entry("GET /form", 200, &json!(r#"<input name="csrf" value="ab&#43;cdefgh1">"#));
+    assert_eq!(
+        describe(&import_entries(&[cached, video, form, post]))[1..],
+        ["POST /c csrf=${csrf} [Origin: ${node}] [Referer: ${node}/form]"]
+    );
+}
+
+#[test]
+fn a_short_id_is_linked_under_its_own_name() {
+    let hidden = r#"<input type="hidden" name="tag_id" value="8">"#;
+    for (source, response, is_linked) in [
+        ("POST /tags a=1", json!({ "id": 8 }), true),
+        ("POST /users a=1", json!({ "id": 8 }), false),
+        ("POST /new a=1", json!("<a href='/x?tag_id=8'>"), true),
+        ("GET /new", json!(hidden), true),
+        ("GET /new", json!(hidden.to_owned() + &hidden.replace('8', "9")), false),
+    ] {
+        let lines = describe(&import_entries(&[
+            entry(source, 200, &response),
+            entry("GET /show?tag_id=8", 200, &json!({})),
+        ]));
+        assert_eq!(lines[1] == "GET /show?tag_id=${tag_id}", is_linked, "{lines:?}");
+    }
+}

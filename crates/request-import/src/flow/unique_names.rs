@@ -16,6 +16,9 @@ use crate::response_variables::FixedValue;
 /// Other identifying fields, such as `sku`, more often refer to an existing record.
 pub(super) const NAME_FIELDS: [&str; 5] = ["email", "name", "slug", "title", "username"];
 
+/// A UUID would be too long for many fields.
+const SUFFIX: &str = "${unique(10)}";
+
 /// `setup` has the indices of the requests that are no steps.
 pub(super) fn make_names_unique(requests: &mut [ImportedRequest], setup: &BTreeSet<usize>) {
     for index in (0..requests.len()).filter(|index| !setup.contains(index)) {
@@ -101,8 +104,8 @@ fn names_new_record(name: &str, value: &str, requests: &[ImportedRequest]) -> bo
 fn unique_template(value: &str) -> String {
     match value.split_once('@') {
         _ if is_literal_id(value) => UUID_PLACEHOLDER.into(),
-        Some((user, domain)) => format!("{user}-${{uuid}}@{domain}"),
-        None => format!("{value}-${{uuid}}"),
+        Some((user, domain)) => format!("{user}-{SUFFIX}@{domain}"),
+        None => format!("{value}-{SUFFIX}"),
     }
 }
 
