@@ -17,7 +17,7 @@ use fwit_plan::plan::settings::{Setting, change_plan, complete_plan};
 use fwit_plan::plan::source::{WrittenKind, detect_written_kind};
 use fwit_plan::plan::threshold::Threshold;
 use fwit_plan::plan::{
-    ArrivalDistribution, ClusterConfig, LoadModel, OPEN_MODEL, PLAN_PRESETS, Plan, SIM_PRESETS,
+    ArrivalDistribution, ClusterConfig, LoadModel, PLAN_PRESETS, Plan, SIM_PRESETS,
     preset_mix_for_protocol, preset_plan, preset_sim_cluster, validate_plan,
 };
 use fwit_plan::protocol::file::{AuthSpec, ProtocolFile, RequestSpec, ResponseRuleSpec};

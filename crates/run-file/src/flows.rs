@@ -44,6 +44,21 @@ pub struct StepTimes {
 }
 
 impl FlowResult {
+    /// Completed or failed.
+    pub fn ended(&self) -> u64 {
+        self.completed.saturating_add(self.failed())
+    }
+
+    /// The first of the steps with the most failures, and its index.
+    pub fn most_failing_step(&self) -> Option<(usize, &FlowStepResult)> {
+        self.steps
+            .iter()
+            .enumerate()
+            .filter(|(_, step)| step.failed > 0)
+            .rev()
+            .max_by_key(|(_, step)| step.failed)
+    }
+
     pub fn failed(&self) -> u64 {
         self.steps.iter().map(|step| step.failed).fold(0, u64::saturating_add)
     }

@@ -109,6 +109,7 @@ pub fn to_latency_summary(reported: &ReportedSummary) -> LatencySummary {
     let longest = reported.max_us.unwrap_or(u64::MAX);
     let values_us = PERCENTILES.map(|p| reported.percentile_us(p).map(|us| us.min(longest)));
     LatencySummary {
+        min_us: 0,
         is_approximate: false,
         count: reported.count,
         mean_us: reported.mean_us.unwrap_or_default(),

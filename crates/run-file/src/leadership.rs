@@ -41,19 +41,22 @@ pub struct WriteGap {
     /// Since the start, s.
     pub until_s: f64,
     /// The pauses of fwit that may explain a part of it, s. Absent in older files.
-#[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused_s: Option<f64>,
-/// Whether such pauses have already been subtracted.
-#[serde(default, skip_serializing_if = "std::ops::Not::not")]
-pub is_lower_bound: bool,
+    /// Whether such pauses have already been subtracted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_lower_bound: bool,
 }
 
 impl WriteGap {
     /// For a gap whose pauses are unknown.
     pub fn new(from_s: f64, until_s: f64) -> WriteGap {
-        WriteGap { from_s, until_s, paused_s: None, is_lower_bound: false } }
+        WriteGap { from_s, until_s, paused_s: None, is_lower_bound: false }
+    }
 
-pub fn length_s(&self) -> f64 { self.until_s - self.from_s }
+    pub fn length_s(&self) -> f64 {
+        self.until_s - self.from_s
+    }
 }
 
 /// A write gap belongs to an election if it ends at most this long before the old leader was last
@@ -75,7 +78,7 @@ pub struct LeaderElection {
     /// How long no node reported that it leads, s.
     pub no_leader_s: f64,
     /// The longest one around the election.
-pub write_gap: Option<WriteGap>,
+    pub write_gap: Option<WriteGap>,
 }
 
 impl LeadershipHistory {
@@ -108,7 +111,8 @@ impl LeadershipHistory {
             gap.from_s <= until_s + GAP_MARGIN_AFTER_S
                 && gap.until_s >= before.until_s - GAP_MARGIN_BEFORE_S
         };
-        let longest = self.gaps.iter().filter(around).max_by(|a, b| a.length_s().total_cmp(&b.length_s()));
+        let longest =
+            self.gaps.iter().filter(around).max_by(|a, b| a.length_s().total_cmp(&b.length_s()));
         LeaderElection {
             at_s: before.until_s,
             from: before.node.clone().unwrap_or_default(),
@@ -144,7 +148,9 @@ mod tests {
         let elections: Vec<_> = leadership
             .elections()
             .into_iter()
-            .map(|e| (e.at_s, e.from, e.to, e.no_leader_s, e.write_gap.map(|gap| gap.length_s().round())))
+            .map(|e| {
+                (e.at_s, e.from, e.to, e.no_leader_s, e.write_gap.map(|gap| gap.length_s().round()))
+            })
             .collect();
         let n = |name: &str| Some(name.to_string());
         assert_eq!(

@@ -57,6 +57,9 @@ pub struct LatencySummary {
     pub mean_us: f64,
     /// Largest, µs.
     pub max_us: u64,
+    /// Of the successful requests; 0 if it is unknown.
+    #[serde(default)]
+    pub min_us: u64,
     /// Values at [`PERCENTILES`], µs, from the Kaplan–Meier estimator if some times are
     /// censored. [`percentile_visibility`] decides from the number of samples whether each may be
     /// shown.

@@ -15,6 +15,7 @@ mod correctness;
 mod errors;
 pub mod experiment;
 mod filters;
+mod flow_table;
 pub mod html;
 mod latency_groups;
 pub mod live;

@@ -9,6 +9,7 @@ pub mod endpoints;
 pub(crate) mod errors;
 pub(crate) mod facts;
 pub(crate) mod faults;
+pub(crate) mod flows;
 pub mod import_source;
 pub mod latency_breakdown;
 pub(crate) mod latency_choice;

@@ -265,9 +265,7 @@ pub(super) fn flow_check(flow: &str) -> Check {
 
 pub(super) fn evaluate_flow(flow: &FlowResult) -> StatusAndDetail {
     let completed = format!("{} completed", format_count_with_noun(flow.completed, "pass"));
-    // Of steps with equally many failures, the first is named.
-    let worst = flow.steps.iter().enumerate().rev().max_by_key(|(_, step)| step.failed);
-    match worst.filter(|(_, step)| step.failed > 0) {
+    match flow.most_failing_step() {
         Some((index, step)) => {
             let extent = if step.failed == flow.failed() { "" } else { ", most often" };
             let status = if flow.completed == 0 { Failed } else { Passed };

@@ -476,7 +476,10 @@ impl Estimator<'_> {
             Some(clients) if needs_samples && !metric.is_tail() => {
                 self.are_medians_apart(clients, metric, groups)
             }
-            _ => before.has_enough_samples && after.has_enough_samples,
+            _ => {
+                before.has_enough_samples && after.has_enough_samples
+                    || !metric.is_tail() && self.are_samples_of_step_disjoint(metric, groups)
+            }
         };
         if needs_samples && !has_enough_samples {
             estimate.basis = Basis::TooFewSamples;
@@ -489,6 +492,22 @@ impl Estimator<'_> {
             estimate.interval = single_runs.interval_of(&estimate, groups.candidate[0]);
         }
         Some(estimate)
+    }
+
+    /// A step of a long flow has few requests. They are enough if all of one side were faster.
+    fn are_samples_of_step_disjoint(&self, metric: &Metric, groups: Sides<&[usize]>) -> bool {
+        const MIN_SAMPLES: u64 = 16;
+        let range_us = |run: &RunView| {
+            let op = metric.operation()?;
+            let latency = run.row(Some(op))?.cluster;
+            let is_step =
+                run.file.flows.iter().flat_map(|flow| &flow.steps).any(|step| step.op == op);
+            (is_step && latency.count >= MIN_SAMPLES).then_some(latency.min_us..latency.max_us)
+        };
+        let (&[before], &[after]) = (groups.baseline, groups.candidate) else { return false };
+        range_us(self.runs[before])
+            .zip(range_us(self.runs[after]))
+            .is_some_and(|(a, b)| a.end < b.start || b.end < a.start)
     }
 
     /// Slow clients send few requests. Those are enough if their scatter can't explain the change.

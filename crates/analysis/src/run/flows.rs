@@ -1,11 +1,15 @@
-//! The table rows of flows, in which passes take the place of requests.
+//! The figures of flows, in which passes take the place of requests.
 
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::flows::FlowResult;
-use fwit_run_file::format::RunFile;
+use fwit_run_file::flows::{FlowResult, FlowStepResult};
+use fwit_run_file::format::{FlowSecondStats, PerSecondRecord, RunFile};
+use fwit_run_file::latencies::EncodedHistogram;
 
-use super::row_figures::{rate_per_second, summarize_with_censored};
-use super::view::StatsRow;
+use fwit_stats::histogram::new_latency_histogram;
+use serde::{Deserialize, Serialize};
+
+use super::row_figures::{add_sparse_to_histogram, rate_per_second, summarize_with_censored};
+use super::view::{PERCENTILES, StatsRow};
 
 pub fn build_flow_rows(file: &RunFile) -> Vec<StatsRow> {
     file.flows.iter().map(|flow| build_flow_row(flow, file.window.measured_s)).collect()
@@ -31,4 +35,135 @@ fn build_flow_row(flow: &FlowResult, measured_s: f64) -> StatsRow {
         response: duration,
         ..StatsRow::default()
     }
+}
+
+/// For each step of each flow, a row with its response times. It is empty if they are unknown.
+pub(super) fn build_step_rows(file: &RunFile, by_op: &[StatsRow]) -> Vec<Vec<StatsRow>> {
+    let row_of = |step: &FlowStepResult| {
+        let Some(times) = &step.times else {
+            let of_operation = by_op.iter().find(|row| row.op.as_ref() == Some(&step.op));
+            return of_operation
+                .filter(|_| file.plan.is_only_one_step(&step.op))
+                .cloned()
+                .unwrap_or_default();
+        };
+        StatsRow {
+            response: summarize_with_censored(
+                &times.durations.to_histogram(),
+                &times.timed_out.to_histogram(),
+            ),
+            ..StatsRow::default()
+        }
+    };
+    file.flows.iter().map(|flow| flow.steps.iter().map(row_of).collect()).collect()
+}
+
+/// The index of the flow with the most failed passes, or else with the most completed ones.
+pub fn leading_flow(file: &RunFile) -> Option<usize> {
+    let (index, _) = file
+        .flows
+        .iter()
+        .enumerate()
+        .filter(|(_, flow)| flow.ended() > 0)
+        .max_by_key(|(_, flow)| (flow.failed(), flow.completed))?;
+    Some(index)
+}
+
+fn sum_passes<'a>(
+    flow: &FlowResult,
+    seconds: impl IntoIterator<Item = &'a PerSecondRecord>,
+) -> FlowSecondStats {
+    let mut sum = FlowSecondStats::default();
+    seconds
+        .into_iter()
+        .filter_map(|second| second.flows.get(&flow.name))
+        .for_each(|passes| sum.merge(passes));
+    sum
+}
+
+/// Links have no passes per second, and older files have only the completed ones.
+fn has_passes_per_second(file: &RunFile) -> bool {
+    file.flows.iter().all(|flow| {
+        let sum = sum_passes(flow, &file.series.seconds);
+        sum.completed() >= flow.completed && sum.failed() >= flow.failed()
+    })
+}
+
+/// The passes that were completed or failed in these seconds. Empty if that is unknown.
+pub(super) fn select_passes(file: &RunFile, range: std::ops::Range<u32>) -> Vec<FlowResult> {
+    let select = |flow: &FlowResult| {
+        let sum = sum_passes(
+            flow,
+            file.series.seconds.iter().filter(|second| range.contains(&second.t_s)),
+        );
+        let mut remaining = sum.completed() + sum.failed();
+        let steps = flow.steps.iter().zip(0..=u16::MAX).map(|(step, index)| {
+            let (reached, failed) =
+                (Some(remaining), u64::from(*sum.failed_by_step.get(&index).unwrap_or(&0)));
+            remaining -= failed;
+            // Its own times exist only for the whole run.
+            let times = step.times.as_ref().map(|_| Default::default());
+            FlowStepResult {
+                op: step.op.clone(),
+                failed,
+                reached,
+                times,
+                ..FlowStepResult::default()
+            }
+        });
+        let mut durations = new_latency_histogram();
+        add_sparse_to_histogram(&mut durations, &sum.durations);
+        FlowResult {
+            name: flow.name.clone(),
+            steps: steps.collect(),
+            completed: sum.completed(),
+            durations: EncodedHistogram::from_histogram(&durations),
+            ..FlowResult::default()
+        }
+    };
+    if has_passes_per_second(file) { file.flows.iter().map(select).collect() } else { Vec::new() }
+}
+
+/// The passes of the [leading flow](leading_flow) that ended in some consecutive seconds.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PassBucket {
+    /// Seconds since the start of the run, warm-up included.
+    pub from_s: u32,
+    pub length_s: u32,
+    pub completed: u64,
+    pub failed: u64,
+    /// Of the completed passes, at [`PERCENTILES`].
+    pub durations_us: [Option<u64>; 5],
+}
+
+/// Passes are rarer than requests, so their buckets may be wider than `min_width_s`.
+pub(super) fn build_pass_buckets(
+    file: &RunFile,
+    range: std::ops::Range<u32>,
+    min_width_s: u32,
+) -> Vec<PassBucket> {
+    const WANTED_PASSES: f64 = 20.0;
+    const MIN_BUCKETS: u32 = 10;
+    let Some(flow) =
+        leading_flow(file).filter(|_| has_passes_per_second(file)).map(|index| &file.flows[index])
+    else {
+        return Vec::new();
+    };
+    let wanted_s = (WANTED_PASSES * file.window.measured_s / flow.ended() as f64).ceil() as u32;
+    let width_s = wanted_s.min(range.len() as u32 / MIN_BUCKETS).max(min_width_s).max(1);
+    let seconds = &file.series.seconds;
+    let buckets = range.clone().step_by(width_s as usize).map(|from_s| {
+        let length_s = width_s.min(range.end - from_s);
+        let later = &seconds[seconds.partition_point(|second| second.t_s < from_s)..];
+        let sum =
+            sum_passes(flow, later.iter().take_while(|second| second.t_s < from_s + length_s));
+        PassBucket {
+            from_s,
+            length_s,
+            completed: sum.completed(),
+            failed: sum.failed(),
+            durations_us: PERCENTILES.map(|p| sum.durations.value_at_quantile(p)),
+        }
+    });
+    buckets.collect()
 }

@@ -2,6 +2,7 @@
 
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_stats::histogram::{histogram_mean, new_latency_histogram};
+use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 use fwit_stats::survival::{self, CensoredEstimate};
 use hdrhistogram::Histogram;
 
@@ -29,6 +30,7 @@ pub fn summarize_with_censored(
     let estimate_at = |i: usize| found.get(i).copied();
     LatencySummary {
         count: histogram.len(),
+        min_us: histogram.min(),
         mean_us: round_to_three_decimals(histogram_mean(histogram)),
         max_us: longest.map_or(0, CensoredEstimate::value),
         at_us: std::array::from_fn(|i| estimate_at(i).map_or(0, CensoredEstimate::value)),
@@ -42,5 +44,14 @@ pub fn summarize_with_censored(
         }),
         reported: None,
         is_approximate: false,
+    }
+}
+
+/// Adds the latencies of a sparse histogram, in the middle of their buckets.
+pub(super) fn add_sparse_to_histogram(sum: &mut Histogram<u64>, latencies: &SparseHistogram) {
+    for &(bucket, count) in latencies.bucket_counts() {
+        let (low, width) = bucket_start_and_width(bucket);
+        // Recording can't fail, because the histogram may grow.
+        sum.record_n(low + (width - 1) / 2, u64::from(count)).ok();
     }
 }

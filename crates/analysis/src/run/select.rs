@@ -12,13 +12,14 @@ use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::import_source::ReportedSummary;
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use fwit_run_file::measurements::{ALL_NODES, Measurements, RunPhase};
-use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
-use hdrhistogram::Histogram;
+use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize};
 
 use super::client_groups::{ClientGroups, read_homes};
+use super::flows::select_passes;
 use super::measured_seconds::{end_of_series_s, first_measured_second};
 use super::operation_aliases::{OperationAliases, applicable_aliases, rename_operations};
+use super::row_figures::add_sparse_to_histogram;
 use super::summary;
 use super::time_axis::CommonTimeAxis;
 use super::time_buckets::{BucketGrid, build_time_buckets};
@@ -87,7 +88,11 @@ pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
     part.traffic.other_pages = Default::default();
     part.capacity = None;
     if !selection.is_whole_run() {
-        part.flows.clear();
+        let has_all_requests = RunSelection { seconds: None, ..selection.clone() }.is_whole_run();
+        let seconds = counted_seconds(file, selection).filter(|_| has_all_requests);
+        part.flows = seconds.map(|(from, to)| select_passes(file, from..to)).unwrap_or_default();
+    }
+    if part.flows.is_empty() {
         part.series.seconds.iter_mut().for_each(|second| second.flows.clear());
     }
     let ops = selection.selected_operations(file);
@@ -313,15 +318,6 @@ fn timeout_us(file: &RunFile, op: &str, measure: Measure) -> Option<u64> {
     }
     let entries = file.censored.iter().filter(|entry| entry.op == op && entry.measure == measure);
     entries.map(|entry| entry.hist.to_histogram().min()).min()
-}
-
-/// Adds the latencies of a sparse histogram, in the middle of their buckets.
-fn add_sparse_to_histogram(sum: &mut Histogram<u64>, latencies: &SparseHistogram) {
-    for &(bucket, count) in latencies.bucket_counts() {
-        let (low, width) = bucket_start_and_width(bucket);
-        // Recording can't fail, because the histogram may grow.
-        sum.record_n(low + (width - 1) / 2, u64::from(count)).ok();
-    }
 }
 
 /// Counts and means of each target node in these seconds. A file has them only for all operations

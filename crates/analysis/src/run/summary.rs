@@ -104,6 +104,7 @@ fn build_overview(
     // Otherwise the figures of reads and writes would be guesses.
     let has_kinds =
         !file.operations.iter().any(|op| op.is_kind_unknown && file.totals.contains_key(&op.name));
+    let by_op = Vec::from_iter(used.iter().map(|(op, _)| row(Some(op), None)));
     let mut view = RunView {
         reads_by_node: nodes
             .iter()
@@ -115,7 +116,8 @@ fn build_overview(
             .filter(|(_, summary)| has_kinds && summary.count_including_censored() > 0)
             .collect(),
         total,
-        by_op: used.iter().map(|(op, _)| row(Some(op), None)).collect(),
+        flow_steps: super::flows::build_step_rows(file, &by_op),
+        by_op,
         flows: super::flows::build_flow_rows(file),
         by_node: with_last_hops_of_older_file(
             file,

@@ -183,8 +183,10 @@ fn read_metric(threshold: &Threshold, row: &StatsRow, input: &ThresholdInput) ->
         ThresholdMetric::LostEvents => (expected_events > 0.0).then_some(lost),
         ThresholdMetric::LostEventShare => (expected_events > 0.0).then(|| lost / expected_events),
         ThresholdMetric::Spread => read_spread(threshold, input).ok(),
-        ThresholdMetric::Outage if input.longest_outage < input.longest_outage_with_pauses => { return input.longest_outage.map(|outage| Reading::AtLeast(outage.0 as f64)); }
-ThresholdMetric::Outage => input.longest_outage.map(|outage| outage.0 as f64),
+        ThresholdMetric::Outage if input.longest_outage < input.longest_outage_with_pauses => {
+            return input.longest_outage.map(|outage| Reading::AtLeast(outage.0 as f64));
+        }
+        ThresholdMetric::Outage => input.longest_outage.map(|outage| outage.0 as f64),
     };
     match value {
         Some(value) => Some(Reading::Exact(value)),

@@ -11,6 +11,7 @@ use fwit_run_file::percentiles::{PERCENTILES, Percentile};
 use fwit_stats::sparse::{SparseHistogram, bucket_index};
 use serde::{Deserialize, Serialize};
 
+use super::flows::{PassBucket, build_pass_buckets};
 use super::measured_seconds::{end_of_series_s, seconds_between};
 use super::second_histograms::{SPLIT_KINDS, split_kind_index};
 use super::selection::RunSelection;
@@ -96,6 +97,8 @@ pub struct TimeBuckets {
     pub ignores_nodes: bool,
     #[serde(default)]
     pub client_gap: Option<ClientGap>,
+    #[serde(default)]
+    pub passes: Vec<PassBucket>,
 }
 
 fn percentiles_us(histogram: &SparseHistogram) -> [Option<u32>; 5] {
@@ -276,7 +279,13 @@ pub fn build_time_buckets(
         list.push(TimeBucket { from_s, length_s, ..bucket });
     }
     let ignores_nodes = !selection.nodes.is_empty() && !has_nodes;
-    TimeBuckets { grid, list, latency, ignores_operations, ignores_nodes, client_gap }
+    let from_s = selection.seconds.map_or(first_measured_second(file), |(from, _)| from);
+    let passes = build_pass_buckets(
+        file,
+        from_s..list.last().map_or(0, |last| last.from_s + last.length_s),
+        grid.width_s,
+    );
+    TimeBuckets { passes, grid, list, latency, ignores_operations, ignores_nodes, client_gap }
 }
 
 /// Whether these operations have requests, but no second has them separately.

@@ -67,6 +67,9 @@ pub struct RunView {
     /// One row for each of the file's flows, with its name as `op`.
     #[serde(default)]
     pub flows: Vec<StatsRow>,
+    /// For each of the flows, the response times of its steps.
+    #[serde(default)]
+    pub flow_steps: Vec<Vec<StatsRow>>,
     /// One row per target node.
     pub by_node: Vec<StatsRow>,
     /// One row per operation and node.

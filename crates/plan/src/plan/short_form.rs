@@ -174,3 +174,92 @@ pub(super) fn add_load_defaults(load: &mut Map<String, Value>) {
         load.entry(name).or_insert_with(|| value.clone());
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use crate::plan::Plan;
+    use crate::plan::serialization::{parse_plan, plan_to_json, to_plan_file};
+    use crate::plan::written_yaml::plan_to_short_yaml;
+
+    fn read(steps: &str) -> Result<Plan, String> {
+        let json =
+            crate::yaml::to_json_text(&format!("url: http://a\nsteps:\n  - get: /\n{steps}"))?;
+        parse_plan(&json).map_err(|problems| problems[0].to_string())
+    }
+
+    #[test]
+    fn errors_name_the_users_own_field_and_line() {
+        for (steps, start) in [
+            ("  - name: a\n    get: b", "steps.1.get (line 5): “b” does not begin with /"),
+            ("  - post: /\n    json: {a: '${b}'}", "steps.1.json (line 5): “b” is not known"),
+            ("  - get: /\n    think: 3s..1s", "steps.1.think (line 5)"),
+            (
+                "  - get: /\n    captur: {}",
+                "steps.1.captur (line 5): is not a field: write “capture”",
+            ),
+            ("  - get: /\n    capture: {a: $.id}", "steps.1.capture.a (line 5)"),
+            ("  - get: /\n    expect: {status: 20}", "steps.1.expect (line 5)"),
+            ("  - get: /\n    expect: {code: 200}", "steps.1.expect"),
+            ("    post: /", "steps.0 (line 3): needs exactly one method"),
+            ("  - {post: /, json: [], form: {}}", "steps.1 (line 4): has “json” and “form”"),
+            ("load: {clients: 0}", "load.clients (line 4)"),
+        ] {
+            let error = read(steps).unwrap_err();
+            assert!(error.starts_with(start), "{error}");
+        }
+    }
+
+    #[test]
+    fn it_has_the_load_of_a_url() {
+        let load = |text| to_plan_file(&read(text).unwrap()).load;
+        assert_eq!(
+            (load("").duration_s, load("").warmup_s, load("").think_ms),
+            (10.0, 0.0, Some(0.0))
+        );
+        assert_eq!(load("load: {rate: 5}").arrivals.unwrap(), "constant");
+        assert!(load("load: {requests: 5}").duration_s > 10.0);
+    }
+
+    #[test]
+    fn captures_from_html_are_decoded() {
+        let plan = read("    capture: {a: {regex: 'v=(.*)'}}").unwrap();
+        let capture = |body| {
+            plan.cluster.protocol.operations()[0]
+                .capture(Some(body), &[], || 0, |_| None)
+                .unwrap()
+                .values
+                .remove(0)
+                .1
+                .text
+        };
+        assert_eq!([capture("<p>v=a&#43;&amp;"), capture("v=&amp;")], ["a+&", "&amp;"]);
+    }
+
+    const FIELDS: [&str; 8] = [
+        "think: 1s..2s",
+        "expect: {status: [200, 3xx]}",
+        "capture: {a: /id, b: {header: X}}",
+        "set: {c: '${unique(10)}'}",
+        "headers: {X: 2}",
+        "enabled: false",
+        "always_creates: true",
+        "changes_listed_records: true",
+    ];
+    const BODIES: [&str; 4] =
+        ["json: {a: TEXT, b: 1.10}", "form: {a: TEXT}", "body: TEXT", "multipart: {a: TEXT}"];
+
+    proptest! {
+        #![proptest_config(ProptestConfig { cases: 24, rng_seed: proptest::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default() })]
+        #[test]
+        fn writing_and_saving_lose_nothing(fields in proptest::sample::subsequence(&FIELDS[..], 0..8), body in proptest::sample::select(&BODIES[..]), text in "[a-c &=+%:#ö\"\n]{0,8}") {
+            let body = body.replace("TEXT", &crate::json::to_compact_string(&text));
+            let plan = read(&format!("  - {{post: /a, {body}, {}}}", fields.join(", "))).unwrap();
+            let rewritten = crate::yaml::to_json_text(&plan_to_short_yaml(&plan).unwrap()).unwrap();
+            for json in [rewritten, plan_to_json(&plan)] {
+                prop_assert_eq!(to_plan_file(&parse_plan(&json).unwrap()), to_plan_file(&plan));
+            }
+        }
+    }
+}

@@ -1,15 +1,13 @@
 //! What an operation's `expect` demands of its responses.
 
-use serde_json::Value;
-
 use super::file::{BodyConditionSpec, CaptureSpec, ExpectationSpec};
 use super::request::ProtocolResponse;
 use super::response_rules::{BodyCondition, HttpStatusRanges, ResponseBody, possible_statuses};
-use crate::json::{text_of_value, to_compact_string};
+use crate::json::to_compact_string;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Expectation {
-    /// With their text.
+    /// With their description.
     statuses: Option<(HttpStatusRanges, String)>,
     condition: Option<BodyCondition>,
     spec: BodyConditionSpec,
@@ -29,8 +27,15 @@ impl Expectation {
         if *spec == ExpectationSpec::default() {
             return Err("is empty: write a status or a condition, such as {status: 201}".into());
         }
-        let statuses = match spec.status.as_ref().map(status_text) {
-            Some(text) => Some((HttpStatusRanges::parse(Some(&text))?, text)),
+        let statuses = match spec.status_text() {
+            Some(text) => Some((
+                HttpStatusRanges::parse(Some(&text))?,
+                if spec.is_redirect() {
+                    format!("a redirect ({text})")
+                } else {
+                    format!("status {text}")
+                },
+            )),
             None => None,
         };
         let has_condition = spec.condition != BodyConditionSpec::default();
@@ -71,11 +76,7 @@ impl Expectation {
             && !self.names_status(first_status)
             && !self.names_status(last.status)
         {
-            let is_redirect =
-                text.split(',').all(|part| part.trim().starts_with('3')) && text != "304";
-            let expected =
-                if is_redirect { format!("a redirect ({text})") } else { format!("status {text}") };
-            return Err(MissedExpectation { expected, found: None });
+            return Err(MissedExpectation { expected: text.clone(), found: None });
         }
         let body = &mut ResponseBody::of_response(last);
         match &self.condition {
@@ -106,9 +107,4 @@ impl Expectation {
         ];
         format!("{subject} to {}", String::from_iter(tests.into_iter().flatten()))
     }
-}
-
-fn status_text(status: &Value) -> String {
-    let list = status.as_array().map_or(std::slice::from_ref(status), Vec::as_slice);
-    Vec::from_iter(list.iter().map(|status| text_of_value(status).0)).join(", ")
 }

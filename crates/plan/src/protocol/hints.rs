@@ -69,3 +69,31 @@ fn describe_inherited_cookies(protocol: &Protocol) -> Option<String> {
         flow.name
     ))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_mistake_gets_its_hint() {
+        for (request, rules, hint) in [
+            ("", "{when: {contains: a}, class: ok}", "tests nothing"),
+            ("", "{when: {contains: a}, class: ok}, {class: rejected}", ""),
+            ("", "{status: '404', class: ok}", ""),
+            ("", "{status: 4xx, class: ok}, {status: '404', class: rejected}", "has no effect"),
+            ("type: application/x-www-form-urlencoded, body: {a: 1}", "", "write “form”"),
+            ("form: {password: '${users.password}'}", "", "cookies of an earlier pass"),
+        ] {
+            let yaml = format!(
+                "title: A\ncookies: true\nflows: {{main: [a]}}\noperations: [{{name: a, kind: write, answers: [{rules}], request: {{method: POST, path: /, {request}}}}}]"
+            );
+            let protocol = crate::protocol::parse_protocol(
+                CUSTOM_PROTOCOL,
+                &crate::yaml::to_json_text(&yaml).unwrap(),
+            )
+            .unwrap();
+            let text = list_protocol_hints(&protocol).concat();
+            assert!(text.contains(hint) && text.is_empty() == hint.is_empty(), "{rules}: {text}");
+        }
+    }
+}

@@ -6,6 +6,7 @@ mod latency;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use fwit_analysis::run::flows::PassBucket;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::time_buckets::{
     BucketLatency, CommonTimeAxis, TimeBucket, end_of_complete_seconds,
@@ -20,8 +21,10 @@ use fwit_chart::number::AxisQuantity;
 
 use super::measure::time_series_measure;
 use super::timeline_marks::{MIN_MARK_DURATION_S, TimelineMarks, WARMUP_ROW};
+use super::value_axis::{extent_of, latency_axis};
 use super::{ChartWithNote, some_chart};
 use crate::comparison::compared_runs::RunStyle;
+use crate::page::view_state::percentile_label;
 use crate::run::time_origin::time_origin_s;
 
 const THROUGHPUT_TITLE: &str = "Throughput";
@@ -356,6 +359,70 @@ impl TimeCharts<'_> {
         lines
     }
 
+    /// Of a single run. A file without passes over time shows its requests.
+    pub fn passes_per_second(&self) -> ChartWithNote {
+        let run = &self.runs[0];
+        if run.selected.buckets.passes.is_empty() {
+            return with_note_on_requests(self.throughput());
+        }
+        let mut lines = vec![pass_series(run, "completed", &|bucket| {
+            Some(bucket.completed as f64 / f64::from(bucket.length_s))
+        })];
+        let failed = pass_series(run, "failed", &|bucket| {
+            Some(bucket.failed as f64 / f64::from(bucket.length_s))
+        });
+        if failed.y.iter().any(|per_s| *per_s > 0.0) {
+            lines.push(LineSeries { color: ColorName::Bad, ..failed });
+        }
+        self.pass_chart(
+            "Passes per second",
+            ChartAxis::linear("passes", AxisQuantity::PerSecond),
+            lines,
+        )
+    }
+
+    pub fn time_per_pass(&self, percentiles: &[Percentile]) -> ChartWithNote {
+        let run = &self.runs[0];
+        if run.selected.buckets.passes.is_empty() {
+            return with_note_on_requests(self.latency_of_run(false, None));
+        }
+        let line = |percentile: &Percentile| {
+            pass_series(run, &percentile_label(*percentile), &|bucket| {
+                bucket.durations_us[*percentile].map(|us| us as f64)
+            })
+        };
+        let lines = Vec::from_iter(percentiles.iter().map(line));
+        let values =
+            lines.iter().flat_map(|line| line.y.iter().copied()).filter(|us| us.is_finite());
+        self.pass_chart("Time per pass", latency_axis(extent_of(values)), lines)
+    }
+
+    fn pass_chart(&self, title: &str, y_axis: ChartAxis, lines: Vec<LineSeries>) -> ChartWithNote {
+        let run = &self.runs[0];
+        let periods = run
+            .selected
+            .buckets
+            .passes
+            .iter()
+            .map(|bucket| [bucket.from_s, bucket.from_s + bucket.length_s].map(f64::from));
+        let chart = LineChart::over_periods(title, self.x_axis.clone(), y_axis, periods.collect())
+            .and_then(|chart| {
+                let chart = chart
+                    .with_x_start(self.from_s.into())
+                    .with_x_end(self.end_s().into())
+                    .with_y_from_zero(true)
+                    .with_annotations(self.annotations());
+                lines.into_iter().enumerate().try_fold(chart, |chart, (index, line)| {
+                    let is_dashed = index > 0 && line.color == run.style.color();
+                    chart.with_styled_series(
+                        line,
+                        SeriesStyle::line(run.style.line_style, is_dashed),
+                    )
+                })
+            });
+        ChartWithNote::new(chart.map(some_chart), String::new())
+    }
+
     pub fn errors(&self) -> ChartWithNote {
         self.rate_chart(ERRORS_TITLE, ChartedQuantity::Errors, &self.error_lines())
     }
@@ -376,6 +443,19 @@ impl TimeCharts<'_> {
         let chart = self.build_chart(title, quantity, axis, lines);
         ChartWithNote::new(chart.map(some_chart), self.ignored_filter_notes().join(" "))
     }
+}
+
+fn pass_series(
+    run: &ChartedRun,
+    label: &str,
+    value: &dyn Fn(&PassBucket) -> Option<f64>,
+) -> LineSeries {
+    let y = run.selected.buckets.passes.iter().map(|bucket| value(bucket).unwrap_or(f64::NAN));
+    LineSeries { label: label.into(), color: run.style.color(), y: y.collect(), band: None }
+}
+
+fn with_note_on_requests(chart: ChartWithNote) -> ChartWithNote {
+    ChartWithNote { note: "Single requests: this result has no passes over time.".into(), ..chart }
 }
 
 /// A comparison has no room for the times of all leaders.

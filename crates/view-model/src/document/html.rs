@@ -13,6 +13,7 @@ use fwit_chart::tooltip::Tooltip;
 use fwit_quantities::units::capitalize;
 use maud::{Markup, PreEscaped, Render, html};
 
+use super::table::PassBar;
 use super::{
     Block, ChartPanel, CheckStatus, ColumnHeader, Document, DocumentTable, IntervalPlot,
     MetricTile, RowKind, StatusNote, TableCell, TextStyle,
@@ -352,6 +353,21 @@ fn render_cell_content(cell: &TableCell) -> Markup {
         }
         @if let Some((share, color)) = cell.bar { (render_inline_bar(share, color)) }
         @if let Some(plot) = cell.plot { (render_interval_plot(plot)) }
+        @if let Some(bar) = &cell.pass_bar { (render_pass_bar(bar)) }
+    }
+}
+
+fn render_pass_bar(PassBar { passed, failed, label }: &PassBar) -> Markup {
+    const MIN_LABELLED_SHARE: f64 = 0.3;
+    let percent = |share: f64| format!("{:.1}%", 100.0 * share);
+    html! {
+        svg.pass-bar aria-hidden="true" {
+            rect width=(percent(*passed)) height="100%" rx="3" {}
+            rect.failed x=(percent(*passed)) width=(percent(*failed)) height="100%" rx="3" {}
+            @if *failed >= MIN_LABELLED_SHARE {
+                text x=(percent(passed + failed / 2.0)) y="50%" { (label) }
+            }
+        }
     }
 }
 

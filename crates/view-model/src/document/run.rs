@@ -27,8 +27,8 @@ use super::SectionLayout::Folded;
 use super::block::new_section;
 use super::chart_blocks::bars_block;
 use super::filters::name_filter;
+use super::flow_table::flow_blocks;
 use super::plan_block::plan_json_block;
-use super::stats_table::flow_blocks;
 use super::table::table_row;
 use super::{
     Block, BoardColumn, Cause, Caveats, ChartSync, Document, DocumentTable, FaultChoice, Headline,
@@ -50,6 +50,7 @@ use crate::run::checks::{self, SeriousFailure, check_headline};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{late_responses_note, relevant_health_facts};
 use crate::run::faults::describe_rolling_fault;
+use crate::run::flows::has_only_flows;
 use crate::run::import_source::{self, unavailable_views};
 use crate::run::nodes::shorten_name;
 use crate::run::selection::NODES_IGNORED_NOTE;
@@ -146,7 +147,7 @@ fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
     let mut table = search.map_or_else(|| operations_table(shown), steps_table);
     table.rows.retain(|row| row.first().is_none_or(|cell| cell.row != RowKind::Child));
     table.max_brief_rows = Some(MAX_ROWS);
-    let mut blocks = vec![table.into_block()];
+    let mut blocks = Vec::from_iter((!has_only_flows(run)).then(|| table.into_block()));
     blocks.extend(flow_blocks(run));
     blocks.extend(part_blocks(run));
 
@@ -322,6 +323,7 @@ fn describe_failed_check(run: &RunView) -> Option<Headline> {
     let is_news = |check: &&Check| {
         check.status == CheckStatus::Failed
             && !matches!(check.kind, CheckKind::Requests | CheckKind::CapacityLimit)
+            && (check.kind != CheckKind::Flow || run.flows.len() > 1 || !run.faults.is_empty())
             && (check.kind == CheckKind::Threshold || run.total.successes() > 0)
     };
     let failed = run.file.checks.iter().find(is_news)?;

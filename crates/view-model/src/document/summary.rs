@@ -10,14 +10,16 @@ use fwit_run_file::warning::WarningKind;
 use super::block::note_block;
 use super::correctness::rolling_table;
 use super::errors::{describe_status_counts, error_messages_table};
+use super::flow_table::flow_blocks;
 use super::rough_legend::add_rough_value_legend;
 use super::run::board::node_status_blocks;
-use super::stats_table::{column_header, flow_blocks, latency_table_with_columns};
+use super::stats_table::{column_header, latency_table_with_columns};
 use super::{Block, ColumnHeader, Document, TextStyle, hint_block, text_block};
 use crate::run::browser::describe_browser_limit;
 use crate::run::checks::{self, SeriousFailure};
 use crate::run::errors::{UnlimitedFailures, advice_for_run};
 use crate::run::facts::{late_responses_note, run_setup_facts};
+use crate::run::flows::has_only_flows;
 use crate::run::table_cells::StatColumn;
 use crate::run::verdict::{problems_beside_verdict, run_verdict};
 use crate::run::verification::RemainingData;
@@ -82,8 +84,11 @@ fn figure_blocks(run: &RunView) -> Vec<Block> {
         &COLUMNS,
         &terminal_header,
     );
-    let mut blocks = vec![table.into_block()];
-    blocks.extend(run.by_op.iter().any(lacks_p99).then(min_samples_hint));
+    let mut blocks = Vec::new();
+    if !has_only_flows(run) {
+        blocks.push(table.into_block());
+        blocks.extend(run.by_op.iter().any(lacks_p99).then(min_samples_hint));
+    }
     blocks.extend(flow_blocks(run));
     add_rough_value_legend(&mut blocks);
     blocks.extend(describe_status_counts(run).map(text_block));

@@ -105,7 +105,7 @@ impl DocumentTable {
 
     fn is_in_text(&self, column: usize) -> bool {
         let mut cells = self.rows.iter().filter_map(|row| row.get(column));
-        !self.headers[column].is_wide_only && cells.all(|cell| cell.plot.is_none())
+        !self.headers[column].is_wide_only && cells.all(|cell| !cell.has_drawing())
     }
 
     /// The rows' headings and one group of columns. The group's title heads the first column.
@@ -197,6 +197,15 @@ pub struct IntervalPlot {
     pub margin: f64,
 }
 
+/// The shares of a flow's passes that got through a step, and that failed at it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct PassBar {
+    pub passed: f64,
+    pub failed: f64,
+    /// Of the failed ones.
+    pub label: String,
+}
+
 /// A cell of a table.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TableCell {
@@ -208,6 +217,7 @@ pub struct TableCell {
     /// Keeps a child row visible while its parent is closed.
     pub is_pinned: bool,
     pub plot: Option<IntervalPlot>,
+    pub pass_bar: Option<PassBar>,
     /// Lines that the reader can expand.
     pub details: Vec<String>,
     /// An inline bar: its length from 0 to 1, and its colour index.
@@ -264,9 +274,13 @@ impl TableCell {
         self.text == "–"
     }
 
+    fn has_drawing(&self) -> bool {
+        self.plot.is_some() || self.pass_bar.is_some()
+    }
+
     /// Whether it has neither a value nor a plot.
     fn is_blank(&self) -> bool {
-        self.plot.is_none() && (self.text.is_empty() || self.is_dash())
+        !self.has_drawing() && (self.text.is_empty() || self.is_dash())
     }
 
     /// Whether the reader sees the mark of a rough value.

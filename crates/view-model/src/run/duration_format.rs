@@ -1,7 +1,7 @@
 //! Formats durations with the precision that they were measured or estimated with.
 
-use fwit_run_file::leadership::WriteGap;
 use fwit_quantities::units::Micros;
+use fwit_run_file::leadership::WriteGap;
 
 use super::messages::format_planned_duration;
 
@@ -27,7 +27,6 @@ pub(crate) fn format_whole_seconds(t: Micros) -> String {
 }
 
 pub(crate) fn format_gap_length(gap: &WriteGap) -> String {
-let bound = if gap.is_lower_bound { "at least " } else { "" };
-format!("{bound}{}", format_duration(gap.length_s()))
+    let bound = if gap.is_lower_bound { "at least " } else { "" };
+    format!("{bound}{}", format_duration(gap.length_s()))
 }
-

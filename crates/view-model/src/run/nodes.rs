@@ -8,8 +8,7 @@ use fwit_analysis::run::view::{
 };
 use fwit_quantities::units::Micros;
 
-use super::duration_format::format_gap_length;
-use super::duration_format::format_duration;
+use super::duration_format::{format_duration, format_gap_length};
 use super::stickiness::nothing_redirects;
 use super::table_cells::format_error_outcomes;
 use crate::number_format::{
@@ -384,7 +383,9 @@ fn describe_election(e: &LeaderElection) -> String {
     if e.no_leader_s > 0.0 {
         cost.push(format!("no leader seen for {}", format_duration(e.no_leader_s)));
     }
-    cost.extend(e.write_gap.map(|gap| format!("no acknowledged write for {}", format_gap_length(&gap))));
+    cost.extend(
+        e.write_gap.map(|gap| format!("no acknowledged write for {}", format_gap_length(&gap))),
+    );
     let cost = if cost.is_empty() { String::new() } else { format!(": {}", cost.join(", ")) };
     // A new leader takes over at the end of the time without one.
     let at_s = if e.to.is_some() { e.at_s + e.no_leader_s } else { e.at_s };

@@ -12,6 +12,9 @@ use fwit_quantities::units::{Micros, capitalize};
 
 use super::capacity;
 use super::faults::{self, describe_faults};
+use super::flows::{
+    describe_completed_passes, describe_failed_passes, describe_slowest_step, has_only_flows,
+};
 use super::nodes::{Slowness, describe_election_outcome, find_slowness, format_node_names};
 use super::stickiness::{describe_cause, describe_client_groups};
 use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
@@ -53,6 +56,16 @@ fn unusual_findings(run: &RunView) -> Option<Vec<String>> {
     if let Some(sentences) = faults::describe_rolling_fault(run).and(describe_faults(run)) {
         return Some(sentences);
     }
+    if let Some(passes) = describe_failed_passes(run)
+        && describe_faults(run).is_none()
+    {
+        let has_other_errors =
+            !has_only_flows(run) && failures::are_notable(run.total.error_share());
+        let errors = FailingNodes::find(run)
+            .map(describe_failing_nodes)
+            .or_else(|| has_other_errors.then(|| describe_error_share(run)));
+        return Some(passes.into_iter().chain(errors).collect());
+    }
     if failures::has_mostly_failed(run) {
         // The latency of the few successful requests is not representative.
         let nodes = FailingNodes::find(run).map(describe_failing_nodes);
@@ -92,8 +105,11 @@ fn verdict_on_speed(run: &RunView) -> RunVerdict {
     // The final leader does not explain the latency before an event.
     let explanation =
         LatencyExplanation::find(run).filter(|_| slow_node.is_none() && shift.is_none());
-    let cause = slow_node.or_else(|| Some(describe_explanation(run, explanation.as_ref()?)));
-    let states_only_medians = shift.is_none() && errors.is_none() && delay.is_none();
+    let cause = slow_node
+        .or_else(|| describe_slowest_step(run))
+        .or_else(|| Some(describe_explanation(run, explanation.as_ref()?)));
+    let states_only_medians =
+        shift.is_none() && errors.is_none() && delay.is_none() && !has_only_flows(run);
 
     if let Some(groups) = describe_client_groups(run).filter(|_| errors.is_none()) {
         let sentences = [speed, groups + "."].into_iter().chain(describe_cause(run).or(cause));
@@ -123,6 +139,7 @@ fn describe_speed(
             format!("Requests took {before} before “{event}”, and {after} after it (medians).")
         }
         None => describe_medians_of_groups(run)
+            .or_else(|| describe_completed_passes(run))
             .or_else(|| Medians::find(run).map(describe_medians))
             .unwrap_or_else(|| describe_successes(run)),
     };

@@ -13,8 +13,8 @@ use fwit_run_file::leadership::{LeaderSpan, LeadershipHistory, WriteGap};
 use fwit_run_file::server_metrics::ServerMetrics;
 use fwit_run_file::timeline::TimelineEvent;
 
-use crate::run::outages::write_gaps_of_cluster;
 use super::seconds_since;
+use crate::run::outages::write_gaps_of_cluster;
 
 /// The merged data so far.
 #[derive(Debug, Default)]
@@ -50,14 +50,14 @@ pub(super) struct MergedLeadership {
     writes_without_leader: u64,
     /// Times in which no browser had a write acknowledged.
     gaps: Option<Vec<TimeRange>>,
-has_shortened_gap: bool,
+    has_shortened_gap: bool,
 }
 
 impl MergedLeadership {
     fn add_part(&mut self, part: u32, load: TimeRange, run: &mut RunFile) {
         let start_us = load.from_us;
         let gaps = write_gaps_of_cluster(run).into_iter();
-self.has_shortened_gap |= gaps.as_slice().iter().any(|gap| gap.is_lower_bound);
+        self.has_shortened_gap |= gaps.as_slice().iter().any(|gap| gap.is_lower_bound);
         // The browser wrote nothing before and after its load.
         let mut silent = vec![TimeRange::new(i64::MIN, start_us)];
         silent.extend(gaps.map(|gap| TimeRange::within_part(start_us, gap.from_s, gap.until_s)));
@@ -87,7 +87,12 @@ self.has_shortened_gap |= gaps.as_slice().iter().any(|gap| gap.is_lower_bound);
         for gap in self.gaps.take().unwrap_or_default() {
             let gap = gap.intersection(run);
             if gap.length_us() >= MIN_WRITE_GAP_US {
-                gaps.push(WriteGap { from_s: since_start_s(gap.from_us), until_s: since_start_s(gap.until_us), paused_s: Some(0.0), is_lower_bound: self.has_shortened_gap });
+                gaps.push(WriteGap {
+                    from_s: since_start_s(gap.from_us),
+                    until_s: since_start_s(gap.until_us),
+                    paused_s: Some(0.0),
+                    is_lower_bound: self.has_shortened_gap,
+                });
             }
         }
         let RankedReport { reported, start_us, .. } = self.leadership.take()?;

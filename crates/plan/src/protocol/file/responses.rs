@@ -74,6 +74,23 @@ pub struct ExpectationSpec {
     pub condition: BodyConditionSpec,
 }
 
+impl ExpectationSpec {
+    pub(crate) fn status_text(&self) -> Option<String> {
+        let status = self.status.as_ref()?;
+        let list = status.as_array().map_or(std::slice::from_ref(status), Vec::as_slice);
+        Some(
+            Vec::from_iter(list.iter().map(|status| crate::json::text_of_value(status).0))
+                .join(", "),
+        )
+    }
+
+    pub fn is_redirect(&self) -> bool {
+        self.status_text().is_some_and(|text| {
+            text.split(',').map(str::trim).all(|status| status.starts_with('3') && status != "304")
+        })
+    }
+}
+
 /// A condition on a body's whole text, on the value at a pointer in its JSON, or on a header.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

@@ -10,7 +10,7 @@ use super::{BASELINE, CANDIDATE, Compared, ONLY_ROW, Shape};
 use crate::comparison::change::unit_label;
 use crate::comparison::figures::{Figures, error_metric};
 use crate::document::block::kind_heading;
-use crate::document::stats_table::{flow_heading, step_heading};
+use crate::document::flow_table::{flow_heading, step_heading};
 use crate::document::table::interval_column;
 use crate::document::{
     CheckStatus, ColumnHeader, DocumentTable, MetricTile, RowKind, TableCell, number_column,
@@ -211,9 +211,10 @@ impl<'a> PairColumns<'a> {
             };
             let is_step_named =
                 flow.steps.iter().any(|step| names_operation(self.compared, &step.op));
-            rows.push(
-                self.operation_row(flow_heading(name, flow.steps.len(), is_step_named), name),
-            );
+            rows.push(self.operation_row(
+                flow_heading(name, flow.steps.len(), is_step_named || flows.len() == 1),
+                name,
+            ));
             for (index, step) in flow.steps.iter().enumerate() {
                 rows.push(self.operation_row(step_heading(index, &step.op, labels), &step.op));
             }

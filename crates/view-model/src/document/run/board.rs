@@ -1,6 +1,7 @@
 //! The board of a run's document.
 
 use fwit_analysis::run::client_groups::{Requests, format_medians_ms};
+use fwit_analysis::run::flows::leading_flow;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_chart::line::Level;
 use fwit_quantities::units::Micros;
@@ -14,7 +15,8 @@ use crate::document::block::kind_heading;
 use crate::document::{Block, BoardColumn, ChartSync, MetricTile, hint_block};
 use crate::filter_names::OPERATION_KINDS;
 use crate::latency_format::{format_max, format_mean};
-use crate::number_format::format_count_with_noun;
+use crate::number_format::{format_count_with_noun, format_integer};
+use crate::run::flows::has_only_flows;
 use crate::run::latency_choice::{best_tail, has_reads_and_writes};
 use crate::run::nodes::{NodeStatusList, list_node_statuses};
 use crate::run::table_cells::{StatColumn, latency_table_cell};
@@ -38,6 +40,10 @@ pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
     {
         return board;
     }
+    if let Some(board) = flow_board(shown, &charts) {
+        return board;
+    }
+
     let is_split = has_reads_and_writes(whole, *measure);
     let (latency_tiles, mut rate_tiles) = super::faults::phase_tiles(shown)
         .unwrap_or_else(|| (latency_tiles(shown, is_split), rate_tiles(shown)));
@@ -68,6 +74,42 @@ pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
     )
     .with_explorer(charts.explore_latency_of_run(is_split));
     vec![BoardColumn { is_wide: search.is_some(), ..latency }, rate_column(rate_tiles)]
+}
+
+/// `None` unless passes are the run's main result.
+fn flow_board(shown: &ShownRun, charts: &TimeCharts) -> Option<Vec<BoardColumn>> {
+    let ShownRun { whole, selected, percentile, .. } = *shown;
+    let has_other_subject = !whole.faults.is_empty() || whole.file.verification.is_some();
+    let index =
+        leading_flow(&whole.file).filter(|_| has_only_flows(selected) && !has_other_subject)?;
+    let (flow, times) = (selected.file.flows.get(index)?, &selected.flows.get(index)?.response);
+    let name = |text: &str| {
+        if whole.flows.len() > 1 { format!("{text}, {}", flow.name) } else { text.into() }
+    };
+    let ended = format_integer(flow.ended());
+    let counts = vec![
+        MetricTile::from_failures(&name("Failed passes"), flow.failed(), &ended),
+        MetricTile::new(
+            "Completed passes",
+            "",
+            format_integer(flow.completed),
+            &format!("of {ended}"),
+        ),
+    ];
+    let tail = best_tail(&[times]).filter(|tail| tail.quantile() > percentile.quantile());
+    let percentiles = Vec::from_iter([percentile].into_iter().chain(tail));
+    let tiles = percentiles
+        .iter()
+        .map(|percentile| percentile_tile("Time per pass", Some(times), *percentile));
+    let mut board = vec![BoardColumn::new(counts, ChartSync::Time, charts.passes_per_second())];
+    if whole.file.flows[index].completed > 0 {
+        board.push(BoardColumn::new(
+            tiles.collect(),
+            ChartSync::Time,
+            charts.time_per_pass(&percentiles),
+        ));
+    }
+    Some(board)
 }
 
 /// If the distance to the leader explains the latency.

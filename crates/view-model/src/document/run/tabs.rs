@@ -21,9 +21,10 @@ use crate::document::block::{kind_heading, new_section};
 use crate::document::chart_blocks::{TAB_CHART_HEIGHT, chart_block};
 use crate::document::client_dots::clients_block;
 use crate::document::correctness::{self, correctness_blocks, rolling_table, subscriber_blocks};
+use crate::document::flow_table::flow_blocks;
 use crate::document::slowest::slowest_request_blocks;
 use crate::document::stats_table::{
-    by_node_blocks, by_operation_blocks, flow_blocks, time_parts_section, value_cell,
+    by_node_blocks, by_operation_blocks, time_parts_section, value_cell,
 };
 use crate::document::table::table_row;
 use crate::document::traffic::{self, browser_blocks, bytes_transferred_blocks, served_section};
@@ -41,6 +42,7 @@ use crate::run::endpoints::EndpointLabels;
 use crate::run::errors::error_groups_in_selection;
 use crate::run::facts::{Fact, FactKind, run_setup_facts};
 use crate::run::faults::describe_marked_disturbances;
+use crate::run::flows::has_only_flows;
 use crate::run::latency_choice::{best_tail, has_reads_and_writes};
 use crate::run::table_cells::StatColumn;
 use crate::run::time_origin::time_origin_s;
@@ -286,19 +288,19 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun, built: BuiltTabs) 
     let ShownRun { whole, selected, selection, .. } = shown;
     let mut blocks = Vec::from_iter(special_table(shown));
     blocks.extend(faults::phase_blocks(shown, built == BuiltTabs::All));
-    if blocks.is_empty() {
+    if blocks.is_empty() && !has_only_flows(selected) {
         blocks.push(operations_table(shown).into_block());
     }
+    blocks.extend(flow_blocks(selected));
     if selection.is_whole_run() {
-        blocks.extend(flow_blocks(whole));
         blocks.extend(part_blocks(whole));
     }
     let is_in_text = !selected.faults.is_empty()
         || whole.file.faults.iter().any(|fault| fault.rolling.is_some());
-    vec![
-        new_section(SectionLayout::Main, "summary", "Summary", blocks).in_text_if(is_in_text),
-        aside_section(shown),
-    ]
+    let main =
+        new_section(SectionLayout::Main, "summary", "Summary", blocks).in_text_if(is_in_text);
+    // The steps of a flow have their own bars.
+    [main].into_iter().chain((!has_only_flows(selected)).then(|| aside_section(shown))).collect()
 }
 
 /// The table that replaces that of the operations: the steps of a search or of a rolling fault, or

@@ -1,0 +1,151 @@
+//! The steps of a run's flows, and how many passes got through each.
+
+use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
+use fwit_plan::protocol::StepState;
+use fwit_run_file::flows::{FlowResult, FlowStepResult};
+
+use super::stats_table::value_cell;
+use super::table::{
+    DocumentTable, PassBar, RowKind, TableCell, number_column, table_row, text_column,
+};
+use super::{Block, hint_block};
+use crate::number_format::{format_count_with_noun, format_integer, format_percent};
+use crate::run::endpoints::EndpointLabels;
+use crate::run::flows::{common_error_status, has_only_flows};
+use crate::run::table_cells::StatColumn;
+use crate::tone::ColorTone;
+
+const PERCENTILES: [Percentile; 3] = [Percentile::P50, Percentile::P95, Percentile::P99];
+
+/// In a comparison, the steps of a longer flow are hidden at first, unless it is notable.
+const MAX_OPEN_STEPS: usize = 6;
+
+pub(super) fn flow_heading(name: &str, steps: usize, is_notable: bool) -> TableCell {
+    let text = format!("{name} ({})", format_count_with_noun(steps as u64, "step"));
+    TableCell::heading(text, RowKind::Parent { is_open: is_notable || steps <= MAX_OPEN_STEPS })
+}
+
+pub(super) fn step_heading(index: usize, op: &str, labels: &EndpointLabels) -> TableCell {
+    TableCell {
+        text: format!("{}. {}", index + 1, labels.short_label_of(op)),
+        row: RowKind::Child,
+        ..TableCell::endpoint(op, labels)
+    }
+}
+
+/// Empty if the run has no flows.
+pub(super) fn flow_blocks(run: &RunView) -> Vec<Block> {
+    let flows = run.file.flows.iter().zip(&run.flows).zip(&run.flow_steps);
+    let mut blocks = Vec::from_iter(
+        flows.map(|((flow, passes), steps)| flow_table(run, flow, passes, steps).into_block()),
+    );
+    if !blocks.is_empty() {
+        blocks.push(hint_block(describe_counting(run)));
+    }
+    blocks
+}
+
+fn describe_counting(run: &RunView) -> String {
+    let mut sentences = Vec::new();
+    if has_only_flows(run) {
+        let rate = value_cell(StatColumn::Rate, &run.total, Measure::Cluster).text;
+        sentences.push(format!(
+            "{} in all, {rate}/s successful.",
+            format_count_with_noun(run.total.issued, "request")
+        ));
+    }
+    sentences.push("Times are response times, without pauses and failures.".into());
+    let cut_off = run.file.flows.iter().map(|flow| flow.cut_off).fold(0, u64::saturating_add);
+    if cut_off > 0 {
+        sentences.push(format!(
+            "{} did not finish, which is no failure.",
+            format_count_with_noun(cut_off, "pass")
+        ));
+    }
+    if run.file.plan.load.is_open() {
+        sentences
+            .push("The plan's rate counts arrivals: each starts a pass, or a lone request.".into());
+    }
+    sentences.join(" ")
+}
+
+fn flow_table(
+    run: &RunView,
+    flow: &FlowResult,
+    passes: &StatsRow,
+    steps: &[StatsRow],
+) -> DocumentTable {
+    let title = format!("Steps of {}", flow.name);
+    let mut headers = vec![text_column(&title), number_column("reached"), number_column("failed")];
+    // The highest percentile is hidden first.
+    for (percentile, hide_priority) in PERCENTILES.into_iter().zip(0..) {
+        headers.push(
+            number_column(&StatColumn::Percentile(percentile).heading())
+                .with_unit("ms")
+                .with_hide_priority(hide_priority),
+        );
+    }
+    headers.push(text_column("share of the passes").with_hide_priority(1));
+
+    let labels = EndpointLabels::new(&[run]);
+    let mut rows = Vec::new();
+    let mut remaining = flow.ended();
+    for (index, (step, times)) in flow.steps.iter().zip(steps).enumerate() {
+        remaining = remaining.saturating_sub(step.failed);
+        let heading = TableCell { row: RowKind::Plain, ..step_heading(index, &step.op, &labels) };
+        let mut cells = table_row![
+            heading,
+            step.reached.map(format_integer).unwrap_or_default(),
+            TableCell::from_failure_count(step.failed)
+        ];
+        cells.extend(time_cells(times));
+        cells.push(bar_cell(flow, remaining, step));
+        rows.push(cells);
+    }
+    for (position, op) in list_steps_that_are_off(run, flow) {
+        let mut cells = Vec::from(
+            [labels.short_label_of(op), "off".into()]
+                .map(|text| TableCell::with_tone(text, ColorTone::Faint)),
+        );
+        cells.resize(headers.len(), TableCell::default());
+        rows.insert(position.min(rows.len()), cells);
+    }
+
+    let rate = value_cell(StatColumn::Rate, passes, Measure::Response).text;
+    let mut total =
+        table_row![format!("Completed passes, {rate}/s"), format_integer(flow.completed), ""];
+    total.extend(time_cells(passes));
+    total.push(bar_cell(flow, flow.completed, &FlowStepResult::default()));
+    DocumentTable { total: Some(total), ..DocumentTable::new(title, headers, rows) }
+        .without_empty_columns()
+}
+
+/// Their positions among all steps, and their operations.
+fn list_steps_that_are_off<'a>(run: &'a RunView, flow: &FlowResult) -> Vec<(usize, &'a str)> {
+    let Some(protocol) = &run.file.plan.cluster.custom else { return Vec::new() };
+    let steps = protocol.flows.get(&flow.name).map_or(&[][..], Vec::as_slice);
+    let states = StepState::list(protocol, steps);
+    steps
+        .iter()
+        .map(|step| step.operation())
+        .enumerate()
+        .filter(|(position, _)| !states[*position].is_on())
+        .collect()
+}
+
+fn time_cells(row: &StatsRow) -> [TableCell; 3] {
+    PERCENTILES
+        .map(|percentile| value_cell(StatColumn::Percentile(percentile), row, Measure::Response))
+}
+
+fn bar_cell(flow: &FlowResult, passed: u64, step: &FlowStepResult) -> TableCell {
+    let [passed, failed] =
+        [passed, step.failed].map(|count| count as f64 / flow.ended().max(1) as f64);
+    let label =
+        Vec::from_iter([format_percent(failed)].into_iter().chain(common_error_status(step)))
+            .join(" · ");
+    TableCell {
+        pass_bar: (flow.ended() > 0).then_some(PassBar { passed, failed, label }),
+        ..TableCell::default()
+    }
+}

@@ -1,0 +1,98 @@
+//! Says how the passes of a run's flow went.
+
+use fwit_analysis::run::flows::leading_flow;
+use fwit_analysis::run::view::{Percentile, RunView};
+use fwit_quantities::units::Micros;
+use fwit_run_file::flows::FlowStepResult;
+
+use super::endpoints::EndpointLabels;
+use crate::number_format::{format_count_with_noun, format_integer, format_percent};
+
+const FIRST_ERROR_STATUS: u16 = 400;
+const MAX_QUOTED_CHARS: usize = 160;
+
+/// Whether all its requests are steps of flows.
+pub(crate) fn has_only_flows(run: &RunView) -> bool {
+    let is_flow = |name: &String| run.file.flows.iter().any(|flow| flow.name == *name);
+    !run.file.flows.is_empty()
+        && run.file.plan.mix.iter().all(|(name, weight)| *weight == 0 || is_flow(name))
+}
+
+/// `HTTP 502`, if all failures of the step had that status.
+pub(crate) fn common_error_status(step: &FlowStepResult) -> Option<String> {
+    let (status, count) = step.failed_by_status.first_key_value()?;
+    (*status >= FIRST_ERROR_STATUS && *count == step.failed).then(|| format!("HTTP {status}"))
+}
+
+/// The flow has to be named only among others.
+fn through_flow(run: &RunView, index: usize) -> String {
+    if run.file.flows.len() == 1 && has_only_flows(run) {
+        String::new()
+    } else {
+        format!(" through “{}”", run.file.flows[index].name)
+    }
+}
+
+fn step_label(run: &RunView, step: &FlowStepResult) -> String {
+    let label = EndpointLabels::new(&[run]).short_label_of(&step.op);
+    if label == step.op { format!("“{label}”") } else { label }
+}
+
+/// A headline and its cause. `None` if no pass failed.
+pub(super) fn describe_failed_passes(run: &RunView) -> Option<Vec<String>> {
+    let index = leading_flow(&run.file)?;
+    let flow = &run.file.flows[index];
+    let (_, step) = flow.most_failing_step()?;
+    let is_only_step = step.failed == flow.failed();
+    let share = format_percent(flow.failed() as f64 / flow.ended() as f64);
+    let extent = if is_only_step { "" } else { ", most often" };
+    let headline = format!(
+        "{share} of the passes{} failed{extent} at {}.",
+        through_flow(run, index),
+        step_label(run, step)
+    );
+
+    let of_status = common_error_status(step).map(|status| match (step.failed, is_only_step) {
+        (1, _) => format!("One pass got {status} there."),
+        (count, true) => {
+            format!("All {} got {status}, and no other step failed.", format_integer(count))
+        }
+        (count, false) => format!("There, {} got {status}.", format_integer(count)),
+    });
+    let most_frequent =
+        run.file.errors.iter().filter(|group| group.op == step.op).max_by_key(|group| group.count);
+    let of_message =
+        most_frequent.map(|group| match group.text.char_indices().nth(MAX_QUOTED_CHARS) {
+            Some((end, _)) => format!("Its most frequent error: {}…", &group.text[..end]),
+            None => format!("Its most frequent error: {}.", group.text.trim_end_matches('.')),
+        });
+    Some([headline].into_iter().chain(of_status.or(of_message)).collect())
+}
+
+/// `None` unless the run consists of flows, and has a completed pass.
+pub(super) fn describe_completed_passes(run: &RunView) -> Option<String> {
+    let index = leading_flow(&run.file).filter(|_| has_only_flows(run))?;
+    let passes = run.flows.get(index).filter(|passes| passes.completed > 0)?;
+    let median = passes.response.percentile_us_if_enough_samples(Percentile::P50);
+    let time = median.map(|us| format!(", in {} each (median)", Micros(us))).unwrap_or_default();
+    Some(format!(
+        "{}{} completed{time}.",
+        format_count_with_noun(passes.completed, "pass"),
+        through_flow(run, index)
+    ))
+}
+
+pub(super) fn describe_slowest_step(run: &RunView) -> Option<String> {
+    let index = leading_flow(&run.file).filter(|_| has_only_flows(run))?;
+    let steps = run.file.flows[index]
+        .steps
+        .iter()
+        .zip(run.flow_steps.get(index).filter(|rows| rows.len() > 1)?);
+    let medians: Option<Vec<_>> = steps
+        .map(|(step, row)| {
+            Some((step, row.response.percentile_us_if_enough_samples(Percentile::P50)?))
+        })
+        .collect();
+    let (step, us) = medians?.into_iter().max_by_key(|(_, us)| *us)?;
+    Some(format!("The slowest step is {}, with {}.", step_label(run, step), Micros(us)))
+}
