@@ -23,9 +23,17 @@ fn start_shop(folder: &TempDir, failing: u32) -> RestApi {
         }
         _ => None,
     });
+    let url = api.serve();
     let (_, example) =
         include_str!("../../../docs/flows.md").split_once(" example=shop\n").unwrap();
-    let plan = example.split_once("```").unwrap().0.replace("https://api.example", &api.serve());
+    let plan = example.split_once("```").unwrap().0.replace("https://api.example", &url);
+    let (_, short) = include_str!("../../../docs/flows.md").split_once(" example=short\n").unwrap();
+    let short = short.split_once("```").unwrap().0.replace("https://api.example", &url);
+    fs::write(
+        folder.path().join("short.yaml"),
+        short.replace("1s..3s", "0s").replace("300ms", "60s"),
+    )
+    .unwrap();
     // Only the thresholds' presence is tested, not this machine's speed.
     let plan = plan.replace("2s", "0ms").replace("300ms", "60s").replace("< 1s", "< 60s");
     fs::write(folder.path().join("shop.yaml"), plan + "load: {warmup: 0}\n").unwrap();
@@ -64,7 +72,7 @@ fn every_output_has_the_passes_that_the_server_saw() {
     };
     let completed = count(200);
     let failed = count(402);
-    assert!(run.text.contains(&format!("buy (3 steps) {completed} {failed} ")), "{run:?}");
+    assert!(run.text.contains(&format!("3. pay {} {failed} ", completed + failed)), "{run:?}");
 
     let shown: Value =
         serde_json::from_str(&run_line(folder.path(), "show a.json --json").text).unwrap();
@@ -123,4 +131,24 @@ fn the_readme_has_the_plan_of_the_guide() {
         plan_of(include_str!("../../../README.md")),
         plan_of(include_str!("../../../docs/flows.md"))
     );
+}
+
+#[test]
+fn the_short_form_runs_natively_and_leads_with_the_failing_step() {
+    let folder = TempDir::new().unwrap();
+    let _api = start_shop(&folder, 4);
+    let run = run_line(folder.path(), "run short.yaml -c 1 -n 120 --no-save");
+    let expected = "of the passes failed at POST /orders/{order}/pay. All 10 got HTTP 402, and no other step failed.";
+    assert!(run.code == 0 && run.text.contains(expected) && run.text.contains("native"), "{run:?}");
+}
+
+#[test]
+fn an_import_writes_the_short_form() {
+    let folder = TempDir::new().unwrap();
+    fs::write(folder.path().join("a.sh"), "curl http://a/cart -H 'X-App: 1' -d sku=7\ncurl http://a/upload -H 'X-App: 1' -F scan=@a.pdf").unwrap();
+    let printed = run_line(folder.path(), "protocol a.sh --flow --yaml");
+    for part in ["url: http://a steps: - post: /cart", r#"form: {sku: "7"}"#, "${file(file_a_pdf)}"]
+    {
+        assert!(printed.text.contains(part), "{printed:?}");
+    }
 }

@@ -4,6 +4,7 @@
 mod cleanup;
 mod client_keys;
 mod data;
+mod expectations;
 mod flows;
 mod form_login;
 mod ids;
@@ -12,6 +13,7 @@ mod outcomes;
 mod recordings;
 mod records;
 mod rolling;
+mod sessions;
 mod shared_system;
 mod sign_up;
 mod tenants;
@@ -52,6 +54,21 @@ impl Scenario {
     fn from_curl() -> Scenario {
         let protocol = import_selected_operations(&curl_commands("http://a:1"), &[]).unwrap().file;
         Scenario { key: Some(CREDENTIALS), ..Scenario::with_protocol(&json!(protocol)) }
+    }
+
+    /// A plan in the short form, without its `url`.
+    fn from_short_form(yaml: &str) -> Scenario {
+        let plan = fwit_plan::yaml::yaml_to_json(&format!("url: http://a:1\n{yaml}")).unwrap();
+        Scenario { plan, ..Scenario::with_protocol(&Value::Null) }
+    }
+
+    /// The same plan in the long form, without the behaviours that the short form selects.
+    fn without_flow_defaults(mut self) -> Scenario {
+        self.plan = json!(serialization::to_plan_file(&self.prepare().0));
+        for field in ["cookies_per_pass", "typed_captures", "decode_html"] {
+            self.protocol().as_object_mut().unwrap().remove(field).unwrap();
+        }
+        self
     }
 
     fn with_operations(operations: &Value) -> Scenario {

@@ -346,12 +346,20 @@ pub(super) fn collect_leadership<T: Transport, C: Clock>(
     let gaps = if load_varies {
         Vec::new()
     } else {
-        shared.recording.write_outages.borrow().significant_outages(TimeWindow { from: start, to: end })
+        shared
+            .recording
+            .write_outages
+            .borrow()
+            .significant_outages(TimeWindow { from: start, to: end })
     };
     let gaps: Vec<WriteGap> = gaps
         .into_iter()
         .map(|TimeWindow { from, to }| {
-            let paused = shared.recording.disturbances.borrow().pauses_that_may_explain(TimeWindow { from, to });
+            let paused = shared
+                .recording
+                .disturbances
+                .borrow()
+                .pauses_that_may_explain(TimeWindow { from, to });
             WriteGap {
                 paused_s: Some(round_to_three_decimals(paused.as_secs())),
                 ..WriteGap::new(seconds(from), seconds(to))

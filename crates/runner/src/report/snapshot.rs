@@ -133,7 +133,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let facts = (second(from)..second(now.min(to))).map(|s| SecondActivity {
             t_s: s as u32,
             successes: cells.get(s).map_or(0, |cell| cell.ops.iter().map(|op| op.successes).sum()),
-            pending_requests: (in_flight.mean_in_second(s) + waiting.mean_in_second(s)) as f32 + cells.get(s).map_or(0.0, |cell| cell.ops.iter().map(|op| op.errors as f32).sum()),
+            pending_requests: (in_flight.mean_in_second(s) + waiting.mean_in_second(s)) as f32
+                + cells.get(s).map_or(0.0, |cell| cell.ops.iter().map(|op| op.errors as f32).sum()),
         });
         let facts: Vec<_> = facts.collect();
         headline_warnings::build_headline_warnings(total, errors, &facts)

@@ -80,7 +80,10 @@ fn paused_leader_resumes_and_write_outage_is_reported() {
     let gap = leadership.gaps[0];
     assert!((gap.from_s - 8.0).abs() < 0.1 && (gap.until_s - 11.0).abs() < 0.1, "{gap:?}");
     let election = &leadership.elections()[0];
-    assert!(election.write_gap.is_some_and(|gap| (gap.length_s() - 3.0).abs() < 0.1), "{election:?}");
+    assert!(
+        election.write_gap.is_some_and(|gap| (gap.length_s() - 3.0).abs() < 0.1),
+        "{election:?}"
+    );
     // Sticky clients send their requests to the leader.
     assert!(leadership.writes > 100 && leadership.to_leader * 10 > leadership.writes * 8);
 }

@@ -1,0 +1,122 @@
+//! What the short form sends, and which responses count as successes.
+
+use super::*;
+
+const LOAD: &str = "load: {clients: 1, think: 1s, duration: 20s}\n";
+
+/// `/enter` has the login form, which posts to `/check`.
+fn start_site() -> RestApi {
+    let api = RestApi::default();
+    api.respond_instead(|request, _| {
+        let redirect = |target: &str| (302, json!({ "location": target }));
+        Some(match request.path.split('?').next().unwrap() {
+            "/enter" => (200, json!("<input type=password>")),
+            "/check" if request.body.ends_with(b"=right") => {
+                (302, json!({ "location": "/home", "cookies": ["id=member"] }))
+            }
+            "/check" | "/register" => redirect("/enter"),
+            "/logout" => (302, json!({ "location": "/enter", "cookies": ["id=; Max-Age=0"] })),
+            "/home" if !request.headers.contains_key("cookie") => redirect("/enter"),
+            "/private" => redirect("/login"),
+            "/pay" => redirect("/checkout/sessions/7"),
+            "/away" => redirect("http://elsewhere:1/done"),
+            "/gone" => (404, json!({})),
+            "/broken" => (503, json!({ "error": "busy" })),
+            _ => (
+                200,
+                json!({ "n": 3, "digits": "3", "list": [1], "empty": "", "message": "Hello" }),
+            ),
+        })
+    });
+    api
+}
+
+#[test]
+fn loads_and_trials_agree_on_what_fails() {
+    let login =
+        |password| format!("{{get: /enter}}, {{post: /check, form: {{password: {password}}}}}");
+    for (steps, error) in [
+        ("{post: /a, expect: {status: 201}}", "expected status 201, got HTTP 200: Hello"),
+        ("{post: /a, expect: {status: 201}, capture: {id: /id}}", "expected status 201"),
+        ("{post: /a, expect: {status: [200, 201], contains: Hello}}", ""),
+        ("{get: /a, expect: {contains: Bye}}", "expected the body to contain “Bye”, got HTTP 200"),
+        ("{get: /a, expect: {pointer: /n, is: 4}}", "expected /n to be 4, got HTTP 200: 3"),
+        ("{get: /gone, expect: {status: 404}}", ""),
+        ("{get: /broken, expect: {contains: busy}}", "HTTP 503"),
+        ("{post: /a, expect: {status: 3xx}}", "expected a redirect (3xx), got HTTP 200"),
+        ("{post: /pay, expect: {status: 302, contains: Hello}}", ""),
+        ("{post: /away, expect: {status: 302}}", ""),
+        ("{post: /away}", "not followed"),
+        ("{post: /private, expect: {status: 302}}", "redirected to /login"),
+        ("{get: /a, capture: {x: /empty}}, {post: /b, form: {state: '${x}'}}", ""),
+        ("{get: /a, capture: {x: /empty}}, {get: '/b/${x}'}", "“x” is empty"),
+        ("{post: /a, capture: {x: /empty}}, {delete: '/b?id=${x}'}", "“x” is empty"),
+        (&login("wrong"), "asks for the password again"),
+        (&format!("{}, {{get: /home}}, {{post: /logout}}, {{get: /home}}", login("right")), ""),
+        (&format!("{}, {{post: /register}}", login("right")), "redirected to /enter"),
+        (&format!("{}, {{get: /private}}", login("right")), ""),
+        (&format!("{{post: /register, form: {{password: right}}}}, {}", login("right")), ""),
+    ] {
+        let scenario = Scenario::from_short_form(&format!("{LOAD}cookies: true\nsteps: [{steps}]"));
+        let file = scenario.run(&start_site()).unwrap();
+        let text = file.errors.first().map_or("", |group| &group.text);
+        assert!(text.contains(error) && text.is_empty() == error.is_empty(), "{steps}: {text}");
+        assert_eq!(file.flows[0].completed > 0, error.is_empty(), "{steps}");
+        assert_eq!(
+            scenario.trial(&start_site()).steps.iter().any(|step| step.is_error),
+            !error.is_empty(),
+            "{steps}"
+        );
+    }
+}
+
+#[test]
+fn a_setup_fails_if_its_login_returns_to_the_form() {
+    let setup = "[{request: {method: GET, path: /enter}}, {request: {method: POST, path: /check, form: {password: wrong}}}]";
+    let scenario = Scenario::from_short_form(&format!(
+        "{LOAD}cookies: true\nclient_setup: {setup}\nsteps: [{{get: /a}}]"
+    ));
+    assert!(
+        scenario
+            .run(&start_site())
+            .unwrap_err()
+            .to_string()
+            .contains("asks for the password again")
+    );
+}
+
+#[test]
+fn only_plans_that_ask_for_it_keep_the_types_of_captures() {
+    let steps = "steps: [{get: /a, capture: {n: /n, d: /digits, l: /list}}, {post: /b, json: ['${n}', '${d}', '${l}', '${n|json}']}]";
+    let short = || Scenario::from_short_form(steps);
+    for (scenario, expected) in [
+        (short(), r#"[3,"3",[1],"3"]"#),
+        (short().without_flow_defaults(), r#"["3","3","[1]","3"]"#),
+    ] {
+        let api = start_site();
+        scenario.trial(&api);
+        assert_eq!(
+            String::from_utf8_lossy(&api.state().requests_to("POST", "/b")[0].body),
+            expected
+        );
+    }
+}
+
+#[test]
+fn a_form_names_the_node_that_gets_it() {
+    let api = start_site();
+    let step = "{post: /pay, headers: {Origin: '${node}', Referer: '${node}/cart'}, form: {a b: [1, 'x&${choice(ö)}']}}";
+    let mut scenario = Scenario::from_short_form(&format!("{LOAD}steps: [{step}]"));
+    scenario.plan["url"] = "http://b:1".into();
+    assert_eq!(scenario.prepare().0.browser_problems(), []);
+    scenario.trial(&api);
+    let server = api.state();
+    let (post, page) =
+        (server.requests_to("POST", "/")[0], server.requests_to("GET", "/checkout")[0]);
+    assert_eq!(String::from_utf8_lossy(&post.body), "a+b=1&a+b=x%26%C3%B6");
+    assert_eq!(
+        [&post.headers["origin"], &post.headers["referer"], &page.headers["referer"]],
+        ["http://b:1", "http://b:1/cart", "http://b:1/cart"]
+    );
+    assert!(!page.headers.contains_key("origin"));
+}
