@@ -3,8 +3,8 @@
 #
 #   busy.sh FWIT [PART...]      sticky, ab, baseline: all of them if none is named
 #
-# - sticky: "Sticky or not?" in a browser, on a cluster like the demo's, beside six busy loops. Right is "Send reads to a
-#   nearby node, and writes to the leader", ten times of ten.
+# - sticky: "Sticky or not?" in a browser, on a cluster with a distant leader, beside six busy loops. Right is that stickiness
+#   makes reads slower, ten times of ten.
 # - ab: `fwit ab --fail-if-worse` beside six busy loops. Of twenty comparisons of the same build, at most three may claim a
 #   difference, and at most four may fail (exit code 99). Of ten with a build that is 30 % slower, nine must find it; of ten
 #   with one that takes twice as long, nine must fail.
@@ -60,7 +60,7 @@ sticky() {
     local began=$SECONDS
     "$fwit" experiment sticky.json --no-save >said.txt 2>wrong.txt || tail -5 wrong.txt
     local answer="another answer: $(head -3 said.txt | tr '\n' ' ')"
-    grep -q "Send reads to a nearby node, and writes to the leader" said.txt && answer=right
+    grep -Eq "Stickiness makes (writes faster, but )?reads slower" said.txt && answer=right
     echo "Sticky or not? $round: $answer, after $((SECONDS - began)) s"
   done
 }

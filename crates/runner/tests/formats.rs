@@ -308,3 +308,11 @@ fn results_open_although_their_plan_would_need_consent() {
     assert_eq!(experiment::read_and_analyze_experiment(&bytes).unwrap().0.base, file.base);
     assert!(experiment::read_experiment(&bytes).is_err(), "it can't be run again");
 }
+
+#[test]
+fn expectations_have_a_version_of_their_own() {
+    let text = as_utf8(fixture!("dialect-6.json"));
+    for text in [text, &text.replace("\"version\": 6", "\"version\": 3")] {
+        assert_eq!(protocol::parse_protocol("custom", text).unwrap().source_file().version, 6);
+    }
+}
