@@ -459,8 +459,7 @@ fn parse_unrecognized_file(input: &mut ImportInput<'_>) -> Result<ParsedFileCont
     let format = read_format_field(&bytes).unwrap_or_default();
     if format == "fwit-dialect" {
         return Err(ImportError::Unsupported(
-            "This is a protocol of fwit, not a result. Put it into a plan as cluster.custom, \
-             or make a plan with `fwit protocol --plan`."
+            "This is a protocol of fwit, not a result. Put it into a plan as cluster.custom."
                 .into(),
         ));
     }

@@ -381,6 +381,7 @@ mod tests {
         schema["oneOf"] = json!([{ "required": ["cluster"] }, { "required": ["steps"] }]);
         let methods = crate::protocol::HttpMethod::ALL
             .map(|method| json!({ "required": [method.name().to_lowercase()] }));
+        schema["definitions"]["SetupStep"] = json!({ "anyOf": [{ "$ref": "#/definitions/StepSpec" }, { "$ref": "#/definitions/ShortStep" }] });
         schema["definitions"]["ShortStep"]["oneOf"] = json!(methods);
         for spelling in PLAN_SPELLINGS {
             add_spelling(

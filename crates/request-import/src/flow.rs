@@ -41,6 +41,8 @@ use crate::{graphql, request, source_comparison};
 
 pub(crate) use self::links::link_values;
 
+const UNKNOWN_RESPONSES_NOTE: &str = "Commands don't show what a success looks like, and many sites refuse a form with status 200. Give each form an “expect”, such as {status: 302}.";
+
 pub(crate) fn build_flow(
     title: &str,
     (mut requests, mut notes): RequestsAndNotes,
@@ -97,6 +99,12 @@ pub(crate) fn build_flow(
     source_comparison::note_different_credentials(&requests, &file, &mut notes);
     if has_jar {
         notes.push("Each client keeps its own cookies, which needs the native engine.".into());
+        notes.extend(
+            requests
+                .iter()
+                .any(|raw| raw.response.is_none() && raw.body.is_some())
+                .then(|| UNKNOWN_RESPONSES_NOTE.into()),
+        );
     }
     if let Some(login) = login {
         // Its variables have become credentials instead.

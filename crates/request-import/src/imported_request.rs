@@ -9,6 +9,7 @@ use fwit_plan::protocol::file::{AuthSpec, CaptureSpec};
 use crate::evidence::{Evidence, RequestSource};
 use crate::notes::{NoteGroup, Notes};
 use crate::passwords::RecordedPasswords;
+use crate::placeholders::Placeholders;
 use crate::recorded_response::RecordedResponse;
 use crate::response_variables::{FixedValue, ResponseVariable};
 
@@ -69,6 +70,14 @@ impl ImportedRequest {
     pub fn label(&self) -> String {
         let path = self.path.split(['?', ';']).next().unwrap_or_default();
         format!("{} {path}", self.method_or_default().name())
+    }
+
+    /// For notes that are written before the values have their names.
+    pub fn label_without_markers(&self) -> String {
+        Vec::from_iter(
+            self.label().split('/').map(|segment| if segment.has_marker() { "…" } else { segment }),
+        )
+        .join("/")
     }
 
     pub fn header(&self, name: &str) -> Option<&str> {

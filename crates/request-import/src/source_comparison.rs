@@ -75,8 +75,8 @@ pub(crate) fn note_different_credentials(
             Some(_) => continue,
         };
         match groups.iter_mut().find(|(known, _)| *known == difference) {
-            Some((_, labels)) => labels.push(request.label()),
-            None => groups.push((difference, vec![request.label()])),
+            Some((_, labels)) => labels.push(request.label_without_markers()),
+            None => groups.push((difference, vec![request.label_without_markers()])),
         }
     }
     for (difference, labels) in groups {

@@ -22,6 +22,10 @@ impl LoginPages {
         }
     }
 
+    pub fn is_known(&self) -> bool {
+        !self.0.borrow().is_empty()
+    }
+
     pub fn contains(&self, path: &str) -> bool {
         self.0.borrow().iter().any(|page| page == page_of(path))
     }
@@ -39,7 +43,7 @@ impl LoginPages {
 
     /// A guess from the words of a path, only for plans that read no login page.
     pub fn is_presumed_login_page(&self, path: &str) -> bool {
-        self.0.borrow().is_empty() && is_login_path(path)
+        !self.is_known() && is_login_path(path)
     }
 }
 

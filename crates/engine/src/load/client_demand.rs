@@ -37,10 +37,14 @@ impl ClientDemand {
         self.needed_clients = self.needed_clients.max(busy_clients + 1);
     }
 
+    pub fn has_delayed_passes(&self) -> bool {
+        self.delayed_passes > 0
+    }
+
     /// `None` if no pass had to wait.
     pub fn describe_shortage(&self, clients: u32) -> Option<String> {
         let ClientDemand { delayed_passes, needed_clients, .. } = *self;
         let extent = if self.ended_passes == 0 { "at least" } else { "about" };
-        (delayed_passes > 0).then(|| format!("This load needs {extent} {needed_clients} clients, but has {clients}. A client's session serves one pass at a time, so fwit delayed {delayed_passes} of the passes."))
+        self.has_delayed_passes().then(|| format!("This load needs {extent} {needed_clients} clients, but has {clients}. A client's session serves one pass at a time, so fwit delayed {delayed_passes} of the passes."))
     }
 }

@@ -110,9 +110,12 @@ impl LastResponse<'_, '_> {
             && self.exchange.captured.is_ok();
         let is_presumed =
             self.login_pages.is_presumed_login_page(page) && !is_login_path(self.path);
+        // The page with a result may be told where to return to as well.
+        let is_explained =
+            self.login_pages.is_known() && operation.expects_status(self.exchange.first_status());
         (self.request.is_step_of_flow() || is_login_of_setup)
             && !has_found_values
-            && (is_presumed || self.exchange.has_reached_interstitial())
+            && (is_presumed || self.exchange.has_reached_interstitial() && !is_explained)
     }
 
     pub fn describe(&self, mismatch: Mismatch, redactor: &Redactor) -> String {

@@ -151,7 +151,7 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
             return Some(problem);
         }
         Some(format!(
-            r#"{problem}. If it means success, add the rule {{"status": "{statuses}", "class": "ok"}} to the protocol's “answers”"#
+            r#"{problem}. If it means success, add the rule {{"status": "{statuses}", "class": "ok"}} to the protocol's “answers”, or give the step an “expect” with that status"#
         ))
     }
 

@@ -7,11 +7,11 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use self::step::ShortStep;
+use self::step::{SetupStep, ShortStep};
 use super::file::LoadSection;
 use super::problem::ValidationProblem;
 use crate::protocol::edit::unique_operation_name;
-use crate::protocol::file::{AuthSpec, FlowStepSpec, LoginSpec, ProtocolFile, StepSpec};
+use crate::protocol::file::{AuthSpec, FlowStepSpec, LoginSpec, ProtocolFile};
 use crate::protocol::{CUSTOM_PROTOCOL, MAX_FLOW_STEPS};
 
 const FLOW_NAME: &str = "main";
@@ -33,7 +33,7 @@ pub(super) struct ShortForm {
     login: Option<LoginSpec>,
     /// Requests that each client sends once before the load.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    client_setup: Vec<StepSpec>,
+    client_setup: Vec<SetupStep>,
     /// The requests of the flow `main`, in order.
     steps: Vec<ShortStep>,
 }
@@ -89,7 +89,7 @@ impl ShortForm {
             auth: Some(self.auth.clone().unwrap_or_else(AuthSpec::bearer)),
             login: self.login.clone(),
             cookies: self.cookies,
-            client_setup: self.client_setup.clone(),
+            client_setup: self.client_setup.iter().map(|step| step.0.clone()).collect(),
             no_status_requests: true,
             ..ProtocolFile::new("HTTP", Vec::new()).with_flow_defaults()
         };
@@ -152,7 +152,7 @@ impl ShortForm {
             cookies: file.cookies,
             auth: file.auth.clone().filter(|auth| *auth != AuthSpec::bearer()),
             login: file.login.clone(),
-            client_setup: file.client_setup.clone(),
+            client_setup: file.client_setup.iter().cloned().map(SetupStep).collect(),
             steps: steps.collect::<Option<_>>()?,
         };
         let expanded = short.to_protocol().ok()?;
@@ -205,6 +205,8 @@ mod tests {
             ("    post: /", "steps.0 (line 3): needs exactly one method"),
             ("  - {post: /, json: [], form: {}}", "steps.1 (line 4): has “json” and “form”"),
             ("load: {clients: 0}", "load.clients (line 4)"),
+            ("cookie: true", "cookie (line 4): is not a field: write “cookies”"),
+            ("    expect: {contains: '${a}'}", "steps.0.expect (line 4): takes only fixed values"),
         ] {
             let error = read(steps).unwrap_err();
             assert!(error.starts_with(start), "{error}");

@@ -198,12 +198,19 @@ pub struct WrittenFile<'t> {
     /// parents.
     renamed: Vec<(String, String)>,
     is_changed: bool,
+    is_short: bool,
     problems: Vec<ValidationProblem>,
 }
 
 impl<'t> WrittenFile<'t> {
     pub fn new(text: &'t [u8]) -> WrittenFile<'t> {
-        WrittenFile { text, renamed: Vec::new(), is_changed: false, problems: Vec::new() }
+        WrittenFile {
+            text,
+            renamed: Vec::new(),
+            is_changed: false,
+            is_short: false,
+            problems: Vec::new(),
+        }
     }
 
     /// Reads the text as a plan file.
@@ -246,7 +253,12 @@ impl<'t> WrittenFile<'t> {
         }
         let read =
             if self.is_changed { json::from_value(&root) } else { json::parse_json(self.text) };
-        read.map_err(|error| self.locate(vec![describe_json_error(error)]))
+        read.map_err(|mut error| {
+            if self.is_short && error.valid_fields.iter().any(|name| name == "cluster") {
+                error.valid_fields.extend(ShortForm::FIELDS.map(String::from));
+            }
+            self.locate(vec![describe_json_error(error)])
+        })
     }
 
     /// Gives the problems the names and the lines that their fields have in the text.
@@ -277,8 +289,10 @@ impl<'t> WrittenFile<'t> {
 
     fn normalize_plan(&mut self, plan: &mut Value, prefix: &str) {
         self.remove_schema(plan);
-        let is_short = plan.get("steps").is_some();
-        if is_short && let Err(mut problem) = self.expand_short_form(plan, prefix) {
+        self.is_short = plan.get("steps").is_some();
+        if self.is_short
+            && let Err(mut problem) = self.expand_short_form(plan, prefix)
+        {
             problem.field = join_path(prefix, &problem.field);
             return self.problems.push(problem);
         }
@@ -304,7 +318,7 @@ impl<'t> WrittenFile<'t> {
         if has_requests {
             self.add_implied_fields(load, "load.requests");
         }
-        if is_short {
+        if self.is_short {
             add_load_defaults(load);
         }
     }

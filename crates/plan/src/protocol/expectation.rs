@@ -3,6 +3,7 @@
 use super::file::{BodyConditionSpec, CaptureSpec, ExpectationSpec};
 use super::request::ProtocolResponse;
 use super::response_rules::{BodyCondition, HttpStatusRanges, ResponseBody, possible_statuses};
+use super::template_text::mentions_any_placeholder;
 use crate::json::to_compact_string;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -26,6 +27,9 @@ impl Expectation {
     pub(super) fn compile(spec: &ExpectationSpec) -> Result<Expectation, String> {
         if *spec == ExpectationSpec::default() {
             return Err("is empty: write a status or a condition, such as {status: 201}".into());
+        }
+        if mentions_any_placeholder(&to_compact_string(spec)) {
+            return Err("takes only fixed values: leave out the placeholder".into());
         }
         let statuses = match spec.status_text() {
             Some(text) => Some((

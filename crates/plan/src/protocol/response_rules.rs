@@ -339,10 +339,10 @@ impl BodyCondition {
     pub(super) fn describe_tested_value(&self, body: &mut ResponseBody) -> Option<String> {
         if let Some(name) = &self.header {
             // A location may have secrets in its query.
-            let value = body
-                .header(name)
-                .map(|value| crate::secret::redact_header(name, without_query(value)));
-            return Some(value.unwrap_or("no such header".into()));
+            let value = body.header(name).map(|value| {
+                if crate::secret::is_secret_header(name) { "…" } else { without_query(value) }
+            });
+            return Some(value.unwrap_or("no such header").into());
         }
         if matches!(self.test, BodyPredicate::LargerThan(_) | BodyPredicate::SmallerThan(_)) {
             return Some(format!("{} bytes", body.bytes()));

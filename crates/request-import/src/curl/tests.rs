@@ -95,7 +95,7 @@ fn a_form_with_files_keeps_its_parts() {
     assert_eq!(
         body,
         "--fwit-form-part\r\nContent-Disposition: form-data; name=\"file\"; filename=\"b.png\"\r\n\
-         Content-Type: image/png\r\n\r\n${value}\r\n\
+         Content-Type: image/png\r\n\r\n${file(file_a_b_png)}\r\n\
          --fwit-form-part\r\nContent-Disposition: form-data; name=\"name\"\r\n\r\nlamp\r\n\
          --fwit-form-part--\r\n"
     );
@@ -383,7 +383,7 @@ fn parses_postman_style_form_quoting() {
     let body = body.as_str().unwrap();
     for part in [
         "name=\"name\"\r\n\r\na \"b\"; c\r\n",
-        "name=\"f\"; filename=\"lamp.png\"\r\nContent-Type: image/png\r\n\r\n${value}",
+        "name=\"f\"; filename=\"lamp.png\"\r\nContent-Type: image/png\r\n\r\n${file(",
         "name=\"g\"; filename=\"front.pdf\"\r\nContent-Type: application/pdf\r\n",
         "name=\"m\"\r\nContent-Type: application/json\r\n\r\n{}\r\n",
     ] {

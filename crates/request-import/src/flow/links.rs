@@ -31,7 +31,7 @@ pub(crate) fn link_values(requests: &mut [ImportedRequest], notes: &mut Notes) {
     let mut linker = Linker::default();
     for index in 0..requests.len() {
         let Some((request, earlier)) = requests[..=index].split_last_mut() else { continue };
-        let label = request.label();
+        let label = request.label_without_markers();
         linker.link_path(request, earlier);
 
         let path = request.path.clone();
@@ -40,7 +40,7 @@ pub(crate) fn link_values(requests: &mut [ImportedRequest], notes: &mut Notes) {
             let is_id = id_fields.contains_key(field.name);
             let marker = linker.link_field(field, &path, is_id, earlier);
             if marker.is_none() {
-                notes.extend(describe_short_id(field, &without_markers(&label), earlier));
+                notes.extend(describe_short_id(field, &label, earlier));
             }
             marker
         });
@@ -353,12 +353,6 @@ impl Linker {
     }
 }
 
-/// The values have no names yet.
-fn without_markers(label: &str) -> String {
-    Vec::from_iter(label.split('/').map(|segment| if segment.has_marker() { "…" } else { segment }))
-        .join("/")
-}
-
 /// A note for a short ID outside of a path, which an earlier write may have returned.
 fn describe_short_id(
     field: &Field<'_>,
@@ -384,7 +378,7 @@ fn describe_short_id(
         field.name,
         field.value,
         found.pointer,
-        without_markers(&source.label())
+        source.label_without_markers()
     ))
 }
 
@@ -558,10 +552,19 @@ fn fit_of(
     );
     let (name, parents) = steps.split_last().unwrap_or((&"id", &[]));
     let is_plain_id = is_own_id_name(name);
+    let own_collection = collection_of(&request.path);
     if !is_plain_id && !is_id_or_key_name(name) {
+        // A create may have any name for its ID, such as `itemNo`. A small number may be a count.
+        let is_of_create = is_write(request)
+            && parents.is_empty()
+            && own_collection == letters_in_lower_case(segment.collection);
+        let is_only_candidate = !has_own_id(response)
+            || letters_in_lower_case(name).starts_with(&singular(&own_collection));
+        if is_of_create && is_only_candidate && segment.id.parse::<u8>().is_err() {
+            return Some(Fit::Record);
+        }
         return is_distinctive(segment.id).then_some(Fit::Reference);
     }
-    let own_collection = collection_of(&request.path);
     let noun = referenced_noun(name).or(parents.last().map(|parent| letters_in_lower_case(parent)));
     let names_collection = |noun: &str| {
         is_path_of(&singular(noun), segment.collection) || is_path_of(noun, segment.collection)

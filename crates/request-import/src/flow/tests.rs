@@ -133,7 +133,10 @@ fn a_recording_of_forms_becomes_a_login_and_steps() {
     );
     assert!(imported.file.cookies && imported.needs_users() && imported.file.operations.len() == 8);
     assert_eq!(json!(imported.file.operations[2].find_by), json!({ "group_id_2": "name" }));
-    assert_eq!(json!(imported.file.flows)["main"][2]["set"], json!({ "name": "Editors-${uuid}" }));
+    assert_eq!(
+        json!(imported.file.flows)["main"][2]["set"],
+        json!({ "name": "Editors-${unique(10)}" })
+    );
     let notes = imported.notes.join("\n") + &reasons(&imported);
     for expected in [
         "${group_id_2} in GET /groups/${group_id_2}/change/ and 1 more comes from",
@@ -487,7 +490,7 @@ fn allowing_a_step_gives_consent_only_to_it_and_switches_on_its_dependents() {
          curl a:1/revisions/$REV\n\
          curl -X DELETE a:1/notes/$ID",
     );
-    assert_eq!((describe(&imported).len(), imported.file.version), (1, 5));
+    assert_eq!((describe(&imported).len(), imported.file.version), (1, 6));
     assert!(
         imported.allow_step("put").unwrap_err().ends_with("delete_notes, get_revisions, put_notes")
     );

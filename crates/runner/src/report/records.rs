@@ -279,6 +279,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         traffic.unsent_cause =
             match shared.recording.resource_errors().iter().max_by_key(|(_, count)| **count) {
                 Some((reason, _)) if without_resources >= never_issued => reason.clone(),
+                _ if shared.workload.client_demand.borrow().has_delayed_passes() => {
+                    "the others waited for a free client".into()
+                }
                 _ if waiting > 0.0 => {
                     let limit =
                         ConnectionLimit::find(&shared.plan, shared.transport.concurrency_limits());

@@ -19,6 +19,7 @@ fn start_site() -> RestApi {
             "/home" if !request.headers.contains_key("cookie") => redirect("/enter"),
             "/private" => redirect("/login"),
             "/pay" => redirect("/checkout/sessions/7"),
+            "/save" => redirect("/result?back=/save"),
             "/away" => redirect("http://elsewhere:1/done"),
             "/gone" => (404, json!({})),
             "/broken" => (503, json!({ "error": "busy" })),
@@ -51,6 +52,7 @@ fn loads_and_trials_agree_on_what_fails() {
         ("{get: /a, capture: {x: /empty}}, {post: /b, form: {state: '${x}'}}", ""),
         ("{get: /a, capture: {x: /empty}}, {get: '/b/${x}'}", "“x” is empty"),
         ("{post: /a, capture: {x: /empty}}, {delete: '/b?id=${x}'}", "“x” is empty"),
+        (&format!("{}, {{post: /save, expect: {{status: 302}}}}", login("right")), ""),
         (&login("wrong"), "asks for the password again"),
         (&format!("{}, {{get: /home}}, {{post: /logout}}, {{get: /home}}", login("right")), ""),
         (&format!("{}, {{post: /register}}", login("right")), "redirected to /enter"),
@@ -72,7 +74,7 @@ fn loads_and_trials_agree_on_what_fails() {
 
 #[test]
 fn a_setup_fails_if_its_login_returns_to_the_form() {
-    let setup = "[{request: {method: GET, path: /enter}}, {request: {method: POST, path: /check, form: {password: wrong}}}]";
+    let setup = "[{get: /enter}, {post: /check, form: {password: wrong}}]";
     let scenario = Scenario::from_short_form(&format!(
         "{LOAD}cookies: true\nclient_setup: {setup}\nsteps: [{{get: /a}}]"
     ));

@@ -119,7 +119,7 @@ fn a_record_that_its_list_does_not_name_is_never_taken_by_position() {
 fn find_by_needs_a_capture_and_a_uuid() {
     let valid = json!(import_recording(ITEMS[0], DELETES[0], Notes::new())).to_string();
     for (old, new, problem) in [
-        ("${uuid}", "${text(20)}", "that has ${uuid}"),
+        ("${unique(10)}", "${text(20)}", "that has ${uuid}"),
         (r#""find_by":{"note_id""#, r#""find_by":{"id""#, "add the capture “id”"),
         (r#""set":"#, r#""enabled":false,"set":"#, "all its steps are off"),
     ] {

@@ -27,7 +27,7 @@ pub(super) fn flow_heading(name: &str, steps: usize, is_notable: bool) -> TableC
 
 pub(super) fn step_heading(index: usize, op: &str, labels: &EndpointLabels) -> TableCell {
     TableCell {
-        text: format!("{}. {}", index + 1, labels.short_label_of(op)),
+        text: format!("{}. {}", index + 1, labels.step_label_of(op)),
         row: RowKind::Child,
         ..TableCell::endpoint(op, labels)
     }
@@ -104,7 +104,7 @@ fn flow_table(
     }
     for (position, op) in list_steps_that_are_off(run, flow) {
         let mut cells = Vec::from(
-            [labels.short_label_of(op), "off".into()]
+            [labels.step_label_of(op), "off"]
                 .map(|text| TableCell::with_tone(text, ColorTone::Faint)),
         );
         cells.resize(headers.len(), TableCell::default());

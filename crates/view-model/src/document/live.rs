@@ -233,7 +233,11 @@ mod tests {
             ..LiveSnapshot::default()
         };
         let headline = |successes: &[u32]| {
-            let second = |n: &u32| PerSecondView { successes: *n, ..PerSecondView::default() };
+            let second = |n: &u32| PerSecondView {
+                successes: *n,
+                in_flight: 1.0,
+                ..PerSecondView::default()
+            };
             let seconds = &Vec::from_iter(successes.iter().map(second));
             let style = &RunStyle::default_for_index(0);
             live_headline(LiveInput {

@@ -51,6 +51,15 @@ impl EndpointLabels {
         shorten_distinctly(self.of(operation), &all)
     }
 
+    /// For a step of a flow. A long label loses its query, and the name that follows it.
+    pub(crate) fn step_label_of<'a>(&'a self, operation: &'a str) -> &'a str {
+        let label = self.of(operation);
+        if label.chars().count() <= MAX_WHOLE_CHARS {
+            return label;
+        }
+        label.split('?').next().unwrap_or(label).trim_end_matches(&format!(" ({operation})"))
+    }
+
     /// Replaces the quoted names of operations with their short labels.
     pub(crate) fn apply_to(&self, text: &str) -> String {
         let mut text = text.to_owned();

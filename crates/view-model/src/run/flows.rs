@@ -34,8 +34,15 @@ fn through_flow(run: &RunView, index: usize) -> String {
 }
 
 fn step_label(run: &RunView, step: &FlowStepResult) -> String {
-    let label = EndpointLabels::new(&[run]).short_label_of(&step.op);
-    if label == step.op { format!("“{label}”") } else { label }
+    let labels = EndpointLabels::new(&[run]);
+    let label = labels.step_label_of(&step.op);
+    let is_shared =
+        run.ops.iter().any(|(op, _)| *op != step.op && labels.step_label_of(op) == label);
+    match label {
+        _ if label == step.op => format!("“{label}”"),
+        _ if is_shared => format!("{label} ({})", step.op),
+        _ => label.into(),
+    }
 }
 
 /// A headline and its cause. `None` if no pass failed.

@@ -5,8 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+use crate::json::JsonError;
 use crate::json::{digits_of_placeholder, from_value, text_of_value};
 use crate::protocol::edit::{is_read, unique_operation_name};
+use crate::protocol::file::StepSpec;
 use crate::protocol::file::{
     CaptureSpec, ExpectationSpec, FORM_CONTENT_TYPE, FlowStepOptions, KeySelectionSpec,
     MultipartSpec, NO_POOL, OperationSpec, RequestSpec, WrittenRequest, decode_form,
@@ -202,6 +204,31 @@ impl ShortStep {
             enabled: self.enabled.unwrap_or(true),
             reason: self.reason.clone(),
         }
+    }
+}
+
+/// A request of `client_setup`, written like a step or as in the long form.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(try_from = "Map<String, Value>")]
+pub(super) struct SetupStep(pub StepSpec);
+
+impl TryFrom<Map<String, Value>> for SetupStep {
+    type Error = String;
+
+    fn try_from(fields: Map<String, Value>) -> Result<SetupStep, String> {
+        let describe = |error: JsonError| format!("“{}”: {}", error.path, error.message);
+        if fields.contains_key("request") {
+            return from_value(&fields.into()).map(SetupStep).map_err(describe);
+        }
+        let mut only_in_flows =
+            ["set", "think", "enabled", "always_creates", "changes_listed_records"].into_iter();
+        if let Some(name) = only_in_flows.find(|name| fields.contains_key(*name)) {
+            return Err(format!("“{name}” has no effect in a setup: leave it out"));
+        }
+        let step: ShortStep = from_value(&fields.into()).map_err(describe)?;
+        let OperationSpec { request, expect, capture, .. } = step.to_operation()?;
+        Ok(SetupStep(StepSpec { expect, capture, ..StepSpec::new(request) }))
     }
 }
 
