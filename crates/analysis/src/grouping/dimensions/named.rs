@@ -78,14 +78,21 @@ fn add_folder_dimensions(found: &mut Vec<Dimension>, paths: &[RunPath]) {
     }
 }
 
-/// Beside runs of fwit, an imported run keeps the name of its file.
+/// Beside runs of fwit, an imported run keeps the name of its file. Beside other named runs, it gets
+/// that of its folder.
 fn names_of_runs(runs: &[&RunView], paths: &[String]) -> Vec<String> {
     let has_own_runs = runs.iter().any(|run| !run.is_imported());
+    let has_named_run = runs.iter().zip(paths).any(|(run, path)| !own_name(run, path).is_empty());
     let mut names = Vec::new();
     for (run, path) in runs.iter().zip(paths) {
         let name = own_name(run, path);
-        let needs_file_name = name.is_empty() && has_own_runs && run.is_imported();
-        names.push(if needs_file_name { RunPath::new(path).file.to_owned() } else { name });
+        let path = RunPath::new(path);
+        names.push(match path.folders.last() {
+            _ if !name.is_empty() || !run.is_imported() => name,
+            _ if has_own_runs => path.file.into(),
+            Some(folder) if has_named_run => (*folder).into(),
+            _ => name,
+        });
     }
     names
 }
