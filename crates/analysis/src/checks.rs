@@ -12,6 +12,7 @@ mod planned;
 mod redirects;
 mod requests;
 
+use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::checks::CheckStatus::{Failed, NotChecked, Passed};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::health::ThresholdResult;
@@ -78,7 +79,9 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
         }
         CheckKind::Login => file.login.as_ref().map(requests::evaluate_login),
         CheckKind::Revocation => correctness::evaluate_revocations(file),
-        CheckKind::Cleanup => file.cleanup.as_ref().map(correctness::evaluate_cleanup),
+        CheckKind::Cleanup => {
+            file.cleanup.as_ref().map(|cleanup| correctness::evaluate_cleanup(cleanup, &file.plan))
+        }
         CheckKind::Requests => Some(requests::evaluate_error_share(file)),
         CheckKind::Operations => Some(requests::evaluate_failing_operations(file)),
         CheckKind::Nodes => Some(requests::evaluate_failing_nodes(file)),
@@ -100,8 +103,11 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
 }
 
 /// The check of an experiment's cleanup.
-pub(crate) fn cleanup_check(cleanup: &fwit_run_file::workload::CleanupResult) -> Check {
-    let (status, detail) = correctness::evaluate_cleanup(cleanup);
+pub(crate) fn cleanup_check(
+    cleanup: &fwit_run_file::workload::CleanupResult,
+    plan: &PlanFile,
+) -> Check {
+    let (status, detail) = correctness::evaluate_cleanup(cleanup, plan);
     check_with_default_name(CheckKind::Cleanup).with_result(status, detail)
 }
 

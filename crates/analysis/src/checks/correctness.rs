@@ -1,6 +1,8 @@
 //! The checks of what the system did with the run's data: reads, events, revoked keys and cleanup.
 
+use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::protocol::OperationKind;
+use fwit_plan::protocol::RequestEffect;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::subscribers::{SubscriberResults, SubscriberStats};
@@ -246,15 +248,18 @@ fn evaluate_read_back_coverage(
 const MAX_LISTED: usize = 5;
 
 /// Data that is left behind says nothing about the cluster, so this check never fails.
-pub(super) fn evaluate_cleanup(cleanup: &CleanupResult) -> StatusAndDetail {
-    (cleanup_status(cleanup), describe_cleanup(cleanup))
+pub(super) fn evaluate_cleanup(cleanup: &CleanupResult, plan: &PlanFile) -> StatusAndDetail {
+    (cleanup_status(cleanup, plan), describe_cleanup(cleanup))
 }
 
-fn cleanup_status(cleanup: &CleanupResult) -> CheckStatus {
+fn cleanup_status(cleanup: &CleanupResult, plan: &PlanFile) -> CheckStatus {
+    // The load itself may have deleted all that it created.
+    let mut operations = plan.cluster.custom.iter().flat_map(|protocol| &protocol.operations);
+    let has_other_deletes = cleanup.teardown_requests > 0
+        || operations.any(|spec| RequestEffect::from_spec(spec) == RequestEffect::Delete);
     let has = |reason| cleanup.remaining.iter().any(|remaining| remaining.reason == reason);
     let has_found_nothing = cleanup.deleted == 0
-        && (cleanup.not_found > 0
-            || cleanup.teardown_requests == 0 && has(RemainingReason::UnknownKeys));
+        && (cleanup.not_found > 0 || !has_other_deletes && has(RemainingReason::UnknownKeys));
     let is_uncertain = has(RemainingReason::NoResponse)
         || has(RemainingReason::KeyLimit)
         || has(RemainingReason::NotProvenNew)

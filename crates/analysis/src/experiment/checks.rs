@@ -21,7 +21,9 @@ pub(super) fn evaluate_experiment_checks(
         return Vec::new();
     }
     let mut checks = vec![load_completed_check(file, view)];
-    checks.extend(file.cleanup.iter().map(crate::checks::cleanup_check));
+    checks.extend(
+        file.cleanup.iter().map(|cleanup| crate::checks::cleanup_check(cleanup, &file.base)),
+    );
     for (index, variant) in file.variants.iter().enumerate() {
         checks.extend(evaluate_variant_checks(file, index, variant));
     }
