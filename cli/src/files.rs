@@ -247,7 +247,12 @@ pub fn write_output(path: &Path, text: &str) -> Result<()> {
         if let Ok(replaced) = fs::metadata(path) {
             file.set_permissions(replaced.permissions())?;
         }
-        file.write_all(text.as_bytes())
+        if path.extension().is_none_or(|extension| extension != "gz") {
+            return file.write_all(text.as_bytes());
+        }
+        let mut compressed = flate2::write::GzEncoder::new(file, flate2::Compression::default());
+        compressed.write_all(text.as_bytes())?;
+        compressed.try_finish()
     });
     let written = written.and_then(|()| fs::rename(&temporary, path));
     if written.is_err() {
