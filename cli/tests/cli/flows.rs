@@ -88,8 +88,8 @@ fn every_output_has_the_passes_that_the_server_saw() {
             format!("fwit_flow_passes_total{{flow=\"buy\",outcome=\"failed\"}} {failed}"),
         ),
         ("a.summary.csv", ",flow,buy,".into()),
-        ("a.md", "buy (3 steps)".into()),
-        ("a.html", "buy (3 steps)".into()),
+        ("a.md", "Steps of buy".into()),
+        ("a.html", "Steps of buy".into()),
     ] {
         assert_eq!(run_line(folder.path(), &format!("convert a.json -o {file}")).code, 0);
         let text = fs::read_to_string(folder.path().join(file)).unwrap();
@@ -120,7 +120,7 @@ fn the_summary_names_a_point_that_may_separate_thousands() {
 #[test]
 fn the_readme_has_the_plan_of_the_guide() {
     let plan_of = |page: &str| {
-        let (_, example) = page.split_once(" example=shop\n").unwrap();
+        let (_, example) = page.split_once(" example=short\n").unwrap();
         let folder = TempDir::new().unwrap();
         fs::write(folder.path().join("shop.yaml"), example.split_once("```").unwrap().0).unwrap();
         let printed = run_line(folder.path(), "plan shop.yaml");

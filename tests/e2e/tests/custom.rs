@@ -299,7 +299,8 @@ fn commands_in_this_order_run_as_a_flow() {
     api.state().requests.clear();
     let (file, _) =
         fwit_analysis::run::read_run_with_view(run_from_form(&browser).as_bytes()).unwrap();
-    wait_for_text("main (4 steps)");
+    wait_for_text("Steps of main");
+    wait_for_text("Time per pass");
     let flow = &file.flows[0];
     let server = api.state();
     assert!(flow.completed > 0 && flow.failed() == 0, "{flow:?}");

@@ -1,8 +1,7 @@
 //! The checks of what the system did with the run's data: reads, events, revoked keys and cleanup.
 
 use fwit_plan::plan::serialization::PlanFile;
-use fwit_plan::protocol::OperationKind;
-use fwit_plan::protocol::RequestEffect;
+use fwit_plan::protocol::{OperationKind, RequestEffect};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::subscribers::{SubscriberResults, SubscriberStats};

@@ -5,13 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use crate::json::JsonError;
-use crate::json::{digits_of_placeholder, from_value, text_of_value};
+use crate::json::{JsonError, digits_of_placeholder, from_value, text_of_value};
 use crate::protocol::edit::{is_read, unique_operation_name};
-use crate::protocol::file::StepSpec;
 use crate::protocol::file::{
     CaptureSpec, ExpectationSpec, FORM_CONTENT_TYPE, FlowStepOptions, KeySelectionSpec,
-    MultipartSpec, NO_POOL, OperationSpec, RequestSpec, WrittenRequest, decode_form,
+    MultipartSpec, NO_POOL, OperationSpec, RequestSpec, StepSpec, WrittenRequest, decode_form,
 };
 use crate::protocol::{HttpMethod, OperationKind};
 
