@@ -91,11 +91,11 @@ pub(super) struct FlowDraft {
 }
 
 impl FlowDraft {
-    /// From the first step to the end of the last, rounded up. 0 for commands.
+    /// From the first step to the end of the last, in whole seconds. 0 for commands.
     pub fn recorded_length_s(&self) -> u32 {
         let spans = Vec::from_iter(self.steps.iter().filter_map(|step| step.span));
         spans.first().zip(spans.last()).map_or(0, |(first, last)| {
-            ((last.end_ms - first.start_ms).min(MAX_PAUSE_MS) / 1e3).ceil() as u32
+            ((last.end_ms - first.start_ms).min(MAX_PAUSE_MS) / 1e3) as u32
         })
     }
 
