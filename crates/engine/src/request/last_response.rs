@@ -2,7 +2,8 @@
 //! teardowns and trials all use this.
 
 use fwit_plan::protocol::{
-    Expectation, LoginStage, MissedExpectation, OperationKind, Protocol, is_login_path,
+    Expectation, LoginStage, MissedExpectation, OperationKind, Protocol, RequestEffect,
+    is_login_path, is_session_path,
 };
 use fwit_plan::secret::Redactor;
 
@@ -86,18 +87,24 @@ impl LastResponse<'_, '_> {
         if matches!(stage, LoginStage::BeforeLogin | LoginStage::LoggedOut) {
             return false;
         }
-        // What a teardown deletes may be the account itself.
+
         let is_teardown = self
             .protocol
             .client_steps()
             .teardown
             .iter()
             .any(|step| std::ptr::eq(&step.operation, operation));
+        let may_end_session = is_teardown || operation.access.effect == RequestEffect::Delete;
+        if may_end_session && is_session_path(self.path)
+            || is_teardown && self.request.identity.is_revoked()
+        {
+            return false;
+        }
         let is_unfollowed = self.reply.location.is_some();
         if self.login_pages.is_login_form(page, self.reply)
             || is_unfollowed && self.login_pages.contains(page) && is_login_path(page)
         {
-            return !is_teardown || !self.request.identity.is_revoked();
+            return true;
         }
 
         // The rest are guesses. For lone operations, the check of their redirects makes them.
