@@ -58,7 +58,7 @@ pub struct LatencySummary {
     /// Largest, µs.
     pub max_us: u64,
     /// Of the successful requests; 0 if it is unknown.
-    #[serde(default, skip_serializing_if = "is_unknown")]
+    #[serde(default)]
     pub min_us: u64,
     /// Values at [`PERCENTILES`], µs, from the Kaplan–Meier estimator if some times are
     /// censored. [`percentile_visibility`] decides from the number of samples whether each may be
@@ -99,10 +99,6 @@ pub struct CensoredLatencies {
     /// Values at [`PERCENTILES`] of successful requests alone, µs.
     #[serde(rename = "answers_at_us")]
     pub successes_at_us: [u64; 5],
-}
-
-fn is_unknown(us: &u64) -> bool {
-    *us == 0
 }
 
 impl LatencySummary {
