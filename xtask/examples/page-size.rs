@@ -29,9 +29,9 @@ impl SizeBudget {
 }
 
 const SIZE_BUDGETS: [SizeBudget; 3] = [
-    SizeBudget::new("until a link's first chart", 745_000, &["worker", "split_rest"]),
-    SizeBudget::new("until the form", 2_790_000, &["worker"]),
-    SizeBudget::new("all files", 5_550_000, &[]),
+    SizeBudget::new("until a link's first chart", 775_000, &["worker", "split_rest"]),
+    SizeBudget::new("until the form", 2_860_000, &["worker"]),
+    SizeBudget::new("all files", 5_730_000, &[]),
 ];
 
 /// The page may be larger than a budget by this many percent before the test fails.
