@@ -102,7 +102,7 @@ fn a_form_with_files_keeps_its_parts() {
     let kind = request.content_type.as_deref();
     assert_eq!(kind, Some("multipart/form-data; boundary=fwit-form-part"));
     assert!(
-        imported.notes.concat().contains("The file a/b.png can't be read"),
+        imported.notes.concat().contains("--data file_a_b_png=a/b.png"),
         "{:?}",
         imported.notes
     );
