@@ -42,6 +42,13 @@ pub(crate) fn import_curl_commands(
     text: &str,
     order: RequestOrder,
 ) -> Result<RequestsAndNotes, String> {
+    /// A shorter script is cut off at the limit of a flow.
+    const MAX_COMMANDS_OF_FLOW: usize = 10 * MAX_FLOW_STEPS;
+    if order == RequestOrder::Kept && text.matches("curl ").count() > MAX_COMMANDS_OF_FLOW {
+        return Err(format!(
+            "It has more than {MAX_COMMANDS_OF_FLOW} commands, but a flow takes {MAX_FLOW_STEPS} steps. Keep only the commands of one pass."
+        ));
+    }
     // A line with only a URL is a GET. It is not for a shell, so `&` needs no quotes.
     let as_command = |line: &str| match line.trim() {
         url if is_url(url) && !url.contains([' ', '\'', '"']) => Some(format!("curl -g '{url}'\n")),

@@ -693,3 +693,12 @@ fn a_short_id_is_linked_under_its_own_name() {
         assert_eq!(lines[1] == "GET /show?tag_id=${tag_id}", is_linked, "{lines:?}");
     }
 }
+
+#[test]
+fn a_far_too_long_script_is_refused() {
+    assert!(
+        try_import(&"curl http://a\n".repeat(10_001))
+            .unwrap_err()
+            .contains("a flow takes 1000 steps")
+    );
+}
