@@ -18,7 +18,9 @@ mod events;
 mod findings;
 mod join;
 mod sums;
+mod time_range;
 mod validate;
+mod write_gaps;
 
 use std::collections::BTreeMap;
 

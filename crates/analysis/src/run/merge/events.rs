@@ -9,12 +9,13 @@ use std::collections::BTreeSet;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::health::{DisturbanceKind, DisturbanceSpan};
 use fwit_run_file::histogram_codec::round_to_three_decimals;
-use fwit_run_file::leadership::{LeaderSpan, LeadershipHistory, WriteGap};
+use fwit_run_file::leadership::{LeaderSpan, LeadershipHistory};
 use fwit_run_file::server_metrics::ServerMetrics;
 use fwit_run_file::timeline::TimelineEvent;
 
 use super::seconds_since;
-use crate::run::outages::write_gaps_of_cluster;
+use super::time_range::TimeRange;
+use super::write_gaps::MergedWriteGaps;
 
 /// The merged data so far.
 #[derive(Debug, Default)]
@@ -35,9 +36,6 @@ impl MergedEvents {
     }
 }
 
-/// Shorter pauses in the writes of all browsers are ignored, as they are in a single browser, µs.
-const MIN_WRITE_GAP_US: i64 = 500_000;
-
 /// Merges the parts' histories of leaders.
 #[derive(Debug, Default)]
 pub(super) struct MergedLeadership {
@@ -48,25 +46,13 @@ pub(super) struct MergedLeadership {
     writes_to_leader: u64,
     /// Writes while no leader was known.
     writes_without_leader: u64,
-    /// Times in which no browser had a write acknowledged.
-    gaps: Option<Vec<TimeRange>>,
-    has_shortened_gap: bool,
+    gaps: MergedWriteGaps,
 }
 
 impl MergedLeadership {
     fn add_part(&mut self, part: u32, load: TimeRange, run: &mut RunFile) {
         let start_us = load.from_us;
-        let gaps = write_gaps_of_cluster(run).into_iter();
-        self.has_shortened_gap |= gaps.as_slice().iter().any(|gap| gap.is_lower_bound);
-        // The browser wrote nothing before and after its load.
-        let mut silent = vec![TimeRange::new(i64::MIN, start_us)];
-        silent.extend(gaps.map(|gap| TimeRange::within_part(start_us, gap.from_s, gap.until_s)));
-        silent.push(TimeRange::new(load.until_us, i64::MAX));
-        self.gaps = Some(match self.gaps.take() {
-            None => silent,
-            Some(gaps) => intersect_ranges(&gaps, &silent),
-        });
-
+        self.gaps.add_part(load, run);
         if let Some(leadership) = run.leadership.take() {
             self.writes = self.writes.saturating_add(leadership.writes);
             self.writes_to_leader = self.writes_to_leader.saturating_add(leadership.to_leader);
@@ -83,18 +69,7 @@ impl MergedLeadership {
     /// Which node led when, in a run that lasted for `run`.
     pub(super) fn take_leadership(&mut self, run: TimeRange) -> Option<LeadershipHistory> {
         let since_start_s = |us: i64| seconds_since(run.from_us, us);
-        let mut gaps = Vec::new();
-        for gap in self.gaps.take().unwrap_or_default() {
-            let gap = gap.intersection(run);
-            if gap.length_us() >= MIN_WRITE_GAP_US {
-                gaps.push(WriteGap {
-                    from_s: since_start_s(gap.from_us),
-                    until_s: since_start_s(gap.until_us),
-                    paused_s: Some(0.0),
-                    is_lower_bound: self.has_shortened_gap,
-                });
-            }
-        }
+        let gaps = self.gaps.to_write_gaps(run);
         let RankedReport { reported, start_us, .. } = self.leadership.take()?;
         let span = |span: LeaderSpan| {
             let time = TimeRange::within_part(start_us, span.from_s, span.until_s);
@@ -130,53 +105,6 @@ fn keep_higher_ranked<T>(best: &mut Option<RankedReport<T>>, report: RankedRepor
     if best.as_ref().is_none_or(|best| report.rank > best.rank) {
         *best = Some(report);
     }
-}
-
-/// Since 1970. Ranges sort by their starts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct TimeRange {
-    pub from_us: i64,
-    pub until_us: i64,
-}
-
-impl TimeRange {
-    fn new(from_us: i64, until_us: i64) -> TimeRange {
-        TimeRange { from_us, until_us }
-    }
-
-    /// Converts the times of a part that began at `start_us`.
-    fn within_part(start_us: i64, from_s: f64, until_s: f64) -> TimeRange {
-        let since_1970 = |s: f64| start_us.saturating_add((s * 1e6) as i64);
-        TimeRange::new(since_1970(from_s), since_1970(until_s))
-    }
-
-    /// It ends before it begins if the two don't overlap.
-    fn intersection(self, other: TimeRange) -> TimeRange {
-        TimeRange::new(self.from_us.max(other.from_us), self.until_us.min(other.until_us))
-    }
-
-    fn length_us(self) -> i64 {
-        self.until_us.saturating_sub(self.from_us)
-    }
-}
-
-/// The intersection of two lists of time spans, each in rising order.
-fn intersect_ranges(a: &[TimeRange], b: &[TimeRange]) -> Vec<TimeRange> {
-    let mut next_a: usize = 0;
-    let mut next_b: usize = 0;
-    let mut found = Vec::new();
-    while let (Some(of_a), Some(of_b)) = (a.get(next_a), b.get(next_b)) {
-        let common = of_a.intersection(*of_b);
-        if common.length_us() > 0 {
-            found.push(common);
-        }
-        if of_a.until_us < of_b.until_us {
-            next_a += 1;
-        } else {
-            next_b += 1;
-        }
-    }
-    found
 }
 
 /// Keeps the most complete of the parts' server metrics.
