@@ -11,7 +11,8 @@ use fwit_run_file::leadership::WriteGap;
 use fwit_run_file::text_format::format_integer;
 use fwit_run_file::timeline::TimelineEventKind;
 
-use super::outages::{Outage, was_frozen_in_second, was_pending_throughout, write_gaps_of_cluster};
+use super::outages::{Outage, was_frozen_in_second, write_gaps_of_cluster};
+use super::second_state::{SecondState, find_unserved_ranges};
 use super::useless_responses::is_create;
 use super::view::{ErrorGroup, StatsRow};
 use crate::judgement::failures::are_most_requests;
@@ -77,18 +78,10 @@ const ROUNDING_TOLERANCE_S: f64 = 1e-6;
 pub struct SecondActivity {
     /// Seconds since the start of the run.
     pub t_s: u32,
-    /// Requests that succeeded in this second.
-    pub successes: u32,
-    /// Requests in flight or waiting, on average. One that has failed counts for the whole second.
-    pub pending_requests: f32,
+    pub state: SecondState,
 }
 
 impl SecondActivity {
-    /// Whether no request succeeded, although some were pending.
-    fn is_silent(&self) -> bool {
-        self.successes == 0 && was_pending_throughout(self.pending_requests)
-    }
-
     fn begins_between(&self, from_s: f64, until_s: f64) -> bool {
         (from_s..until_s).contains(&f64::from(self.t_s))
     }
@@ -104,10 +97,11 @@ fn list_second_activity(file: &RunFile) -> Vec<SecondActivity> {
         if f64::from(second.t_s) >= first_s && is_complete(second.t_s) {
             seconds.push(SecondActivity {
                 t_s: second.t_s,
-                successes: second.ops.values().map(|op| op.successes).fold(0, u32::saturating_add),
-                pending_requests: second.in_flight
-                    + second.waiting
-                    + second.ops.values().map(|op| op.errors as f32).sum::<f32>(),
+                state: SecondState::new(
+                    second.ops.values().map(|op| u64::from(op.successes)).sum(),
+                    second.ops.values().map(|op| u64::from(op.errors)).sum(),
+                    second.in_flight + second.waiting,
+                ),
             });
         }
     }
@@ -115,15 +109,15 @@ fn list_second_activity(file: &RunFile) -> Vec<SecondActivity> {
         // The file has no seconds after the last request.
         let next = seconds.last().map_or(first_s as u32, |last| last.t_s + 1);
         let more = (next..).take_while(|t_s| is_complete(*t_s)).take(MAX_RUN_S);
-        seconds.extend(more.map(|t_s| SecondActivity { t_s, successes: 0, pending_requests: 1.0 }));
-        for second in &mut seconds {
-            second.pending_requests = second.pending_requests.max(1.0);
+        seconds.extend(more.map(|t_s| SecondActivity { t_s, state: SecondState::Idle }));
+        for second in seconds.iter_mut().filter(|second| second.state == SecondState::Idle) {
+            second.state = SecondState::Unserved;
         }
     }
     // While fwit itself does not run, nobody waits for the cluster.
     for second in &mut seconds {
-        if second.successes == 0 && was_frozen_in_second(file, second.t_s) {
-            second.pending_requests = 0.0;
+        if second.state != SecondState::Served && was_frozen_in_second(file, second.t_s) {
+            second.state = SecondState::Unobserved;
         }
     }
     seconds
@@ -148,12 +142,14 @@ fn longest_exact_outage(file: &RunFile, seconds: &[SecondActivity]) -> Option<Ou
     let end_s = file.window.warmup_s + file.window.measured_s;
     let is_outage = |gap: &WriteGap| {
         let inside = seconds.iter().filter(|second| second.begins_between(gap.from_s, gap.until_s));
-        gap.until_s + 1.0 < end_s && inside.filter(|second| second.is_silent()).count() >= MIN_GAP_S
+        gap.until_s + 1.0 < end_s
+            && find_unserved_ranges(inside.map(|second| second.state)).into_iter().flatten().count()
+                >= MIN_GAP_S
     };
-    let length_s = |gap: &WriteGap| gap.until_s - gap.from_s;
+
     let gaps = write_gaps_of_cluster(file).into_iter().filter(is_outage);
     let WriteGap { from_s, until_s, is_lower_bound, .. } =
-        gaps.max_by(|a, b| length_s(a).total_cmp(&length_s(b)))?;
+        gaps.max_by(|a, b| a.length_s().total_cmp(&b.length_s()))?;
     Some(Outage { from_s, until_s, is_writes_only: false, is_exact: !is_lower_bound })
 }
 
@@ -173,7 +169,8 @@ struct SilentGap {
 impl SilentGap {
     /// The longest gap, if successes were expected in it. `completed` counts those of the run.
     fn find(completed: u64, seconds: &[SecondActivity]) -> Option<SilentGap> {
-        let longest = longest_silence(seconds);
+        let ranges = find_unserved_ranges(seconds.iter().map(|second| second.state));
+        let longest = ranges.into_iter().rev().max_by_key(Range::len)?;
         let length_s = longest.len();
         let usual_per_s = completed as f64 / (seconds.len() - length_s).max(1) as f64;
         if length_s < MIN_GAP_S || usual_per_s * (length_s as f64) < MIN_EXPECTED_IN_GAP {
@@ -191,20 +188,6 @@ impl SilentGap {
         let start = format!("{}:{:02}", start_s / 60, start_s % 60);
         format!("No request succeeded for at least {length_s} s, from {start} on.")
     }
-}
-
-/// The indexes of the longest series of silent seconds; of equally long ones, the first.
-fn longest_silence(seconds: &[SecondActivity]) -> Range<usize> {
-    let mut longest = 0..0;
-    let mut from = 0;
-    for (index, second) in seconds.iter().enumerate() {
-        if !second.is_silent() {
-            from = index + 1;
-        } else if index + 1 - from > longest.len() {
-            longest = from..index + 1;
-        }
-    }
-    longest
 }
 
 // Finds “not found” responses that suggest a wrong path or missing keys. Their latencies are
@@ -477,8 +460,7 @@ mod tests {
     fn seconds_with_successes(successes: &[u32]) -> Vec<SecondActivity> {
         let second = |(t, successes): (usize, &u32)| SecondActivity {
             t_s: t as u32,
-            successes: *successes,
-            pending_requests: 2.0,
+            state: SecondState::new((*successes).into(), 0, 2.0),
         };
         successes.iter().enumerate().map(second).collect()
     }

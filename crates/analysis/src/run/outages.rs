@@ -10,6 +10,7 @@ use fwit_run_file::leadership::WriteGap;
 use serde::{Deserialize, Serialize};
 
 use super::measured_seconds::{count_successes, end_of_complete_seconds, first_measured_second};
+use super::second_state::{SecondState, find_unserved_ranges};
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Outage {
@@ -85,52 +86,43 @@ const MIN_MISSING_REQUESTS: f64 = 15.0;
 fn idle_periods(file: &RunFile) -> Vec<Outage> {
     let measured = first_measured_second(file)..end_of_complete_seconds(file);
     let seconds = file.series.seconds.iter().filter(|second| measured.contains(&second.t_s));
-    let (active, idle): (Vec<&PerSecondRecord>, Vec<_>) =
-        seconds.partition(|second| count_successes(second) > 0);
-
+    let seconds = Vec::from_iter(seconds);
+    let active =
+        Vec::from_iter(seconds.iter().copied().filter(|second| count_successes(second) > 0));
     let max_scattered = max_scattered_timeouts(&active);
     let operations = active.iter().flat_map(|second| &second.ops);
     let working =
         BTreeSet::from_iter(operations.filter(|(_, op)| op.successes > 0).map(|(name, _)| name));
-    let mut periods = Vec::<Outage>::new();
-    for second in
-        idle.into_iter().filter(|second| has_demand(file, second, max_scattered, &working))
-    {
-        let from_s = f64::from(second.t_s);
-        let until_s = from_s + 1.0;
-        match periods.last_mut() {
-            Some(last) if last.until_s >= from_s => last.until_s = until_s,
-            _ => periods.push(Outage { from_s, until_s, is_writes_only: false, is_exact: false }),
-        }
-    }
-
+    let states =
+        seconds.iter().map(|second| state_of_second(file, second, max_scattered, &working));
+    let mut periods =
+        Vec::from_iter(find_unserved_ranges(states).into_iter().map(|range| Outage {
+            from_s: seconds[range.start].t_s.into(),
+            until_s: f64::from(seconds[range.end - 1].t_s) + 1.0,
+            is_writes_only: false,
+            is_exact: false,
+        }));
     let successes: u64 = active.iter().map(|second| count_successes(second)).sum();
     let usual_per_s = successes as f64 / active.len().max(1) as f64;
     periods.retain(|period| usual_per_s * (period.until_s - period.from_s) >= MIN_MISSING_REQUESTS);
     periods
 }
 
-/// `mean_pending` is that of one second. With less than one request, clients paused in a part of it.
-pub fn was_pending_throughout(mean_pending: f32) -> bool {
-    /// Leaves room for the moments between a client's requests, and for rounding.
-    const MIN_MEAN_PENDING: f32 = 0.9;
-    mean_pending >= MIN_MEAN_PENDING
-}
-
-/// Whether requests were pending or failing in a second. Scattered timeouts don't count, because
-/// they still expire after the load has paused. Nor do the errors of an operation that never works.
-fn has_demand(
+/// Scattered timeouts don't count as failures, because they still expire after the load has paused.
+/// Nor do the errors of an operation that never works.
+fn state_of_second(
     file: &RunFile,
     second: &PerSecondRecord,
     max_scattered_timeouts: u64,
     working: &BTreeSet<&String>,
-) -> bool {
-    let has_pending = was_pending_throughout(second.in_flight + second.waiting);
+) -> SecondState {
     let operations = second.ops.iter().filter(|(name, _)| working.contains(name));
     let errors: u64 = operations.map(|(_, op)| u64::from(op.errors)).sum();
-    let was_waiting = has_pending && !was_frozen_in_second(file, second.t_s);
-    let was_failing = errors > count_timeouts(second).min(max_scattered_timeouts);
-    was_waiting || was_failing
+    let failures = errors.saturating_sub(count_timeouts(second).min(max_scattered_timeouts));
+    if failures == 0 && was_frozen_in_second(file, second.t_s) {
+        return SecondState::Unobserved;
+    }
+    SecondState::new(count_successes(second), failures, second.in_flight + second.waiting)
 }
 
 /// The most timeouts in a second that are normal for this run: a multiple of their upper quartile

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use fwit_analysis::checks;
 use fwit_analysis::run::headline_warnings::{self, SecondActivity};
+use fwit_analysis::run::second_state::SecondState;
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{
     ErrorGroup, LiveRunPhase, LiveSnapshot, StatsRow, SubscriberResults,
@@ -130,11 +131,14 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let (in_flight, waiting) = (recorder.in_flight_gauge(), recorder.waiting_gauge());
         let second = |at: Micros| (at.since(start).0 / 1_000_000) as usize;
         let cells = recorder.second_tallies();
-        let facts = (second(from)..second(now.min(to))).map(|s| SecondActivity {
-            t_s: s as u32,
-            successes: cells.get(s).map_or(0, |cell| cell.ops.iter().map(|op| op.successes).sum()),
-            pending_requests: (in_flight.mean_in_second(s) + waiting.mean_in_second(s)) as f32
-                + cells.get(s).map_or(0.0, |cell| cell.ops.iter().map(|op| op.errors as f32).sum()),
+        let facts = (second(from)..second(now.min(to))).map(|s| {
+            let operations = || cells.get(s).into_iter().flat_map(|cell| &cell.ops);
+            let state = SecondState::new(
+                operations().map(|op| u64::from(op.successes)).sum(),
+                operations().map(|op| u64::from(op.errors)).sum(),
+                (in_flight.mean_in_second(s) + waiting.mean_in_second(s)) as f32,
+            );
+            SecondActivity { t_s: s as u32, state }
         });
         let facts: Vec<_> = facts.collect();
         headline_warnings::build_headline_warnings(total, errors, &facts)

@@ -186,6 +186,24 @@ fn pauses_are_no_outage() {
 }
 
 #[test]
+fn pauses_between_failures_belong_to_the_outage() {
+    let api = RestApi::default();
+    let mut count = 0;
+    api.respond_instead(move |_, _| {
+        count += 1;
+        Some((if (101..=180).contains(&count) { 500 } else { 200 }, json!({})))
+    });
+    let yaml = "steps: [{get: /a, think: 3s}]\nload: {clients: 20, duration: 40s}";
+    let view = build_run_view(&Scenario::from_short_form(yaml).run(&api).unwrap());
+    // All clients fail after 15, 18, 21 and 24 s.
+    assert_eq!(view.headlines, ["No request succeeded for at least 10 s, from 0:15 on."]);
+    assert_eq!(
+        Vec::from_iter(view.outages.iter().map(|outage| (outage.from_s, outage.until_s))),
+        [(15.0, 25.0)]
+    );
+}
+
+#[test]
 fn a_step_has_only_its_own_requests() {
     let yaml = "steps: [{get: /a, name: a}, {post: /third}, {get: /a, name: a}]\ncookies: true\nload: {clients: 1, requests: 11}";
     let view = build_run_view(&Scenario::from_short_form(yaml).run(&start_site()).unwrap());

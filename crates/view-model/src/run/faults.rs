@@ -2,7 +2,7 @@
 
 use fwit_analysis::checks::{CheckKind, CheckStatus, overall_status};
 use fwit_analysis::run::fault_phases::MAX_FAULT_EFFECT_DELAY_S;
-use fwit_analysis::run::outages::was_pending_throughout;
+use fwit_analysis::run::second_state::{SecondState, find_unserved_ranges};
 use fwit_analysis::run::view::{
     DisturbanceKind, DisturbanceSpan, EventImpact, LiveSnapshot, PerSecondView, RunView,
     ThroughputRecovery, TimeRangeStats, TimelineEventKind,
@@ -231,14 +231,14 @@ pub(crate) fn find_ongoing_outage_s(
     live: &LiveSnapshot,
     seconds: &[PerSecondView],
 ) -> Option<usize> {
-    let idle_s = seconds
-        .iter()
-        .rev()
-        .take_while(|second| {
-            second.successes == 0
-                && (second.errors > 0 || was_pending_throughout(second.in_flight + second.waiting))
-        })
-        .count();
+    let states = seconds.iter().map(|second| {
+        SecondState::new(
+            second.successes.into(),
+            second.errors.into(),
+            second.in_flight + second.waiting,
+        )
+    });
+    let idle_s = find_unserved_ranges(states).pop().filter(|last| last.end == seconds.len())?.len();
     let before = seconds.iter().rev().skip(idle_s).take(USUAL_RATE_SECONDS);
     let usual_per_s =
         before.clone().map(|s| f64::from(s.successes)).sum::<f64>() / before.count().max(1) as f64;
