@@ -9,6 +9,7 @@ use fwit_stats::histogram::new_latency_histogram;
 use serde::{Deserialize, Serialize};
 
 use super::row_figures::{add_sparse_to_histogram, rate_per_second, summarize_with_censored};
+use super::select::RunSelection;
 use super::view::{PERCENTILES, StatsRow};
 
 pub fn build_flow_rows(file: &RunFile) -> Vec<StatsRow> {
@@ -60,8 +61,11 @@ pub(super) fn build_step_rows(file: &RunFile, by_op: &[StatsRow]) -> Vec<Vec<Sta
 
 /// The index of the flow with the most failed passes, or else with the most completed ones.
 pub fn leading_flow(file: &RunFile) -> Option<usize> {
-    let (index, _) = file
-        .flows
+    index_of_leading(&file.flows)
+}
+
+fn index_of_leading(flows: &[FlowResult]) -> Option<usize> {
+    let (index, _) = flows
         .iter()
         .enumerate()
         .filter(|(_, flow)| flow.ended() > 0)
@@ -84,8 +88,9 @@ fn sum_passes<'a>(
 /// Links have no passes per second, and older files have only the completed ones.
 fn has_passes_per_second(file: &RunFile) -> bool {
     file.flows.iter().all(|flow| {
-        let sum = sum_passes(flow, &file.series.seconds);
-        sum.completed() >= flow.completed && sum.failed() >= flow.failed()
+        let seconds = file.series.seconds.iter().filter_map(|second| second.flows.get(&flow.name));
+        seconds.clone().map(FlowSecondStats::completed).sum::<u64>() >= flow.completed
+            && seconds.map(FlowSecondStats::failed).sum::<u64>() >= flow.failed()
     })
 }
 
@@ -111,13 +116,17 @@ pub(super) fn select_passes(file: &RunFile, range: std::ops::Range<u32>) -> Vec<
                 ..FlowStepResult::default()
             }
         });
-        let mut durations = new_latency_histogram();
-        add_sparse_to_histogram(&mut durations, &sum.durations);
+        let encode = |sparse| {
+            let mut histogram = new_latency_histogram();
+            add_sparse_to_histogram(&mut histogram, sparse);
+            EncodedHistogram::from_histogram(&histogram)
+        };
         FlowResult {
             name: flow.name.clone(),
             steps: steps.collect(),
             completed: sum.completed(),
-            durations: EncodedHistogram::from_histogram(&durations),
+            durations: encode(&sum.durations),
+            timed_out: encode(&sum.timed_out),
             ..FlowResult::default()
         }
     };
@@ -141,12 +150,15 @@ pub(super) fn build_pass_buckets(
     file: &RunFile,
     range: std::ops::Range<u32>,
     min_width_s: u32,
+    selection: &RunSelection,
 ) -> Vec<PassBucket> {
     const WANTED_PASSES: f64 = 20.0;
     const MIN_BUCKETS: u32 = 10;
-    let Some(flow) =
-        leading_flow(file).filter(|_| has_passes_per_second(file)).map(|index| &file.flows[index])
-    else {
+    let leading = match selection.seconds {
+        Some((from, to)) => index_of_leading(&select_passes(file, from..to)),
+        None => leading_flow(file).filter(|_| has_passes_per_second(file)),
+    };
+    let Some(flow) = leading.map(|index| &file.flows[index]) else {
         return Vec::new();
     };
     let wanted_s = (WANTED_PASSES * file.window.measured_s / flow.ended() as f64).ceil() as u32;

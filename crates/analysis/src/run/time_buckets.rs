@@ -284,6 +284,7 @@ pub fn build_time_buckets(
         file,
         from_s..list.last().map_or(0, |last| last.from_s + last.length_s),
         grid.width_s,
+        selection,
     );
     TimeBuckets { passes, grid, list, latency, ignores_operations, ignores_nodes, client_gap }
 }

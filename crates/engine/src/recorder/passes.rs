@@ -134,6 +134,9 @@ impl Recorder {
             RequestOutcome::Ok => stats.durations.record(pass.duration.0),
             _ => *stats.failed_by_step.entry(pass.steps as u16 - 1).or_default() += 1,
         }
+        if pass.outcome == RequestOutcome::Timeout {
+            stats.timed_out.record(pass.duration.0);
+        }
         let added = stats.cell_count() - before;
         self.cells += added;
     }

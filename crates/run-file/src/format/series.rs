@@ -98,12 +98,17 @@ pub struct FlowSecondStats {
     /// The failed passes, by the index of their last step. Absent in older files.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub failed_by_step: BTreeMap<u16, u32>,
+    /// How long the failed passes that ended with a timeout had taken. Absent in older files.
+    #[serde(default, with = "gap_encoding", skip_serializing_if = "SparseHistogram::is_empty")]
+    pub timed_out: SparseHistogram,
 }
 
 impl FlowSecondStats {
     /// What it counts towards the limit of a series.
     pub fn cell_count(&self) -> usize {
-        self.durations.bucket_counts().len() + self.failed_by_step.len()
+        self.durations.bucket_counts().len()
+            + self.timed_out.bucket_counts().len()
+            + self.failed_by_step.len()
     }
 
     pub fn completed(&self) -> u64 {
@@ -116,6 +121,7 @@ impl FlowSecondStats {
 
     pub fn merge(&mut self, more: &FlowSecondStats) {
         self.durations.merge(&more.durations);
+        self.timed_out.merge(&more.timed_out);
         for (step, count) in &more.failed_by_step {
             let known = self.failed_by_step.entry(*step).or_default();
             *known = known.saturating_add(*count);

@@ -177,6 +177,20 @@ fn time_ranges_share_out_the_passes() {
 }
 
 #[test]
+fn a_time_range_keeps_the_passes_that_timed_out() {
+    let api = RestApi::default();
+    //TIMEOUT
+    let yaml = "steps: [{get: /a, think: 2s}]\nload: {clients: 1, duration: 30s, timeout: 1s}";
+    let file = Scenario::from_short_form(yaml).run(&api).unwrap();
+    let selection = RunSelection { seconds: Some((0, 9)), ..RunSelection::default() };
+    // Passes time out after 1, 4 and 7 s.
+    assert_eq!(
+        build_selection_view(&file, &selection).run.flows[0].response.censored.unwrap().count,
+        3
+    );
+}
+
+#[test]
 fn pauses_are_no_outage() {
     let api = RestApi::default();
     api.respond_instead(|_, _| Some((200, json!({}))));

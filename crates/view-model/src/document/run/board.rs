@@ -80,8 +80,9 @@ pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
 fn flow_board(shown: &ShownRun, charts: &TimeCharts) -> Option<Vec<BoardColumn>> {
     let ShownRun { whole, selected, percentile, .. } = *shown;
     let has_other_subject = !whole.faults.is_empty() || whole.file.verification.is_some();
-    let index =
-        leading_flow(&whole.file).filter(|_| has_only_flows(selected) && !has_other_subject)?;
+    let index = leading_flow(&selected.file)
+        .or_else(|| leading_flow(&whole.file))
+        .filter(|_| has_only_flows(selected) && !has_other_subject)?;
     let (flow, times) = (selected.file.flows.get(index)?, &selected.flows.get(index)?.response);
     let name = |text: &str| {
         if whole.flows.len() > 1 { format!("{text}, {}", flow.name) } else { text.into() }
