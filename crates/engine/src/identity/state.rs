@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
 
+use futures_channel::oneshot;
 use fwit_plan::protocol::{Operation, OperationKind, RequestHeaders, TeardownStep, ValueText};
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::RevocationResult;
@@ -27,6 +28,8 @@ pub(crate) struct Identity {
     /// Whether its setup or its login has set cookies. Then no other jar can serve its passes.
     has_session_cookies: Cell<bool>,
     is_jar_lent: Cell<bool>,
+    /// Resolves when the last pass that has asked for the only jar returns it.
+    last_turn: Cell<Option<oneshot::Receiver<()>>>,
     /// The further jars of passes that have overlapped, unless each pass gets a new one.
     spare_jars: RefCell<Vec<SharedJar>>,
     /// What its setup has captured.
@@ -78,18 +81,24 @@ impl Identity {
         self.has_session_cookies.get()
     }
 
-    /// A jar for one pass. `None` while another pass has the only one.
-    pub fn lend_jar(&self, is_new_per_pass: bool) -> Option<JarLoan<'_>> {
-        let has_session = self.has_session_cookies();
-        if is_new_per_pass && !has_session {
-            return Some(JarLoan { jar: SharedJar::default(), lender: None });
+    /// A jar for one pass. If there can be only one, passes get it in the order in which they ask.
+    pub async fn lend_jar(&self, is_new_per_pass: bool) -> JarLoan<'_> {
+        if self.has_session_cookies() {
+            let (turn, end_of_turn) = oneshot::channel();
+            if let Some(earlier) = self.last_turn.replace(Some(end_of_turn)) {
+                let _ = earlier.await;
+            }
+            return JarLoan { jar: self.cookies.clone(), lender: None, _turn: Some(turn) };
         }
-        let jar = match self.is_jar_lent.replace(true) {
-            false => self.cookies.clone(),
-            true if has_session => return None,
-            true => self.spare_jars.borrow_mut().pop().unwrap_or_default(),
+        if is_new_per_pass {
+            return JarLoan { jar: SharedJar::default(), lender: None, _turn: None };
+        }
+        let jar = if self.is_jar_lent.replace(true) {
+            self.spare_jars.borrow_mut().pop().unwrap_or_default()
+        } else {
+            self.cookies.clone()
         };
-        Some(JarLoan { jar, lender: Some(self) })
+        JarLoan { jar, lender: Some(self), _turn: None }
     }
 
     /// It counts as revoked from now on, because the server may refuse it before the teardown ends.
@@ -140,8 +149,10 @@ impl Identity {
 /// Returns the jar when it is dropped.
 pub(crate) struct JarLoan<'a> {
     pub jar: SharedJar,
-    /// `None` if no later pass gets the jar.
+    /// Present if the jar is one of several that later passes reuse.
     lender: Option<&'a Identity>,
+    /// Dropping it wakes the next pass that waits for the only jar.
+    _turn: Option<oneshot::Sender<()>>,
 }
 
 impl Drop for JarLoan<'_> {
@@ -352,5 +363,27 @@ impl AuthorizedHeaderCache {
         let authorized = Rc::new(add_key()?);
         known.extend(headers.index.map(|index| (index, authorized.clone())));
         Some(authorized)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::pin::pin;
+
+    use futures_util::FutureExt;
+
+    use super::*;
+
+    #[test]
+    fn a_waiting_pass_gets_the_only_jar_before_a_later_one() {
+        let identity = Identity { has_session_cookies: Cell::new(true), ..Identity::default() };
+        let first = identity.lend_jar(true).now_or_never().unwrap();
+        let (mut second, mut third) =
+            (pin!(identity.lend_jar(true)), pin!(identity.lend_jar(true)));
+        assert!(second.as_mut().now_or_never().is_none());
+        drop(first);
+        assert!(third.as_mut().now_or_never().is_none());
+        assert!(second.now_or_never().is_some());
+        assert!(third.now_or_never().is_some());
     }
 }

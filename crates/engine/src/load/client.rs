@@ -1,8 +1,10 @@
 //! One simulated client. Each of its passes is an operation or a flow of the mix.
 
 use std::cell::{Cell, Ref, RefCell};
+use std::pin::pin;
 use std::rc::Rc;
 
+use futures_util::FutureExt;
 use fwit_plan::plan::LoadModel;
 use fwit_plan::protocol::{Operation, OperationKind, ThinkTime};
 use fwit_quantities::sample::{RequestOutcome, RequestSample};
@@ -33,8 +35,6 @@ use crate::workload::upsert_check::UpsertCheck;
 const MAX_RETRY_AFTER: Micros = Micros(60_000_000);
 /// Pause after a search that found no leader, because an election is probably in progress.
 const NO_LEADER_PAUSE: Micros = Micros(250_000);
-
-const JAR_POLL_INTERVAL: Micros = Micros(20_000);
 
 /// The fractional parts of its multiples are spread evenly, for any number of clients.
 const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
@@ -208,20 +208,13 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
     async fn borrow_jar(&self) -> (JarLoan<'_>, Micros) {
         let shared = &*self.shared;
         let identity = shared.identities.of_client(self.number);
-        let mut waiting_since = None;
-        loop {
-            if let Some(loan) = identity.lend_jar(shared.protocol.source_file().cookies_per_pass) {
-                return (
-                    loan,
-                    waiting_since.map_or(Micros::ZERO, |since| shared.clock.now().since(since)),
-                );
-            }
-            if waiting_since.is_none() {
-                waiting_since = Some(shared.clock.now());
-                shared.workload.client_demand.borrow_mut().record_delay(self.number as usize);
-            }
-            shared.clock.sleep_until(shared.clock.now() + JAR_POLL_INTERVAL).await;
+        let mut lending = pin!(identity.lend_jar(shared.protocol.source_file().cookies_per_pass));
+        if let Some(loan) = lending.as_mut().now_or_never() {
+            return (loan, Micros::ZERO);
         }
+        let waiting_since = shared.clock.now();
+        shared.workload.client_demand.borrow_mut().record_delay(self.number as usize);
+        (lending.await, shared.clock.now().since(waiting_since))
     }
 
     /// It has waited for a free client for the time `queued`, which is no part of the pass's duration.

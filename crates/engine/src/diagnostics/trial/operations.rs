@@ -135,9 +135,12 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         generator: &mut RequestGenerator,
     ) {
         let shared = self.shared;
-        let loan =
-            shared.identities.of_client(0).lend_jar(shared.protocol.source_file().cookies_per_pass);
-        let pass = Pass::new(loan.as_ref().map(|loan| loan.jar.clone()));
+        let loan = shared
+            .identities
+            .of_client(0)
+            .lend_jar(shared.protocol.source_file().cookies_per_pass)
+            .await;
+        let pass = Pass::new(Some(loan.jar.clone()));
         let operations = shared.protocol.operations();
         for (index, step) in flow.steps.iter().enumerate() {
             let name =
