@@ -65,7 +65,8 @@ pub enum WarningKind {
     /// Passes have waited for a client whose session was free.
     TooFewClients,
     /// The plan probably does not do what its author means.
-    DoubtfulPlan,
+    #[serde(rename = "doubtful_plan")]
+    PlanMistake,
     /// A warning of an older file, which has only its text, or a kind of a newer release.
     #[serde(other)]
     Unknown,

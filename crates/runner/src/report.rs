@@ -162,7 +162,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         if let Some(text) =
             list_protocol_hints(&shared.protocol).into_iter().reduce(|all, next| all + " " + &next)
         {
-            file.health.add_hint(WarningKind::DoubtfulPlan, text);
+            file.health.add_hint(WarningKind::PlanMistake, text);
         }
         for text in ResultLabels::new(shared).describe_repeated_rows() {
             file.health.add_hint(WarningKind::RowsRepeated, text);
@@ -219,6 +219,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
 
         let health = self.current_health(&recorder, to, &total);
         let outage = RunObserver::new(shared).longest_outage().filter(|_| self.reports_outage());
+        let plan = serialization::to_plan_file(&shared.plan);
         let run = RunFile {
             id: shared.run_id.clone(),
             window: self.window_durations(recorder.window_bounds(), to),
@@ -235,7 +236,6 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 .plan
                 .flows_in_mix()
                 .map(|(index, flow)| {
-                    let plan = fwit_plan::plan::serialization::to_plan_file(&shared.plan);
                     // The response time of a pass's first request includes its wait for a free client.
                     let first = &shared.protocol.operations()[flow.steps[0].op].name;
                     let may_wait = plan.load.is_open() && shared.protocol.keeps_cookies();
@@ -252,7 +252,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             longest_outage_with_pauses_us: outage
                 .filter(|outage| outage.with_pauses > outage.duration)
                 .map(|outage| outage.with_pauses.0),
-            ..RunFile::new(serialization::to_plan_file(&shared.plan))
+            ..RunFile::new(plan)
         };
         let nodes = run.nodes.iter();
         let by_node = nodes.map(|node| row(&[Measure::Cluster], None, Some(&node.name))).collect();

@@ -37,14 +37,18 @@ impl LoginPages {
 
     /// For a request to `path` that has sent a password, and whose redirects have ended at `last_path`.
     pub fn is_refusal(&self, path: &str, last_path: &str, reply: &TransportResponse) -> bool {
-        (page_of(path) == page_of(last_path) || self.contains(last_path))
-            && asks_for_password(reply)
+        returns_to_own_form(path, last_path, reply) || self.is_login_form(last_path, reply)
     }
 
     /// A guess from the words of a path, only for plans that read no login page.
     pub fn is_presumed_login_page(&self, path: &str) -> bool {
         !self.is_known() && is_login_path(path)
     }
+}
+
+/// Whether a request to `path` has ended on the same page, which asks for a password again.
+pub(crate) fn returns_to_own_form(path: &str, last_path: &str, reply: &TransportResponse) -> bool {
+    page_of(path) == page_of(last_path) && asks_for_password(reply)
 }
 
 fn page_of(path: &str) -> &str {

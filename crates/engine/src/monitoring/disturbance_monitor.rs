@@ -162,9 +162,10 @@ impl DisturbanceMonitor {
     /// For how long fwit did not run during an outage, while the cluster may have been well.
     pub fn pauses_that_may_explain(&self, outage: TimeWindow) -> Micros {
         let until = self.caught_up_with(outage);
-        let doubtful =
+        let possible_causes =
             self.pauses_in(outage).filter(|pause| !pause.is_outlasted || pause.time.to > until);
-        doubtful.fold(Micros::ZERO, |sum, pause| sum + pause.time.overlap(outage.from, outage.to))
+        possible_causes
+            .fold(Micros::ZERO, |sum, pause| sum + pause.time.overlap(outage.from, outage.to))
     }
 
     pub(crate) fn remembers_pauses_since(&self, from: Micros) -> bool {

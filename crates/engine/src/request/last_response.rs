@@ -10,6 +10,7 @@ use fwit_plan::secret::Redactor;
 use super::error_message::extract_error_message;
 use super::exchange::{Exchange, OperationRequest};
 use crate::environment::TransportResponse;
+use crate::identity::login_pages::returns_to_own_form;
 use crate::identity::login_pages::{LOGIN_FORM_AGAIN, LoginPages};
 
 /// Of a body or a value that was not expected.
@@ -72,7 +73,7 @@ impl LastResponse<'_, '_> {
                 if operation.sends_password
                     && (operation.is_client_step || stage == LoginStage::BeforeLogin) =>
             {
-                LoginPages::default().is_refusal(self.path, self.last_path(), self.reply)
+                returns_to_own_form(self.path, self.last_path(), self.reply)
             }
             _ => false,
         };

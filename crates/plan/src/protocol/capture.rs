@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::encoding::{is_unsafe_path_segment, percent_decode};
 use super::file::{CaptureSpec, ValueEncoding, ValueExtractorSpec};
+use super::headers::find_header;
 use super::id_source::find_ids_of_items_with;
 use super::json_lookup::JsonPointer;
 use super::placeholder::ValueText;
@@ -167,8 +168,7 @@ impl<'a> CaptureSource<'a> {
     }
 
     fn header(&self, name: &str) -> Option<&str> {
-        let (_, value) = self.headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name))?;
-        Some(value)
+        find_header(self.headers, name)
     }
 
     fn decode_if_html(&self, text: &str) -> String {

@@ -65,6 +65,11 @@ pub(super) fn path_on_node<'a>(name: &str, value: &'a str) -> Option<&'a str> {
     value.strip_prefix(NODE_PLACEHOLDER).filter(|_| names_page)
 }
 
+pub(super) fn find_header<'a>(headers: &'a [(String, String)], name: &str) -> Option<&'a str> {
+    let (_, value) = headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name))?;
+    Some(value)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,6 +4,7 @@ use fwit_quantities::sample::RequestOutcome;
 use serde_json::Value;
 
 use super::file::{BodyConditionSpec, CaptureSpec, ResponseRuleSpec};
+use super::headers::find_header;
 use super::json_lookup::JsonPointer;
 use super::request::ProtocolResponse;
 use crate::url_parts::without_query;
@@ -394,8 +395,7 @@ impl<'a> ResponseBody<'a> {
     }
 
     fn header(&self, name: &str) -> Option<&'a str> {
-        let (_, value) = self.headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name))?;
-        Some(value)
+        find_header(self.headers, name)
     }
 
     /// Whether [`ResponseBody::json`] has been called, so that it costs nothing.

@@ -112,7 +112,7 @@ pub(super) fn parse_multipart_argument(
             if sign == '@' && part.file_name.is_none() {
                 part.file_name = Some(value.rsplit(['/', '\\']).next().unwrap_or_default().into());
             }
-            ask_for_file(&value, notes)
+            upload_placeholder(&value, notes)
         }
         None => value,
     };
@@ -120,7 +120,7 @@ pub(super) fn parse_multipart_argument(
 }
 
 /// The placeholder for an upload. A plan never reads a file by itself.
-fn ask_for_file(path: &str, notes: &mut Notes) -> String {
+fn upload_placeholder(path: &str, notes: &mut Notes) -> String {
     let path = restore_variable_syntax(path);
     // Files of one name may be in several folders.
     let name = unique_operation_name(

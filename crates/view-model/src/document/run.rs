@@ -50,6 +50,7 @@ use crate::run::checks::{self, SeriousFailure, check_headline};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{late_responses_note, relevant_health_facts};
 use crate::run::faults::describe_rolling_fault;
+use crate::run::flows::FIRST_ERROR_STATUS;
 use crate::run::flows::has_only_flows;
 use crate::run::import_source::{self, unavailable_views};
 use crate::run::nodes::shorten_name;
@@ -355,7 +356,7 @@ pub(super) fn list_caveats(run: &RunView) -> Caveats {
     for (kind, cause) in [
         (WarningKind::ConnectTime, Cause::ConnectTime),
         (WarningKind::TooFewClients, Cause::TooFewClients),
-        (WarningKind::DoubtfulPlan, Cause::DoubtfulPlan),
+        (WarningKind::PlanMistake, Cause::DoubtfulPlan),
     ] {
         caveats.add(cause, health.warning(kind).map(|warning| warning.text.clone()));
     }
@@ -557,9 +558,6 @@ fn plan_blocks(run: &RunView) -> Vec<Block> {
     }
     vec![plan_json_block(&run.file.plan)]
 }
-
-/// A lower HTTP status does not explain a failure.
-const FIRST_ERROR_STATUS: u16 = 400;
 
 const MAX_ERROR_BARS: usize = 5;
 

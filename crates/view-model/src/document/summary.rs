@@ -142,7 +142,7 @@ fn list_warnings(run: &RunView) -> Vec<String> {
                 | WarningKind::RequestsWithheld
                 | WarningKind::UnprovenRecord
                 | WarningKind::TooFewClients
-                | WarningKind::DoubtfulPlan
+                | WarningKind::PlanMistake
         ) {
             warnings.push(warning.text.clone());
         }

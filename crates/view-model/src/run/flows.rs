@@ -8,7 +8,9 @@ use fwit_run_file::flows::FlowStepResult;
 use super::endpoints::EndpointLabels;
 use crate::number_format::{format_count_with_noun, format_integer, format_percent};
 
-const FIRST_ERROR_STATUS: u16 = 400;
+/// A lower HTTP status does not explain a failure.
+pub(crate) const FIRST_ERROR_STATUS: u16 = 400;
+
 const MAX_QUOTED_CHARS: usize = 160;
 
 /// Whether all its requests are steps of flows.
