@@ -43,7 +43,7 @@ use fwit_run_file::parts::JoinedParts;
 use fwit_run_file::warning::WarningKind;
 use fwit_run_file::{RunFileError, timestamp};
 
-use self::events::TimeRange;
+use self::time_range::TimeRange;
 use super::view::{SubscriberResults, SubscriberStats};
 use super::{summary, threshold, warmup_check};
 use crate::checks;

@@ -10,8 +10,7 @@ use fwit_plan::secret::Redactor;
 use super::error_message::extract_error_message;
 use super::exchange::{Exchange, OperationRequest};
 use crate::environment::TransportResponse;
-use crate::identity::login_pages::returns_to_own_form;
-use crate::identity::login_pages::{LOGIN_FORM_AGAIN, LoginPages};
+use crate::identity::login_pages::{LOGIN_FORM_AGAIN, LoginPages, returns_to_own_form};
 
 /// Of a body or a value that was not expected.
 const MAX_QUOTED_CHARS: usize = 200;

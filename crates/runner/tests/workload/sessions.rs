@@ -179,7 +179,7 @@ fn time_ranges_share_out_the_passes() {
 #[test]
 fn a_time_range_keeps_the_passes_that_timed_out() {
     let api = RestApi::default();
-    //TIMEOUT
+    api.respond_instead(|_, _| Some((0, json!({}))));
     let yaml = "steps: [{get: /a, think: 2s}]\nload: {clients: 1, duration: 30s, timeout: 1s}";
     let file = Scenario::from_short_form(yaml).run(&api).unwrap();
     let selection = RunSelection { seconds: Some((0, 9)), ..RunSelection::default() };

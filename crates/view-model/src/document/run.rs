@@ -50,8 +50,7 @@ use crate::run::checks::{self, SeriousFailure, check_headline};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{late_responses_note, relevant_health_facts};
 use crate::run::faults::describe_rolling_fault;
-use crate::run::flows::FIRST_ERROR_STATUS;
-use crate::run::flows::has_only_flows;
+use crate::run::flows::{FIRST_ERROR_STATUS, has_only_flows};
 use crate::run::import_source::{self, unavailable_views};
 use crate::run::nodes::shorten_name;
 use crate::run::selection::NODES_IGNORED_NOTE;
@@ -356,7 +355,7 @@ pub(super) fn list_caveats(run: &RunView) -> Caveats {
     for (kind, cause) in [
         (WarningKind::ConnectTime, Cause::ConnectTime),
         (WarningKind::TooFewClients, Cause::TooFewClients),
-        (WarningKind::PlanMistake, Cause::DoubtfulPlan),
+        (WarningKind::PlanMistake, Cause::PlanMistake),
     ] {
         caveats.add(cause, health.warning(kind).map(|warning| warning.text.clone()));
     }

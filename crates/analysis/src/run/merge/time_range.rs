@@ -54,7 +54,7 @@ pub(super) fn unite_ranges(mut ranges: Vec<TimeRange>) -> Vec<TimeRange> {
     for next in ranges {
         match united.last_mut() {
             Some(last) if next.from_us <= last.until_us => {
-                last.until_us = last.until_us.max(next.until_us)
+                last.until_us = last.until_us.max(next.until_us);
             }
             _ => united.push(next),
         }

@@ -75,7 +75,7 @@ fn seconds_without_acknowledged_write(run: &RunFile) -> impl Iterator<Item = f64
 
 #[cfg(test)]
 mod tests {
-    use fwit_run_file::format::series::PerSecondRecord;
+    use fwit_run_file::format::PerSecondRecord;
     use fwit_run_file::leadership::LeadershipHistory;
 
     use super::*;
