@@ -6,6 +6,7 @@ mod variables;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fwit_plan::plan::duration::parse_duration_to_seconds;
 use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::protocol::file::CaptureSpec;
 use fwit_plan::protocol::{HttpMethod, MAX_FLOW_STEPS};
@@ -118,9 +119,7 @@ fn collect_curl_requests(
             follows_command =
                 follows_command && note_lost_options(&words, &mut requests, &mut notes);
             if order == RequestOrder::Kept && words.first().is_some_and(|word| word == "sleep") {
-                notes.push(
-                    "“sleep” was left out. For a pause, give the step before it a “think”.".into(),
-                );
+                record_pause(&words[1..], &mut requests, &mut notes);
             }
             outputs.record(assignment, &mut requests);
             continue;
@@ -147,6 +146,16 @@ fn collect_curl_requests(
         first.fixed_values = fixed_values;
     }
     Ok(has_command.then(|| (login.into_iter().chain(requests).collect(), notes)))
+}
+
+/// The arguments of `sleep` become the pause after the last request.
+fn record_pause(args: &[String], requests: &mut [ImportedRequest], notes: &mut Notes) {
+    let seconds: Option<f64> = args.iter().map(|arg| parse_duration_to_seconds(arg)).sum();
+    match (seconds, requests.last_mut()) {
+        (Some(seconds), Some(request)) => request.sleep_s += seconds,
+        _ => notes
+            .push("“sleep” was left out. For a pause, give the step before it a “think”.".into()),
+    }
 }
 
 /// Returns whether a line has options of the last command, which lacks the `\` to continue.

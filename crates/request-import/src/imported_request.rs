@@ -45,6 +45,8 @@ pub(crate) struct ImportedRequest {
     pub response: Option<Rc<RecordedResponse>>,
     /// Whether it is a step of a flow, whose headers may have the values of its pass.
     pub is_step: bool,
+    /// How long its script sleeps after it.
+    pub sleep_s: f64,
     /// Whether the command reads or writes a file of cookies.
     pub uses_cookie_jar: bool,
     /// For a flow, values that are generated once for this request and the later ones.

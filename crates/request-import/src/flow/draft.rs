@@ -45,6 +45,7 @@ pub(super) struct Step {
     /// The markers in its request, without their closing braces.
     pub inputs: BTreeSet<String>,
     pub span: Option<TimeSpan>,
+    sleep_s: f64,
     pub evidence: Evidence,
 }
 
@@ -67,6 +68,7 @@ impl Step {
             (place, _) => matches!(place, Some(CaptureSpec::Pointer(_))),
         };
         Step {
+            sleep_s: raw.sleep_s,
             number_outputs: raw
                 .outputs
                 .iter()
@@ -128,8 +130,10 @@ impl FlowDraft {
         let sent = Vec::from_iter((0..steps.len()).filter(|index| states[*index].is_on()));
         for (index, step) in steps.iter_mut().enumerate() {
             let next = sent.iter().find(|next| **next > index);
+            let sleep_s = self.steps[index].sleep_s.min(MAX_PAUSE_MS / 1e3);
             step.think = next
                 .and_then(|next| pause_between(&self.steps[index], &self.steps[*next]))
+                .or((sleep_s > 0.0).then(|| format!("{sleep_s}s")))
                 .map(Into::into);
         }
 

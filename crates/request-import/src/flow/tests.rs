@@ -410,7 +410,7 @@ fn a_generated_value_outlives_a_request_that_is_left_out() {
 #[test]
 fn a_pause_of_a_script_gets_a_note() {
     assert!(
-        import("curl a:1/a\nsleep 2\ncurl a:1/b").notes.concat().contains("“sleep” was left out")
+        import("curl a:1/a\nsleep $N\ncurl a:1/b").notes.concat().contains("“sleep” was left out")
     );
 }
 
