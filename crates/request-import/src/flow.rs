@@ -106,17 +106,18 @@ pub(crate) fn build_flow(
                 .then(|| UNKNOWN_RESPONSES_NOTE.into()),
         );
     }
-    if let Some(login) = login {
+    if let Some(login) = &login {
         // Its variables have become credentials instead.
         if requests.iter().all(|raw| !raw.contains(VALUE_PLACEHOLDER)) {
             notes.withdraw(NoteKind::NewPlaceholder(VALUE_PLACEHOLDER));
         }
-        notes.push_front(NoteKind::Other, login.describe());
+        notes.push_front(NoteKind::AboutOperation, login.describe());
     }
     let cookies = credentials::cookies_beside_key(&file, cookies, &mut notes);
     Ok(ImportedProtocol {
         cookies,
         pass_s,
+        user: login.and_then(|login| login.user),
         ..ImportedProtocol::new(file, nodes, notes, credentials)
     })
 }

@@ -23,6 +23,8 @@ pub struct ImportedProtocol {
     pub credentials: Option<ImportedCredentials>,
     /// Pasted cookies that are sent in addition to the `credentials`.
     pub cookies: Option<ImportedCredentials>,
+    /// The name and the password with which the source's flow has logged in.
+    pub user: Option<[ImportedCredentials; 2]>,
     /// The notes without those about credentials and single operations, which the form shows itself.
     pub notes_for_form: Vec<String>,
     /// How long the flow took in its recording. 0 if that is unknown.
@@ -47,6 +49,7 @@ impl ImportedProtocol {
             notes_for_form: notes.texts(),
             credentials,
             cookies: None,
+            user: None,
             pass_s: 0,
         }
     }

@@ -42,6 +42,8 @@ mod source_comparison;
 mod typed_url;
 mod urls;
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
 use self::input::{ImportInput, detect_input};
@@ -118,6 +120,42 @@ pub fn import_requests(text: &str, options: &ImportOptions) -> Result<ImportedPr
         RequestOrder::Ignored => build_protocol(title, requests, cookies),
         RequestOrder::Kept => flow::build_flow(title, requests, cookies),
     }
+}
+
+/// Imports further steps of a flow that has values with the names `known`. In commands, `$ORDER`
+/// and `$order` stand for the value `order`.
+pub fn import_further_steps(
+    text: &str,
+    options: &ImportOptions,
+    known: &BTreeSet<String>,
+) -> Result<ImportedProtocol, String> {
+    let mut script = String::new();
+    // A generated variable is a value of the pass, which the import keeps wherever it is used.
+    for name in known {
+        let upper = name.to_ascii_uppercase();
+        let is_used = |spelling: &&String| {
+            [format!("${spelling}"), format!("${{{spelling}}}")]
+                .iter()
+                .any(|usage| text.contains(usage))
+        };
+        script.extend(
+            [name, &upper]
+                .into_iter()
+                .find(is_used)
+                .map(|variable| format!("{variable}=$(uuidgen)\n")),
+        );
+    }
+    if script.is_empty() || !matches!(detect_input(text)?, ImportInput::Commands(_)) {
+        return import_requests(text, options);
+    }
+    let mut imported = import_requests(&(script.clone() + text), options)?;
+    let is_declared = |name: &str| {
+        script.to_ascii_lowercase().lines().any(|line| line.split('=').next() == Some(name))
+    };
+    for step in imported.file.flows.values_mut().flatten() {
+        step.edit_options(|options| options.set.retain(|name, _| !is_declared(name)));
+    }
+    Ok(imported)
 }
 
 /// The operations of an OpenAPI document, to choose from. `None` for other formats.

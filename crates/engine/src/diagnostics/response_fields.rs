@@ -8,8 +8,8 @@ use serde_json::Value;
 
 use crate::request::error_message::excerpt;
 
-const MAX_FIELDS: usize = 60;
-const MAX_VALUE_CHARS: usize = 80;
+const MAX_FIELDS: usize = 500;
+const MAX_VALUE_CHARS: usize = 200;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResponseField {
@@ -19,7 +19,7 @@ pub struct ResponseField {
     pub is_secret: bool,
 }
 
-/// The strings and numbers of a JSON body, or a short body as a whole, and the captured headers. Of
+/// The values of a JSON body, or a short body as a whole, and the captured headers. Of
 /// a list, only the first item is shown, and its pointer matches all items.
 pub(super) fn list_response_fields(
     text: &str,
@@ -81,10 +81,10 @@ impl FieldList<'_> {
                 let is_secret = self.is_login || looks_like_token(name, text);
                 self.add(CaptureSpec::Pointer(pointer), text, is_secret);
             }
-            Value::Number(number) => {
-                self.add(CaptureSpec::Pointer(pointer), &number.to_string(), false);
+            Value::Null if pointer.is_empty() => {}
+            Value::Number(_) | Value::Bool(_) | Value::Null => {
+                self.add(CaptureSpec::Pointer(pointer), &value.to_string(), false);
             }
-            Value::Null | Value::Bool(_) => {}
         }
     }
 }

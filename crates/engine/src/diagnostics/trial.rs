@@ -7,6 +7,7 @@ mod operations;
 mod report;
 
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -77,6 +78,8 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
         refusal: None,
         successes: Vec::new(),
         private_texts: Arc::default(),
+        secret_texts: Arc::default(),
+        shown_captures: BTreeSet::new(),
     };
     let is_login_first = shared.plan.steps_before_login() == 0;
     if !is_login_first || trial.log_in(shared.run_identity()).await {
@@ -99,6 +102,10 @@ struct Trial<'a, T, C> {
     additional_items: Vec<Option<u8>>,
     /// The cells and captured values of all requests so far, because a later read may return them.
     private_texts: Arc<SecretMask>,
+    /// Those without the `shown_captures`. They are masked among the fields of a response.
+    secret_texts: Arc<SecretMask>,
+    /// The captured values that are no secret, such as IDs.
+    shown_captures: BTreeSet<String>,
 }
 
 struct SuccessfulOperation {
@@ -167,13 +174,28 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             StepSender::new(self.shared).send_step(step, identity, self.node).await;
         let is_error = error.is_some();
         let mut described = self.describe_exchange(&request, &result);
-        described.fields.clear();
+
         if is_error && !described.is_error {
             described.class = "failed".into();
             described.problem = error;
         }
-        self.results.push(TrialRequestResult { op: name.into(), is_error, ..described });
+        self.results.push(TrialRequestResult {
+            op: name.into(),
+            role: self.role_of_step(step),
+            is_error,
+            ..described
+        });
         !is_error
+    }
+
+    fn role_of_step(&self, step: &Operation) -> TrialRole {
+        let protocol = &self.shared.protocol;
+        let index_in = |list: &[Operation]| list.iter().position(|other| std::ptr::eq(other, step));
+        let of_client = index_in(&protocol.client_steps().setup).map(TrialRole::ClientSetup);
+        index_in(protocol.setup_requests())
+            .map(TrialRole::Setup)
+            .or(of_client)
+            .unwrap_or(TrialRole::Teardown)
     }
 
     /// Returns whether the trial can continue.

@@ -248,7 +248,7 @@ impl PlanDraft {
     }
 
     /// A text that can't be parsed adds a problem, and its field gets a replacement value.
-    fn to_plan_file(&self, problems: &mut Vec<ValidationProblem>) -> PlanFile {
+    pub(super) fn to_plan_file(&self, problems: &mut Vec<ValidationProblem>) -> PlanFile {
         let mut parser = DraftFieldParser { problems };
         let mix = self.parse_mix(&mut parser);
         let cluster = self.parse_cluster(&mut parser);

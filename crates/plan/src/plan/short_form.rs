@@ -10,11 +10,11 @@ use serde_json::{Map, Value, json};
 use self::step::{SetupStep, ShortStep};
 use super::file::LoadSection;
 use super::problem::ValidationProblem;
+use crate::protocol::edit::FLOW_NAME;
 use crate::protocol::edit::unique_operation_name;
 use crate::protocol::file::{AuthSpec, FlowStepSpec, LoginSpec, ProtocolFile};
 use crate::protocol::{CUSTOM_PROTOCOL, MAX_FLOW_STEPS};
 
-const FLOW_NAME: &str = "main";
 const PROTOCOL_PATH: &str = "cluster.custom";
 
 /// The fields that take the place of `cluster`.
@@ -138,6 +138,8 @@ impl ShortForm {
         file.operations.iter_mut().for_each(|spec| step::move_type_to_headers(&mut spec.request));
 
         let flow = file.flows.get(FLOW_NAME)?;
+        file.operations
+            .sort_by_cached_key(|spec| flow.iter().position(|step| step.operation() == spec.name));
         let steps = flow.iter().map(|step| {
             let is_repeated =
                 flow.iter().filter(|other| other.operation() == step.operation()).count() > 1;

@@ -3,6 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::Plan;
+use super::PlanDraft;
 use super::file::PlanFile;
 use super::serialization::{parse_plan, to_plan_file};
 use super::short_form::ShortForm;
@@ -33,6 +34,13 @@ pub fn plan_to_short_yaml(plan: &Plan) -> Option<String> {
         .extend(json!(file).as_object()?.clone().into_iter().filter(|(name, _)| name != "cluster"));
     let expanded = parse_plan(&json::to_compact_string(&fields)).ok()?;
     write_yaml(fields.into(), &to_plan_file(&expanded)).ok()
+}
+
+/// With all fields, because only a valid plan shows which of them are defaults.
+pub fn invalid_draft_to_yaml(draft: &PlanDraft) -> String {
+    let mut root = json!(draft.to_plan_file(&mut Vec::new()));
+    use_written_names(&mut root);
+    to_yaml_text(&root)
 }
 
 /// `root` is a spelling of `file`.

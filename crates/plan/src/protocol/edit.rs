@@ -155,6 +155,9 @@ fn replace_id_by_key(id: &mut Value) {
     }
 }
 
+/// Of the one flow of an import, of the form, and of a plan in the short form.
+pub const FLOW_NAME: &str = "main";
+
 /// Leaves room in an operation's name for a prefix and a number.
 const MAX_NAME_STEM_CHARS: usize = 50;
 

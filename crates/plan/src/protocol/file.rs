@@ -615,7 +615,13 @@ impl FlowStepSpec {
         }
     }
 
-    pub(crate) fn to_options(&self) -> FlowStepOptions {
+    pub fn edit_options(&mut self, edit: impl FnOnce(&mut FlowStepOptions)) {
+        let mut options = self.to_options();
+        edit(&mut options);
+        *self = options.into();
+    }
+
+    pub fn to_options(&self) -> FlowStepOptions {
         self.options().cloned().unwrap_or_else(|| FlowStepOptions::new(self.operation().into()))
     }
 

@@ -8,11 +8,13 @@ use fwit_plan::protocol::{RequestEffect, placeholder_names};
 use fwit_plan::secret::{is_csrf_name, is_literal_secret, is_secret_name};
 
 use super::preview_operation;
+use crate::credentials::ImportedCredentials;
 use crate::credentials::{api_key_template, auth_spec_from_header};
 use crate::fields::{FieldPlace, list_fields, replace_fields};
 use crate::id_names::letters_in_lower_case;
 use crate::imported_protocol::USERS_FILE;
 use crate::imported_request::ImportedRequest;
+use crate::mask::SECRET_MASK;
 use crate::placeholders::{KEY_PLACEHOLDER, MARKER_SIGN, Placeholders, VALUE_PLACEHOLDER};
 use crate::risk::{LOGIN_WORDS, can_be_login, find_risk, is_login_endpoint};
 
@@ -25,6 +27,8 @@ pub(super) struct Login {
     label: String,
     /// Whether later requests send a value of its response as their secret.
     pub yields_token: bool,
+    /// The name and the password in the source, unless one is a variable.
+    pub user: Option<[ImportedCredentials; 2]>,
     has_user: bool,
     has_api_key: bool,
 }
@@ -55,6 +59,12 @@ fn find_credential_fields(request: &ImportedRequest) -> Option<(String, String)>
     });
     let user = named.or_else(|| names[..position].last().filter(|name| !is_csrf_name(name)))?;
     Some((user.clone(), password.clone()))
+}
+
+fn literal_value(request: &ImportedRequest, field: &str) -> Option<ImportedCredentials> {
+    let (_, value) =
+        list_fields(request, FieldPlace::Body).into_iter().find(|(name, _)| name == field)?;
+    (!value.has_placeholder() && !value.contains(SECRET_MASK)).then_some(ImportedCredentials(value))
 }
 
 fn yields_token(request: &ImportedRequest, later: &[ImportedRequest]) -> bool {
@@ -89,6 +99,9 @@ pub(super) fn prepare_login(requests: &mut [ImportedRequest]) -> Option<Login> {
     let yields_token = yields_token(index);
     let request = &mut requests[index];
     let credentials = find_credential_fields(request);
+    let user = credentials.as_ref().and_then(|(user, password)| {
+        Some([literal_value(request, user)?, literal_value(request, password)?])
+    });
     if let Some((user, password)) = &credentials {
         // A command's variables have become placeholders, which count as values here.
         request.body = request
@@ -106,6 +119,7 @@ pub(super) fn prepare_login(requests: &mut [ImportedRequest]) -> Option<Login> {
         setup,
         label: request.label(),
         yields_token,
+        user,
         has_user: credentials.is_some(),
         has_api_key,
     })

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::json::{parse_json, to_compact_string};
+use fwit_plan::protocol::edit::FLOW_NAME;
 use fwit_plan::protocol::edit::unique_operation_name;
 use fwit_plan::protocol::file::{
     CaptureSpec, FlowStepOptions, FlowStepSpec, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
@@ -29,7 +30,6 @@ use crate::risk::{
     ForeignValues, describe_unresolved, find_risk, note_possible_writes, only_creates,
 };
 
-const FLOW_NAME: &str = "main";
 /// Pauses are rounded to this, ms.
 const PAUSE_STEP_MS: f64 = 10.0;
 /// The limit of a step's think time, ms.

@@ -216,10 +216,6 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             step.version = version.as_deref().map(|version| self.excerpt(&version.into()));
             generator.remember_key_after_success(operations, &chosen, version);
         }
-        let may_pick_id = pass.is_none() && (may_return_id || operation.fills_pool);
-        if !may_pick_id {
-            step.fields.clear();
-        }
         self.results.push(step);
         if result.outcome.is_success() {
             self.record_success(&request, &result).await;

@@ -61,7 +61,7 @@ pub struct TrialRequestResult {
     pub captured: Option<String>,
     /// Why it failed or was not sent, if the response does not show that.
     pub problem: Option<String>,
-    /// The values in the response, from which the user can pick an ID or a token.
+    /// The values in the response, from which the user can pick an ID, a token or a capture.
     pub fields: Vec<ResponseField>,
 }
 
@@ -94,9 +94,10 @@ pub enum TrialRole {
     Login,
     /// The operation with this index.
     Operation(usize),
-    /// Setup or teardown.
+    Setup(usize),
+    ClientSetup(usize),
     #[default]
-    Step,
+    Teardown,
 }
 
 /// Maximum number of characters shown of a text.
@@ -132,7 +133,13 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                     |(name, _): &&(String, String)| !name.eq_ignore_ascii_case(SET_COOKIE);
                 let headers =
                     Vec::from_iter(reply.headers.unmasked().iter().filter(is_listed).cloned());
-                list_response_fields(text.unmasked(), &headers, false, &redactor)
+                let redactor = shared.session.redactor().with_mask(self.secret_texts.clone());
+                list_response_fields(
+                    text.unmasked(),
+                    &headers,
+                    sent.operation.sends_password,
+                    &redactor,
+                )
             }
             _ => Vec::new(),
         };
@@ -217,6 +224,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     }
 
     fn remember_private_texts(&mut self, sent: &OperationRequest<'_>, result: &Exchange) {
+        let is_login = sent.operation.sends_password;
         let sent = Vec::from_iter(sent.values.iter().flat_map(|values| values.private_texts()));
         let captured = result.captured.iter().flat_map(|captured| &captured.values);
         let tokens = result
@@ -224,12 +232,24 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             .and_then(|reply| reply.unmasked_text())
             .map(list_tokens)
             .unwrap_or_default();
+        let is_shown = |name: &str, text: &String| {
+            !is_login && !is_secret_name(name) && !tokens.contains(text) && !sent.contains(text)
+        };
+        let shown = Vec::from_iter(
+            captured
+                .clone()
+                .filter(|(name, value)| is_shown(name, &value.text))
+                .map(|(_, value)| value.text.clone()),
+        );
+        self.shown_captures.extend(shown);
         let texts = sent
             .iter()
             .chain(&tokens)
             .chain(captured.map(|(_, value)| &value.text))
             .map(String::as_str);
         let texts = texts.filter(|text| text.len() >= MIN_PRIVATE_TEXT_BYTES);
+        let secrets = texts.clone().filter(|text| !self.shown_captures.contains(*text));
+        self.secret_texts = self.secret_texts.with_secrets(secrets).into();
         self.private_texts = self.private_texts.with_secrets(texts).into();
     }
 

@@ -75,7 +75,7 @@ pub struct ExpectationSpec {
 }
 
 impl ExpectationSpec {
-    pub(crate) fn status_text(&self) -> Option<String> {
+    pub fn status_text(&self) -> Option<String> {
         let status = self.status.as_ref()?;
         let list = status.as_array().map_or(std::slice::from_ref(status), Vec::as_slice);
         Some(
