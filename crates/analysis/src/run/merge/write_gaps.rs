@@ -75,7 +75,7 @@ fn seconds_without_acknowledged_write(run: &RunFile) -> impl Iterator<Item = f64
 
 #[cfg(test)]
 mod tests {
-    use fwit_run_file::format::PerSecondRecord;
+    use fwit_run_file::format::{OperationRecord, PerSecondRecord};
     use fwit_run_file::leadership::LeadershipHistory;
 
     use super::*;
@@ -84,7 +84,7 @@ mod tests {
     /// `writes` has a `w` for each second with an acknowledged write.
     fn part(writes: &str, gaps: Vec<WriteGap>) -> RunFile {
         let mut run = sample_run_view("part", 1.0).file;
-        run.operations[0].kind = OperationKind::Write;
+        run.operations = vec![OperationRecord::new("put".into(), OperationKind::Write)];
         run.series.seconds.clear();
         for (mark, t_s) in writes.chars().zip(0..) {
             let mut second = PerSecondRecord { t_s, ..PerSecondRecord::default() };
