@@ -63,7 +63,7 @@ pub struct PageActions {
     route: CurrentRoute,
     pub(super) engine: EngineClient,
     library: RunLibrary,
-    list: LibraryListState,
+    list: StoredValue<LibraryListState>,
     pub(super) plan_form: PlanFormState,
     /// The file of the experiment that is being set up.
     pub(super) experiment_text: RwSignal<String>,
@@ -87,7 +87,7 @@ impl PageActions {
             engine: expect_context(),
             library: expect_context(),
             plan_form: expect_context(),
-            list: expect_context(),
+            list: StoredValue::new(expect_context()),
             experiment_text,
             notices: expect_context(),
             imports: expect_context(),

@@ -143,6 +143,19 @@ pub fn RenameForm(
     }
 }
 
+pub fn render_button(
+    class: &'static str,
+    label: &'static str,
+    on_click: impl Fn() + 'static,
+) -> AnyView {
+    // Without the closure's type, the view is compiled only once.
+    fn render(class: &'static str, label: &'static str, on_click: Box<dyn Fn()>) -> AnyView {
+        view! { <button type="button" class=class on:click=move |_| on_click()>{label}</button> }
+            .into_any()
+    }
+    render(class, label, Box::new(on_click))
+}
+
 /// A button that opens the browser's file dialog.
 #[component]
 pub fn FilePicker(

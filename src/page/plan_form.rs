@@ -9,6 +9,9 @@ mod inputs;
 mod nodes;
 mod requests;
 mod start;
+mod step_list;
+mod step_row;
+mod trial;
 
 use fwit_analysis::sweep::plan_sweep;
 use fwit_page_forms::load::{count_changed_settings, plan_capacity_search};
@@ -25,16 +28,17 @@ use fwit_view_model::page::plan_form::{
 };
 use fwit_view_model::page::route::PlanPrefill;
 use fwit_view_model::run::{browser, messages};
-use fwit_worker_protocol::ExportK6Script;
+use fwit_worker_protocol::{ExportK6Script, TextPurpose};
 use leptos::prelude::*;
 
-use self::fields::{TextAreaField, ToggleField, render_section_fields};
+use self::fields::{TextAreaField, TextField, render_section_fields};
 use self::inputs::KeyStatus;
 use self::nodes::{NetworkAccessNotes, NodeSettings};
-use self::requests::{OperationChooser, OperationMixFields, ProtocolMenu, RequestRows};
+use self::requests::{OperationChooser, OperationMixFields, ProtocolMenu};
 use self::start::{RunStarter, StartBar};
+use self::step_list::{ADD_BOX_ID, AddBox, StepList, YAML_ID, YamlEditor};
 use super::actions::PageActions;
-use super::components::{DropdownMenu, FilePicker, MenuItem};
+use super::components::{DropdownMenu, FilePicker, MenuItem, render_button};
 use super::state::{
     BOX_FIELD, BoxStatus, ConnectionCheckState, EngineClient, NoticeQueue, PlanFormState,
     TrialState,
@@ -82,27 +86,31 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
     }
     };
     let asks_for_key = RwSignal::new(false);
+    let has_list = Memo::new(move |_| form.has_list());
+    let edits_yaml = Memo::new(move |_| form.target.yaml.read().is_some());
     let submit = move |event: leptos::ev::SubmitEvent| {
         event.prevent_default();
         starter.submit();
     };
     view! {
-        <div class="start">
-            <h1>"What do you want to test?"</h1>
-            <p class="lead">{lead}</p>
+        <div class="start" class:has-list=has_list>
+            <h1 class:visually-hidden=has_list>"What do you want to test?"</h1>
+            <p class="lead" hidden=move || has_list.get() && pending.read().is_none()>{lead}</p>
             <form class="plan" novalidate autocomplete="off" on:submit=submit>
                 <div class="plan-main">
-                    <TargetFields form asks_for_key />
-                    <fields::LoadFields form />
+                    <Show when=move || !edits_yaml.get() fallback=move || view! { <YamlEditor form /> }>
+                        <TargetFields form asks_for_key />
+                        <fields::LoadFields form />
+                    </Show>
                 </div>
                 <div class="plan-foot">
                     <StartBar sentence=starter.sentence />
-                    <MoreSettings form asks_for_key />
+                    {move || (!edits_yaml.get()).then(|| view! { <MoreSettings form asks_for_key /> })}
                 </div>
             </form>
             <nodes::ConnectionCheckReport />
-            <requests::ProtocolTrialReport />
-            <Examples />
+            <Show when=move || !has_own_requests(form)><trial::TrialSummary in_rows=Vec::new().into() /></Show>
+            {move || (!has_list.get()).then(Examples)}
         </div>
     }
 }
@@ -110,17 +118,26 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
 /// Returns the plan. If the form is invalid, moves the focus to the first problem instead.
 fn plan_or_show_problems(form: PlanFormState) -> Option<Plan> {
     let draft = form.draft.get_untracked();
-    let field = match draft.to_plan() {
+    let id = match draft.to_plan() {
         _ if form.target.status.get_untracked() != BoxStatus::Applied && !draft.is_simulated() => {
-            BOX_FIELD.into()
+            match form.target.purpose.get_untracked() {
+                TextPurpose::AddRequests => ADD_BOX_ID.into(),
+                TextPurpose::EditYaml => YAML_ID.into(),
+                TextPurpose::Replace | TextPurpose::ReplaceInOrder => control_id(BOX_FIELD),
+            }
         }
         Ok(plan) => return Some(plan),
-        Err(_) if draft.nodes.is_empty() && !draft.is_simulated() => BOX_FIELD.into(),
-        Err(_) => form.validation.problems.read_untracked().first()?.field.clone(),
+        Err(_) if draft.nodes.is_empty() && !draft.is_simulated() => control_id(BOX_FIELD),
+        Err(_) => control_id(&form.validation.problems.read_untracked().first()?.field),
     };
     form.validation.submit_attempted.set(true);
-    request_animation_frame(move || focus::reveal_and_focus(&control_id(&field)));
+    request_animation_frame(move || focus::reveal_and_focus(&id));
     None
+}
+
+/// Tracks the protocol.
+fn has_own_requests(form: PlanFormState) -> bool {
+    form.draft.read().protocol == CUSTOM_PROTOCOL
 }
 
 /// The form's draft, as the one plan that a key is entered for.
@@ -136,8 +153,13 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
     let is_applied = Memo::new(move |before| match target.status.get() {
         // The rows must not flicker with every key.
         BoxStatus::Reading => before.copied().unwrap_or(true),
-        status => status == BoxStatus::Applied || is_simulated.get(),
+        status => status == BoxStatus::Applied || is_simulated.get() || form.has_list(),
     });
+    let has_list = Memo::new(move |_| form.has_list());
+    let name_field = move || {
+        let value = Signal::derive(move || form.draft.read().name.clone());
+        view! { <TextField form field="name" label="Name" value set=move |name: String| form.draft.write().name = name /> }
+    };
     let key_status = KeyStatus::new(form);
     let has_token = move || key_status.has_pasted_token();
     Effect::new(move |_| asks_for_key.set(key_status.needs_field(asks_for_key.get_untracked())));
@@ -162,7 +184,7 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
     };
     view! {
         <Show when=move || !is_simulated.get() fallback=move || view! { <SimulatedClusterField form /> }>
-            <TextBox form />
+            <div class="test-head">{move || has_list.get().then(name_field)}<TextBox form /></div>
         </Show>
         <div class="found" aria-busy=move || (target.status.get() == BoxStatus::Reading).to_string()>
             <ul class="node-states" aria-label="Nodes" hidden=move || !is_applied.get()>
@@ -170,13 +192,10 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
                 <Show when=has_token><li data-tone="good"><b>"Token"</b>" kept in memory, never saved"</li></Show>
             </ul>
             <ProtocolMenu form />
+            {move || has_list.get().then(|| render_button("button-quiet", "New test", move || form.begin_new_test()))}
         </div>
         <Show when=move || target.status.get() == BoxStatus::Choosing><OperationChooser form /></Show>
-        <Show when=move || target.has_order.get() && !is_simulated.get()>
-            <ToggleField id="f-in-order" label="In this order" on=target.is_in_order set=move |on| form.set_in_order(on)>
-                "Each client sends the requests as one flow, and passes IDs and tokens from step to step."
-            </ToggleField>
-        </Show>
+        {move || form.may_retry_in_order().then(|| render_button("button", "In this order", move || form.set_in_order(true)))}
         <div class="target-details" hidden=move || !is_applied.get()>
             <p class="wrong" id="node-problem" role="status">{problem}</p>
             <NetworkAccessNotes form />
@@ -184,7 +203,7 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
                 {move || target.notes.get().into_iter().map(|note| view! { <p class="hint">{note}</p> }).collect_view()}
             </div>
             <Show when=move || asks_for_key.get()><ApiKeyField drafts=own_drafts(form) /></Show>
-            <Show when=move || shows_requests.get()><RequestRows form /><HttpApiInputs form /></Show>
+            <Show when=move || shows_requests.get()><StepList />{move || has_list.get().then(AddBox)}<HttpApiInputs form /></Show>
         </div>
     }
 }
@@ -213,7 +232,7 @@ fn TextBox(form: PlanFormState) -> impl IntoView {
     let id = control_id(BOX_FIELD);
     let problems = Memo::new(move |_| match target.status.get() {
         _ if target.is_typing.get() => Vec::new(),
-        BoxStatus::Failed(error) => vec![error],
+        BoxStatus::Failed(error) if target.purpose.get() != TextPurpose::AddRequests => vec![error],
         _ if form.draft.read().nodes.is_empty() => Vec::new(),
         _ => form.validation.visible_problem_messages(BOX_FIELD),
     });
@@ -244,12 +263,12 @@ fn TextBox(form: PlanFormState) -> impl IntoView {
     };
     view! {
         <div class="field" class:field-wrong=move || !problems.read().is_empty()>
-            <label for=id.clone()>"URLs or curl commands"</label>
+            <label for=id.clone()>{move || if form.has_list() { "Address" } else { "URLs or curl commands" }}</label>
             <textarea
                 id=id
                 class="target-box"
                 node_ref=text_box
-                style:min-height=min_height
+                style:min-height=move || if form.has_list() { String::new() } else { min_height.get() }
                 rows=move || target.text.read().lines().count().max(1)
                 spellcheck="false"
                 autocapitalize="off"
@@ -286,11 +305,11 @@ fn MoreSettings(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
                 <PlanActions />
                 <fieldset><legend>"Run"</legend>{render_section_fields(form, SECTION_LOAD)}</fieldset>
                 <NodeSettings form asks_for_key />
-                <PresetButtons form />
+                <Show when=move || !has_own_requests(form)><PresetButtons form /></Show>
                 <LoadModelFields form />
                 <ThresholdAndFaultFields form />
-                <OperationMixFields form />
-                <fieldset><legend>{SECTION_KEYS}</legend>{render_section_fields(form, SECTION_KEYS)}</fieldset>
+                <Show when=move || !has_own_requests(form)><OperationMixFields form /></Show>
+                <fieldset><legend>{move || if has_own_requests(form) { "Generated values" } else { SECTION_KEYS }}</legend>{render_section_fields(form, SECTION_KEYS)}</fieldset>
             </div>
         </details>
     }
@@ -439,7 +458,7 @@ fn PlanActions() -> impl IntoView {
         <div class="plan-actions">
             <div class="row">
                 {button("Check connections", cannot_send, Box::new(check))}
-                {button("Send one of each", cannot_send, Box::new(move |_| requests::start_trial(form, engine, notices)))}
+                {button("Send one of each", cannot_send, Box::new(move |_| trial::start_trial(form, engine, notices)))}
                 {button("Measure browser overhead", Signal::derive(move || is_busy.get() || engine.sends_natively()), Box::new(calibrate))}
                 {button("Copy link", false.into(), Box::new(move |plan| actions.copy_plan_link(&plan)))}
                 {button("Save plan", false.into(), Box::new(save))}

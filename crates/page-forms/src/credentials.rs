@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use fwit_plan::data::SuppliedCookies;
+use fwit_plan::data::{SuppliedCookies, SuppliedFile};
 use fwit_plan::plan::{BaseUrl, PlanDraft};
-use fwit_plan::protocol::{CUSTOM_PROTOCOL, LoginCredentials};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, LoginCredentials, placeholder_names};
+use fwit_request_import::USERS_FILE;
 
 use crate::hosts::node_addresses;
 
@@ -47,6 +48,49 @@ impl Credentials {
             self.origins.extend(receiving_origins(after));
         }
     }
+}
+
+/// One user, who takes the place of the data file [`USERS_FILE`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SingleUser {
+    pub name: Credentials,
+    pub password: Credentials,
+}
+
+impl SingleUser {
+    pub fn new([name, password]: [String; 2], drafts: &[PlanDraft]) -> SingleUser {
+        SingleUser {
+            name: Credentials::new(name, drafts),
+            password: Credentials::new(password, drafts),
+        }
+    }
+
+    /// `None` unless the user was entered for the origins of these plans. A run saves the file's hash,
+    /// which would reveal a weak password without the random `salt`.
+    pub fn to_data_file(&self, drafts: &[PlanDraft], salt: &str) -> Option<SuppliedFile> {
+        let cell = |part: &Credentials| {
+            Some(format!("\"{}\"", part.key_for(drafts)?.replace('"', "\"\"")))
+        };
+        let csv =
+            format!("name,password,salt\n{},{},{salt}\n", cell(&self.name)?, cell(&self.password)?);
+        Some(SuppliedFile {
+            name: USERS_FILE.into(),
+            file_name: SINGLE_USER_FILE.into(),
+            bytes: csv.into_bytes(),
+        })
+    }
+}
+
+/// The file name by which a saved run shows that it had a [`SingleUser`].
+pub const SINGLE_USER_FILE: &str = "one user.csv";
+
+/// Whether a [`SingleUser`] has all columns that the requests take from this data file.
+pub fn accepts_single_user(draft: &PlanDraft, file: &str) -> bool {
+    let columns = BTreeSet::from_iter(
+        placeholder_names(&draft.custom)
+            .filter_map(|name| name.strip_prefix(file)?.strip_prefix('.')),
+    );
+    file == USERS_FILE && columns == BTreeSet::from(["name", "password"])
 }
 
 /// Restricts pasted cookies to the origins that would get this draft's key.

@@ -3,13 +3,20 @@
 //!
 //! The browser, Leptos and results are out of scope.
 
+mod appended_requests;
+pub mod applicable_fields;
 pub mod credentials;
+pub mod draft_yaml;
 pub mod extra_addresses;
 mod hosts;
 pub mod load;
+mod named_values;
 pub mod node_list;
 pub mod protocol;
 pub mod reachability;
+pub mod request_list;
 pub mod request_rows;
+pub mod request_text;
+pub mod row_id;
 pub mod sentence;
 pub mod target;

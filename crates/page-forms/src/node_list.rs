@@ -10,7 +10,7 @@ use fwit_view_model::number_format::join_with_and;
 use fwit_view_model::tone::ColorTone;
 
 use crate::hosts::host_and_port;
-use crate::request_rows::parse_draft_protocol;
+use crate::request_list::parse_draft_protocol;
 use crate::target::is_local_cluster;
 
 struct ListedNode<'a> {

@@ -1,22 +1,28 @@
 //! Turns the text in the start screen's box into nodes and requests.
 //!
-//! Invariant: a URL gets only GET requests, unless a protocol was chosen for that address.
+//! Invariant: a URL gets only GET requests, unless the user has chosen a protocol or sees a list of
+//! requests. The built-in protocol of a link or a file applies only to its own addresses.
 
 use fwit_plan::json::to_pretty_string;
 use fwit_plan::plan::address_list::{AddressListEntry, parse_address_list};
 use fwit_plan::plan::duration::parse_duration_to_seconds;
+use fwit_plan::plan::source::detect_written_kind;
 use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft, RowOrder, default_nodes};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_request_import::{
     ImportOptions, ImportedProtocol, PastedCookies, RequestOrder, TypedUrl, USERS_FILE,
-    auth_spec_from_header, import_requests, import_selected_operations,
+    auth_spec_from_header, import_further_steps, import_requests, import_selected_operations,
 };
 use fwit_view_model::page::plan_form::{
     edit_draft_updating_name, next_unused_node_name, select_protocol,
 };
 use serde::{Deserialize, Serialize};
 
-use crate::request_rows::parse_draft_protocol;
+use crate::appended_requests::append_requests;
+use crate::credentials::expects_key;
+use crate::draft_yaml::{read_edited_yaml, read_plan_text};
+use crate::named_values::list_value_names;
+use crate::request_list::{RequestList, parse_draft_protocol};
 
 /// The fields of the form that return with a suspended protocol.
 const PROTOCOL_SETTINGS: [&str; 4] = ["subscribers", "keys.preload", "cleanup", "key_per_client"];
@@ -37,6 +43,10 @@ pub struct AppliedText {
     pub credentials: Option<String>,
     /// Those that are sent in addition to the `credentials`.
     pub cookies: Option<String>,
+    /// The name and the password of a flow's login.
+    pub user: Option<[String; 2]>,
+    /// Whether the text was a plan, whose nodes the user may not want to contact.
+    pub is_plan: bool,
     /// What was changed or left out.
     pub notes: Vec<String>,
 }
@@ -48,6 +58,8 @@ impl AppliedText {
             credentials: imported.credentials.map(|credentials| credentials.0),
             cookies: imported.cookies.map(|cookies| cookies.0),
             notes: imported.notes_for_form,
+            user: imported.user.map(|user| user.map(|part| part.0)),
+            is_plan: false,
         }
     }
 }
@@ -60,6 +72,9 @@ impl Target {
         only: &[String],
         order: RequestOrder,
     ) -> Result<AppliedText, String> {
+        if detect_written_kind(text.as_bytes()).is_some() {
+            return Ok(self.use_plan(read_plan_text(text)?));
+        }
         let mut changed = self.clone();
         let applied = match has_requests(text) {
             true => changed.apply_requests(text, only, order),
@@ -70,16 +85,90 @@ impl Target {
         Ok(applied)
     }
 
+    /// Replaces the plan by its edited YAML.
+    pub fn apply_yaml(&mut self, text: &str) -> Result<AppliedText, String> {
+        Ok(self.use_plan(read_edited_yaml(&self.draft, text)?))
+    }
+
+    fn use_plan(&mut self, draft: PlanDraft) -> AppliedText {
+        *self = Target { choice: ProtocolChoice::from_draft(&draft), draft };
+        AppliedText { is_plan: true, ..AppliedText::default() }
+    }
+
+    /// Adds the requests of commands, URLs, a document or a plan to the list.
+    pub fn add_text(&mut self, text: &str, only: &[String]) -> Result<AppliedText, String> {
+        let mut list = RequestList::from_draft(&self.draft)
+            .ok_or("The test's requests can't be read. Choose “New test”.")?;
+        let mut other = self.clone();
+        let applied = other.read_further_requests(&list, text, only)?;
+        let is_known = |node: &&NodeDraft| {
+            self.draft.nodes.iter().any(|own| normalize(&own.url) == normalize(&node.url))
+        };
+        if let Some(foreign) = other.draft.nodes.iter().find(|node| !is_known(node))
+            && !self.draft.nodes.is_empty()
+        {
+            return Err(format!(
+                "These requests go to {}, but a test sends all its steps to its own address. Change one of the two, or choose “New test”.",
+                foreign.url
+            ));
+        }
+        let mut added = RequestList::from_draft(&other.draft)
+            .filter(|_| other.draft.protocol == CUSTOM_PROTOCOL)
+            .ok_or("This plan has no steps to add. To open it, choose “New test” first.")?;
+        if applied.is_plan && !expects_key(&other.draft) {
+            added.file.auth = None;
+        }
+        let has_login = added.file.login.is_some();
+        append_requests(&mut list, added, expects_key(&self.draft))?;
+        edit_draft_updating_name(&mut self.draft, |draft| {
+            list.write_to(draft);
+            draft.data = other.draft.data.into_iter().chain(draft.data.clone()).collect();
+            if draft.nodes.is_empty() {
+                draft.nodes = other.draft.nodes;
+            }
+        });
+        // A pasted token is of no use to a test that gets its own.
+        let takes_key = list.file.auth.is_some() && list.file.login.is_some() == has_login;
+        Ok(AppliedText { credentials: applied.credentials.filter(|_| takes_key), ..applied })
+    }
+
+    /// Replaces the requests by those that are to follow `list`.
+    fn read_further_requests(
+        &mut self,
+        list: &RequestList,
+        text: &str,
+        only: &[String],
+    ) -> Result<AppliedText, String> {
+        if detect_written_kind(text.as_bytes()).is_some() {
+            return Ok(self.use_plan(read_plan_text(text)?));
+        }
+        let imported = if list.is_in_order() && only.is_empty() {
+            import_further_steps(
+                text,
+                &self.import_options(only, RequestOrder::Kept),
+                &list_value_names(&list.file),
+            )?
+        } else {
+            import_requests(text, &self.import_options(only, RequestOrder::Ignored))?
+        };
+        self.use_import(&imported);
+
+        Ok(AppliedText::from_import(imported, text))
+    }
+
+    fn import_options(&self, only: &[String], order: RequestOrder) -> ImportOptions {
+        let cookies =
+            if self.draft.native.is_some() { PastedCookies::Kept } else { PastedCookies::LeftOut };
+        ImportOptions { only: only.to_vec(), cookies, order }
+    }
+
     fn apply_requests(
         &mut self,
         text: &str,
         only: &[String],
         order: RequestOrder,
     ) -> Result<AppliedText, String> {
-        let cookies =
-            if self.draft.native.is_some() { PastedCookies::Kept } else { PastedCookies::LeftOut };
-        let imported =
-            import_requests(text, &ImportOptions { only: only.to_vec(), cookies, order })?;
+        let imported = import_requests(text, &self.import_options(only, order))?;
         self.use_import(&imported);
         Ok(AppliedText::from_import(imported, text))
     }
@@ -91,10 +180,11 @@ impl Target {
             return Err("This is neither a URL nor a curl command.".into());
         }
         let is_decided = self.choice.is_for(&addresses);
-        if self.choice.has_protocol_for(&addresses) {
+        if self.choice.has_protocol_for(&addresses) || self.choice.is_list_of(&self.draft) {
             self.resume_choice();
         } else if !is_decided && are_local_nodes(addresses.into_iter()) {
             self.choose_protocol(DEFAULT_PROTOCOL, text);
+            self.choice.is_from_menu = false;
         } else {
             return self.apply_urls(&entries, text);
         }
@@ -103,6 +193,15 @@ impl Target {
             return Err("The address of a node has no password and no query. Enter a key under \
                         More settings, or choose the protocol “HTTP requests”."
                 .into());
+        }
+        // They were trusted as parts of another system.
+        if !self
+            .draft
+            .nodes
+            .iter()
+            .any(|node| normalized_addresses(text).contains(&normalize(&node.url)))
+        {
+            self.draft.trusted_origins.clear();
         }
         self.replace_nodes(entries);
         Ok(AppliedText { masked_text: text.into(), ..AppliedText::default() })
@@ -116,12 +215,7 @@ impl Target {
         let PlainUrls { nodes, imported } = PlainUrls::import(entries)?;
         self.use_import(&imported);
         self.replace_nodes(nodes);
-        let mut applied = AppliedText::from_import(imported, text);
-        let lapsed = self.choice.lapsed_title(&self.draft);
-        applied.notes.extend(lapsed.map(|title| {
-            format!("To send the requests of “{title}” here, choose it under Protocol.")
-        }));
-        Ok(applied)
+        Ok(AppliedText::from_import(imported, text))
     }
 
     /// Replaces the requests, the nodes and the trusted origins, so that no earlier host gets the
@@ -134,8 +228,7 @@ impl Target {
             select_protocol(draft, CUSTOM_PROTOCOL);
         }
         // An earlier operation of the same name must not pass on its weight.
-        draft.mix.clear();
-        draft.adapt_to_new_protocol();
+        RequestList::with_default_weights(imported.file.clone()).write_to(draft);
         draft.trusted_origins.clear();
         // The clients begin during one pass, and each completes several.
         for (field, passes) in [("load.warmup_s", 1), ("load.duration_s", 3)] {
@@ -182,6 +275,7 @@ impl Target {
         }
         self.choice.addresses = normalized_addresses(text);
         self.choice.has_protocol = name != CUSTOM_PROTOCOL;
+        self.choice.is_from_menu = true;
     }
 
     fn suspend_choice(&mut self) {
@@ -211,6 +305,9 @@ pub struct ProtocolChoice {
     addresses: Vec<String>,
     /// `false` if the user has chosen plain HTTP requests for them.
     has_protocol: bool,
+    /// The user's own choice applies to any address.
+    #[serde(default)]
+    is_from_menu: bool,
     /// The form with that protocol, while the box has another text. Half-typed addresses must not
     /// reset its settings.
     suspended: Option<PlanDraft>,
@@ -220,7 +317,7 @@ impl ProtocolChoice {
     /// The draft's protocol, for its nodes.
     pub fn from_draft(draft: &PlanDraft) -> ProtocolChoice {
         let addresses = draft.nodes.iter().map(|node| normalize(&node.url)).collect();
-        ProtocolChoice { addresses, has_protocol: true, suspended: None }
+        ProtocolChoice { addresses, has_protocol: true, ..ProtocolChoice::default() }
     }
 
     /// Limits a choice that was made with an empty box to the addresses that followed.
@@ -235,6 +332,11 @@ impl ProtocolChoice {
         self.has_protocol && self.suspended.is_none()
     }
 
+    /// Whether the list of requests is the test, and the box has only its address.
+    pub fn is_list_of(&self, draft: &PlanDraft) -> bool {
+        self.is_active() && draft.protocol == CUSTOM_PROTOCOL
+    }
+
     /// The title of the requests that a file or a link has supplied.
     pub fn own_protocol_title(&self, draft: &PlanDraft) -> Option<String> {
         let chosen = self.suspended.as_ref().or(self.has_protocol.then_some(draft))?;
@@ -244,12 +346,8 @@ impl ProtocolChoice {
 
     /// Whether the chosen protocol applies to these addresses.
     fn has_protocol_for(&self, addresses: &[String]) -> bool {
-        self.has_protocol && (self.is_for(addresses) || self.addresses.is_empty())
-    }
-
-    /// The title of the supplied requests, if they are chosen, but for other addresses.
-    fn lapsed_title(&self, draft: &PlanDraft) -> Option<String> {
-        self.own_protocol_title(draft).filter(|_| self.has_protocol)
+        self.has_protocol
+            && (self.is_from_menu || self.is_for(addresses) || self.addresses.is_empty())
     }
 
     /// Whether the user has decided about all of these addresses, for a protocol or against one.
@@ -261,13 +359,16 @@ impl ProtocolChoice {
 // Guesses what kind of text is in the box. It is not parsed, so that a half-typed command or
 // document is not taken for addresses.
 
-/// Whether a text is a HAR file or an OpenAPI document.
+/// Whether a text is a HAR file, an OpenAPI document or a plan.
 pub fn is_document(text: &str) -> bool {
     let has_key = |key: &str| {
         let in_json = text.trim_start().starts_with('{') && text.contains(&format!("\"{key}\""));
-        in_json || text.lines().any(|line| line.starts_with(&format!("{key}: ")))
+        in_json
+            || text.lines().any(|line| {
+                line.starts_with(&format!("{key}: ")) || line.trim_end() == format!("{key}:")
+            })
     };
-    ["log", "openapi", "swagger"].into_iter().any(has_key)
+    ["log", "openapi", "swagger", "steps", "cluster"].into_iter().any(has_key)
 }
 
 /// Whether a text has requests, and not only addresses.
@@ -428,9 +529,10 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_chosen_protocol_applies_only_to_its_addresses_and_keeps_its_settings() {
+    fn the_protocol_of_a_link_applies_only_to_its_addresses_and_keeps_its_settings() {
         let mut target = target_with("a:1, b:1");
         target.choose_protocol("etcd", "a:1, b:1");
+        target.choice = ProtocolChoice::from_draft(&target.draft);
         target.draft.mix[0].1 = "7".into();
         for (text, expected) in [
             ("a:1, b:1", "etcd n1=a:1 n2=b:1"),
@@ -446,31 +548,33 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_protocol_that_is_chosen_first_is_for_the_next_addresses() {
-        let mut target = target_with("");
-        target.choose_protocol("etcd", "");
+    fn a_protocol_from_the_menu_stays_for_any_address() {
+        let mut target = target_with("c:1");
+        target.choose_protocol("etcd", "c:1");
         target.apply_text("a:1", &[], RequestOrder::Ignored).unwrap();
         target.choice.bind_to_text("a:1");
         assert_eq!(describe(&target), "etcd n1=a:1");
         target.apply_text("b:1", &[], RequestOrder::Ignored).unwrap();
-        assert_eq!(describe(&target), "GET / n1=b:1");
+        assert_eq!(describe(&target), "etcd n1=b:1");
         target.choose_protocol(CUSTOM_PROTOCOL, "127.0.0.1:7101");
         target.apply_text("127.0.0.1:7101", &[], RequestOrder::Ignored).unwrap();
         assert_eq!(describe(&target), "GET / n1=127.0.0.1:7101");
     }
 
     #[test]
-    fn the_requests_of_a_file_can_be_chosen_for_other_hosts() {
+    fn a_list_stays_at_another_address_and_returns_after_a_new_test() {
         let mut target = target_with("curl -d x a:1/items -H 'X-Api-Key: s3cret'");
         assert!(!target.draft.custom.contains("s3cret"));
         target.draft.trusted_origins = "http://trusted:1".into();
         target.choice = ProtocolChoice::from_draft(&target.draft);
-        let applied = target.apply_text("b:1", &[], RequestOrder::Ignored).unwrap();
-        assert!(applied.notes[0].contains("choose it under Protocol"));
+        target.apply_text("b:1", &[], RequestOrder::Ignored).unwrap();
         assert_eq!(
             (describe(&target), &*target.draft.trusted_origins),
-            ("GET / n1=b:1".into(), "")
+            ("POST /items n1=b:1".into(), "")
         );
+        target.choose_protocol(CUSTOM_PROTOCOL, "");
+        target.apply_text("b:1", &[], RequestOrder::Ignored).unwrap();
+        assert_eq!(describe(&target), "GET / n1=b:1");
         target.choose_protocol(OWN_PROTOCOL, "b:1");
         target.apply_text("b:1", &[], RequestOrder::Ignored).unwrap();
         assert_eq!(describe(&target), "POST /items n1=b:1");

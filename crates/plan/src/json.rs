@@ -285,7 +285,7 @@ pub fn keep_digits_of_body(text: &str) -> Cow<'_, str> {
 }
 
 /// The same for all bodies in a plan, an experiment or a protocol.
-pub(crate) fn keep_digits_in_bodies(text: &str) -> Cow<'_, str> {
+pub fn keep_digits_in_bodies(text: &str) -> Cow<'_, str> {
     quote_inexact_numbers(text, PLACEHOLDER, Some(&BODY_FIELDS))
 }
 

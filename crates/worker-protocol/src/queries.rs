@@ -118,8 +118,11 @@ define_queries! {
         only: Vec<String>,
         /// Whether the native engine sends the load, so that cookies can be kept.
         is_native: bool,
-        /// Whether the requests become one flow.
-        is_in_order: bool,
+        purpose: TextPurpose,
+    } -> String;
+    /// Write a `PlanDraft` as YAML.
+    WriteYaml {
+        draft_json: String,
     } -> String;
     /// Write a plan as a k6 script. The reply also has what the script leaves out.
     ExportK6Script {
@@ -173,6 +176,18 @@ define_queries! {
         /// The format's name (`fwit_export::ExportFormat`).
         form: String,
     } -> Box<ExportedFile>;
+}
+
+/// What a text does to the form.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum TextPurpose {
+    #[default]
+    Replace,
+    /// Its requests become one flow.
+    ReplaceInOrder,
+    AddRequests,
+    /// It is the form's own plan, as the user has edited it.
+    EditYaml,
 }
 
 impl std::fmt::Debug for QueryRequest {

@@ -224,8 +224,7 @@ impl PageActions {
         if is_request_or_url(text)
             && self.route.matches_untracked(|route| matches!(route, Route::Plan(_)))
         {
-            self.plan_form.type_text(text.into());
-            return self.plan_form.finish_text();
+            return self.plan_form.paste_text(text.into());
         }
         let shown = run_ids_of(&self.route.get_untracked());
         let earlier = if shown == pasted.get_value() { shown } else { Vec::new() };
@@ -512,7 +511,7 @@ impl PageActions {
             Some((run_ids_of(route).pop()?, folders.get(&route.to_string())?.as_str()))
         });
         for group in group_by_folder(paths.filter(|(_, path)| !path.starts_with(EXPORT_FOLDER))) {
-            self.list.edit_groups(|groups| add_group(groups, group));
+            self.list.get_value().edit_groups(|groups| add_group(groups, group));
         }
     }
 
@@ -520,7 +519,7 @@ impl PageActions {
     fn remember_sweeps(self, files: &[LooseFile]) {
         let file_names = files.iter().map(|file| (file.run_id.clone(), file.name.as_str()));
         for group in group_sweep_files(file_names) {
-            self.list.edit_groups(|groups| add_group(groups, group));
+            self.list.get_value().edit_groups(|groups| add_group(groups, group));
         }
     }
 }

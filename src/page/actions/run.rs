@@ -374,7 +374,7 @@ impl PageActions {
         }
         let ids = Vec::from_iter(sweep.finished_runs().iter().map(|run| run.view.file.id.clone()));
         let group = RunGroup { ids: ids.clone(), ..RunGroup::default() };
-        self.list.edit_groups(|groups| add_group(groups, group));
+        self.list.get_value().edit_groups(|groups| add_group(groups, group));
 
         if sweep.progress.next_run().is_some() {
             match self.start_next_run(sweep.clone()) {

@@ -1,5 +1,6 @@
 //! The plan form's fields for the load and the other settings.
 
+use fwit_page_forms::applicable_fields::is_field_applicable;
 use fwit_page_forms::load::{DURATION_FIELD, LoadDraft, LoadKind, level_field};
 use fwit_plan::plan::fields::NO_CHOICE;
 use fwit_plan::plan::{PlanDraft, PlanField, PlanFieldKind, READ_FROM_FIELD, fields_in_section};
@@ -117,11 +118,15 @@ pub(super) fn render_section_fields(form: PlanFormState, section: &'static str) 
     let fields = Memo::new(move |_| {
         let draft = form.draft.read();
         let load = form.load.read();
-        let can_route_reads =
-            || has_leader(&draft) && !draft.is_switch_on(DISABLE_STICKINESS_FIELD);
+        let has_problem = |path: &str| {
+            form.validation.problems.read().iter().any(|problem| problem.field == path)
+        };
         Vec::from_iter(
             fields_in_section(section, draft.load_model())
-                .filter(|field| field.path != READ_FROM_FIELD || can_route_reads())
+                .filter(|field| {
+                    is_field_applicable(&draft, &field.path) || has_problem(&field.path)
+                })
+                .filter(|field| field.path != "name" || !form.has_list())
                 .filter(|field| !load.shows_first(&draft, field)),
         )
     });

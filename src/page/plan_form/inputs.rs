@@ -1,6 +1,8 @@
 //! The form's inputs that a plan never contains: the API key and data files.
 
-use fwit_page_forms::credentials::{Credentials, expects_key};
+use fwit_page_forms::credentials::{
+    Credentials, SINGLE_USER_FILE, SingleUser, accepts_single_user, expects_key,
+};
 use fwit_plan::plan::{BaseUrl, DataFileEntry, PlanDraft, RowOrder};
 use fwit_plan::protocol::{Login, LoginCredentials, Protocol};
 use fwit_plan::secret::invalid_api_key_message;
@@ -156,6 +158,10 @@ fn DataFileField(form: PlanFormState, name: String) -> impl IntoView {
     let entry = Memo::new(move |_| {
         form.draft.read().data.get(&name.get_value()).cloned().unwrap_or_default()
     });
+    let asks_for_user = Memo::new(move |_| {
+        accepts_single_user(&form.draft.read(), &name.get_value())
+            && !engine.inputs.read().has_file(&name.get_value(), &entry.read())
+    });
     let error = RwSignal::new(None::<String>);
     let on_picked = move |files: Vec<InputFile>| {
         let Some(file) = files.into_iter().next() else { return };
@@ -178,6 +184,11 @@ fn DataFileField(form: PlanFormState, name: String) -> impl IntoView {
         });
     };
     let status = move || match entry.get() {
+        _ if asks_for_user.get()
+            && ["", SINGLE_USER_FILE].contains(&entry.read().file.as_str()) =>
+        {
+            "Optional: the columns name and password, with a row for each client.".into()
+        }
         entry if entry.file.is_empty() => "No file is chosen.".into(),
         entry if !engine.inputs.read().has_file(&name.get_value(), &entry) => {
             format!("Choose {} again: files are not saved.", entry.file)
@@ -198,14 +209,40 @@ fn DataFileField(form: PlanFormState, name: String) -> impl IntoView {
         form.edit_draft(|draft| draft.data.entry(name.get_value()).or_default().order = order);
     };
     view! {
+        {move || asks_for_user.get().then(|| render_single_user(form, engine))}
         <div class="row data-file" role="group" aria-label=format!("Data file {}", name.get_value())>
             <strong>"Data file " <code>{name.get_value()}</code></strong>
             <FilePicker label="Choose file" class="button" on_files=on_picked />
-            <select aria-label="Order of the rows" hidden=move || entry.read().rows == 0 on:change:target=move |event| set_order(event.target().value())>
+            <select aria-label="Order of the rows" hidden=move || asks_for_user.get() || entry.read().rows == 0 on:change:target=move |event| set_order(event.target().value())>
                 {ROW_ORDERS.map(|(order, label)| view! { <option prop:selected=move || entry.read().order == order>{label}</option> })}
             </select>
             <span class="hint" aria-live="polite">{status}</span>
             <p class="wrong" role="alert">{error}</p>
         </div>
     }
+}
+
+fn render_single_user(form: PlanFormState, engine: EngineClient) -> AnyView {
+    let field = move |id: &'static str,
+                      label: &'static str,
+                      kind: &'static str,
+                      part: fn(&mut SingleUser) -> &mut Credentials| {
+        let value = move || {
+            part(&mut engine.inputs.read().user.clone())
+                .key_for(&[form.draft.get()])
+                .unwrap_or_default()
+        };
+        let set = move |text| {
+            *part(&mut engine.inputs.write().user) =
+                Credentials::new(text, &[form.draft.get_untracked()]);
+        };
+        view! { <label class="field">{label}<input type=kind id=id autocomplete="off" prop:value=value on:input:target=move |event| set(event.target().value()) /></label> }
+    };
+    view! {
+        <div class="row single-user">
+            {field("f-user", "User", "text", |user| &mut user.name)}
+            {field("f-password", "Password", "password", |user| &mut user.password)}
+            <p class="hint">"All clients log in as this user. Kept in memory, and sent only to these hosts."</p>
+        </div>
+    }.into_any()
 }

@@ -13,7 +13,7 @@ use fwit_page_forms::extra_addresses::{
     can_add_loopback_addresses, describe_address_search,
 };
 use fwit_page_forms::node_list::NodeProbeState;
-use fwit_page_forms::protocol::describe_protocol;
+use fwit_page_forms::protocol::{custom_protocol_json_from_built_in, describe_protocol};
 use fwit_page_forms::reachability::{
     BrowserPermissionState, IpAddressSpace, ReachabilityReport, predict_browser_reachability,
     safari_loopback_warning,
@@ -28,12 +28,12 @@ use leptos::leptos_dom::helpers::TimeoutHandle;
 use leptos::prelude::*;
 
 use super::fields::{TextAreaField, TextField};
-use super::requests::ProtocolJsonEditor;
+use crate::page::components::{Badge, BadgeTone, Icon, IconName, ManualLink, render_button};
+
 use super::{ApiKeyField, own_drafts};
 use crate::browser::click_guard::after_click;
 use crate::browser::{fetch, location, permissions};
 use crate::page::actions::PageActions;
-use crate::page::components::{Badge, BadgeTone, Icon, IconName, ManualLink};
 use crate::page::state::{
     BoxStatus, ConnectionCheckState, EngineClient, EngineStatus, NoticeQueue, PlanFormState,
 };
@@ -267,10 +267,11 @@ pub fn NodeSettings(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl I
                         hint="Where else a leader may be, such as http://10.0.0.9:7101. The API key goes there too."
                     />
                 </details>
-                <Show when=move || form.draft.read().protocol != CUSTOM_PROTOCOL fallback=move || view! { <ProtocolJsonEditor form /> }>
+                <Show when=move || form.draft.read().protocol != CUSTOM_PROTOCOL>
                     <details class="fold">
                         <summary>"Notes on this protocol"</summary>
                         <p class="hint">{move || describe_protocol(&form.draft.read().protocol)}</p>
+                        {render_button("button", "Edit a copy of its requests", move || edit_copy_of_protocol(form))}
                     </details>
                 </Show>
             </Show>
@@ -714,4 +715,17 @@ pub fn NetworkAccessNotes(form: PlanFormState) -> impl IntoView {
             }}
         </div>
     }
+}
+
+fn edit_copy_of_protocol(form: PlanFormState) {
+    let Some(json) = custom_protocol_json_from_built_in(&form.draft.read_untracked().protocol)
+    else {
+        return;
+    };
+    form.edit_draft(|draft| {
+        draft.custom = json;
+        draft.protocol = CUSTOM_PROTOCOL.into();
+        draft.adapt_to_new_protocol();
+    });
+    form.show_nodes_in_box();
 }

@@ -1,5 +1,6 @@
 //! Starts the form's load when the user submits it.
 
+use fwit_page_forms::credentials::accepts_single_user;
 use fwit_page_forms::load::PlannedLoad;
 use fwit_plan::plan::fields::field_label;
 use fwit_view_model::page::route::Route;
@@ -21,7 +22,7 @@ pub(super) struct RunStarter {
     waits_for_box: StoredValue<bool>,
 }
 
-fn describe_start(form: PlanFormState) -> Result<String, String> {
+fn describe_start(form: PlanFormState, engine: EngineClient) -> Result<String, String> {
     let draft = form.draft.read();
     match form.target.status.get() {
         _ if draft.is_simulated() => {}
@@ -38,6 +39,20 @@ fn describe_start(form: PlanFormState) -> Result<String, String> {
         ));
     }
     let plan = draft.to_plan().map_err(|_| "")?;
+    let inputs = engine.inputs.read();
+    if let Some(name) = plan
+        .cluster
+        .protocol
+        .data_file_names()
+        .into_iter()
+        .find(|name| !inputs.supplies(&draft, name))
+    {
+        return Err(if accepts_single_user(&draft, name) {
+            "Enter a user and a password, or choose a file of users.".into()
+        } else {
+            format!("Choose the data file “{name}” first.")
+        });
+    }
     let missing_key = form.credentials.read().describe_missing_key(std::slice::from_ref(&draft));
     form.load.read().plan_load(&draft, plan, 0).map(|load| load.describe() + missing_key)
 }
@@ -47,9 +62,10 @@ impl RunStarter {
     pub(super) fn new() -> RunStarter {
         let form = expect_context::<PlanFormState>();
         let notices = expect_context::<NoticeQueue>();
+        let engine = expect_context::<EngineClient>();
         let starter = RunStarter {
             actions: expect_context(),
-            sentence: Memo::new(move |_| describe_start(form)),
+            sentence: Memo::new(move |_| describe_start(form, engine)),
             is_preparing: StoredValue::new(false),
             waits_for_box: StoredValue::new(false),
         };
@@ -98,6 +114,11 @@ impl RunStarter {
     fn planned_load(self) -> Option<PlannedLoad> {
         let form = self.actions.plan_form;
         let plan = plan_or_show_problems(form)?;
+        if self.sentence.read_untracked().is_err() {
+            form.validation.submit_attempted.set(true);
+            focus::reveal_and_focus("start-sentence");
+            return None;
+        }
         let order_seed = js_sys::Math::random().to_bits();
         let load =
             form.load.read_untracked().plan_load(&form.draft.read_untracked(), plan, order_seed);

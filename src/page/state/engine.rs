@@ -17,7 +17,7 @@ use fwit_analysis::run::view::{LiveSnapshot, PerSecondView};
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::load::controls::RunControl;
 use fwit_plan::data::{SuppliedFile, SuppliedInputs};
-use fwit_plan::plan::{DataFileEntry, Plan, serialization};
+use fwit_plan::plan::{DataFileEntry, Plan, PlanDraft, serialization};
 use fwit_view_model::page::snapshot_buffer::{SnapshotBuffer, extend_history};
 use fwit_worker_protocol::native::{NativeLoad, NativeStatus, QueuedRun};
 use fwit_worker_protocol::{
@@ -95,6 +95,8 @@ pub struct EngineClient {
     pub check: RwSignal<ConnectionCheckState>,
     /// The state of the trial, which sends one request of each operation.
     pub trial: RwSignal<TrialState>,
+    /// The form at the start of that trial.
+    pub tried_draft: RwSignal<PlanDraft>,
     pub inputs: RwSignal<inputs::UserInputs>,
     /// Whether a search for extra addresses is in progress.
     pub is_searching_addresses: RwSignal<bool>,
@@ -171,6 +173,7 @@ impl EngineClient {
             history,
             check: RwSignal::new(ConnectionCheckState::NotStarted),
             trial: RwSignal::new(TrialState::NotStarted),
+            tried_draft: RwSignal::default(),
             inputs: RwSignal::default(),
             is_searching_addresses: RwSignal::new(false),
             unresponsive_s: RwSignal::new(None),
@@ -211,7 +214,7 @@ impl EngineClient {
         let start = StartRequest {
             begin_at_ms,
             capacity,
-            ..self.new_start_request(serialization::plan_to_json(&plan), &plan, api_key)
+            ..self.new_start_request(serialization::plan_to_json(&plan), &[&plan], api_key)
         };
         self.start_in_engine(start, native, plan, None, on_end)?;
         self.inner.update_value(|inner| inner.on_checkpoint = Some(on_checkpoint));
@@ -245,7 +248,7 @@ impl EngineClient {
             progress: None,
             interim_result: None,
         };
-        let mut start = self.new_start_request(json, &plan, api_key);
+        let mut start = self.new_start_request(json, &experiment.plans(), api_key);
         if let Some((id, started_at)) = resumed {
             start.since_start_s = clock::seconds_since(&started_at).unwrap_or_default();
             start.run_id = id;
@@ -273,13 +276,13 @@ impl EngineClient {
     fn new_start_request(
         self,
         plan_json: String,
-        plan: &Plan,
+        plans: &[&Plan],
         api_key: Option<String>,
     ) -> StartRequest {
         StartRequest {
             plan_json,
             api_key,
-            inputs: self.take_inputs_for(plan),
+            inputs: self.take_inputs_for(plans),
             run_id: run_id::new_run_id(),
             started_at: clock::now_rfc3339(),
             environment: environment::describe_environment(),
@@ -674,8 +677,8 @@ impl EngineClient {
         });
     }
 
-    fn take_inputs_for(self, plan: &Plan) -> SuppliedInputs {
-        self.inputs.try_update_untracked(|inputs| inputs.take_for(plan)).unwrap_or_default()
+    fn take_inputs_for(self, plans: &[&Plan]) -> SuppliedInputs {
+        self.inputs.try_update_untracked(|inputs| inputs.take_for(plans)).unwrap_or_default()
     }
 }
 

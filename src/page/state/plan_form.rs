@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
-use fwit_page_forms::credentials::{Credentials, cookies_for};
+use fwit_page_forms::credentials::{Credentials, SingleUser, cookies_for};
 use fwit_page_forms::extra_addresses::{
     self, AddressSearchOutcome, AddressSearchOutcomes, AddressSearchTrigger,
 };
 use fwit_page_forms::load::LoadDraft;
 use fwit_page_forms::node_list::{NodeProbeResults, format_node_list};
+use fwit_page_forms::request_list::RequestList;
 use fwit_page_forms::target::{
     AppliedText, DEFAULT_PROTOCOL, ProtocolChoice, Target, has_requests, is_document,
     is_local_cluster,
@@ -21,12 +22,12 @@ use fwit_plan::plan::{
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, MAX_OPERATIONS, SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_request_import::{OperationChoice, SECRET_MASK};
 use fwit_view_model::page::plan_form::{
-    apply_preset, draft_with_nodes, edit_draft_updating_name, select_protocol,
+    apply_preset, automatic_plan_name, draft_with_nodes, edit_draft_updating_name, select_protocol,
     sort_problems_in_form_order, use_own_cluster,
 };
 use fwit_view_model::page::route::{PlanPrefill, Route};
 use fwit_view_model::run::browser::with_default_browser_load;
-use fwit_worker_protocol::{ApplyText, ListOperations};
+use fwit_worker_protocol::{ApplyText, ListOperations, TextPurpose, WriteYaml};
 use leptos::prelude::*;
 
 use super::NoticeQueue;
@@ -112,6 +113,7 @@ impl PlanFormState {
         self.may_probe.set(false);
         self.load.set(LoadDraft::default());
         self.own_cluster.set_value(None);
+        self.target.yaml.set(None);
         self.address_cache
             .update(|cache| extra_addresses::mark_chosen_by_user(cache, &plan.cluster.nodes));
         self.replace_draft(draft);
@@ -311,13 +313,89 @@ impl PlanFormState {
 
     // The start screen's box: its text, and how the form follows it. A worker reads the text.
 
+    /// Tracks whether the list of requests is the test, so that the box has only its address.
+    pub fn has_list(self) -> bool {
+        self.target.choice.read().is_list_of(&self.draft.read())
+    }
+
     /// Called after every change of the box.
     pub fn type_text(self, text: String) {
         self.restore_own_cluster();
+        if untrack(|| self.has_list()) && has_requests(&text) {
+            self.show_nodes_in_box();
+            return self.add_text(text);
+        }
         self.may_probe.set(false);
         self.target.is_typing.set(true);
-        self.read_text(Source { is_file: is_document(&text), text: text.as_str().into() });
+        self.read_text(Source {
+            is_file: is_document(&text),
+            ..Source::new(&text, TextPurpose::Replace)
+        });
         self.target.text.set(text);
+    }
+
+    /// For text that is pasted outside of the fields.
+    pub fn paste_text(self, text: String) {
+        if untrack(|| self.has_list()) {
+            return self.add_text(text);
+        }
+        self.type_text(text);
+        self.finish_text();
+    }
+
+    /// Adds requests to the list. The text stays in its box until that has succeeded.
+    pub fn add_text(self, text: String) {
+        if text.trim().is_empty() {
+            return self.show_nodes_in_box();
+        }
+        self.read_text(Source {
+            is_file: is_document(&text),
+            ..Source::new(&text, TextPurpose::AddRequests)
+        });
+        self.target.added_text.set(text);
+    }
+
+    /// From the first edit on, the list is the test.
+    pub fn edit_requests(self, edit: impl FnOnce(&mut RequestList)) {
+        let Some(mut list) = self.draft.with_untracked(RequestList::from_draft) else { return };
+        edit(&mut list);
+        self.edit_draft(|draft| list.write_to(draft));
+        self.target.unedited_source.set_value(None);
+        self.adopt_list();
+    }
+
+    fn adopt_list(self) {
+        if !untrack(|| self.has_list()) {
+            self.list_nodes_in_box();
+        }
+    }
+
+    /// Empties the form. The protocol menu can bring the list back.
+    pub fn begin_new_test(self) {
+        self.show_nodes_in_box();
+        self.target.text.set(String::new());
+        self.edit_draft(|draft| {
+            draft.name = automatic_plan_name(draft);
+            draft.thresholds.clear();
+            draft.chaos.clear();
+            draft.data.clear();
+        });
+        self.choose_protocol(CUSTOM_PROTOCOL);
+    }
+
+    pub fn open_yaml(self) {
+        self.list_nodes_in_box();
+        let draft_json = self.draft.with_untracked(json::to_compact_string);
+        self.engine.get_value().send_request(WriteYaml { draft_json }, move |reply| match reply {
+            Ok(yaml) => self.target.yaml.set(Some(yaml)),
+            Err(error) => self.target.status.set(BoxStatus::Failed(error)),
+        });
+    }
+
+    /// Called after every change. The form keeps the last valid text's plan.
+    pub fn type_yaml(self, text: String) {
+        self.read_text(Source::new(&text, TextPurpose::EditYaml));
+        self.target.yaml.set(Some(text));
     }
 
     /// Called when the user pastes, leaves the box, or starts. Hides the secrets, and allows a
@@ -328,7 +406,11 @@ impl PlanFormState {
         if target.status.get_untracked() == BoxStatus::Applied {
             let text = target.masked_text.get_untracked();
             target.choice.update(|choice| choice.bind_to_text(&text));
+            let is_list = has_requests(&text);
             target.text.set(text);
+            if is_list {
+                self.adopt_list();
+            }
             self.may_probe.set(true);
         }
         self.validation.mark_touched(BOX_FIELD);
@@ -340,13 +422,29 @@ impl PlanFormState {
         self.restore_own_cluster();
         self.may_probe.set(false);
         self.target.is_typing.set(false);
-        self.read_text(Source { text: text.into(), is_file: true });
+        let purpose = if untrack(|| self.has_list()) {
+            TextPurpose::AddRequests
+        } else {
+            TextPurpose::Replace
+        };
+        self.read_text(Source { text: text.into(), is_file: true, purpose });
     }
 
-    /// Imports the same commands or recording again.
+    /// Unedited requests are imported again, because their source shows how they belong together.
     pub fn set_in_order(self, is_in_order: bool) {
-        self.target.is_in_order.set(is_in_order);
-        self.apply_text(Vec::new());
+        let Some(source) = self.target.unedited_source.get_value() else {
+            return self.edit_requests(|list| list.set_in_order(is_in_order));
+        };
+        let purpose = if is_in_order { TextPurpose::ReplaceInOrder } else { TextPurpose::Replace };
+        self.read_text(Source { is_file: true, ..Source::new(&source, purpose) });
+    }
+
+    /// Whether a recording is at hand that could not be imported without its order.
+    pub fn may_retry_in_order(self) -> bool {
+        let has_failed = matches!(self.target.status.get(), BoxStatus::Failed(_));
+        has_failed
+            && self.target.purpose.get() == TextPurpose::Replace
+            && self.target.source.read_value().text.contains("\"entries\"")
     }
 
     /// Chooses an item of the protocol menu for the addresses in the box.
@@ -366,19 +464,26 @@ impl PlanFormState {
         target.choose_protocol(name, &text);
         self.replace_draft(target.draft);
         self.target.choice.set(target.choice);
-        self.read_text(Source { text: text.as_str().into(), is_file: false });
+        self.read_text(Source::new(&text, TextPurpose::Replace));
         self.target.text.set(text);
     }
 
     /// Shows the draft's nodes in the box. Its protocol counts as chosen for them.
     pub fn show_nodes_in_box(self) {
+        self.target.unedited_source.set_value(None);
+        self.target.notes.write().clear();
+        self.target.yaml.set(None);
+        self.list_nodes_in_box();
+    }
+
+    fn list_nodes_in_box(self) {
         let draft = self.draft.read_untracked();
         let target = self.target;
         let text = format_node_list(&draft.nodes);
         target.source.set_value(Source::default());
-        target.has_order.set(false);
+        target.purpose.set(TextPurpose::Replace);
+        target.added_text.write().clear();
         target.status.set(BoxStatus::Applied);
-        target.notes.write().clear();
         target.choice.set(ProtocolChoice::from_draft(&draft));
         target.masked_text.set(text.clone());
         target.text.set(text);
@@ -393,6 +498,7 @@ impl PlanFormState {
         let target = self.target;
         self.target.is_finished.set_value(false);
         target.source.set_value(source.clone());
+        target.purpose.set(source.purpose);
         if !source.is_file {
             return self.apply_text(Vec::new());
         }
@@ -420,15 +526,17 @@ impl PlanFormState {
     pub fn apply_text(self, only: Vec<String>) {
         let source = self.target.source.get_value();
         let before = self.current_target();
-        let has_order = only.is_empty() && has_requests(&source.text);
+        let is_replacement =
+            matches!(source.purpose, TextPurpose::Replace | TextPurpose::ReplaceInOrder);
+        let has_order = is_replacement && only.is_empty() && has_requests(&source.text);
         let request = ApplyText {
             target_json: json::to_compact_string(&before),
             text: source.text.to_string(),
             only: only.clone(),
             is_native: before.draft.native.is_some(),
-            is_in_order: has_order && self.target.is_in_order.get_untracked(),
+            purpose: source.purpose,
         };
-        self.target.has_order.set(has_order);
+        self.target.unedited_source.set_value(has_order.then(|| source.text.clone()));
         self.target.status.set(BoxStatus::Reading);
         let use_reply = move |reply: Result<String, String>| {
             if !self.target.is_reading(&source) {
@@ -448,40 +556,50 @@ impl PlanFormState {
         self.engine.get_value().send_request(request, |reply| after_click(|| use_reply(reply)));
     }
 
-    fn use_applied_text(self, source: &Source, target: Target, applied: AppliedText) {
-        // Masked text stands for the secrets that were pasted before.
-        let is_masked = source.text.contains(SECRET_MASK);
-        if applied.cookies.is_some() || !is_masked {
-            let cookies = applied.cookies.map(|value| cookies_for(&target.draft, value));
-            self.engine
-                .get_value()
-                .inputs
-                .update_untracked(|inputs| inputs.set_pasted_cookies(cookies));
-        }
-        if let Some(key) = applied.credentials {
-            let mut credentials = Credentials::new(key, std::slice::from_ref(&target.draft));
-            credentials.is_pasted = true;
-            self.credentials.set(credentials);
-        } else if self.credentials.read_untracked().is_pasted && !is_masked {
-            self.credentials.set(Credentials::default());
-        }
+    fn use_applied_text(self, source: &Source, target: Target, mut applied: AppliedText) {
+        self.keep_pasted_secrets(source, &target.draft, &mut applied);
         self.replace_draft(target.draft);
-        if source.is_file {
-            let has_order = self.target.has_order.get_untracked();
-            self.show_nodes_in_box();
-            // The switch for the order needs the file again.
-            if has_order {
-                self.target.source.set_value(source.clone());
-                self.target.has_order.set(true);
-            }
-        } else {
-            self.target.choice.set(target.choice);
-            self.target.masked_text.set(applied.masked_text);
-            self.target.status.set(BoxStatus::Applied);
+        if applied.is_plan {
+            self.may_probe.set(false);
+            self.target.unedited_source.set_value(None);
+        }
+        if source.purpose != TextPurpose::EditYaml {
+            self.target.yaml.set(None);
         }
         self.target.notes.set(applied.notes);
+        if source.is_file || applied.is_plan || source.purpose == TextPurpose::AddRequests {
+            self.target.is_typing.set(false);
+            return self.list_nodes_in_box();
+        }
+        self.target.choice.set(target.choice);
+        self.target.masked_text.set(applied.masked_text);
+        self.target.status.set(BoxStatus::Applied);
         if self.target.is_finished.get_value() {
             self.finish_text();
+        }
+    }
+
+    /// They are for the origins of `draft`, and end with the requests that they came with.
+    fn keep_pasted_secrets(self, source: &Source, draft: &PlanDraft, applied: &mut AppliedText) {
+        let drafts = std::slice::from_ref(draft);
+        // Masked text stands for the secrets that were pasted before.
+        let keeps_earlier = source.text.contains(SECRET_MASK)
+            || untrack(|| self.has_list()) && self.target.unedited_source.read_value().is_none();
+        let inputs = self.engine.get_value().inputs;
+        if applied.cookies.is_some() || !keeps_earlier {
+            inputs
+                .write()
+                .set_pasted_cookies(applied.cookies.take().map(|value| cookies_for(draft, value)));
+        }
+        if applied.user.is_some() || !keeps_earlier {
+            inputs.write().user = SingleUser::new(applied.user.take().unwrap_or_default(), drafts);
+        }
+        if let Some(key) = applied.credentials.take() {
+            let mut credentials = Credentials::new(key, drafts);
+            credentials.is_pasted = true;
+            self.credentials.set(credentials);
+        } else if self.credentials.read_untracked().is_pasted && !keeps_earlier {
+            self.credentials.set(Credentials::default());
         }
     }
 
@@ -558,12 +676,12 @@ fn draft_of_last_start() -> Option<PlanDraft> {
     Some(draft)
 }
 
-/// Without a stored text, the box lists the draft's nodes.
+/// Without a stored text, or in place of commands, the box lists the draft's nodes.
 fn restore_box(stored_json: Option<String>, draft: &PlanDraft) -> StoredBox {
-    match stored_json.and_then(|json| json::parse_json(json.as_bytes()).ok()) {
-        Some(stored) => stored,
+    match stored_json.and_then(|json| json::parse_json::<StoredBox>(json.as_bytes()).ok()) {
+        Some(stored) if !has_requests(&stored.0) => stored,
         None if draft.nodes.is_empty() => StoredBox::default(),
-        None => (format_node_list(&draft.nodes), ProtocolChoice::from_draft(draft)),
+        _ => (format_node_list(&draft.nodes), ProtocolChoice::from_draft(draft)),
     }
 }
 
@@ -606,10 +724,14 @@ pub struct TargetBox {
     pub notes: RwSignal<Vec<String>>,
     pub operations: RwSignal<Vec<ListedOperation>>,
     pub choice: RwSignal<ProtocolChoice>,
-    /// Whether commands or a recording become one flow.
-    pub is_in_order: RwSignal<bool>,
-    /// Whether the requests come from commands or a recording that is still at hand.
-    pub has_order: RwSignal<bool>,
+    /// Of the text that the `status` is about.
+    pub purpose: RwSignal<TextPurpose>,
+    /// In the box that adds to the list. It may have secrets, and is never stored.
+    pub added_text: RwSignal<String>,
+    /// Present while the user edits the plan as YAML.
+    pub yaml: RwSignal<Option<String>>,
+    /// The commands or the recording that the requests are from, until the user changes anything.
+    unedited_source: StoredValue<Option<Arc<str>>>,
     masked_text: RwSignal<String>,
     /// Whether the user has finished the text that the worker reads.
     is_finished: StoredValue<bool>,
@@ -622,6 +744,13 @@ struct Source {
     text: Arc<str>,
     /// A file or a document is too long for the box, which gets its servers instead.
     is_file: bool,
+    purpose: TextPurpose,
+}
+
+impl Source {
+    fn new(text: &str, purpose: TextPurpose) -> Source {
+        Source { text: text.into(), is_file: false, purpose }
+    }
 }
 
 impl TargetBox {
@@ -633,8 +762,10 @@ impl TargetBox {
             notes: RwSignal::default(),
             operations: RwSignal::default(),
             choice: RwSignal::new(choice),
-            is_in_order: RwSignal::new(false),
-            has_order: RwSignal::new(false),
+            purpose: RwSignal::default(),
+            added_text: RwSignal::default(),
+            yaml: RwSignal::default(),
+            unedited_source: StoredValue::default(),
             masked_text: RwSignal::new(text),
             is_finished: StoredValue::new(false),
             source: StoredValue::default(),

@@ -10,8 +10,7 @@ use serde_json::{Map, Value, json};
 use self::step::{SetupStep, ShortStep};
 use super::file::LoadSection;
 use super::problem::ValidationProblem;
-use crate::protocol::edit::FLOW_NAME;
-use crate::protocol::edit::unique_operation_name;
+use crate::protocol::edit::{FLOW_NAME, unique_operation_name};
 use crate::protocol::file::{AuthSpec, FlowStepSpec, LoginSpec, ProtocolFile};
 use crate::protocol::{CUSTOM_PROTOCOL, MAX_FLOW_STEPS};
 

@@ -2,12 +2,11 @@
 
 use serde_json::{Map, Value, json};
 
-use super::Plan;
-use super::PlanDraft;
 use super::file::PlanFile;
 use super::serialization::{parse_plan, to_plan_file};
 use super::short_form::ShortForm;
 use super::spellings::{Conversion, PLAN_SPELLINGS, Spelling, for_each_object};
+use super::{Plan, PlanDraft};
 use crate::{json, yaml};
 
 /// Each field that may be a default costs one reading of the plan.

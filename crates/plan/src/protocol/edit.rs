@@ -208,14 +208,6 @@ fn to_snake_case(text: &str) -> String {
     name.trim_matches('_').to_string()
 }
 
-/// Turns an operation into the protocol's login.
-pub fn use_operation_as_login(file: &mut ProtocolFile, operation: usize, token: CaptureSpec) {
-    if operation < file.operations.len() {
-        let request = file.operations.remove(operation).request;
-        set_login(file, request, token);
-    }
-}
-
 /// Sets the login, with placeholders instead of the credentials in its body. Returns the names of
 /// the fields that were left empty.
 pub fn set_login(

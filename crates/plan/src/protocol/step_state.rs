@@ -69,7 +69,7 @@ impl StepState {
     }
 
     /// Whether it was switched off only because another step is off.
-    pub(super) fn is_off_as_dependent(&self) -> bool {
+    pub fn is_off_as_dependent(&self) -> bool {
         !self.is_enabled
             && self.stated_reason.is_some()
             && self.stated_reason == self.describe_dependency()

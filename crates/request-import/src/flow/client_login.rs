@@ -8,8 +8,7 @@ use fwit_plan::protocol::{RequestEffect, placeholder_names};
 use fwit_plan::secret::{is_csrf_name, is_literal_secret, is_secret_name};
 
 use super::preview_operation;
-use crate::credentials::ImportedCredentials;
-use crate::credentials::{api_key_template, auth_spec_from_header};
+use crate::credentials::{ImportedCredentials, api_key_template, auth_spec_from_header};
 use crate::fields::{FieldPlace, list_fields, replace_fields};
 use crate::id_names::letters_in_lower_case;
 use crate::imported_protocol::USERS_FILE;

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::json::{parse_json, to_compact_string};
-use fwit_plan::protocol::edit::FLOW_NAME;
-use fwit_plan::protocol::edit::unique_operation_name;
+use fwit_plan::protocol::edit::{FLOW_NAME, unique_operation_name};
 use fwit_plan::protocol::file::{
     CaptureSpec, FlowStepOptions, FlowStepSpec, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
 };

@@ -4,9 +4,11 @@ use fwit_analysis::experiment::{ExperimentReadError, read_and_analyze_experiment
 use fwit_analysis::run::merge::PartJoiner;
 use fwit_analysis::run::read_run_with_view;
 use fwit_analysis::run::recovery::recover_run;
+use fwit_page_forms::draft_yaml::draft_to_yaml;
 use fwit_page_forms::target::Target;
 use fwit_plan::data::{RunInputs, SuppliedFile, SuppliedInputs};
 use fwit_plan::json::to_compact_string;
+use fwit_plan::plan::PlanDraft;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, parse_protocol};
 use fwit_request_import::RequestOrder;
 use fwit_run_file::{RunFileError, read_run_file};
@@ -15,7 +17,7 @@ use fwit_worker_protocol::{
     ApplyText, CalibrateBrowser, CheckConnections, DescribeDataFile, EncodeLink, ExportK6Script,
     ExportRun, ExportedFile, ExtractComparedPart, FindAddresses, IdentifyNode, JoinParts,
     ListOperations, OpenFile, OpenedExperiment, OpenedItem, OpenedRun, PackForReport, QueryRequest,
-    RecoverRun, RunKey, SummarizeSelection, TryProtocol,
+    RecoverRun, RunKey, SummarizeSelection, TextPurpose, TryProtocol, WriteYaml,
 };
 
 use super::files::RunFileCache;
@@ -61,6 +63,9 @@ pub(super) fn handle_query(
         }
         QueryRequest::ApplyText(request) => {
             port.send_reply::<ApplyText>(id, apply_text_to_target(&request));
+        }
+        QueryRequest::WriteYaml(WriteYaml { draft_json }) => {
+            port.send_reply::<WriteYaml>(id, write_yaml(&draft_json));
         }
         QueryRequest::ExportK6Script(ExportK6Script { plan_json }) => {
             port.send_reply::<ExportK6Script>(id, export_k6_script(&plan_json));
@@ -116,14 +121,26 @@ fn describe_data_file(protocol_json: &str, file: SuppliedFile) -> Result<String,
 /// Returns the new target and what was applied, as JSON, because the crate of the messages does not
 /// depend on the form's types.
 fn apply_text_to_target(
-    ApplyText { target_json, text, only, is_native, is_in_order }: &ApplyText,
+    ApplyText { target_json, text, only, is_native, purpose }: &ApplyText,
 ) -> Result<String, String> {
     let mut target: Target =
         fwit_plan::json::parse_json(target_json.as_bytes()).map_err(|error| error.to_string())?;
     target.draft.native = is_native.then(Default::default);
-    let order = if *is_in_order { RequestOrder::Kept } else { RequestOrder::Ignored };
-    let applied = target.apply_text(text, only, order)?;
+    let applied = match purpose {
+        TextPurpose::Replace => target.apply_text(text, only, RequestOrder::Ignored),
+        TextPurpose::ReplaceInOrder => target.apply_text(text, only, RequestOrder::Kept),
+        TextPurpose::AddRequests => target.add_text(text, only),
+        TextPurpose::EditYaml => target.apply_yaml(text),
+    }?;
     Ok(fwit_plan::json::to_compact_string(&(target, applied)))
+}
+
+fn write_yaml(draft_json: &str) -> Result<String, String> {
+    let mut draft: PlanDraft =
+        fwit_plan::json::parse_json(draft_json.as_bytes()).map_err(|error| error.to_string())?;
+    // A plan is valid YAML even if a browser can't send it.
+    draft.native = Some(Default::default());
+    Ok(draft_to_yaml(&draft))
 }
 
 /// Returns the script, and what it leaves out of the plan.

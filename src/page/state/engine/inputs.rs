@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use fwit_page_forms::credentials::{SingleUser, accepts_single_user};
 use fwit_plan::data::{MAX_DATA_FILE_BYTES, SuppliedCookies, SuppliedFile, SuppliedInputs};
-use fwit_plan::plan::{DataFileEntry, Plan};
+use fwit_plan::plan::{DataFileEntry, Plan, PlanDraft};
+use fwit_request_import::USERS_FILE;
 
 use crate::browser::files::InputFile;
 
@@ -14,6 +16,15 @@ struct PickedFile {
     file: SuppliedFile,
 }
 
+/// It lasts as long as the page, so that a user's runs have the same data.
+struct Salt(String);
+
+impl Default for Salt {
+    fn default() -> Salt {
+        Salt(String::from_iter([(); 3].map(|()| format!("{:x}", js_sys::Math::random().to_bits()))))
+    }
+}
+
 #[derive(Default)]
 pub struct UserInputs {
     /// Files picked in the form, by name.
@@ -22,6 +33,8 @@ pub struct UserInputs {
     from_script: Vec<SuppliedFile>,
     confirmed_origins: Vec<String>,
     pasted_cookies: Option<SuppliedCookies>,
+    pub user: SingleUser,
+    salt: Salt,
 }
 
 impl UserInputs {
@@ -36,6 +49,13 @@ impl UserInputs {
 
     pub fn has_file(&self, name: &str, entry: &DataFileEntry) -> bool {
         self.picked_file(name, entry).is_some()
+    }
+
+    /// Whether a start would have the data file with this name.
+    pub fn supplies(&self, draft: &PlanDraft, name: &str) -> bool {
+        let has_user = || self.user.to_data_file(std::slice::from_ref(draft), "").is_some();
+        draft.data.get(name).is_some_and(|entry| self.has_file(name, entry))
+            || accepts_single_user(draft, name) && has_user()
     }
 
     pub fn is_confirmed(&self, origin: &str) -> bool {
@@ -59,12 +79,20 @@ impl UserInputs {
         self.confirmed_origins.extend_from_slice(origins);
     }
 
-    /// The inputs for one start of a plan. A script's files are used only once.
-    pub(super) fn take_for(&mut self, plan: &Plan) -> SuppliedInputs {
+    /// The inputs for one start of a plan, or of an experiment's variants. A script's files are used
+    /// only once.
+    pub(super) fn take_for(&mut self, plans: &[&Plan]) -> SuppliedInputs {
+        let Some(plan) = plans.first() else { return SuppliedInputs::default() };
         let mut files = std::mem::take(&mut self.from_script);
         if files.is_empty() {
             let picked = plan.data.iter().filter_map(|(name, entry)| self.picked_file(name, entry));
             files.extend(picked.cloned());
+        }
+        let drafts = Vec::from_iter(plans.iter().copied().map(PlanDraft::from_plan));
+        if accepts_single_user(&drafts[0], USERS_FILE)
+            && files.iter().all(|file| file.name != USERS_FILE)
+        {
+            files.extend(self.user.to_data_file(&drafts, &self.salt.0));
         }
         SuppliedInputs {
             files,

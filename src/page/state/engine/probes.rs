@@ -139,7 +139,7 @@ impl EngineClient {
             TryProtocol {
                 plan_json: serialization::plan_to_json(plan),
                 api_key,
-                inputs: self.take_inputs_for(plan),
+                inputs: self.take_inputs_for(&[plan]),
             },
             move |result| {
                 self.trial.set(result.map_or_else(TrialState::Failed, TrialState::Done));
