@@ -10,6 +10,7 @@ use leptos::prelude::*;
 
 use super::actions::PageActions;
 use super::state::navigate_to;
+use super::state::own_runs;
 
 /// Repeats the runs with the native engine if there is one, and otherwise with a lighter load.
 ///
@@ -23,13 +24,15 @@ pub fn browser_remedy_button(runs: &[&RunView], class: &'static str) -> AnyView 
         return ().into_any();
     };
     let named = Vec::from_iter(distinguishing_names(runs).into_iter().zip(plans));
-    let was_run_here = runs.iter().all(|run| engine.was_run_in_this_tab(&run.file.id));
+    let was_run_here = runs.iter().all(|run| own_runs::contains(&run.file));
     let repeat = move |_| {
         if is_native {
             engine.select_engine(true);
         }
         match &named[..] {
-            [(_, baseline), (_, other)] if was_run_here => {
+            [(_, baseline), (_, other)]
+                if was_run_here && experiment_from_plans(&named).is_some() =>
+            {
                 let started = actions.run_both_and_compare(baseline.clone(), other.clone());
                 actions.notices.ok_or_show_error(started);
             }
@@ -51,13 +54,13 @@ pub fn browser_remedy_button(runs: &[&RunView], class: &'static str) -> AnyView 
 }
 
 fn open_without_starting(actions: PageActions, named: &[(String, Plan)]) {
-    let Some((_, first)) = named.first() else { return };
-    let has_variants = named.iter().any(|(_, plan)| plan != first);
-    match experiment_from_plans(named).filter(|_| has_variants) {
+    let Some((_, latest)) = named.last() else { return };
+
+    match experiment_from_plans(named) {
         Some(file) => {
             actions.set_up_experiment(&file);
             navigate_to(&Route::Experiment(None));
         }
-        None => actions.plan_form.open_with_plan(first),
+        None => actions.plan_form.open_with_plan(latest),
     }
 }

@@ -582,7 +582,7 @@ fn reads_from_followers_button(runs: OpenedComparisonRuns) -> Option<AnyView> {
     Some(button.into_any())
 }
 
-/// `None` if the plan of a run is unknown.
+/// `None` if the plan of a run is unknown, or if fwit does not control their difference.
 fn repeat_as_experiment_button(
     runs: &OpenedComparisonRuns,
     names: Memo<Vec<String>>,
@@ -591,7 +591,7 @@ fn repeat_as_experiment_button(
     let experiment = Callback::new(move |()| {
         experiment_from_plans(&Vec::from_iter(names.get_untracked().into_iter().zip(plans.clone())))
     });
-    Some(view! { <RepeatToConfirmButton experiment /> })
+    experiment.run(()).map(|_| view! { <RepeatToConfirmButton experiment /> })
 }
 
 /// Errors of the filter and the confidence intervals, and the progress of the latter.

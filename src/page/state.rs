@@ -17,6 +17,7 @@ mod library;
 mod library_list;
 mod navigation;
 mod notices;
+pub mod own_runs;
 mod plan_form;
 mod published_urls;
 mod result_filters;

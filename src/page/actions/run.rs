@@ -23,6 +23,7 @@ use leptos::prelude::*;
 use super::{PageActions, RetryWithTrustedOrigins, StartGuard};
 use crate::browser::files;
 use crate::browser::run_id::new_run_id;
+use crate::page::state::own_runs;
 use crate::page::state::{
     EngineStatus, LibraryItem, NativeStart, ProgressCheckpoint, RunOutcome, RunStartOptions,
     navigate_to,
@@ -259,6 +260,9 @@ impl PageActions {
 
     /// A run that can't be stored keeps its checkpoint.
     async fn keep_result(self, item: LibraryItem) -> KeptResult {
+        if let LibraryItem::Run(run) = &item {
+            own_runs::add(&run.view.file);
+        }
         let is_stored = self.add_and_try_to_persist(item.clone()).await;
         if is_stored {
             self.library.delete_checkpoint(item.id()).await;

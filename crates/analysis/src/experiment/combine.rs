@@ -83,11 +83,16 @@ pub fn combine_experiments(files: &[ExperimentFile]) -> Result<ExperimentFile, V
 }
 
 /// Besides [`FIXED_PLAN_PATHS`], these fields belong to a single run.
-const RUN_ONLY_PATHS: [&str; 3] = ["name", "chaos", "thresholds"];
+const RUN_ONLY_PATHS: [&str; 4] = ["name", "chaos", "thresholds", "data"];
 
-/// One variant per named plan, the first as the base. `None` without plans.
+/// One variant per named plan, the first as the base. `None` unless each plan has settings of its
+/// own. Otherwise the runs differ in what fwit does not control, such as the deployed version.
 pub fn experiment_from_plans(plans: &[(String, Plan)]) -> Option<ExperimentFile> {
     let settings: Vec<_> = plans.iter().map(|(_, plan)| settings_by_path(plan)).collect();
+    let is_repeated = |index: usize| settings[..index].contains(&settings[index]);
+    if plans.len() < 2 || (1..plans.len()).any(is_repeated) {
+        return None;
+    }
     let differs =
         |path: &String| settings.iter().any(|other| other.get(path) != settings[0].get(path));
     let variants = plans.iter().zip(&settings).map(|((name, _), own)| {
@@ -188,6 +193,11 @@ mod tests {
         let first = fwit_plan::plan::preset_plan("quick").unwrap();
         let mut second = first.clone().with_stickiness_toggled();
         second.load.clients = 7;
+        let redeployed = Plan { name: "v2".into(), seed: first.seed + 1, ..first.clone() };
+        assert_eq!(
+            experiment_from_plans(&[("v1".into(), first.clone()), ("v2".into(), redeployed)]),
+            None
+        );
         let file = experiment_from_plans(&[("a".into(), first), ("b".into(), second)]).unwrap();
         assert_eq!(file.variants[1].changes.len(), 2, "{:?}", file.variants);
         let plan = &Experiment::from_file(&file).unwrap().variants[1].plan;

@@ -62,7 +62,7 @@ pub(super) fn load_file(
     let entry = DataFileEntry {
         file: file_name,
         bytes: bytes.len() as u64,
-        sha256: Sha256::digest(&bytes).iter().map(|byte| format!("{byte:02x}")).collect(),
+        sha256: sha256_hex(&bytes),
         rows: table.as_ref().map_or(0, |table| table.row_count() as u64),
         ..DataFileEntry::default()
     };
@@ -177,4 +177,8 @@ fn read_rows(text: &str, table: &mut DataTable) -> Result<(), String> {
         table.push_unchecked_cell(&path, false, line)?;
     }
     Ok(())
+}
+
+pub fn sha256_hex(bytes: &[u8]) -> String {
+    Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -10,6 +10,7 @@ use fwit_analysis::judgement::groups::{GroupCell, GroupTable};
 use fwit_analysis::judgement::single_run::median_client_delay;
 use fwit_analysis::judgement::{Basis, JudgedMetric, Reason, ResponseClass, Statistic};
 use fwit_analysis::run::compare::have_different_clocks;
+use fwit_analysis::run::control_runs::have_same_settings;
 use fwit_analysis::run::view::{HealthVerdict, OperationKind, RunEndReason, RunView};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::sides::Sides;
@@ -39,7 +40,7 @@ pub(crate) fn list_caveats(input: HeadlineInput) -> Caveats {
     add_problems_of_runs(&mut caveats, input);
     add_differences_of_setup(&mut caveats, input);
     add_differences_of_work(&mut caveats, input);
-    add_limits_of_table(&mut caveats, input.table);
+    add_limits_of_table(&mut caveats, input);
     caveats.add(Cause::ClientDelay, describe_client_delay(input));
     caveats
 }
@@ -387,7 +388,8 @@ fn leave_keys_to_each_other(runs: &[&RunView]) -> bool {
 /// Repeats disagree above this ratio of their highest value to their lowest.
 const MAX_REPEAT_RATIO: f64 = 2.0;
 
-fn add_limits_of_table(caveats: &mut Caveats, table: &GroupTable) {
+fn add_limits_of_table(caveats: &mut Caveats, input: HeadlineInput) {
+    let table = input.table;
     add_runs_left_out(caveats, table.grouping);
     caveats.add(Cause::Outliers, describe_disagreeing_repeats(table));
     caveats.add(Cause::MissingValues, describe_empty_cells(table.grouping));
@@ -396,7 +398,7 @@ fn add_limits_of_table(caveats: &mut Caveats, table: &GroupTable) {
         let are_single =
             table.grouping.rows.iter().flat_map(|row| &row.runs).all(|runs| runs.len() <= 1);
         let cause = if are_single { Cause::SingleRuns } else { Cause::Unrepeated };
-        caveats.add(cause, advice_on_repeats(table.grouping));
+        caveats.add(cause, advice_on_repeats(table.grouping, input.whole_runs));
     }
 }
 
@@ -484,11 +486,16 @@ fn possible_repeats_dimension(grouping: &Grouping) -> Option<&String> {
     })
 }
 
-fn advice_on_repeats(grouping: &Grouping) -> String {
+fn advice_on_repeats(grouping: &Grouping, runs: &[&RunView]) -> String {
+    let is_one_plan =
+        || runs.windows(2).all(|pair| have_same_settings(&pair[0].file.plan, &pair[1].file.plan));
     match possible_repeats_dimension(grouping) {
         Some(name) => {
             format!("If the rows are repeats, choose that under Repeats (--repeats {name}).")
         }
+        None if is_one_plan() => format!(
+            "A difference may be drift between the runs. They have the same plan, so fwit can't switch between the sides. Run each side {MIN_REPEATS_FOR_INTERVAL} times, tag the runs with their side, and compare them all."
+        ),
         None => format!(
             "A difference may be drift between the runs. Repeat each {MIN_REPEATS_FOR_INTERVAL} \
              times to confirm it."

@@ -1,0 +1,30 @@
+//! Remembers which runs this browser has executed. Only their plans start without the form, because
+//! a file or a link may name hosts that this user does not want to load.
+
+use fwit_plan::data::sha256_hex;
+use fwit_plan::json::to_compact_string;
+use fwit_run_file::format::RunFile;
+
+use crate::browser::prefs;
+
+const OWN_RUNS_KEY: &str = "own-runs";
+/// The plan of an older run opens in the form.
+const MAX_REMEMBERED_RUNS: usize = 2_000;
+
+/// It includes the plan, because a stranger can reuse the ID of a shared run.
+fn digest(file: &RunFile) -> String {
+    sha256_hex(to_compact_string(&(&file.id, &file.plan)).as_bytes())
+}
+
+pub fn add(file: &RunFile) {
+    let known = prefs::get_preference(OWN_RUNS_KEY).unwrap_or_default();
+    let all = known
+        .split_whitespace()
+        .take(MAX_REMEMBERED_RUNS - 1)
+        .fold(digest(file), |all, next| all + " " + next);
+    prefs::set_preference(OWN_RUNS_KEY, Some(&all));
+}
+
+pub fn contains(file: &RunFile) -> bool {
+    prefs::get_preference(OWN_RUNS_KEY).is_some_and(|known| known.contains(&digest(file)))
+}
