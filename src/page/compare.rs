@@ -36,6 +36,7 @@ use super::actions::PageActions;
 use super::blocks::DocumentInteraction;
 use super::browser_remedy::browser_remedy_button;
 use super::chart::HiddenSeries;
+use super::components::ExportSubmenu;
 use super::components::{DropdownMenu, MenuItem, Popover};
 use super::experiment::RepeatToConfirmButton;
 use super::filter_bar::FilterBar;
@@ -543,8 +544,10 @@ fn ComparisonActions(
     };
     view! {
         <DropdownMenu label="More">
-            <SaveDocumentItems source name="comparison" files />
-            <MenuItem label="Save table (CSV)" about="With the dimensions of each group" on_click=save_csv />
+            <ExportSubmenu>
+                <SaveDocumentItems source name="comparison" files />
+                <MenuItem label="Save table (CSV)" about="With the dimensions of each group" on_click=save_csv />
+            </ExportSubmenu>
             {if has_embedded_run {
                 let keep = move |_| actions.save_compared_runs(stored.get_value());
                 view! { <MenuItem label="Keep these runs" about="Adds them to Runs" on_click=keep /> }.into_any()

@@ -74,6 +74,12 @@ fn is_in_menu_item(event: &web_sys::Event) -> bool {
         .is_ok_and(|item| item.is_some())
 }
 
+/// The one entry of a menu that has all its exports.
+#[component]
+pub fn ExportSubmenu(children: Children) -> impl IntoView {
+    view! { <li><details class="submenu"><summary>"Export"</summary><ul>{children()}</ul></details></li> }
+}
+
 #[component]
 pub fn MenuItem(
     label: &'static str,

@@ -26,6 +26,7 @@ use leptos::prelude::*;
 use super::actions::{PageActions, RunOptions};
 use super::blocks::DocumentInteraction;
 use super::chart::HiddenSeries;
+use super::components::ExportSubmenu;
 use super::components::{DropdownMenu, Icon, IconName, ManualLink, MenuItem, RenameForm};
 use super::filter_bar::FilterBar;
 use super::frame::{DocumentSource, FrameParts, render_frame};
@@ -542,8 +543,10 @@ fn more_menu(
             <KeepLinkedRunItems run=run.get_value() />
             <CompareWithPreviousItem run=run.get_value() />
             {compare_with_any_item(run.get_value(), is_in_library)}
-            <MenuItem label="Save JSON" about="The complete run, which this page can open again" on_click=save />
-            <ExportItems run=run.get_value() />
+            <ExportSubmenu>
+                <MenuItem label="Save JSON" about="The complete run, which this page can open again" on_click=save />
+                <ExportItems run=run.get_value() />
+            </ExportSubmenu>
             {plan.map(|plan| plan_items(actions, plan))}
             {is_in_library.then(|| view! { <MenuItem label="Delete" on_click=delete /> })}
         </DropdownMenu>

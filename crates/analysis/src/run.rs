@@ -2,6 +2,7 @@
 //!
 //! More tests are in crates/runner/tests/.
 
+pub mod api;
 pub mod client_groups;
 pub mod columns;
 pub mod compare;

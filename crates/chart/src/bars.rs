@@ -59,7 +59,17 @@ impl Bar {
             BarStyle::Pale => {
                 SceneItem::Rects { rects, fill: Fill::translucent(self.color, PALE_ALPHA) }
             }
-            BarStyle::Hatched => SceneItem::Hatch { rects, color: ColorName::Hatch },
+            // The thin lines alone would not show where it ends.
+            BarStyle::Hatched => SceneItem::Clip {
+                rect,
+                items: vec![
+                    SceneItem::Rects {
+                        rects: rects.clone(),
+                        fill: Fill::translucent(ColorName::Hatch, PALE_ALPHA),
+                    },
+                    SceneItem::Hatch { rects, color: ColorName::Text },
+                ],
+            },
         }
     }
 }

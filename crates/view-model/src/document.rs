@@ -136,7 +136,10 @@ impl Document {
     #[must_use]
     pub fn shortened_for_page(mut self) -> Document {
         let Headline { text, reason } = &mut self.headline;
-        if self.caveats.line(Cause::SingleRuns).is_some() {
+        if [Cause::SingleRuns, Cause::Unrepeated]
+            .iter()
+            .any(|cause| self.caveats.line(*cause).is_some())
+        {
             for line in [text, &mut *reason] {
                 *line = line.replace(UNCONFIRMED_END.trim_end_matches('.'), "");
             }

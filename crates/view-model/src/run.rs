@@ -1,6 +1,5 @@
 //! Text and tables for the parts of one run's result.
 
-pub(crate) mod api;
 pub mod browser;
 pub mod capacity;
 pub mod checks;

@@ -105,10 +105,15 @@ impl<'a> Conclusion<'a> {
     /// Of one comparison, or of all rows of a sweep.
     pub fn new(judgements: &[&'a Judgement]) -> Conclusion<'a> {
         let all = || judgements.iter().flat_map(|judgement| judgement.all());
-        let costs = || all().filter(|judged| judged.verdict.outcome() == Outcome::Worse);
+        let costs = || {
+            judgements
+                .iter()
+                .flat_map(|judgement| judgement.nameable())
+                .filter(|judged| judged.verdict.outcome() == Outcome::Worse)
+        };
         let gains = || {
             let fair = judgements.iter().filter(|judgement| !judgement.work.has_rise());
-            fair.flat_map(|judgement| judgement.all())
+            fair.flat_map(|judgement| judgement.nameable())
                 .filter(|judged| judged.verdict.outcome() == Outcome::Better)
         };
         let Some(first) = most_important(costs().chain(gains())) else {
@@ -239,6 +244,23 @@ impl<'a> Conclusion<'a> {
 }
 
 impl Judgement {
+    /// An API's reads and writes are named only if no other latency shows their change.
+    fn nameable(&self) -> impl Iterator<Item = &JudgedMetric> {
+        let is_of_kind =
+            |judged: &JudgedMetric| matches!(judged.estimate.metric.scope, Scope::Kind(_));
+        let is_shown_elsewhere = move |judged: &JudgedMetric| {
+            self.all().any(|other| {
+                let (a, b) = (&other.estimate.metric, &judged.estimate.metric);
+                !is_of_kind(other)
+                    && a.statistic == b.statistic
+                    && other.verdict.outcome() == judged.verdict.outcome()
+            })
+        };
+        self.all().filter(move |judged| {
+            !(self.work.is_api && is_of_kind(judged) && is_shown_elsewhere(judged))
+        })
+    }
+
     /// Those that are equivalent for all operations, or for reads and for writes.
     pub(super) fn equivalent_statistics(&self) -> Vec<Statistic> {
         let mut statistics = Vec::new();

@@ -10,6 +10,7 @@ use super::generator_error::{GeneratorProfile, LoadGenerator};
 use super::metric::latency_step_us;
 use super::statistic::Scope;
 use super::work::{MIN_ERROR_RISE, RunResponses};
+use crate::run::api::is_api;
 use crate::run::client_groups::ClientGroups;
 use crate::run::view::{LatencyBreakdown, Measure, OperationKind, Percentile, RunFile, RunView};
 
@@ -22,6 +23,8 @@ pub struct RunProfile {
     pub(super) capacity_limit: Option<String>,
     pub(super) has_unsent_load: bool,
     pub(super) latencies_include_failures: bool,
+    #[serde(default)]
+    pub(super) is_api: bool,
     /// The rate and the stages of an open load, as JSON.
     pub(super) requested_rate: Option<String>,
     /// To which a tool has rounded its latencies, µs.
@@ -71,6 +74,7 @@ impl RunProfile {
             ),
             latencies_include_failures: run.latencies_include_failures()
                 && run.total.error_share() > MIN_ERROR_RISE,
+            is_api: is_api(run),
             steps_by_flow: run
                 .file
                 .flows

@@ -7,6 +7,7 @@ use super::failures;
 use super::generator_error::{GeneratorProfile, LoadGenerator};
 use super::profile::RunProfile;
 use super::statistic::Scope;
+use crate::run::api::is_api;
 use crate::run::view::{
     LatencyBreakdown, LatencySummary, Measure, NodeRecord, OperationKind, Percentile,
     PercentileVisibility, RunView, StatsRow, percentile_visibility,
@@ -174,7 +175,7 @@ const MIN_READ_WRITE_RATIO: f64 = 1.03;
 /// The medians of the `cluster` latency.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Medians {
-    /// Reads or writes have no median of their own.
+    /// Reads or writes have no median of their own, or they are an API's endpoints.
     OfAll(Micros),
     SameForBothKinds(Micros),
     ByKind {
@@ -190,7 +191,7 @@ impl Medians {
         }
         let of_all = reliable_median(&run.total.cluster);
         let by_kind = median_of(run, OperationKind::Read).zip(median_of(run, OperationKind::Write));
-        match by_kind {
+        match by_kind.filter(|_| !is_api(run)) {
             None => of_all.map(Medians::OfAll),
             Some((read, write)) if ratio(read, write) >= MIN_READ_WRITE_RATIO => {
                 Some(Medians::ByKind { read, write })

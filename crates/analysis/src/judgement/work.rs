@@ -28,6 +28,9 @@ pub struct WorkDifference {
     #[serde(skip)]
     pub(crate) error_rises: Vec<(Option<String>, f64)>,
     pub mix_differs: bool,
+    /// Whether both sides send the endpoints of an API.
+    #[serde(skip)]
+    pub is_api: bool,
     /// Whether a file's latencies include a material share of failed requests.
     pub latencies_include_failures: bool,
     /// Whether a material share of the scheduled requests was never sent.

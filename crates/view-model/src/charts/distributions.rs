@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use fwit_analysis::judgement::Scope;
+use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::client_groups::Requests;
 use fwit_analysis::run::intervals::{
     ComparisonIntervals, INTERVAL_QUANTILES, RunIntervalEstimates,
@@ -30,7 +31,6 @@ use super::timeline_marks::TimelineMarks;
 use super::{OptionalChart, some_chart};
 use crate::comparison::compared_runs::RunStyle;
 use crate::filter_names::OPERATION_KINDS;
-use crate::run::api::is_api;
 
 struct ChartedClient<'a> {
     /// The index of its run's style among the distinct styles.

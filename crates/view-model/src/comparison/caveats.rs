@@ -28,6 +28,7 @@ use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::share_link_messages::omitted_data_message;
 use crate::run::browser::describe_browser_limit;
 use crate::run::facts::late_responses_note;
+use crate::run::messages::describe_timing_problem;
 use crate::run::read_routing::describe_stale_reads;
 use crate::run::stickiness::stickiness_note;
 use crate::run::verdict::describe_added_delay;
@@ -76,7 +77,9 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
         Cause::UselessResponses,
         sentence("Nearly all responses to an operation were useless in", has_useless_responses),
     );
-    caveats.add(Cause::Timing, sentence("The load generator was delayed in", was_delayed));
+    let size = input.whole_runs.iter().find_map(|run| describe_timing_problem(run));
+    let delayed = sentence("The load generator was delayed in", was_delayed).zip(size);
+    caveats.add(Cause::Timing, delayed.map(|(runs, size)| format!("{runs} {size}")));
     caveats.add(
         Cause::FailuresInLatency,
         sentence("Latencies include failed requests in", RunView::latencies_include_failures),
@@ -101,8 +104,7 @@ fn has_useless_responses(run: &RunView) -> bool {
 }
 
 fn was_delayed(run: &RunView) -> bool {
-    let verdict = run.file.health.verdict;
-    !run.is_simulated() && matches!(verdict, HealthVerdict::Doubtful | HealthVerdict::ClientLimited)
+    !run.is_simulated() && describe_timing_problem(run).is_some()
 }
 
 fn has_fallen_behind(RunView { file, total, .. }: &RunView) -> bool {

@@ -147,8 +147,9 @@ pub(super) fn note_block(tone: ColorTone, line: impl Into<String>, reasons: Vec<
 }
 
 impl DocumentTable {
+    /// Leaves out the columns without a value.
     pub fn into_block(self) -> Block {
-        Block::Table(self)
+        Block::Table(self.without_empty_columns())
     }
 }
 

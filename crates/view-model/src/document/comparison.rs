@@ -630,7 +630,7 @@ fn metrics_table(
         });
         [TableCell::from(op + name)].into_iter().chain(cells).collect()
     });
-    DocumentTable::new(label, heads, rows.collect()).without_empty_columns().into_block()
+    DocumentTable::new(label, heads, rows.collect()).into_block()
 }
 
 /// The table that identifies the compared runs.

@@ -340,10 +340,7 @@ pub(super) fn list_caveats(run: &RunView) -> Caveats {
     let health = &run.file.health;
     let mut caveats = Caveats::default();
     caveats.add(Cause::Browser, describe_browser_limit(&[run]));
-    if is_doubtful(health.verdict) && run.file.source.is_none() {
-        let (_, reason) = messages::run_health_label_and_reason(run);
-        caveats.add(Cause::Timing, reason);
-    }
+    caveats.add(Cause::Timing, messages::describe_timing_problem(run));
     let import_warnings = run.file.source.iter().flat_map(|source| &source.warnings);
     caveats
         .add(Cause::IncompleteFiles, join_sentences(import_warnings.chain(&run.warnings).cloned()));

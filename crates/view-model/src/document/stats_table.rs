@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow, available_measures};
 use fwit_chart::stacked_bars::{BarPart, StackedBar, StackedBarChart};
@@ -20,7 +21,6 @@ use crate::charts::some_chart;
 use crate::comparison::compared_runs::RunStyle;
 use crate::latency_format::censored_requests_note;
 use crate::number_format::format_integer;
-use crate::run::api::is_api;
 use crate::run::browser::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
 use crate::run::latency_breakdown::{LatencyBreakdownBar, LatencySegment, format_segment_ms};
 use crate::run::table_cells::latency_table_cell;

@@ -18,6 +18,7 @@ use super::{
 };
 use crate::charts::{ChartWithNote, some_chart};
 use crate::comparison::compared_runs::RunStyle;
+use crate::number_format::join_some_with_and;
 use crate::number_format::{format_bytes, format_ms, format_percent};
 use crate::run::browser;
 use crate::run::nodes::{
@@ -112,6 +113,10 @@ pub(super) fn traffic_blocks(
         let Some(traffic) = traffic_by_node(run).filter(|_| !run.by_node.is_empty()) else {
             continue;
         };
+        // With all requests at one node, it would be a plain rectangle.
+        if traffic.iter().filter(|node| node.contacted + node.served > 0.0).count() < 2 {
+            continue;
+        }
         let clients_at = |node: &NodeRecord| {
             whole.clients.iter().filter(|client| *client.sticky_or_home_node() == node.name).count()
         };
@@ -120,6 +125,25 @@ pub(super) fn traffic_blocks(
         blocks.extend(diagram.map(|diagram| diagram_block(diagram, note)));
     }
     blocks
+}
+
+/// `Served: n1 69 %, n2 31 %.` Empty unless there are several nodes with requests to share.
+pub(super) fn describe_node_shares(run: &RunView) -> String {
+    const MAX_NAMED_NODES: usize = 5;
+    let served = |node| NodeTraffic::from_row(&contacted_row(run, node)).served;
+    let mut nodes = Vec::from_iter(run.file.nodes.iter().map(|node| (&node.name, served(node))));
+    let total: f64 = nodes.iter().map(|(_, served)| served).sum();
+    if nodes.len() < 2 || total <= 0.0 {
+        return String::new();
+    }
+    if nodes.len() > MAX_NAMED_NODES {
+        nodes.sort_by(|a, b| b.1.total_cmp(&a.1));
+    }
+    let shares = nodes
+        .iter()
+        .map(|(name, served)| format!("{} {:.0} %", shorten_name(name), 100.0 * served / total));
+    let verb = if may_forward(run) { "Received" } else { "Served" };
+    format!("{verb}: {}.", join_some_with_and(&Vec::from_iter(shares), MAX_NAMED_NODES))
 }
 
 /// The requests since the previous snapshot. The counts start again after the warm-up.

@@ -201,5 +201,5 @@ fn steps_table(trend: &RunTrend, has_links: bool) -> Block {
     };
     let headers = vec![text_column("Step"), number_column("runs")];
     let rows = trend.steps.iter().rev().map(row);
-    DocumentTable::new("Steps", headers, rows.collect()).without_empty_columns().into_block()
+    DocumentTable::new("Steps", headers, rows.collect()).into_block()
 }

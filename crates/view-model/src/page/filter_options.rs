@@ -1,10 +1,10 @@
 //! The choices that the filter bar offers for some runs.
 
+use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::time_buckets::{CommonTimeAxis, end_of_complete_seconds};
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView, available_measures};
 
 use crate::filter_names::OPERATION_KINDS;
-use crate::run::api::is_api;
 use crate::run::endpoints::EndpointLabels;
 use crate::run::time_origin::time_origin_s;
 

@@ -2,12 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::view::RunView;
 use fwit_plan::protocol::edit::unique_operation_name;
 use fwit_plan::protocol::file::OperationSpec;
 use fwit_plan::secret::redact_path;
-
-use super::api::is_api;
 
 const MAX_LABEL_CHARS: usize = 80;
 

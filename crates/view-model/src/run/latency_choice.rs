@@ -1,5 +1,6 @@
 //! Decides which latency figures a run has the data for.
 
+use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::view::{LatencySummary, Measure, Percentile, RunView};
 
 use crate::filter_names::OPERATION_KINDS;
@@ -10,7 +11,7 @@ pub(crate) fn has_reads_and_writes(run: &RunView, measure: Measure) -> bool {
         run.summary_of_kind(*kind)
             .is_some_and(|summary| summary.count > 0 && summary.has_percentile(Percentile::P50))
     };
-    measure == Measure::Cluster && OPERATION_KINDS.iter().all(has_median)
+    measure == Measure::Cluster && !is_api(run) && OPERATION_KINDS.iter().all(has_median)
 }
 
 /// The highest of p99, p95 and p90 that all of these latencies have enough samples for.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
     LiveRunPhase, LiveSnapshot, RunEndReason, RunView,
@@ -10,6 +11,7 @@ use fwit_analysis::sweep::{SweepRun, total_duration};
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::Operation;
 use fwit_quantities::units::{Micros, capitalize, format_three_significant_digits};
+use fwit_run_file::format::WindowDurations;
 use fwit_run_file::warning::WarningKind;
 
 use super::browser::find_browser_limit;
@@ -290,6 +292,43 @@ pub fn describe_trial(count: usize, failed: usize, not_found: usize) -> String {
         _ if count == 1 => "The request failed.".into(),
         _ => format!("{failed} of {count} requests failed."),
     }
+}
+
+/// What may have distorted the timing, with its size. `None` if the load generator was only delayed,
+/// and by too little to matter for the median.
+pub(crate) fn describe_timing_problem(run: &RunView) -> Option<String> {
+    const MIN_DELAY_SHARE: f64 = 0.05;
+    let health = &run.file.health;
+    if !matches!(health.verdict, HealthVerdict::Doubtful | HealthVerdict::ClientLimited)
+        || run.file.source.is_some()
+    {
+        return None;
+    }
+    let (_, reason) = run_health_label_and_reason(run);
+    let is_only_delayed = health.limits.is_empty() && !health.client_side_warnings.is_empty();
+    let medians = [run.total.cluster, run.total.response]
+        .map(|latency| latency.percentile_us_if_enough_samples(Percentile::P50));
+    let (true, [Some(cluster_us), Some(response_us)]) = (is_only_delayed, medians) else {
+        return Some(reason);
+    };
+    let delay = Micros(response_us.saturating_sub(cluster_us));
+    if delay.0 as f64 >= MIN_DELAY_SHARE * cluster_us as f64 {
+        return Some(format!(
+            "The client added {delay} to a median of {}. {reason}",
+            Micros(cluster_us)
+        ));
+    }
+    let disturbed_s: f64 = health.annotations.iter().map(|span| span.until_s - span.at_s).sum();
+    let WindowDurations { warmup_s, measured_s } = run.file.window;
+    let share = (disturbed_s / (warmup_s + measured_s)).min(1.0);
+    if share >= MIN_DELAY_SHARE {
+        return Some(format!("It concerns up to {:.0} % of the run. {reason}", 100.0 * share));
+    }
+    health
+        .timing_warnings
+        .iter()
+        .find(|warning| !health.client_side_warnings.contains(warning))
+        .map(|warning| first_sentence(warning).into())
 }
 
 #[cfg(test)]

@@ -131,6 +131,24 @@ impl TimeCharts<'_> {
         self.latency_chart(&title, kind, &Vec::from_iter(lines), percentile, None)
     }
 
+    fn is_filtered_out(&self, kind: OperationKind) -> bool {
+        let has_sent = |run: &RunView| {
+            run.by_op.iter().any(|row| {
+                row.issued > 0
+                    && run
+                        .ops
+                        .iter()
+                        .any(|(name, other)| *other == kind && row.op.as_ref() == Some(name))
+            })
+        };
+        self.runs.iter().all(|run| has_sent(run.whole) && !has_sent(run.selected))
+    }
+
+    /// Whether the first run's median of this kind has a line for each of two groups of clients.
+    pub fn splits_clients(&self, kind: Option<OperationKind>) -> bool {
+        self.runs.first().is_some_and(|run| self.shows_client_groups(run, kind))
+    }
+
     fn has_timeouts(&self, run: &ChartedRun, kind: Option<OperationKind>) -> bool {
         let buckets = run.selected.buckets.list.iter();
         let mut drawn = buckets.filter(|bucket| self.start_on_axis_s(run, bucket).is_some());
@@ -150,6 +168,8 @@ impl TimeCharts<'_> {
         if lines.iter().all(|line| line.points.is_empty()) {
             let note = if self.has_only_means() {
                 "For single nodes, see Nodes and clients.".into()
+            } else if kind.is_some_and(|kind| self.is_filtered_out(kind)) {
+                "Left out by the filter.".into()
             } else if lines.is_empty() || has_timeouts {
                 format!("Too few successful requests for {}.", percentile_label(percentile))
             } else {

@@ -33,7 +33,7 @@ fn brief_table(compared: &Compared) -> Option<Block> {
         Shape::Sweep if compared.figures.styles.len() <= MAX_GROUP_COLUMNS => sweep_table(compared),
         _ => return None,
     };
-    Some(table.without_empty_columns().into_block())
+    Some(table.into_block())
 }
 
 /// `read p50, ms`, `requests/s`.

@@ -1,6 +1,7 @@
 //! The one table of a comparison's summary. Each cell has one number.
 
 use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome, Scope, Statistic};
+use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::view::{OperationKind, Percentile};
 use fwit_quantities::units::capitalize;
 
@@ -18,7 +19,6 @@ use crate::document::{
 };
 use crate::filter_names::OPERATION_KINDS;
 use crate::latency_format::format_max;
-use crate::run::api::is_api;
 use crate::tone::ColorTone;
 
 /// The unit of rates. Headings spell it out where it would stand alone.

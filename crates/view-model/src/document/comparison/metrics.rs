@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::{Metric, Scope, Statistic};
+use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
 
 use super::{ComparisonInput, Shape};
 use crate::comparison::figures::error_metric;
 use crate::filter_names::OPERATION_KINDS;
-use crate::run::api::is_api;
 use crate::run::latency_choice::{best_tail, has_reads_and_writes};
 
 /// The table of a pair may show each of these.

@@ -2,6 +2,7 @@
 
 use fwit_analysis::grouping::settings::is_generated_field;
 use fwit_analysis::judgement::{Metric, Scope, Statistic};
+use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::compare::{MetricAcrossRuns, PlanDifference, RunComparison};
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
 use fwit_plan::plan::fields::{field_label, format_field_value};
@@ -33,7 +34,6 @@ use crate::document::{
 };
 use crate::library::trend::RunTrend;
 use crate::page::view_state::ResultTab;
-use crate::run::api::is_api;
 use crate::run::time_origin::time_origin_s;
 use crate::run::{checks, latency_breakdown};
 use crate::statistical_methods;

@@ -129,9 +129,7 @@ fn phases_table(shown: &ShownRun, fault: &FaultPhases) -> Block {
     errors.push(TableCell::default());
     rows.push(errors);
 
-    DocumentTable::new(format!("Phases of {}", name_of(fault)), headers, rows)
-        .without_empty_columns()
-        .into_block()
+    DocumentTable::new(format!("Phases of {}", name_of(fault)), headers, rows).into_block()
 }
 
 /// The table of the shown fault. With `includes_others`, those of the others follow.

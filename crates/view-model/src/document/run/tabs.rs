@@ -1,5 +1,6 @@
 //! The tabs of a run's document.
 
+use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::struggling_clients::{StrugglingClient, find_struggling_clients};
 use fwit_analysis::run::view::{
     HealthVerdict, LatencySummary, NodeRecord, Percentile, RunView, StatsRow,
@@ -37,7 +38,6 @@ use crate::filter_names::OPERATION_KINDS;
 use crate::name_parts::is_part_of_name;
 use crate::number_format::{format_integer, format_percent};
 use crate::page::filter_options::MAIN_PERCENTILES;
-use crate::run::api::is_api;
 use crate::run::endpoints::EndpointLabels;
 use crate::run::errors::error_groups_in_selection;
 use crate::run::facts::{Fact, FactKind, run_setup_facts};
@@ -341,7 +341,7 @@ pub(super) fn operations_table(shown: &ShownRun) -> DocumentTable {
     let mut ungrouped =
         Vec::from_iter(selected.by_op.iter().filter(|row| row.issued > 0 || row.rate_per_s > 0.0));
     let mut rows = Vec::new();
-    if ungrouped.len() > 1 && !is_api(whole) && has_reads_and_writes(whole, measure) {
+    if ungrouped.len() > 1 && has_reads_and_writes(whole, measure) {
         for (kind, _) in OPERATION_KINDS {
             let Some(latency) = selected.summary_of_kind(kind) else { continue };
             let of_kind = Vec::from_iter(

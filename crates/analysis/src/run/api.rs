@@ -1,6 +1,6 @@
 //! Tells runs against an API from runs against a key-value store.
 
-use fwit_analysis::run::view::RunView;
+use crate::run::view::RunView;
 
 /// Whether its operations are endpoints, which say more than its reads and writes: those of a
 /// user's own protocol without a leader, or another tool's named requests.
