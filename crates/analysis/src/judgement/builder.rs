@@ -132,6 +132,7 @@ fn compare_work(sides: Sides<&Side>) -> WorkDifference {
             .into_iter()
             .flatten()
             .any(|run| run.latencies_include_failures),
+        is_api: sides.into_iter().flatten().all(|run| run.is_api),
         has_unsent_load: sides.map(has_mostly_unsent),
         rate_differs: rates.transpose().is_some_and(|rates| rates.baseline != rates.candidate),
         ..WorkDifference::between_responses(Sides::new(&baseline, &candidate))
