@@ -1,18 +1,22 @@
 //! The live view, which follows the state of the engine.
 
+use std::sync::Arc;
+
 use fwit_analysis::grouping::GroupingChoice;
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Measure, Percentile};
 use fwit_plan::plan::PlanDraft;
+use fwit_plan::plan::serialization::to_plan_file;
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::document::Block;
 use fwit_view_model::document::comparison::sweep_charts_block;
-use fwit_view_model::document::live::{LiveInput, live_document};
+use fwit_view_model::document::live::{LiveInput, live_document, style_rerun};
 use fwit_view_model::number_format;
 use fwit_view_model::page::filter_options::{FilterOptions, MAIN_PERCENTILES};
 use fwit_view_model::page::view_state::ResultTab;
 use fwit_view_model::run::messages;
 use fwit_view_model::run::simulated::{self, SimulationProgress};
+use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
 use super::actions::PageActions;
@@ -166,6 +170,20 @@ fn sweep_progress_blocks(actions: PageActions) -> Vec<Block> {
     ))]
 }
 
+/// The previous run, with its style and that of the run in progress.
+fn watch_baseline(actions: PageActions) -> Memo<Option<(Arc<OpenedRun>, Vec<RunStyle>)>> {
+    memo_without_eq(move || {
+        let run = match &*actions.sweep.read() {
+            _ if actions.engine.experiment.read_untracked().is_some() => return None,
+            Some(sweep) => sweep.latest_run()?,
+            None => actions.pending_baseline.read().as_ref()?.last()?.clone(),
+        };
+        let plan = to_plan_file(actions.engine.plan.read().as_ref()?);
+        let styles = style_rerun(&run.view, plan);
+        Some((run, styles))
+    })
+}
+
 /// `findings` are those of a sweep or an experiment so far.
 pub fn render_live_frame(
     engine: EngineClient,
@@ -173,9 +191,11 @@ pub fn render_live_frame(
     findings: Memo<Vec<Block>>,
     progress: AnyView,
 ) -> AnyView {
+    let actions = expect_context::<PageActions>();
     let plan = engine.plan.get_untracked();
-    let is_alone = expect_context::<PageActions>().sweep.read_untracked().is_none()
-        && engine.experiment.read_untracked().is_none();
+    let baseline = watch_baseline(actions);
+    let is_alone =
+        actions.sweep.read_untracked().is_none() && engine.experiment.read_untracked().is_none();
     let is_cluster = plan.as_ref().is_some_and(|plan| plan.cluster.nodes.len() > 1);
     let view_state = ResultFilters::unset();
     view_state.tab.set(if is_alone && is_cluster { ResultTab::Nodes } else { ResultTab::Summary });
@@ -187,7 +207,8 @@ pub fn render_live_frame(
         let total_s =
             engine.plan.read().as_ref().map_or(0.0, |plan| plan.load.total_duration().as_secs());
         let seconds = engine.history.read();
-        let style = style.get();
+        let baseline = baseline.read();
+        let style = baseline.as_ref().map_or_else(|| style.get(), |(_, styles)| styles[1].clone());
         let findings = findings.read();
         live_document(
             LiveInput {
@@ -196,6 +217,7 @@ pub fn render_live_frame(
                 seconds: &seconds,
                 total_s,
                 style: &style,
+                baseline: baseline.as_ref().map(|(run, styles)| (&run.view, &styles[0])),
                 findings: &findings,
             },
             tabs,
@@ -217,7 +239,7 @@ pub fn render_live_frame(
     view! {
         <UnresponsiveWorkerWarning engine />
         <ManualSteps engine />
-        <article class="frame live">{render_frame(source, view_state, interaction, parts)}</article>
+        <article class="frame live" class:has-findings=move || !findings.read().is_empty()>{render_frame(source, view_state, interaction, parts)}</article>
     }
     .into_any()
 }

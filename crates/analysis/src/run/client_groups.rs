@@ -68,7 +68,7 @@ impl ClientGroups {
         ungrouped.with_groups()
     }
 
-    pub(crate) fn from_period(file: &RunFile) -> ClientGroups {
+    pub fn from_period(file: &RunFile) -> ClientGroups {
         ClientGroups::from_run(file, file.faults.is_empty() && file.plan.load.stages.is_empty())
     }
 

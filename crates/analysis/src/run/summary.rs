@@ -110,11 +110,7 @@ fn build_overview(
             .iter()
             .map(|node| summarize_operation_kind(measured, &used, OperationKind::Read, Some(node)))
             .collect(),
-        by_kind: [OperationKind::Read, OperationKind::Write]
-            .map(|kind| (kind, summarize_operation_kind(measured, &used, kind, None)))
-            .into_iter()
-            .filter(|(_, summary)| has_kinds && summary.count_including_censored() > 0)
-            .collect(),
+        by_kind: if has_kinds { summarize_kinds(measured, &used) } else { Vec::new() },
         total,
         flow_steps: super::flows::build_step_rows(file, &by_op),
         by_op,
@@ -490,4 +486,14 @@ fn list_count_warnings(file: &RunFile) -> Vec<String> {
         }
     }
     warnings
+}
+
+/// The cluster latencies of reads and of writes, if there are any.
+pub fn summarize_kinds(
+    measured: &Measurements,
+    ops: &[(String, OperationKind)],
+) -> Vec<(OperationKind, LatencySummary)> {
+    let all = [OperationKind::Read, OperationKind::Write]
+        .map(|kind| (kind, summarize_operation_kind(measured, ops, kind, None)));
+    all.into_iter().filter(|(_, summary)| summary.count_including_censored() > 0).collect()
 }

@@ -185,7 +185,8 @@ impl LineChart {
                 DashPattern::Solid => StrokeWidth::Px(2.0),
                 _ => StrokeWidth::Px(1.5),
             };
-            let stroke = Stroke { width, ..Stroke::hairline(color) }.with_dash(dash);
+            let stroke = Stroke { width, alpha: series.opacity(), ..Stroke::hairline(color) }
+                .with_dash(dash);
             if series.kind != LineKind::Scattered {
                 let bands = self.neutral_band.iter();
                 let beyond = bands.flat_map(|band| band.draw_beyond(index, &points, stroke, frame));
@@ -197,7 +198,7 @@ impl LineChart {
                 points: marked,
                 shape: series.marker,
                 radius: 3.3,
-                fill: Fill::solid(color),
+                fill: Fill::translucent(color, series.opacity()),
                 hollow: false,
             });
         }

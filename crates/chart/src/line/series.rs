@@ -27,6 +27,8 @@ pub enum LineKind {
     Dashed,
     /// Each value has a marker, and there is no line.
     Scattered,
+    /// For an earlier run behind the current one.
+    Pale,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -75,10 +77,14 @@ impl PlottedSeries {
         self.path.is_none() && self.kind != LineKind::Scattered || self.data.y[n].is_finite()
     }
 
+    pub fn opacity(&self) -> f64 {
+        if self.kind == LineKind::Pale { 0.4 } else { 1.0 }
+    }
+
     pub fn dash_pattern(&self) -> DashPattern {
         match self.kind {
             LineKind::Dashed => DashPattern::Dashed,
-            LineKind::Solid | LineKind::Scattered => DashPattern::Solid,
+            LineKind::Solid | LineKind::Scattered | LineKind::Pale => DashPattern::Solid,
         }
     }
 }

@@ -3,11 +3,12 @@
 use std::ops::Range;
 
 use fwit_analysis::checks;
+use fwit_analysis::run::client_groups::ClientGroups;
 use fwit_analysis::run::headline_warnings::{self, SecondActivity};
 use fwit_analysis::run::second_state::SecondState;
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{
-    ErrorGroup, LiveRunPhase, LiveSnapshot, StatsRow, SubscriberResults,
+    ErrorGroup, LiveRunPhase, LiveSnapshot, RunView, StatsRow, SubscriberResults,
 };
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::recorder::Recorder;
@@ -47,6 +48,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let new = new.map(|second| self.record_for_second(&recorder, second));
         view.seconds = new.map(|cell| summary::build_live_second_view(&cell, &view.file)).collect();
         self.mark_current_leader(&mut view.file.nodes);
+        self.add_medians(&recorder, &mut view);
 
         let phase = self.run.phase.get();
         let elapsed_us = match phase {
@@ -71,6 +73,17 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             lacks_faults: shared.faults.is_unsupported(),
             start_warning,
             progress: shared.session.describe_progress(),
+        }
+    }
+
+    /// Those of reads and writes, and of each group of clients.
+    fn add_medians(&self, recorder: &Recorder, view: &mut RunView) {
+        let ops = Vec::from_iter(view.file.operations.iter().map(|op| (op.name.clone(), op.kind)));
+        view.by_kind = summary::summarize_kinds(recorder.measurements(), &ops);
+        if view.file.nodes.len() > 1 {
+            view.file.homes = self.home_records(recorder);
+            view.client_groups = ClientGroups::from_period(&view.file);
+            view.file.homes.clear();
         }
     }
 

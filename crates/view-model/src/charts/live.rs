@@ -1,23 +1,57 @@
 //! The charts of a run in progress.
 
-use fwit_analysis::run::view::{PerSecondView, PercentileVisibility, percentile_visibility};
+use fwit_analysis::run::select::RunSelection;
+use fwit_analysis::run::time_buckets::TimeBucket;
+use fwit_analysis::run::view::{
+    Measure, OperationKind, PerSecondView, Percentile, PercentileVisibility, RunView,
+    percentile_visibility,
+};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
-use fwit_chart::line::{LineChart, LineSeries, SeriesStyle};
+use fwit_chart::line::{LineChart, LineKind, LineSeries, SeriesStyle};
 use fwit_chart::number::AxisQuantity;
 
-use super::time_series::new_time_series_chart;
+use super::over_time::{TimeCharts, latency_title};
 use super::timeline_marks::TimelineMarks;
 use super::value_axis::{extent_of, latency_axis};
 use super::{OptionalChart, some_chart};
 use crate::comparison::compared_runs::RunStyle;
 
-/// Indexes into [`PerSecondView::kind_medians_us`].
-const READS: usize = 0;
-const WRITES: usize = 1;
-/// The index of the writes, or of p99, among the series of the latency chart.
-const DASHED_SERIES: usize = 1;
+/// The finished run that is drawn behind the one in progress.
+#[derive(Clone, Copy, Debug)]
+pub struct PreviousRun<'a> {
+    pub run: &'a RunView,
+    pub style: &'a RunStyle,
+    /// Added to its times, so that both warm-ups end together.
+    pub offset_s: f64,
+}
+
+impl<'a> PreviousRun<'a> {
+    /// With the start and the end of each on the time axis, s.
+    fn buckets(self) -> impl Iterator<Item = ([f64; 2], &'a TimeBucket)> {
+        self.run.buckets.list.iter().map(move |bucket| {
+            (
+                [bucket.from_s, bucket.from_s + bucket.length_s]
+                    .map(|t_s| f64::from(t_s) + self.offset_s),
+                bucket,
+            )
+        })
+    }
+
+    fn splits_clients(self, kind: Option<OperationKind>) -> bool {
+        let (runs, styles) = (&[self.run], std::slice::from_ref(self.style));
+        TimeCharts::new(
+            runs,
+            runs,
+            styles,
+            &RunSelection::default(),
+            Measure::Cluster,
+            Percentile::P50,
+        )
+        .splits_clients(kind)
+    }
+}
 
 /// The charts of a run in progress. Their time axis has the run's whole length from the start.
 #[derive(Clone, Copy, Debug)]
@@ -26,61 +60,130 @@ pub struct LiveCharts<'a> {
     pub marks: TimelineMarks<'a>,
     pub total_s: f64,
     pub style: &'a RunStyle,
+    pub previous: Option<PreviousRun<'a>>,
 }
 
+type StyledSeries = (LineSeries, SeriesStyle);
+
 impl LiveCharts<'_> {
-    fn series(&self, label: &str, value: fn(&PerSecondView) -> Option<u32>) -> LineSeries {
-        let y =
-            self.seconds.iter().map(|second| value(second).map_or(f64::NAN, f64::from)).collect();
-        LineSeries { label: label.into(), color: self.style.color(), y, band: None }
+    /// The seconds so far, and then the rest of the previous run.
+    fn periods(&self) -> Vec<[f64; 2]> {
+        let seconds = self.seconds.iter().map(|second| [second.t_s, second.t_s + 1].map(f64::from));
+        let now_s = self.seconds.last().map_or(0.0, |last| f64::from(last.t_s + 1));
+        let later = self
+            .previous
+            .into_iter()
+            .flat_map(PreviousRun::buckets)
+            .map(|([from, to], _)| [from.max(now_s), to.min(self.total_s)]);
+        seconds.chain(later.filter(|[from, to]| from < to)).collect()
+    }
+
+    /// Beside a previous run, the run's name takes the place of `label`.
+    fn series(&self, label: &str, value: &dyn Fn(&PerSecondView) -> Option<u32>) -> StyledSeries {
+        let y = (0..self.periods().len())
+            .map(|index| self.seconds.get(index).and_then(value).map_or(f64::NAN, f64::from));
+        let label = if self.previous.is_some() { &self.style.name } else { label };
+        (
+            LineSeries {
+                label: label.into(),
+                color: self.style.color(),
+                y: y.collect(),
+                band: None,
+            },
+            SeriesStyle::line(self.style.line_style, false),
+        )
+    }
+
+    fn previous_series(
+        &self,
+        suffix: &str,
+        value: &dyn Fn(&TimeBucket) -> Option<f64>,
+    ) -> Option<StyledSeries> {
+        let previous = self.previous?;
+        let buckets = Vec::from_iter(previous.buckets());
+        let value_at = |t_s: f64| {
+            let ([from, _], bucket) =
+                buckets.get(buckets.partition_point(|([_, to], _)| *to <= t_s))?;
+            value(bucket).filter(|_| *from <= t_s)
+        };
+        let y = self.periods().into_iter().map(|[from, _]| value_at(from).unwrap_or(f64::NAN));
+        let series = LineSeries {
+            label: format!("{}{suffix}", previous.style.name),
+            color: previous.style.color(),
+            y: y.collect(),
+            band: None,
+        };
+        Some((series, SeriesStyle { kind: LineKind::Pale, marker: Some(previous.style.marker()) }))
     }
 
     fn chart(
         &self,
         title: &str,
         axis: ChartAxis,
-        series: Vec<LineSeries>,
-        dashed: Option<usize>,
-    ) -> Result<LineChart, ChartError> {
-        let chart = new_time_series_chart(title, axis, self.seconds, self.marks)?
+        series: Vec<StyledSeries>,
+    ) -> Result<OptionalChart, ChartError> {
+        let chart = LineChart::over_periods(title, self.marks.time_axis(), axis, self.periods())?
+            .with_y_from_zero(true)
+            .with_annotations(self.marks.to_time_annotations())
             .with_x_start(0.0)
             .with_x_end(self.total_s);
-        series.into_iter().enumerate().try_fold(chart, |chart, (index, series)| {
-            let style = SeriesStyle::line(self.style.line_style, dashed == Some(index));
-            chart.with_styled_series(series, style)
-        })
+        series
+            .into_iter()
+            .try_fold(chart, |chart, (series, style)| chart.with_styled_series(series, style))
+            .map(some_chart)
     }
 
-    /// The medians of reads and writes, or else p50 and, with enough samples, p99.
-    pub fn latency(&self, is_split: bool) -> Result<OptionalChart, ChartError> {
-        let series = if is_split {
-            let reads = self.series("reads", |second| second.kind_medians_us[READS]);
-            let writes = self.series("writes", |second| second.kind_medians_us[WRITES]);
-            vec![reads, LineSeries { color: self.style.second_tone(), ..writes }]
-        } else {
-            let count = self.seconds.iter().map(|second| u64::from(second.successes)).sum();
-            let mut series =
-                vec![self.series("p50", |second| second.cluster_us.map(|[p50, _]| p50))];
-            if percentile_visibility(0.99, count) != PercentileVisibility::Hidden {
-                series.push(self.series("p99", |second| second.cluster_us.map(|[_, p99]| p99)));
-            }
-            series
-        };
+    /// The median of one kind of operations, or of all. A lone run's chart of all has p99 too, with
+    /// enough samples.
+    pub fn latency(&self, kind: Option<OperationKind>) -> Result<OptionalChart, ChartError> {
+        let mut series = self.previous_medians(kind);
+        series.push(self.series("p50", &|second| match kind {
+            Some(kind) => second.kind_medians_us[usize::from(kind != OperationKind::Read)],
+            None => second.cluster_us.map(|[p50, _]| p50),
+        }));
+        let count = self.seconds.iter().map(|second| u64::from(second.successes)).sum();
+        if kind.is_none()
+            && self.previous.is_none()
+            && percentile_visibility(0.99, count) != PercentileVisibility::Hidden
+        {
+            let (tail, style) = self.series("p99", &|second| second.cluster_us.map(|[_, p99]| p99));
+            series.push((tail, SeriesStyle { kind: LineKind::Dashed, ..style }));
+        }
         let axis =
-            latency_axis(extent_of(series.iter().flat_map(|series| series.y.iter().copied())));
-        self.chart("Latency over time", axis, series, Some(DASHED_SERIES)).map(some_chart)
+            latency_axis(extent_of(series.iter().flat_map(|(series, _)| series.y.iter().copied())));
+        self.chart(latency_title(kind), axis, series)
+    }
+
+    fn previous_medians(&self, kind: Option<OperationKind>) -> Vec<StyledSeries> {
+        if self.previous.is_some_and(|previous| previous.splits_clients(kind)) {
+            let sides = [", fast clients", ", slow clients"].into_iter().enumerate();
+            return sides
+                .filter_map(|(side, suffix)| {
+                    self.previous_series(suffix, &|bucket| {
+                        bucket.group_medians_us[side].map(f64::from)
+                    })
+                })
+                .collect();
+        }
+        let median_us = |bucket: &TimeBucket| match kind {
+            Some(kind) => bucket.percentile_of_kind_us(kind, Percentile::P50),
+            None => bucket.percentile_us(Measure::Cluster, Percentile::P50),
+        };
+        Vec::from_iter(self.previous_series("", &|bucket| median_us(bucket).map(f64::from)))
     }
 
     pub fn throughput(&self) -> Result<OptionalChart, ChartError> {
-        let mut series = vec![self.series("successful", |second| Some(second.successes))];
+        let mut series =
+            Vec::from_iter(self.previous_series("", &|bucket| Some(bucket.successes_per_s)));
+        series.push(self.series("successful", &|second| Some(second.successes)));
         if self.seconds.iter().any(|second| second.errors > 0) {
-            series.push(LineSeries {
-                color: ColorName::Bad,
-                ..self.series("errors", |second| Some(second.errors))
-            });
+            let (errors, style) = self.series("", &|second| Some(second.errors));
+            series.push((
+                LineSeries { label: "errors".into(), color: ColorName::Bad, ..errors },
+                style,
+            ));
         }
-        let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
-        self.chart("Throughput", axis, series, None).map(some_chart)
+        self.chart("Throughput", ChartAxis::linear("requests", AxisQuantity::PerSecond), series)
     }
 }
 
@@ -97,9 +200,14 @@ mod tests {
                 ..PerSecondView::default()
             }];
             let style = &RunStyle::default_for_index(0);
-            let charts =
-                LiveCharts { seconds, marks: TimelineMarks::default(), total_s: 9.0, style };
-            charts.latency(false).unwrap().unwrap().legend().len()
+            let charts = LiveCharts {
+                seconds,
+                marks: TimelineMarks::default(),
+                total_s: 9.0,
+                style,
+                previous: None,
+            };
+            charts.latency(None).unwrap().unwrap().legend().len()
         };
         assert_eq!([200, 400].map(line_count), [1, 2]);
     }

@@ -27,6 +27,8 @@ use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::percentile_label;
 use crate::run::time_origin::time_origin_s;
 
+pub(super) use self::latency::latency_title;
+
 const THROUGHPUT_TITLE: &str = "Throughput";
 const ERRORS_TITLE: &str = "Errors per second";
 

@@ -351,8 +351,6 @@ impl Section {
 /// With these heights in CSS pixels, a result fits into a window of 1280 × 800.
 pub(super) const BOARD_CHART_HEIGHT: f64 = 172.0;
 const ENLARGED_CHART_HEIGHT: f64 = 372.0;
-/// Leaves room for the traffic diagram.
-pub(super) const LIVE_CHART_HEIGHT: f64 = 116.0;
 
 /// A column of the board of a result: a chart below the tiles that title it.
 #[derive(Clone, Debug, Default)]

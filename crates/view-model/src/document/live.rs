@@ -1,17 +1,23 @@
-//! Builds the document of a run in progress. Its tiles are where those of the result will be.
+//! Builds the document of a run in progress. The previous run is behind its charts.
 
+use fwit_analysis::grouping::labels::distinguishing_names;
+use fwit_analysis::judgement::Scope;
+use fwit_analysis::run::api::is_api;
+use fwit_analysis::run::client_groups::format_medians_ms;
 use fwit_analysis::run::view::{
-    LiveRunPhase, LiveSnapshot, Measure, PerSecondView, RunEndReason, RunFile, RunView,
+    LiveRunPhase, LiveSnapshot, Measure, OperationKind, PerSecondView, Percentile, RunEndReason,
+    RunFile, RunView,
 };
-use fwit_quantities::units::Micros;
+use fwit_plan::plan::serialization::PlanFile;
+use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
 use super::SectionLayout::{Folded, Main, Titled};
-use super::block::{LIVE_CHART_HEIGHT, kind_heading, new_section};
+use super::block::{kind_heading, new_section};
 use super::chart_blocks::TAB_CHART_HEIGHT;
 use super::errors::error_messages_table;
 use super::run::board::node_status_blocks;
 use super::run::tabs::{facts_beside_name, latency_breakdown_blocks, summary_sections};
-use super::run::tiles::{errors_tile, tail_tile};
+use super::run::tiles::errors_tile;
 use super::run::{self, ShownRun, list_caveats};
 use super::stats_table::latency_table;
 use super::{
@@ -21,11 +27,11 @@ use super::{
 use crate::charts::ChartWithNote;
 use crate::charts::concurrency::concurrency_chart;
 use crate::charts::errors::errors_by_kind_chart;
-use crate::charts::live::LiveCharts;
+use crate::charts::live::{LiveCharts, PreviousRun};
 use crate::charts::timeline_marks::TimelineMarks;
 use crate::comparison::compared_runs::RunStyle;
 use crate::filter_names::OPERATION_KINDS;
-use crate::number_format::{format_count_with_noun, format_elapsed, format_integer, format_ms};
+use crate::number_format::{format_count_with_noun, format_elapsed, format_ms};
 use crate::page::view_state::ResultTab;
 use crate::run::capacity;
 use crate::run::faults::find_ongoing_outage_s;
@@ -40,6 +46,8 @@ pub struct LiveInput<'a> {
     /// The planned duration, including the warm-up.
     pub total_s: f64,
     pub style: &'a RunStyle,
+    /// The run that it will be compared with.
+    pub baseline: Option<(&'a RunView, &'a RunStyle)>,
     /// What a sweep or an experiment has found so far. It takes the place of the main table.
     pub findings: &'a [Block],
 }
@@ -53,8 +61,14 @@ pub fn live_document(input: LiveInput, built: BuiltTabs) -> Document {
         caveats = Caveats::default();
     }
     let document = Document {
-        keys: vec![input.style.clone()],
-        headline: Headline { text: live_headline(input), reason: run.headlines.join(" ") },
+        keys: input
+            .baseline
+            .map(|(_, style)| style)
+            .into_iter()
+            .chain([input.style])
+            .cloned()
+            .collect(),
+        headline: Headline { text: live_headline(input), reason: live_reason(input) },
         caveats,
         board: live_board(input),
         ..Document::new(&run.file.name, planned_facts(input), "")
@@ -70,6 +84,19 @@ pub fn live_document(input: LiveInput, built: BuiltTabs) -> Document {
     })
 }
 
+/// The styles of the previous run, and of the one that executes `plan`.
+pub fn style_rerun(previous: &RunView, plan: PlanFile) -> Vec<RunStyle> {
+    let names = if previous.file.name == plan.name {
+        vec!["previous run".into(), "this run".into()]
+    } else {
+        distinguishing_names(&[
+            previous,
+            &RunView::new(RunFile { name: plan.name.clone(), plan, ..previous.file.clone() }),
+        ])
+    };
+    RunStyle::for_names(&names)
+}
+
 /// The facts that the result will have.
 fn planned_facts(input: LiveInput) -> Vec<String> {
     let mut planned = input.live.view.file.clone();
@@ -82,7 +109,7 @@ fn planned_facts(input: LiveInput) -> Vec<String> {
 fn live_headline(input: LiveInput) -> String {
     let live = input.live;
     let phase = match live.phase {
-        LiveRunPhase::Starting => return "Starting.".into(),
+        LiveRunPhase::Starting => return format!("Starting: {}.", input.style.name),
         LiveRunPhase::Draining => return "Finishing.".into(),
         LiveRunPhase::Warmup => "Warming up",
         LiveRunPhase::Measuring => "Running",
@@ -94,50 +121,113 @@ fn live_headline(input: LiveInput) -> String {
         return format!("{phase}: no request has succeeded for {idle_s} s.");
     }
     let Some(now) = input.seconds.last() else { return format!("{phase}.") };
-    let time = |us: u32| Micros(us.into());
-    match (now.kind_medians_us, now.cluster_us) {
-        _ if now.errors > now.successes => format!("{phase}: most requests fail."),
-        ([Some(read), Some(write)], _) => {
-            format!("{phase}: reads take {}, writes {}.", time(read), time(write))
-        }
-        (_, Some([median, _])) => format!("{phase}: requests take {}.", time(median)),
-        _ => format!("{phase}."),
+    if now.errors > now.successes {
+        return format!("{phase}: most requests fail.");
+    }
+    match describe_medians(&live.view, &charted_kinds(input), "take") {
+        Some(medians) => format!("{phase}: so far, {medians}."),
+        None => format!("{phase}."),
     }
 }
 
-/// Medians and the rate are those of the last second, which has too few requests for a p99.
+fn live_reason(input: LiveInput) -> String {
+    let run = &input.live.view;
+    if !run.headlines.is_empty() {
+        return run.headlines.join(" ");
+    }
+    if let Some(error) = run.file.errors.first().filter(|_| run.total.errors() > 0) {
+        return format!(
+            "{} failed so far, most often with {}.",
+            format_count_with_noun(run.total.errors(), "request"),
+            error.text_and_node()
+        );
+    }
+    let medians =
+        input.baseline.and_then(|(run, _)| describe_medians(run, &charted_kinds(input), "took"));
+    medians.map(|medians| format!("In the previous run, {medians}.")).unwrap_or_default()
+}
+
+/// Reads and writes, or `None` for all requests.
+fn charted_kinds(input: LiveInput) -> Vec<Option<OperationKind>> {
+    // Before the first snapshot, only the previous run shows what will be sent.
+    let is_unknown = input.live.view.file.operations.is_empty();
+    let run = input.baseline.filter(|_| is_unknown).map_or(&input.live.view, |(run, _)| run);
+    if is_api(run) || !sends_reads_and_writes(&run.file) {
+        return vec![None];
+    }
+    OPERATION_KINDS.map(|(kind, _)| Some(kind)).into()
+}
+
+/// `127`, or `45.0 or 95.0` for groups of clients.
+fn format_median_ms(run: &RunView, kind: Option<OperationKind>) -> Option<String> {
+    let of_groups = run.client_groups.medians_us(kind.map_or(Scope::All, Scope::Kind).requests());
+    if of_groups.len() > 1 {
+        return Some(format_medians_ms(&of_groups));
+    }
+    let summary = kind.map_or(Some(&run.total.cluster), |kind| run.summary_of_kind(kind))?;
+    summary.percentile_us_if_enough_samples(Percentile::P50).map(|us| format_ms(us as f64))
+}
+
+fn describe_medians(run: &RunView, kinds: &[Option<OperationKind>], verb: &str) -> Option<String> {
+    if let [reads, writes] = kinds
+        && let Some((reads, writes)) =
+            format_median_ms(run, *reads).zip(format_median_ms(run, *writes))
+    {
+        return Some(format!("reads {verb} {reads} ms, writes {writes} ms"));
+    }
+    format_median_ms(run, None).map(|all| format!("requests {verb} {all} ms"))
+}
+
+/// The tiles have the whole run so far, so that they compare with those of the previous run.
 fn live_board(input: LiveInput) -> Vec<BoardColumn> {
-    let total = &input.live.view.total;
-    let is_split = sends_reads_and_writes(&input.live.view.file);
-    let now = input.seconds.last().filter(|_| input.live.phase != LiveRunPhase::Draining);
-    let median_tile = |name, us: Option<u32>| {
-        MetricTile::new(name, "p50", us.map_or("–".into(), |us| format_ms(us.into())), "ms")
+    let run = &input.live.view;
+    let previous = input.baseline.map(|(earlier, style)| PreviousRun {
+        run: earlier,
+        style,
+        offset_s: run.file.plan.load.warmup_s.ceil() - earlier.file.plan.load.warmup_s.ceil(),
+    });
+    let charts = LiveCharts {
+        seconds: input.seconds,
+        marks: TimelineMarks::from_live_run(run),
+        total_s: input.total_s,
+        style: input.style,
+        previous,
     };
-    let (mut latency_tiles, tail_name) = if is_split {
-        let medians = OPERATION_KINDS.iter().zip(now.map_or([None; 2], |now| now.kind_medians_us));
-        (Vec::from_iter(medians.map(|((kind, _), us)| median_tile(kind_heading(*kind), us))), "All")
-    } else {
-        (
-            vec![median_tile("Latency", now.and_then(|now| now.cluster_us).map(|[p50, _]| p50))],
-            "Latency",
-        )
+    let tile = |name, qualifier, unit, value_of: &dyn Fn(&RunView) -> Option<String>| MetricTile {
+        before: previous.and_then(|previous| value_of(previous.run)),
+        ..MetricTile::new(name, qualifier, value_of(run).unwrap_or("–".into()), unit)
     };
-    latency_tiles.push(tail_tile(tail_name, &total.cluster, &total.cluster).qualified("so far"));
-    let rate = now.map_or("–".into(), |now| format_integer(now.successes.into()));
-    let rate_tiles =
-        vec![MetricTile::new("Throughput", "", rate, "/s"), errors_tile(&input.live.view)];
-    let marks = TimelineMarks::from_live_run(&input.live.view);
-    let charts =
-        LiveCharts { seconds: input.seconds, marks, total_s: input.total_s, style: input.style };
-    let column = |tiles, chart| {
-        BoardColumn::new(tiles, ChartSync::Time, ChartWithNote::without_note(chart))
-            .with_height(LIVE_CHART_HEIGHT)
+    let column = |tiles, chart, note: String| {
+        let chart = if input.seconds.is_empty() {
+            ChartWithNote::missing(describe_preparation(input.live))
+        } else {
+            ChartWithNote::new(chart, note)
+        };
+        BoardColumn::new(tiles, ChartSync::Time, chart)
     };
-    let latency = column(latency_tiles, charts.latency(is_split));
-    vec![
-        BoardColumn { is_wide: input.live.view.file.capacity.is_some(), ..latency },
-        column(rate_tiles, charts.throughput()),
-    ]
+    let mut board = Vec::new();
+    for kind in charted_kinds(input) {
+        let median = tile(kind.map_or("Latency", kind_heading), "p50 so far", "ms", &|run| {
+            format_median_ms(run, kind)
+        });
+        board.push(column(vec![median], charts.latency(kind), String::new()));
+    }
+    let rate = |run: &RunView| {
+        (run.total.issued > 0).then(|| format_three_significant_digits(run.total.rate_per_s))
+    };
+    let mut tiles = vec![tile("Throughput", "so far", "/s", &rate)];
+    tiles.extend((run.total.errors() > 0).then(|| errors_tile(run)));
+    board.push(column(tiles, charts.throughput(), traffic::describe_node_shares(run)));
+    board
+}
+
+/// What happens before the first second is complete.
+fn describe_preparation(live: &LiveSnapshot) -> String {
+    match (&live.progress, live.phase) {
+        (Some(progress), _) => capitalize(progress),
+        (None, LiveRunPhase::Starting) => "Connecting, and preparing the clients…".into(),
+        (None, _) => "Sending the first requests…".into(),
+    }
 }
 
 /// Whether the plan sends both reads and writes. Early in a run, its figures may lack either.
@@ -246,6 +336,7 @@ mod tests {
                 seconds,
                 total_s: 10.0,
                 style,
+                baseline: None,
                 findings: &[],
             })
         };

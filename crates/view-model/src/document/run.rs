@@ -19,8 +19,8 @@ use fwit_run_file::warning::WarningKind;
 
 use self::faults::{describe_lasting_change, shown_fault};
 use self::tabs::{
-    detail_sections, distribution_sections, facts_beside_name, has_distribution, is_doubtful,
-    node_sections, operations_table,
+    detail_sections, distribution_sections, facts_beside_name, has_distribution, node_sections,
+    operations_table,
 };
 use self::tiles::errors_tile;
 use super::SectionLayout::Folded;

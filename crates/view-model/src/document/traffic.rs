@@ -18,8 +18,7 @@ use super::{
 };
 use crate::charts::{ChartWithNote, some_chart};
 use crate::comparison::compared_runs::RunStyle;
-use crate::number_format::join_some_with_and;
-use crate::number_format::{format_bytes, format_ms, format_percent};
+use crate::number_format::{format_bytes, format_ms, format_percent, join_some_with_and};
 use crate::run::browser;
 use crate::run::nodes::{
     NodeTraffic, contacted_row, has_last_hops, may_forward, shorten_name, traffic_by_node,

@@ -40,11 +40,12 @@ pub fn watch_document(
         marks: TimelineMarks::default(),
         total_s: 0.0,
         style: &style,
+        previous: None,
     };
     let column =
         |tiles, chart| BoardColumn::new(tiles, ChartSync::None, ChartWithNote::without_note(chart));
     let board = vec![
-        column(latency, charts.latency(false)),
+        column(latency, charts.latency(None)),
         column(vec![MetricTile::new("Throughput", "", rate, "/s"), errors], charts.throughput()),
     ];
     let headline = match is_over {

@@ -4,7 +4,7 @@ use fwit_analysis::run::time_buckets::{
     BucketLatency, ClientGap, TimeBucket, first_measured_second,
 };
 use fwit_analysis::run::view::{
-    OperationKind, Percentile, PercentileVisibility, percentile_visibility,
+    OperationKind, Percentile, PercentileVisibility, RunView, percentile_visibility,
 };
 use fwit_chart::line::Level;
 
@@ -18,7 +18,7 @@ use crate::run::stickiness::{dividing_kind, mean_of_kind_us};
 /// The histograms of seconds round a latency by less than this factor.
 const HISTOGRAM_TOLERANCE: f64 = 1.05;
 
-pub(super) fn latency_title(kind: Option<OperationKind>) -> &'static str {
+pub(crate) fn latency_title(kind: Option<OperationKind>) -> &'static str {
     match kind {
         None => "Latency over time",
         Some(OperationKind::Read) => "Read latency over time",
