@@ -40,6 +40,7 @@ mod plan_form;
 mod preview;
 mod printing;
 mod published;
+mod rerun_dialog;
 mod resource;
 mod result;
 mod row_id;

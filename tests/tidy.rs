@@ -29,7 +29,10 @@ const ALLOWED_DEPENDENCIES: &[(&str, &[&str])] = &[
     ("runner", &["quantities", "plan", "stats", "run-file", "engine", "analysis"]),
     ("import", &["quantities", "plan", "stats", "run-file", "analysis"]),
     ("view-model", &["quantities", "plan", "stats", "run-file", "analysis", "chart"]),
-    ("page-forms", &["quantities", "plan", "request-import", "engine", "analysis", "view-model"]),
+    (
+        "page-forms",
+        &["quantities", "plan", "run-file", "request-import", "engine", "analysis", "view-model"],
+    ),
     ("worker-protocol", &["plan", "request-import", "engine", "analysis"]),
     (
         "worker",

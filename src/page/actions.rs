@@ -39,7 +39,7 @@ use crate::browser::files::{self, ChunkedDownload, download_text_file};
 use crate::browser::run_store::RunStoreError;
 use crate::browser::{clipboard, focus, location, locks, prefs};
 
-pub use self::run::{PendingBaseline, RunEndCallback, RunOptions};
+pub use self::run::{Rerun, RunEndCallback, RunOptions};
 
 /// The session storage key of the experiment that is being set up.
 const EXPERIMENT_KEY: &str = "experiment";
@@ -69,7 +69,10 @@ pub struct PageActions {
     pub(super) experiment_text: RwSignal<String>,
     pub(super) notices: NoticeQueue,
     pub(super) imports: ImportQueue,
-    pub pending_baseline: RwSignal<Option<PendingBaseline>>,
+    /// The saved runs that the next run is compared with. Empty if the user wants no comparison.
+    pub pending_baseline: RwSignal<Option<Vec<Arc<OpenedRun>>>>,
+    /// The one that waits for the user to confirm it.
+    pub rerun: RwSignal<Option<Arc<Rerun>>>,
     pub sweep: RwSignal<Option<RunningSweep>>,
     /// Whether to download the run in progress when its next full checkpoint arrives.
     download_requested: StoredValue<bool>,
@@ -92,6 +95,7 @@ impl PageActions {
             notices: expect_context(),
             imports: expect_context(),
             pending_baseline: RwSignal::new(None),
+            rerun: RwSignal::new(None),
             sweep: RwSignal::new(None),
             download_requested: StoredValue::new(false),
             export_count: StoredValue::new(0),

@@ -17,6 +17,7 @@ use super::notices::NoticeList;
 use super::plan_form::PlanFormView;
 use super::printing::watch_printing;
 use super::published::{PublishedList, PublishedView};
+use super::rerun_dialog::RerunDialog;
 use super::result::{LinkEncodedRunView, RunResultView};
 use super::state::{
     CurrentRoute, EngineClient, EngineStatus, ImportQueue, LibraryListState, NoticeQueue,
@@ -80,6 +81,7 @@ fn App() -> impl IntoView {
             {move || render_route(view.get())}
         </main>
         <HelpDialog />
+        <RerunDialog />
         <DropZone />
         <ImportProgressBar />
         <NoticeList />

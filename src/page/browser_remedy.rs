@@ -9,8 +9,7 @@ use fwit_view_model::run::browser::{lighter_plans, plans_of};
 use leptos::prelude::*;
 
 use super::actions::PageActions;
-use super::state::navigate_to;
-use super::state::own_runs;
+use super::state::{navigate_to, own_runs};
 
 /// Repeats the runs with the native engine if there is one, and otherwise with a lighter load.
 ///

@@ -21,6 +21,7 @@ use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource, RunSty
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::document::html::render_keys;
 use fwit_view_model::document::{BuiltTabs, Cause, Document, PageControl};
+use fwit_view_model::library::test_runs::number_as_in_test;
 use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::route::{Route, TrendQuery};
 use fwit_view_model::run::browser::plans_of;
@@ -36,8 +37,7 @@ use super::actions::PageActions;
 use super::blocks::DocumentInteraction;
 use super::browser_remedy::browser_remedy_button;
 use super::chart::HiddenSeries;
-use super::components::ExportSubmenu;
-use super::components::{DropdownMenu, MenuItem, Popover};
+use super::components::{DropdownMenu, ExportSubmenu, MenuItem, Popover, render_button};
 use super::experiment::RepeatToConfirmButton;
 use super::filter_bar::FilterBar;
 use super::frame::{DocumentSource, FrameParts, render_frame};
@@ -134,8 +134,10 @@ fn ComparisonLayout(
     let runs = Signal::derive(move || opened.get().runs);
     let choice = Memo::new(move |_| compared_runs.read().grouping.clone());
     let grouping = Memo::new(move |_| group_runs(&runs.read(), &choice.read()));
+    let cards = expect_context::<RunLibrary>().cards;
     let names = Memo::new(move |_| {
-        grouping.read().run_names(&Vec::from_iter(runs.read().iter().map(|run| &run.view)))
+        let names = grouping.read().run_names(&run_views(&runs.read()));
+        number_as_in_test(names, &opened.read().ids, cards.read().as_deref().unwrap_or_default())
     });
     // The order of the styles changes only once all runs are open.
     let styles = Memo::new(move |before: Option<&Vec<RunStyle>>| match before {
@@ -199,7 +201,8 @@ fn ComparisonBody(
     let comparison = Some(LinkedComparison { styles, grouping });
     let link = RunLink { runs, filters, measure: measure.into(), comparison };
     let actions = render_actions(model, link, source, is_limited_by_browser);
-    let filter_bar = view! { <FilterBar filters options>{grouping_menu}</FilterBar> {computation_status(filtered, intervals)} };
+    let filter_bar = view! { <FilterBar filters options>{grouping_menu}</FilterBar> {render_run_links(styles)}
+    {computation_status(filtered, intervals)} };
     let parts = FrameParts { keys: Some(().into_any()), actions, filters: filter_bar.into_any() };
     view! {
         <div
@@ -460,10 +463,7 @@ fn open_row(event: &web_sys::Event, compared: &ComparedRuns, grouping: &Grouping
     let row = grouping.rows.get(row_index_of(event)?)?;
     let runs = runs_of_row(row, compared, grouping);
     let route = match runs.runs() {
-        [only] => match &only.source {
-            RunSource::Embedded(link) => Route::Linked(link.clone()),
-            _ => Route::Result(only.id.clone()),
-        },
+        [only] => route_of_run(&only.id, &only.source),
         _ => Route::Compare(runs),
     };
     location::navigate_to_hash(&with_current_filters(&route));
@@ -511,7 +511,7 @@ fn render_actions(
             {move || (is_row_of_sweep() && location::can_go_back()).then(all_rows_button)}
             {move || is_limited_by_browser.get().then(|| render_remedy(model, "button"))}
             {reads_from_followers_button(whole.get_value())}
-            {move || repeat_as_experiment_button(&whole.read_value(), names).filter(|_| grouping.read().is_by_single_run)}
+            {move || grouping.read().is_by_single_run.then(|| repeat_button(&whole.read_value(), names))}
         </ComparisonActions>
     }
     .into_any()
@@ -583,6 +583,40 @@ fn reads_from_followers_button(runs: OpenedComparisonRuns) -> Option<AnyView> {
         </button>
     };
     Some(button.into_any())
+}
+
+/// The latest run of one test can run again. Different settings can become an experiment.
+fn repeat_button(runs: &OpenedComparisonRuns, names: Memo<Vec<String>>) -> AnyView {
+    let actions = expect_context::<PageActions>();
+    let experiment = repeat_as_experiment_button(runs, names);
+    let is_one_test = runs.windows(2).all(|pair| pair[0].view.file.name == pair[1].view.file.name);
+    let latest = runs.iter().max_by_key(|run| &run.view.file.started_at).cloned();
+    let latest = latest
+        .filter(|run| run.view.file.source.is_none() && (is_one_test || experiment.is_none()));
+    let again = latest.map(|run| {
+        render_button("button", "Run again", move || actions.run_again(vec![run.clone()]))
+    });
+    (experiment, again).into_any()
+}
+
+/// With more runs, each row of the table opens its own.
+fn render_run_links(styles: Memo<Vec<RunStyle>>) -> Option<AnyView> {
+    const MAX_LINKED_RUNS: usize = 3;
+    let route = expect_context::<CurrentRoute>();
+    let runs = Some(untrack(|| route.compared_runs()).locations())
+        .filter(|runs| runs.len() <= MAX_LINKED_RUNS)?;
+    let links = runs.into_iter().enumerate().map(|(index, (id, source))| {
+        let name = move || styles.read().get(index).map(|style| style.name.clone());
+        view! { <a href=route_of_run(&id, &source).to_string()>{name}</a> }
+    });
+    Some(view! { <p class="run-links">"Open" {links.collect_view()}</p> }.into_any())
+}
+
+fn route_of_run(id: &str, source: &RunSource) -> Route {
+    match source {
+        RunSource::Embedded(link) => Route::Linked(link.clone()),
+        _ => Route::Result(id.into()),
+    }
 }
 
 /// `None` if the plan of a run is unknown, or if fwit does not control their difference.

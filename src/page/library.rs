@@ -1,6 +1,7 @@
 //! The library view, which lists this browser's runs.
 
 mod bulk_actions;
+mod parent_row;
 mod table;
 
 use fwit_view_model::library::groups::ListEntry;

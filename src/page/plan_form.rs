@@ -69,16 +69,20 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
     });
     on_cleanup(move || key_listener.remove());
     let pending = expect_context::<PageActions>().pending_baseline;
+    let baseline = Memo::new(move |_| match &*pending.read() {
+        Some(runs) => runs.first().map(|run| format!("“{}”", run.view.file.name)),
+        None => starter.previous_run.get().map(|_| "the previous run".into()),
+    });
     let is_demo = move || {
         let slow = form.slow_demo_node.get();
         let draft = form.draft.read();
         has_leader(&draft) && draft.nodes.iter().any(|node| Some(&node.url) == slow.as_ref())
     };
     let lead = move || {
-        match pending.get() {
+        match baseline.get() {
         Some(baseline) => view! {
-            {format!("The result will be compared with “{}”. ", baseline.name)}
-            <button type="button" class="button-link" on:click=move |_| pending.set(None)>"Don't compare"</button>
+            {format!("The result will be compared with {baseline}. ")}
+            <button type="button" class="button-link" on:click=move |_| pending.set(Some(Vec::new()))>"Don't compare"</button>
         }
         .into_any(),
         None if is_demo() => "In this demo, the nodes are slowed on purpose. Should clients stick to the leader?".into_any(),
@@ -95,7 +99,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
     view! {
         <div class="start" class:has-list=has_list>
             <h1 class:visually-hidden=has_list>"What do you want to test?"</h1>
-            <p class="lead" hidden=move || has_list.get() && pending.read().is_none()>{lead}</p>
+            <p class="lead" hidden=move || has_list.get() && baseline.read().is_none()>{lead}</p>
             <form class="plan" novalidate autocomplete="off" on:submit=submit>
                 <div class="plan-main">
                     <Show when=move || !edits_yaml.get() fallback=move || view! { <YamlEditor form /> }>
@@ -160,6 +164,11 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
         let value = Signal::derive(move || form.draft.read().name.clone());
         view! { <TextField form field="name" label="Name" value set=move |name: String| form.draft.write().name = name /> }
     };
+    let pending_baseline = expect_context::<PageActions>().pending_baseline;
+    let begin_new_test = move || {
+        pending_baseline.set(None);
+        form.begin_new_test();
+    };
     let key_status = KeyStatus::new(form);
     let has_token = move || key_status.has_pasted_token();
     Effect::new(move |_| asks_for_key.set(key_status.needs_field(asks_for_key.get_untracked())));
@@ -192,7 +201,7 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
                 <Show when=has_token><li data-tone="good"><b>"Token"</b>" kept in memory, never saved"</li></Show>
             </ul>
             <ProtocolMenu form />
-            {move || has_list.get().then(|| render_button("button-quiet", "New test", move || form.begin_new_test()))}
+            {move || has_list.get().then(|| render_button("button-quiet", "New test", begin_new_test))}
         </div>
         <Show when=move || target.status.get() == BoxStatus::Choosing><OperationChooser form /></Show>
         {move || form.may_retry_in_order().then(|| render_button("button", "In this order", move || form.set_in_order(true)))}
@@ -203,7 +212,7 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
                 {move || target.notes.get().into_iter().map(|note| view! { <p class="hint">{note}</p> }).collect_view()}
             </div>
             <Show when=move || asks_for_key.get()><ApiKeyField drafts=own_drafts(form) /></Show>
-            <Show when=move || shows_requests.get()><StepList />{move || has_list.get().then(AddBox)}<HttpApiInputs form /></Show>
+            <Show when=move || shows_requests.get()><StepList />{move || has_list.get().then(AddBox)}<HttpApiInputs draft=form.draft /></Show>
         </div>
     }
 }
@@ -527,6 +536,7 @@ struct Example {
 impl Example {
     fn run(&self, actions: PageActions) {
         if let Some(plan) = preset_plan(self.cluster) {
+            actions.pending_baseline.set(None);
             actions.notices.ok_or_show_error((self.start)(actions, plan));
         }
     }

@@ -7,13 +7,13 @@
 use std::sync::Arc;
 
 use fwit_analysis::run::view::RunView;
-use fwit_engine::load::capacity::CapacityOptions;
 use fwit_export::ExportFormat;
 use fwit_plan::plan::{Plan, PlanDraft, validate_plan};
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::document::html::render_keys;
 use fwit_view_model::document::run::run_document;
 use fwit_view_model::document::{Cause, PageControl, RunFilters};
+use fwit_view_model::library::test_runs::runs_of_same_test;
 use fwit_view_model::library::{LibraryCard, LibraryCardKind};
 use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::route::{PlanPrefill, Route};
@@ -26,8 +26,9 @@ use leptos::prelude::*;
 use super::actions::{PageActions, RunOptions};
 use super::blocks::DocumentInteraction;
 use super::chart::HiddenSeries;
-use super::components::ExportSubmenu;
-use super::components::{DropdownMenu, Icon, IconName, ManualLink, MenuItem, RenameForm};
+use super::components::{
+    DropdownMenu, ExportSubmenu, Icon, IconName, ManualLink, MenuItem, RenameForm,
+};
 use super::filter_bar::FilterBar;
 use super::frame::{DocumentSource, FrameParts, render_frame};
 use super::labels::TagsAndNoteLine;
@@ -37,7 +38,7 @@ use super::resource::run_to_completion_resource;
 use super::share::{RunLink, ShareButton};
 use super::state::{
     CurrentRoute, EngineClient, EngineStatus, LibraryItem, NoticeQueue, PlanFormState,
-    ResultFilters, RunLibrary, RunStartOptions, navigate_to,
+    ResultFilters, RunLibrary, navigate_to,
 };
 use crate::browser::clock::{format_local_date, format_local_date_time};
 use crate::browser::{files, location, prefs};
@@ -456,7 +457,9 @@ fn RunActionButtons(run: Arc<OpenedRun>, source: DocumentSource) -> impl IntoVie
     let toggle_button = plan.as_ref().and_then(|plan| stickiness_button(actions, &run, plan));
     let has_toggle = toggle_button.is_some();
     // If the stickiness can be toggled, "Run again" is in the menu.
-    let run_again = plan.clone().map(|plan| run_again_callback(actions, &run, plan));
+    let repeated = run.clone();
+    let run_again =
+        plan.as_ref().map(|_| Callback::new(move |()| actions.run_again(vec![repeated.clone()])));
     let run_again_button = run_again.filter(|_| !has_toggle).map(|start| view! {
         <button type="button" class="button" disabled=busy on:click=move |_| start.run(())>"Run again"</button>
     });
@@ -492,29 +495,6 @@ fn stickiness_button(actions: PageActions, run: &Arc<OpenedRun>, plan: &Plan) ->
         </button>
     };
     Some(button.into_any())
-}
-
-fn run_again_callback(actions: PageActions, run: &OpenedRun, plan: Plan) -> Callback<()> {
-    let PageActions { engine, plan_form: form, notices, .. } = actions;
-    let id = run.view.file.id.clone();
-    let capacity = run
-        .view
-        .file
-        .capacity
-        .as_ref()
-        .map(|found| CapacityOptions::for_repeating_search(found, &plan));
-    Callback::new(move |()| {
-        // A run from a file or a link may name nodes that this user does not want to send load to.
-        if !engine.was_run_in_this_tab(&id) {
-            return form.open_with_plan(&plan);
-        }
-        form.fill_from_plan(&plan);
-        let options = RunOptions {
-            engine: RunStartOptions { capacity: capacity.clone(), ..RunStartOptions::default() },
-            ..RunOptions::with_key(form.entered_api_key())
-        };
-        notices.ok_or_show_error(actions.start_run(plan.clone(), options));
-    })
 }
 
 /// The More menu of a run's result.
@@ -561,7 +541,7 @@ fn plan_items(actions: PageActions, plan: Plan) -> impl IntoView {
     }
 }
 
-/// A menu item that compares the run with the previous run of the same name, to see whether a change
+/// A menu item that compares the run with the previous run of its test, to see whether a change
 /// helped.
 #[component]
 fn CompareWithPreviousItem(run: Arc<OpenedRun>) -> impl IntoView {
@@ -569,12 +549,8 @@ fn CompareWithPreviousItem(run: Arc<OpenedRun>) -> impl IntoView {
     let previous = Memo::new(move |_| {
         let view = &run.view;
         let last = library.cards.with(|cards| {
-            let same = |card: &&LibraryCard| {
-                card.kind == LibraryCardKind::Run && card.name == view.file.name
-            };
-            let previous = cards.iter().flatten().filter(same);
-            let previous = previous.filter(|card| card.started_at < view.file.started_at);
-            previous.max_by(|a, b| a.started_at.cmp(&b.started_at)).cloned()
+            let runs = runs_of_same_test(cards.as_ref()?, &view.file.id);
+            runs.into_iter().take_while(|card| card.id != view.file.id).last().cloned()
         });
         let last = last.filter(|card| has_start_time(&card.started_at))?;
         let route = Route::Compare(vec![last.id.clone(), view.file.id.clone()].into());

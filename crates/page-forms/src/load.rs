@@ -1,20 +1,26 @@
 //! The kind of load that the start screen plans, and the runs that follow from it.
 
-use fwit_analysis::sweep::{SweepRun, plan_sweep};
+use std::collections::BTreeMap;
+
+use fwit_analysis::sweep::{SweepRun, plan_sweep, total_duration};
 use fwit_engine::load::capacity::{
     CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEARCH_DURATION,
 };
 use fwit_plan::plan::settings::Setting;
 use fwit_plan::plan::{
-    Plan, PlanDraft, PlanField, SECTION_KEYS, SECTION_LOAD, SECTION_LOAD_MODEL, fields_in_section,
-    preset_plan,
+    DataFileEntry, Plan, PlanDraft, PlanField, SECTION_KEYS, SECTION_LOAD, SECTION_LOAD_MODEL,
+    fields_in_section, preset_plan, validate_plan,
 };
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
+use fwit_quantities::units::{format_planned_duration, format_three_significant_digits};
+use fwit_run_file::format::RunFile;
 use fwit_view_model::page::plan_form::{
     DISABLE_STICKINESS_FIELD, automatic_plan_name, has_leader, select_protocol,
 };
 use fwit_view_model::run::browser::with_default_browser_load;
 use serde::{Deserialize, Serialize};
+
+use crate::sentence::{describe_size, describe_traffic};
 
 pub const DURATION_FIELD: &str = "load.duration_s";
 
@@ -128,6 +134,71 @@ impl LoadDraft {
     pub fn shows_first(&self, draft: &PlanDraft, field: &PlanField) -> bool {
         let is_size = [level_field(draft), DURATION_FIELD].contains(&&*field.path);
         field.path == DISABLE_STICKINESS_FIELD || (is_size && self.kind != LoadKind::Capacity)
+    }
+}
+
+impl PlannedLoad {
+    /// Several runs are repeated as a sweep. `None` if one is of another tool, or has an invalid plan.
+    pub fn repeating(runs: &[&RunFile]) -> Option<PlannedLoad> {
+        // The user may have renamed the run, and with it the test.
+        let plan_of = |run: &RunFile| {
+            Some(Plan {
+                name: run.name.clone(),
+                ..validate_plan(&run.plan).ok().filter(|_| run.source.is_none())?
+            })
+        };
+        let [run] = runs else {
+            let planned = runs.iter().enumerate().map(|(combination, run)| {
+                Some(SweepRun { plan: plan_of(run)?, settings: Vec::new(), combination })
+            });
+            return planned.collect::<Option<_>>().map(PlannedLoad::Sweep);
+        };
+        let plan = plan_of(run)?;
+        Some(
+            match run
+                .capacity
+                .as_ref()
+                .map(|found| CapacityOptions::for_repeating_search(found, &plan))
+            {
+                Some(search) => PlannedLoad::Capacity(plan, search),
+                None => PlannedLoad::Run(plan),
+            },
+        )
+    }
+
+    /// With the data files that the user has chosen since.
+    #[must_use]
+    pub fn with_data(mut self, data: &BTreeMap<String, DataFileEntry>) -> PlannedLoad {
+        match &mut self {
+            PlannedLoad::Run(plan) | PlannedLoad::Capacity(plan, _) => plan.data.clone_from(data),
+            PlannedLoad::Sweep(runs) => {
+                runs.iter_mut().for_each(|run| run.plan.data.clone_from(data));
+            }
+        }
+        self
+    }
+
+    pub fn plans(&self) -> Vec<&Plan> {
+        match self {
+            PlannedLoad::Run(plan) | PlannedLoad::Capacity(plan, _) => vec![plan],
+            PlannedLoad::Sweep(runs) => runs.iter().map(|run| &run.plan).collect(),
+        }
+    }
+
+    pub fn describe(&self) -> String {
+        let (size, plan) = match self {
+            PlannedLoad::Run(plan) => (describe_size(plan, 1, plan.load.total_duration()), plan),
+            PlannedLoad::Sweep(runs) => {
+                let Some(first) = runs.first() else { return String::new() };
+                (describe_size(&first.plan, runs.len(), total_duration(runs)), &first.plan)
+            }
+            PlannedLoad::Capacity(plan, options) => {
+                let rate = format_three_significant_digits(options.at_most.unwrap_or_default());
+                let length = format_planned_duration(options.length);
+                (format!("Up to {rate} requests/s, for at most {length}."), plan)
+            }
+        };
+        format!("{size} {}", describe_traffic(&[plan]))
     }
 }
 

@@ -1,35 +1,15 @@
 //! The sentence beside Start: what will be sent, and to which hosts.
 
-use fwit_analysis::sweep::total_duration;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::chaos::ChaosAction;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, HttpMethod, Operation, OperationKind};
-use fwit_quantities::units::{Micros, format_planned_duration, format_three_significant_digits};
+use fwit_quantities::units::{Micros, format_planned_duration};
 use fwit_view_model::number_format::{format_count_with_noun, join_with_and};
 use fwit_view_model::run::messages;
 
 use crate::hosts::describe_hosts;
-use crate::load::PlannedLoad;
 
-impl PlannedLoad {
-    pub fn describe(&self) -> String {
-        let (size, plan) = match self {
-            PlannedLoad::Run(plan) => (describe_size(plan, 1, plan.load.total_duration()), plan),
-            PlannedLoad::Sweep(runs) => {
-                let Some(first) = runs.first() else { return String::new() };
-                (describe_size(&first.plan, runs.len(), total_duration(runs)), &first.plan)
-            }
-            PlannedLoad::Capacity(plan, options) => {
-                let rate = format_three_significant_digits(options.at_most.unwrap_or_default());
-                let length = format_planned_duration(options.length);
-                (format!("Up to {rate} requests/s, for at most {length}."), plan)
-            }
-        };
-        format!("{size} {}", describe_traffic(&[plan]))
-    }
-}
-
-fn describe_size(plan: &Plan, runs: usize, total: Micros) -> String {
+pub(crate) fn describe_size(plan: &Plan, runs: usize, total: Micros) -> String {
     let count = match runs {
         1 => "One run".into(),
         2 => "Two runs".into(),

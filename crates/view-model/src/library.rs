@@ -5,12 +5,14 @@ pub mod edit;
 mod expiry;
 mod file_name;
 pub mod groups;
+pub mod key_figure;
 pub mod labels;
 pub mod order;
 mod plan_summary;
 pub mod published;
 pub mod search;
 pub mod selection;
+pub mod test_runs;
 pub mod trend;
 
 pub use self::card::{CARD_VERSION, LibraryCard, LibraryCardKind};

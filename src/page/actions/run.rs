@@ -23,12 +23,12 @@ use leptos::prelude::*;
 use super::{PageActions, RetryWithTrustedOrigins, StartGuard};
 use crate::browser::files;
 use crate::browser::run_id::new_run_id;
-use crate::page::state::own_runs;
 use crate::page::state::{
     EngineStatus, LibraryItem, NativeStart, ProgressCheckpoint, RunOutcome, RunStartOptions,
-    navigate_to,
+    navigate_to, own_runs,
 };
 
+const NO_PLAN: &str = "This run has no plan that fwit can execute.";
 const UNREADABLE_LOAD: &str = "The page can't read the last load of fwit on this machine.";
 
 impl PageActions {
@@ -50,6 +50,10 @@ impl PageActions {
         self.engine.ensure_idle()?;
         validate_api_key(api_key.as_deref())?;
         let plan = plan.with_generated_name_if_unnamed();
+        // A script's run ends on its own result.
+        if on_end.is_some() {
+            self.pending_baseline.set(None);
+        }
         let guard = StartGuard {
             allows_other_tabs: allows_other_tabs || plan.cluster.sim.is_some(),
             warning: existing_records_warning(&[&plan]),
@@ -410,26 +414,67 @@ impl PageActions {
         }
     }
 
-    /// Runs `plan` and then compares it with the `earlier` runs. If one is from a file or a link, the
-    /// form opens first, because it may name nodes that this user does not want to load.
+    /// Repeats one run, or all runs of a sweep.
+    pub fn run_again(self, runs: Vec<Arc<OpenedRun>>) {
+        let files = Vec::from_iter(runs.iter().map(|run| &run.view.file));
+        match PlannedLoad::repeating(&files) {
+            Some(load) => self.offer_rerun(Rerun { load, earlier: runs }),
+            None => self.notices.show_error(NO_PLAN),
+        }
+    }
+
+    /// Runs `plan` and then compares it with the `earlier` runs. It starts at once if this tab has just
+    /// sent their load.
     pub fn run_and_compare(self, earlier: Vec<Arc<OpenedRun>>, plan: Plan) {
+        let is_recent = earlier.iter().all(|run| {
+            self.engine.was_run_in_this_tab(&run.view.file.id) && own_runs::contains(&run.view.file)
+        });
+        let rerun = Rerun { load: PlannedLoad::Run(plan), earlier };
+        if is_recent {
+            self.start_rerun(&rerun);
+        } else {
+            self.offer_rerun(rerun);
+        }
+    }
+
+    /// A plan from a file or a link opens in the form first.
+    fn offer_rerun(self, rerun: Rerun) {
+        let Some(plan) = rerun.load.plans().first().copied() else { return };
+        if !rerun.earlier.iter().all(|run| own_runs::contains(&run.view.file)) {
+            self.edit_and_compare(rerun.earlier.clone(), plan);
+        } else if plan.cluster.sim.is_some() {
+            self.start_rerun(&rerun);
+        } else {
+            self.rerun.set(Some(Arc::new(rerun)));
+        }
+    }
+
+    /// The form keeps what the user has in it.
+    pub fn start_rerun(self, rerun: &Rerun) {
+        let drafts = Vec::from_iter(rerun.load.plans().into_iter().map(PlanDraft::from_plan));
+        let api_key = self.plan_form.credentials.read_untracked().key_for(&drafts);
+        self.pending_baseline.set(Some(rerun.earlier.clone()));
+        self.notices.ok_or_show_error(self.start_load(rerun.load.clone(), api_key));
+    }
+
+    pub fn edit_last_run(self, mut runs: Vec<Arc<OpenedRun>>) {
+        let Some(run) = runs.pop() else { return };
+        match PlannedLoad::repeating(&[&run.view.file]) {
+            Some(load) => self.edit_and_compare(vec![run], load.plans()[0]),
+            None => self.notices.show_error(NO_PLAN),
+        }
+    }
+
+    /// Opens the form. The `earlier` runs are saved first, if they are from a link.
+    fn edit_and_compare(self, earlier: Vec<Arc<OpenedRun>>, plan: &Plan) {
+        self.plan_form.open_with_plan(plan);
         leptos::task::spawn_local(async move {
-            let mut ids = Vec::new();
+            let mut saved = Vec::new();
             for run in &earlier {
-                let Some(id) = self.notices.ok_or_show_error(self.ensure_saved(run).await) else {
-                    return;
-                };
-                ids.push(id);
+                let opened = async { self.library.open_run(&self.ensure_saved(run).await?).await };
+                saved.extend(self.notices.ok_or_show_error(opened.await));
             }
-            let were_run_here = ids.iter().all(|id| self.engine.was_run_in_this_tab(id));
-            let name = earlier.first().map(|run| run.view.file.name.clone()).unwrap_or_default();
-            self.pending_baseline.set(Some(PendingBaseline { ids, name }));
-            if !were_run_here {
-                return self.plan_form.open_with_plan(&plan);
-            }
-            self.plan_form.fill_from_plan(&plan);
-            let options = RunOptions::with_key(self.plan_form.entered_api_key());
-            self.notices.ok_or_show_error(self.start_run(plan, options));
+            self.pending_baseline.set(Some(saved));
         });
     }
 
@@ -445,8 +490,7 @@ impl PageActions {
             if file.ended != RunEndReason::Completed {
                 return;
             }
-            self.pending_baseline
-                .set(Some(PendingBaseline { ids: vec![file.id.clone()], name: file.name.clone() }));
+            self.pending_baseline.set(Some(vec![run.clone()]));
             let options = RunOptions::with_key(other_key.clone());
             self.notices.ok_or_show_error(self.start_run(other.clone(), options));
         };
@@ -458,16 +502,18 @@ impl PageActions {
 
     /// The view for a run or experiment that has just ended.
     fn route_after_run(self, item: &LibraryItem) -> Route {
-        match (self.pending_baseline.try_update(Option::take).flatten(), item) {
-            (Some(baseline), LibraryItem::Run(run))
-                if baseline.ids.iter().all(|id| self.library.contains_id(id)) =>
-            {
-                Route::Compare(ComparedRuns::from(
-                    [baseline.ids, vec![run.view.file.id.clone()]].concat(),
-                ))
-            }
-            _ => item.route(),
+        let earlier = self.pending_baseline.try_update(Option::take).flatten().unwrap_or_default();
+        let is_comparable = |run: &&Arc<OpenedRun>| {
+            run.view.total.issued > 0 && self.library.contains_id(&run.view.file.id)
+        };
+        let mut ids = Vec::from_iter(
+            earlier.iter().filter(is_comparable).map(|run| run.view.file.id.clone()),
+        );
+        if ids.is_empty() || !matches!(item, LibraryItem::Run(run) if is_comparable(&run)) {
+            return item.route();
         }
+        ids.push(item.id().into());
+        Route::Compare(ComparedRuns::from(ids))
     }
 
     // Keeps the results of the run in progress, so that an interruption does not lose them.
@@ -625,6 +671,10 @@ impl RunningSweep {
         in_typed_order(&self.planned, self.finished.iter().cloned())
     }
 
+    pub fn latest_run(&self) -> Option<Arc<OpenedRun>> {
+        self.finished.last().cloned()
+    }
+
     /// Takes the result of the current run, and returns whether it counts.
     fn record_run(&mut self, run: &Arc<OpenedRun>) -> bool {
         let counts = self.progress.record_run(&run.view.file);
@@ -648,10 +698,9 @@ impl RunningSweep {
     }
 }
 
-/// The saved runs that the next run is compared with when it ends.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PendingBaseline {
-    pub ids: Vec<String>,
-    /// Of the first.
-    pub name: String,
+/// A load that repeats saved runs, perhaps with another setting.
+pub struct Rerun {
+    pub load: PlannedLoad,
+    /// The runs that its result is compared with.
+    pub earlier: Vec<Arc<OpenedRun>>,
 }

@@ -89,7 +89,7 @@ pub(super) fn ExperimentSetup(shows_text: bool, on_start: Callback<()>) -> impl 
                     <summary>"Credentials"</summary>
                     <ApiKeyField drafts />
                 </details>
-                <Show when=move || has_data.get()><HttpApiInputs form /></Show>
+                <Show when=move || has_data.get()><HttpApiInputs draft=form.draft /></Show>
                 <details class="fold" open=shows_text>
                     <summary>"Edit as text"</summary>
                     <div class="field">

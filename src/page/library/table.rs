@@ -3,37 +3,33 @@
 //! Narrow windows show each row as a block (style/library.css), so that no metric is hidden. The
 //! `role` attributes preserve the table semantics in that layout.
 
-use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use fwit_analysis::grouping::GroupingChoice;
-use fwit_analysis::run::compare::build_run_comparison;
-use fwit_analysis::run::view::{Measure, RunEndReason};
-use fwit_quantities::units::format_three_significant_digits;
-use fwit_view_model::comparison::compared_runs::ComparedRuns;
+use fwit_analysis::run::view::RunEndReason;
 use fwit_view_model::document::Headline;
 use fwit_view_model::document::html::render_headline_text;
 use fwit_view_model::library::edit::LibraryEdit;
-use fwit_view_model::library::groups::{
-    ListEntry, RunGroup, fingerprint, folder_path, list_entries,
-};
+use fwit_view_model::library::groups::{ListEntry, folder_path, list_entries};
+use fwit_view_model::library::key_figure::KeyFigure;
 use fwit_view_model::library::order::LibrarySortColumn;
 use fwit_view_model::library::search::LibraryQuery;
 use fwit_view_model::library::{LibraryCard, LibraryCardKind};
-use fwit_view_model::number_format;
 use fwit_view_model::page::route::{Route, TrendQuery};
 use fwit_view_model::run::import_source::has_start_time;
 use fwit_view_model::run::messages;
+use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
+use super::parent_row::{ParentRow, open_runs};
 use crate::browser::clock::{format_local_date, format_local_date_time, shorten_local_date_time};
 use crate::browser::focus;
 use crate::page::actions::PageActions;
-use crate::page::compare::group_runs;
-use crate::page::components::{Badge, BadgeTone, DropdownMenu, MenuItem, RenameForm};
+use crate::page::components::{
+    Badge, BadgeTone, DropdownMenu, MenuItem, RenameForm, render_button,
+};
 use crate::page::labels::TagButtons;
 use crate::page::row_id::library_row_id;
-use crate::page::state::{EngineClient, LibraryListState, RunLibrary, navigate_to};
-use crate::page::whole_comparison::{compare_with_intervals, summary_document};
+use crate::page::state::{LibraryListState, RunLibrary, navigate_to};
 
 #[component]
 pub(super) fn LibraryTable(
@@ -49,10 +45,10 @@ pub(super) fn LibraryTable(
                         <SelectAllCheckbox ids=visible_ids.into() label="Choose all that are shown".into() />
                     </th>
                     <SortableColumnHeader column=LibrarySortColumn::Name name="Name" />
-                    <th scope="col" role="columnheader" class="row-answer">"result"</th>
-                    <SortableColumnHeader column=LibrarySortColumn::Rate name="per second" />
-                    <SortableColumnHeader column=LibrarySortColumn::P50 name="p50, ms" />
-                    <SortableColumnHeader column=LibrarySortColumn::Errors name="errors, %" />
+
+                    <SortableColumnHeader column=LibrarySortColumn::Rate name="throughput" />
+                    <SortableColumnHeader column=LibrarySortColumn::P50 name="p50" />
+                    <SortableColumnHeader column=LibrarySortColumn::Errors name="errors" />
                     <SortableColumnHeader column=LibrarySortColumn::StartTime name="when" />
                     <th scope="col" role="columnheader" class="row-acts"><span class="visually-hidden">"actions"</span></th>
                 </tr>
@@ -61,7 +57,8 @@ pub(super) fn LibraryTable(
                 <For each=move || entries.get() key=Clone::clone let:entry>
                     {match entry {
                         ListEntry::Run(id) => view! { <LibraryRow id visible_ids labelling /> }.into_any(),
-                        ListEntry::Group(ids) => view! { <GroupRows ids visible_ids labelling /> }.into_any(),
+                        ListEntry::Group(ids) => render_parent_rows(ParentRow::for_group(ids), visible_ids, labelling),
+                        ListEntry::Test(ids) => render_parent_rows(ParentRow::for_test(ids), visible_ids, labelling),
                     }}
                 </For>
             </tbody>
@@ -87,126 +84,92 @@ fn SortableColumnHeader(column: LibrarySortColumn, name: &'static str) -> impl I
     }
 }
 
-/// `ids` are in the list's order. There is at least one.
-#[component]
-fn GroupRows(
-    ids: Vec<String>,
+/// The row of a test or a group, and those of its runs while it is open.
+fn render_parent_rows(
+    row: ParentRow,
     visible_ids: Memo<Vec<String>>,
     labelling: RwSignal<Option<String>>,
-) -> impl IntoView {
-    let library = expect_context::<RunLibrary>();
+) -> AnyView {
+    let ParentRow { ids, cards, name, about, headline, is_test } = row;
     let list = expect_context::<LibraryListState>();
-
     let actions = expect_context::<PageActions>();
-    let ids = Signal::stored(ids);
-    let group = Memo::new(move |_| {
-        list.groups
-            .read()
-            .iter()
-            .find(|group| group.ids.contains(&ids.read()[0]))
-            .cloned()
-            .unwrap_or_default()
-    });
-    let cards = Memo::new(move |_| {
-        let all = library.cards.read();
-        let by_id = BTreeMap::from_iter(all.iter().flatten().map(|card| (&card.id, card)));
-        Vec::from_iter(group.read().ids.iter().filter_map(|id| Some((*by_id.get(id)?).clone())))
-    });
-    let compared = move || Vec::from_iter(cards.read().iter().map(|card| card.id.clone()));
-    let headline = track_headline(group, cards);
-    let name = Memo::new(move |_| group.read().name(&cards.read()));
     // Deleting or sorting a run builds this row anew.
-    let key = StoredValue::new(group.read_untracked().ids.first().cloned().unwrap_or_default());
-    let is_open = Memo::new(move |_| list.open_groups.read().contains(&*key.read_value()));
+    let is_open =
+        Memo::new(move |_| ids.read().iter().any(|id| list.open_groups.read().contains(id)));
     let toggle = move |_| {
-        let mut open = list.open_groups.write();
-        if !open.insert(key.get_value()) {
-            open.remove(&*key.read_value());
-        }
+        let (was_open, ids) = (is_open.get_untracked(), ids.get_untracked());
+        list.open_groups.update(|open| {
+            if was_open {
+                open.retain(|id| !ids.contains(id));
+            } else {
+                open.extend(ids);
+            }
+        });
     };
     let latest = move || {
         render_start_time(
-            &cards.read().iter().map(|card| card.started_at.clone()).max().unwrap_or_default(),
+            cards.read().iter().map(|card| &*card.started_at).max().unwrap_or_default(),
         )
     };
+    let figure = move || render_figure(row.figure(list).filter(|_| is_test), &cards.read());
+    let is_repeatable = cards.read_untracked().iter().all(|card| card.tool.is_empty());
     view! {
         <tr role="row" class="group">
             <td class="choose" role="cell"><SelectAllCheckbox ids label=Signal::derive(move || format!("Choose {}", name.get())) /></td>
             <th scope="row" class="name" role="rowheader">
                 <button type="button" class="opens-row" aria-label=move || format!("Runs of {}", name.get()) aria-expanded=move || is_open.get().to_string() on:click=toggle></button>
-                <a href=move || Route::Compare(compared().into()).to_string()>{name}</a>
-                " "<small>{move || group.read().describe(&cards.read())}</small>
+                <a href=move || row.route().to_string()>{name}</a>
+                " "<small>{about}</small>
+                <div class="row-answer">{move || headline.get().map(render_headline)}</div>
             </th>
-            <td class="row-answer" role="cell" colspan="4">{move || headline.get().map(render_headline)}</td>
+            {figure}
             <td class="when" role="cell">{latest}</td>
             <td class="row-acts" role="cell">
-                <DropdownMenu label="Trend or delete" is_compact=true>
-                    <MenuItem label="Show trend" on_click=move |_| navigate_to(&Route::Trend(TrendQuery { ids: ids.get_untracked(), ..TrendQuery::default() })) />
-                    <MenuItem label="Delete these runs" on_click=move |_| actions.delete_with_undo(cards.get_untracked()) />
-                </DropdownMenu>
+                <div>
+                    {is_repeatable.then(|| render_test_buttons(Signal::derive(move || row.repeated_ids())))}
+                    <DropdownMenu label="Trend or delete" is_compact=true>
+                        <MenuItem label="Show trend" on_click=move |_| navigate_to(&Route::Trend(TrendQuery { ids: ids.get_untracked(), ..TrendQuery::default() })) />
+                        <MenuItem label="Delete these runs" on_click=move |_| actions.delete_with_undo(cards.get_untracked()) />
+                    </DropdownMenu>
+                </div>
             </td>
         </tr>
-        <Show when=move || is_open.get()>
-            <For each=move || ids.get() key=Clone::clone let:id><LibraryRow id visible_ids labelling is_child=true /></For>
-        </Show>
-    }
+        <For each=move || if is_open.get() { ids.get() } else { Vec::new() } key=Clone::clone let:id><LibraryRow id visible_ids labelling parent=row /></For>
+    }.into_any()
 }
 
-/// `None` until it is computed, and again whenever the group's runs have changed.
-fn track_headline(group: Memo<RunGroup>, cards: Memo<Vec<LibraryCard>>) -> Memo<Option<String>> {
-    let library = expect_context::<RunLibrary>();
-    let list = expect_context::<LibraryListState>();
-    let engine = expect_context::<EngineClient>();
-    let headline = Memo::new(move |_| {
-        group
-            .get()
-            .headline
-            .filter(|(known, _)| *known == fingerprint(&cards.read()))
-            .map(|(_, text)| text)
-    });
-    // The computation would take time from a load.
-    let is_needed =
-        Memo::new(move |_| headline.read().is_none() && !engine.status.read().is_busy());
-    Effect::new(move |_| {
-        let fingerprint = fingerprint(&cards.read());
-        let compared = Vec::from_iter(cards.read().iter().map(|card| card.id.clone()));
-        if !is_needed.get() || compared.len() < 2 {
-            return;
-        }
-        leptos::task::spawn_local(async move {
-            let first = compared[0].clone();
-            // The row has no headline then. The group's own view reports the error.
-            let Ok(text) = compute_headline(library, compared).await else { return };
-            list.edit_groups(|groups| {
-                groups
-                    .iter_mut()
-                    .filter(|group| group.ids.contains(&first))
-                    .for_each(|group| group.headline = Some((fingerprint, text.clone())));
+/// Run again and Edit, for the runs with these IDs.
+fn render_test_buttons(ids: Signal<Vec<String>>) -> Vec<AnyView> {
+    let (actions, library) = (expect_context::<PageActions>(), expect_context::<RunLibrary>());
+    let with_runs = move |act: fn(PageActions, Vec<Arc<OpenedRun>>)| {
+        move || {
+            let ids = ids.get_untracked();
+            leptos::task::spawn_local(async move {
+                if let Some(runs) = actions.notices.ok_or_show_error(open_runs(library, &ids).await)
+                {
+                    act(actions, runs);
+                }
             });
-        });
-    });
-    headline
+        }
+    };
+    vec![
+        render_button("button", "Run again", with_runs(PageActions::run_again)),
+        render_button("button-quiet", "Edit", with_runs(PageActions::edit_last_run)),
+    ]
 }
 
-/// The headline that the comparison of these runs shows.
-async fn compute_headline(library: RunLibrary, ids: Vec<String>) -> Result<String, String> {
-    let mut runs = Vec::new();
-    for id in &ids {
-        runs.push(library.open_run(id).await?);
-    }
-    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
-    let grouping = group_runs(&runs, &GroupingChoice::default());
-    let names = grouping.run_names(&views);
-    // Groups are judged by their repeats, so their single runs need not be compared.
-    let (comparison, intervals) = match grouping.is_by_single_run {
-        true => compare_with_intervals(library, &runs, &names)
-            .await
-            .map(|(comparison, intervals)| (comparison, Some(intervals)))?,
-        false => (build_run_comparison(&views[..1], &names, Measure::Cluster), None),
-    };
-    let styles = ComparedRuns::from(ids).styles_with_default_names(&names);
-    let document = summary_document(&comparison, intervals.as_deref(), &views, &styles, &grouping);
-    Ok(document.headline.text)
+/// Of the last of the `runs`, with the trend of all.
+fn render_figure(figure: Option<KeyFigure>, runs: &[LibraryCard]) -> AnyView {
+    let content = figure.zip(runs.last()).and_then(|(figure, latest)| {
+        let value = figure.format(latest)?;
+        Some(view! {
+            <div class:wrong=figure.shows_failures(latest)>
+                <span inner_html=figure.render_trend(runs)></span>
+                <p><b>{value}</b>" "<small>{figure.label()}</small></p>
+            </div>
+        })
+    });
+    view! { <td class="row-figure" role="cell" colspan="3">{content}</td> }.into_any()
 }
 
 /// Selects all of these runs, or none.
@@ -322,9 +285,9 @@ fn LibraryRow(
     id: String,
     visible_ids: Memo<Vec<String>>,
     labelling: RwSignal<Option<String>>,
-    /// Whether it is in an expanded group.
+    /// The expanded test or group that it is in.
     #[prop(optional)]
-    is_child: bool,
+    parent: Option<ParentRow>,
 ) -> impl IntoView {
     let checkbox_id = library_row_id(&id);
     let row = RowActions::new(id, visible_ids);
@@ -335,9 +298,21 @@ fn LibraryRow(
     let is_selected = Memo::new(move |_| {
         id.with_value(|id| list.selection.with(|selection| selection.contains(id)))
     });
+    let cells = move |card: LibraryCard| {
+        let figure = parent
+            .and_then(|parent| parent.figure(list))
+            .unwrap_or_else(|| KeyFigure::choose(&card, list.order.get().column));
+        let time = render_start_time(&card.started_at);
+        view! { {render_figure(Some(figure), &[card])}<td class="when" role="cell">{time}</td> }
+    };
+    let is_repeatable = parent.is_none()
+        && card
+            .read_untracked()
+            .as_ref()
+            .is_some_and(|card| card.kind == LibraryCardKind::Run && card.tool.is_empty());
     let renamed = Callback::new(move |new_name: Option<String>| row.finish_renaming(new_name));
     view! {
-        <tr role="row" class:is-child=is_child class:chosen=move || is_selected.get() on:keydown=move |event| row.on_key_down(&event)>
+        <tr role="row" class:is-child=parent.is_some() class:chosen=move || is_selected.get() on:keydown=move |event| row.on_key_down(&event)>
             <td class="choose" role="cell">
                 <input
                     type="checkbox"
@@ -354,74 +329,59 @@ fn LibraryRow(
                         let label = format!("New name of {name}");
                         view! { <RenameForm name label done=renamed /> }.into_any()
                     } else {
-                        card.get().map(|card| render_name(&folder_path(&list.groups.read(), &card.id), card)).into_any()
+                        card.get().map(|card| render_name(&folder_path(&list.groups.read(), &card.id), parent.and_then(|parent| parent.label_of(&card)), card)).into_any()
                     }
                 }}
             </th>
-            {move || card.get().map(render_result_cells)}
+            {move || card.get().map(cells)}
             <td class="row-acts" role="cell">
-                <DropdownMenu label="Rename, tag or delete" is_compact=true>
-                    <MenuItem label="Rename" on_click=move |_| renaming.set(true) />
-                    <MenuItem label="Tags and note" on_click=move |_| labelling.set(Some(id.get_value())) />
-                    <MenuItem label="Delete" on_click=move |_| row.delete() />
-                </DropdownMenu>
+                <div>
+                    {is_repeatable.then(|| render_test_buttons(Signal::derive(move || vec![id.get_value()])))}
+                    <DropdownMenu label="Rename, tag or delete" is_compact=true>
+                        <MenuItem label="Rename" on_click=move |_| renaming.set(true) />
+                        <MenuItem label="Tags and note" on_click=move |_| labelling.set(Some(id.get_value())) />
+                        <MenuItem label="Delete" on_click=move |_| row.delete() />
+                    </DropdownMenu>
+                </div>
             </td>
         </tr>
     }
 }
 
-/// The run's name, followed by what else tells it from other runs.
-fn render_name(folder: &str, card: LibraryCard) -> impl IntoView + use<> {
+/// The run's name or its `label` in a test, what else tells it from other runs, and its result.
+fn render_name(folder: &str, label: Option<String>, card: LibraryCard) -> impl IntoView + use<> {
     let view_name = if card.kind == LibraryCardKind::Run { "run" } else { "experiment" };
     let href = format!("#/{view_name}/{}", card.id);
-    let qualifiers = list_qualifiers(folder, &card).join(", ");
+    let qualifiers = list_qualifiers(folder, &card, label.is_some()).join(", ");
+    let note = (!card.labels.note.is_empty()).then(|| view! { <p class="row-note" title=card.labels.note.clone()>{card.labels.note.clone()}</p> });
     let expiry = (!card.expires_at.is_empty()).then(|| {
         view! { <Badge text=format!("will be deleted on {}", format_local_date(&card.expires_at)) tone=BadgeTone::Warn /> }
     });
     view! {
-        <a href=href title=card.name.clone()>{card.name.clone()}</a>
+        <a href=href title=card.name.clone()>{label.unwrap_or(card.name.clone())}</a>
         " "<small>{qualifiers}</small>
         {expiry}
         <TagButtons tags=card.labels.tags />
+        <div class="row-answer">
+            {render_headline(card.headline)}
+            {(card.warning_count > 0).then(|| view! { <span class="has-caveats" role="img" aria-label="has warnings" title="Has warnings"></span> })}
+            {note}
+        </div>
     }
 }
 
 /// Leaves out the top folder, which names the run's group, and words that its name already has.
-fn list_qualifiers<'a>(folder: &'a str, card: &'a LibraryCard) -> Vec<&'a str> {
-    let unless_in_name = |word: &'a str| (!card.name.contains(word)).then_some(word);
+fn list_qualifiers<'a>(folder: &'a str, card: &'a LibraryCard, is_in_test: bool) -> Vec<&'a str> {
+    let unless_in_name = |word: &'a str| (!is_in_test && !card.name.contains(word)).then_some(word);
     let qualifiers = [
         folder.split_once('/').map(|(_, subfolder)| subfolder),
         (card.kind != LibraryCardKind::Run).then_some("experiment"),
         unless_in_name(&card.tool),
-        unless_in_name(&card.host),
+        unless_in_name(card.first_host()),
         card.simulated.then_some("simulated"),
         (card.ended != RunEndReason::Completed).then(|| messages::end_reason_label(card.ended)),
     ];
     qualifiers.into_iter().flatten().collect()
-}
-
-/// The headline with the note, the numbers of a single run, and the time.
-fn render_result_cells(card: LibraryCard) -> impl IntoView {
-    let is_run = card.kind == LibraryCardKind::Run;
-    let number = move |label, text: Option<String>, is_wrong: bool| {
-        view! { <td class="number" class:wrong=is_wrong role="cell" data-label=label>{is_run.then(|| text.unwrap_or("–".into()))}</td> }
-    };
-    let errors = match card.errors {
-        0 => "0".into(),
-        _ => format_three_significant_digits(100.0 * card.error_share),
-    };
-    let note = (!card.labels.note.is_empty()).then(|| view! { <p class="row-note" title=card.labels.note.clone()>{card.labels.note.clone()}</p> });
-    view! {
-        <td class="row-answer" role="cell">
-            {render_headline(card.headline)}
-            {(card.warning_count > 0).then(|| view! { <span class="has-caveats" role="img" aria-label="has warnings" title="Has warnings"></span> })}
-            {note}
-        </td>
-        {number("per second", (card.measured_s > 0.0).then(|| format_three_significant_digits(card.rate_per_s)), false)}
-        {number("p50, ms", card.p50_us.map(|us| number_format::format_ms(us as f64)), false)}
-        {number("errors, %", Some(errors), card.errors > 0)}
-        <td class="when" role="cell">{render_start_time(&card.started_at)}</td>
-    }
 }
 
 fn render_headline(text: String) -> impl IntoView {
@@ -451,10 +411,10 @@ pub(super) fn find_entries(
         |card: &&LibraryCard| query.matches_in_folder(card, &folder_path(&groups, &card.id));
     let mut found = Vec::from_iter(cards.iter().flatten().filter(matches));
     list.order.get().sort_cards(&mut found);
-    list_entries(
-        found.into_iter().map(|card| card.id.clone()).collect(),
-        if search.read().trim().is_empty() { &groups } else { &[] },
-    )
+    if search.read().trim().is_empty() {
+        return list_entries(&found, &groups);
+    }
+    found.into_iter().map(|card| ListEntry::Run(card.id.clone())).collect()
 }
 
 /// Actions apply to the selection, so it has only rows that are shown. A closed group's row stands

@@ -112,9 +112,9 @@ impl KeyStatus {
 
 /// Asks for what an HTTP API needs from the user besides the credentials.
 #[component]
-pub fn HttpApiInputs(form: PlanFormState) -> impl IntoView {
+pub fn HttpApiInputs(draft: RwSignal<PlanDraft>) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
-    let protocol = Memo::new(move |_| form.draft.with(PlanDraft::resolve_protocol));
+    let protocol = Memo::new(move |_| draft.with(PlanDraft::resolve_protocol));
     let file_names = move || {
         protocol
             .read()
@@ -138,7 +138,7 @@ pub fn HttpApiInputs(form: PlanFormState) -> impl IntoView {
     view! {
         {move || unconfirmed_origin.get().map(confirmation)}
         <For each=file_names key=String::clone let:name>
-            <DataFileField form name />
+            <DataFileField draft name />
         </For>
     }
 }
@@ -152,21 +152,20 @@ const ROW_ORDERS: [(RowOrder, &str); 4] = [
 
 /// The field for one data file of an HTTP API.
 #[component]
-fn DataFileField(form: PlanFormState, name: String) -> impl IntoView {
+fn DataFileField(draft: RwSignal<PlanDraft>, name: String) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
     let name = StoredValue::new(name);
-    let entry = Memo::new(move |_| {
-        form.draft.read().data.get(&name.get_value()).cloned().unwrap_or_default()
-    });
+    let entry =
+        Memo::new(move |_| draft.read().data.get(&name.get_value()).cloned().unwrap_or_default());
     let asks_for_user = Memo::new(move |_| {
-        accepts_single_user(&form.draft.read(), &name.get_value())
+        accepts_single_user(&draft.read(), &name.get_value())
             && !engine.inputs.read().has_file(&name.get_value(), &entry.read())
     });
     let error = RwSignal::new(None::<String>);
     let on_picked = move |files: Vec<InputFile>| {
         let Some(file) = files.into_iter().next() else { return };
         let name = name.get_value();
-        let protocol_json = form.draft.read_untracked().custom.clone();
+        let protocol_json = draft.read_untracked().custom.clone();
         leptos::task::spawn_local(async move {
             let file = match read_data_file(&name, &file).await {
                 Ok(file) => file,
@@ -175,7 +174,7 @@ fn DataFileField(form: PlanFormState, name: String) -> impl IntoView {
             engine.add_data_file(protocol_json, file, move |result| {
                 error.try_set(result.as_ref().err().cloned());
                 if let Ok(described) = result {
-                    form.edit_draft(|draft| {
+                    draft.update(|draft| {
                         let entry = draft.data.entry(name).or_default();
                         *entry = DataFileEntry { order: entry.order, ..described };
                     });
@@ -206,10 +205,10 @@ fn DataFileField(form: PlanFormState, name: String) -> impl IntoView {
             .find(|(_, other)| *other == label)
             .map(|(order, _)| order)
             .unwrap_or_default();
-        form.edit_draft(|draft| draft.data.entry(name.get_value()).or_default().order = order);
+        draft.update(|draft| draft.data.entry(name.get_value()).or_default().order = order);
     };
     view! {
-        {move || asks_for_user.get().then(|| render_single_user(form, engine))}
+        {move || asks_for_user.get().then(|| render_single_user(draft, engine))}
         <div class="row data-file" role="group" aria-label=format!("Data file {}", name.get_value())>
             <strong>"Data file " <code>{name.get_value()}</code></strong>
             <FilePicker label="Choose file" class="button" on_files=on_picked />
@@ -222,19 +221,17 @@ fn DataFileField(form: PlanFormState, name: String) -> impl IntoView {
     }
 }
 
-fn render_single_user(form: PlanFormState, engine: EngineClient) -> AnyView {
+fn render_single_user(draft: RwSignal<PlanDraft>, engine: EngineClient) -> AnyView {
     let field = move |id: &'static str,
                       label: &'static str,
                       kind: &'static str,
                       part: fn(&mut SingleUser) -> &mut Credentials| {
         let value = move || {
-            part(&mut engine.inputs.read().user.clone())
-                .key_for(&[form.draft.get()])
-                .unwrap_or_default()
+            part(&mut engine.inputs.read().user.clone()).key_for(&[draft.get()]).unwrap_or_default()
         };
         let set = move |text| {
             *part(&mut engine.inputs.write().user) =
-                Credentials::new(text, &[form.draft.get_untracked()]);
+                Credentials::new(text, &[draft.get_untracked()]);
         };
         view! { <label class="field">{label}<input type=kind id=id autocomplete="off" prop:value=value on:input:target=move |event| set(event.target().value()) /></label> }
     };

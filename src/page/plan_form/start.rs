@@ -1,8 +1,8 @@
 //! Starts the form's load when the user submits it.
 
-use fwit_page_forms::credentials::accepts_single_user;
 use fwit_page_forms::load::PlannedLoad;
 use fwit_plan::plan::fields::field_label;
+use fwit_view_model::library::test_runs::latest_run_of_plan;
 use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 
@@ -10,11 +10,14 @@ use super::nodes::check_nodes_then;
 use super::plan_or_show_problems;
 use crate::browser::focus;
 use crate::page::actions::PageActions;
-use crate::page::state::{BoxStatus, EngineClient, NoticeQueue, PlanFormState};
+use crate::page::state::{BoxStatus, EngineClient, NoticeQueue, PlanFormState, RunLibrary};
 
 #[derive(Clone, Copy)]
 pub(super) struct RunStarter {
-    actions: PageActions,
+    actions: StoredValue<PageActions>,
+    /// The ID of the latest run of the form's test, unless the user has chosen what to compare with.
+    pub previous_run: Memo<Option<String>>,
+    library: RunLibrary,
     /// What Start would send, or why it can't.
     pub sentence: Memo<Result<String, String>>,
     /// Ignores further clicks during the preparation. It is disposed with the form's view.
@@ -39,22 +42,25 @@ fn describe_start(form: PlanFormState, engine: EngineClient) -> Result<String, S
         ));
     }
     let plan = draft.to_plan().map_err(|_| "")?;
-    let inputs = engine.inputs.read();
-    if let Some(name) = plan
-        .cluster
-        .protocol
-        .data_file_names()
-        .into_iter()
-        .find(|name| !inputs.supplies(&draft, name))
-    {
-        return Err(if accepts_single_user(&draft, name) {
-            "Enter a user and a password, or choose a file of users.".into()
-        } else {
-            format!("Choose the data file “{name}” first.")
-        });
+    if let Some(missing) = engine.inputs.read().describe_missing_file(&draft) {
+        return Err(missing);
     }
     let missing_key = form.credentials.read().describe_missing_key(std::slice::from_ref(&draft));
     form.load.read().plan_load(&draft, plan, 0).map(|load| load.describe() + missing_key)
+}
+
+fn find_previous_run(actions: PageActions, library: RunLibrary) -> Option<String> {
+    let draft = actions.plan_form.draft.read();
+    let plan = draft.to_plan().ok().filter(|_| actions.pending_baseline.read().is_none())?;
+    let PlannedLoad::Run(plan) = actions.plan_form.load.read().plan_load(&draft, plan, 0).ok()?
+    else {
+        return None;
+    };
+    Some(
+        latest_run_of_plan(library.cards.read().as_ref()?, &plan.with_generated_name_if_unnamed())?
+            .id
+            .clone(),
+    )
 }
 
 impl RunStarter {
@@ -63,8 +69,11 @@ impl RunStarter {
         let form = expect_context::<PlanFormState>();
         let notices = expect_context::<NoticeQueue>();
         let engine = expect_context::<EngineClient>();
+        let (actions, library) = (expect_context::<PageActions>(), expect_context::<RunLibrary>());
         let starter = RunStarter {
-            actions: expect_context(),
+            actions: StoredValue::new(actions),
+            previous_run: Memo::new(move |_| find_previous_run(actions, library)),
+            library,
             sentence: Memo::new(move |_| describe_start(form, engine)),
             is_preparing: StoredValue::new(false),
             waits_for_box: StoredValue::new(false),
@@ -88,8 +97,8 @@ impl RunStarter {
     }
 
     pub(super) fn submit(self) {
-        let form = self.actions.plan_form;
-        let actions = self.actions;
+        let form = self.actions.get_value().plan_form;
+        let actions = self.actions.get_value();
         if form.target.status.get_untracked() == BoxStatus::Reading {
             return self.waits_for_box.set_value(true);
         }
@@ -99,10 +108,19 @@ impl RunStarter {
         form.finish_text();
         self.is_preparing.set_value(true);
         let sentence = self.sentence.get_untracked();
+        let previous_id = self.previous_run.get_untracked();
         leptos::task::spawn_local(async move {
+            // If it can't be opened, the run is shown alone.
+            let previous = match previous_id {
+                Some(id) => self.library.open_run(&id).await.ok(),
+                None => None,
+            };
             let start = move |without: Vec<String>| {
                 // The user may have changed or left the form in the meantime.
                 if self.sentence.try_get_untracked().as_ref() == Some(&sentence) {
+                    if let Some(run) = &previous {
+                        actions.pending_baseline.set(Some(vec![run.clone()]));
+                    }
                     self.start_without(&without);
                 }
             };
@@ -112,7 +130,7 @@ impl RunStarter {
     }
 
     fn planned_load(self) -> Option<PlannedLoad> {
-        let form = self.actions.plan_form;
+        let form = self.actions.get_value().plan_form;
         let plan = plan_or_show_problems(form)?;
         if self.sentence.read_untracked().is_err() {
             form.validation.submit_attempted.set(true);
@@ -126,8 +144,8 @@ impl RunStarter {
     }
 
     fn start_without(self, nodes: &[String]) {
-        let form = self.actions.plan_form;
-        let actions = self.actions;
+        let form = self.actions.get_value().plan_form;
+        let actions = self.actions.get_value();
         if !nodes.is_empty() {
             form.remove_nodes_by_name(nodes);
         }

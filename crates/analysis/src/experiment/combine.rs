@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use fwit_plan::plan::READ_FROM_FIELD;
 use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
-use fwit_plan::plan::{Plan, ValidationProblem};
+use fwit_plan::plan::{Plan, READ_FROM_FIELD, ValidationProblem};
 use fwit_run_file::RunFileError;
 use serde_json::Value;
 

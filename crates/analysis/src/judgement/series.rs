@@ -35,6 +35,11 @@ pub struct RunFigures {
 }
 
 impl RunFigures {
+    /// Of a capacity search, the rate that it has sustained.
+    pub fn rate_per_s(&self) -> Option<f64> {
+        self.rate_per_s
+    }
+
     pub fn new(run: &RunView, measure: Measure) -> RunFigures {
         if let Some(search) = &run.file.capacity {
             let rate_per_s = search.sustained_step().map(|step| step.delivered_per_s());

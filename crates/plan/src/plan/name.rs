@@ -173,7 +173,7 @@ impl Plan {
 
 /// Whether a name has all parts of a generated one, and no others. A plan file does not record who
 /// chose its name, so the text is the only evidence.
-fn is_generated_name(name: &str) -> bool {
+pub fn is_generated_name(name: &str) -> bool {
     let is_count = |text: &str, units: &[&str]| {
         units.iter().any(|unit| text.strip_suffix(unit).is_some_and(|n| n.parse::<f64>().is_ok()))
     };

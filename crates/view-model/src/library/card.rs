@@ -1,8 +1,11 @@
 //! The summary of a saved run, which the library lists without opening the run.
 
+use std::collections::BTreeSet;
+
 use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::judgement::series::RunFigures;
+use fwit_analysis::run::flows::leading_flow;
 use fwit_analysis::run::intervals::{IntervalEstimate, interval_quantile_index, settings_hash};
 use fwit_analysis::run::view::{Measure, Percentile, RunEndReason, RunView};
 use fwit_plan::plan::ReadRouting;
@@ -13,9 +16,10 @@ use serde::{Deserialize, Serialize};
 use crate::document::run::run_headline;
 use crate::experiment::experiment_headline;
 use crate::run::capacity::step_near_capacity;
+use crate::run::flows::has_only_flows;
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
-pub const CARD_VERSION: u32 = 12;
+pub const CARD_VERSION: u32 = 13;
 
 /// The [`LibraryCard::setting`] that matches no other, such as that of an experiment.
 pub(super) const UNKNOWN_SETTINGS: u64 = 0;
@@ -85,6 +89,14 @@ pub struct LibraryCard {
     pub errors: u64,
     /// The share of failed requests.
     pub error_share: f64,
+    /// `None` unless the run consists of flows.
+    #[serde(default)]
+    pub failed_pass_share: Option<f64>,
+    /// The median duration of a pass.
+    #[serde(default)]
+    pub pass_us: Option<u64>,
+    #[serde(default)]
+    pub is_capacity_search: bool,
     /// What a trend judges.
     #[serde(default)]
     pub figures: RunFigures,
@@ -98,7 +110,7 @@ pub struct LibraryCard {
     /// The tool that the file was imported from; empty for fwit's own runs.
     #[serde(default)]
     pub tool: String,
-    /// Of the first node, with its port. Empty for simulated and imported runs.
+    /// Those of the nodes, as [`describe_hosts`] lists them. Empty for simulated and imported runs.
     #[serde(default)]
     pub host: String,
     /// A key that is equal for runs with the same setting (`run::intervals::settings_hash`).
@@ -127,6 +139,10 @@ impl LibraryCard {
         (!self.tool.is_empty()).then_some(self.tool.as_str())
     }
 
+    pub fn first_host(&self) -> &str {
+        self.host.split(',').next().unwrap_or_default()
+    }
+
     /// The card as it is stored.
     pub fn to_json(&self) -> String {
         fwit_plan::json::to_compact_string(self)
@@ -144,8 +160,9 @@ impl LibraryCard {
         let cluster = &view.total.cluster;
         let problems =
             view.file.checks.iter().filter(|check| check.is_failed_or_unchecked()).count();
-        let first_node =
-            view.file.nodes.first().filter(|_| view.file.source.is_none() && !view.is_simulated());
+        let passes = leading_flow(&view.file)
+            .filter(|_| has_only_flows(view))
+            .and_then(|index| view.flows.get(index));
         let card = LibraryCard {
             kind: LibraryCardKind::Run,
             about: String::new(),
@@ -181,7 +198,16 @@ impl LibraryCard {
                 .any(|check| check.status == CheckStatus::Failed),
             bytes: file_size_bytes,
             tool: view.file.source.as_ref().map(|s| s.tool.clone()).unwrap_or_default(),
-            host: first_node.and_then(|node| host_and_port(&node.url)).unwrap_or_default().into(),
+            host: if view.file.source.is_none() {
+                describe_hosts(&view.file.plan)
+            } else {
+                String::new()
+            },
+            failed_pass_share: passes.map(|passes| passes.error_share()),
+            pass_us: passes.and_then(|passes| {
+                passes.response.percentile_us_if_enough_samples(Percentile::P50)
+            }),
+            is_capacity_search: view.file.capacity.is_some(),
             setting: settings_hash(&view.file.plan),
             plan: fwit_plan::json::to_compact_string(&view.file.plan.with_defaults()),
             expires_at: String::new(),
@@ -241,6 +267,9 @@ impl LibraryCard {
             intervals: [None; 4],
             errors: 0,
             error_share: 0.0,
+            failed_pass_share: None,
+            pass_us: None,
+            is_capacity_search: false,
             figures: RunFigures::default(),
             warning_count: 0,
             setting: UNKNOWN_SETTINGS,
@@ -292,9 +321,11 @@ fn plan_search_text(plan: &PlanFile) -> String {
     terms.join("\n")
 }
 
-/// The `host:port` of `scheme://host:port/path`, exactly as the file has it.
-fn host_and_port(url: &str) -> Option<&str> {
-    url.split('/').nth(2)
+/// The `host:port` of each node, sorted. Empty for a simulated cluster.
+pub(super) fn describe_hosts(plan: &PlanFile) -> String {
+    let nodes = plan.cluster.nodes.iter().filter(|_| plan.cluster.sim.is_none());
+    let hosts = BTreeSet::from_iter(nodes.filter_map(|node| node.url.split('/').nth(2)));
+    Vec::from_iter(hosts).join(", ")
 }
 
 #[cfg(test)]

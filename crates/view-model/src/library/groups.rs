@@ -1,4 +1,4 @@
-//! Runs that the library lists as one row: a sweep, or a folder that was opened.
+//! Runs that the library lists as one row: a test, a sweep, or a folder that was opened.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::card::{CARD_VERSION, LibraryCard, UNKNOWN_SETTINGS};
 use super::labels::run_count_label;
+use super::test_runs::TestKey;
 
 /// It is stored apart from its runs, which need not all exist any more.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -180,31 +181,48 @@ pub enum ListEntry {
     Run(String),
     /// The IDs of its runs, in the list's order.
     Group(Vec<String>),
+    /// Like a group, for the runs of one test.
+    Test(Vec<String>),
 }
 
 impl ListEntry {
     pub fn ids(&self) -> &[String] {
         match self {
             ListEntry::Run(id) => std::slice::from_ref(id),
-            ListEntry::Group(ids) => ids,
+            ListEntry::Group(ids) | ListEntry::Test(ids) => ids,
         }
     }
 }
 
-/// A group takes the place of its first run in `sorted_ids`.
-pub fn list_entries(sorted_ids: Vec<String>, groups: &[RunGroup]) -> Vec<ListEntry> {
-    let members = Vec::from_iter(groups.iter().map(|group| BTreeSet::from_iter(&group.ids)));
-    let mut lists = Vec::<(Option<usize>, Vec<String>)>::new();
-    for id in sorted_ids {
-        let group = members.iter().position(|ids| ids.contains(&id));
-        match group.and_then(|_| lists.iter_mut().find(|(known, _)| *known == group)) {
-            Some((_, ids)) => ids.push(id),
-            None => lists.push((group, vec![id])),
-        }
+/// A group or a test takes the place of its first run in `sorted`. A run of a group is in no test.
+pub fn list_entries(sorted: &[&LibraryCard], groups: &[RunGroup]) -> Vec<ListEntry> {
+    #[derive(PartialEq, Eq, PartialOrd, Ord)]
+    enum Owner<'a> {
+        Group(usize),
+        Test(TestKey<'a>),
+        Nobody(&'a str),
     }
-    let entry = |(_, mut ids): (_, Vec<String>)| match ids.len() {
+
+    let members = groups
+        .iter()
+        .enumerate()
+        .flat_map(|(index, group)| group.ids.iter().map(move |id| (id, index)));
+    let group_of = BTreeMap::from_iter(members);
+    let mut positions = BTreeMap::new();
+    let mut lists = Vec::<Vec<String>>::new();
+    for card in sorted {
+        let owner = match group_of.get(&card.id) {
+            Some(index) => Owner::Group(*index),
+            None => TestKey::from_card(card).map_or(Owner::Nobody(&card.id), Owner::Test),
+        };
+        let position = *positions.entry(owner).or_insert(lists.len());
+        lists.resize(positions.len(), Vec::new());
+        lists[position].push(card.id.clone());
+    }
+    let entry = |mut ids: Vec<String>| match ids.len() {
         1 => ListEntry::Run(ids.remove(0)),
-        _ => ListEntry::Group(ids),
+        _ if group_of.contains_key(&ids[0]) => ListEntry::Group(ids),
+        _ => ListEntry::Test(ids),
     };
     lists.into_iter().map(entry).collect()
 }
@@ -277,10 +295,14 @@ mod tests {
         for members in ["abc", "cd", "ex"] {
             add_group(&mut groups, RunGroup { ids: ids(members), ..RunGroup::default() });
         }
-        let entries = list_entries(ids("fdbeca"), &groups);
+        let sample =
+            LibraryCard::from_run(&fwit_analysis::run::sample::sample_run_view("a", 1.0), 0);
+        let card = |id: String| LibraryCard { name: id.replace('g', "f"), id, ..sample.clone() };
+        let cards = Vec::from_iter(ids("fdbecag").into_iter().map(card));
+        let entries = list_entries(&Vec::from_iter(&cards), &groups);
         assert_eq!(
             Vec::from_iter(entries.iter().map(|entry| entry.ids().concat())),
-            ["f", "dc", "ba", "e"]
+            ["fg", "dc", "ba", "e"]
         );
     }
 

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
-    LiveRunPhase, LiveSnapshot, RunEndReason, RunView,
+    LiveRunPhase, LiveSnapshot, Percentile, RunEndReason, RunView,
 };
 use fwit_analysis::sweep::{SweepRun, total_duration};
 use fwit_plan::plan::Plan;

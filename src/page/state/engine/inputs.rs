@@ -51,11 +51,16 @@ impl UserInputs {
         self.picked_file(name, entry).is_some()
     }
 
-    /// Whether a start would have the data file with this name.
-    pub fn supplies(&self, draft: &PlanDraft, name: &str) -> bool {
-        let has_user = || self.user.to_data_file(std::slice::from_ref(draft), "").is_some();
-        draft.data.get(name).is_some_and(|entry| self.has_file(name, entry))
-            || accepts_single_user(draft, name) && has_user()
+    /// What the user has to supply before a start, as a sentence.
+    pub fn describe_missing_file(&self, draft: &PlanDraft) -> Option<String> {
+        let has_user = self.user.to_data_file(std::slice::from_ref(draft), "").is_some();
+        let describe = |name: &str| match draft.data.get(name) {
+            Some(entry) if self.has_file(name, entry) => None,
+            _ if accepts_single_user(draft, name) => (!has_user)
+                .then(|| "Enter a user and a password, or choose a file of users.".into()),
+            _ => Some(format!("Choose the data file “{name}” first.")),
+        };
+        draft.resolve_protocol()?.data_file_names().into_iter().find_map(describe)
     }
 
     pub fn is_confirmed(&self, origin: &str) -> bool {
