@@ -2,6 +2,9 @@
 //! that the page needs. It is a separate binary so that it compiles at the same time as the page,
 //! not before it.
 
+#[cfg(feature = "split")]
+mod compact;
+
 use std::env;
 use std::path::PathBuf;
 
@@ -33,10 +36,26 @@ fn main() -> Result<()> {
     for name in names.iter().filter(|name| *name == "linking" || name.starts_with("reloc.")) {
         sections.remove_raw(name);
     }
-    output.emit(&out)
+    output.emit(&out)?;
+    #[cfg(feature = "split")]
+    compact_modules(&out)?;
+    Ok(())
 }
 
-/// Splits the module: writes its second file to `out`, and returns the path of the first.
+#[cfg(feature = "split")]
+fn compact_modules(folder: &std::path::Path) -> Result<()> {
+    for entry in std::fs::read_dir(folder)? {
+        let path = entry?.path();
+        if path.extension().is_some_and(|extension| extension == "wasm") {
+            let compacted = compact::compact_module(&std::fs::read(&path)?)
+                .with_context(|| format!("cannot compact {}", path.display()))?;
+            std::fs::write(path, compacted)?;
+        }
+    }
+    Ok(())
+}
+
+/// Splits the module: writes its further files to `out`, and returns the path of the first.
 #[cfg(feature = "split")]
 fn split_wasm_module(program: &std::path::Path, out: &std::path::Path) -> Result<PathBuf> {
     let bytes = std::fs::read(program)?;

@@ -10,7 +10,6 @@
 mod compact;
 mod omissions;
 
-use flate2::Crc;
 use fwit_plan::json;
 use fwit_plan::link_compression::{DecompressError, compress_for_url, decompress_from_url};
 use fwit_plan::secret::redact_plan_secrets;
@@ -378,9 +377,14 @@ fn verified_data(link: &str) -> Result<&str, LinkError> {
 
 /// CRC-32 in hexadecimal.
 fn checksum_hex(data: &str) -> String {
-    let mut crc = Crc::new();
-    crc.update(data.as_bytes());
-    format!("{:08x}", crc.sum())
+    format!("{:08x}", crc32(data.as_bytes()))
+}
+
+/// As in gzip. The tables of its library would add 16 kB to the download before a link's first chart.
+fn crc32(bytes: &[u8]) -> u32 {
+    const POLYNOMIAL: u32 = 0xedb8_8320;
+    let shift = |crc: u32, _| if crc & 1 == 1 { (crc >> 1) ^ POLYNOMIAL } else { crc >> 1 };
+    !bytes.iter().fold(u32::MAX, |crc, byte| (0..u8::BITS).fold(crc ^ u32::from(*byte), shift))
 }
 
 #[cfg(test)]
