@@ -43,6 +43,8 @@ mod published;
 mod rerun_dialog;
 mod resource;
 mod result;
+mod result_code;
+mod result_views;
 mod row_id;
 mod select_menu;
 mod share;
@@ -52,23 +54,37 @@ mod trend;
 mod watch;
 mod whole_comparison;
 
+use self::result_code::ResultCodeLoader;
+
 /// Mounts the page.
 #[cfg(not(feature = "split"))]
 pub fn start() {
-    app_shell::mount_app();
+    let loader = ResultCodeLoader(|| Box::pin(async { Ok(result_views::entry_points()) }));
+    wasm_bindgen_futures::spawn_local(app_shell::mount_app(loader));
 }
 
 /// Previews the result in the link, if there is one, and mounts the full page once its code has
-/// loaded.
+/// loaded. Code that is reachable only from a function with `wasm_split` goes into that one's file.
 #[cfg(feature = "split")]
-#[allow(unsafe_code, reason = "`wasm_split` imports the function from the second file")]
+#[allow(unsafe_code, reason = "`wasm_split` imports the functions from the further files")]
 pub fn start() {
-    /// Code that is reachable only from this function goes into the second WebAssembly file.
-    #[wasm_split_helpers::wasm_split(rest)]
-    fn whole_page() {
-        app_shell::mount_app();
+    use wasm_split_helpers::{SplitLoaderError, wasm_split};
+
+    const FAILURE: &str = "fwit's views of results could not be loaded. Check the connection, and reload the page when no run is in progress.";
+
+    #[wasm_split(results, fallible)]
+    fn load_result_code() -> Result<result_code::ResultCode, SplitLoaderError> {
+        Ok(result_views::entry_points())
+    }
+
+    #[wasm_split(rest)]
+    fn mount_form(loader: ResultCodeLoader) {
+        wasm_bindgen_futures::spawn_local(app_shell::mount_app(loader));
     }
 
     preview::show_link_preview();
-    wasm_bindgen_futures::spawn_local(whole_page());
+    let loader = ResultCodeLoader(|| {
+        Box::pin(async { load_result_code().await.map_err(|_| FAILURE.into()) })
+    });
+    wasm_bindgen_futures::spawn_local(mount_form(loader));
 }

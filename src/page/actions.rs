@@ -29,6 +29,7 @@ use leptos::prelude::*;
 
 use self::run::RunningSweep;
 use super::intervals::OpenedComparisonRuns;
+use super::result_code::ResultCodeLoader;
 use super::row_id::library_row_id;
 use super::state::{
     CurrentRoute, EngineClient, ExportProgress, ImportQueue, LibraryItem, LibraryListState,
@@ -61,6 +62,7 @@ type RetryWithTrustedOrigins = Arc<dyn Fn(&[String]) + Send + Sync>;
 #[derive(Clone, Copy)]
 pub struct PageActions {
     route: CurrentRoute,
+    result_code: ResultCodeLoader,
     pub(super) engine: EngineClient,
     library: RunLibrary,
     list: StoredValue<LibraryListState>,
@@ -87,6 +89,7 @@ impl PageActions {
         Effect::new(move |_| prefs::set_session_value(EXPERIMENT_KEY, &experiment_text.read()));
         PageActions {
             route: expect_context(),
+            result_code: expect_context(),
             engine: expect_context(),
             library: expect_context(),
             plan_form: expect_context(),

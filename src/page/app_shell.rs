@@ -5,38 +5,38 @@ use fwit_view_model::page::route::{PlanPrefill, Route, TrendQuery};
 use leptos::prelude::*;
 
 use super::actions::PageActions;
-use super::compare::CompareView;
 use super::components::{FilePicker, Icon, IconName, ManualLink};
 use super::drop_zone::DropZone;
-use super::experiment::{ExperimentResultView, ExperimentSetupOrProgress};
-use super::import::ImportFromUrlsView;
 use super::import_progress::ImportProgressBar;
-use super::library::{LibraryView, SEARCH_FIELD_ID};
-use super::live::LiveView;
+use super::library::SEARCH_FIELD_ID;
 use super::notices::NoticeList;
 use super::plan_form::PlanFormView;
 use super::printing::watch_printing;
-use super::published::{PublishedList, PublishedView};
+use super::published::PublishedList;
 use super::rerun_dialog::RerunDialog;
-use super::result::{LinkEncodedRunView, RunResultView};
+use super::result_code::{ResultCode, ResultCodeLoader};
 use super::state::{
     CurrentRoute, EngineClient, EngineStatus, ImportQueue, LibraryListState, NoticeQueue,
     PlanFormState, RunLibrary, Theme, ThemeSetting, navigate_to,
 };
-use super::trend::TrendView;
-use super::watch::WatchView;
 use crate::browser::focus::{self, FocusKeeper};
 use crate::browser::listener::EventListener;
 use crate::browser::{dialog, document, location, native_socket, prefs, worker_module};
 
-/// Replaces the static placeholder in index.html with the application.
-pub fn mount_app() {
+/// Replaces the static placeholder in index.html with the application. Only the form does not wait
+/// for the code of results.
+pub async fn mount_app(loader: ResultCodeLoader) {
+    let hash = location::location_hash();
+    let shows_published = hash.is_empty() && document::published_index_url().is_some();
+    let shows_form = matches!(Route::parse(&hash), Route::Plan(_)) && !shows_published;
+    let code = if shows_form { None } else { Some(loader.0().await) };
     document::remove_element("start");
-    leptos::mount::mount_to_body(App);
+    leptos::mount::mount_to_body(move || view! { <App loader code /> });
 }
 
 #[component]
-fn App() -> impl IntoView {
+fn App(loader: ResultCodeLoader, code: Option<Result<ResultCode, String>>) -> impl IntoView {
+    provide_context(loader);
     provide_contexts();
     let route = expect_context::<CurrentRoute>();
     let engine = expect_context::<EngineClient>();
@@ -51,6 +51,18 @@ fn App() -> impl IntoView {
     let view_title = current_view_title();
     sync_title_theme_and_status(view_title);
     let view = Memo::new(move |_| without_tracked_parameters(route.get()));
+    let code = RwSignal::new(code);
+    Effect::new(move |_| {
+        view.track();
+        if !matches!(code.get_untracked(), Some(Ok(_))) {
+            leptos::task::spawn_local(async move {
+                let loaded = loader.0().await;
+                if !matches!(code.get_untracked(), Some(Ok(_))) {
+                    code.set(Some(loaded));
+                }
+            });
+        }
+    });
     let main = NodeRef::<leptos::html::Main>::new();
     main.on_load(|main| {
         // Kept as long as the page exists.
@@ -78,7 +90,7 @@ fn App() -> impl IntoView {
         </a>
         <AppHeader />
         <main id="main" tabindex="-1" aria-label=view_title node_ref=main>
-            {move || render_route(view.get())}
+            {move || render_route(view.get(), code)}
         </main>
         <HelpDialog />
         <RerunDialog />
@@ -228,39 +240,14 @@ fn without_tracked_parameters(route: Route) -> Route {
     }
 }
 
-fn render_route(route: Route) -> AnyView {
-    match route {
-        Route::Plan(prefill) => view! { <PlanFormView prefill /> }.into_any(),
-        Route::Published => view! { <PublishedView /> }.into_any(),
-        Route::Live => view! { <LiveView /> }.into_any(),
-        Route::Watch => view! { <WatchView /> }.into_any(),
-        Route::Library(_) => view! { <LibraryView /> }.into_any(),
-        Route::Result(id) => view! { <RunResultView id /> }.into_any(),
-        Route::Linked(run) => view! { <LinkEncodedRunView run /> }.into_any(),
-        Route::Experiment(None) => view! { <ExperimentSetupOrProgress /> }.into_any(),
-        Route::Experiment(Some(id)) => view! { <ExperimentResultView id /> }.into_any(),
-        Route::Compare(_) => view! { <CompareView /> }.into_any(),
-        Route::Trend(_) => view! { <TrendView /> }.into_any(),
-        Route::Open { runs, titles } => view! { <ImportFromUrlsView runs titles /> }.into_any(),
-        Route::Unknown(hash) => view! { <NotFoundView hash /> }.into_any(),
+fn render_route(route: Route, code: RwSignal<Option<Result<ResultCode, String>>>) -> AnyView {
+    if let Route::Plan(prefill) = route {
+        return view! { <PlanFormView prefill /> }.into_any();
     }
-}
-
-#[component]
-fn NotFoundView(hash: String) -> impl IntoView {
-    view! {
-        <section class="empty">
-            <h1>"There is nothing here"</h1>
-            <p>
-                "The address “"<code>{format!("#{hash}")}</code>
-                "” leads nowhere in fwit. It may be cut off, or of a newer version."
-            </p>
-            <p>
-                <a class="button button-main" href="#/">"Plan a run"</a>
-                " "
-                <a class="button" href="#/runs">"See your runs"</a>
-            </p>
-        </section>
+    match code.get() {
+        Some(Ok(code)) => (code.render_route)(route),
+        Some(Err(message)) => view! { <p class="panic" role="alert">{message}</p> }.into_any(),
+        None => view! { <p class="busy" role="status">"Loading…"</p> }.into_any(),
     }
 }
 

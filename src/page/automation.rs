@@ -4,7 +4,6 @@
 use std::rc::Rc;
 
 use fwit_analysis::experiment::{ExperimentReadError, read_experiment};
-use fwit_analysis::grouping::GroupingChoice;
 use fwit_analysis::live_summary::LiveSummary;
 use fwit_analysis::run::view::BrowserCalibration;
 use fwit_engine::cluster::addresses;
@@ -21,12 +20,11 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::future_to_promise;
 
 use super::actions::{PageActions, RunEndCallback, RunOptions, to_pair_count};
-use super::compare::group_runs;
+use super::result_code::ResultCodeLoader;
 use super::state::{
     EngineClient, EngineStatus, PlanFormState, RunLibrary, RunOutcome, RunStartOptions,
     navigate_to, read_data_file,
 };
-use super::whole_comparison::compare_with_intervals;
 use crate::browser::files::InputFile;
 
 /// Adds `fwit` to the window.
@@ -35,6 +33,7 @@ pub fn install_window_api() {
     let engine: EngineClient = expect_context();
     let library: RunLibrary = expect_context();
     let plan_form = expect_context();
+    let loader = expect_context();
     let api = Object::new();
     let set = |name: &str, value: &JsValue| {
         // Setting a field of a fresh object can't fail.
@@ -84,7 +83,7 @@ pub fn install_window_api() {
         "import",
         &binary_js_function(move |blob, options| import_blob(actions, blob, &options).into()),
     );
-    set("compare", &unary_js_function(move |ids| Ok(compare_runs(library, ids).into())));
+    set("compare", &unary_js_function(move |ids| Ok(compare_runs(library, loader, ids).into())));
     if let Some(window) = web_sys::window() {
         let _ = Reflect::set(&window, &"fwit".into(), &api);
     }
@@ -302,27 +301,17 @@ fn combine_experiments(actions: PageActions, ids: JsValue) -> Promise {
     })
 }
 
-fn compare_runs(library: RunLibrary, ids: JsValue) -> Promise {
+/// Shows the comparison of saved runs. The promise resolves to its JSON.
+fn compare_runs(library: RunLibrary, loader: ResultCodeLoader, ids: JsValue) -> Promise {
     future_to_promise(async move {
         let ids = strings_from_js_array(&ids);
         if ids.len() < 2 {
             return Err(js_error("Give a list of two or more run ids.".to_string()));
         }
-        let mut runs = Vec::new();
-        for id in &ids {
-            runs.push(library.open_run(id).await.map_err(js_error)?);
-        }
-        let mut grouping = group_runs(&runs, &GroupingChoice::default());
-        let runs = grouping.keep_selected(runs);
-        let views: Vec<_> = runs.iter().map(|run| &run.view).collect();
-        let (comparison, _) =
-            compare_with_intervals(library, &runs, &[]).await.map_err(js_error)?;
+        let code = loader.0().await.map_err(js_error)?;
+        let json = (code.compare_as_json)(library, ids.clone()).await.map_err(js_error)?;
         navigate_to(&Route::Compare(ids.into()));
-        JSON::parse(&fwit_view_model::comparison::json::comparison_json(
-            &comparison,
-            &views,
-            &grouping,
-        ))
+        JSON::parse(&json)
     })
 }
 

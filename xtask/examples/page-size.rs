@@ -29,8 +29,8 @@ impl SizeBudget {
 }
 
 const SIZE_BUDGETS: [SizeBudget; 3] = [
-    SizeBudget::new("until a link's first chart", 775_000, &["worker", "split_rest"]),
-    SizeBudget::new("until the form", 2_860_000, &["worker"]),
+    SizeBudget::new("until a link's first chart", 775_000, &["worker", "split_", "chunk_"]),
+    SizeBudget::new("until the form", 2_860_000, &["worker", "split_results"]),
     SizeBudget::new("all files", 5_730_000, &[]),
 ];
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use fwit_analysis::experiment::read_experiment;
-use fwit_analysis::grouping::{GroupingChoice, entry_path, source_path};
+use fwit_analysis::grouping::{entry_path, source_path};
 use fwit_import::skipped_files::{describe_errors, describe_skipped_files};
 use fwit_import::{ImportError, MAX_RESULT_FILES, MAX_SCANNED_FILES};
 use fwit_page_forms::target::has_requests;
@@ -27,7 +27,6 @@ use crate::browser::fetch::fetch_blob;
 use crate::browser::files::InputFile;
 use crate::browser::location;
 use crate::browser::run_store::RunStoreError;
-use crate::page::compare::group_runs;
 use crate::page::state::{
     AmbiguousImportFile, ImportItemResult, LibraryItem, navigate_to, published_url,
     remember_file_path, remember_published_url, with_current_filters,
@@ -145,12 +144,11 @@ impl PageActions {
         if !(2..=MAX_COMPARED_RUNS).contains(&ids.len()) {
             return route;
         }
-        let mut runs = Vec::new();
-        for id in &ids {
-            let Ok(run) = self.library.open_run(id).await else { return route };
-            runs.push(run);
-        }
-        let order = group_runs(&runs, &GroupingChoice::default()).order_by_names();
+        let (Ok(runs), Ok(code)) = (self.library.open_runs(&ids).await, self.result_code.0().await)
+        else {
+            return route;
+        };
+        let order = (code.order_by_names)(&runs);
         order.map_or(route, |order| {
             Route::Compare(Vec::from_iter(order.iter().map(|run| ids[*run].clone())).into())
         })

@@ -1,7 +1,6 @@
 //! What the list's row of a test, a sweep or a folder says about its runs.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use fwit_analysis::grouping::GroupingChoice;
 use fwit_analysis::run::compare::build_run_comparison;
@@ -14,7 +13,6 @@ use fwit_view_model::library::key_figure::KeyFigure;
 use fwit_view_model::library::labels::run_count_label;
 use fwit_view_model::library::test_runs::{test_headline, test_name};
 use fwit_view_model::page::route::Route;
-use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
 use crate::page::compare::group_runs;
@@ -125,17 +123,6 @@ impl ParentRow {
     }
 }
 
-pub(super) async fn open_runs(
-    library: RunLibrary,
-    ids: &[String],
-) -> Result<Vec<Arc<OpenedRun>>, String> {
-    let mut runs = Vec::new();
-    for id in ids {
-        runs.push(library.open_run(id).await?);
-    }
-    Ok(runs)
-}
-
 /// `None` until it is computed, and again whenever the group's runs have changed.
 fn track_headline(group: Memo<RunGroup>, cards: Memo<Vec<LibraryCard>>) -> Memo<Option<String>> {
     let library = expect_context::<RunLibrary>();
@@ -174,7 +161,7 @@ fn track_headline(group: Memo<RunGroup>, cards: Memo<Vec<LibraryCard>>) -> Memo<
 
 /// The headline that the comparison of these runs shows.
 async fn compute_headline(library: RunLibrary, ids: Vec<String>) -> Result<String, String> {
-    let runs = open_runs(library, &ids).await?;
+    let runs = library.open_runs(&ids).await?;
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
     let grouping = group_runs(&runs, &GroupingChoice::default());
     let names = grouping.run_names(&views);

@@ -20,7 +20,7 @@ use fwit_view_model::run::messages;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
-use super::parent_row::{ParentRow, open_runs};
+use super::parent_row::ParentRow;
 use crate::browser::clock::{format_local_date, format_local_date_time, shorten_local_date_time};
 use crate::browser::focus;
 use crate::page::actions::PageActions;
@@ -145,7 +145,7 @@ fn render_test_buttons(ids: Signal<Vec<String>>) -> Vec<AnyView> {
         move || {
             let ids = ids.get_untracked();
             leptos::task::spawn_local(async move {
-                if let Some(runs) = actions.notices.ok_or_show_error(open_runs(library, &ids).await)
+                if let Some(runs) = actions.notices.ok_or_show_error(library.open_runs(&ids).await)
                 {
                     act(actions, runs);
                 }

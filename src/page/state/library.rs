@@ -716,6 +716,14 @@ impl RunLibrary {
         }
     }
 
+    pub async fn open_runs(self, ids: &[String]) -> Result<Vec<Arc<OpenedRun>>, String> {
+        let mut runs = Vec::new();
+        for id in ids {
+            runs.push(self.open_run(id).await?);
+        }
+        Ok(runs)
+    }
+
     /// Returns an experiment of the library.
     pub async fn open_experiment(self, id: &str) -> Result<Arc<OpenedExperiment>, String> {
         match self.open_item(id).await? {

@@ -414,7 +414,7 @@ impl PlanFormState {
             self.may_probe.set(true);
         }
         self.validation.mark_touched(BOX_FIELD);
-        self.target.is_finished.set_value(true);
+        target.source.write_value().is_finished = true;
     }
 
     /// Reads a HAR file, an OpenAPI document or a script, without contacting its servers.
@@ -427,7 +427,7 @@ impl PlanFormState {
         } else {
             TextPurpose::Replace
         };
-        self.read_text(Source { text: text.into(), is_file: true, purpose });
+        self.read_text(Source { is_file: true, ..Source::new(&text, purpose) });
     }
 
     /// Unedited requests are imported again, because their source shows how they belong together.
@@ -496,7 +496,7 @@ impl PlanFormState {
     /// The user first chooses from an OpenAPI document.
     fn read_text(self, source: Source) {
         let target = self.target;
-        self.target.is_finished.set_value(false);
+
         target.source.set_value(source.clone());
         target.purpose.set(source.purpose);
         if !source.is_file {
@@ -574,7 +574,7 @@ impl PlanFormState {
         self.target.choice.set(target.choice);
         self.target.masked_text.set(applied.masked_text);
         self.target.status.set(BoxStatus::Applied);
-        if self.target.is_finished.get_value() {
+        if self.target.source.read_value().is_finished {
             self.finish_text();
         }
     }
@@ -733,8 +733,7 @@ pub struct TargetBox {
     /// The commands or the recording that the requests are from, until the user changes anything.
     unedited_source: StoredValue<Option<Arc<str>>>,
     masked_text: RwSignal<String>,
-    /// Whether the user has finished the text that the worker reads.
-    is_finished: StoredValue<bool>,
+
     /// What the worker reads. Replies about earlier texts are ignored.
     source: StoredValue<Source>,
 }
@@ -745,11 +744,13 @@ struct Source {
     /// A file or a document is too long for the box, which gets its servers instead.
     is_file: bool,
     purpose: TextPurpose,
+    /// Whether the user has pasted it, or left the box.
+    is_finished: bool,
 }
 
 impl Source {
     fn new(text: &str, purpose: TextPurpose) -> Source {
-        Source { text: text.into(), is_file: false, purpose }
+        Source { text: text.into(), purpose, ..Source::default() }
     }
 }
 
@@ -767,7 +768,7 @@ impl TargetBox {
             yaml: RwSignal::default(),
             unedited_source: StoredValue::default(),
             masked_text: RwSignal::new(text),
-            is_finished: StoredValue::new(false),
+
             source: StoredValue::default(),
         }
     }

@@ -1,9 +1,12 @@
 
 // Appended to wasm-bindgen's glue code and the hooks of start.js. Trunk generates its own loader instead.
-// Uncompressed size of the WebAssembly module in bytes; a host may send it compressed.
-const total = @BYTES@;
-// Size of the module's second file in bytes; 0 if the module is not split.
-const restBytes = @REST@;
+// The uncompressed size of each file of the WebAssembly module in bytes; a host may send them compressed.
+const sizes = @SIZES@;
+const [FIRST, RESULTS] = ["page_bg.wasm", "split_results.wasm"];
+// The form does not wait for the code that shows results.
+const isForm = /^(#\/?(\?.*)?)?$/.test(location.hash);
+const awaited = Object.keys(sizes).filter((name) => name !== RESULTS || !isForm);
+const total = awaited.reduce((sum, name) => sum + sizes[name], 0);
 const { onProgress, onFailure } = hooks();
 
 let current = 0;
@@ -22,19 +25,21 @@ const download = async (name) => {
   return { response, ended: reportProgress(response.clone()).catch(() => {}) };
 };
 
-const compileRest = async () => {
-  const name = "split_rest.wasm";
+const compile = async (name) => {
   const bytes = await (await download(name)).response.arrayBuffer();
   // Only the length is checked: with an integrity hash, `fetch` would report no progress.
-  if (bytes.byteLength !== restBytes) throw `${name}: it is cut, or of another build`;
+  if (bytes.byteLength !== sizes[name]) throw `${name}: it is cut, or of another build`;
   return WebAssembly.compile(bytes);
 };
 
-const first = download("page_bg.wasm");
+const first = download(FIRST);
 // The first file is enough to show a link's result, so for a link it gets the whole bandwidth.
 const isLink = /^#\/(link|compare\/.*[?&]from=\d+\.)/.test(location.hash);
 const restMayStart = isLink ? first.then(({ ended }) => ended) : Promise.resolve();
-const rest = restBytes && restMayStart.then(compileRest);
+const restNames = awaited.filter((name) => name !== FIRST && name !== RESULTS);
+const rest = restMayStart.then(() => Promise.all(restNames.map(compile)));
+const early = awaited.includes(RESULTS) ? [restMayStart.then(() => compile(RESULTS))] : [];
+const takeResults = () => early.pop() ?? compile(RESULTS);
 
 try {
   // Compile the module while it downloads.

@@ -15,9 +15,8 @@ pub const STYLES_FILE: &str = "style.css";
 /// The page's files as wasm-bindgen writes them. The page's script starts with the glue code.
 pub const PAGE_GLUE_FILE: &str = "page.js";
 pub const PAGE_WASM_FILE: &str = "page_bg.wasm";
-/// The second file of a split module, and the script that loads it. `files/rest.js` replaces that
-/// script, because it must report its progress and accept any content type.
-const SPLIT_WASM_FILE: &str = "split_rest.wasm";
+/// The script that loads the further files of a split module. `files/rest.js` replaces it, because it
+/// must report its progress and accept any content type.
 const SPLIT_LOADER_FILE: &str = "__wasm_split.js";
 const WORKER_GLUE_FILE: &str = "fwit-worker.js";
 const WORKER_WASM_FILE: &str = "fwit-worker_bg.wasm";
@@ -65,11 +64,10 @@ fn bundle_page_script(files: &FileMap, hooks: &str) -> Result<String> {
         name => file_text(files, name).ok(),
     };
     let glue = bundle::inline_imports(file_text(files, PAGE_GLUE_FILE)?, module)?;
-    let [first, rest] =
-        [PAGE_WASM_FILE, SPLIT_WASM_FILE].map(|name| files.get(name).map_or(0, Vec::len));
-    let load = LOADER_SCRIPT
-        .replace("@BYTES@", &(first + rest).to_string())
-        .replace("@REST@", &rest.to_string());
+    let modules = files.iter().filter(|(name, _)| name.ends_with(".wasm"));
+    let sizes =
+        String::from_iter(modules.map(|(name, bytes)| format!("{name:?}: {}, ", bytes.len())));
+    let load = LOADER_SCRIPT.replace("@SIZES@", &format!("{{ {sizes}}}"));
     Ok(glue + &hooks.replace("export default", "const hooks =") + &load)
 }
 
