@@ -436,3 +436,6 @@ fn set_kind(spec: &mut OperationSpec, is_read: bool) {
         spec.key = if is_read { KeySelectionSpec::Any } else { KeySelectionSpec::Fresh };
     }
 }
+
+#[cfg(test)]
+mod tests;

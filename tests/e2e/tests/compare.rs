@@ -51,7 +51,7 @@ fn operations_with_different_names_are_paired() {
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
     browser
         .wait_for(
-            "document.querySelector('td.row-answer')?.innerText.startsWith('Reads')",
+            "document.querySelector('.row-answer')?.innerText.startsWith('Reads')",
             RUN_TIMEOUT,
         )
         .unwrap();

@@ -83,7 +83,10 @@ fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
     browser.wait_for("document.querySelectorAll('.request').length === 3", RUN_TIMEOUT).unwrap();
     click_button(&browser, "Send one of each");
     browser
-        .wait_for("document.querySelectorAll('#trial details').length === 3", RUN_TIMEOUT)
+        .wait_for(
+            "document.querySelectorAll('.request-result [data-tone]').length === 3",
+            RUN_TIMEOUT,
+        )
         .unwrap();
     let trial_text =
         browser.eval("return document.getElementById('trial').innerText;", &[]).unwrap();
@@ -134,6 +137,7 @@ fn the_id_is_picked_in_a_response_and_the_run_logs_in_and_cleans_up() {
     fill_field(&browser, "f-api-key", CREDENTIALS);
     click_button(&browser, "Send one of each");
     click_containing(&browser, ".response-field", "/id");
+    click_button(&browser, "Repeat the trial");
     let trial = "document.getElementById('trial')?.innerText.includes('All 4 requests received')";
     browser.wait_for(trial, RUN_TIMEOUT).unwrap();
     let shown = browser.eval("return document.body.textContent;", &[]).unwrap().to_string();
@@ -281,7 +285,7 @@ fn commands_in_this_order_run_as_a_flow() {
         )
         .unwrap();
     browser.eval("document.getElementById('f-in-order').click();", &[]).unwrap();
-    wait_for_text("Steps 2, 3 of");
+    browser.wait_for("document.querySelectorAll('.grip').length === 5", RUN_TIMEOUT).unwrap();
     let switch = "document.querySelector('[aria-label=\"Send DELETE /items/999999\"]')";
     for state in ["Off", "Allowed"] {
         wait_for_text(&format!("{state}: it may delete the existing record items/999999"));

@@ -20,6 +20,7 @@ mod cluster;
 mod compare;
 mod correctness;
 mod custom;
+mod daily_loop;
 mod dashboard;
 mod dist;
 mod drive;

@@ -96,7 +96,7 @@ fn the_form_checks_and_runs_without_cors_and_a_link_sends_nothing() {
     setup.eval("location.hash = '#/';");
     let before = setup.reads();
     click_button(browser, "Send one of each");
-    wait(browser, "document.querySelector('.trial-step')");
+    wait(browser, "document.querySelector('.request-result [data-tone]')");
     assert_eq!(setup.reads(), before + 1);
     setup.eval("document.querySelector('[name=engine]').click();");
     setup.wait_for_text("Add the CORS header");
@@ -183,7 +183,7 @@ fn pasted_cookies_are_sent_but_never_stored() {
     );
     setup.wait_for_text("GET[^]*read");
     click_button(&setup.browser, "Send one of each");
-    wait(&setup.browser, "document.querySelector('.trial-step')");
+    wait(&setup.browser, "document.querySelector('.request-result [data-tone]')");
     assert_eq!(setup.api.state().requests_to("GET", "/read")[0].headers["cookie"], cookies);
     let stored = setup.eval("return document.body.innerText + JSON.stringify(localStorage);");
     assert!(!stored.to_string().contains("Unsaved7"));
@@ -197,7 +197,7 @@ fn pasted_cookies_are_sent_beside_a_key() {
     fill_field(&setup.browser, "f-cluster-nodes", &command);
     setup.wait_for_text("GET[^]*read");
     click_button(&setup.browser, "Send one of each");
-    wait(&setup.browser, "document.querySelector('.trial-step')");
+    wait(&setup.browser, "document.querySelector('.request-result [data-tone]')");
     let headers = setup.api.state().requests_to("GET", "/read")[0].headers.clone();
     assert_eq!([&headers["cookie"], &headers["x-api-key"]], ["shop=Unsaved7", "Unsaved8"]);
     let stored = setup.eval("return document.body.textContent + JSON.stringify(localStorage);");

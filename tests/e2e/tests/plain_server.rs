@@ -71,7 +71,7 @@ fn handle_connection(
             stream,
             "HTTP/1.1 {status}\r\nContent-Length: {}\r\nAccess-Control-Allow-Origin: *\r\n\
              Access-Control-Allow-Methods: PUT, DELETE\r\nAccess-Control-Allow-Headers: \
-             Content-Type\r\nAccess-Control-Max-Age: 600\r\nTiming-Allow-Origin: *\r\n\r\n{body}",
+             Authorization, Content-Type\r\nAccess-Control-Max-Age: 600\r\nTiming-Allow-Origin: *\r\n\r\n{body}",
             body.len()
         )?;
     }

@@ -88,7 +88,7 @@ fn one_click_in_the_demo_gives_a_comparison_that_is_one_row_and_can_be_repeated(
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
     wait(&browser, "document.querySelectorAll('.table-runs tbody tr').length === 2");
     let listed = text_of(&browser, ".group .row-answer");
-    assert_eq!(listed.replace(" (unconfirmed)", ""), headline);
+    assert_eq!(listed, headline);
     let is_box_free = "((box, { x, y } = box.getBoundingClientRect()) => document.elementFromPoint(x + 12, y + 8) === box)";
     wait(&browser, &format!("{is_box_free}(document.querySelector('.group input'))"));
     browser.eval("document.querySelector('.group button').click();", &[]).unwrap();
@@ -212,7 +212,13 @@ fn change_form(
             "const all = document.querySelectorAll(args[0]); all[args[1] % all.length]?.click();";
         browser.eval(script, &[selector.into(), index.into()]).unwrap();
     };
-    match random.uniform_below(8) {
+    let change = random.uniform_below(8);
+    // In a list, the box has only the address.
+    if [0, 1, 2, 3, 6].contains(&change) {
+        click(".found > .button-quiet", 0);
+        wait_until_read(browser);
+    }
+    match change {
         0 => fill_field(browser, BOX, &format!("{url}/health")),
         1 => fill_field(browser, BOX, &format!("{url}/a, {other}/a")),
         2 | 3 => {
@@ -224,6 +230,8 @@ fn change_form(
         5 => click("#f-cleanup", 0),
         6 => {
             fill_field(browser, "f-cluster-dialect", "etcd");
+            wait_until_read(browser);
+            fill_field(browser, "f-cluster-dialect", "custom");
             wait_until_read(browser);
             fill_field(browser, BOX, &format!("{other}/b"));
         }
@@ -258,7 +266,7 @@ fn the_servers_get_what_the_sentence_says_and_the_token_stays_with_its_own() {
         assert!(!box_text(&browser).contains(TOKEN));
         click_button(&browser, "Start");
         let confirm = "[...document.querySelectorAll('.notice button')].find((b) => b.innerText === 'Start anyway')?.click()";
-        wait(&browser, &format!("({confirm}, location.hash.startsWith('#/run/'))"));
+        wait(&browser, &format!("({confirm}, /^#.(run|compare)[/]/.test(location.hash))"));
         let mut logged = BTreeSet::new();
         for (api, url) in &servers {
             let requests = std::mem::take(&mut api.state().requests);
@@ -308,6 +316,7 @@ fn only_a_finished_text_is_checked_and_never_with_its_requests() {
     wait(&browser, "document.querySelector('.request')?.innerText.includes('/orders')");
     pass_check_delay();
     assert_eq!(box_text(&browser), url);
+    click_button(&browser, "New test");
 
     browser.eval("document.getElementById(args[0]).focus();", &[BOX.into()]).unwrap();
     fill_field(&browser, BOX, &format!("curl -d x {url}/typed"));

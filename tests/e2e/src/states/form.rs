@@ -65,7 +65,7 @@ pub(super) fn visit_field_editing_states(walker: &mut StateWalker<'_>) -> Result
     let curl = "curl 127.0.0.1:1/a -H 'Authorization: Bearer abc'\ncurl -X DELETE 127.0.0.1:1/b/17";
     walker.run_user_script("type('URLs or curl', args[0]);", &[json!(curl)])?;
     walker.wait_for("states.all('.request').length === 2")?;
-    walker.run_user_script("click('Edit', all('.request')[0]);", &[])?;
+    walker.run_user_script("all('.request-title')[0].click();", &[])?;
     walker.capture_when("requests", "states.all('.request').length === 2")?;
 
     walker.load_with_empty_storage(THREE_NODES_ROUTE)?;

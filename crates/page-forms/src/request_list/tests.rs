@@ -1,0 +1,276 @@
+use fwit_plan::plan::serialization::to_plan_file;
+use fwit_request_import::RequestOrder;
+use proptest::prelude::*;
+use serde_json::{Value, json};
+
+use super::*;
+use crate::credentials::SingleUser;
+use crate::draft_yaml::{draft_to_yaml, read_edited_yaml};
+use crate::request_rows::list_rows;
+use crate::target::Target;
+use crate::target::tests::target_with;
+
+const SHOP: &str = r#"TOKEN=$(curl a:1/login --json '{"user":"me","password":"p,\"w"}' | jq -r .token)
+ID=$(curl a:1/orders -H "Authorization: Bearer $TOKEN" -H 'Accept: a/b' --json '{"n":12345678901234567890.5}' | jq -r .id)
+sleep 2
+curl a:1/orders/$ID -H "Authorization: Bearer $TOKEN"
+curl a:1/orders/$ID -H "Authorization: Bearer $TOKEN"
+curl -X DELETE a:1/customers/42 -H "Authorization: Bearer $TOKEN""#;
+
+/// Each has fields that no row shows.
+const PLANS: [&str; 2] = [
+    "url: http://a:1
+thresholds: [p95 < 1s]
+steps:
+  - {get: /a, capture: {x: {regex: 'x(.)'}}, expect: {pointer: /ok, is: true}}
+  - {post: '/b/${x}', set: {y: '${uuid}'}, multipart: {f: '${y}'}, think: 1s..2s}
+  - {post: /c, body: '{\"a\": 1}', always_creates: true}",
+    "cluster:
+  nodes: [{name: far, url: 'http://a:1', admin: 'http://a:2'}]
+  trusted_origins: ['http://b:1']
+  protocol: custom
+  custom:
+    title: Long
+    notes: kept
+    answers: [{status: '418', class: ok}]
+    teardown: [{request: {method: GET, path: /bye}}]
+    operations:
+      - {name: a, kind: read, pool: none, request: {method: GET, path: /a}, local: true}
+      - {name: b, kind: write, pool: none, request: {method: POST, path: /b, form: {q: a b}}}
+    flows: {one: [a, b], two: [b]}
+mix: {a: 3, one: 2, two: 1}",
+];
+
+fn shop() -> Target {
+    let mut target = target_with("");
+    target.apply_text(SHOP, &[], RequestOrder::Kept).unwrap();
+    target
+}
+
+fn step(index: usize) -> RowId {
+    RowId::Step { flow: 0, index }
+}
+
+fn change(draft: &mut PlanDraft, change: impl FnOnce(&mut RequestList)) {
+    let mut list = RequestList::from_draft(draft).unwrap();
+    change(&mut list);
+    list.write_to(draft);
+}
+
+fn edit(draft: &mut PlanDraft, row: RowId, edit: RowEdit) {
+    change(draft, |list| list.edit_row(row, edit).unwrap());
+}
+
+fn pick(pointer: &str, is_secret: bool) -> RowEdit {
+    RowEdit::Pick(ResponseField {
+        place: CaptureSpec::Pointer(pointer.into()),
+        text: String::new(),
+        is_secret,
+    })
+}
+
+/// Each row as text. The draft must be a valid plan.
+fn rows(draft: &PlanDraft) -> Vec<String> {
+    draft.to_plan().unwrap();
+    list_rows(draft)
+        .iter()
+        .map(|row| format!("{}|{}|{}", row.title(), row.summary, row.pause))
+        .collect()
+}
+
+#[test]
+fn clicks_in_responses_make_a_login_and_an_id() {
+    let mut draft = target_with("curl a:1/v1/enter --json '{\"email\":\"me\",\"password\":\"pw\"}'\ncurl a:1/v1/new --json '{}'\ncurl -X DELETE a:1/v1/notes/$NOTE").draft;
+    edit(&mut draft, RowId::Request(RequestRole::Operation, 0), pick("/jwt", true));
+    edit(&mut draft, RowId::Request(RequestRole::Operation, 0), pick("/note/id", false));
+    assert_eq!(
+        rows(&draft),
+        [
+            "POST /v1/enter|Login. Token from /jwt|",
+            "POST /v1/new|50 % of the load. Returns the ID at /note/id|",
+            "DELETE /v1/notes/{id}|50 % of the load. ID from POST /v1/new|"
+        ]
+    );
+    let login = parse_draft_protocol(&draft).unwrap().login.unwrap();
+    assert_eq!(login.request.body, Some(json!({ "email": "${user}", "password": "${password}" })));
+}
+
+#[test]
+fn edited_rows_of_a_mix_keep_their_ids_linked() {
+    let mut draft = target_with("curl a:1/items --json '{}'\ncurl a:1/items/17").draft;
+    let operation = |index| RowId::Request(RequestRole::Operation, index);
+    change(&mut draft, |list| assert_eq!(list.add_row(), operation(2)));
+    edit(&mut draft, operation(2), RowEdit::Request(RequestField::Method, "DELETE".into()));
+    edit(&mut draft, operation(2), RowEdit::Request(RequestField::Path, "/items/{id}".into()));
+    assert_eq!(rows(&draft)[2], "DELETE /items/{id}|33 % of the load. ID from POST /items|");
+    assert_eq!(parse_draft_protocol(&draft).unwrap().operations[2].key, KeySelectionSpec::Forget);
+    edit(&mut draft, operation(0), RowEdit::Role(RequestRole::Setup));
+    assert_eq!(
+        rows(&draft)[..2],
+        [
+            "POST /items|Before the load|",
+            "GET /items/{id}|50 % of the load. fwit generates the ID|"
+        ]
+    );
+}
+
+#[test]
+fn a_move_that_breaks_a_capture_is_a_problem_of_its_row() {
+    let mut draft = shop().draft;
+    edit(&mut draft, step(1), RowEdit::Move(0));
+    let problems = draft.to_plan().unwrap_err();
+    let messages = Vec::from_iter(
+        list_rows(&draft)
+            .iter()
+            .filter_map(|row| Some((row.id, row.describe_problem(&problems[0])?))),
+    );
+    assert_eq!(
+        messages,
+        [(step(0), "“get_orders” needs ${id}, which no earlier step captures or sets".into())]
+    );
+}
+
+#[test]
+fn an_edit_changes_one_step_and_a_renamed_capture_all_its_uses() {
+    let mut draft = shop().draft;
+    edit(&mut draft, step(2), RowEdit::Request(RequestField::Path, "/orders/${id}/items".into()));
+    edit(&mut draft, step(2), pick("/*/id", false));
+    edit(&mut draft, step(2), RowEdit::Pause("1..3".into()));
+    edit(&mut draft, step(0), RowEdit::RenameCapture { from: "id".into(), to: "order".into() });
+    assert_eq!(
+        rows(&draft)[1..4],
+        [
+            "POST /orders|Captures ${order}|2s",
+            "GET /orders/${order}||",
+            "GET /orders/${order}/items|Captures ${item}|1s..3s"
+        ]
+    );
+}
+
+#[test]
+fn the_order_returns_and_a_risky_step_stays_off() {
+    let mut draft = shop().draft;
+    change(&mut draft, |list| list.set_in_order(false));
+    assert!(list_rows(&draft).pop().unwrap().needs_consent);
+    change(&mut draft, |list| list.set_in_order(true));
+    assert_eq!(draft, shop().draft);
+}
+
+#[test]
+fn pasted_text_only_adds_and_uses_the_values_of_the_list() {
+    let mut target = shop();
+    let before = rows(&target.draft);
+    for text in [
+        "curl a:1/orders/$ID/pay -d '' -H \"Authorization: Bearer $TOKEN\"",
+        "curl a:1/me -H 'Authorization: Bearer outdated'",
+        "url: http://a:1\nsteps: [{get: /x, capture: {id: /id}}, {get: '/x/${id}'}]",
+    ] {
+        assert_eq!(target.add_text(text, &[]).unwrap().credentials, None);
+    }
+    let added =
+        ["POST /orders/${id}/pay||", "GET /me||", "GET /x|Captures ${id_2}|", "GET /x/${id_2}||"];
+    assert_eq!(rows(&target.draft), [before, added.map(String::from).into()].concat());
+    for row in &list_rows(&target.draft)[5..7] {
+        assert_eq!(row.request.headers["Authorization"], "Bearer ${token}");
+    }
+    let unchanged = target.clone();
+    assert!(
+        target.add_text("curl b:1/x", &[]).is_err_and(|error| error.contains("http://b:1"))
+            && target == unchanged
+    );
+}
+
+#[test]
+fn the_pasted_user_is_only_for_its_host() {
+    let mut target = target_with("");
+    let pasted = target.apply_text(SHOP, &[], RequestOrder::Kept).unwrap().user.unwrap();
+    let [own, other] = [target.draft, target_with("b:1").draft];
+    let user = SingleUser::new(pasted, std::slice::from_ref(&own));
+    assert_eq!(
+        user.to_data_file(std::slice::from_ref(&own), "s").unwrap().bytes,
+        b"name,password,salt\n\"me\",\"p,\"\"w\",s\n"
+    );
+    assert!(user.to_data_file(&[own, other], "s").is_none());
+}
+
+/// The plan without the differences in spelling between the long and the short form.
+fn meaning(draft: &PlanDraft) -> Value {
+    let mut plan = to_plan_file(&draft.to_plan().unwrap());
+    let file = plan.cluster.custom.as_mut().unwrap();
+    let shared = std::mem::take(&mut file.headers);
+    let setup = file.client_setup.iter_mut().map(|step| &mut step.request);
+    for request in file.operations.iter_mut().map(|spec| &mut spec.request).chain(setup) {
+        let implied = request
+            .body
+            .as_ref()
+            .filter(|body| !body.is_string())
+            .map(|_| "application/json".into());
+        let kind =
+            request.content_type.take().or(implied).map(|kind| ("Content-Type".into(), kind));
+        request.headers =
+            kind.into_iter().chain(shared.clone()).chain(request.headers.clone()).collect();
+    }
+    file.operations.sort_by_key(|spec| spec.name.clone());
+    // The mix and the steps say what is off.
+    file.operations.iter_mut().for_each(|spec| spec.off_by_default = None);
+    json!(plan)
+}
+
+fn any_edit() -> impl Strategy<Value = RowEdit> {
+    const TEXT: &str = "[a-cé#:,'\"{}\\[\\]&*\\\\ 01-]{0,8}";
+    prop_oneof![
+        "/[a-c]{0,3}(\\?q=[0-9])?".prop_map(|path| RowEdit::Request(RequestField::Path, path)),
+        TEXT.prop_map(|body| RowEdit::Request(RequestField::Body, body)),
+        TEXT.prop_map(|text| RowEdit::Request(
+            RequestField::Body,
+            json!({ "a": text }).to_string()
+        )),
+        TEXT.prop_map(|value| RowEdit::Request(RequestField::Headers, format!("X-A: {value}"))),
+        TEXT.prop_map(RowEdit::ExpectedText),
+        "|201|2xx|200, 204".prop_map(RowEdit::ExpectedStatus),
+        "|2|0\\.5|1s\\.\\.3s".prop_map(RowEdit::Pause),
+        "/[a-c]".prop_map(|pointer| pick(&pointer, false)),
+        any::<bool>().prop_map(RowEdit::Switch),
+        (0..4_usize).prop_map(RowEdit::Move),
+        Just(RowEdit::Remove),
+    ]
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(48))]
+
+    #[test]
+    fn rows_and_yaml_lose_nothing(start in 0..4_usize, edits in prop::collection::vec((0..8_usize, any_edit()), 0..6)) {
+        let mut draft = match start {
+            0 | 1 => target_with(PLANS[start]).draft,
+            2 => target_with(SHOP).draft,
+            _ => shop().draft,
+        };
+        for (index, row_edit) in edits {
+            let (rows, mut edited) = (list_rows(&draft), draft.clone());
+            edit(&mut edited, rows[index % rows.len()].id, row_edit);
+            if edited.to_plan().is_ok() {
+                draft = edited;
+            }
+        }
+        let read = read_edited_yaml(&draft, &draft_to_yaml(&draft)).unwrap();
+        prop_assert_eq!(meaning(&read), meaning(&draft));
+
+        // Entering again what a row shows changes nothing, except that a repeated step gets its own name.
+        let rows = list_rows(&draft);
+        for row in rows.iter().filter(|row| rows.iter().filter(|other| other.name == row.name).count() == 1) {
+            let mut edits = Vec::from(RequestField::ALL.map(|field| RowEdit::Request(field, field.read(&row.request))));
+            edits.extend([RowEdit::Pause(row.pause.clone()), RowEdit::ExpectedStatus(row.expected_status.clone())]);
+            edits.extend(row.expected_text.clone().map(RowEdit::ExpectedText));
+            let mut entered = draft.clone();
+            edits.into_iter().for_each(|row_edit| edit(&mut entered, row.id, row_edit));
+            prop_assert_eq!(&entered, &draft);
+        }
+    }
+}
+
+#[test]
+fn an_imported_flow_is_edited_in_the_short_form() {
+    let yaml = draft_to_yaml(&shop().draft);
+    assert!(yaml.contains("steps:\n  - post: /orders"), "{yaml}");
+}
