@@ -565,7 +565,7 @@ static EXAMPLES: [Example; 3] = [
         question: "How much load does a cluster sustain?",
         cluster: "busy leader",
         start: |actions, plan| {
-            actions.start_load(plan_capacity_search(plan, "cluster.p99 < 100ms", "")?, None)
+            actions.start_load(plan_capacity_search(plan, "p99 < 100ms", "")?, None)
         },
         lines: [("limit", "0,16 100,16"), ("series-1", "0,38 30,37 55,35 72,31 83,23 90,12 94,1")],
     },

@@ -200,7 +200,7 @@ fn busy_machine_periods_count_and_verdict_warns() {
     let read = view.comparisons[0].primaries.iter().find(|m| m.name == "read p99").unwrap();
     assert_eq!(read.verdict, ReportedVerdict::Inconclusive, "{read:?}");
     assert!(
-        read.text.contains("can't tell, because the difference is within this browser's delay"),
+        read.text.contains("can't tell, because the difference is within the browser's delay"),
         "{read:?}"
     );
     let check = view.checks.iter().find(|check| check.detail == read.text).unwrap();

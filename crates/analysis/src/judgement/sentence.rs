@@ -25,7 +25,7 @@ impl Reason {
             Reason::OtherRate => "different rates were requested",
             Reason::FailuresInLatency => "the latencies include failed requests",
             Reason::GeneratorDelay(LoadGenerator::Browser) => {
-                "the difference is within this browser's delay"
+                "the difference is within the browser's delay"
             }
             Reason::GeneratorDelay(_) => "the load generator delayed requests",
             Reason::ConnectionWait => "clients waited for connections",

@@ -35,13 +35,23 @@ pub(super) fn capacity_reason(capacity: &CapacityResult) -> String {
     let failed = capacity
         .lowest_failed_per_s()
         .filter(|_| capacity.found != CapacityFinding::Missed)
-        .map(|rate| format!("A step at {}/s failed.", format_failed_rate(rate)));
+        .map(|rate| describe_failed_step(capacity, rate));
     let estimate = capacity.interval_per_s.map(|interval| {
         let [low, high] = interval.map(format_rate);
         format!("The estimate is {}/s ({low} to {high}).", format_sustained_rate(capacity.per_s))
     });
     let sentences = [failed, estimate, describe_bottleneck(capacity)];
     Vec::from_iter(sentences.into_iter().flatten()).join(" ")
+}
+
+/// Near the limit, steps pass or fail by chance, so the lowest failure is no sharp edge.
+fn describe_failed_step(capacity: &CapacityResult, per_s: f64) -> String {
+    let higher =
+        capacity.steps.iter().filter(|step| step.rate_per_s > per_s && capacity.has_passed(step));
+    let passed = higher.map(|step| step.rate_per_s).reduce(f64::max);
+    let contrast =
+        passed.map(|rate| format!(", although one at {}/s passed", format_failed_rate(rate)));
+    format!("A step at {}/s failed{}.", format_failed_rate(per_s), contrast.unwrap_or_default())
 }
 
 /// What limits the capacity, and how to find out more. `None` if it is unknown.

@@ -74,12 +74,12 @@ fn each_figure_has_its_own_error() {
     assert_eq!(judge_with(4.0).work.browser_limit, None);
     assert_eq!(
         headline(&judge_with(90.0)),
-        "B: reads at least 6× faster (unconfirmed). Can't tell for writes: the difference is within this browser's delay."
+        "B: reads at least 6× faster (unconfirmed). Can't tell for writes: the difference is within the browser's delay."
     );
     assert_eq!(judge_with(90.0).work.browser_limit, Some(BrowserLimit::TooSmall));
     assert_eq!(
         headline(&judge_with(400.0)),
-        "Can't tell for reads and writes: the difference is within this browser's delay."
+        "Can't tell for reads and writes: the difference is within the browser's delay."
     );
 }
 
