@@ -63,10 +63,10 @@ impl<'a> Code<'a> {
                     }
                 }
                 Payload::FunctionSection(section) => {
-                    types = section.into_iter().collect::<Result<_, _>>()?
+                    types = section.into_iter().collect::<Result<_, _>>()?;
                 }
                 Payload::CodeSectionEntry(body) => {
-                    code.functions.push(Function::parse(bytes, types[code.functions.len()], body)?)
+                    code.functions.push(Function::parse(bytes, types[code.functions.len()], body)?);
                 }
                 _ => {}
             }
