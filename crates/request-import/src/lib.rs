@@ -42,6 +42,7 @@ mod source_comparison;
 mod typed_url;
 mod urls;
 
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 
 use serde_json::Value;
@@ -129,31 +130,26 @@ pub fn import_further_steps(
     options: &ImportOptions,
     known: &BTreeSet<String>,
 ) -> Result<ImportedProtocol, String> {
-    let mut script = String::new();
-    // A generated variable is a value of the pass, which the import keeps wherever it is used.
-    for name in known {
-        let upper = name.to_ascii_uppercase();
-        let is_used = |spelling: &&String| {
-            [format!("${spelling}"), format!("${{{spelling}}}")]
-                .iter()
-                .any(|usage| text.contains(usage))
-        };
-        script.extend(
-            [name, &upper]
-                .into_iter()
-                .find(is_used)
-                .map(|variable| format!("{variable}=$(uuidgen)\n")),
-        );
-    }
-    if script.is_empty() || !matches!(detect_input(text)?, ImportInput::Commands(_)) {
+    let is_used = |variable: &String| {
+        text.contains(&format!("${variable}")) || text.contains(&format!("${{{variable}}}"))
+    };
+    let variable_of =
+        |name: &String| [name.clone(), name.to_ascii_uppercase()].into_iter().find(is_used);
+    let used =
+        BTreeMap::from_iter(known.iter().filter_map(|name| Some((name, variable_of(name)?))));
+    if used.is_empty() || !matches!(detect_input(text)?, ImportInput::Commands(_)) {
         return import_requests(text, options);
     }
-    let mut imported = import_requests(&(script.clone() + text), options)?;
-    let is_declared = |name: &str| {
-        script.to_ascii_lowercase().lines().any(|line| line.split('=').next() == Some(name))
-    };
+    // The import keeps a generated variable wherever it is used, as a value of the pass. So each known
+    // value is declared as one, and only its declaration is removed again.
+    let declarations =
+        String::from_iter(used.values().map(|variable| format!("{variable}=$(uuidgen)\n")));
+    let mut imported = import_requests(&(declarations + text), options)?;
     for step in imported.file.flows.values_mut().flatten() {
-        step.edit_options(|options| options.set.retain(|name, _| !is_declared(name)));
+        step.edit_options(|options| options.set.retain(|name, _| !used.contains_key(name)));
+    }
+    for notes in [&mut imported.notes, &mut imported.notes_for_form] {
+        notes.retain(|note| !used.keys().any(|name| note.starts_with(&format!("${{{name}}} is "))));
     }
     Ok(imported)
 }

@@ -106,6 +106,9 @@ fn build_test(browser: &Browser, url: &str) {
     fill_field(browser, "row-pause", "0.1");
     fill_field(browser, "f-add", &format!("{curl}/orders/$ORDER/pay --json '{{}}'"));
     wait_for_paths(browser, "/login /products /orders /orders/${order}/pay");
+    click_button(browser, "Repeat the trial");
+    wait(browser, "document.querySelectorAll('.request-result [data-tone=good]').length === 4");
+    assert!(text_of(browser, ".is-captured").contains("907"));
     crate::axe::assert_accessible(browser);
 
     press_on_grip(browser, 2, "ArrowUp");

@@ -165,7 +165,8 @@ fn pasted_text_only_adds_and_uses_the_values_of_the_list() {
         "curl a:1/me -H 'Authorization: Bearer outdated'",
         "url: http://a:1\nsteps: [{get: /x, capture: {id: /id}}, {get: '/x/${id}'}]",
     ] {
-        assert_eq!(target.add_text(text, &[]).unwrap().credentials, None);
+        let applied = target.add_text(text, &[]).unwrap();
+        assert!(applied.credentials.is_none() && !applied.notes.concat().contains("uuid"));
     }
     let added =
         ["POST /orders/${id}/pay||", "GET /me||", "GET /x|Captures ${id_2}|", "GET /x/${id_2}||"];

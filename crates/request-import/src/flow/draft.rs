@@ -17,6 +17,7 @@ use crate::evidence::Evidence;
 use crate::existing_records::{FixedBody, note_fixed_bodies};
 use crate::graphql;
 use crate::imported_request::ImportedRequest;
+use crate::notes::NoteKind;
 use crate::notes::Notes;
 use crate::placeholders::{
     MARKER_SIGN, MARKER_START, Placeholders, reference_marker, replace_in_request,
@@ -314,10 +315,13 @@ impl FlowDraft {
                 _ => String::new(),
             };
             let user = users.first().map_or("", |label| label.as_str());
-            notes.push(names.in_text(&format!(
-                "${{{name}}} in {user}{others} comes from {place}{item} in the response to {}.",
-                source.label
-            )));
+            notes.push_with_kind(
+                NoteKind::AboutOperation,
+                names.in_text(&format!(
+                    "${{{name}}} in {user}{others} comes from {place}{item} in the response to {}.",
+                    source.label
+                )),
+            );
         }
     }
 }

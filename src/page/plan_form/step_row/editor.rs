@@ -39,21 +39,13 @@ const HEADERS: RowField = RowField {
 const STATUS: RowField = RowField {
     id: "row-status",
     label: "Expect status",
-    example: "any success",
+    example: "2xx",
     to_edit: RowEdit::ExpectedStatus,
 };
-const TEXT: RowField = RowField {
-    id: "row-text",
-    label: "Expect text",
-    example: "in the body",
-    to_edit: RowEdit::ExpectedText,
-};
-const PAUSE: RowField = RowField {
-    id: "row-pause",
-    label: "Pause after",
-    example: "2s or 1s..3s",
-    to_edit: RowEdit::Pause,
-};
+const TEXT: RowField =
+    RowField { id: "row-text", label: "Expect text", example: "", to_edit: RowEdit::ExpectedText };
+const PAUSE: RowField =
+    RowField { id: "row-pause", label: "Pause after", example: "1s..3s", to_edit: RowEdit::Pause };
 const WEIGHT: RowField =
     RowField { id: "row-weight", label: "Weight", example: "", to_edit: RowEdit::Weight };
 const NAME: RowField =
@@ -121,7 +113,7 @@ pub(super) fn render_editor(handle: RowHandle) -> AnyView {
                 <div class="request-fields">{render_main_fields(handle)}</div>
                 <div class="request-more">
                     <details class="fold">
-                        <summary>"More"</summary>
+                        <summary>"Headers and more"</summary>
                         <div class="request-fields">{render_rare_fields(handle)}</div>
                         <ManualLink page="your-api.html" text="IDs, logins, data files and generated values" />
                     </details>
@@ -154,7 +146,6 @@ fn render_main_fields(handle: RowHandle) -> Vec<AnyView> {
         } else {
             only_in_yaml("Its multipart body is in the YAML.")
         },
-        HEADERS.render(handle, part(RequestField::Headers)),
     ];
     if handle.id.role() == RequestRole::Login {
         fields.push(TOKEN.render(handle, handle.text(|row| row.key_place.clone())));
@@ -185,12 +176,15 @@ fn render_rare_fields(handle: RowHandle) -> Vec<AnyView> {
         let role = RequestRole::ALL.into_iter().find(|role| role.label() == label);
         handle.edit(RowEdit::Role(role.unwrap_or(own_role)));
     };
-    let mut fields = vec![render_menu(
-        "When",
-        RequestRole::ALL.map(RequestRole::label).into(),
-        own_role.label().into(),
-        Callback::new(choose_role),
-    )];
+    let mut fields = vec![
+        HEADERS.render(handle, handle.text(|row| RequestField::Headers.read(&row.request))),
+        render_menu(
+            "When",
+            RequestRole::ALL.map(RequestRole::label).into(),
+            own_role.label().into(),
+            Callback::new(choose_role),
+        ),
+    ];
     if own_role != RequestRole::Operation {
         return fields;
     }

@@ -225,6 +225,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
 
     fn remember_private_texts(&mut self, sent: &OperationRequest<'_>, result: &Exchange) {
         let is_login = sent.operation.sends_password;
+        let is_cell = |text: &str| sent.values.iter().any(|values| values.has_cell(text));
         let sent = Vec::from_iter(sent.values.iter().flat_map(|values| values.private_texts()));
         let captured = result.captured.iter().flat_map(|captured| &captured.values);
         let tokens = result
@@ -233,7 +234,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             .map(list_tokens)
             .unwrap_or_default();
         let is_shown = |name: &str, text: &String| {
-            !is_login && !is_secret_name(name) && !tokens.contains(text) && !sent.contains(text)
+            !is_login && !is_secret_name(name) && !tokens.contains(text) && !is_cell(text)
         };
         let shown = Vec::from_iter(
             captured
