@@ -121,7 +121,12 @@ fn describe_masked(judgement: &Judgement, place: &str) -> Option<String> {
     let has_one_reason = reasons.all(|other| other == first);
     let reason =
         if has_one_reason { first.describe() } else { "the load generator was the limit".into() };
-    let subjects = Vec::from_iter(masked.iter().map(|judged| judged.estimate.metric.subject()));
+    let subject = |metric: &Metric| match metric.scope {
+        Scope::Kind(_) if judgement.work.is_api => "the overall latency".into(),
+        _ => metric.subject(),
+    };
+    let mut subjects = Vec::from_iter(masked.iter().map(|judged| subject(&judged.estimate.metric)));
+    subjects.dedup();
     Some(format!("Can't tell for {}{place}: {reason}.", join_with_and(&subjects)))
 }
 
