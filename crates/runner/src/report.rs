@@ -257,7 +257,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let nodes = run.nodes.iter();
         let by_node = nodes.map(|node| row(&[Measure::Cluster], None, Some(&node.name))).collect();
         let flows = fwit_analysis::run::flows::build_flow_rows(&run);
-        RunView { total, by_op, by_node, flows, ..RunView::new(run) }
+        let flow_steps = fwit_analysis::run::flows::build_step_rows(&run, &by_op);
+        RunView { total, by_op, by_node, flows, flow_steps, ..RunView::new(run) }
     }
 
     /// The latency at the cluster, and those that a threshold needs.

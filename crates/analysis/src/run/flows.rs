@@ -39,7 +39,7 @@ fn build_flow_row(flow: &FlowResult, measured_s: f64) -> StatsRow {
 }
 
 /// For each step of each flow, a row with its response times. It is empty if they are unknown.
-pub(super) fn build_step_rows(file: &RunFile, by_op: &[StatsRow]) -> Vec<Vec<StatsRow>> {
+pub fn build_step_rows(file: &RunFile, by_op: &[StatsRow]) -> Vec<Vec<StatsRow>> {
     let row_of = |step: &FlowStepResult| {
         let Some(times) = &step.times else {
             let of_operation = by_op.iter().find(|row| row.op.as_ref() == Some(&step.op));
