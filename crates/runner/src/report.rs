@@ -268,7 +268,13 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 self.run.shared.plan.thresholds.iter().map(|threshold| threshold.metric);
             metrics.any(|metric| matches!(metric, ThresholdMetric::Latency(of, _) if of == measure))
         };
-        let is_needed = |measure: &Measure| *measure == Measure::Cluster || has_threshold(*measure);
+        // The table of a flow shows the response times of its steps.
+        let has_flows = !self.run.shared.plan.cluster.protocol.source_file().flows.is_empty();
+        let is_needed = |measure: &Measure| {
+            *measure == Measure::Cluster
+                || has_flows && *measure == Measure::Response
+                || has_threshold(*measure)
+        };
         Measure::ALL.into_iter().filter(is_needed).collect()
     }
 

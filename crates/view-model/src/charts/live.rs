@@ -133,25 +133,38 @@ impl LiveCharts<'_> {
             .map(some_chart)
     }
 
-    /// The median of one kind of operations, or of all. A lone run's chart of all has p99 too, with
-    /// enough samples.
+    /// The median of one kind of operations, or of all.
     pub fn latency(&self, kind: Option<OperationKind>) -> Result<OptionalChart, ChartError> {
         let mut series = self.previous_medians(kind);
         series.push(self.series("p50", &|second| match kind {
             Some(kind) => second.kind_medians_us[usize::from(kind != OperationKind::Read)],
             None => second.cluster_us.map(|[p50, _]| p50),
         }));
-        let count = self.seconds.iter().map(|second| u64::from(second.successes)).sum();
-        if kind.is_none()
-            && self.previous.is_none()
-            && percentile_visibility(0.99, count) != PercentileVisibility::Hidden
-        {
-            let (tail, style) = self.series("p99", &|second| second.cluster_us.map(|[_, p99]| p99));
-            series.push((tail, SeriesStyle { kind: LineKind::Dashed, ..style }));
+        self.latency_chart(latency_title(kind), series)
+    }
+
+    /// The p99 of all requests. A line begins when its run has enough samples.
+    pub fn tail_latency(&self) -> Result<OptionalChart, ChartError> {
+        let has_enough = |count| percentile_visibility(0.99, count) != PercentileVisibility::Hidden;
+        let earlier = self.previous_series("", &|bucket| {
+            bucket.percentile_us(Measure::Cluster, Percentile::P99).map(f64::from)
+        });
+        let mut series = Vec::from_iter(earlier.filter(|_| {
+            self.previous.is_some_and(|previous| has_enough(previous.run.total.cluster.count))
+        }));
+        if has_enough(self.seconds.iter().map(|second| u64::from(second.successes)).sum()) {
+            series.push(self.series("p99", &|second| second.cluster_us.map(|[_, p99]| p99)));
         }
-        let axis =
-            latency_axis(extent_of(series.iter().flat_map(|(series, _)| series.y.iter().copied())));
-        self.chart(latency_title(kind), axis, series)
+        if series.is_empty() { Ok(None) } else { self.latency_chart("p99 over time", series) }
+    }
+
+    fn latency_chart(
+        &self,
+        title: &str,
+        series: Vec<StyledSeries>,
+    ) -> Result<OptionalChart, ChartError> {
+        let values = series.iter().flat_map(|(series, _)| series.y.iter().copied());
+        self.chart(title, latency_axis(extent_of(values)), series)
     }
 
     fn previous_medians(&self, kind: Option<OperationKind>) -> Vec<StyledSeries> {
@@ -207,8 +220,8 @@ mod tests {
                 style,
                 previous: None,
             };
-            charts.latency(None).unwrap().unwrap().legend().len()
+            charts.tail_latency().unwrap().iter().count()
         };
-        assert_eq!([200, 400].map(line_count), [1, 2]);
+        assert_eq!([200, 400].map(line_count), [0, 1]);
     }
 }

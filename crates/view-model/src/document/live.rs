@@ -17,7 +17,7 @@ use super::chart_blocks::TAB_CHART_HEIGHT;
 use super::errors::error_messages_table;
 use super::run::board::node_status_blocks;
 use super::run::tabs::{facts_beside_name, latency_breakdown_blocks, summary_sections};
-use super::run::tiles::errors_tile;
+use super::run::tiles::{errors_tile, percentile_tile};
 use super::run::{self, ShownRun, list_caveats};
 use super::stats_table::latency_table;
 use super::{
@@ -212,6 +212,15 @@ fn live_board(input: LiveInput) -> Vec<BoardColumn> {
         });
         board.push(column(vec![median], charts.latency(kind), String::new()));
     }
+    // One slow endpoint hardly moves the median of all.
+    if board.len() == 1 {
+        let p99 = |run: &RunView| {
+            Some(percentile_tile("", Some(&run.total.cluster), Percentile::P99).value)
+        };
+        let chart = charts.tail_latency();
+        let note = if matches!(chart, Ok(None)) { "Too few requests so far." } else { "" };
+        board.push(column(vec![tile("Latency", "p99 so far", "ms", &p99)], chart, note.into()));
+    }
     let rate = |run: &RunView| {
         (run.total.issued > 0).then(|| format_three_significant_digits(run.total.rate_per_s))
     };
@@ -340,8 +349,9 @@ mod tests {
                 findings: &[],
             })
         };
-        assert_eq!(headline(&[110, 90]), "Running.");
+        let ordinary = "Running: so far, requests take 4.00 ms.";
+        assert_eq!(headline(&[110, 90]), ordinary);
         assert_eq!(headline(&[110, 90, 0]), "Running: no request has succeeded for 1 s.");
-        assert_eq!(headline(&[1, 0, 2, 0]), "Running.", "a sparse load has idle seconds");
+        assert_eq!(headline(&[1, 0, 2, 0]), ordinary, "a sparse load has idle seconds");
     }
 }

@@ -26,10 +26,9 @@ pub fn watch_document(
     let sum = &watched.now.sum;
     let style = RunStyle { name: watched.name.clone(), ..RunStyle::default_for_index(0) };
     let rate = ProgressFigure::Rate.format(sum);
-    let latency = vec![
-        MetricTile::new("Latency", "p50", ProgressFigure::P50.format(sum), "ms"),
-        MetricTile::new("Latency", "p99", ProgressFigure::P99.format(sum), "ms"),
-    ];
+    let latency = |name, figure: ProgressFigure| {
+        vec![MetricTile::new("Latency", name, figure.format(sum), "ms")]
+    };
     let errors = MetricTile::from_failures(
         "Errors",
         sum.errors,
@@ -45,7 +44,8 @@ pub fn watch_document(
     let column =
         |tiles, chart| BoardColumn::new(tiles, ChartSync::None, ChartWithNote::without_note(chart));
     let board = vec![
-        column(latency, charts.latency(None)),
+        column(latency("p50", ProgressFigure::P50), charts.latency(None)),
+        column(latency("p99", ProgressFigure::P99), charts.tail_latency()),
         column(vec![MetricTile::new("Throughput", "", rate, "/s"), errors], charts.throughput()),
     ];
     let headline = match is_over {

@@ -16,7 +16,7 @@ pub(in crate::document) fn errors_tile(run: &RunView) -> MetricTile {
     )
 }
 
-pub(super) fn percentile_tile(
+pub(in crate::document) fn percentile_tile(
     name: &str,
     summary: Option<&LatencySummary>,
     percentile: Percentile,
@@ -27,7 +27,7 @@ pub(super) fn percentile_tile(
 }
 
 /// The best tail that the selected requests have, or else their maximum.
-pub(in crate::document) fn tail_tile(
+pub(super) fn tail_tile(
     name: &str,
     whole: &LatencySummary,
     selected: &LatencySummary,
