@@ -151,10 +151,7 @@ fn a_rolling_fault_leads_the_result_and_a_node_that_stays_down_fails_it() {
         ),
         "{text}"
     );
-    assert!(
-        text.contains("node downtime write outage errors p50 before p50 after n1 (leader)"),
-        "{text}"
-    );
+    assert!(text.contains("node downtime write outage errors p50 before n1 (leader)"), "{text}");
 }
 
 #[test]

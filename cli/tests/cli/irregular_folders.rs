@@ -191,12 +191,12 @@ fn rows_that_form_no_curve_have_a_range_and_no_peak() {
 }
 
 #[test]
-fn samples_without_a_method_are_not_called_reads() {
+fn samples_of_an_api_are_not_called_reads() {
     let folder = TempDir::new().unwrap();
-    for (label, is_split) in [("GET /cart", true), ("Checkout", false)] {
+    for label in ["GET /cart", "Checkout"] {
         write(&folder, "run.jtl", &jmeter_samples(&["GET /items", "POST /orders", label]));
         let text = run_line(folder.path(), "show out/run.jtl").text;
-        assert_eq!(text.contains("Reads"), is_split, "{text}");
+        assert!(text.contains(label) && !text.contains("Reads"), "{text}");
     }
 }
 

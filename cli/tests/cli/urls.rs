@@ -81,7 +81,8 @@ fn the_server_gets_exactly_the_url_and_exactly_that_many_requests() {
         );
         assert!(!fixture.read("run.json").contains("stress-key"), "no key was sent");
         assert!(text.lines().count() <= 30 && !text.contains("Left behind"), "{text}");
-        assert!(["per second", "p95 ms"].iter().all(|column| text.contains(column)), "{text}");
+        assert!(text.contains("per second"), "{text}");
+        assert_eq!(text.contains("p95 ms"), count >= 60, "{text}");
         assert!(text.lines().last().unwrap().starts_with("Passed."), "{text}");
     }
 }

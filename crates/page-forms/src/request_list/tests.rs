@@ -23,7 +23,7 @@ const PLANS: [&str; 2] = [
 thresholds: [p95 < 1s]
 steps:
   - {get: /a, capture: {x: {regex: 'x(.)'}}, expect: {pointer: /ok, is: true}}
-  - {post: '/b/${x}', set: {y: '${uuid}'}, multipart: {f: '${y}'}, think: 1s..2s}
+  - {post: '/b/${x}', set: {y: '${uuid}'}, multipart: {f: '${y}'}, think: 1s..2s, changes_listed_records: true}
   - {post: /c, body: '{\"a\": 1}', always_creates: true}",
     "cluster:
   nodes: [{name: far, url: 'http://a:1', admin: 'http://a:2'}]
