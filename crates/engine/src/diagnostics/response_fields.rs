@@ -2,7 +2,9 @@
 //! masked.
 
 use fwit_plan::protocol::file::CaptureSpec;
-use fwit_plan::secret::{Redactor, is_secret_name, looks_like_token};
+use fwit_plan::secret::{
+    Redactor, is_credential_name, is_secret_name, looks_like_token, mentions_password,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -78,8 +80,12 @@ impl FieldList<'_> {
                 }
             }
             Value::String(text) => {
-                let is_secret = self.is_login || looks_like_token(name, text);
+                let is_secret =
+                    self.is_login || is_credential_name(name) || looks_like_token(name, text);
                 self.add(CaptureSpec::Pointer(pointer), text, is_secret);
+            }
+            Value::Number(_) if is_credential_name(name) && mentions_password(name) => {
+                self.add(CaptureSpec::Pointer(pointer), "", true)
             }
             Value::Null if pointer.is_empty() => {}
             Value::Number(_) | Value::Bool(_) | Value::Null => {
@@ -134,6 +140,14 @@ mod tests {
             let masked = mask_secret_fields(&body);
             assert!(masked.contains('…') && !masked.contains("secret"), "{count} of {length}");
         }
+    }
+
+    #[test]
+    fn short_credentials_are_masked_too() {
+        let body = r#"{"user": {"name": "me", "password": "abc"}, "client_secret": "x", "password": 1234}"#;
+        let fields = list_response_fields(body, &[], false, &Redactor::default());
+        let shown = fields.iter().map(|field| &field.text).filter(|text| *text != MASK);
+        assert_eq!(Vec::from_iter(shown), ["me"]);
     }
 
     #[test]

@@ -80,7 +80,7 @@ fn is_auth_word(word: &str) -> bool {
 }
 
 /// Whether a field has a secret. Fields such as `auth_type` only describe one.
-pub(crate) fn is_credential_name(name: &str) -> bool {
+pub fn is_credential_name(name: &str) -> bool {
     let lower = name.to_ascii_lowercase();
     is_secret_name(name) && !DESCRIBING_NAME_ENDS.iter().any(|end| lower.ends_with(end))
 }
