@@ -504,7 +504,7 @@ impl PageActions {
     fn route_after_run(self, item: &LibraryItem) -> Route {
         let earlier = self.pending_baseline.try_update(Option::take).flatten().unwrap_or_default();
         let is_comparable = |run: &&Arc<OpenedRun>| {
-            run.view.total.issued > 0 && self.library.contains_id(&run.view.file.id)
+            run.view.total.successes() > 0 && self.library.contains_id(&run.view.file.id)
         };
         let mut ids = Vec::from_iter(
             earlier.iter().filter(is_comparable).map(|run| run.view.file.id.clone()),

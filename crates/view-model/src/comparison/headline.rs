@@ -331,16 +331,25 @@ fn describe_outage(
     Some(format!("“{name}” had {article} {} of {}.", outage.label(), outage.describe_duration()))
 }
 
+/// The baseline's failures never hide those of the other runs, unless its data was wrong.
 fn describe_failed_check(input: HeadlineInput, findings: &[JudgedMetric]) -> Option<String> {
-    let mut failed = Vec::new();
-    for (run, name) in input.whole_runs.iter().zip(input.names) {
-        for check in &run.file.checks {
-            if check.status == CheckStatus::Failed && !is_covered(check, run, findings) {
-                failed.push(Check { variant: Some(name.clone()), ..check.clone() });
-            }
-        }
+    let has_failed = |check: &Check| check.status == CheckStatus::Failed;
+    let mut by_run = input.whole_runs.iter().zip(input.names).map(|(run, name)| {
+        let failed = run
+            .file
+            .checks
+            .iter()
+            .filter(|check| has_failed(check) && !is_covered(check, run, findings));
+        Vec::from_iter(failed.map(|check| Check { variant: Some(name.clone()), ..check.clone() }))
+    });
+    let mut of_baseline = by_run.next()?;
+    let of_others = Vec::from_iter(by_run.flatten());
+    if input.whole_runs.iter().skip(1).flat_map(|run| &run.file.checks).any(has_failed) {
+        of_baseline.retain(|check| {
+            check.kind.is_correctness() || of_others.iter().any(|other| other.name == check.name)
+        });
     }
-    check_headline(&failed)
+    check_headline(&[of_others, of_baseline].concat())
 }
 
 /// A finding about errors says more than the checks that they have failed, unless only the check

@@ -52,15 +52,20 @@ impl FilterOptions {
         let nodes = runs.iter().flat_map(|run| &run.by_node).filter(|row| row.issued > 0);
         let totals: Vec<_> = runs.iter().map(|run| &run.total).collect();
         let timed = runs.iter().filter(|run| !run.seconds.is_empty());
+        let has_endpoints = runs.iter().all(|run| is_api(run));
         FilterOptions {
-            kinds: choices(OPERATION_KINDS.into_iter().filter(|(kind, _)| kinds.contains(kind))),
+            kinds: choices(
+                OPERATION_KINDS
+                    .into_iter()
+                    .filter(|(kind, _)| !has_endpoints && kinds.contains(kind)),
+            ),
             operations: choices(operations.filter_map(|row| row.op.clone())),
             nodes: choices(
                 nodes.filter_map(|row| row.node.clone()).filter(|name| !name.is_empty()),
             ),
             warmup_s: CommonTimeAxis::new(runs.iter().map(|run| &run.file)).warmup_s,
             origin_s: time_origin_s(runs),
-            endpoints: runs.iter().all(|run| is_api(run)).then(|| EndpointLabels::new(runs)),
+            endpoints: has_endpoints.then(|| EndpointLabels::new(runs)),
             percentiles: choices(
                 MAIN_PERCENTILES.into_iter().filter(|percentile| is_selectable(runs, *percentile)),
             ),

@@ -288,6 +288,16 @@ fn charts_say_where_they_can_not_follow_the_filter() {
 }
 
 #[test]
+fn a_failed_check_of_the_baseline_does_not_hide_that_of_the_new_run() {
+    let [mut baseline, mut new] = [run(true, 100, 100, 20), run(false, 200, 200, 20)];
+    for file in [&mut baseline, &mut new] {
+        file.plan.thresholds = vec!["p50 < 1ms".into()];
+    }
+    let text = headline(&compare(&[baseline, new], &RunSelection::default()));
+    assert!(text.starts_with("Failed") && text.contains("(not sticky: "), "{text}");
+}
+
+#[test]
 fn headline_reports_failed_requests_and_checks() {
     let mut broken = run(false, 1, 1, 20);
     for counts in
