@@ -32,7 +32,14 @@ fn render_dialog(actions: PageActions, rerun: Arc<Rerun>) -> AnyView {
     let draft = RwSignal::new(first);
     let drafts = Signal::stored(drafts);
     let problem = Memo::new(move |_| match draft.read().to_plan() {
-        Ok(_) => engine.inputs.read().describe_missing_file(&draft.read()),
+        Ok(plan) => {
+            let key = form.credentials.read().key_for(&drafts.read());
+            let login = plan.cluster.protocol.login_for_key(key.as_deref());
+            match login.and_then(|login| login.credentials().describe_missing(key.as_deref())) {
+                Some(needed) => Some(format!("The login needs {needed}.")),
+                None => engine.inputs.read().describe_missing_file(&draft.read()),
+            }
+        }
         Err(problems) => problems.first().map(ToString::to_string),
     });
     let description = rerun.load.describe();

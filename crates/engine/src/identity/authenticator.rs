@@ -194,19 +194,7 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
             SigningKey::parse(key).map_err(RunStartError::Preparation)?;
         }
         let Some(login) = self.protocol.login_for_key(key) else { return Ok(()) };
-        let needed = match login.credentials() {
-            LoginCredentials::Key if key.is_none() => Some("a secret"),
-            LoginCredentials::UserAndPassword if !key.is_some_and(|key| key.contains(':')) => {
-                Some("credentials in the form user:password")
-            }
-            kind @ LoginCredentials::UserPasswordAndSecret
-                if key.and_then(|key| kind.split(key)).is_none() =>
-            {
-                Some("credentials in the form user:password:client_secret")
-            }
-            _ => None,
-        };
-        if let Some(needed) = needed {
+        if let Some(needed) = login.credentials().describe_missing(key) {
             return Err(RunStartError::Preparation(format!(
                 "The login needs {needed}. Use the form's Credentials field, or --key-env."
             )));

@@ -50,6 +50,19 @@ pub enum LoginCredentials {
 }
 
 impl LoginCredentials {
+    /// What the login needs, if the key is not that.
+    pub fn describe_missing(self, key: Option<&str>) -> Option<&'static str> {
+        let needed = match self {
+            LoginCredentials::None => return None,
+            LoginCredentials::Key => "a secret",
+            LoginCredentials::UserAndPassword => "credentials in the form user:password",
+            LoginCredentials::UserPasswordAndSecret => {
+                "credentials in the form user:password:client_secret"
+            }
+        };
+        key.and_then(|key| self.split(key)).is_none().then_some(needed)
+    }
+
     /// The values of the login's placeholders. `None` if the key has too few parts.
     pub fn split(self, key: &str) -> Option<Vec<(&'static str, &str)>> {
         let (pair, secret) = match self {
