@@ -16,6 +16,7 @@ mod trial;
 use fwit_analysis::sweep::plan_sweep;
 use fwit_page_forms::load::{count_changed_settings, plan_capacity_search};
 use fwit_page_forms::node_list::NodeLabel;
+use fwit_page_forms::target::has_requests;
 use fwit_plan::plan::settings::Setting;
 use fwit_plan::plan::{
     CLOSED_MODEL, OPEN_MODEL, PLAN_PRESETS, Plan, PlanDraft, SECTION_KEYS, SECTION_LOAD,
@@ -266,9 +267,20 @@ fn TextBox(form: PlanFormState) -> impl IntoView {
         min_height.set(String::new());
         form.type_text(text);
     };
-    let on_paste = move || {
-        keep_height();
-        form.finish_text();
+    let on_paste = move |event: web_sys::ClipboardEvent| {
+        let pasted = event.clipboard_data().and_then(|data| data.get_data("text").ok());
+        // Requests can't continue a list of nodes, so they replace it.
+        if pasted.is_some_and(|text| has_requests(&text))
+            && target.choice.read_untracked().is_active()
+            && let Some(element) = text_box.get_untracked()
+        {
+            element.select();
+        }
+        // Pasted text is in the box only after the next frame.
+        request_animation_frame(move || {
+            keep_height();
+            form.finish_text();
+        });
     };
     view! {
         <div class="field" class:field-wrong=move || !problems.read().is_empty()>
@@ -285,8 +297,7 @@ fn TextBox(form: PlanFormState) -> impl IntoView {
                 aria-describedby="box-problems"
                 prop:value=target.text
                 on:input:target=move |event| on_input(event.target().value())
-                // Pasted text is in the box only after the next frame.
-                on:paste=move |_| request_animation_frame(on_paste)
+                on:paste=on_paste
                 on:change=move |_| leave()
                 on:blur=move |_| {
                     keep_height();

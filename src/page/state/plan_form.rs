@@ -557,6 +557,9 @@ impl PlanFormState {
     }
 
     fn use_applied_text(self, source: &Source, target: Target, mut applied: AppliedText) {
+        if source.purpose == TextPurpose::AddRequests {
+            self.leave_out_other_secrets(&mut applied);
+        }
         self.keep_pasted_secrets(source, &target.draft, &mut applied);
         self.replace_draft(target.draft);
         if applied.is_plan {
@@ -576,6 +579,26 @@ impl PlanFormState {
         self.target.status.set(BoxStatus::Applied);
         if self.target.source.read_value().is_finished {
             self.finish_text();
+        }
+    }
+
+    /// Added requests never change the user that the other requests are sent as.
+    fn leave_out_other_secrets(self, added: &mut AppliedText) {
+        fn leave_out<T: PartialEq>(added: &mut Option<T>, own: Option<T>) -> bool {
+            own.is_some_and(|own| added.take().is_some_and(|added| added != own))
+        }
+        let drafts = [self.draft.get_untracked()];
+        let inputs = self.engine.get_value().inputs.read_untracked();
+        let user = inputs.user.name.key_for(&drafts).zip(inputs.user.password.key_for(&drafts));
+        let origins = cookies_for(&drafts[0], String::new()).origins;
+        let cookies = inputs.pasted_cookies().filter(|cookies| cookies.origins == origins);
+        let differences = [
+            leave_out(&mut added.credentials, self.entered_api_key()),
+            leave_out(&mut added.user, user.map(Into::into)),
+            leave_out(&mut added.cookies, cookies.map(|cookies| cookies.value.clone())),
+        ];
+        if differences.contains(&true) {
+            added.notes.insert(0, "Left out: the credentials of the added requests. All requests are sent with those that the test already has.".into());
         }
     }
 

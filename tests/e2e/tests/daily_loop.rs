@@ -190,3 +190,29 @@ fn an_edited_test_runs_again_after_a_reload_and_names_the_slowed_endpoint() {
     crate::axe::assert_accessible(&browser);
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
 }
+
+#[test]
+fn pasted_commands_replace_the_nodes_and_added_ones_keep_the_token() {
+    let page = PageServer::serve().unwrap();
+    let url = plain_server::serve(|request| {
+        let is_allowed =
+            request.method == "OPTIONS" || request.header("authorization").contains(TOKEN);
+        (if is_allowed { "200 OK" } else { "401 Unauthorized" }, "{}".into())
+    });
+    let browser = Browser::start().unwrap();
+    browser.open(&page.url("#/")).unwrap();
+    wait(&browser, &format!("document.getElementById('{BOX}')?.value"));
+    let command = |path, token| format!("curl {url}{path} -H 'Authorization: Bearer {token}'");
+    let paste_at_end = "const [box, text, clipboardData] = [document.getElementById(args[0]), args[1], new DataTransfer()];
+        box.focus();
+        box.selectionStart = box.value.length;
+        clipboardData.setData('text', text);
+        box.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+        document.execCommand('insertText', false, text);";
+    browser.eval(paste_at_end, &[json!(BOX), json!(command("/me", TOKEN))]).unwrap();
+    wait_for_paths(&browser, "/me");
+    fill_field(&browser, "f-add", &command("/admin", "an0ther-t0ken"));
+    wait(&browser, "document.body.textContent.includes('Left out: the credentials')");
+    click_button(&browser, "Send one of each");
+    wait(&browser, "document.querySelectorAll('.request-result [data-tone=good]').length === 2");
+}

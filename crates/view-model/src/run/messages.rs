@@ -161,7 +161,8 @@ pub fn literal_secrets_warning(plans: &[&Plan], unsaved_headers: &[&str]) -> Opt
     }
     Some(format!(
         "The value of {} looks like a credential. Saved plans and runs contain it; reports and \
-         links don't. Supply it as the API key or in a data file instead.",
+         links don't. Supply it as the API key or in a data file instead. As a part of the plan, it \
+         also goes to a changed address.",
         names.join(", ")
     ))
 }

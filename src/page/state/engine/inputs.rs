@@ -75,6 +75,10 @@ impl UserInputs {
         self.from_script = files;
     }
 
+    pub fn pasted_cookies(&self) -> Option<&SuppliedCookies> {
+        self.pasted_cookies.as_ref()
+    }
+
     pub fn set_pasted_cookies(&mut self, cookies: Option<SuppliedCookies>) {
         self.pasted_cookies = cookies;
     }
