@@ -42,8 +42,7 @@ mod source_comparison;
 mod typed_url;
 mod urls;
 
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 

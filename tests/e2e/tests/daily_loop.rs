@@ -196,7 +196,7 @@ fn pasted_commands_replace_the_nodes_and_added_ones_keep_the_token() {
     let page = PageServer::serve().unwrap();
     let url = plain_server::serve(|request| {
         let is_allowed =
-            request.method == "OPTIONS" || request.header("authorization").contains(TOKEN);
+            request.method == "OPTIONS" || request.authorization == Some(format!("Bearer {TOKEN}"));
         (if is_allowed { "200 OK" } else { "401 Unauthorized" }, "{}".into())
     });
     let browser = Browser::start().unwrap();

@@ -15,6 +15,7 @@ pub struct PlainRequest {
     pub body: String,
     /// The value of the `Last-Event-ID` header.
     pub last_event_id: Option<String>,
+    pub authorization: Option<String>,
 }
 
 /// Status line and body of a response.
@@ -89,6 +90,7 @@ pub fn read_request(reader: &mut impl BufRead) -> std::io::Result<Option<PlainRe
     let path = parts.next().unwrap_or_default();
     let mut length = 0;
     let mut last_event_id = None;
+    let mut authorization = None;
     loop {
         let mut header = String::new();
         reader.read_line(&mut header)?;
@@ -102,11 +104,14 @@ pub fn read_request(reader: &mut impl BufRead) -> std::io::Result<Option<PlainRe
             Some((name, value)) if name.eq_ignore_ascii_case("last-event-id") => {
                 last_event_id = Some(value.trim().to_string());
             }
+            Some((name, value)) if name.eq_ignore_ascii_case("authorization") => {
+                authorization = Some(value.trim().to_string());
+            }
             _ => {}
         }
     }
     let mut body = vec![0; length];
     reader.read_exact(&mut body)?;
     let body = String::from_utf8_lossy(&body).into_owned();
-    Ok(Some(PlainRequest { method, path, body, last_event_id }))
+    Ok(Some(PlainRequest { method, path, body, last_event_id, authorization }))
 }

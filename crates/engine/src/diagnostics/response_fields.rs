@@ -85,7 +85,7 @@ impl FieldList<'_> {
                 self.add(CaptureSpec::Pointer(pointer), text, is_secret);
             }
             Value::Number(_) if is_credential_name(name) && mentions_password(name) => {
-                self.add(CaptureSpec::Pointer(pointer), "", true)
+                self.add(CaptureSpec::Pointer(pointer), "", true);
             }
             Value::Null if pointer.is_empty() => {}
             Value::Number(_) | Value::Bool(_) | Value::Null => {

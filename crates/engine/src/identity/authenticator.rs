@@ -14,8 +14,8 @@ use futures_util::future::Either;
 use fwit_plan::data::COOKIE;
 use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_plan::protocol::{
-    EventStreamKind, EventSubscription, Login, LoginCredentials, Protocol, ProtocolRequest,
-    RequestHeaders, SET_COOKIE,
+    EventStreamKind, EventSubscription, Login, Protocol, ProtocolRequest, RequestHeaders,
+    SET_COOKIE,
 };
 use fwit_plan::url_parts::{UrlParts, split_origin_and_path};
 use fwit_stats::random::RandomStream;

@@ -105,11 +105,6 @@ impl<'a> RequestValues<'a> {
         Some(self.pass?.login_stage.get())
     }
 
-    /// Whether the request has taken this text from a data file.
-    pub fn has_cell(&self, text: &str) -> bool {
-        self.cells.borrow().contains(&text)
-    }
-
     pub fn is_in_pass(&self) -> bool {
         self.pass.is_some()
     }

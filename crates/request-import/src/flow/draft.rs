@@ -17,8 +17,7 @@ use crate::evidence::Evidence;
 use crate::existing_records::{FixedBody, note_fixed_bodies};
 use crate::graphql;
 use crate::imported_request::ImportedRequest;
-use crate::notes::NoteKind;
-use crate::notes::Notes;
+use crate::notes::{NoteKind, Notes};
 use crate::placeholders::{
     MARKER_SIGN, MARKER_START, Placeholders, reference_marker, replace_in_request,
 };

@@ -293,7 +293,8 @@ fn a_failed_check_of_the_baseline_does_not_hide_that_of_the_new_run() {
     for file in [&mut baseline, &mut new] {
         file.plan.thresholds = vec!["p50 < 1ms".into()];
     }
-    let text = headline(&compare(&[baseline, new], &RunSelection::default()));
+    let document = compare(&[baseline, new], &RunSelection::default());
+    let text = headline(&document);
     assert!(text.starts_with("Failed") && text.contains("(not sticky: "), "{text}");
 }
 
