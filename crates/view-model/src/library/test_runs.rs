@@ -21,9 +21,10 @@ pub(super) struct TestKey<'a> {
 }
 
 impl TestKey<'_> {
-    /// `None` for an experiment.
+    /// `None` for an experiment, and for a recovered run until it is kept: a closed row would hide that
+    /// it will be deleted.
     pub fn from_card(card: &LibraryCard) -> Option<TestKey<'_>> {
-        (card.kind == LibraryCardKind::Run).then(|| TestKey {
+        (card.kind == LibraryCardKind::Run && card.expires_at.is_empty()).then(|| TestKey {
             name: test_name(&card.name),
             hosts: &card.host,
             tool: &card.tool,
