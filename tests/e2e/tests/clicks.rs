@@ -4,6 +4,10 @@ use fwit_e2e::Browser;
 
 use crate::runs::RUN_TIMEOUT;
 
+/// An expression that shows the runs of all tests and groups in the list.
+pub const EXPAND_ROWS_JS: &str =
+    "document.querySelectorAll('.group [aria-expanded=false]').forEach((b) => b.click())";
+
 /// Clicks the button with this label, once it is enabled.
 pub fn click_button(browser: &Browser, label: &str) {
     let button = format!(

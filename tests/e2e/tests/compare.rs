@@ -5,7 +5,7 @@ use fwit_e2e::{Browser, PageServer};
 use fwit_plan::plan::{preset_plan, serialization};
 use serde_json::{Value, json};
 
-use crate::clicks::{click_button, fill_field, show_all_tabs};
+use crate::clicks::{EXPAND_ROWS_JS, click_button, fill_field, show_all_tabs};
 use crate::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};
 
 /// Runs a simulated minute with this number of clients, and returns the run's id.
@@ -61,6 +61,7 @@ fn operations_with_different_names_are_paired() {
     browser.wait_for("document.getElementById('tag-all')", RUN_TIMEOUT).unwrap();
     fill_field(&browser, "tag-all", "nightly");
     click_button(&browser, "Add tag");
+    browser.eval(EXPAND_ROWS_JS, &[]).unwrap();
     browser
         .wait_for("document.querySelectorAll('.table-runs .tag').length === 2", RUN_TIMEOUT)
         .unwrap();

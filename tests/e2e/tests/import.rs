@@ -7,6 +7,7 @@ use std::time::Duration;
 use fwit_e2e::{Browser, PageServer};
 use serde_json::{Value, json};
 
+use crate::clicks::EXPAND_ROWS_JS;
 use crate::plain_server;
 
 const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
@@ -30,10 +31,8 @@ pub fn drag_and_drop_files(browser: &Browser, paths: &[&Path]) {
 fn wait_for_run_names(browser: &Browser, count: usize) -> Vec<String> {
     let rows = "[...document.querySelectorAll('.table-runs tbody tr:not(.group) th a')].map((a) => a.innerText)";
     // An import that ends later opens its own view, so return to the list until it is complete.
-    let expand =
-        "document.querySelectorAll('.group [aria-expanded=false]').forEach((b) => b.click())";
     let condition = format!(
-        "(location.hash = '#/runs', {expand}, true) && {rows}.length === {count} && {rows}"
+        "(location.hash = '#/runs', {EXPAND_ROWS_JS}, true) && {rows}.length === {count} && {rows}"
     );
     serde_json::from_value(browser.wait_for(&condition, WAIT_TIMEOUT).unwrap()).unwrap()
 }

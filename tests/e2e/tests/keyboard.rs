@@ -62,6 +62,8 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     browser.eval(catch, &[]).unwrap();
     keys.tab_to("More").unwrap();
     keys.press_combination(&[Key::Enter]).unwrap();
+    keys.tab_to("Export").unwrap();
+    keys.press_combination(&[Key::Enter]).unwrap();
     keys.tab_to("Markdown").unwrap();
     keys.press_combination(&[Key::Enter]).unwrap();
     browser.wait_for("saved.length === 1", RUN_TIMEOUT).unwrap();
@@ -74,14 +76,17 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     browser
         .wait_for("location.hash === '#/run' && document.querySelector('.board')", RUN_TIMEOUT)
         .unwrap();
+    browser.wait_for(has_responses, RUN_TIMEOUT).unwrap();
     keys.type_text("s").unwrap();
-    browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
+    browser.wait_for("location.hash.startsWith('#/compare/')", RUN_TIMEOUT).unwrap();
 
     // Compare both runs.
     keys.type_text("r").unwrap();
     wait_for_focused_view(&browser, "Runs");
+    keys.tab_to("Runs of by keyboard").unwrap();
+    keys.press_combination(&[Key::Enter]).unwrap();
     browser
-        .wait_for("document.querySelectorAll('.table-runs tbody tr').length === 2", RUN_TIMEOUT)
+        .wait_for("document.querySelectorAll('.table-runs .is-child').length === 2", RUN_TIMEOUT)
         .unwrap();
     keys.tab_to("Choose all").unwrap();
     keys.type_text(" ").unwrap();

@@ -7,13 +7,12 @@ use std::time::Duration;
 use fwit_e2e::{Browser, PageServer};
 use serde_json::{Value, json};
 
-use crate::clicks::{click_button, fill_field};
+use crate::clicks::{EXPAND_ROWS_JS, click_button, fill_field};
 
 const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// An expression for the names in the list, in order.
-const RUN_NAMES_JS: &str =
-    "[...document.querySelectorAll('.table-runs tbody th > a')].map((a) => a.innerText)";
+const RUN_NAMES_JS: &str = "[...document.querySelectorAll('.table-runs tbody tr:not(.group) th > a')].map((a) => a.innerText)";
 
 /// Opens the list with three runs, one each of oha, wrk and hey. Returns their ids.
 fn import_three_runs(browser: &Browser, page: &PageServer) -> Vec<String> {
@@ -35,7 +34,9 @@ fn import_three_runs(browser: &Browser, page: &PageServer) -> Vec<String> {
 
 /// Waits until the list has this number of runs, and returns their names.
 fn wait_for_run_names(browser: &Browser, count: usize) -> Vec<String> {
-    let condition = format!("{RUN_NAMES_JS}.length === {count} && JSON.stringify({RUN_NAMES_JS})");
+    let condition = format!(
+        "({EXPAND_ROWS_JS}, true) && {RUN_NAMES_JS}.length === {count} && JSON.stringify({RUN_NAMES_JS})"
+    );
     let names = browser.wait_for(&condition, WAIT_TIMEOUT).unwrap();
     serde_json::from_str(names.as_str().unwrap()).unwrap()
 }
@@ -400,7 +401,7 @@ fn a_library_of_the_previous_release_is_listed_completely() {
     assert_eq!((expected.len(), expected.iter().filter(|texts| texts.len() > 2).count()), (6, 3));
     browser.open(&page.url("#/runs")).unwrap();
     wait_for_run_names(&browser, expected.len());
-    let rows = browser.eval("return [...document.querySelectorAll('.table-runs tbody tr')].map((row) => row.innerText);", &[]);
+    let rows = browser.eval("return [...document.querySelectorAll('.table-runs tbody tr')].map((row) => row.querySelector('th a').title + row.innerText);", &[]);
     let rows: Vec<String> = serde_json::from_value(rows.unwrap()).unwrap();
     for texts in expected {
         assert!(

@@ -81,7 +81,7 @@ fn selection_and_all_exports_match_native_output() {
         URL.createObjectURL = (blob) => { saved.push(blob); return make.call(URL, blob); };";
     browser.eval(catch, &[]).unwrap();
     for (i, export_format) in ExportFormat::ALL.into_iter().enumerate() {
-        browser.eval("document.querySelector('.acts .menu').open = true;", &[]).unwrap();
+        browser.eval("document.querySelectorAll('.acts .menu:has(.submenu), .submenu').forEach((menu) => menu.open = true);", &[]).unwrap();
         let label = format!(
             "[...document.querySelectorAll('.menu-item')].find((b) => b.innerText.startsWith({:?}) && !b.disabled)",
             export_format.label()

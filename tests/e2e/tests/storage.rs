@@ -3,7 +3,7 @@
 use fwit_e2e::{Browser, PageServer};
 use serde_json::json;
 
-use crate::clicks::click_button;
+use crate::clicks::{EXPAND_ROWS_JS, click_button};
 use crate::runs::RUN_TIMEOUT;
 
 /// Runs a simulated cluster for this number of seconds, and returns the run's id.
@@ -29,7 +29,9 @@ fn assert_run_in_library(browser: &Browser, id: &str) {
     browser.eval("location.hash = args[0];", &[json!(format!("#/run/{id}"))]).unwrap();
     browser.wait_for("document.querySelector('.result .tiles')", RUN_TIMEOUT).unwrap();
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
-    browser.wait_for(&format!("document.getElementById('row-{id}')"), RUN_TIMEOUT).unwrap();
+    browser
+        .wait_for(&format!("({EXPAND_ROWS_JS}, document.getElementById('row-{id}'))"), RUN_TIMEOUT)
+        .unwrap();
 }
 
 #[test]
