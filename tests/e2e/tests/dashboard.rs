@@ -73,12 +73,12 @@ pub fn layout_of(browser: &Browser) -> Value {
     browser.eval(script, &[]).unwrap()
 }
 
-/// Like [`layout_of`], without the height of the headline. On a busy machine, that also states the
-/// browser's delay, and may take a second line.
+/// Where the filters and the tiles begin, without the height of the headline. On a busy machine, that
+/// also states the browser's delay, and may take a second line.
 fn layout_below_headline(browser: &Browser) -> Value {
     let script = "const headline = document.querySelector('.frame h1').offsetHeight;
-    return [...document.querySelectorAll('.filter-bar, .tile')].map((part) => {
-        const { left, top } = part.getBoundingClientRect();
+    return ['.filter-bar', '.tile'].map((part) => {
+        const { left, top } = document.querySelector(part).getBoundingClientRect();
         return [Math.round(left + scrollX), Math.round(top + scrollY - headline)];
     });";
     browser.eval(script, &[]).unwrap()
