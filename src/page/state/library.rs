@@ -675,11 +675,27 @@ impl RunLibrary {
         card || self.inner.with_value(|inner| inner.unsaved.iter().any(|item| item.id() == id))
     }
 
+    /// Rebuilding reads every run, which takes most of a minute for a thousand.
+    fn show_outdated_cards(self, stored: &[StoredCard]) {
+        let cards = stored.iter().map(|card| LibraryCard::from_recent_json(&card.text));
+        if self.cards.with_untracked(Option::is_none)
+            && let Some(mut cards) = cards.collect::<Option<Vec<_>>>()
+        {
+            sort_newest_first(&mut cards);
+            self.cards.set(Some(cards));
+        }
+    }
+
     async fn load_stored_cards(self) -> Result<Vec<LibraryCard>, RunStoreError> {
         let store = self.get_or_open_store().await?;
         let mut cards = Vec::new();
-        for StoredCard { id, text } in store.load_cards().await? {
-            if let Some(card) = LibraryCard::from_json(&text) {
+        let stored = store.load_cards().await?;
+        let current = Vec::from_iter(stored.iter().map(|card| LibraryCard::from_json(&card.text)));
+        if current.contains(&None) {
+            self.show_outdated_cards(&stored);
+        }
+        for (StoredCard { id, text }, current) in stored.into_iter().zip(current) {
+            if let Some(card) = current {
                 cards.push(card);
             } else if let Some(json) = store.load_run_text(&id).await?
                 && let Ok(opened) = self.parse_file_in_worker(json.clone().into_bytes()).await

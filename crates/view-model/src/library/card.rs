@@ -150,9 +150,14 @@ impl LibraryCard {
 
     /// Reads a stored card. `None` if it is damaged, or has another version.
     pub fn from_json(json: &str) -> Option<LibraryCard> {
+        LibraryCard::from_recent_json(json).filter(|card| card.version == CARD_VERSION)
+    }
+
+    /// Also reads a card of the previous version, which is good enough until it is rebuilt.
+    pub fn from_recent_json(json: &str) -> Option<LibraryCard> {
         fwit_plan::json::parse_json::<LibraryCard>(json.as_bytes())
             .ok()
-            .filter(|card| card.version == CARD_VERSION)
+            .filter(|card| (CARD_VERSION - 1..=CARD_VERSION).contains(&card.version))
     }
 
     /// `file_size_bytes` is the size of the run's file.
