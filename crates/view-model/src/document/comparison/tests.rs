@@ -1,6 +1,5 @@
 //! Tests of what a comparison shows first.
 
-use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::grouping::labels::distinguishing_names;
 use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::link::decode_run_link;
@@ -16,6 +15,7 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::flows::{FlowResult, FlowStepResult};
 use fwit_run_file::format::OperationRecord;
 use fwit_run_file::import_source::LATENCY_STEP_US;
+use fwit_run_file::thresholds::ThresholdResult;
 
 use super::*;
 use crate::comparison::changes::list_differences;
@@ -292,9 +292,13 @@ fn charts_say_where_they_can_not_follow_the_filter() {
 fn a_failed_check_of_the_baseline_does_not_hide_that_of_the_new_run() {
     let [mut baseline, mut new] = [run(true, 100, 100, 20), run(false, 200, 200, 20)];
     for file in [&mut baseline, &mut new] {
-        file.checks = vec![
-            Check::new(CheckKind::Threshold, "p50 < 1ms").with_result(CheckStatus::Failed, "slow"),
-        ];
+        file.thresholds = vec![ThresholdResult {
+            text: "p50 < 1ms".into(),
+            value: Some(100.0),
+            value_text: "100 ms".into(),
+            pass: Some(false),
+            stopped: false,
+        }];
     }
     let document = compare(&[baseline, new], &RunSelection::default());
     let text = headline(&document);
