@@ -361,6 +361,13 @@ impl ProtocolChoice {
 
 /// Whether a text is a HAR file, an OpenAPI document or a plan.
 pub fn is_document(text: &str) -> bool {
+    has_any_key(text, &IMPORTED_DOCUMENT_KEYS) || has_any_key(text, &PLAN_KEYS)
+}
+
+const IMPORTED_DOCUMENT_KEYS: [&str; 3] = ["log", "openapi", "swagger"];
+const PLAN_KEYS: [&str; 2] = ["steps", "cluster"];
+
+fn has_any_key(text: &str, keys: &[&str]) -> bool {
     let has_key = |key: &str| {
         let in_json = text.trim_start().starts_with('{') && text.contains(&format!("\"{key}\""));
         in_json
@@ -368,17 +375,22 @@ pub fn is_document(text: &str) -> bool {
                 line.starts_with(&format!("{key}: ")) || line.trim_end() == format!("{key}:")
             })
     };
-    ["log", "openapi", "swagger", "steps", "cluster"].into_iter().any(has_key)
+    keys.iter().copied().any(has_key)
 }
 
 /// Whether a text has requests, and not only addresses.
 pub fn has_requests(text: &str) -> bool {
+    has_any_key(text, &PLAN_KEYS) || has_requests_to_import(text)
+}
+
+/// Leaves out plans, which the file of a damaged run resembles.
+pub fn has_requests_to_import(text: &str) -> bool {
     let is_command = |word: &str| {
         let program = word.rsplit(['(', '`', '"']).find(|part| !part.is_empty());
         program.is_some_and(|name| name == "curl" || name.ends_with("bin/curl"))
             || ["curl.exe", "Invoke-", "fetch("].iter().any(|start| word.starts_with(start))
     };
-    is_document(text) || text.split_whitespace().any(is_command)
+    has_any_key(text, &IMPORTED_DOCUMENT_KEYS) || text.split_whitespace().any(is_command)
 }
 
 /// The protocol of fwit's local cluster.

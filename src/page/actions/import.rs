@@ -7,7 +7,7 @@ use fwit_analysis::experiment::read_experiment;
 use fwit_analysis::grouping::{entry_path, source_path};
 use fwit_import::skipped_files::{describe_errors, describe_skipped_files};
 use fwit_import::{ImportError, MAX_RESULT_FILES, MAX_SCANNED_FILES};
-use fwit_page_forms::target::has_requests;
+use fwit_page_forms::target::has_requests_to_import;
 use fwit_plan::plan::serialization;
 use fwit_plan::text_encoding::decode_text_file;
 use fwit_plan::url_parts::without_query;
@@ -94,7 +94,7 @@ async fn read_requests(file: &InputFile) -> Option<String> {
     }
     let bytes = file.read_bytes().await.ok()?;
     let text = decode_text_file(&bytes).ok()?;
-    has_requests(&text).then(|| text.into_owned())
+    has_requests_to_import(&text).then(|| text.into_owned())
 }
 
 impl PageActions {
