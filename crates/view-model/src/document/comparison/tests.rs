@@ -14,8 +14,8 @@ use fwit_analysis::run::view::{
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::flows::{FlowResult, FlowStepResult};
 use fwit_run_file::format::OperationRecord;
+use fwit_run_file::health::ThresholdResult;
 use fwit_run_file::import_source::LATENCY_STEP_US;
-use fwit_run_file::thresholds::ThresholdResult;
 
 use super::*;
 use crate::comparison::changes::list_differences;
