@@ -1,5 +1,6 @@
 //! Tests of what a comparison shows first.
 
+use fwit_analysis::checks::{Check, CheckKind};
 use fwit_analysis::grouping::labels::distinguishing_names;
 use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::link::decode_run_link;
@@ -292,6 +293,7 @@ fn charts_say_where_they_can_not_follow_the_filter() {
 fn a_failed_check_of_the_baseline_does_not_hide_that_of_the_new_run() {
     let [mut baseline, mut new] = [run(true, 100, 100, 20), run(false, 200, 200, 20)];
     for file in [&mut baseline, &mut new] {
+        file.checks.push(Check::new(CheckKind::Threshold, "p50 < 1ms"));
         file.thresholds = vec![ThresholdResult {
             text: "p50 < 1ms".into(),
             value: Some(100.0),
