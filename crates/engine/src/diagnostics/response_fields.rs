@@ -3,7 +3,7 @@
 
 use fwit_plan::protocol::file::CaptureSpec;
 use fwit_plan::secret::{
-    Redactor, is_credential_name, is_secret_name, looks_like_token, mentions_password,
+    ForeignText, Redactor, is_credential_name, is_secret_name, looks_like_token, mentions_password,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -80,19 +80,43 @@ impl FieldList<'_> {
                 }
             }
             Value::String(text) => {
-                let is_secret =
-                    self.is_login || is_credential_name(name) || looks_like_token(name, text);
+                let is_secret = self.is_login || is_secret_field(name, value);
                 self.add(CaptureSpec::Pointer(pointer), text, is_secret);
-            }
-            Value::Number(_) if is_credential_name(name) && mentions_password(name) => {
-                self.add(CaptureSpec::Pointer(pointer), "", true);
             }
             Value::Null if pointer.is_empty() => {}
             Value::Number(_) | Value::Bool(_) | Value::Null => {
-                self.add(CaptureSpec::Pointer(pointer), &value.to_string(), false);
+                self.add(
+                    CaptureSpec::Pointer(pointer),
+                    &value.to_string(),
+                    is_secret_field(name, value),
+                );
             }
         }
     }
+}
+
+fn is_secret_field(name: &str, value: &Value) -> bool {
+    match value {
+        Value::String(text) => is_credential_name(name) || looks_like_token(name, text),
+        Value::Number(_) => is_credential_name(name) && mentions_password(name),
+        _ => false,
+    }
+}
+
+/// Masks the fields that the list masks. A short password is masked only in its own place, because
+/// the same text elsewhere is probably something else.
+pub(super) fn without_secret_fields(body: ForeignText) -> ForeignText {
+    let Ok(mut json) = fwit_plan::json::parse_json::<Value>(body.unmasked().as_bytes()) else {
+        return body;
+    };
+    let mut has_secret = false;
+    for (name, value) in list_scalars(&mut json) {
+        if is_secret_field(name, value) {
+            *value = "…".into();
+            has_secret = true;
+        }
+    }
+    if has_secret { json.to_string().as_str().into() } else { body }
 }
 
 /// Only the beginning of a body is shown, and no more tokens fit into that.
@@ -101,26 +125,29 @@ const MASK: &str = "••••••";
 
 /// The first values of a whole JSON body that look like tokens.
 pub(super) fn list_tokens(text: &str) -> Vec<String> {
-    let json: Value =
+    let mut json: Value =
         fwit_plan::json::parse_json(text.as_bytes()).unwrap_or_else(|_| text.trim().into());
-    find_tokens(&json).into_iter().rev().take(MAX_MASKED_TOKENS).map(String::from).collect()
+    let tokens = list_scalars(&mut json).into_iter().filter_map(|(name, value)| {
+        value.as_str().filter(|text| looks_like_token(name, text)).map(String::from)
+    });
+    tokens.take(MAX_MASKED_TOKENS).collect()
 }
 
-/// The last one comes first.
-fn find_tokens(json: &Value) -> Vec<&str> {
-    let mut tokens = Vec::new();
+/// In the document's order, each with the name of the innermost member that contains it.
+fn list_scalars(json: &mut Value) -> Vec<(&str, &mut Value)> {
+    let mut scalars = Vec::new();
     let mut pending = vec![("", json)];
     while let Some((name, value)) = pending.pop() {
         match value {
             Value::Object(members) => {
-                pending.extend(members.iter().map(|(name, value)| (name.as_str(), value)));
+                pending
+                    .extend(members.iter_mut().rev().map(|(name, value)| (name.as_str(), value)));
             }
-            Value::Array(items) => pending.extend(items.iter().map(|item| (name, item))),
-            Value::String(text) if looks_like_token(name, text) => tokens.push(text.as_str()),
-            _ => {}
+            Value::Array(items) => pending.extend(items.iter_mut().rev().map(|item| (name, item))),
+            _ => scalars.push((name, value)),
         }
     }
-    tokens
+    scalars
 }
 
 #[cfg(test)]
@@ -148,6 +175,8 @@ mod tests {
         let fields = list_response_fields(body, &[], false, &Redactor::default());
         let shown = fields.iter().map(|field| &field.text).filter(|text| *text != MASK);
         assert_eq!(Vec::from_iter(shown), ["me"]);
+        let masked = r#"{"user":{"name":"me","password":"…"},"client_secret":"…","password":"…"}"#;
+        assert_eq!(without_secret_fields(body.into()).unmasked(), masked);
     }
 
     #[test]

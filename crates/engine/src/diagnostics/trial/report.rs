@@ -6,7 +6,9 @@ use fwit_quantities::sample::RequestOutcome;
 use serde::{Deserialize, Serialize};
 
 use super::{SETUP, SuccessfulOperation, Trial, describe_writes};
-use crate::diagnostics::response_fields::{ResponseField, list_response_fields, list_tokens};
+use crate::diagnostics::response_fields::{
+    ResponseField, list_response_fields, list_tokens, without_secret_fields,
+};
 use crate::environment::{Clock, Transport};
 use crate::records::SharedPoolItem;
 
@@ -127,8 +129,10 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         )
         .into_iter();
         let text = result.reply().and_then(|reply| reply.text.clone()).unwrap_or_default();
+        // The fields of an error have messages, such as `"password": "too short"`.
+        let has_values = result.outcome == RequestOutcome::Ok || lacks_captured_value(result);
         let fields = match result.reply() {
-            Some(reply) if result.outcome == RequestOutcome::Ok || lacks_captured_value(result) => {
+            Some(reply) if has_values => {
                 let is_listed =
                     |(name, _): &&(String, String)| !name.eq_ignore_ascii_case(SET_COOKIE);
                 let headers =
@@ -143,6 +147,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             }
             _ => Vec::new(),
         };
+        let text = if has_values { without_secret_fields(text) } else { text };
         let rule = shared
             .failing_rule(sent, result)
             .map(|rule| format!("it matches the rule {}", mask(rule)));
