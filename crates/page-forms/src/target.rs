@@ -64,6 +64,31 @@ impl AppliedText {
     }
 }
 
+/// The secrets that a test is already sent with.
+#[expect(missing_debug_implementations, reason = "it has credentials")]
+pub struct EnteredSecrets {
+    pub key: Option<String>,
+    pub user: Option<[String; 2]>,
+    pub cookies: Option<String>,
+}
+
+impl AppliedText {
+    /// Added requests never change the user that the other requests are sent as.
+    pub fn leave_out_other_secrets(&mut self, entered: EnteredSecrets) {
+        fn leave_out<T: PartialEq>(added: &mut Option<T>, own: Option<T>) -> bool {
+            own.is_some_and(|own| added.take().is_some_and(|added| added != own))
+        }
+        let differences = [
+            leave_out(&mut self.credentials, entered.key),
+            leave_out(&mut self.user, entered.user),
+            leave_out(&mut self.cookies, entered.cookies),
+        ];
+        if differences.contains(&true) {
+            self.notes.insert(0, "Left out: the credentials of the added requests. All requests are sent with those that the test already has.".into());
+        }
+    }
+}
+
 impl Target {
     /// `only` selects operations of an OpenAPI document.
     pub fn apply_text(

@@ -11,8 +11,8 @@ use fwit_page_forms::load::LoadDraft;
 use fwit_page_forms::node_list::{NodeProbeResults, format_node_list};
 use fwit_page_forms::request_list::RequestList;
 use fwit_page_forms::target::{
-    AppliedText, DEFAULT_PROTOCOL, ProtocolChoice, Target, has_requests, is_document,
-    is_local_cluster,
+    AppliedText, DEFAULT_PROTOCOL, EnteredSecrets, ProtocolChoice, Target, has_requests,
+    is_document, is_local_cluster,
 };
 use fwit_plan::json;
 use fwit_plan::plan::{
@@ -558,7 +558,7 @@ impl PlanFormState {
 
     fn use_applied_text(self, source: &Source, target: Target, mut applied: AppliedText) {
         if source.purpose == TextPurpose::AddRequests {
-            self.leave_out_other_secrets(&mut applied);
+            applied.leave_out_other_secrets(self.entered_secrets());
         }
         self.keep_pasted_secrets(source, &target.draft, &mut applied);
         self.replace_draft(target.draft);
@@ -582,23 +582,16 @@ impl PlanFormState {
         }
     }
 
-    /// Added requests never change the user that the other requests are sent as.
-    fn leave_out_other_secrets(self, added: &mut AppliedText) {
-        fn leave_out<T: PartialEq>(added: &mut Option<T>, own: Option<T>) -> bool {
-            own.is_some_and(|own| added.take().is_some_and(|added| added != own))
-        }
+    fn entered_secrets(self) -> EnteredSecrets {
         let drafts = [self.draft.get_untracked()];
         let inputs = self.engine.get_value().inputs.read_untracked();
         let user = inputs.user.name.key_for(&drafts).zip(inputs.user.password.key_for(&drafts));
         let origins = cookies_for(&drafts[0], String::new()).origins;
         let cookies = inputs.pasted_cookies().filter(|cookies| cookies.origins == origins);
-        let differences = [
-            leave_out(&mut added.credentials, self.entered_api_key()),
-            leave_out(&mut added.user, user.map(Into::into)),
-            leave_out(&mut added.cookies, cookies.map(|cookies| cookies.value.clone())),
-        ];
-        if differences.contains(&true) {
-            added.notes.insert(0, "Left out: the credentials of the added requests. All requests are sent with those that the test already has.".into());
+        EnteredSecrets {
+            key: self.entered_api_key(),
+            user: user.map(Into::into),
+            cookies: cookies.map(|cookies| cookies.value.clone()),
         }
     }
 
