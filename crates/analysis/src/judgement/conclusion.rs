@@ -129,6 +129,7 @@ impl<'a> Conclusion<'a> {
                 .or_else(|| most_important(gains().filter(is_new))),
             _ => most_important(gains()).or_else(|| most_important(costs().filter(is_new))),
         };
+        let second = second.map(|second| broaden_in_sweep(second, judgements).unwrap_or(second));
         Conclusion::Changed { first, second }
     }
 
@@ -313,6 +314,25 @@ impl Judgement {
         let undecided = self.all().filter(|judged| judged.verdict.outcome() == Outcome::Undecided);
         most_important(undecided.filter(|judged| judged.looks_like_regression()))
     }
+}
+
+/// Among a sweep's rows and operations, one stands out by chance. If other operations share its
+/// change of latency, this is the same change of a whole kind of operations, or of all.
+fn broaden_in_sweep<'a>(
+    finding: &JudgedMetric,
+    rows: &[&'a Judgement],
+) -> Option<&'a JudgedMetric> {
+    let metric = &finding.estimate.metric;
+    let op = metric.operation().filter(|_| rows.len() > 1 && metric.is_latency())?;
+    let alike = || {
+        rows.iter().flat_map(|row| row.nameable()).filter(|other| {
+            other.estimate.metric.is_latency()
+                && other.verdict.outcome() == finding.verdict.outcome()
+        })
+    };
+    let is_shared =
+        alike().any(|other| other.estimate.metric.operation().is_some_and(|other| other != op));
+    most_important(alike().filter(|other| is_shared && other.estimate.metric.operation().is_none()))
 }
 
 pub(super) fn most_important<'a>(
