@@ -238,6 +238,7 @@ pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
         "requests": {
             "issued": total.issued,
             "errors": total.errors(),
+            "errors_known": total.error_count().is_exact(),
             "not_found": total.outcome_count(NotFound),
             "conflict": total.outcome_count(Conflict),
         },
@@ -313,7 +314,8 @@ fn figures_json(row: &StatsRow) -> Value {
     let at = |percentile| ms(StatColumn::Percentile(percentile), censored.beyond[percentile]);
     json!({
         "requests_per_s": value(StatColumn::Rate),
-        "error_share": value(StatColumn::Errors),
+        // It stays a number if it is only a lower bound. `errors_known` says so.
+        "error_share": (row.issued > 0).then(|| row.error_share()),
         // A run counts them only for all operations together.
         "status_codes": null,
         "latency_ms": {

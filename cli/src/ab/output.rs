@@ -337,7 +337,11 @@ fn metrics_from_run(run: &RunView) -> ToolNumbers {
     ToolNumbers {
         values: [rate, typical, tail].into_iter().flatten().collect(),
         tool: run.file.source.as_ref().map_or_else(|| "fwit".into(), |s| s.tool.clone()),
-        failed_share: (run.total.issued > 0).then(|| run.total.error_share()),
+        failed_share: run
+            .total
+            .error_count()
+            .unless_unknown(run.total.error_share())
+            .filter(|_| run.total.issued > 0),
         ..ToolNumbers::default()
     }
 }

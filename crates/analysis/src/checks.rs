@@ -16,6 +16,7 @@ use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::checks::CheckStatus::{Failed, NotChecked, Passed};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::health::ThresholdResult;
+use fwit_run_file::import_source::MissingFailures;
 
 use self::faults::evaluate_fault_injection;
 use self::requests::evaluate_load_completed;
@@ -99,7 +100,20 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
     };
     let (status, detail) =
         evaluation.unwrap_or_else(|| (NotChecked, "the run has no result for it".into()));
+    if status == Passed && needs_missing_failures(check.kind, file) {
+        return check
+            .with_result(CheckStatus::Inconclusive, "the file does not count all failures");
+    }
     check.with_result(status, detail)
+}
+
+fn needs_missing_failures(kind: CheckKind, file: &RunFile) -> bool {
+    match kind {
+        CheckKind::Requests => file.missing_failures().is_some(),
+        // One successful response decides it.
+        CheckKind::Operations => file.missing_failures() == Some(MissingFailures::All),
+        _ => false,
+    }
 }
 
 /// The check of an experiment's cleanup.

@@ -7,6 +7,7 @@ pub mod client_groups;
 pub mod columns;
 pub mod compare;
 mod control_runs;
+mod error_count;
 pub mod event_impact;
 mod exact_figures;
 pub mod fault_phases;

@@ -63,7 +63,9 @@ fn columns(grouping: &Grouping) -> Columns<'_, Line<'_>> {
     columns.add("group", |line| escape_formula(line.name));
     columns.add("runs", |line| line.run_count.to_string());
     columns.add("failed_runs", |line| line.cell.failed_runs.to_string());
-    columns.add("error_share", |line| number_cell(line.cell.error_share));
+    columns.add("error_share", |line| {
+        number_cell(line.cell.errors.unless_unknown(line.cell.error_share).flatten())
+    });
     columns.add("metric", |line| escape_formula(&line.metric.name));
     columns.add("unit", |line| line.unit().into());
     columns.add("typical", |line| line.cell_in_unit(line.value.typical.as_ref()));

@@ -77,7 +77,9 @@ fn columns(run: &RunView) -> Columns<'_, Line<'_>> {
     columns.add("rate_per_s", |line| format_csv_number(line.row.rate_per_s));
     columns.add("redirected", |line| line.row.redirected.to_string());
     add_outcome_columns(&mut columns, first_outcomes);
-    columns.add("errors", |line| line.row.errors().to_string());
+    columns.add("errors", |line| {
+        line.row.error_count().unless_unknown(line.row.errors().to_string()).unwrap_or_default()
+    });
     add_latency_columns(&mut columns);
     add_outcome_columns(&mut columns, appended_outcomes);
 

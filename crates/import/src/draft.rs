@@ -21,7 +21,8 @@ use fwit_plan::secret::{ForeignText, Redactor};
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::OperationRecord;
 use fwit_run_file::import_source::{
-    LatencyDetail, OmissionCorrection, ReportedSummary, UNCOUNTED_FAILURES, UNREAD_DATA,
+    LatencyDetail, MissingFailures, OmissionCorrection, ReportedSummary, UNCOUNTED_FAILURES,
+    UNREAD_DATA,
 };
 use fwit_run_file::measurements::{Measurements, OperationNodeStats, RequestCounts, RunPhase};
 use fwit_run_file::slowest::SlowRequest;
@@ -79,6 +80,7 @@ pub struct RunDraft {
     pub subscribers: SubscriberResults,
     /// Data that only the results of a script exported by fwit contain.
     pub script_results: Option<Box<ScriptPlanAndHopCounts>>,
+    missing_failures: Option<MissingFailures>,
     ops: Vec<OperationRecord>,
     /// Counts and latencies. Its nodes are addresses.
     measurements: Measurements,
@@ -116,6 +118,7 @@ impl RunDraft {
             thresholds: Vec::new(),
             subscribers: SubscriberResults::default(),
             script_results: None,
+            missing_failures: None,
             ops: Vec::new(),
             measurements: Measurements::default(),
             seconds: BTreeMap::new(),
@@ -353,6 +356,21 @@ impl RunDraft {
             self.environment.push((UNREAD_DATA.into(), text.as_str().into()));
         }
         self.warn(text);
+    }
+
+    /// For a file that does not say how its requests ended.
+    pub(crate) fn mark_failures_unknown(&mut self) {
+        if self.missing_failures.replace(MissingFailures::All).is_none() {
+            self.warn("Its errors are unknown, so the rate and the latencies may include failed requests.");
+        }
+    }
+
+    pub(crate) fn mark_only_responses_listed(&mut self) {
+        self.missing_failures = Some(MissingFailures::WithoutResponse);
+        self.warn(format!(
+            "{} lists only requests with a response, so further errors are unknown.",
+            self.source_info.tool
+        ));
     }
 
     /// Warns of failures that the run does not count as errors. Comparisons name their `kind`.

@@ -21,6 +21,7 @@ use crate::checks::Check;
 use crate::faults::FaultResult;
 use crate::flows::FlowResult;
 use crate::health::GeneratorHealth;
+use crate::import_source::MissingFailures;
 use crate::import_source::{ImportSource, ReportedSummary};
 use crate::labels::UserLabels;
 use crate::latencies::EncodedHistogram;
@@ -252,6 +253,11 @@ impl RunFile {
     /// What its `browsers` are.
     pub fn part_kind(&self) -> PartKind {
         if self.joined.is_some() { PartKind::Native } else { PartKind::Browser }
+    }
+
+    /// `None` if it counts all failures, as every run of fwit does.
+    pub fn missing_failures(&self) -> Option<MissingFailures> {
+        self.source.as_ref()?.missing_failures()
     }
 
     /// In version 3, `bytes.received` may be absent, and the plan may have version 5.

@@ -21,6 +21,7 @@ use crate::grouping::Grouping;
 use crate::grouping::labels::has_injected_fault;
 use crate::run::client_groups::{ClientGroup, ClientGroups};
 use crate::run::compare::RunComparison;
+use crate::run::view::ErrorCount;
 use crate::run::view::{Measure, Percentile, RunView};
 
 /// docs/reference/automation.md describes its JSON.
@@ -242,6 +243,8 @@ pub struct GroupCell {
     pub metrics: Vec<GroupValue>,
     /// Of the requests of all repeats. `None` without requests.
     pub error_share: Option<f64>,
+    #[serde(rename = "errors_known", serialize_with = "serialize_is_exact")]
+    pub errors: ErrorCount,
     /// For each operation and flow, the share of its ended requests or passes that failed.
     #[serde(skip)]
     pub failed_shares: BTreeMap<String, f64>,
@@ -260,6 +263,10 @@ pub struct GroupCell {
     unblended: Option<Judgement>,
 }
 
+fn serialize_is_exact<S: serde::Serializer>(errors: &ErrorCount, to: S) -> Result<S::Ok, S::Error> {
+    to.serialize_bool(errors.is_exact())
+}
+
 fn serialize_work<S: serde::Serializer>(judgement: &Judgement, to: S) -> Result<S::Ok, S::Error> {
     judgement.work.serialize(to)
 }
@@ -272,7 +279,7 @@ fn has_load(runs: &[&RunView]) -> bool {
 fn failed_shares(runs: &[&RunView]) -> BTreeMap<String, f64> {
     let mut counts = BTreeMap::<&String, (f64, f64)>::new();
     for row in runs.iter().flat_map(|run| &run.by_op) {
-        let Some(name) = &row.op else { continue };
+        let Some(Some(name)) = row.error_count().unless_unknown(&row.op) else { continue };
         let (failed, completed) = counts.entry(name).or_default();
         *failed += row.errors() as f64;
         *completed += row.successes() as f64;
@@ -293,6 +300,10 @@ impl GroupCell {
         GroupCell {
             metrics: metrics.iter().map(|metric| GroupValue::new(metric, runs, measure)).collect(),
             error_share: has_load(runs).then(|| errors / f64::max(errors + successes, 1.0)),
+            errors: ErrorCount::new(
+                errors as u64,
+                runs.iter().find_map(|run| run.total.missing_failures),
+            ),
             failed_shares: failed_shares(runs),
             failed_runs: runs.iter().filter(|run| has_mostly_failed(run)).count(),
             is_disturbed: false,

@@ -187,6 +187,15 @@ impl OutcomeShift {
         let ComparedShares { shares, standard_errors } =
             compare_shares(counts.map(|side| side.count(class)), counts.map(ResponseCounts::ended));
         let rise = shares.candidate - shares.baseline;
+        // A share that is only a lower bound may be the higher one. If both files omit failures, a rise
+        // of those that they count is still reported.
+        let lacks = sums.as_ref().map(|sum| sum.lacks_failures);
+        let may_be_reversed =
+            if rise > 0.0 { lacks.baseline && !lacks.candidate } else { lacks.candidate };
+        if may_be_reversed {
+            return None;
+        }
+
         let is_counted = standard_errors > MIN_STANDARD_ERRORS;
         let useful = counts.map(|side| side.ok as f64 / side.issued.max(1) as f64);
         let has_lost_most =
@@ -311,12 +320,16 @@ impl ResponseCounts {
 pub(crate) struct RunResponses {
     pub total: ResponseCounts,
     pub by_op: BTreeMap<String, ResponseCounts>,
+    /// Whether the errors are only lower bounds.
+    #[serde(default)]
+    pub lacks_failures: bool,
 }
 
 impl RunResponses {
     pub fn of_run(run: &RunView) -> RunResponses {
         let rows = run.by_op.iter().filter(|row| row.issued > 0);
         RunResponses {
+            lacks_failures: !run.total.error_count().is_exact(),
             total: ResponseCounts::new(run.total.issued, run.total.outcomes),
             by_op: BTreeMap::from_iter(rows.filter_map(|row| {
                 Some((row.op.clone()?, ResponseCounts::new(row.issued, row.outcomes)))
@@ -338,6 +351,7 @@ impl RunResponses {
         let mut sum = RunResponses::default();
         for run in runs {
             sum.total.add(&run.total);
+            sum.lacks_failures |= run.lacks_failures;
             for (op, counts) in &run.by_op {
                 sum.by_op.entry(op.clone()).or_default().add(counts);
             }

@@ -109,7 +109,7 @@ impl StatColumn {
             }
             StatColumn::Max => (summary.count_including_censored() > 0 && summary.has_max())
                 .then_some(summary.max_us as f64),
-            StatColumn::Errors => Some(row.errors() as f64),
+            StatColumn::Errors => row.error_count().unless_unknown(row.errors() as f64),
             StatColumn::Redirected => Some(row.redirected as f64),
         }
     }
@@ -119,7 +119,9 @@ impl StatColumn {
         let has_requests = row.issued > 0;
         match self {
             StatColumn::Rate => has_requests.then_some(row.rate_per_s),
-            StatColumn::Errors => has_requests.then(|| row.error_share()),
+            StatColumn::Errors => {
+                row.error_count().unless_unknown(row.error_share()).filter(|_| has_requests)
+            }
             StatColumn::Redirected => {
                 has_requests.then(|| row.redirected as f64 / row.issued as f64)
             }

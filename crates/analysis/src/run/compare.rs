@@ -703,6 +703,7 @@ mod tests {
             corrected,
             latency: format!("what {tool} calls one"),
             warnings: Vec::new(),
+            missing_failures: None,
             readings: Vec::new(),
         };
         let imported = |id: &str, source: ImportSource| {

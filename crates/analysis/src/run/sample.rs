@@ -75,6 +75,7 @@ pub fn sample_import_source() -> ImportSource {
         corrected: OmissionCorrection::Uncorrected,
         latency: String::new(),
         warnings: Vec::new(),
+        missing_failures: None,
         readings: Vec::new(),
     }
 }

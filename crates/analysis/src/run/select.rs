@@ -344,6 +344,7 @@ fn node_rows_for_time_range(
         outcomes[RequestOutcome::Unavailable.index()] = errors;
         (successes + errors > 0).then(|| StatsRow {
             node: Some(node.clone()),
+            missing_failures: file.missing_failures(),
             issued: successes + errors,
             outcomes,
             completed: successes,

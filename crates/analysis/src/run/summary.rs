@@ -193,7 +193,7 @@ fn measured_row(
 ) -> StatsRow {
     let length_s = file.window.measured_s;
     let row = build_stats_row(measured, RunPhase::Measured, measures, op, node, length_s);
-    apply_reported_figures(file, row)
+    apply_reported_figures(file, StatsRow { missing_failures: file.missing_failures(), ..row })
 }
 
 /// Builds a table row: the sums of an operation, a node, both, or all, over a window of this

@@ -173,6 +173,9 @@ fn read_metric(threshold: &Threshold, row: &StatsRow, input: &ThresholdInput) ->
     let expected_events = input.events.total_delivered() as f64 + lost;
     let value = match threshold.metric {
         ThresholdMetric::Latency(measure, stat) => latency_stat_us(row, measure, stat),
+        ThresholdMetric::Errors if !row.error_count().is_exact() => {
+            return Some(Reading::AtLeast(row.error_share()));
+        }
         ThresholdMetric::Errors => {
             (row.successes() + row.errors() >= min_requests).then(|| row.error_share())
         }
@@ -243,6 +246,7 @@ fn deciding_bound_us(row: &StatsRow, threshold: &Threshold) -> Option<Reading> {
 #[derive(Clone, Copy, Debug)]
 enum Reservation {
     AmongTimeouts,
+    MissingFailures,
     UnsentLoad,
     /// The outage passes only without fwit's own pauses.
     OwnPauses,
@@ -263,6 +267,7 @@ impl Reservation {
     fn describe(self) -> String {
         match self {
             Reservation::AmongTimeouts => " or more, because these requests timed out".into(),
+            Reservation::MissingFailures => ", because the file does not count all failures".into(),
             Reservation::UnsentLoad => ", but a part of the load was never sent".into(),
             Reservation::OwnPauses => {
                 ", but only after subtracting the time in which fwit itself did not run".into()
@@ -296,6 +301,7 @@ fn find_reservation(
             (!passes(threshold, cluster_us))
                 .then_some(Reservation::FailsWithRedirects { cluster_us })
         }
+        ThresholdMetric::Errors => row.missing_failures.map(|_| Reservation::MissingFailures),
         ThresholdMetric::Outage if could_fail => {
             let with_pauses = input.longest_outage_with_pauses?;
             (!passes(threshold, with_pauses.0 as f64)).then_some(Reservation::OwnPauses)

@@ -16,6 +16,7 @@ use super::fault_phases::FaultPhases;
 use super::intervals::view::RunIntervalEstimates;
 
 pub use super::client_groups::ClientGroups;
+pub use super::error_count::ErrorCount;
 pub use super::event_impact::{EventImpact, ThroughputRecovery, TimeRangeStats};
 pub use super::latency_groups::view::LatencyGroupsView;
 pub use super::outages::Outage;
@@ -29,7 +30,9 @@ pub use fwit_run_file::health::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
     ThresholdResult,
 };
-pub use fwit_run_file::import_source::{ImportSource, LatencyDetail, OmissionCorrection};
+pub use fwit_run_file::import_source::{
+    ImportSource, LatencyDetail, MissingFailures, OmissionCorrection,
+};
 pub use fwit_run_file::labels::UserLabels;
 pub use fwit_run_file::leadership::{LeaderElection, LeaderSpan, LeadershipHistory, WriteGap};
 pub use fwit_run_file::percentiles::{
@@ -198,6 +201,9 @@ pub struct StatsRow {
     /// How the requests whose last hop was to its nodes ended, if that differs from `outcomes`.
     #[serde(default)]
     pub last_hop_outcomes: Option<[u64; RequestOutcome::COUNT]>,
+    /// The failures that `outcomes` lacks.
+    #[serde(default)]
+    pub missing_failures: Option<MissingFailures>,
     /// How many of them were redirected.
     pub redirected: u64,
     /// CORS preflights that the browser sent for them. The nodes had to handle these too.
@@ -234,7 +240,11 @@ impl StatsRow {
         self.count_outcomes_where(RequestOutcome::is_success)
     }
 
-    /// Requests that failed.
+    pub fn error_count(&self) -> ErrorCount {
+        ErrorCount::new(self.errors(), self.missing_failures)
+    }
+
+    /// The failed requests that were counted. Only [`StatsRow::error_count`] shows that none failed.
     pub fn errors(&self) -> u64 {
         self.count_outcomes_where(RequestOutcome::is_error)
     }

@@ -176,6 +176,7 @@ impl RunDraft {
             carries: self.source_info.carries,
             corrected: self.source_info.corrected,
             latency: self.source_info.latency.describe(self.has_samples),
+            missing_failures: self.missing_failures,
             warnings: self.warnings(),
             readings: self.alternatives.iter().map(|reading| reading.name().to_string()).collect(),
         }

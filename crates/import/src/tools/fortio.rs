@@ -180,7 +180,7 @@ fn add_return_code_counts(
         }
     }
     if codes.is_empty() && latency_count > 0 {
-        draft.warn("It does not say how requests ended: all count as done.");
+        draft.mark_failures_unknown();
         add_status_count(draft, op_node, 200, latency_count);
         return latency_count;
     }

@@ -63,6 +63,6 @@ fn parse_hey_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
     if stats.rows >= 1_000_000 {
         draft.warn("hey lists a million requests at most: there may have been more.");
     }
-    draft.warn("hey does not list requests that failed without a response: they are not counted.");
+    draft.mark_only_responses_listed();
     Ok(vec![draft])
 }

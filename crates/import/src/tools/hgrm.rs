@@ -137,7 +137,7 @@ fn build_draft(
     if stated_unit.is_none() {
         draft.alternatives = ValueInterpretation::TimeUnit(unit).alternatives();
     }
-    draft.warn("The file does not say which requests failed: all count as successful.");
+    draft.mark_failures_unknown();
     draft.warn("The file does not say how long it took: there is no rate.");
     draft.warn("Values between two of its percentiles are not known: they are spread evenly.");
     table.add_to_draft(&mut draft, op_node, unit.length_us);

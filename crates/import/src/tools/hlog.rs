@@ -347,7 +347,7 @@ impl HistogramLogRun {
         });
         draft.warn(&choice.warning);
         draft.alternatives = ValueInterpretation::TimeUnit(choice.unit).alternatives();
-        draft.warn("The file does not say which requests failed: all count as successful.");
+        draft.mark_failures_unknown();
         HistogramLogRun {
             draft,
             unit_us: choice.unit.length_us,

@@ -429,7 +429,7 @@ impl K6RunCollector {
 }
 
 /// The warning for points without the tags `status`, `expected_response` and `error`.
-const NO_STATUS_WARNING: &str = "It does not say which requests failed: all count as successful. Keep k6's tags \
+const NO_STATUS_WARNING: &str = "Requests have no status. Keep k6's tags \
                         “status” and “expected_response”.";
 
 /// The tag `expected_response`: whether the script takes the response for a success.
@@ -516,6 +516,7 @@ fn add_request_to_draft(draft: &mut RunDraft, point: &RequestPoint<'_>) -> bool 
         error: point.error,
     });
     if !point.has_outcome_tag() {
+        draft.mark_failures_unknown();
         draft.warn(NO_STATUS_WARNING);
     }
     if redirected {

@@ -208,7 +208,7 @@ fn add_checks_summary(draft: &mut RunDraft, metrics: &K6MetricMap, check_metrics
 fn add_request_metrics(draft: &mut RunDraft, metrics: &K6MetricMap, total: u64) {
     let failed = count_failed(metrics, "", total);
     if failed.is_none() {
-        draft.warn("It does not say how many requests failed: none is counted as failed.");
+        draft.mark_failures_unknown();
     }
     let all = RequestCounts { total, failed: failed.unwrap_or_default() };
     let rest = add_tagged_requests(draft, metrics, all, failed == Some(0));

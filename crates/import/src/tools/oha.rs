@@ -153,6 +153,6 @@ fn parse_oha_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
     if stats.is_truncated {
         draft.warn("The file is cut off in its last line.");
     }
-    draft.warn("oha does not list requests that failed without a response: they are not counted.");
+    draft.mark_only_responses_listed();
     Ok(vec![draft])
 }

@@ -120,6 +120,9 @@ fn has_fallen_behind(RunView { file, total, .. }: &RunView) -> bool {
 fn describe_imprecise_files(input: HeadlineInput) -> Option<String> {
     let names_with = |key: &str| names_where(input, |run| run.file.environment.contains_key(key));
     let mut clauses = Vec::new();
+    if let Some(names) = names_where(input, |run| !run.total.error_count().is_exact()) {
+        clauses.push(format!("the number of errors is unknown in {names}"));
+    }
     if let Some(names) = names_with(ASSUMED_DURATION) {
         clauses.push(format!("the count and the duration are assumed in {names}"));
     }

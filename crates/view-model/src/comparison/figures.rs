@@ -86,7 +86,8 @@ impl Figures<'_> {
 
     pub(crate) fn value(&self, row: usize, group: usize, metric: &Metric) -> GroupValue {
         if *metric == error_metric() {
-            let typical = self.table.cells[row][group].error_share;
+            let cell = &self.table.cells[row][group];
+            let typical = cell.errors.unless_unknown(cell.error_share).flatten();
             return GroupValue { typical, has_enough_samples: true, ..GroupValue::default() };
         }
         match self.find(metric) {
@@ -139,6 +140,10 @@ impl Figures<'_> {
             return format_medians_ms(&medians);
         }
         let value = self.value(row, group, metric);
+        let errors = self.table.cells[row][group].errors;
+        if metric.statistic == error_metric().statistic && !errors.is_exact() {
+            return errors.qualify(format_number(metric, value.typical.unwrap_or_default()));
+        }
         let Some(typical) = value.typical.or(value.of_failed_runs) else {
             return if value.is_rounded_to_zero { "≈0" } else { "–" }.into();
         };

@@ -517,7 +517,7 @@ fn describe_difference(before: &[Fact], after: &[Fact], names: &[String]) -> Opt
 
 fn is_free_of_errors(run: &RunView) -> bool {
     let counts_failures = !run.file.environment.contains_key(UNCOUNTED_FAILURES);
-    run.total.errors() == 0 && run.total.issued > 0 && counts_failures
+    run.total.error_count().is_zero() && run.total.issued > 0 && counts_failures
 }
 
 fn has_kept_writes(run: &RunView) -> bool {

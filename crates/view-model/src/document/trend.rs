@@ -165,9 +165,9 @@ fn run_row(trend: &RunTrend, index: usize, has_links: bool) -> Vec<TableCell> {
     let rate = format_three_significant_digits(card.rate_per_s);
     let [p50, p95, p99] = [card.p50_us, card.p95_us, card.p99_us]
         .map(|us| us.map_or("–".into(), |us| format_ms(us as f64)));
-    let has_error_column = trend.runs.iter().any(|other| other.card.errors > 0);
+    let has_error_column = trend.runs.iter().any(|other| !other.card.error_count().is_zero());
     let errors = if has_error_column {
-        format_number(&error_metric(), card.error_share)
+        card.error_count().qualify(format_number(&error_metric(), card.error_share))
     } else {
         String::new()
     };

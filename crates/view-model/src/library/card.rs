@@ -7,6 +7,7 @@ use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::judgement::series::RunFigures;
 use fwit_analysis::run::flows::leading_flow;
 use fwit_analysis::run::intervals::{IntervalEstimate, interval_quantile_index, settings_hash};
+use fwit_analysis::run::view::{ErrorCount, MissingFailures};
 use fwit_analysis::run::view::{Measure, Percentile, RunEndReason, RunView};
 use fwit_plan::plan::ReadRouting;
 use fwit_plan::plan::serialization::PlanFile;
@@ -19,7 +20,7 @@ use crate::run::capacity::step_near_capacity;
 use crate::run::flows::has_only_flows;
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
-pub const CARD_VERSION: u32 = 13;
+pub const CARD_VERSION: u32 = 14;
 
 /// The [`LibraryCard::setting`] that matches no other, such as that of an experiment.
 pub(super) const UNKNOWN_SETTINGS: u64 = 0;
@@ -89,6 +90,8 @@ pub struct LibraryCard {
     pub errors: u64,
     /// The share of failed requests.
     pub error_share: f64,
+    #[serde(default)]
+    pub missing_failures: Option<MissingFailures>,
     /// `None` unless the run consists of flows.
     #[serde(default)]
     pub failed_pass_share: Option<f64>,
@@ -137,6 +140,10 @@ impl LibraryCard {
     /// The tool that the run was imported from. The stored format has an empty text for fwit's own.
     pub(super) fn imported_from(&self) -> Option<&str> {
         (!self.tool.is_empty()).then_some(self.tool.as_str())
+    }
+
+    pub fn error_count(&self) -> ErrorCount {
+        ErrorCount::new(self.errors, self.missing_failures)
     }
 
     pub fn first_host(&self) -> &str {
@@ -191,6 +198,7 @@ impl LibraryCard {
             intervals: card_confidence_intervals(view),
             errors: view.total.errors(),
             error_share: view.total.error_share(),
+            missing_failures: view.total.missing_failures,
             figures: RunFigures::new(view, Measure::Cluster),
             warning_count: u32::try_from(
                 view.file.health.timing_warnings.len() + view.headlines.len().max(problems),
@@ -272,6 +280,7 @@ impl LibraryCard {
             intervals: [None; 4],
             errors: 0,
             error_share: 0.0,
+            missing_failures: None,
             failed_pass_share: None,
             pass_us: None,
             is_capacity_search: false,

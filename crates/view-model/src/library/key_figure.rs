@@ -50,7 +50,7 @@ impl KeyFigure {
         match self {
             _ if card.kind != LibraryCardKind::Run => None,
             Self::FailedPasses => card.failed_pass_share,
-            Self::Errors => Some(card.error_share),
+            Self::Errors => card.error_count().unless_unknown(card.error_share),
             Self::Capacity => card.figures.rate_per_s().filter(|_| card.is_capacity_search),
             Self::TimePerPass => card.pass_us.map(|us| us as f64),
             Self::Latency => card.p50_us.map(|us| us as f64),
@@ -61,7 +61,7 @@ impl KeyFigure {
     pub fn format(self, card: &LibraryCard) -> Option<String> {
         let value = self.value(card)?;
         Some(match self {
-            Self::FailedPasses | Self::Errors => format_percent(value),
+            Self::FailedPasses | Self::Errors => card.error_count().qualify(format_percent(value)),
             Self::TimePerPass | Self::Latency => Micros(value as u64).to_string(),
             Self::Capacity | Self::Throughput => {
                 format!("{}/s", format_three_significant_digits(value))

@@ -69,7 +69,9 @@ impl LibrarySortOrder {
             }
             LibrarySortColumn::P50 => self.sort_cards_by_key(cards, |c| c.p50_us),
             LibrarySortColumn::Errors => {
-                self.sort_cards_by_key(cards, |c| Some(TotalOrderF64(c.error_share)));
+                self.sort_cards_by_key(cards, |c| {
+                    c.error_count().unless_unknown(TotalOrderF64(c.error_share))
+                });
             }
         }
     }

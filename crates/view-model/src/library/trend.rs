@@ -327,7 +327,9 @@ impl CardMetric {
             CardMetric::P50 => card.p50_us.map(|us| us as f64),
             CardMetric::P95 => card.p95_us.map(|us| us as f64),
             CardMetric::P99 => card.p99_us.map(|us| us as f64),
-            CardMetric::ErrorShare => has_requests.then_some(card.error_share),
+            CardMetric::ErrorShare => {
+                card.error_count().unless_unknown(card.error_share).filter(|_| has_requests)
+            }
         }
     }
 

@@ -140,6 +140,7 @@ mod tests {
             corrected: OmissionCorrection::Uncorrected,
             latency: "from the first byte sent to the last byte received".into(),
             warnings: Vec::new(),
+            missing_failures: None,
             readings: Vec::new(),
         };
         let mut run = sample_run_view("a", 1.0);

@@ -27,7 +27,7 @@ pub fn latency_table_cell(column: StatColumn, row: &StatsRow, measure: Measure) 
         StatColumn::Percentile(p) => percentile_cell(summary, p),
         StatColumn::Max => FormattedValue::without_caveat(format_max(summary)),
         StatColumn::Errors => {
-            let text = number_format::format_integer(row.errors());
+            let text = row.error_count().qualify(number_format::format_integer(row.errors()));
             let caveat = (row.errors() > 0).then(|| format_error_summary(row));
             FormattedValue { text, visibility: PercentileVisibility::Full, caveat }
         }

@@ -326,6 +326,7 @@ impl WrkTestOutput {
         let all = self.requests.unwrap_or(spectrum.total_count());
         if self.requests.is_none() && all > 0 {
             draft.warn("It does not say how many requests there were: those with a latency count.");
+            draft.mark_failures_unknown();
         }
         let SocketErrors { connect, read, write, timeout } = self.socket_errors;
         // wrk's request count includes responses that timed out. wrk2 instead checks every two

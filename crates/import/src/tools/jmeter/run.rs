@@ -234,7 +234,7 @@ impl JmeterRun {
             self.format.position_unit(),
         );
         if self.unclassified > 0 {
-            draft.warn("It does not say which requests failed: all count as successful.");
+            draft.mark_failures_unknown();
         }
         // A few overlaps may be caused by a clock adjustment.
         let overlaps = self.threads.overlap_count();

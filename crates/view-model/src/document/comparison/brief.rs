@@ -308,8 +308,11 @@ fn run_row(run: &RunApart, latencies: &[StatColumn], measure: Measure) -> Vec<Ta
 fn errors_cell(RunApart { total, .. }: &RunApart) -> TableCell {
     let tone = if total.errors() > 0 { ColorTone::Bad } else { ColorTone::Faint };
     TableCell {
-        value: Some(total.error_share()),
-        ..TableCell::with_tone(format_percent(total.error_share()), tone)
+        value: total.error_count().unless_unknown(total.error_share()),
+        ..TableCell::with_tone(
+            total.error_count().qualify(format_percent(total.error_share())),
+            tone,
+        )
     }
 }
 

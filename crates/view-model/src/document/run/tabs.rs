@@ -378,6 +378,7 @@ fn name_of(row: &StatsRow) -> String {
 fn sum_rows(rows: &[&StatsRow], latency: &LatencySummary) -> StatsRow {
     StatsRow {
         cluster: *latency,
+        missing_failures: rows.iter().find_map(|row| row.missing_failures),
         completed: rows.iter().map(|row| row.completed).sum(),
         rate_per_s: rows.iter().map(|row| row.rate_per_s).sum(),
         outcomes: std::array::from_fn(|index| rows.iter().map(|row| row.outcomes[index]).sum()),
@@ -393,7 +394,7 @@ fn list_columns(shown: &ShownRun) -> Vec<StatColumn> {
     if latency.count_including_censored() > 0 || total.successes() > 0 {
         columns.extend(latency_columns(latency, shown.percentile));
     }
-    if total.errors() > 0 {
+    if !total.error_count().is_zero() {
         columns.push(StatColumn::Errors);
     }
     columns

@@ -8,12 +8,14 @@ use crate::number_format::format_integer;
 use crate::page::view_state::percentile_label;
 use crate::run::latency_choice::best_tail;
 
-pub(in crate::document) fn errors_tile(run: &RunView) -> MetricTile {
-    MetricTile::from_failures(
-        "Errors",
-        run.total.errors(),
-        &format_integer(run.total.errors() + run.total.successes()),
-    )
+pub(in crate::document) fn errors_tile(RunView { total, .. }: &RunView) -> MetricTile {
+    let errors = total.error_count();
+    let ended = errors
+        .is_exact()
+        .then(|| format!("of {}", format_integer(total.errors() + total.successes())));
+    let value = errors.qualify(format_integer(total.errors()));
+    let tone = if total.errors() > 0 { ColorTone::Bad } else { ColorTone::Plain };
+    MetricTile { tone, ..MetricTile::new("Errors", "", value, &ended.unwrap_or_default()) }
 }
 
 pub(in crate::document) fn percentile_tile(
