@@ -5,7 +5,7 @@ use fwit_plan::plan::settings::short_name_of_path;
 use super::MAX_COMPARED_RUNS;
 use super::axes::{Axes, AxisChooser, find_baseline, find_dimension, row_dimensions};
 use super::dimensions::{
-    CLIENTS, Dimension, GroupedFiles, PatternMatches, find_dimensions, join_phrases,
+    Dimension, GroupedFiles, PatternMatches, describe_ignored_loads, find_dimensions, join_phrases,
 };
 use super::labels::{are_counted, shortest_labels};
 use super::layout::{
@@ -32,8 +32,7 @@ impl Grouping {
         let pattern_names = matched.map(|matched| matched.names).unwrap_or_default();
         let chosen_names = [&choice.across, &choice.by].map(|name| short_name_of_path(name));
 
-        let needs_clients = chosen_names.contains(&CLIENTS);
-        let mut dimensions = find_dimensions(&GroupedFiles { runs, paths, matched, needs_clients });
+        let mut dimensions = find_dimensions(&GroupedFiles { runs, paths, matched, chosen_names });
         let repeats = take_repeats(&mut dimensions, &choice.repeats);
         for name in chosen_names {
             if let Some(chosen) = dimensions.iter_mut().find(|known| known.is_called(name)) {
@@ -61,10 +60,17 @@ impl Grouping {
             .or_else(|| describe_unknown_baseline(choice, baseline, &names));
         let mut rows = arrange_rows(&dimensions, &by, across, &first_runs);
         let copies = remove_copies(&mut rows, runs);
+        let ignored_loads = rows.iter().find_map(|row| {
+            describe_ignored_loads(
+                &dimensions,
+                &Vec::from_iter(row.runs.iter().flatten().map(|run| runs[*run])),
+            )
+        });
         Grouping {
             failed_groups: find_failed_groups(&by, &first_runs, runs),
             may_be_series: are_counted(&labels) || are_mostly_of_different_days(runs),
             note: describe_ignored_across(choice, &by, across),
+            ignored_loads,
             pooled: pooled_origin(&rows, runs, paths),
             by: by.name,
             across: across.map(|across| across.name.clone()),

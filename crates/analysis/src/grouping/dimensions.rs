@@ -3,11 +3,13 @@
 //! A run's *level* in a dimension is the number of its value, in the order of first appearance.
 
 mod named;
+mod reported_load;
 mod stated;
 
 use serde::Serialize;
 
 use self::named::{NameColumn, add_name_column, add_name_dimensions};
+use self::reported_load::ReportedLoad;
 use self::stated::{import_dimensions, load_dimensions, plan_dimensions, tag_dimensions};
 use super::MAX_NAME_CHARS;
 use super::levels::{level_count, levels_of};
@@ -17,15 +19,17 @@ use super::settings::TEST_SETTING;
 use crate::generated_names::states_stickiness;
 use crate::run::view::RunView;
 
+pub(super) use self::reported_load::describe_ignored_loads;
 pub(super) use self::stated::describe_load;
 
 /// The value of a run that has none. It is displayed and serialized like any other value.
 const MISSING: &str = "–";
 
 // The names of dimensions that have rules of their own. Users type them, so they never change.
-pub(super) const CLIENTS: &str = "clients";
+const CLIENTS: &str = "clients";
 pub(super) const FILE: &str = "file";
 const PATH: &str = "path";
+const RATE: &str = "rate";
 const SEND_TO_LEADER: &str = "send_to_leader";
 const STICKINESS: &str = "sticky";
 const TOOL: &str = "tool";
@@ -260,8 +264,8 @@ pub(super) struct GroupedFiles<'a> {
     pub runs: &'a [&'a RunView],
     pub paths: &'a [String],
     pub matched: Option<PatternMatches<'a>>,
-    /// Whether the user compares by or across the clients.
-    pub needs_clients: bool,
+    /// The dimensions that the user compares by and across.
+    pub chosen_names: [&'a str; 2],
 }
 
 pub(super) fn find_dimensions(files: &GroupedFiles) -> Vec<Dimension> {
@@ -269,20 +273,27 @@ pub(super) fn find_dimensions(files: &GroupedFiles) -> Vec<Dimension> {
     if runs.is_empty() {
         return Vec::new();
     }
+    let mut loads = load_dimensions(runs);
     if runs.iter().all(|run| run.is_imported()) {
-        let others = find_dimensions_except(files, Some(CLIENTS));
-        let are_clients_dispensable = !files.needs_clients && are_clients_incomplete(runs, &others);
-        if are_clients_measured(runs, &others) || are_clients_dispensable {
-            return others;
+        for load in [ReportedLoad::Clients, ReportedLoad::Rate] {
+            let Some(index) =
+                loads.iter().position(|known| known.name == load.name() && known.level_count() > 1)
+            else {
+                continue;
+            };
+            if files.chosen_names.contains(&load.name()) {
+                continue;
+            }
+            let stated = loads.remove(index);
+            let others = find_dimensions_with(files, loads.clone());
+            loads.splice(index..index, load.to_dimension(stated, runs, &others));
         }
     }
-    find_dimensions_except(files, None)
+    find_dimensions_with(files, loads)
 }
 
-fn find_dimensions_except(files: &GroupedFiles, ignored_load: Option<&str>) -> Vec<Dimension> {
+fn find_dimensions_with(files: &GroupedFiles, loads: Vec<Dimension>) -> Vec<Dimension> {
     let runs = files.runs;
-    let mut loads = load_dimensions(runs);
-    loads.retain(|load| Some(load.name.as_str()) != ignored_load);
     let stated = [tag_dimensions(runs), loads, plan_dimensions(runs), import_dimensions(runs)];
 
     let mut found = Vec::new();
@@ -321,58 +332,6 @@ fn add_pattern_dimensions(
         let unnamed = Vec::from_iter(matched.of_runs.iter().map(|path| path.unnamed.clone()));
         add_name_dimensions(found, files.runs, files.paths, &unnamed);
     }
-}
-
-/// People choose any number of clients up to this one.
-const MAX_SMALL_COUNT: u32 = 10;
-
-/// At a fixed arrival rate, a file has the peak number of users, which is a result and no setting.
-/// Either of two signs shows that: the number varies slightly between repeats; or it is one that
-/// nobody would choose, and depends on the other dimensions together but on none alone.
-fn are_clients_measured(runs: &[&RunView], others: &[Dimension]) -> bool {
-    let clients = Vec::from_iter(runs.iter().map(|run| run.file.concurrency.clients));
-    let combinations = joint_levels(others, runs.len());
-    if vary_slightly_within_level(&clients, &combinations) {
-        return true;
-    }
-    let follows_one_dimension = others.iter().any(|other| determines(&other.levels, &clients));
-    !clients.iter().all(|count| looks_chosen(*count))
-        && determines(&combinations, &clients)
-        && !follows_one_dimension
-}
-
-/// Whether runs with the same level have the same number of clients.
-fn determines(levels: &[usize], clients: &[u32]) -> bool {
-    levels_of(levels.iter().zip(clients)) == levels_of(levels)
-}
-
-/// Sweeps use small numbers, decimal steps such as 25, or binary ones such as 12 and 64.
-fn looks_chosen(count: u32) -> bool {
-    count <= MAX_SMALL_COUNT || count.is_multiple_of(5) || count.is_multiple_of(4)
-}
-
-fn vary_slightly_within_level(clients: &[u32], levels: &[usize]) -> bool {
-    /// The steps of a sweep are usually larger, or else multiples of five.
-    const MAX_RATIO: f64 = 1.2;
-    let mut counts = Vec::from_iter(levels.iter().copied().zip(clients.iter().copied()));
-    counts.sort_unstable();
-    counts.dedup();
-    counts.array_windows().any(|&[(level, fewer), (next_level, more)]| {
-        let are_steps_of_five = fewer.is_multiple_of(5) && more.is_multiple_of(5);
-        level == next_level && f64::from(more) < MAX_RATIO * f64::from(fewer) && !are_steps_of_five
-    })
-}
-
-/// Whether only some files state their clients, and these tell no further runs apart.
-fn are_clients_incomplete(runs: &[&RunView], others: &[Dimension]) -> bool {
-    let levels = joint_levels(others, runs.len());
-    let clients = runs.iter().map(|run| run.file.concurrency.clients);
-    // A file that does not state its clients has 0.
-    let (known_levels, known_clients): (Vec<_>, Vec<_>) =
-        levels.into_iter().zip(clients).filter(|(_, count)| *count > 0).unzip();
-    !others.is_empty()
-        && known_clients.len() < runs.len()
-        && determines(&known_levels, &known_clients)
 }
 
 /// Couples `new` with a dimension of the same levels, or else adds it if it tells runs apart.

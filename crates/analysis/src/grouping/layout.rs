@@ -68,6 +68,9 @@ pub struct Grouping {
     /// Whether the runs have dates or counted names, as those of a history do.
     #[serde(skip)]
     pub may_be_series: bool,
+    /// About loads that differ within a row, and are no dimension.
+    #[serde(skip)]
+    pub ignored_loads: Option<String>,
     /// About a flag that has no effect.
     #[serde(skip)]
     pub note: Option<String>,

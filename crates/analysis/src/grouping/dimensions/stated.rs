@@ -3,6 +3,7 @@
 use fwit_plan::plan::settings::short_name_of_path;
 use fwit_run_file::text_format::format_count_with_noun;
 
+use super::RATE;
 use super::{CLIENTS, Dimension, DimensionKind, MISSING, PATH, TOOL, URL};
 use crate::grouping::MAX_NAME_CHARS;
 use crate::grouping::settings::{
@@ -155,8 +156,7 @@ pub(super) fn load_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
         stated_by(runs, DimensionKind::Load, CLIENTS, &clients).with_phrases(|count| {
             format_count_with_noun(count.parse().unwrap_or_default(), "client")
         }),
-        stated_by(runs, DimensionKind::Load, "rate", &rate)
-            .with_phrases(|rate| format!("{rate}/s")),
+        stated_by(runs, DimensionKind::Load, RATE, &rate).with_phrases(|rate| format!("{rate}/s")),
         stated_by(runs, DimensionKind::Setting, TOOL, &|run| Some(load_generator_name(run))),
         stated_by(runs, DimensionKind::Setting, "limit", &|run| {
             Some(run.file.capacity.as_ref()?.limit.clone())
