@@ -16,7 +16,6 @@ pub(super) struct Line {
     pub text: String,
     /// From 1.
     pub number: u64,
-    pub indent: usize,
     pub usage: Cell<LineUse>,
     /// Whether `fwit ab --load` compares its value.
     pub is_compared: Cell<bool>,
@@ -52,7 +51,6 @@ pub(super) fn split_lines(text: &str) -> Vec<Line> {
     let line = |(line, number): (&str, u64)| Line {
         text: Vec::from_iter(line.split_whitespace()).join(" "),
         number,
-        indent: line.chars().take_while(|c| c.is_whitespace()).count(),
         usage: Cell::new(LineUse::Ignored),
         is_compared: Cell::new(false),
     };

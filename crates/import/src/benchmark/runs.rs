@@ -193,7 +193,7 @@ impl StartFinder<'_> {
         self.is_in_section |=
             self.current.is_some_and(|current| self.scanners[current].sections.matches(line));
         for scanner in 0..self.scanners.len() {
-            if self.is_banner(scanner, line) {
+            if self.is_banner(scanner, index) {
                 self.record_banner(scanner, index);
             }
             if let Some((field, _)) = self.scanners[scanner].signature.split(line) {
@@ -205,10 +205,12 @@ impl StartFinder<'_> {
     }
 
     /// A setting of the current program is no banner of another.
-    fn is_banner(&self, scanner: usize, line: &Line) -> bool {
+    fn is_banner(&self, scanner: usize, index: usize) -> bool {
+        let line = &self.lines[index];
         let is_foreign_setting =
             |current: usize| current != scanner && self.scanners[current].settings.matches(line);
-        let can_start = self.scanners[scanner].starts.matches(line) && !is_after_k6_results(line);
+        let can_start = self.scanners[scanner].starts.matches(line)
+            && !is_after_k6_results(&self.lines[index..]);
         can_start && !self.current.is_some_and(is_foreign_setting)
     }
 

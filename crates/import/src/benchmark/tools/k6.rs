@@ -28,14 +28,16 @@ pub(in crate::benchmark) const K6: Tool = Tool {
     read: |lines| Ok(read_k6(lines)),
 };
 
-/// The indentation of the metrics in the legacy summary.
-const LEGACY_INDENT: usize = 5;
 /// Two decimals of a second, as k6 prints with `--summary-time-unit=s`.
 const SECONDS_STEP_US: f64 = 10_000.0;
 
-/// The legacy summary begins with the data. Later ones end with it.
-pub(in crate::benchmark) fn is_after_k6_results(line: &Line) -> bool {
-    line.text.starts_with("data_received.") && line.indent != LEGACY_INDENT
+/// The legacy summary begins with the data, and its table continues with the requests. Later ones end
+/// with the data. `rest` begins with the line in question.
+pub(in crate::benchmark) fn is_after_k6_results(rest: &[Line]) -> bool {
+    let is_data = |line: &Line| line.text.starts_with("data_received.");
+    let [first, below @ ..] = rest else { return false };
+    let mut table = below.iter().take_while(|line| line.text.contains("..:") && !is_data(line));
+    is_data(first) && !table.any(|line| line.text.contains("_duration."))
 }
 
 fn read_k6(lines: &Lines<'_>) -> ToolRun {
