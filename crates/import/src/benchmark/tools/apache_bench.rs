@@ -52,14 +52,26 @@ struct RequestCounts {
 fn read_counts(compared: &Lines<'_>) -> RequestCounts {
     let count = |label| compared.number(label).unwrap_or_default();
     let total = count("Complete requests:");
-    let other_lengths = compared.number(r"\(Connect: .*Length:");
+    let causes = compared.value(r"\(Connect:", |text| {
+        let counts = text.split(|c: char| !c.is_ascii_digit()).filter_map(first_number);
+        match Vec::from_iter(counts)[..] {
+            [connect, receive, length, exceptions] => {
+                Some([connect, receive.max(exceptions), length])
+            }
+            // Older versions don't count “Receive”.
+            [connect, length, exceptions] => Some([connect, exceptions, length]),
+            _ => None,
+        }
+    });
     let rejected = count("Non-2xx responses:").min(total);
     let failed = count("Failed requests:");
-    // Without the line of details, the failures may be these same responses.
-    let unexplained = if other_lengths.is_some() { 0.0 } else { failed.min(rejected) };
-    let other_lengths = other_lengths.unwrap_or_default();
-    let lost = (failed - other_lengths - unexplained + count("Write errors:"))
-        .clamp(0.0, total - rejected);
+    // Without the line of causes, the failures may be these same responses.
+    let unexplained = if causes.is_some() { 0.0 } else { failed.min(rejected) };
+    let [connect, broken, length] = causes.unwrap_or([0.0, failed - unexplained, 0.0]);
+    // One broken connection counts under “Receive”, “Exceptions”, “Length” and “Write errors”.
+    let broken = broken.max(count("Write errors:"));
+    let other_lengths = (length - broken).max(0.0);
+    let lost = (connect + broken).min(total - rejected);
     RequestCounts { total, rejected, lost, other_lengths, unexplained }
 }
 
@@ -80,6 +92,9 @@ fn read_apache_bench(lines: &Lines<'_>) -> Result<ToolRun, String> {
         add_counts(draft, op_node, &counts);
         add_latencies(draft, op_node, lines, counts.total as u64, mean);
         warn_of_unclear_failures(draft, &counts);
+        if !lines.has("Failed requests:") {
+            draft.mark_failures_unknown();
+        }
     }
     Ok(ToolRun {
         values: vec![
