@@ -34,6 +34,7 @@ use crate::terminal::{self, TerminalTextBuilder};
 /// When there are fewer than two runs, or a file can't be opened.
 pub fn run_compare(flags: &CompareFlags) -> Result<()> {
     let runs = open_runs(&flags.files, &flags.read)?;
+    ensure!(!runs.is_empty(), "none of the files has a run that fwit can read");
     ensure!(runs.len() >= 2, "a comparison needs at least two runs: name another file");
     let choice = grouping_choice(flags);
     let mut runs = with_baseline_first(runs, &flags.files, &choice);

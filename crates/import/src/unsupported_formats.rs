@@ -136,7 +136,7 @@ const KNOWN_FORMATS: &[KnownFormat] = &[
     ),
     result(
         &["Summary:", "Total:", "Slowest:"],
-        "This is a part of what hey or oha prints: it lacks “Details”, with “DNS-lookup”. Copy all of it.",
+        "This is a part of what hey or oha prints: it lacks “Average” or “Requests/sec”. Copy all of it.",
     ),
     result(
         &["Latency ", "Req/Sec", "Requests/sec:"],

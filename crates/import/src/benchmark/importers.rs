@@ -35,5 +35,6 @@ pub(crate) const WRK_IMPORTER: Importer = Importer { recognizes: is_wrk_output, 
 fn has_marker(tool: &Tool, head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
     tool.has_marker_in(&text)
+        && !(OHA.imitates(tool) && OHA.has_marker_in(&text))
         && !text.lines().any(|line| line.starts_with("{\"") || line.trim_end() == "{")
 }

@@ -196,12 +196,21 @@ impl StartFinder<'_> {
             if self.is_banner(scanner, index) {
                 self.record_banner(scanner, index);
             }
-            if let Some((field, _)) = self.scanners[scanner].signature.split(line) {
+            if let Some((field, _)) = self.scanners[scanner].signature.split(line)
+                && !self.is_imitated(scanner)
+            {
                 self.record_field(scanner, field, index);
                 line.usage.set(LineUse::Read);
                 return;
             }
         }
+    }
+
+    /// Whether the current run prints this program's fields as its own.
+    fn is_imitated(&self, scanner: usize) -> bool {
+        let ToolScanner { tool, pending, .. } = self.scanners[scanner];
+        pending.is_none()
+            && self.current.is_some_and(|current| self.scanners[current].tool.imitates(tool))
     }
 
     /// A setting of the current program is no banner of another.

@@ -79,6 +79,11 @@ pub(super) struct ToolRun {
 }
 
 impl Tool {
+    /// Whether its output has the markers and the signature of `other` too.
+    pub fn imitates(&self, other: &Tool) -> bool {
+        self.name == OHA.name && other.name == HEY.name
+    }
+
     pub fn has_marker_in(&self, text: &str) -> bool {
         self.markers.iter().any(|group| group.iter().all(|marker| text.contains(marker)))
     }

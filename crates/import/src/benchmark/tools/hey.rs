@@ -17,8 +17,8 @@ use crate::tools::status_counts::{add_status_count, add_transport_failures};
 
 pub(in crate::benchmark) const HEY: Tool = Tool {
     name: "hey",
-    markers: &[&["resp wait:"]],
-    signature: "resp wait: ",
+    markers: &[&["resp wait:"], &["Total:", " secs", "Average:", "Requests/sec:"]],
+    signature: r"Average: \S+ secs|resp wait: ",
     starts: r"Summary:$|Total: \S+ secs$",
     sections: "",
     header: "",
@@ -32,7 +32,7 @@ pub(in crate::benchmark) const HEY: Tool = Tool {
 pub(in crate::benchmark) const OHA: Tool = Tool {
     name: "oha",
     // Older versions have the headings of hey.
-    markers: &[&["Response time distribution:"], &["Success rate:", "DNS-lookup:"]],
+    markers: &[&["Response time distribution:"], &["Success rate:", "Requests/sec:"]],
     signature: "Success rate: ",
     starts: "Summary:$",
     read: |lines| Ok(read_summary("oha", lines)),
@@ -131,15 +131,28 @@ fn read_summary(tool: &'static str, lines: &Lines<'_>) -> ToolRun {
     let tail = summary.compared().time_us(r"95(\.0+)?%+ in ");
 
     let unit = "four decimals of s or ms";
-    let mut draft =
-        new_draft(tool, unit, LATENCY_DEFINITION, responses + unanswered, rate.unwrap_or_default());
+    // Without the lists of statuses and errors, only the summary counts the requests.
+    let unlisted = if responses + unanswered == 0.0 { sent.round() } else { 0.0 };
+    let mut draft = new_draft(
+        tool,
+        unit,
+        LATENCY_DEFINITION,
+        responses + unanswered + unlisted,
+        rate.unwrap_or_default(),
+    );
     if let Some(draft) = &mut draft {
         if tool == OHA.name {
             draft.source_info.corrected = OmissionCorrection::Unknown;
         }
         let op_node = draft.op_node_index(UNNAMED_OPERATION, None, "");
         outcomes.add_to_draft(draft, op_node);
-        read_latency(&summary, responses as u64, mean).add_for_sole_operation(draft, op_node);
+        if unlisted > 0.0 {
+            draft.add_requests(op_node, RequestOutcome::Ok, unlisted as u64);
+            draft.mark_failures_unknown();
+            draft.warn_of_loss("It has no “Status code distribution”. The number of requests follows from the rate.");
+        }
+        read_latency(&summary, (responses + unlisted) as u64, mean)
+            .add_for_sole_operation(draft, op_node);
         if is_capped {
             draft.warn("Only the first million responses are listed. The counts, the duration and the percentiles are of those.");
         } else {
