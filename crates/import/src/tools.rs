@@ -34,7 +34,7 @@ mod response_csv;
 mod skipped_rows;
 pub(crate) mod status_counts;
 mod timestamps;
-mod vegeta;
+pub(crate) mod vegeta;
 
 pub(crate) use crate::importer::MAX_RUNS_PER_FILE;
 pub use crate::importer::{Importer, RecordLayout};

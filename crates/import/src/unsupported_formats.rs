@@ -40,8 +40,7 @@ const FWIT_EXPORT_ADVICE: &str =
 
 const K6_SCRIPT_ADVICE: &str = "This is a k6 script, and fwit runs no scripts. To load one URL: `fwit run URL`. To see k6's results: `k6 run --out json=k6.json SCRIPT`, then `fwit show k6.json`. To compare two builds with the script: `fwit ab --load 'k6 run SCRIPT'`.";
 
-const VEGETA_ADVICE: &str =
-    "This is what vegeta prints. Save it as JSON: vegeta report -type=json.";
+const VEGETA_ADVICE: &str = "This is a histogram of vegeta, without a rate. Open what `vegeta report` prints without -type.";
 const JMETER_REPORT_ADVICE: &str =
     "This is a report of JMeter, with sums only. Open the .jtl file that it was made of.";
 const ARTILLERY_ADVICE: &str = "This is what Artillery prints. Run it with --output FILE.";
@@ -89,7 +88,10 @@ const KNOWN_FORMATS: &[KnownFormat] = &[
         "This is the summary that `fwit run --json` prints. Open the saved run that its field `file` \
          names. -o FILE chooses that name.",
     ),
-    result(&["Requests      [total"], VEGETA_ADVICE),
+    result(
+        &["Requests", "[total, rate"],
+        "This is a part of what vegeta prints: it lacks “Latencies”. Copy all of it.",
+    ),
     result(&["Running ", " test @ ", "│"], "This is what autocannon prints. Run it with -j."),
     report(&["# Samples", "Error %", "Throughput"], JMETER_REPORT_ADVICE),
     report(&["\"sampleCount\"", "\"transaction\"", "\"errorPct\""], JMETER_REPORT_ADVICE),
@@ -237,7 +239,7 @@ mod tests {
     #[test]
     fn terminal_output_error_suggests_export_option() {
         for (text, advice) in [
-            ("Requests      [total, rate, throughput]         200, 20.10, 18.02", "-type=json"),
+            ("Requests      [total, rate, throughput]         200, 20.10, 18.02", "“Latencies”"),
             ("\nSummary:\n  Total:\t2.0312 secs\n  Slowest:\t0.0412 secs", "Copy all of it"),
             ("Label,# Samples,Average,Median,90% Line,Error %,Throughput", ".jtl"),
             ("second,time_utc,phase,scope,operation,answers", "Save JSON"),

@@ -1,6 +1,7 @@
 //! The importers for what benchmark programs print.
 
 use super::runs::read_runs;
+use super::tools::VEGETA;
 use super::tools::{
     APACHE_BENCH, HEY, K6, OHA, PGBENCH, REDIS_BENCHMARK, SYSBENCH, Tool, WRK, is_wrk_output,
 };
@@ -18,10 +19,11 @@ macro_rules! importer {
     };
 }
 
-pub(crate) static TEXT_IMPORTERS: [Importer; 7] = [
+pub(crate) static TEXT_IMPORTERS: [Importer; 8] = [
     importer!(K6),
     importer!(OHA),
     importer!(HEY),
+    importer!(VEGETA),
     importer!(APACHE_BENCH),
     importer!(PGBENCH),
     importer!(SYSBENCH),

@@ -12,6 +12,7 @@ mod locust;
 mod pgbench;
 mod redis;
 mod sysbench;
+mod vegeta;
 mod wrk;
 
 use super::metric::MetricValue;
@@ -24,6 +25,7 @@ pub(super) use self::k6::{K6, is_after_k6_results};
 pub(super) use self::pgbench::PGBENCH;
 pub(super) use self::redis::REDIS_BENCHMARK;
 pub(super) use self::sysbench::{SYSBENCH, indexes_outside_checkpoints};
+pub(super) use self::vegeta::VEGETA;
 pub(super) use self::wrk::{WRK, is_wrk_output};
 
 const US_PER_MS: f64 = 1e3;
@@ -52,7 +54,7 @@ pub(super) struct Tool {
     pub read: fn(&Lines<'_>) -> Result<ToolRun, String>,
 }
 
-pub(super) const TOOLS: [&Tool; 10] = [
+pub(super) const TOOLS: [&Tool; 11] = [
     &PGBENCH,
     &SYSBENCH,
     &REDIS_BENCHMARK,
@@ -60,6 +62,7 @@ pub(super) const TOOLS: [&Tool; 10] = [
     &OHA,
     &APACHE_BENCH,
     &K6,
+    &VEGETA,
     &locust::LOCUST,
     &go_test::GO_TEST,
     &WRK,

@@ -16,13 +16,15 @@ use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::json_document::parse_rate;
 use super::json_document::{
     is_json_object_containing, parse_count, parse_duration_s, parse_json_document,
     parse_latency_us, parse_rounded_latency_us,
 };
 use super::reported_latency::ReportedLatency;
-use super::status_counts::add_status_counts;
+use super::status_counts::{add_status_count, add_transport_failures};
 use super::{Importer, MAX_LIST_ENTRIES, RecordLayout};
+use crate::draft::OpNodeIndex;
 use crate::draft::{LatencyDefinition, RequestSample, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
@@ -278,8 +280,8 @@ fn add_csv_row<'r>(
 // <https://github.com/tsenart/vegeta>, `lib/metrics.go`. The fixtures are synthetic, modeled on
 // vegeta 12.
 //
-// - Imported: latencies, buckets, duration, wait, requests, status codes, errors, earliest.
-// - Ignored: byte counts, which a run does not store; the rate, which follows from the rest.
+// - Imported: latencies, buckets, duration, wait, requests, rate, status codes, errors, earliest.
+// - Ignored: byte counts, which a run does not store.
 // - Timestamps: wall clock of the first request, and durations in nanoseconds. A run lasts from
 //   the first request to the last response, so its rate is what vegeta calls throughput.
 // - Not in the file: URLs, per-second values, and how often each error occurred.
@@ -306,40 +308,22 @@ struct VegetaReport {
     duration: Value,
     wait: Value,
     requests: Value,
+    rate: Value,
     status_codes: BTreeMap<String, Value>,
     errors: Option<Vec<Value>>,
 }
 
 fn parse_vegeta_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let file: VegetaReport = parse_json_document("vegeta report", &input.read_remaining_text()?)?;
-    let mut draft = RunDraft::new(vegeta_source_info("report", LatencyDetail::Percentiles));
     let attack_s = parse_duration_s(&file.duration, 1e-9);
     let wait_s = parse_duration_s(&file.wait, 1e-9).unwrap_or_default();
-    draft.duration_s = attack_s.map(|s| s + wait_s).or((wait_s > 0.0).then_some(wait_s));
-    draft.started_us =
-        file.earliest.as_str().and_then(parse_rfc3339_to_epoch_us).filter(|us| *us > 0);
-    let op_node = draft.op_node_index(UNNAMED_OPERATION, None, "");
-    add_status_counts(&mut draft, op_node, &file.status_codes);
-    let counted: u64 =
-        file.status_codes.values().take(MAX_LIST_ENTRIES).filter_map(parse_count).sum();
-    let requests = parse_count(&file.requests).unwrap_or(counted);
-    if requests != counted {
-        draft.warn("The statuses do not add up to the requests.");
-    }
-    let errors = file.errors.unwrap_or_default();
-    let texts: Vec<String> = errors
-        .iter()
-        .filter_map(Value::as_str)
-        .take(3)
-        .map(|e| quote_line(strip_url_from_error(e)))
-        .collect();
-    if !texts.is_empty() {
-        draft.warn(format!(
-            "The report says what went wrong, not how often: {} texts, the first are “{}”.",
-            errors.len(),
-            texts.join("”, “")
-        ));
-    }
+    let statuses = file.status_codes.iter().take(MAX_LIST_ENTRIES);
+    let statuses =
+        Vec::from_iter(statuses.filter_map(|(status, count)| {
+            Some((status.trim().parse().ok()?, parse_count(count)?))
+        }));
+    let requests = parse_count(&file.requests)
+        .unwrap_or_else(|| statuses.iter().map(|(_, count)| count).sum());
     let value_of = |key: &str| file.latencies.get(key);
     let named = |(key, value): (&String, &Value)| {
         let p = key.strip_suffix("th")?.parse().ok()?;
@@ -354,9 +338,89 @@ fn parse_vegeta_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
         percentiles: lowest.into_iter().chain(file.latencies.iter().filter_map(named)).collect(),
         histogram_points: bucket_edges_to_percentiles(file.buckets.as_ref()),
     };
-    reported.add_for_sole_operation(&mut draft, op_node);
-    draft.warn("vegeta's report does not say which addresses were requested.");
+    let figures = ReportFigures {
+        duration_s: attack_s.map(|s| s + wait_s).or((wait_s > 0.0).then_some(wait_s)),
+        rate_per_s: parse_rate(&file.rate),
+        statuses,
+        successes: None,
+        errors: file.errors.iter().flatten().filter_map(Value::as_str).collect(),
+        latency: reported,
+    };
+    let mut draft = figures.into_draft("report");
+    draft.started_us =
+        file.earliest.as_str().and_then(parse_rfc3339_to_epoch_us).filter(|us| *us > 0);
     Ok(vec![draft])
+}
+
+/// What a report has, as JSON or as text.
+pub(crate) struct ReportFigures<'a> {
+    /// From the first request to the last response.
+    pub duration_s: Option<f64>,
+    /// The requests, divided by the time from the first to the last.
+    pub rate_per_s: Option<f64>,
+    pub statuses: Vec<(u16, u64)>,
+    /// Used if there are no statuses.
+    pub successes: Option<u64>,
+    pub errors: Vec<&'a str>,
+    /// Of all requests.
+    pub latency: ReportedLatency,
+}
+
+impl ReportFigures<'_> {
+    pub fn into_draft(self, format: &'static str) -> RunDraft {
+        const MAX_QUOTED_ERRORS: usize = 3;
+        let mut draft = RunDraft::new(vegeta_source_info(format, LatencyDetail::Percentiles));
+        draft.duration_s = self.duration_s;
+        draft.offered_per_s = self.arrivals_per_s();
+        let op_node = draft.op_node_index(UNNAMED_OPERATION, None, "");
+        self.add_counts(&mut draft, op_node);
+        if !self.errors.is_empty() {
+            let first = self
+                .errors
+                .iter()
+                .take(MAX_QUOTED_ERRORS)
+                .map(|error| quote_line(strip_url_from_error(error)));
+            draft.warn(format!(
+                "The report says what went wrong, not how often: {} texts, the first are “{}”.",
+                self.errors.len(),
+                Vec::from_iter(first).join("”, “")
+            ));
+        }
+        self.latency.add_for_sole_operation(&mut draft, op_node);
+        draft.warn("vegeta's report does not say which addresses were requested.");
+        draft
+    }
+
+    /// To three digits. vegeta's own rate is too high, because there is one interval fewer than requests.
+    fn arrivals_per_s(&self) -> Option<f64> {
+        let requests = self.latency.count as f64;
+        let rate = self.rate_per_s? * (requests - 1.0) / requests;
+        format!("{rate:.2e}").parse().ok().filter(|rate| *rate > 0.0)
+    }
+
+    fn add_counts(&self, draft: &mut RunDraft, op_node: OpNodeIndex) {
+        let requests = self.latency.count;
+        if self.statuses.is_empty() {
+            let successes = self.successes.unwrap_or(requests).min(requests);
+            draft.add_requests(op_node, RequestOutcome::Ok, successes);
+            add_transport_failures(
+                draft,
+                op_node,
+                "the report has no status codes",
+                requests - successes,
+            );
+            if self.successes.is_none() {
+                draft.mark_failures_unknown();
+            }
+        }
+        for &(status, count) in self.statuses.iter().take(MAX_LIST_ENTRIES) {
+            add_status_count(draft, op_node, status, count);
+        }
+        if draft.request_count() != requests {
+            draft.warn_of_loss("The statuses do not add up to the requests.");
+            draft.mark_failures_unknown();
+        }
+    }
 }
 
 /// Converts the bucket boundaries to `(percentage of faster requests, latency in µs)`.

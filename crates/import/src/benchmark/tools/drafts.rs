@@ -6,7 +6,7 @@ use super::US_PER_MS;
 use crate::draft::{LatencyDefinition, RunDraft, SourceInfo};
 
 /// From a microsecond to about three years.
-const PLAUSIBLE_DURATION_S: std::ops::Range<f64> = 1e-6..1e8;
+pub(super) const PLAUSIBLE_DURATION_S: std::ops::Range<f64> = 1e-6..1e8;
 
 /// A run of `count` requests at this rate. `None` if either is zero.
 pub(super) fn new_draft(
