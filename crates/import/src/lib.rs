@@ -25,6 +25,7 @@ mod json_extraction;
 mod log_cleanup;
 mod open;
 mod overrides;
+mod own_outputs;
 mod quotation;
 mod request_classification;
 mod script_results;

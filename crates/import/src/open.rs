@@ -20,6 +20,7 @@ use crate::input::{ChunkReader, HEAD_BYTES, ImportInput, MAX_TEXT_BYTES};
 use crate::json_extraction::{JsonLinesExtractingReader, needs_json_extraction};
 use crate::log_cleanup::LogDecoration;
 use crate::overrides::{ImportOverrides, ValueInterpretation};
+use crate::own_outputs::refuse_own_output;
 use crate::unpack::{ReadSeek, unpack};
 use crate::unsupported_formats::unsupported_format_error;
 
@@ -394,6 +395,9 @@ fn parse_file_content(
     if input.head().is_empty() {
         return Err(ImportError::empty_file());
     }
+    if let Some(error) = refuse_own_output(input.head()) {
+        return Err(error);
+    }
     if let Some(item) = read_written_file(&mut input)? {
         return Ok(ParsedFileContent::Items(vec![item]));
     }
@@ -458,9 +462,8 @@ fn parse_unrecognized_file(input: &mut ImportInput<'_>) -> Result<ParsedFileCont
     let bytes = input.read_remaining_bytes()?;
     let format = read_format_field(&bytes).unwrap_or_default();
     if format == "fwit-dialect" {
-        return Err(ImportError::Unsupported(
-            "This is a protocol of fwit, not a result. Put it into a plan as cluster.custom."
-                .into(),
+        return Err(ImportError::Unrelated(
+            "This is a protocol of fwit. Put it into a plan as cluster.custom.".into(),
         ));
     }
     let kind = FwitFileKind::from_format_name(&format)

@@ -35,9 +35,6 @@ pub fn unsupported_format_error(head: &[u8]) -> ImportError {
     }
 }
 
-const FWIT_EXPORT_ADVICE: &str =
-    "This is a table that fwit exported. Open the run's own file, which “Save JSON” writes.";
-
 const K6_SCRIPT_ADVICE: &str = "This is a k6 script, and fwit runs no scripts. To load one URL: `fwit run URL`. To see k6's results: `k6 run --out json=k6.json SCRIPT`, then `fwit show k6.json`. To compare two builds with the script: `fwit ab --load 'k6 run SCRIPT'`.";
 
 const VEGETA_ADVICE: &str = "This is a histogram of vegeta, without a rate. Open what `vegeta report` prints without -type.";
@@ -83,11 +80,6 @@ const fn companion(signature: &'static [&'static str], advice: &'static str) -> 
 /// The first that matches a file applies.
 const KNOWN_FORMATS: &[KnownFormat] = &[
     companion(&["k6/http", "export default"], K6_SCRIPT_ADVICE),
-    result(
-        &["{\"answer\":", "\"requests\":{\"issued\":"],
-        "This is the summary that `fwit run --json` prints. Open the saved run that its field `file` \
-         names. -o FILE chooses that name.",
-    ),
     result(
         &["Requests", "[total, rate"],
         "This is a part of what vegeta prints: it lacks “Latencies”. Copy all of it.",
@@ -184,9 +176,6 @@ const KNOWN_FORMATS: &[KnownFormat] = &[
         "This is what Nighthawk prints. Run it with --output-format fortio.",
     ),
     result(&["Bucket", "#", "%", "Histogram"], VEGETA_ADVICE),
-    companion(&["# TYPE fwit_"], FWIT_EXPORT_ADVICE),
-    companion(&["run_id,started_at,scope,operation"], FWIT_EXPORT_ADVICE),
-    companion(&["second,time_utc,phase,scope,operation"], FWIT_EXPORT_ADVICE),
     report(&["Label,# Proben"], JMETER_REPORT_ADVICE),
     result(
         &["Phase,Metric,Start,End,Requests,Responses"],
@@ -242,7 +231,6 @@ mod tests {
             ("Requests      [total, rate, throughput]         200, 20.10, 18.02", "“Latencies”"),
             ("\nSummary:\n  Total:\t2.0312 secs\n  Slowest:\t0.0412 secs", "Copy all of it"),
             ("Label,# Samples,Average,Median,90% Line,Error %,Throughput", ".jtl"),
-            ("second,time_utc,phase,scope,operation,answers", "Save JSON"),
         ] {
             let message = unsupported_format_error(text.as_bytes()).to_string();
             assert!(message.contains(advice), "{text}: {message}");

@@ -470,7 +470,7 @@ pub(crate) fn find_duplicate_field(text: &[u8]) -> Option<String> {
 }
 
 /// The keys of the outermost object. The text may be truncated.
-pub(crate) fn top_level_keys(text: &[u8]) -> Vec<&[u8]> {
+pub fn top_level_keys(text: &[u8]) -> Vec<&[u8]> {
     let mut keys = Vec::new();
     scan(text, &mut |path, _| {
         if let [PathSegment::Key(_, key)] = path {

@@ -61,7 +61,9 @@ fn jtl_has_header_row(head: &[u8]) -> Option<bool> {
         began.contains([':', 'E']) && timestamps::parse_timestamp(&began, None).is_some()
     };
     let success = rows.cell_text(Some(7));
-    let plain = is_time && number(1) && (success == "true" || success == "false");
+    // `dataType` is `text`, `bin` or empty.
+    let has_data_type = !rows.cell_text(Some(6)).starts_with(|c: char| c.is_ascii_digit());
+    let plain = is_time && number(1) && has_data_type && (success == "true" || success == "false");
     plain.then_some(false)
 }
 
