@@ -396,7 +396,7 @@ const MAX_REPEAT_RATIO: f64 = 2.0;
 fn add_limits_of_table(caveats: &mut Caveats, input: HeadlineInput) {
     let table = input.table;
     add_runs_left_out(caveats, table.grouping);
-    caveats.add(Cause::IncompleteFiles, table.grouping.ignored_loads.clone());
+    caveats.add(Cause::OtherLoad, table.grouping.ignored_loads.clone());
     caveats.add(Cause::Outliers, describe_disagreeing_repeats(table));
     caveats.add(Cause::MissingValues, describe_empty_cells(table.grouping));
     caveats.add(Cause::MissingValues, describe_too_few_samples(table));

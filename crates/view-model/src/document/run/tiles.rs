@@ -1,5 +1,6 @@
 //! Tiles that several kinds of boards have.
 
+use fwit_analysis::run::view::ErrorCount;
 use fwit_analysis::run::view::{LatencySummary, Percentile, RunView};
 
 use crate::document::{MetricTile, TableCell};
@@ -9,13 +10,18 @@ use crate::page::view_state::percentile_label;
 use crate::run::latency_choice::best_tail;
 
 pub(in crate::document) fn errors_tile(RunView { total, .. }: &RunView) -> MetricTile {
-    let errors = total.error_count();
-    let ended = errors
-        .is_exact()
-        .then(|| format!("of {}", format_integer(total.errors() + total.successes())));
-    let value = errors.qualify(format_integer(total.errors()));
-    let tone = if total.errors() > 0 { ColorTone::Bad } else { ColorTone::Plain };
-    MetricTile { tone, ..MetricTile::new("Errors", "", value, &ended.unwrap_or_default()) }
+    let tile = MetricTile::from_failures(
+        "Errors",
+        total.errors(),
+        &format_integer(total.errors() + total.successes()),
+    );
+    match total.error_count() {
+        ErrorCount::Exact(_) => tile,
+        errors => MetricTile {
+            tone: tile.tone,
+            ..MetricTile::new("Errors", "", errors.qualify(format_integer(total.errors())), "")
+        },
+    }
 }
 
 pub(in crate::document) fn percentile_tile(
