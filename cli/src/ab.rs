@@ -43,6 +43,7 @@ use self::output::BenchmarkOutputParser;
 use self::sweep::AbSweep;
 use crate::browsers::{self, BrowserStopHandle};
 use crate::checkpoint::CheckpointFile;
+use crate::ci_reports::{CiReports, ReportedResult};
 use crate::exit::ExitOutcome;
 use crate::faults::has_external_faults;
 use crate::flags::{AbFlags, BenchmarkFlags};
@@ -52,7 +53,7 @@ use crate::progress::ProgressReporter;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::unavailable::missing_feature_error;
 use crate::validation::validation_error;
-use crate::{gate, save, show};
+use crate::{save, show};
 
 pub use self::bisect::run_bisect;
 pub use self::builds::run_guard;
@@ -61,7 +62,7 @@ pub use self::builds::run_guard;
 ///
 /// # Errors
 /// When a build fails to compile or start, or the result can't be saved.
-pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
+pub fn run_ab(flags: &AbFlags, reports: &CiReports) -> Result<ExitOutcome> {
     // Validate the arguments before building, which may take an hour.
     let mut plan = read_ab_plan(flags.plan.as_deref(), &flags.load)?;
     if let Some(plan) = &mut plan {
@@ -98,6 +99,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
         browser_stop: uses_browsers(flags).then_some(&stop),
         interrupt: &interrupt,
         progress: &progress,
+        reports,
     };
     match sweep {
         Some(sweep) => sweep.run(&context, builds, &checkpoint),
@@ -197,6 +199,7 @@ pub struct AbContext<'a> {
     browser_stop: Option<&'a BrowserStopHandle>,
     interrupt: &'a InterruptFlag,
     progress: &'a ProgressReporter,
+    reports: &'a CiReports,
 }
 
 impl<'a> AbContext<'a> {
@@ -258,17 +261,14 @@ impl<'a> AbContext<'a> {
         // The result is printed even if a file could not be written.
         let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
         show::write_experiment(&mut sheet, &view, flags.text);
-        let written = flags.verdict.write_reports(&view);
+        let fields = result_json(&view, save::saved_path(&saved));
+        self.reports.set_result(ReportedResult::from_experiment(&view, fields));
         let saved = save::print_result(&flags.save, flags.json, sheet, saved);
         let Headline { text, reason } = experiment_headline(&view);
         let is_stdout_taken = flags.json || flags.save.writes_to_stdout();
         print_summary_line(format!("{text} {reason}").trim_end(), is_stdout_taken)?;
-        written?;
-        let saved = saved?;
+        saved?;
 
-        if flags.json {
-            gate::print_json_result(result_json(&view, saved.as_deref()), &view.checks, exit)?;
-        }
         if !view.is_benchmark {
             progress.metrics.publish_variant_totals(&file.variants, &file.periods);
         }

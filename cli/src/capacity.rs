@@ -10,6 +10,7 @@ use fwit_view_model::library::run_file_name;
 use fwit_view_model::run::capacity;
 
 use crate::checkpoint::CheckpointFile;
+use crate::ci_reports::{CiReports, ReportedResult};
 use crate::exit::ExitOutcome;
 use crate::files::LoadedRun;
 use crate::flags::{CapacityFlags, ReportPaths};
@@ -24,7 +25,7 @@ use crate::{gate, native_load, save, show, simulate};
 ///
 /// # Errors
 /// When the limit can't be parsed, no node responds, or the run can't be saved.
-pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
+pub fn run_capacity_search(mut flags: CapacityFlags, reports: &CiReports) -> Result<ExitOutcome> {
     ensure!(
         flags.target.duration.is_none() && flags.target.requests.is_none(),
         "a capacity search ends when it has found the rate: limit its length with --time"
@@ -62,7 +63,7 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
         search_natively(plan, search, &mut flags, &checkpoint, &interrupt, &progress)?
     };
     progress.finish_and_clear();
-    report_result(file, &flags, &checkpoint, &interrupt)
+    report_result(file, &flags, &checkpoint, &interrupt, reports)
 }
 
 fn search_length(flags: &CapacityFlags) -> Micros {
@@ -96,6 +97,7 @@ fn report_result(
     flags: &CapacityFlags,
     checkpoint: &CheckpointFile,
     interrupt: &InterruptFlag,
+    reports: &CiReports,
 ) -> Result<ExitOutcome> {
     let mut run = LoadedRun::new("the run", file);
     flags.policy.apply_waivers(&mut run.view.file.checks);
@@ -109,12 +111,9 @@ fn report_result(
     let name = run_file_name(&run.view.file.name, &run.view.file.id);
     let saved =
         save::save_result(save_flags, checkpoint, &name, &json::to_compact_string(&run.file));
-    let saved = save::print_result(save_flags, flags.json, sheet, saved)?;
-
-    if flags.json {
-        let mut fields = gate::run_json_fields(&run.view, saved.as_deref());
-        fields["capacity"] = serde_json::json!(run.view.file.capacity);
-        gate::print_json_result(fields, checks, exit)?;
-    }
+    let mut fields = gate::run_json_fields(&run.view, save::saved_path(&saved));
+    fields["capacity"] = serde_json::json!(run.view.file.capacity);
+    reports.set_result(ReportedResult::from_json(checks, fields));
+    save::print_result(save_flags, flags.json, sheet, saved)?;
     Ok(exit)
 }

@@ -7,6 +7,7 @@ use fwit_view_model::document::part_blocks;
 use fwit_view_model::document::run::checks_summary_note;
 use fwit_view_model::document::summary::verdict_blocks;
 
+use crate::ci_reports::{CiReports, ReportedResult};
 use crate::exit::ExitOutcome;
 use crate::flags::CheckFlags;
 use crate::gate::{self, BaselineRules};
@@ -14,13 +15,14 @@ use crate::terminal::{self, TerminalTextBuilder};
 use crate::{opened_runs, show};
 
 /// Evaluates the checks of a saved run.
-pub fn evaluate_saved_run_checks(flags: &CheckFlags) -> Result<ExitOutcome> {
+pub fn evaluate_saved_run_checks(flags: &CheckFlags, reports: &CiReports) -> Result<ExitOutcome> {
     let mut run = opened_runs::open_single_run(&flags.run)?;
     let ops: Vec<&str> =
         run.view.by_op.iter().chain(&run.view.flows).filter_map(|row| row.op.as_deref()).collect();
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
     let exit = flags.gate.apply_gate_to_run(&baselines, &mut run);
-    flags.gate.write_reports(&run)?;
+    let fields = gate::run_json_fields(&run.view, flags.run.first().map(PathBuf::as_path));
+    reports.set_result(ReportedResult::from_run(&run, fields)?);
     let mut blocks = part_blocks(&run.view);
     match checks_summary_note(&run.view.file.checks) {
         Some(list) => blocks.push(list),
@@ -36,11 +38,6 @@ pub fn evaluate_saved_run_checks(flags: &CheckFlags) -> Result<ExitOutcome> {
     baselines.warn_about_plan_mismatch(&run, &mut sheet);
     if flags.gate.json {
         terminal::print_stderr_line(sheet.into_text().trim_end());
-        gate::print_json_result(
-            gate::run_json_fields(&run.view, flags.run.first().map(PathBuf::as_path)),
-            &run.view.file.checks,
-            exit,
-        )?;
     } else {
         terminal::print_stdout(&sheet.into_text())?;
     }

@@ -1,6 +1,7 @@
 //! The CLI's exit codes, documented in docs/reference/flags.md.
 
-use std::process::ExitCode;
+/// For a command that could not do its work.
+pub const ERROR_EXIT_CODE: u8 = 1;
 
 /// How a command ended, from best to worst. A command that could not do its work returns an error
 /// instead: code 1.
@@ -31,11 +32,5 @@ impl ExitOutcome {
             // 128 plus the number of SIGINT, as in shells.
             ExitOutcome::Interrupted => 130,
         }
-    }
-}
-
-impl From<ExitOutcome> for ExitCode {
-    fn from(exit: ExitOutcome) -> ExitCode {
-        ExitCode::from(exit.exit_code())
     }
 }

@@ -14,6 +14,7 @@ use fwit_view_model::library::run_file_name;
 
 use crate::browsers::{self, BrowserOutcomes, BrowserStopHandle};
 use crate::checkpoint::CheckpointFile;
+use crate::ci_reports::{CiReports, ReportedResult};
 use crate::exit::ExitOutcome;
 use crate::faults::ShellFaultInjector;
 use crate::files::{self, OpenedItem};
@@ -21,7 +22,9 @@ use crate::flags::ExperimentFlags;
 use crate::interrupt::{InterruptFlag, stop_load_on_interrupt};
 use crate::native::NativeClientConfig;
 use crate::progress::ProgressReporter;
-use crate::save::{check_outputs_writable, check_stdout_conflict, print_result, save_result};
+use crate::save::{
+    check_outputs_writable, check_stdout_conflict, print_result, save_result, saved_path,
+};
 use crate::targets::{SIMULATED_URLS_ERROR, Target, is_url_list, names_file};
 use crate::terminal::{self, TerminalTextBuilder};
 use crate::validation::validation_error;
@@ -39,7 +42,7 @@ impl FinishedExperiment {
     }
 }
 
-pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
+pub fn run_experiment(mut flags: ExperimentFlags, reports: &CiReports) -> Result<ExitOutcome> {
     let (mut file, inputs) = load_experiment(&flags)?;
     flags.sim_and_save.save.secret_templates = inputs.secret_templates.clone();
     flags.browsers.data.from_target = inputs;
@@ -81,7 +84,7 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
         FinishedExperiment { file, view, browser_outcomes }
     };
     progress.finish_and_clear();
-    report_result(finished, &flags, &checkpoint, &interrupt, &progress)
+    report_result(finished, &flags, &checkpoint, &interrupt, &progress, reports)
 }
 
 /// Saves, evaluates and prints the experiment.
@@ -91,6 +94,7 @@ fn report_result(
     checkpoint: &CheckpointFile,
     interrupt: &InterruptFlag,
     progress: &ProgressReporter,
+    reports: &CiReports,
 ) -> Result<ExitOutcome> {
     let FinishedExperiment { file, mut view, browser_outcomes } = finished;
     let save_flags = &flags.sim_and_save.save;
@@ -105,14 +109,9 @@ fn report_result(
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_experiment(&mut sheet, &view, flags.text);
     browsers::write_browser_outcomes(&mut sheet, &browser_outcomes);
-    let written = flags.verdict.write_reports(&view);
-    let saved = print_result(save_flags, flags.json, sheet, saved)?;
-    written?;
-
-    if flags.json {
-        let fields = gate::experiment_json_fields(&view, saved.as_deref());
-        gate::print_json_result(fields, &view.checks, exit)?;
-    }
+    let fields = gate::experiment_json_fields(&view, saved_path(&saved));
+    reports.set_result(ReportedResult::from_experiment(&view, fields));
+    print_result(save_flags, flags.json, sheet, saved)?;
     progress.metrics.publish_variant_totals(&file.variants, &file.periods);
     progress.metrics.wait_for_final_scrape();
     Ok(exit)

@@ -17,6 +17,7 @@ use fwit_analysis::run::summary;
 use fwit_analysis::run::view::RunView;
 use fwit_import::{ImportOverrides, ImportedItem, ValueInterpretation};
 use fwit_plan::plan::{Plan, serialization};
+use fwit_plan::text_encoding::decode_text_file;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::import_source::UNREAD_DATA;
 
@@ -243,7 +244,7 @@ pub fn write_output(path: &Path, text: &str) -> Result<()> {
             .with_context(|| format!("cannot write {}", path.display()));
     }
     let temporary = temporary_path(path);
-    let written = File::create(&temporary).and_then(|mut file| {
+    let written = create_file(&temporary).and_then(|mut file| {
         if let Ok(replaced) = fs::metadata(path) {
             file.set_permissions(replaced.permissions())?;
         }
@@ -262,17 +263,31 @@ pub fn write_output(path: &Path, text: &str) -> Result<()> {
     written.with_context(|| format!("cannot write {}", path.display()))
 }
 
-/// Checks that the path can be written later, so that a missing folder is noticed before hours of
+/// Checks that the path can be written later, so that a problem is noticed before hours of
 /// measuring.
 pub fn check_writable(path: &Path) -> Result<()> {
-    ensure!(!path.is_dir(), "{} is a folder: name a file in it", path.display());
+    ensure!(
+        !path.is_dir() && !path.to_string_lossy().ends_with(std::path::is_separator),
+        "{} is a folder: name a file in it",
+        path.display()
+    );
     if is_stream(path) {
         return Ok(());
     }
     let temporary = temporary_path(path);
-    File::create(&temporary)
+    create_file(&temporary)
         .and_then(|_| fs::remove_file(&temporary))
         .with_context(|| format!("nothing can be written to {}", path.display()))
+}
+
+pub fn create_parent_folder(path: &Path) -> io::Result<()> {
+    path.parent().map_or(Ok(()), fs::create_dir_all)
+}
+
+/// Creates its folder too.
+pub fn create_file(path: &Path) -> io::Result<File> {
+    create_parent_folder(path)?;
+    File::create(path)
 }
 
 /// The path that a file has until it is complete. It includes the process id, because several
@@ -308,6 +323,16 @@ pub fn read_text(path: &Path) -> Result<String> {
 fn decode_utf16(bytes: &[u8], read_unit: fn([u8; 2]) -> u16) -> String {
     let (pairs, _) = bytes.as_chunks::<2>();
     String::from_utf16_lossy(&Vec::from_iter(pairs.iter().copied().map(read_unit)))
+}
+
+/// The beginning of a regular file's text. A pipe can't be read twice.
+pub fn read_head(path: &Path) -> Option<String> {
+    /// It is even, for UTF-16.
+    const HEAD_BYTES: u64 = 64 * 1024;
+    let file = path.is_file().then(|| File::open(path))?.ok()?;
+    let mut head = Vec::new();
+    file.take(HEAD_BYTES).read_to_end(&mut head).ok()?;
+    Some(decode_text_file(&head).ok()?.into())
 }
 
 /// In place of a file: standard input or standard output.

@@ -1,4 +1,4 @@
-//! Turns the list of checks into an exit code, and reports the same checks in files.
+//! Turns the list of checks into an exit code, and a result into the fields of `--json`.
 //!
 //! Invariants: the checks come from `fwit_analysis::checks`, as in the page. Flags only add
 //! baseline rules and select which results count. Noise never fails a check.
@@ -61,23 +61,6 @@ impl RunGateFlags {
         self.policy.apply_waivers(&mut run.view.file.checks);
         self.policy.exit_outcome(&run.view.file.checks)
     }
-
-    /// Writes the files that the flags name.
-    pub fn write_reports(&self, run: &LoadedRun) -> Result<()> {
-        let view = &run.view;
-        if let Some(path) = &self.junit {
-            let suite = render_junit_xml(
-                &view.file.name,
-                view.file.window.measured_s,
-                &view.file.checks,
-                self.policy,
-            );
-            files::write_output(path, &suite)?;
-        }
-        let text =
-            export_run(ExportFormat::Markdown, &run.file, view, &ExportSelection::default())?.text;
-        write_report_and_step_summary(self.markdown.as_deref(), &text)
-    }
 }
 
 impl ExperimentGateFlags {
@@ -93,21 +76,6 @@ impl ExperimentGateFlags {
         };
         let checks = view.checks.iter();
         self.policy.exit_outcome(checks.filter(|c| self.fail_if_worse || is_about_validity(c.kind)))
-    }
-
-    /// Writes the files that the flags name.
-    pub fn write_reports(&self, view: &ExperimentView) -> Result<()> {
-        write_document_reports(
-            self.report_paths(),
-            &view.name,
-            &fwit_view_model::document::experiment::experiment_document(
-                view,
-                Percentile::P50,
-                BuiltTabs::All,
-            ),
-            &view.checks,
-            self.policy,
-        )
     }
 }
 
@@ -215,13 +183,6 @@ pub fn with_checks(mut fields: Value, checks: &[Check]) -> Value {
     fields
 }
 
-/// Prints the result of `--json`: a command's own fields, and those that all commands have.
-pub fn print_json_result(mut fields: Value, checks: &[Check], exit: ExitOutcome) -> Result<()> {
-    fields["exit_code"] = json!(exit.exit_code());
-    let fields = with_checks(fields, checks);
-    Ok(terminal::print_stdout(&format!("{fields}\n"))?)
-}
-
 /// The fields of `--json` for a run. `file` is where it was saved.
 pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
     let result = match &run.file.capacity {
@@ -324,190 +285,4 @@ fn figures_json(row: &StatsRow) -> Value {
             "max": ms(StatColumn::Max, censored.max_beyond),
         },
     })
-}
-
-/// Writes the files of `--junit` and `--markdown`.
-pub fn write_document_reports(
-    paths: ReportPaths<'_>,
-    name: &str,
-    document: &Document,
-    checks: &[Check],
-    policy: ExitPolicyFlags,
-) -> Result<()> {
-    if let Some(path) = paths.junit {
-        files::write_output(path, &render_junit_xml(name, 0.0, checks, policy))?;
-    }
-    write_report_and_step_summary(paths.markdown, &fwit_export::render_markdown_summary(document))
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum JunitStatus {
-    Passed,
-    Skipped,
-    Error,
-    Failure,
-}
-
-/// Only a check that makes the exit code nonzero is an error or a failure.
-fn junit_status(check: &Check, policy: ExitPolicyFlags) -> JunitStatus {
-    match check.status {
-        CheckStatus::Passed => JunitStatus::Passed,
-        _ if check.waiver.is_some() => JunitStatus::Skipped,
-        CheckStatus::Inconclusive if !policy.strict => JunitStatus::Skipped,
-        CheckStatus::Inconclusive | CheckStatus::NotChecked => JunitStatus::Error,
-        CheckStatus::Failed => JunitStatus::Failure,
-    }
-}
-
-/// A test suite with one case per check. Without checks, it contains one error.
-fn render_junit_xml(name: &str, seconds: f64, checks: &[Check], policy: ExitPolicyFlags) -> String {
-    let nothing = Check::new(CheckKind::Requests, "something was measured")
-        .with_result(CheckStatus::NotChecked, "there was nothing to check");
-    let checks = if checks.is_empty() { std::slice::from_ref(&nothing) } else { checks };
-    let count = |result| checks.iter().filter(|c| junit_status(c, policy) == result).count();
-    let failures = count(JunitStatus::Failure);
-    let errors = count(JunitStatus::Error);
-    let skipped = count(JunitStatus::Skipped);
-    // The schema of Jenkins's xUnit plugin allows `skipped` only on a suite.
-    let totals = format!(
-        "name=\"{}\" tests=\"{}\" failures=\"{failures}\" errors=\"{errors}\"",
-        escape_xml(name),
-        checks.len()
-    );
-    let time = format!("time=\"{seconds:.3}\"");
-    let cases: String = checks
-        .iter()
-        .map(|check| render_test_case(name, check, junit_status(check, policy)))
-        .collect();
-    format!(
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {totals} {time}>\n<testsuite \
-         {totals} skipped=\"{skipped}\" {time}>\n{cases}</testsuite>\n</testsuites>\n"
-    )
-}
-
-/// Some CI servers show a failure's attribute and others its text, so the message is in both. Some
-/// keep only the first of several cases with the same name and class, so the class is the run's
-/// name.
-fn render_test_case(run_name: &str, check: &Check, result: JunitStatus) -> String {
-    let name = escape_xml(&check.name_with_variant());
-    let detail = escape_xml(&check.detail);
-    let status = check.status.label();
-    let message = escape_xml(&describe_check(check));
-    let body = match result {
-        JunitStatus::Passed => format!("<system-out>{detail}</system-out>"),
-        JunitStatus::Skipped => format!("<skipped message=\"{status}: {message}\"/>"),
-        JunitStatus::Error => {
-            format!("<error message=\"{status}: {detail}\">{status}: {detail}</error>")
-        }
-        JunitStatus::Failure => format!("<failure message=\"{message}\">{message}</failure>"),
-    };
-    let class = Some(escape_xml(run_name))
-        .filter(|run_name| !run_name.is_empty())
-        .unwrap_or_else(|| "fwit".into());
-    format!("<testcase classname=\"{class}\" name=\"{name}\">{body}</testcase>\n")
-}
-
-/// Escapes a text for XML, without the characters that XML does not allow.
-fn escape_xml(text: &str) -> String {
-    let allowed = |c: &char| !matches!(c, '\u{fffe}' | '\u{ffff}');
-    escape(replace_control_chars_with_spaces(text).chars().filter(allowed).collect::<String>())
-        .into_owned()
-}
-
-/// The environment variable with the path of the step summary file.
-const STEP_SUMMARY_ENV_VAR: &str = "GITHUB_STEP_SUMMARY";
-
-/// Writes the text to `path`. Also appends it to the step's summary, if this is a step on GitHub.
-fn write_report_and_step_summary(path: Option<&Path>, text: &str) -> Result<()> {
-    if let Some(path) = path {
-        files::write_output(path, text)?;
-    }
-    let Some(path) = std::env::var_os(STEP_SUMMARY_ENV_VAR).filter(|path| !path.is_empty()) else {
-        return Ok(());
-    };
-    let mut file =
-        OpenOptions::new().append(true).create(true).open(&path).context(STEP_SUMMARY_ENV_VAR)?;
-    writeln!(file, "{text}").context(STEP_SUMMARY_ENV_VAR)
-}
-
-#[cfg(test)]
-mod tests {
-    use CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-
-    use super::*;
-
-    #[test]
-    fn exit_code_depends_on_checks_and_policy() {
-        let exit = |policy: ExitPolicyFlags, kind, status| {
-            let mut checks = [Check::new(kind, "x").with_result(status, "")];
-            policy.apply_waivers(&mut checks);
-            policy.exit_outcome(&checks).exit_code()
-        };
-        let plain = ExitPolicyFlags::default();
-        let codes = |policy, kind| {
-            [Passed, Inconclusive, NotChecked, Failed].map(|s| exit(policy, kind, s))
-        };
-        assert_eq!(codes(plain, CheckKind::WritesKept), [0, 0, 4, 99]);
-        assert_eq!(
-            codes(ExitPolicyFlags { strict: true, ..plain }, CheckKind::WritesKept),
-            [0, 4, 4, 99]
-        );
-        let allowing = ExitPolicyFlags { allow_findings: true, ..plain };
-        assert_eq!(codes(allowing, CheckKind::EventsDelivered), [0; 4]);
-        assert_eq!(codes(allowing, CheckKind::Threshold), [0, 0, 4, 99]);
-    }
-
-    #[test]
-    fn writes_well_formed_junit_xml() {
-        let check =
-            |name: &str, status| Check::new(CheckKind::Threshold, name).with_result(status, "a\"b");
-        let policy = ExitPolicyFlags::default();
-        let report = render_junit_xml(
-            "<run> \u{1}& co",
-            20.0,
-            &[
-                check("p95 < 5ms", CheckStatus::Failed),
-                check("rate > 1/s", CheckStatus::NotChecked),
-                check("ok", CheckStatus::Passed),
-            ],
-            policy,
-        );
-        let mut reader = quick_xml::Reader::from_str(&report);
-        let mut names = Vec::new();
-        loop {
-            use quick_xml::events::Event;
-            match reader.read_event().unwrap() {
-                Event::Start(tag) | Event::Empty(tag) => {
-                    assert!(tag.attributes().all(|a| a.unwrap().unescape_value().is_ok()));
-                    names.push(String::from_utf8(tag.name().as_ref().to_vec()).unwrap());
-                }
-                Event::Eof => break,
-                _ => {}
-            }
-        }
-        assert_eq!(
-            names.join(" "),
-            "testsuites testsuite testcase failure testcase error testcase system-out"
-        );
-        assert!(
-            report
-                .contains("name=\"&lt;run&gt;  &amp; co\" tests=\"3\" failures=\"1\" errors=\"1\"")
-        );
-        assert!(report.contains(">p95 &lt; 5ms: a&quot;b</failure>"), "{report}");
-        assert!(report.contains("<testcase classname=\"&lt;run&gt;  &amp; co\""), "{report}");
-        assert!(
-            render_junit_xml("x", 0.0, &[], policy)
-                .contains("tests=\"1\" failures=\"0\" errors=\"1\"")
-        );
-        let inconclusive = [check("rule", CheckStatus::Inconclusive)];
-        assert!(
-            render_junit_xml("x", 0.0, &inconclusive, policy)
-                .contains("errors=\"0\" skipped=\"1\"")
-        );
-        let strict = ExitPolicyFlags { strict: true, ..policy };
-        assert!(
-            render_junit_xml("x", 0.0, &inconclusive, strict)
-                .contains("errors=\"1\" skipped=\"0\"")
-        );
-    }
 }

@@ -15,6 +15,7 @@ mod browsers;
 mod capacity;
 mod check;
 mod checkpoint;
+mod ci_reports;
 mod compare;
 mod convert;
 #[cfg(feature = "cluster")]
@@ -32,6 +33,7 @@ mod gate;
 mod gateway;
 mod inputs;
 mod interrupt;
+mod junit;
 mod metrics;
 mod native;
 mod native_engine;
@@ -41,6 +43,7 @@ mod open;
 mod opened_runs;
 mod page;
 mod part;
+mod part_outputs;
 mod path_conflicts;
 mod periods;
 mod plan_runner;
@@ -75,54 +78,79 @@ use anyhow::Result;
 
 use self::exit::ExitOutcome;
 use self::flags::CliCommand;
+use crate::ci_reports::CiReports;
+use crate::exit::ERROR_EXIT_CODE;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     let cli = flags::parse_command_line(std::env::args_os()).unwrap_or_else(|error| error.exit());
-    match run_with_request_log(cli.task) {
-        Ok(exit) => exit.into(),
-        Err(error) => {
-            let stopped = browsers::is_stopped_before_start(&error);
-            let text = format!("{error:#}");
-            // The text may contain a file's name or content.
-            let lines: Vec<String> =
-                text.lines().map(terminal::replace_control_chars_with_spaces).collect();
-            let prefix = terminal::TerminalTone::Bad.paint("fwit:");
-            terminal::print_stderr_line(&format!("{prefix} {}", lines.join("\n")));
-            if stopped { ExitOutcome::Interrupted.into() } else { ExitCode::FAILURE }
+    let mut task = cli.task;
+    let prepared = prepare_outputs(&mut task);
+    let reports = CiReports::new(&task);
+    let outcome = prepared
+        .and_then(|()| reports.invalidate_earlier_files())
+        .and_then(|()| run_with_request_log(task, &reports));
+    let exit_code = match &outcome {
+        Ok(exit) => exit.exit_code(),
+        Err(error) if browsers::is_stopped_before_start(error) => {
+            ExitOutcome::Interrupted.exit_code()
         }
-    }
+        Err(_) => ERROR_EXIT_CODE,
+    };
+    let cause = outcome.inspect_err(print_error).err().map(|error| format!("{error:#}"));
+    let errors = reports.finish(exit_code, cause.as_deref());
+    errors.iter().for_each(print_error);
+    ExitCode::from(if errors.is_empty() { exit_code } else { ERROR_EXIT_CODE })
 }
 
-fn run_with_request_log(task: CliCommand) -> Result<ExitOutcome> {
-    path_conflicts::check_path_conflicts(&task)?;
-    let Some(log) = task.request_log().cloned() else { return run_subcommand(task) };
-    let outcome = run_subcommand(task);
+fn print_error(error: &anyhow::Error) {
+    // The text may contain a file's name or content.
+    let lines = Vec::from_iter(
+        format!("{error:#}").lines().map(terminal::replace_control_chars_with_spaces),
+    );
+    let prefix = terminal::TerminalTone::Bad.paint("fwit:");
+    terminal::print_stderr_line(&format!("{prefix} {}", lines.join("\n")));
+}
+
+fn prepare_outputs(task: &mut CliCommand) -> Result<()> {
+    path_conflicts::check_path_conflicts(task)?;
+    let CliCommand::Run(flags) = task else { return Ok(()) };
+    part_outputs::claim_output_names(flags)?;
+    // A part's own name may be that of an input.
+    path_conflicts::check_path_conflicts(task)
+}
+
+fn run_with_request_log(task: CliCommand, reports: &CiReports) -> Result<ExitOutcome> {
+    let Some(log) = task.request_log().cloned() else { return run_subcommand(task, reports) };
+    let outcome = run_subcommand(task, reports);
     let finished = log.finish();
     if let Ok(Some(warning)) = &finished {
         terminal::print_stderr_line(warning);
     }
-    outcome.and_then(|outcome| finished.map(|_| outcome))
+    match (outcome, finished) {
+        (Err(error), Err(of_log)) => Err(anyhow::anyhow!("{error:#}\n{of_log:#}")),
+        (outcome, finished) => finished.and(outcome),
+    }
 }
 
-fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
+fn run_subcommand(task: CliCommand, reports: &CiReports) -> Result<ExitOutcome> {
     match task {
-        CliCommand::Run(flags) => return run::run_plan(flags),
-        CliCommand::Capacity(flags) => return capacity::run_capacity_search(flags),
-        CliCommand::Experiment(flags) => return experiment::run_experiment(flags),
+        CliCommand::Run(flags) => return run::run_plan(flags, reports),
+        CliCommand::Capacity(flags) => return capacity::run_capacity_search(flags, reports),
+        CliCommand::Experiment(flags) => return experiment::run_experiment(flags, reports),
         #[cfg(unix)]
-        CliCommand::Ab(flags) => return ab::run_ab(&flags),
+        CliCommand::Ab(flags) => return ab::run_ab(&flags, reports),
         #[cfg(unix)]
-        CliCommand::Bisect(flags) => return ab::run_bisect(&flags),
+        CliCommand::Bisect(flags) => return ab::run_bisect(&flags, reports),
         #[cfg(not(unix))]
         CliCommand::Ab(_) | CliCommand::Guard(_) => {
             Err(unavailable::posix_shell_error("`fwit ab`"))
         }
         #[cfg(not(unix))]
         CliCommand::Bisect(_) => Err(unavailable::posix_shell_error("`fwit bisect`")),
-        CliCommand::Check(flags) => return check::evaluate_saved_run_checks(&flags),
+        CliCommand::Check(flags) => return check::evaluate_saved_run_checks(&flags, reports),
         CliCommand::Serve(flags) => return serve::run_serve(&flags),
         #[cfg(feature = "cluster")]
         CliCommand::Demo(flags) => return demo::run_demo(&flags),

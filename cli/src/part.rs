@@ -31,7 +31,7 @@ impl ScheduledPart {
         else {
             return Ok(None);
         };
-        let share = resolve_part(*choice, &|name| std::env::var(name).ok()).context("--part")?;
+        let share = resolve_part_of_process(*choice)?;
         validate_native_split(plan, share.count).context("--part")?;
         let now = Timestamp::now();
         ensure!(
@@ -89,6 +89,10 @@ struct ScheduledTask {
     /// From 0.
     index: u32,
     count: Option<u32>,
+}
+
+pub fn resolve_part_of_process(choice: PartChoice) -> Result<PartIndex> {
+    resolve_part(choice, &|name| std::env::var(name).ok()).context("--part")
 }
 
 /// Finds out from a scheduler's environment variables which part of a run this process is.

@@ -1,7 +1,7 @@
 //! Refuses a command line whose outputs would replace each other, or an input of another kind.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use anyhow::{Result, ensure};
 use fwit_export::ExportFormat;
@@ -31,29 +31,39 @@ fn canonical_path(path: &Path) -> Option<PathBuf> {
         return None;
     }
     let absolute = std::path::absolute(path).ok()?;
-    let in_canonical_folder =
-        || Some(absolute.parent()?.canonicalize().ok()?.join(path.file_name()?));
-    Some(absolute.canonicalize().ok().or_else(in_canonical_folder).unwrap_or(absolute))
+    let mut canonical = PathBuf::new();
+    // Step by step, because missing folders will be created.
+    for component in absolute.components() {
+        if component == Component::ParentDir {
+            canonical.pop();
+        } else {
+            canonical.push(component);
+        }
+        if matches!(component, Component::Normal(_)) {
+            canonical = canonical.canonicalize().unwrap_or(canonical);
+        }
+    }
+    Some(canonical)
 }
 
 pub fn check_path_conflicts(command: &CliCommand) -> Result<()> {
-    let NamedFiles { inputs, outputs } = NamedFiles::from_command(command);
-    for (index, OutputFile { flag, path, kind }) in outputs.iter().enumerate() {
-        let Some(canonical) = canonical_path(path) else { continue };
-        let is_same = |other: &Path| canonical_path(other).as_ref() == Some(&canonical);
-        let name = path.display();
-        for OutputFile { flag: other_flag, path: other, .. } in &outputs[..index] {
-            ensure!(!is_same(other), "{flag} and {other_flag} both write {name}: name two files");
-        }
-        for input in inputs.iter().filter(|input| input.path.is_file() && is_same(&input.path)) {
-            let input_kind = input.kind.unwrap_or_else(|| kind_of_content(&input.path));
-            ensure!(
-                input_kind == *kind && *kind != FileKind::Other,
-                "{flag} would replace {name}, which this command reads: name another file"
-            );
-        }
-    }
-    Ok(())
+    let files = NamedFiles::from_command(command);
+    files.outputs.iter().rev().try_for_each(|output| files.check_output(output))
+}
+
+/// Whether this output of the command is not refused.
+pub fn may_hold_report(command: &CliCommand, path: &Path) -> bool {
+    let files = NamedFiles::from_command(command);
+    files
+        .outputs
+        .iter()
+        .filter(|output| output.path == path)
+        .all(|output| files.check_output(output).is_ok())
+}
+
+/// Whether it is a run, an experiment or a plan of fwit, as after `--junit results/*.json`.
+fn has_own_data(path: &Path) -> bool {
+    files::read_head(path).is_some_and(|head| fwit_import::begins_like_own_data(head.as_bytes()))
 }
 
 /// An output may update an input of its own kind, except for `Other`.
@@ -62,6 +72,8 @@ enum FileKind {
     Run,
     Experiment,
     Report,
+    /// Of `--junit` or `--markdown`.
+    Checks,
     Other,
 }
 
@@ -85,6 +97,33 @@ struct NamedFiles {
 }
 
 impl NamedFiles {
+    fn check_output(&self, OutputFile { flag, path, kind }: &OutputFile) -> Result<()> {
+        let Some(canonical) = canonical_path(path) else { return Ok(()) };
+        let is_same = |other: &Path| canonical_path(other).as_ref() == Some(&canonical);
+        let name = path.display();
+        for other in self.outputs.iter().filter(|other| other.flag != *flag) {
+            ensure!(
+                !is_same(&other.path),
+                "{flag} and {} both write {name}: name two files",
+                other.flag
+            );
+        }
+        for input in self.inputs.iter().filter(|input| input.path.is_file() && is_same(&input.path))
+        {
+            let input_kind = input.kind.unwrap_or_else(|| kind_of_content(&input.path));
+            ensure!(
+                input_kind == *kind && *kind != FileKind::Other,
+                "{flag} would replace {name}, which this command reads: name another file"
+            );
+        }
+        // These are written even if the rest of the command line turns out to be wrong.
+        ensure!(
+            *kind != FileKind::Checks || !has_own_data(path),
+            "{flag} would replace {name}, which is a plan or a result: name another file"
+        );
+        Ok(())
+    }
+
     fn read<P: AsRef<Path>>(&mut self, paths: impl IntoIterator<Item = P>, kind: Option<FileKind>) {
         self.inputs
             .extend(paths.into_iter().map(|path| InputFile { path: path.as_ref().into(), kind }));
@@ -104,13 +143,13 @@ impl NamedFiles {
 
     fn add_run_gate(&mut self, gate: &RunGateFlags) {
         self.read(&gate.baseline, Some(FileKind::Run));
-        self.write("--junit", gate.junit.as_ref(), FileKind::Other);
-        self.write("--markdown", gate.markdown.as_ref(), FileKind::Other);
+        self.write("--junit", gate.junit.as_ref(), FileKind::Checks);
+        self.write("--markdown", gate.markdown.as_ref(), FileKind::Checks);
     }
 
     fn add_experiment_gate(&mut self, gate: &ExperimentGateFlags) {
-        self.write("--junit", gate.junit.as_ref(), FileKind::Other);
-        self.write("--markdown", gate.markdown.as_ref(), FileKind::Other);
+        self.write("--junit", gate.junit.as_ref(), FileKind::Checks);
+        self.write("--markdown", gate.markdown.as_ref(), FileKind::Checks);
     }
 
     fn from_command(command: &CliCommand) -> NamedFiles {

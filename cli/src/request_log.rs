@@ -15,7 +15,7 @@ use fwit_export::text_cell;
 use fwit_native_transport::clock::NativeClock;
 use fwit_run_file::text_format::format_count_with_noun;
 
-use crate::files::STDIO_PATH;
+use crate::files::{STDIO_PATH, create_file};
 
 /// The file of `--log`. It is created when the first load begins, and all loads of a command share it.
 #[derive(Clone, Debug)]
@@ -38,7 +38,7 @@ impl RequestLogFile {
         let writer = match &mut *writer {
             Some(writer) => writer,
             None => {
-                let started = File::create(&self.path).and_then(LogWriter::start);
+                let started = create_file(&self.path).and_then(LogWriter::start);
                 writer.insert(
                     started
                         .with_context(|| format!("--log: cannot write {}", self.path.display()))?,

@@ -11,6 +11,7 @@ use fwit_view_model::library::run_file_name;
 
 use crate::browsers::{self, BrowserOutcomes};
 use crate::checkpoint::CheckpointFile;
+use crate::ci_reports::{CiReports, ReportedResult};
 use crate::exit::ExitOutcome;
 use crate::files::LoadedRun;
 use crate::flags::RunFlags;
@@ -18,7 +19,8 @@ use crate::gate::{self, BaselineRules};
 use crate::native::NativeClientConfig;
 use crate::plan_runner::PlanRunner;
 use crate::save::{
-    check_outputs_writable, check_stdout_conflict, print_sheet, save_result, write_saved_path,
+    check_outputs_writable, check_stdout_conflict, print_sheet, save_result, saved_path,
+    write_saved_path,
 };
 use crate::targets::{COMPARE_URLS_HINT, Target};
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
@@ -28,7 +30,7 @@ use crate::{part, show};
 ///
 /// # Errors
 /// When the plan can't be read or run, or the result can't be saved.
-pub fn run_plan(mut flags: RunFlags) -> Result<ExitOutcome> {
+pub fn run_plan(mut flags: RunFlags, reports: &CiReports) -> Result<ExitOutcome> {
     let Target { plan, inputs } = Target::from_flags(
         &flags.plan,
         &flags.target,
@@ -53,9 +55,9 @@ pub fn run_plan(mut flags: RunFlags) -> Result<ExitOutcome> {
 
     let baselines = BaselineRules::load(&flags.gate, &operation_and_flow_names(&plan))?;
     if !flags.sweep.vary.is_empty() || flags.sweep.repeat.is_some() {
-        return crate::sweep::run_sweep(&plan, flags, &baselines);
+        return crate::sweep::run_sweep(&plan, flags, &baselines, reports);
     }
-    run_once(plan, flags, &baselines)
+    run_once(plan, flags, &baselines, reports)
 }
 
 fn operation_and_flow_names(plan: &Plan) -> Vec<&str> {
@@ -65,7 +67,12 @@ fn operation_and_flow_names(plan: &Plan) -> Vec<&str> {
 }
 
 /// Runs the plan, then saves, evaluates and prints the result.
-fn run_once(plan: Plan, flags: &RunFlags, baselines: &BaselineRules) -> Result<ExitOutcome> {
+fn run_once(
+    plan: Plan,
+    flags: &RunFlags,
+    baselines: &BaselineRules,
+    reports: &CiReports,
+) -> Result<ExitOutcome> {
     let save_flags = &flags.sim_and_save.save;
     check_stdout_conflict(flags.gate.json, save_flags)?;
     check_outputs_writable(save_flags, flags.gate.report_paths())?;
@@ -88,17 +95,15 @@ fn run_once(plan: Plan, flags: &RunFlags, baselines: &BaselineRules) -> Result<E
 
     // The result is printed even if a file could not be written.
     let sheet = result_text(&run, flags, baselines, &browser_outcomes, &saved);
-    let written = flags.gate.write_reports(&run);
+    reports.set_result(ReportedResult::from_run(
+        &run,
+        gate::run_json_fields(&run.view, saved_path(&saved)),
+    )?);
     print_sheet(save_flags, flags.gate.json, sheet)?;
-    let saved = saved?;
-
-    if flags.gate.json {
-        let fields = gate::run_json_fields(&run.view, saved.as_deref());
-        gate::print_json_result(fields, &run.view.file.checks, exit)?;
-    }
+    saved?;
     progress.metrics.publish_run(|| Some(run.file.clone()));
     progress.metrics.wait_for_final_scrape();
-    written.map(|()| exit)
+    Ok(exit)
 }
 
 /// The figures, the warnings, where the run is saved, and last the verdict.

@@ -32,7 +32,7 @@ pub fn save_result(
     Ok(Some(path).filter(|path| !files::is_stdio(path)))
 }
 
-/// Prints the result and where it is saved, and returns that path. The text goes to standard error
+/// Prints the result and where it is saved. The text goes to standard error
 /// if the file or the JSON of `--json` goes to standard output.
 ///
 /// # Errors
@@ -42,10 +42,10 @@ pub fn print_result(
     json: bool,
     mut sheet: TerminalTextBuilder,
     saved: Result<Option<PathBuf>>,
-) -> Result<Option<PathBuf>> {
+) -> Result<()> {
     write_saved_path(&mut sheet, &saved);
     print_sheet(save_flags, json, sheet)?;
-    saved
+    saved.map(drop)
 }
 
 pub fn write_saved_path(sheet: &mut TerminalTextBuilder, saved: &Result<Option<PathBuf>>) {
@@ -99,4 +99,9 @@ pub fn check_stdout_conflict(json: bool, save_flags: &SaveFlags) -> Result<()> {
         "--json and `-o -` both need standard output: name a file for -o"
     );
     Ok(())
+}
+
+/// `None` if the result is in no file that the user has named.
+pub fn saved_path(saved: &Result<Option<PathBuf>>) -> Option<&Path> {
+    saved.as_ref().ok()?.as_deref()
 }

@@ -16,6 +16,7 @@ use fwit_view_model::document::{Block, Document, text_block};
 use fwit_view_model::run::checks::describe_check;
 use fwit_view_model::run::messages::describe_sweep;
 
+use crate::ci_reports::{CiReports, ReportedResult};
 use crate::exit::ExitOutcome;
 use crate::files::LoadedRun;
 use crate::flags::RunFlags;
@@ -45,7 +46,12 @@ struct Sweep<'a> {
 
 /// A run that can't start, or finds the store full, ends the sweep. The finished runs are reported
 /// all the same.
-pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Result<ExitOutcome> {
+pub fn run_sweep(
+    plan: &Plan,
+    flags: &RunFlags,
+    baselines: &BaselineRules,
+    reports: &CiReports,
+) -> Result<ExitOutcome> {
     let mut sweep = Sweep::new(plan, flags)?;
     sweep.runner.progress.print_line(&describe_sweep(&sweep.planned));
     let outcome = sweep.execute(baselines);
@@ -58,7 +64,7 @@ pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Re
     };
     match outcome {
         Err(error) if !has_result(&error) => Err(error),
-        outcome => sweep.report(&plan.name, outcome.err().as_ref()),
+        outcome => sweep.report(&plan.name, outcome.err().as_ref(), reports),
     }
 }
 
@@ -170,7 +176,12 @@ impl<'a> EarlyEnd<'a> {
 
 impl Sweep<'_> {
     /// Prints the comparison, and writes the reports. `error` has ended the sweep early.
-    fn report(self, name: &str, error: Option<&anyhow::Error>) -> Result<ExitOutcome> {
+    fn report(
+        self,
+        name: &str,
+        error: Option<&anyhow::Error>,
+        reports: &CiReports,
+    ) -> Result<ExitOutcome> {
         let Sweep { flags, planned, runner, folder, finished, unfinished_file } = self;
         let (runs, files): (Vec<_>, Vec<_>) = in_typed_order(&planned, finished)
             .into_iter()
@@ -202,13 +213,9 @@ impl Sweep<'_> {
         let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
         show::write_document(&mut sheet, &document, flags.text, |_| ());
         save::print_result(&flags.sim_and_save.save, flags.gate.json, sheet, Ok(folder.path))?;
-        let reports = flags.gate.report_paths();
-        gate::write_document_reports(reports, name, &document, &checks, policy)?;
-        if flags.gate.json {
-            let answer = json_answer(&document, early_end.as_ref());
-            let fields = json_fields(answer.as_deref(), grouping.as_ref(), &views, &files);
-            gate::print_json_result(fields, &checks, exit)?;
-        }
+        let answer = json_answer(&document, early_end.as_ref());
+        let fields = json_fields(answer.as_deref(), grouping.as_ref(), &views, &files);
+        reports.set_result(ReportedResult::from_document(name, &document, &checks, fields));
         runner.progress.metrics.wait_for_final_scrape();
         Ok(exit)
     }

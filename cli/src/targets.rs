@@ -139,24 +139,13 @@ impl Target {
 
 // A file with a list of URLs. It becomes a data file, so no plan or result contains them.
 
-/// The first URL must begin within this many bytes. It is even, for UTF-16.
-const HEAD_BYTES: u64 = 64 * 1024;
-
-/// Reads only a regular file, because a pipe can't be read twice.
-fn read_head(path: &str) -> Option<String> {
-    let file = Path::new(path).is_file().then(|| File::open(path))?.ok()?;
-    let mut head = Vec::new();
-    file.take(HEAD_BYTES).read_to_end(&mut head).ok()?;
-    Some(decode_text_file(&head).ok()?.into())
-}
-
 fn read_first_origin(path: &str) -> Option<String> {
-    Some(first_origin(&read_head(path)?)?.into())
+    Some(first_origin(&files::read_head(Path::new(path))?)?.into())
 }
 
 pub fn is_short_plan_file(args: &[String]) -> bool {
     let [path] = args else { return false };
-    read_head(path).and_then(|head| detect_written_kind(head.as_bytes()))
+    files::read_head(Path::new(path)).and_then(|head| detect_written_kind(head.as_bytes()))
         == Some(WrittenKind::ShortPlan)
 }
 

@@ -28,12 +28,13 @@ use super::ab_run::{AbRun, BuildStartError, CANDIDATE_VARIANT};
 use super::builds::{SignalFaultInjector, VariantBuild};
 use super::git::{GitCommit, Worktree, commits_between, resolve_commit, short_hash};
 use super::{PeriodDesign, create_ab_experiment, print_summary_line, read_ab_plan};
+use crate::ci_reports::{CiReports, ReportedResult};
 use crate::exit::ExitOutcome;
+use crate::files;
 use crate::flags::{BisectFlags, BrowserFlags, ExitPolicyFlags};
 use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::progress::ProgressReporter;
-use crate::{files, gate};
 
 struct Bisection<'a> {
     flags: &'a BisectFlags,
@@ -48,7 +49,7 @@ struct Bisection<'a> {
 }
 
 /// Runs `fwit bisect`.
-pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
+pub fn run_bisect(flags: &BisectFlags, reports: &CiReports) -> Result<ExitOutcome> {
     let mut plan = read_ab_plan(flags.plan.as_deref(), &flags.load)?;
     let commits = commits_between(&flags.good, &flags.bad)?;
 
@@ -84,7 +85,7 @@ pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
         print("Stopped. Run the same command to resume.");
         return Ok(ExitOutcome::Interrupted);
     }
-    result?.print_report(flags, &skipped_checks)
+    result?.print_report(flags, &skipped_checks, reports)
 }
 
 /// Removes `verify` and the thresholds from the plan. Returns the names of their checks. Faults are
@@ -392,16 +393,22 @@ impl BisectResult {
     }
 
     /// Prints the result, and returns the exit code.
-    fn print_report(&self, flags: &BisectFlags, skipped_checks: &[String]) -> Result<ExitOutcome> {
+    fn print_report(
+        &self,
+        flags: &BisectFlags,
+        skipped_checks: &[String],
+        reports: &CiReports,
+    ) -> Result<ExitOutcome> {
         let summary = self.summary();
         let checks =
             [check_with_default_name(CheckKind::Bisection).with_result(self.status(), &summary)];
         let exit = ExitPolicyFlags { strict: flags.strict, ..ExitPolicyFlags::default() }
             .exit_outcome(&checks);
         print_summary_line(&summary, flags.json)?;
-        if flags.json {
-            gate::print_json_result(self.json_fields(&summary, skipped_checks), &checks, exit)?;
-        }
+        reports.set_result(ReportedResult::from_json(
+            &checks,
+            self.json_fields(&summary, skipped_checks),
+        ));
         Ok(exit)
     }
 

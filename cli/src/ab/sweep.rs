@@ -25,12 +25,13 @@ use serde_json::json;
 use super::builds::VariantBuild;
 use super::{AbContext, Comparison, print_summary_line, result_json};
 use crate::checkpoint::CheckpointFile;
+use crate::ci_reports::ReportedResult;
 use crate::exit::ExitOutcome;
 use crate::flags::AbFlags;
 use crate::result_folder::ResultFolder;
 use crate::sweep::{EarlyEnd, FullStoreError};
 use crate::terminal::{self, TerminalTextBuilder};
-use crate::{gate, save, show};
+use crate::{save, show};
 
 const MAX_EXPERIMENT_NAME_CHARS: usize = 100;
 
@@ -165,14 +166,15 @@ impl AbSweep {
         show::write_document(&mut sheet, &document, flags.text, |_| ());
         save::print_result(&flags.save, flags.json, sheet, Ok(self.folder.path))?;
         print_summary_line(&headline, flags.json)?;
-        let reports = flags.verdict.report_paths();
-        gate::write_document_reports(reports, &document.title, &document, &checks, policy)?;
-        if flags.json {
-            let verdict = OverallVerdict::of_several(&verdicts);
-            let rows = json_rows(&labels, &views, &paths);
-            let fields = json!({ "verdict": verdict, "answer": headline, "rows": rows });
-            gate::print_json_result(fields, &checks, exit)?;
-        }
+        let verdict = OverallVerdict::of_several(&verdicts);
+        let rows = json_rows(&labels, &views, &paths);
+        let fields = json!({ "verdict": verdict, "answer": headline, "rows": rows });
+        context.reports.set_result(ReportedResult::from_document(
+            &document.title,
+            &document,
+            &checks,
+            fields,
+        ));
         context.progress.metrics.wait_for_final_scrape();
         Ok(exit)
     }

@@ -40,8 +40,8 @@ pub mod zip_export;
 
 pub use self::error::{ImportError, MAX_RESULT_FILES};
 pub use self::open::{
-    ImportEntry, ImportedItem, MAX_IMPORTED_ITEMS, begins_like_result, import_file,
-    import_file_with_overrides,
+    ImportEntry, ImportedItem, MAX_IMPORTED_ITEMS, begins_like_own_data, begins_like_result,
+    import_file, import_file_with_overrides,
 };
 pub use self::overrides::{ImportOverrides, ValueInterpretation};
 pub use self::unpack::MAX_SCANNED_FILES;

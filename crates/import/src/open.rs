@@ -91,6 +91,11 @@ pub fn begins_like_result(head: &[u8]) -> bool {
         || detect_importer(head).is_some()
 }
 
+/// Whether the start of an uncompressed file is that of a run, an experiment or a plan of fwit.
+pub fn begins_like_own_data(head: &[u8]) -> bool {
+    FwitFileKind::from_first_field(head).or_else(|| FwitFileKind::from_written_keys(head)).is_some()
+}
+
 /// The import of one file, or of all files of an archive.
 struct ImportSession<'a> {
     overrides: &'a ImportOverrides,

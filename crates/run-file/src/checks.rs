@@ -51,6 +51,8 @@ pub enum CheckKind {
     BenchmarkNumbers,
     /// The commit that `bisect` names is slower than its parent.
     Bisection,
+    /// The CLI's command ended without an error. Reports have it only if that is not so.
+    Command,
     /// A check of a newer release. Its stored result is kept.
     #[serde(other)]
     Unknown,

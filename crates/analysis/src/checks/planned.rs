@@ -155,6 +155,7 @@ pub fn check_with_default_name(kind: CheckKind) -> Check {
         CheckKind::Revocation => "revoked clients are refused",
         CheckKind::Cleanup => "cleanup succeeds",
         CheckKind::BenchmarkNumbers => "the compared numbers vary",
+        CheckKind::Command => "the command finishes",
         CheckKind::Bisection => "the commit is confirmed",
         // These are named after their text in the plan or on the command line.
         CheckKind::Fault
