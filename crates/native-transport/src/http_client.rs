@@ -279,7 +279,7 @@ impl ThreadHttpClient {
             }
             let processing = self.classify_failure(outgoing, &lease, &failure, sent_at);
             if !budget.try_spend(processing) {
-                return Err(self.explain_failure(origin, failure.error));
+                return Err(self.explain_failure(origin, failure));
             }
             if failure.was_sent {
                 self.settings.own_requests.retries.fetch_add(1, Ordering::Relaxed);
@@ -289,10 +289,16 @@ impl ThreadHttpClient {
     }
 
     /// Adds the likely cause to the error of a request that got no response.
-    fn explain_failure(&self, origin: &OriginEndpoint, error: TransportError) -> TransportError {
-        // A proxy that forwards requests must respond itself if the node does not.
+    fn explain_failure(&self, origin: &OriginEndpoint, failure: SendFailure) -> TransportError {
+        let error = failure.error;
         if let Some(proxy) = origin.address.forwarding_proxy() {
-            return proxy.error(&format!("did not respond: {}", error.message().unmasked()));
+            let error = proxy.error(&format!("did not respond: {}", error.message().unmasked()));
+            // The proxy may have passed it on, and closed the connection because the node did.
+            return if failure.was_sent {
+                TransportError::Network(error.message().unmasked().into())
+            } else {
+                error
+            };
         }
         if origin.address.base.is_secure() || origin.has_responded() {
             return self.add_certificate_advice(origin, error);
@@ -511,7 +517,7 @@ fn check_proxy_error(
     response: &Response<ResponseBody>,
 ) -> Result<(), TransportError> {
     let Some(proxy) = origin.address.forwarding_proxy() else { return Ok(()) };
-    match proxy.own_error(response.status(), response.headers(), &origin.address.host_and_port()) {
+    match proxy.own_error(response.status(), &origin.address.host_and_port()) {
         Some(error) => Err(error),
         None => Ok(()),
     }

@@ -87,16 +87,10 @@ impl Proxy {
         Ok(TokioIo::new(tunnel))
     }
 
-    /// The error for a response that is recognizably the proxy's own, and not the node's.
-    pub(crate) fn own_error(
-        &self,
-        status: StatusCode,
-        headers: &HeaderMap,
-        target: &str,
-    ) -> Option<TransportError> {
-        let is_marked_error = has_proxy_error_header(headers) && status.as_u16() >= 400;
-        let is_own = status == StatusCode::PROXY_AUTHENTICATION_REQUIRED || is_marked_error;
-        is_own.then(|| self.refusal(status, target))
+    /// The error for a status which proves that the request was not passed on. Any other error of the
+    /// proxy may be the node's fault, whoever wrote the response.
+    pub(crate) fn own_error(&self, status: StatusCode, target: &str) -> Option<TransportError> {
+        (status == StatusCode::PROXY_AUTHENTICATION_REQUIRED).then(|| self.refusal(status, target))
     }
 
     fn refusal(&self, status: StatusCode, target: &str) -> TransportError {
@@ -109,14 +103,6 @@ impl Proxy {
         };
         self.error(&format!("did not connect to {target}: HTTP {}{advice}", status.as_u16()))
     }
-}
-
-/// Whether a proxy says that it has made the response: with the parameter `error` of RFC 9209, or
-/// with Squid's own header.
-fn has_proxy_error_header(headers: &HeaderMap) -> bool {
-    let mut statuses =
-        headers.get_all("proxy-status").iter().filter_map(|value| value.to_str().ok());
-    statuses.any(|status| status.contains("error=")) || headers.contains_key("x-squid-error")
 }
 
 /// As in curl.

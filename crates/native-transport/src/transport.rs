@@ -126,7 +126,9 @@ impl Transport for NativeTransport {
             tokio::task::yield_now().await;
         }
         let completed = completed?;
-        if completed.is_out_of_memory && (call.wants_text)(completed.reply.status) {
+        // An error status counts even without its text.
+        let status = completed.reply.status;
+        if completed.is_out_of_memory && status < 400 && (call.wants_text)(status) {
             return Err(ExhaustedResource::Memory.to_transport_error());
         }
         Ok(completed.reply)
