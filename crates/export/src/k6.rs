@@ -23,6 +23,7 @@ use fwit_plan::protocol::file::{ProtocolFile, RequestSpec};
 use fwit_plan::protocol::{OperationKind, ProtocolFeature};
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
+use fwit_run_file::unsent_load::MAX_UNSENT_SHARE;
 use serde_json::{Value, json};
 
 /// The parts of the script that are the same for all plans: one for users and nodes, one that
@@ -171,11 +172,9 @@ fn load_limitations(plan: &Plan) -> Vec<String> {
                     .into(),
             );
         }
-        let max_users = max_virtual_users(&plan.load);
-        list.push(format!(
-            "The queue: a request that is due takes a virtual user at once, {max_users} at most. \
-             What is due beyond is dropped (dropped_iterations)."
-        ));
+        let (ready, max_users) = (preallocated_users(&plan.load), max_virtual_users(&plan.load));
+        list.push(format!("The queue: k6 drops a request if no virtual user is free (dropped_iterations). It starts \
+             with {ready} users, and has at most {max_users}."));
     }
     if plan.cluster.nodes.iter().any(|node| !node.extra_addresses.is_empty()) {
         list.push(
@@ -223,6 +222,9 @@ fn convert_threshold(
         }
         ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => {
             return Err("the script has no subscribers");
+        }
+        ThresholdMetric::Latency(Measure::FirstByte, _) => {
+            return Err("the script does not measure the time to the first byte");
         }
         ThresholdMetric::Health => return Err("k6 does not check its own health"),
         ThresholdMetric::Spread => return Err("k6 does not compare the medians of groups"),
@@ -388,7 +390,9 @@ fn build_k6_options(plan: &Plan) -> Value {
         own.into_iter().chain(evidence.into_iter().flatten())
     });
     let mut thresholds = BTreeMap::<String, Vec<Value>>::new();
-    for K6Threshold { metric, condition } in converted.chain(default_checks(plan)) {
+    for K6Threshold { metric, condition } in
+        converted.chain(default_checks(plan)).chain(unsent_load_threshold(plan))
+    {
         let list = thresholds.entry(metric).or_default();
         if !list.contains(&condition) {
             list.push(condition);
@@ -458,6 +462,32 @@ fn evidence_thresholds(threshold: &Threshold, load: &LoadConfig) -> Vec<K6Thresh
     vec![has_successes(&op), few_timeouts]
 }
 
+/// As in fwit, a load that was not sent proves no latency threshold, unless faults overload the
+/// cluster on purpose. k6 does not tell the warm-up's dropped requests from the others.
+fn unsent_load_threshold(plan: &Plan) -> Option<K6Threshold> {
+    const STEPS: u32 = 1_000;
+    let load = &plan.load;
+    let limits_latency = |threshold: &Threshold| {
+        matches!(threshold.metric, ThresholdMetric::Latency(..))
+            && convert_threshold(threshold, load).is_ok()
+    };
+    let has_faults = plan.chaos.iter().any(|step| step.action.is_checked_fault());
+    if !matches!(load.model, LoadModel::Open { .. })
+        || has_faults
+        || !plan.thresholds.iter().any(limits_latency)
+    {
+        return None;
+    }
+    let step_s = load.total_duration().as_secs() / f64::from(STEPS);
+    let rates = (0..STEPS)
+        .map(|step| load.target_load_at(Micros::from_secs((f64::from(step) + 0.5) * step_s)));
+    let scheduled = (rates.sum::<f64>() * step_s).round();
+    Some(K6Threshold {
+        metric: "dropped_iterations".into(),
+        condition: json!(format!("count<={}", (MAX_UNSENT_SHARE * scheduled).floor())),
+    })
+}
+
 /// Applies to open loads. Each virtual user needs its own JavaScript engine.
 const MAX_VIRTUAL_USERS: f64 = 10_000.0;
 /// How much longer than the timeout a request may take if it searches for the leader, s.
@@ -483,7 +513,7 @@ fn build_scenario(load: &LoadConfig) -> Value {
         }),
         LoadModel::Open { rate_per_s, .. } => {
             let max_users = max_virtual_users(load);
-            let users = load.clients.clamp(1, max_users);
+            let users = preallocated_users(load);
             // k6 accepts only integer rates.
             let unit = if has_integer_rates(load) { 1.0 } else { 1_000.0 };
             let mut scenario = json!({
@@ -511,6 +541,13 @@ fn max_virtual_users(load: &LoadConfig) -> u32 {
     let busy = (peak_rate(load) * load.timeout.as_secs()).ceil();
     let needed = f64::from(load.clients) + f64::from(load.queue_max);
     busy.min(needed).clamp(1.0, MAX_VIRTUAL_USERS) as u32
+}
+
+/// k6 drops requests while it starts further users, so a stall needs them to be ready.
+fn preallocated_users(load: &LoadConfig) -> u32 {
+    /// Each takes about a megabyte. The plan's clients can ask for more.
+    const DEFAULT_USERS: u32 = 1_000;
+    load.clients.max(DEFAULT_USERS).min(max_virtual_users(load))
 }
 
 fn peak_rate(load: &LoadConfig) -> f64 {

@@ -46,7 +46,7 @@ pub mod timeline;
 pub mod timestamp;
 pub mod traffic;
 pub mod traffic_notes;
-mod unsent_load;
+pub mod unsent_load;
 mod upgrade;
 pub mod validation;
 pub mod verification;

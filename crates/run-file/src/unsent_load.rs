@@ -5,7 +5,7 @@ use crate::text_format::format_integer;
 use crate::traffic::TrafficCounts;
 
 /// A run that left a larger share of its scheduled requests unsent did not apply its load.
-const MAX_UNSENT_SHARE: f64 = 0.05;
+pub const MAX_UNSENT_SHARE: f64 = 0.05;
 
 impl RunFile {
     /// `only 224 of 1,200 scheduled requests were sent`, if too many are missing.
