@@ -1,6 +1,5 @@
 //! `--log`: one CSV row per request, in a file that all loads of a command share.
 
-use std::fs::File;
 use std::io::{self, Write};
 use std::path::PathBuf;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
@@ -178,7 +177,7 @@ fn write_until_stopped(
 // The CSV rows of `--log`. docs/reference/request-log.md describes the columns.
 
 const HEADER: &str = "time,client,operation,node,status,outcome,latency_ms,warmup,\
-                                 response_ms,responding_node,bytes,request_id,error,run\r\n";
+                                 response_ms,responding_node,bytes,request_id,error,run,data_file,data_line\r\n";
 
 /// Appends rows to a buffer. It runs on the engine's thread, so it avoids `format!`.
 #[derive(Debug, Default)]
@@ -205,6 +204,9 @@ impl RowWriter {
         write_text(out, request.response.request_id.unwrap_or_default());
         write_text(out, request.response.error.unwrap_or_default());
         write_text(out, request.run_id);
+        let rows = request.response.data_lines;
+        write_text(out, &Vec::from_iter(rows.iter().map(|row| row.file.as_str())).join(" "));
+        write_text(out, &Vec::from_iter(rows.iter().map(|row| row.line.to_string())).join(" "));
         out.extend_from_slice(b"\r\n");
     }
 
@@ -302,7 +304,7 @@ mod tests {
             latency: Micros(12_005),
             response_time: Micros(40),
             transferred_bytes: None,
-            response: ResponseDetails { status: None, request_id: None, error: Some(text) },
+            response: ResponseDetails { error: Some(text), ..ResponseDetails::default() },
         }
     }
 
@@ -314,7 +316,7 @@ mod tests {
             let rows: Vec<_> = csv::Reader::from_reader(&out[..]).records().map(Result::unwrap).collect();
             let cell = &rows[0][3];
             let expected =
-                ["2027-01-01T00:00:00.000042Z", "7", "get", cell, "", "timeout", "12.005", "false", "0.040", "", "", "", cell, "r"];
+                ["2027-01-01T00:00:00.000042Z", "7", "get", cell, "", "timeout", "12.005", "false", "0.040", "", "", "", cell, "r", "", ""];
             prop_assert_eq!(&rows[..], [csv::StringRecord::from(&expected[..])]);
             prop_assert!(cell.trim_start_matches('\'') == text && !cell.trim_start().starts_with(['=', '+', '-', '@']) || cell.starts_with('\''));
         }

@@ -4,6 +4,8 @@
 use std::fmt::Debug;
 use std::future::Future;
 use std::pin::{Pin, pin};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicU16, AtomicU64};
 
 use futures_util::future::{Either, select};
 use fwit_plan::plan::{BaseUrl, NodeConfig};
@@ -224,6 +226,35 @@ impl TransportResponse {
     }
 }
 
+/// The beginning of a response.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PartialResponse {
+    pub status: u16,
+    /// Of the body, as they arrived. A browser does not report them, and has no request log.
+    pub bytes: u64,
+}
+
+/// What remains known of a response after a timeout or a broken connection. A transport may update
+/// it from another thread.
+#[derive(Debug, Default)]
+pub struct ResponseProgress {
+    status: AtomicU16,
+    bytes: AtomicU64,
+}
+
+impl ResponseProgress {
+    pub fn set(&self, PartialResponse { status, bytes }: PartialResponse) {
+        self.status.store(status, Relaxed);
+        self.bytes.store(bytes, Relaxed);
+    }
+
+    /// `None` until the headers have arrived.
+    pub fn get(&self) -> Option<PartialResponse> {
+        let status = self.status.load(Relaxed);
+        (status > 0).then(|| PartialResponse { status, bytes: self.bytes.load(Relaxed) })
+    }
+}
+
 /// The timing of a request as the network saw it: known, expected later, or not available.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum TimingAvailability {
@@ -301,13 +332,22 @@ pub struct TransportRequest<'a> {
     /// Whether the response's text is needed, by status.
     pub wants_text: &'a dyn Fn(u16) -> bool,
     pub redirects: RedirectMode,
+    /// Up to date once the future of [`Transport::send`] is dropped.
+    pub progress: Option<&'a ResponseProgress>,
 }
 
 impl<'a> TransportRequest<'a> {
     /// A request whose response's text is never needed. It follows redirects within the node.
     pub fn new(address: usize, base: &'a str, request: &'a ProtocolRequest<'a>) -> Self {
         let redirects = RedirectMode::SameNode;
-        TransportRequest { address, base, request, wants_text: &|_| false, redirects }
+        TransportRequest {
+            address,
+            base,
+            request,
+            wants_text: &|_| false,
+            redirects,
+            progress: None,
+        }
     }
 
     /// Like [`TransportRequest::new`], but the response's text is always needed.
@@ -318,6 +358,10 @@ impl<'a> TransportRequest<'a> {
     #[must_use]
     pub fn with_redirects(self, redirects: RedirectMode) -> Self {
         TransportRequest { redirects, ..self }
+    }
+
+    pub fn record_progress(&self, partial: PartialResponse) {
+        self.progress.inspect(|progress| progress.set(partial));
     }
 
     /// Whether it is a hop of an operation, which the engine times.

@@ -464,6 +464,7 @@ impl RunDraft {
             client: client.unwrap_or_default(),
             status: s.status,
             took_us: took,
+            data_lines: Vec::new(),
         });
         self.errors.add(
             self.error_key(op_node, s.outcome, &text),

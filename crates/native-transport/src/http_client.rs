@@ -7,6 +7,7 @@ use std::rc::Rc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
+use fwit_engine::environment::PartialResponse;
 use fwit_engine::environment::{
     Clock as _, MAX_BODY_BYTES, RedirectMode, TimingAvailability, TransportError, TransportRequest,
     TransportResponse,
@@ -143,7 +144,8 @@ impl ThreadHttpClient {
         let status = unread.response.status().as_u16();
         let mut text = (call.wants_text)(status)
             .then(|| BodyTextReader::new(unread.response.headers(), &self.settings.memory));
-        let bytes = read_body(unread.response.body_mut(), text.as_mut()).await?;
+        let on_progress = |bytes| call.record_progress(PartialResponse { status, bytes });
+        let bytes = read_body(unread.response.body_mut(), text.as_mut(), on_progress).await?;
         let response_end = self.settings.clock.now();
         unread.lease.record_end();
 
@@ -673,11 +675,14 @@ impl CompletedResponse {
 async fn read_body(
     body: &mut ResponseBody,
     mut text: Option<&mut BodyTextReader>,
+    on_progress: impl Fn(u64),
 ) -> Result<u64, TransportError> {
     let mut bytes = 0_u64;
+    on_progress(bytes);
     while let Some(data) = body.next_chunk().await {
         let data = data?;
         bytes += data.len() as u64;
+        on_progress(bytes);
         match &mut text {
             Some(_) if bytes > MAX_BODY_BYTES => break,
             Some(text) => text.push_chunk(&data)?,

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::thread;
 
 use futures_util::future::{Either, select};
+use fwit_engine::environment::ResponseProgress;
 use fwit_engine::environment::{RedirectMode, TransportError, TransportRequest};
 use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders};
 use tokio::runtime::Builder;
@@ -57,6 +58,20 @@ impl<'a> InFlightGuard<'a> {
 impl Drop for InFlightGuard<'_> {
     fn drop(&mut self) {
         self.0.update(|count| count - 1);
+    }
+}
+
+/// Passes on what a thread has received, also if the request is cancelled.
+struct ProgressGuard<'a> {
+    shared: Arc<ResponseProgress>,
+    call: &'a TransportRequest<'a>,
+}
+
+impl Drop for ProgressGuard<'_> {
+    fn drop(&mut self) {
+        if let Some(partial) = self.shared.get() {
+            self.call.record_progress(partial);
+        }
     }
 }
 
@@ -126,6 +141,7 @@ impl SenderThreadPool {
         let ended = || TransportError::Network("the thread that sends requests has ended".into());
         let (request, base) = (call.request, call.base);
         let (response_sender, response) = oneshot::channel();
+        let progress = ProgressGuard { shared: Arc::default(), call };
         let job = RequestJob {
             base: base.to_owned(),
             method: request.method,
@@ -136,6 +152,7 @@ impl SenderThreadPool {
             safe: request.safe,
             min_status_needing_text: call.min_status_needing_text(),
             redirects: call.redirects,
+            progress: progress.shared.clone(),
             response_sender,
         };
         let counts = self.in_flight_counts(base);
@@ -164,6 +181,7 @@ struct RequestJob {
     /// The lowest status whose text may be needed.
     min_status_needing_text: u16,
     redirects: RedirectMode,
+    progress: Arc<ResponseProgress>,
     response_sender: oneshot::Sender<Result<Box<CompletedResponse>, TransportError>>,
 }
 
@@ -190,6 +208,7 @@ async fn execute_request_job(client: Rc<ThreadHttpClient>, job: RequestJob) {
         safe,
         min_status_needing_text,
         redirects,
+        progress,
         mut response_sender,
     } = job;
     let request = ProtocolRequest {
@@ -201,8 +220,14 @@ async fn execute_request_job(client: Rc<ThreadHttpClient>, job: RequestJob) {
         safe,
     };
     let wants_text = &|status| status >= min_status_needing_text;
-    let call =
-        TransportRequest { address: 0, base: &base, request: &request, wants_text, redirects };
+    let call = TransportRequest {
+        address: 0,
+        base: &base,
+        request: &request,
+        wants_text,
+        redirects,
+        progress: Some(&progress),
+    };
     let reply =
         match select(pin!(client.send_and_handle_redirects(&call)), pin!(response_sender.closed()))
             .await

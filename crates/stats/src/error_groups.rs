@@ -52,6 +52,17 @@ pub struct ErrorSample {
     pub status: u16,
     /// Time from sending to the failure, µs.
     pub took_us: u64,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub data_lines: Vec<DataLine>,
+}
+
+/// Where a request's row is in a data file. Unlike the row's cells, this is no secret.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DataLine {
+    /// Its name in the plan.
+    pub file: String,
+    /// From 1.
+    pub line: u32,
 }
 
 /// Collects failed requests into groups.
@@ -114,7 +125,10 @@ mod tests {
             node: 0,
             text: text.into(),
         };
-        errors.record(key, ErrorSample { at_us, client: 1, status: 0, took_us: 5 });
+        errors.record(
+            key,
+            ErrorSample { at_us, client: 1, status: 0, took_us: 5, data_lines: Vec::new() },
+        );
     }
 
     #[test]

@@ -262,7 +262,7 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
     pub fn record(&self) {
         let CompletedRequest { shared, sample, exchange, .. } = *self;
         if shared.recording.is_measured(sample.issued) {
-            shared.recording.recorder.borrow_mut().record_status(exchange.status());
+            shared.recording.recorder.borrow_mut().record_status(exchange.received_status());
             self.record_redirects();
             self.record_if_slow();
         }
@@ -270,13 +270,28 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
         if shared.transport.request_log().is_some() {
             let request_id = self.request_id();
             let details = ResponseDetails {
-                status: exchange.reply().map(|reply| reply.status),
+                status: Some(exchange.received_status()).filter(|status| *status > 0),
+
+                data_lines: &self.request.data_lines(),
                 request_id: request_id.as_deref(),
                 error: error.as_deref(),
             };
             let timing = exchange.reply().and_then(|reply| reply.network_timing.known());
-            shared.log_request(sample, timing, details);
+            shared.log_request(&self.sample_with_partial_response(), timing, details);
         }
+    }
+
+    /// The statistics count only complete responses.
+    fn sample_with_partial_response(&self) -> RequestSample {
+        let mut sample = *self.sample;
+        if let Some(partial) = self.exchange.partial {
+            sample.bytes.merge(BodyByteCounts {
+                transferred: Some(partial.bytes),
+                ..BodyByteCounts::default()
+            });
+            sample.responding_node = Some(self.exchange.node);
+        }
+        sample
     }
 
     fn request_id(&self) -> Option<String> {
@@ -351,7 +366,7 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
         let message = shared.error_message(self.request, exchange);
         if sample.outcome == RequestOutcome::Aborted {
             shared.recording.recorder.borrow_mut().traffic.unsent +=
-                u64::from(exchange.reply().is_none());
+                u64::from(exchange.reply().is_none() && exchange.partial.is_none());
             shared.recording.record_resource_error(message.clone(), sample.issued);
             return message;
         }
@@ -369,8 +384,9 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
         RunObserver::new(shared).record_error(
             group,
             sample.client,
-            exchange.status(),
+            exchange.received_status(),
             sample.issued,
+            self.request.data_lines(),
         );
         text
     }

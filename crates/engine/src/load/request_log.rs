@@ -4,6 +4,7 @@ use std::fmt::Debug;
 
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
+use fwit_stats::error_groups::DataLine;
 
 pub trait RequestLog: Debug {
     /// Called once for each issued request, when it ends. It must not block.
@@ -37,4 +38,6 @@ pub struct ResponseDetails<'a> {
     pub status: Option<u16>,
     pub request_id: Option<&'a str>,
     pub error: Option<&'a str>,
+
+    pub data_lines: &'a [DataLine],
 }

@@ -8,8 +8,10 @@ use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::traffic::RedirectChain;
+use fwit_stats::error_groups::DataLine;
 
 use super::redirect_rules::{ReachedPage, redirect_target_label};
+use crate::environment::PartialResponse;
 use crate::environment::{TimingAvailability, TransportError, TransportResponse};
 use crate::identity::cookies::SharedJar;
 use crate::identity::state::Identity;
@@ -55,6 +57,8 @@ pub(crate) struct Exchange {
     pub outcome: RequestOutcome,
     /// `Ok(None)` is a timeout.
     pub response: Result<Option<TransportResponse>, TransportError>,
+    /// Only without a complete response.
+    pub partial: Option<PartialResponse>,
     pub node: u16,
     pub sent: Micros,
     /// The reason for an error, if the response does not state it.
@@ -95,6 +99,7 @@ impl Exchange {
         Exchange {
             outcome: RequestOutcome::Timeout,
             response: Ok(None),
+            partial: None,
             node,
             sent,
             problem: None,
@@ -179,7 +184,7 @@ impl Exchange {
         Some(RedirectChain {
             first_status: *first_status,
             target: label(target),
-            last_status: self.status(),
+            last_status: self.received_status(),
             count: 1,
         })
     }
@@ -191,6 +196,11 @@ impl Exchange {
     /// The HTTP status, or 0 without one.
     pub fn status(&self) -> u16 {
         self.reply().map_or(0, |reply| reply.status)
+    }
+
+    /// Like [`Exchange::status`], also if the body did not arrive completely.
+    pub fn received_status(&self) -> u16 {
+        self.partial.map_or(self.status(), |partial| partial.status)
     }
 
     pub fn retry_after(&self) -> Option<Micros> {
@@ -249,6 +259,10 @@ impl<'a> OperationRequest<'a> {
             .as_ref()
             .and_then(|values| values.cookies.as_ref())
             .unwrap_or(&self.identity.cookies)
+    }
+
+    pub fn data_lines(&self) -> Vec<DataLine> {
+        self.values.as_ref().map(|values| values.data_lines()).unwrap_or_default()
     }
 
     pub fn is_step_of_flow(&self) -> bool {

@@ -15,6 +15,7 @@ use super::last_response::{LastResponse, Mismatch};
 use super::redirect_rules::{ReachedPage, redirect_target_label};
 use super::redirects::RedirectResolver;
 use super::write_effect::may_have_taken_effect;
+use crate::environment::ResponseProgress;
 use crate::environment::{Clock, RedirectMode, Transport, TransportRequest};
 use crate::identity::authenticator::Authenticator;
 use crate::identity::cookies::append_cookies;
@@ -56,7 +57,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 || moved.is_some() && self.session.login_pages.contains(&http.path);
             let wants_text =
                 |status| needs_text || self.protocol.needs_body_text(operation, status);
+            let progress = ResponseProgress::default();
             let call = TransportRequest {
+                progress: Some(&progress),
                 address,
                 base,
                 request: http,
@@ -73,6 +76,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 Either::Right(_) => Ok(None),
             };
 
+            exchange.partial = progress.get().filter(|_| exchange.reply().is_none());
             observer.record_hop(http, exchange.reply());
             if let (Some(moved), Ok(Some(reply))) = (&moved, &mut exchange.response) {
                 reply.headers.append(&moved.headers);
@@ -370,6 +374,18 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             (_, Some(reply)) if let Some(rule) = self.failing_rule(request, exchange) => {
                 failing_rule_message(reply, rule, &redactor)
+            }
+            _ if let Some(partial) = exchange.partial => {
+                let cause = match &exchange.response {
+                    Err(error) => {
+                        format!("was not read to its end: {}", redactor.redact(&error.message()))
+                    }
+                    Ok(_) => format!(
+                        "did not end within the timeout of {} (--timeout)",
+                        self.plan.load.timeout
+                    ),
+                };
+                format!("HTTP {}, but the body {cause}", partial.status)
             }
             _ if matches!(exchange.response, Ok(None)) => {
                 format!("no response within the timeout of {} (--timeout)", self.plan.load.timeout)

@@ -7,6 +7,7 @@ use fwit_quantities::sample::{HttpVersion, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::FaultResult;
 use fwit_run_file::timeline::TimelineEventKind;
+use fwit_stats::error_groups::DataLine;
 use fwit_stats::error_groups::{ErrorGroupKey, ErrorSample};
 
 use super::load_level::LoadLevel;
@@ -174,14 +175,20 @@ impl<'a, T: Transport, C: Clock> RunObserver<'a, T, C> {
         client: u32,
         status: u16,
         issued: Micros,
+        data_lines: Vec<DataLine>,
     ) {
         let now = self.clock.now();
         let RunWindows { start, measured_from, .. } = self.recording.windows.get();
         if issued < measured_from {
             return;
         }
-        let sample =
-            ErrorSample { at_us: now.since(start).0, client, status, took_us: now.since(issued).0 };
+        let sample = ErrorSample {
+            at_us: now.since(start).0,
+            client,
+            status,
+            took_us: now.since(issued).0,
+            data_lines,
+        };
         self.recording.recorder.borrow_mut().errors.record(key, sample);
     }
 

@@ -11,6 +11,7 @@ use fwit_plan::protocol::{
     RUN_PLACEHOLDER, ValueText,
 };
 use fwit_plan::secret::Redactor;
+use fwit_stats::error_groups::DataLine;
 use fwit_stats::random::RandomStream;
 
 use super::session::WorkloadSession;
@@ -133,6 +134,21 @@ impl<'a> RequestValues<'a> {
                 self.rows.borrow_mut().insert(0, (file.clone(), row as usize));
             }
         }
+    }
+
+    /// Where the rows of the request, of its pass and of its item are in their files.
+    pub fn data_lines(&self) -> Vec<DataLine> {
+        let mut lines = Vec::<DataLine>::new();
+        for (file, row) in self.rows.borrow().iter() {
+            let table = self.session.inputs.file(file).and_then(|file| file.table.as_ref());
+            // The first row of a file is the one that is sent.
+            if lines.iter().all(|known| known.file != *file)
+                && let Some(line) = table.and_then(|table| table.line_of(*row))
+            {
+                lines.push(DataLine { file: file.clone(), line });
+            }
+        }
+        lines
     }
 
     /// Whether the request had this text from a data file.

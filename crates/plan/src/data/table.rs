@@ -49,6 +49,8 @@ pub struct DataTable {
     /// The texts of all cells, row by row.
     text: String,
     cells: Vec<StoredCell>,
+    /// The line of the file in which each row begins, from 1.
+    lines: Vec<u32>,
     /// The rows that are used, if not all are.
     used_rows: Option<Range<usize>>,
 }
@@ -74,7 +76,13 @@ impl DataTable {
                 }),
             }
         }
-        DataTable { columns, used_rows: None, text: String::new(), cells: Vec::new() }
+        DataTable {
+            columns,
+            used_rows: None,
+            text: String::new(),
+            cells: Vec::new(),
+            lines: Vec::new(),
+        }
     }
 
     /// Appends the next cell of the current row. `line` is for the error.
@@ -97,6 +105,9 @@ impl DataTable {
         line: u64,
     ) -> Result<(), String> {
         let index = self.cells.len() % self.columns.len();
+        if index == 0 {
+            self.lines.push(u32::try_from(line).unwrap_or(u32::MAX));
+        }
         let column = &mut self.columns[index];
         column.total_bytes += text.len() as u64;
         if let Some(notation) = &mut column.notation {
@@ -116,6 +127,10 @@ impl DataTable {
     /// The index of a used row among all rows of its file.
     pub fn row_in_file(&self, row: usize) -> usize {
         row + self.used_rows.as_ref().map_or(0, |rows| rows.start)
+    }
+
+    pub fn line_of(&self, row: usize) -> Option<u32> {
+        self.lines.get(self.row_in_file(row)).copied()
     }
 
     pub fn row_count(&self) -> usize {

@@ -149,7 +149,13 @@ fn replay_into_run_file(
                     let took_us = s.done.since(s.issued).0;
                     r.errors.record(
                         key,
-                        ErrorSample { at_us: *at, client: s.client, status: 0, took_us },
+                        ErrorSample {
+                            at_us: *at,
+                            client: s.client,
+                            status: 0,
+                            took_us,
+                            data_lines: Vec::new(),
+                        },
                     );
                 }
             }

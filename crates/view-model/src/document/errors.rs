@@ -1,9 +1,10 @@
 //! The blocks about failed requests: their kinds, messages and statuses.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_analysis::run::view::{ErrorGroup, ErrorSample, RunView};
 use fwit_quantities::units::Micros;
+use fwit_stats::error_groups::MAX_SAMPLES_PER_GROUP;
 
 use super::table::table_row;
 use super::{
@@ -110,12 +111,27 @@ fn message_row(groups: &[&ErrorGroup], origin_s: u32) -> Option<Vec<TableCell>> 
     Some(table_row![
         TableCell::with_tone(first.kind_label(), ColorTone::Bad),
         TableCell { value: Some(count as f64), ..format_integer(count).into() },
-        TableCell { details, ..message.into() },
+        TableCell { details, ..format!("{message}{}", describe_data_lines(groups, count)).into() },
         first.failing_node(),
         format_counts_by_name(groups.iter().map(|group| (group.op.as_str(), group.count))),
         format_error_time(first, since_origin_us(first.first_us, origin_s)),
         format_error_time(last, since_origin_us(last.last_us, origin_s)),
     ])
+}
+
+/// ` (“urls” line 34, 36, …)`, for the first of `count` failures. Empty if they had no rows.
+fn describe_data_lines(groups: &[&ErrorGroup], count: u64) -> String {
+    let samples = groups.iter().flat_map(|group| &group.samples).take(MAX_SAMPLES_PER_GROUP);
+    let more = if (samples.clone().count() as u64) < count { ", …" } else { "" };
+    let mut by_file = BTreeMap::<&str, BTreeSet<u32>>::new();
+    for row in samples.flat_map(|sample| &sample.data_lines) {
+        by_file.entry(&row.file).or_default().insert(row.line);
+    }
+    let texts = by_file.into_iter().map(|(file, lines)| {
+        let lines = Vec::from_iter(lines.iter().map(u32::to_string)).join(", ");
+        format!(" (“{file}” line {lines}{more})")
+    });
+    texts.collect()
 }
 
 fn describe_sample(sample: &ErrorSample, origin_s: u32) -> String {

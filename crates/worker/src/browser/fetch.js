@@ -52,11 +52,14 @@ export class JsFetchClient {
     this.traces = traces;
     // One per slot, reused until it aborts a request.
     this.controllers = [];
+    // For each slot, the status of a response whose headers have arrived, or else 0.
+    this.statuses = [];
   }
 
   // Few requests have `extras`: a binary body or undefined, then the names of headers to return.
   async send(slot, generation, url, method, headers, body, extras, textFrom, follow, usesCache) {
     const { signal } = (this.controllers[slot] ??= new AbortController());
+    this.statuses[slot] = 0;
     let status = 0;
     let bytes = 0;
     let extra;
@@ -86,6 +89,8 @@ export class JsFetchClient {
         this.done(slot, generation, 0, 0, { redirect: true });
         return;
       }
+      // After an abort, the slot belongs to another request.
+      if (!signal.aborted) this.statuses[slot] = response.status;
       // Always read to the last byte, but decoded only when the text is wanted.
       const wantsText = response.status >= textFrom;
       const content = await readBody(response, wantsText);
@@ -123,6 +128,10 @@ export class JsFetchClient {
   // Ignore responses after close.
   close() {
     this.done = () => {};
+  }
+
+  status(slot) {
+    return this.statuses[slot];
   }
 
   abort(slot) {

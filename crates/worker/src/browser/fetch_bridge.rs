@@ -13,6 +13,7 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker, ready};
 
+use fwit_engine::environment::{PartialResponse, ResponseProgress};
 use fwit_plan::plan::ClusterConfig;
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::*;
@@ -46,6 +47,9 @@ extern "C" {
     );
     #[wasm_bindgen(method)]
     fn abort(this: &JsFetchClient, slot: u32);
+
+    #[wasm_bindgen(method)]
+    fn status(this: &JsFetchClient, slot: u32) -> u16;
     #[wasm_bindgen(method)]
     fn close(this: &JsFetchClient);
 }
@@ -189,7 +193,11 @@ impl FetchBridge {
     }
 
     /// Sends a request at once. Dropping the returned future aborts it.
-    pub(super) fn send(&self, request: &FetchRequest) -> FetchFuture<'_> {
+    pub(super) fn send<'a>(
+        &'a self,
+        request: &FetchRequest,
+        progress: Option<&'a ResponseProgress>,
+    ) -> FetchFuture<'a> {
         let SlotClaim { slot, generation } = self.slots.borrow_mut().allocate_slot();
         let body = Some(request.body).filter(|body| !body.is_empty());
         let url = self.urls.get_or_create(request.url);
@@ -214,7 +222,7 @@ impl FetchBridge {
             request.follow,
             request.allows_caching,
         );
-        FetchFuture { bridge: self, slot, is_finished: false }
+        FetchFuture { bridge: self, slot, is_finished: false, progress }
     }
 }
 
@@ -231,6 +239,8 @@ pub(super) struct FetchFuture<'a> {
     bridge: &'a FetchBridge,
     slot: u32,
     is_finished: bool,
+    /// `None` once the whole response has arrived.
+    progress: Option<&'a ResponseProgress>,
 }
 
 impl Future for FetchFuture<'_> {
@@ -239,12 +249,19 @@ impl Future for FetchFuture<'_> {
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<FetchResponse> {
         let response = ready!(self.bridge.slots.borrow_mut().poll_response(self.slot, cx));
         self.is_finished = true;
+        if response.status > 0 {
+            self.progress = None;
+        }
         Poll::Ready(response)
     }
 }
 
 impl Drop for FetchFuture<'_> {
     fn drop(&mut self) {
+        if let Some(progress) = self.progress {
+            progress
+                .set(PartialResponse { status: self.bridge.sender.status(self.slot), bytes: 0 });
+        }
         if !self.is_finished {
             self.bridge.sender.abort(self.slot);
         }

@@ -146,7 +146,7 @@ impl Transport for FetchTransport {
         };
         let preflight = (inner.traces || !call.request.is_cors_simple())
             && inner.preflights.borrow_mut().predict(call.base, request.url, now, allows_caching);
-        let response = inner.bridge.send(&request).await;
+        let response = inner.bridge.send(&request, call.progress).await;
         if response.redirect {
             return Ok(TransportResponse {
                 redirect: true,

@@ -158,7 +158,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 Some(bytes) => format!("{} bytes", bytes.len()),
                 None => self.excerpt(&(*request.body).into()),
             },
-            status: result.reply().map_or(0, |reply| reply.status),
+            status: result.received_status(),
             redirects: result
                 .redirect_chain(|target| redactor.redact(target))
                 .map(|chain| chain.to_string()),
@@ -167,7 +167,12 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             took_us: shared.clock.now().since(result.sent).0,
             class: result.outcome.label().into(),
             is_error: result.outcome.is_error(),
-            failure: result.response.as_ref().err().map(|error| redactor.redact(&error.message())),
+            failure: match result.partial {
+                Some(_) => Some(shared.error_message(sent, result)),
+                None => {
+                    result.response.as_ref().err().map(|error| redactor.redact(&error.message()))
+                }
+            },
             preflight_reasons: reasons
                 .map(|reason| mask(&reason))
                 .chain(
