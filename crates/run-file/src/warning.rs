@@ -60,7 +60,7 @@ pub enum WarningKind {
     UnprovenRecord,
     /// A cell of a data file was sent as a string, although its placeholder has `typed`.
     UnclearNumber,
-    /// A data file has fewer rows than there are clients, each of which should have its own.
+    /// Rows of a data file were used more than once, or by several clients.
     RowsRepeated,
     /// Passes have waited for a client whose session was free.
     TooFewClients,

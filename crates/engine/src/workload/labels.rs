@@ -109,14 +109,21 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
         self.session.withheld.describe_each(describe)
     }
 
-    /// A note for each data file that has fewer rows than there are clients.
+    /// A note for each data file whose rows were used more than once, or by several clients.
     pub fn describe_repeated_rows(&self) -> Vec<String> {
         let clients = u64::from(self.identities.owner_count());
         let mut notes = Vec::new();
-        for (name, entry) in &self.plan.data {
-            let table = self.session.inputs.file(name).and_then(|file| file.table.as_ref());
-            let Some(rows) = table.map(|table| table.row_count() as u64) else { continue };
-            if entry.order == RowOrder::PerClient && rows < clients {
+        for name in self.plan.cluster.protocol.data_file_names() {
+            let Some(file) = self.session.inputs.file(name) else { continue };
+            let Some(rows) = file.table.as_ref().map(|table| table.row_count() as u64) else {
+                continue;
+            };
+            if self.session.data_usage.has_reused_row(name) {
+                notes.push(format!(
+                    "Rows of “{name}” were used more than once. The file has {}.",
+                    format_count_with_noun(file.entry.rows, "row")
+                ));
+            } else if self.plan.row_order(name) == RowOrder::PerClient && rows < clients {
                 notes.push(format!(
                     "The data file “{name}” has {} for {}, so several clients share a row.",
                     format_count_with_noun(rows, "row"),

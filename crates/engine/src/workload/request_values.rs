@@ -162,14 +162,16 @@ impl<'a> RequestValues<'a> {
     }
 
     fn next_row(&self, file: &str, row_count: usize) -> usize {
-        match self.plan.row_order(file) {
+        let row = match self.plan.row_order(file) {
             RowOrder::Random => self.rng.borrow_mut().uniform_below(row_count as u32) as usize,
             RowOrder::Zipfian => {
                 self.rng.borrow_mut().zipf_below(row_count as u32, self.plan.keys.exponent) as usize
             }
-            RowOrder::PerClient => self.identity.index() as usize % row_count,
+            RowOrder::PerClient => return self.identity.index() as usize % row_count,
             RowOrder::Sequential => self.session.data_usage.take_next_row(file, row_count),
-        }
+        };
+        self.session.data_usage.record_row(file, row, row_count);
+        row
     }
 
     /// Replaces each unique value, for a repetition of the request.

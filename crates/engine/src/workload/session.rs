@@ -259,8 +259,17 @@ impl SetupState {
 pub(crate) struct DataFileUsage {
     /// The next row of each data file that is used in order.
     next_rows: RefCell<BTreeMap<String, usize>>,
+    /// By file, unless each client has its own row.
+    used_rows: RefCell<BTreeMap<String, UsedRows>>,
     /// In the order of first use.
     columns: RefCell<Vec<UsedColumn>>,
+}
+
+#[derive(Debug)]
+enum UsedRows {
+    /// Whether each row was used.
+    EachOnce(Vec<bool>),
+    Reused,
 }
 
 #[derive(Debug)]
@@ -270,6 +279,24 @@ struct UsedColumn {
 }
 
 impl DataFileUsage {
+    pub fn record_row(&self, file: &str, row: usize, row_count: usize) {
+        if self.has_reused_row(file) {
+            return;
+        }
+        let mut files = self.used_rows.borrow_mut();
+        let used =
+            files.entry(file.into()).or_insert_with(|| UsedRows::EachOnce(vec![false; row_count]));
+        if let UsedRows::EachOnce(rows) = used
+            && std::mem::replace(&mut rows[row], true)
+        {
+            *used = UsedRows::Reused;
+        }
+    }
+
+    pub fn has_reused_row(&self, file: &str) -> bool {
+        matches!(self.used_rows.borrow().get(file), Some(UsedRows::Reused))
+    }
+
     /// After the last row, the file begins again.
     pub fn take_next_row(&self, file: &str, row_count: usize) -> usize {
         let mut next_rows = self.next_rows.borrow_mut();
