@@ -1,4 +1,9 @@
-//! Decides whether a column that is sent with `typed` has numbers with a decimal comma.
+//! Decides whether a column that is sent with `typed` has numbers with a decimal comma, and whether
+//! it also has text.
+
+use serde_json::Value;
+
+use crate::json::parse_json;
 
 /// What the cells of a column have shown so far.
 #[derive(Debug, Default)]
@@ -7,13 +12,13 @@ pub(super) struct NumberNotation {
     has_decimal_comma: bool,
     /// A cell such as `1.5` or `1,250.75`.
     has_decimal_point: bool,
-    /// The first lines with a number that JSON can't read, and with an empty cell.
-    first_unusual_line: Option<u64>,
-    first_empty_line: Option<u64>,
+    /// A cell that is meant as a number, also one such as `$12` or an empty one.
+    has_number: bool,
+    /// The first line that is no JSON, and the first that is no number with a decimal comma either.
+    first_string_line: Option<u64>,
+    first_unconvertible_line: Option<u64>,
     /// The first line with a number such as `1.200`, whose point may separate thousands.
     first_ambiguous_line: Option<u64>,
-    /// The first line with an amount such as `$12.5` or `20 %`.
-    first_line_with_unit: Option<u64>,
 }
 
 /// Why a cell may not be sent as it is meant.
@@ -39,21 +44,25 @@ pub(crate) fn convert_decimal_comma(text: &str) -> Option<String> {
 impl NumberNotation {
     pub(super) fn record(&mut self, cell: &str, line: u64) {
         let cell = cell.trim();
-        if cell.is_empty() {
-            self.first_empty_line.get_or_insert(line);
-        }
-        let amount = cell.trim_matches(|c: char| "$€£¥₹%".contains(c) || c.is_whitespace());
-        if amount != cell && amount.replace(',', "").parse::<f64>().is_ok() {
-            self.first_line_with_unit.get_or_insert(line);
+        let has_no_letter = !cell.contains(char::is_alphabetic);
+        match parse_json::<Value>(cell.as_bytes()) {
+            Ok(value) => self.has_number |= value.is_number(),
+            Err(_) => {
+                self.has_number |= has_no_letter;
+                self.first_string_line.get_or_insert(line);
+                let is_converted = convert_decimal_comma(cell)
+                    .is_some_and(|number| parse_json::<Value>(number.as_bytes()).is_ok());
+                if !is_converted {
+                    self.first_unconvertible_line.get_or_insert(line);
+                }
+            }
         }
         let is_numeric = cell.contains([',', '.'])
             && cell.bytes().all(|byte| byte.is_ascii_digit() || b"-,.".contains(&byte));
         if !is_numeric {
             return;
         }
-        if cell.parse::<f64>().is_err() {
-            self.first_unusual_line.get_or_insert(line);
-        }
+
         match (convert_decimal_comma(cell), cell.trim_start_matches('-').split_once(',')) {
             (None, _) => self.has_decimal_point = true,
             (_, Some((whole, fraction))) => {
@@ -72,12 +81,15 @@ impl NumberNotation {
         &self,
         file_has_decimal_comma: bool,
     ) -> impl Iterator<Item = (Doubt, u64)> {
-        let unusual = self.first_unusual_line.filter(|_| !self.is_decimal_comma());
-        let string = unusual.or(self.first_line_with_unit).or(self.first_empty_line);
+        let string = if self.is_decimal_comma() {
+            self.first_unconvertible_line
+        } else {
+            self.first_string_line
+        };
         let is_undecided = !self.has_decimal_comma && !self.has_decimal_point;
         let ambiguous =
             self.first_ambiguous_line.filter(|_| is_undecided && file_has_decimal_comma);
-        let string = string.map(|line| (Doubt::SentAsString, line));
+        let string = string.filter(|_| self.has_number).map(|line| (Doubt::SentAsString, line));
         string.into_iter().chain(ambiguous.map(|line| (Doubt::PointMaySeparateThousands, line)))
     }
 }
