@@ -1,7 +1,5 @@
 //! Turns the arguments of `run`, `plan`, `capacity` and `experiment` into a plan.
 
-use std::fs::File;
-use std::io::Read as _;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
@@ -14,7 +12,7 @@ use fwit_plan::plan::serialization::{
     self, ClusterSection, LoadSection, NodeEntry, PlanFile, to_plan_file,
 };
 use fwit_plan::plan::settings::{Setting, change_plan, complete_plan};
-use fwit_plan::plan::source::{WrittenKind, detect_written_kind};
+use fwit_plan::plan::source::{WrittenKind, detect_written_kind, explain_missing_plan};
 use fwit_plan::plan::threshold::Threshold;
 use fwit_plan::plan::{
     ArrivalDistribution, ClusterConfig, LoadModel, PLAN_PRESETS, Plan, SIM_PRESETS,
@@ -26,7 +24,6 @@ use fwit_plan::protocol::{
     built_in_protocol, header_problems, is_request_placeholder,
 };
 use fwit_plan::secret::{has_placeholder, is_secret_name, redact_header};
-use fwit_plan::text_encoding::decode_text_file;
 use fwit_request_import::{
     TypedUrl, UNENCODED_PASSWORD_ADVICE, auth_spec_from_header, escape_unknown_placeholders,
     has_unencoded_password, protocol_for_paths,
@@ -323,12 +320,12 @@ pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
     }
 
     let items = files::open_items(path).map_err(|error| match error.downcast_ref() {
-        Some(fwit_import::ImportError::UnknownFormat { .. }) => anyhow!(
-            "{name} is no plan: a plan has the fields `url` and `steps`, or `cluster` and `load`. To get one, name the request with flags, such as\n  \
+        Some(fwit_import::ImportError::UnknownFormat { reason, .. }) => anyhow!("{name} is no plan: {cause}.\nTo get a plan, name the request with flags, such as\n  \
              fwit plan URL -X POST --body TEXT -H 'NAME: VALUE' -c 10 --duration 30s --threshold 'p95 < 500ms' > plan.json\n  \
              fwit run plan.json --native\n\
              For different requests, write each as a curl command, and use `fwit protocol FILE --plan`. \
-             A list of URLs must be a file with one per line, and not a pipe"
+             A list of URLs must be a file with one per line, and not a pipe",
+            cause = files::read_head(path).map_or(reason.clone(), |head| explain_missing_plan(&head))
         ),
         _ => error,
     });

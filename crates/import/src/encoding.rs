@@ -1,6 +1,6 @@
-//! Converts text in a Windows code page to UTF-8.
+//! Converts text in a Windows code page to UTF-8, and CR line ends to LF.
 //!
-//! Invariant: UTF-8 text and binary data pass through unchanged.
+//! Invariant: other UTF-8 text and binary data pass through unchanged.
 
 use std::cell::Cell;
 use std::io::Read;
@@ -19,6 +19,7 @@ pub(crate) struct Windows1252FallbackReader<R> {
     /// Bytes that were read but not yet decoded, because a character may span two chunks.
     pending: Vec<u8>,
     is_text: Option<bool>,
+    has_cr_line_ends: Option<bool>,
     saw_non_utf8: Rc<Cell<bool>>,
 }
 
@@ -35,6 +36,7 @@ impl<R: Read> Windows1252FallbackReader<R> {
                 inner,
                 pending: Vec::new(),
                 is_text: None,
+                has_cr_line_ends: None,
                 saw_non_utf8,
             }),
             flag,
@@ -71,6 +73,13 @@ impl<R: Read> ChunkSource for Windows1252FallbackReader<R> {
         let at_eof = read? == 0;
         let is_text =
             *self.is_text.get_or_insert_with(|| self.pending.iter().take(4096).all(|b| *b > 8));
+        if is_text
+            && *self
+                .has_cr_line_ends
+                .get_or_insert_with(|| fwit_plan::text_encoding::has_cr_line_ends(&self.pending))
+        {
+            self.pending.iter_mut().filter(|byte| **byte == b'\r').for_each(|byte| *byte = b'\n');
+        }
         if !is_text || std::str::from_utf8(&self.pending).is_ok() {
             out.append(&mut self.pending);
         } else {

@@ -43,14 +43,25 @@ pub fn decode_windows_1252(byte: u8) -> char {
 }
 
 /// The text of a file in UTF-8, in UTF-16 with a byte order mark, or otherwise in Windows-1252.
+/// Its lines end with LF or CRLF.
 pub fn decode_text_file(bytes: &[u8]) -> Result<Cow<'_, str>, InvalidUtf16Error> {
-    Ok(match to_utf8_without_bom(bytes)? {
+    Ok(with_line_feeds(match to_utf8_without_bom(bytes)? {
         Cow::Borrowed(bytes) => match str::from_utf8(bytes) {
             Ok(text) => text.into(),
             Err(_) => bytes.iter().copied().map(decode_windows_1252).collect::<String>().into(),
         },
         Cow::Owned(bytes) => String::from_utf8(bytes).unwrap_or_default().into(),
-    })
+    }))
+}
+
+/// Whether the lines of a text, or of its beginning, end with CR alone, as on the classic Mac OS.
+pub fn has_cr_line_ends(text: &[u8]) -> bool {
+    let lines = text.trim_ascii_end();
+    !lines.contains(&b'\n') && lines.contains(&b'\r')
+}
+
+pub fn with_line_feeds(text: Cow<'_, str>) -> Cow<'_, str> {
+    if has_cr_line_ends(text.as_bytes()) { text.replace('\r', "\n").into() } else { text }
 }
 
 #[cfg(test)]

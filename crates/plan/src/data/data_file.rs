@@ -71,8 +71,7 @@ pub(super) fn load_file(
 }
 
 fn check_table_size(text: &str) -> Result<(), String> {
-    let line_break = if text.contains('\n') { b'\n' } else { b'\r' };
-    let line_ends = || memchr::memchr_iter(line_break, text.as_bytes());
+    let line_ends = || memchr::memchr_iter(b'\n', text.as_bytes());
     if line_ends().count() > MAX_MILLION_LINES * 1_000_000 {
         return Err(format!("has more than {MAX_MILLION_LINES} million lines: use a part of it"));
     }

@@ -51,6 +51,34 @@ pub fn detect_written_kind(head: &[u8]) -> Option<WrittenKind> {
     }
 }
 
+/// Why [`detect_written_kind`] finds no plan in a text. It is a clause, and quotes no value.
+pub fn explain_missing_plan(text: &str) -> String {
+    const MAX_NAMED_FIELDS: usize = 5;
+    if text.lines().map(str::trim).all(|line| line.is_empty() || line.starts_with('#')) {
+        return "it is empty, or has only comments".into();
+    }
+    if let Some(index) =
+        text.lines().position(|line| line.starts_with("```") || line.starts_with("~~~"))
+    {
+        return format!(
+            "line {} is a Markdown code fence. Keep only what is between the fences",
+            index + 1
+        );
+    }
+    let json = match to_plain_json(text.as_bytes()) {
+        Ok(json) => json,
+        Err(error) => return format!("it is neither JSON nor YAML: {error}"),
+    };
+    let keys = json::top_level_keys(&json).into_iter().take(MAX_NAMED_FIELDS);
+    let names = Vec::from_iter(keys.map(|key| format!("`{:.40}`", String::from_utf8_lossy(key))));
+    let found = if names.is_empty() {
+        "it has no fields".into()
+    } else {
+        format!("it begins with {}", names.join(", "))
+    };
+    format!("a plan has the fields `url` and `steps`, or `cluster` and `load`, but {found}")
+}
+
 fn top_level_yaml_keys(head: &[u8]) -> Vec<&[u8]> {
     let lines = head.split(|byte| *byte == b'\n').take(MAX_YAML_HEAD_LINES);
     let mut lines = lines
