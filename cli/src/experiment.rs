@@ -9,6 +9,7 @@ use fwit_analysis::experiment::{Experiment, PERIOD_RANGE_S, stickiness_experimen
 use fwit_plan::data::SuppliedInputs;
 use fwit_plan::json;
 use fwit_plan::plan::serialization::to_plan_file;
+use fwit_plan::plan::split::check_rate_per_part;
 use fwit_plan::plan::{Plan, validate_plan};
 use fwit_view_model::library::run_file_name;
 
@@ -54,6 +55,7 @@ pub fn run_experiment(mut flags: ExperimentFlags, reports: &CiReports) -> Result
     let experiment = Experiment::from_file(&file)
         .map_err(|problems| validation_error("the experiment", &problems))?;
     faults.validate_for_plans(experiment.variants.iter().map(|variant| &variant.plan))?;
+    experiment.variants.iter().try_for_each(|variant| check_rate_per_part(&variant.plan, 1))?;
     check_outputs_writable(&flags.sim_and_save.save, flags.verdict.report_paths())?;
 
     let checkpoint = CheckpointFile::new(&flags.sim_and_save.save);

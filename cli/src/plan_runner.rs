@@ -2,6 +2,7 @@
 
 use anyhow::{Result, anyhow};
 use fwit_plan::plan::Plan;
+use fwit_plan::plan::split::check_rate_per_part;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::labels::UserLabels;
 
@@ -31,6 +32,9 @@ impl<'a> PlanRunner<'a> {
             .map_err(|problem| anyhow!("--tag: {problem}"))?;
         let faults = ShellFaultInjector::from_sender_flags(&flags.native.sender)?;
         faults.validate_for_plans(plans.iter().copied())?;
+        if flags.part.part.is_none() {
+            plans.iter().try_for_each(|plan| check_rate_per_part(plan, 1))?;
+        }
         let progress = ProgressReporter::with_metrics_server(&flags.metrics)?;
         let stop = BrowserStopHandle::default();
         let interrupt = stop_load_on_interrupt(&progress, &stop, &faults)?;

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use futures_util::future::{Either, join, select};
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt};
+use fwit_plan::plan::split::check_rate_per_part;
 use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::timeline::RunEndReason;
@@ -255,6 +256,8 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         if let Some(message) = FaultController::new(shared).unsupported_fault_message() {
             return Err(RunStartError::UnsupportedFault(message));
         }
+        check_rate_per_part(&shared.plan, 1)
+            .map_err(|error| RunStartError::Preparation(error.to_string()))?;
         shared.auth().check_inputs()?;
         let run = async {
             let ended = self.run_phases(on_snapshot).await;

@@ -1,14 +1,12 @@
 //! The current level of the load: its number of clients, or its rate.
 
+use fwit_plan::plan::split::MAX_RATE_PER_PART;
 use fwit_plan::plan::{LoadModel, Plan};
 use fwit_run_file::timeline::TimelineEventKind;
 
 use super::{RecordingState, SharedRunState, WorkloadState};
 use crate::cluster::fault_state::FaultState;
 use crate::environment::{Clock, Transport};
-
-/// Highest rate that the user can set, requests per second.
-const MAX_RATE_PER_S: f64 = 100_000.0;
 
 /// A rate of 0 would have no next arrival.
 const MIN_RATE_PER_S: f64 = 0.01;
@@ -70,7 +68,7 @@ impl<'a, C: Clock> LoadLevel<'a, C> {
                 (level, format!("{level} clients"))
             }
             LoadModel::Open { .. } => {
-                let level = level.clamp(MIN_RATE_PER_S, MAX_RATE_PER_S);
+                let level = level.clamp(MIN_RATE_PER_S, MAX_RATE_PER_PART);
                 (level, format!("{level} requests/s"))
             }
         };

@@ -12,6 +12,7 @@ use super::fields::{
 };
 use super::file::{ClusterSection, LoadSection, NodeEntry, PlanFile, StageEntry};
 use super::read_routing::READ_FROM_FIELD;
+use super::split::check_rate_per_part;
 use super::{
     DataFileEntry, Plan, SimCluster, ValidationProblem, serialization, sim_node_index, stages,
     validate_plan,
@@ -233,6 +234,9 @@ impl PlanDraft {
                 let commands = self.native.as_ref().filter(|_| !self.is_simulated());
                 problems
                     .extend(plan.unsupported_fault_problems(|name| commands?.get(name).copied()));
+                if let Err(error) = check_rate_per_part(&plan, 1) {
+                    problems.push(ValidationProblem::new("load.rate_per_s", error.to_string()));
+                }
                 if self.native.is_none() {
                     problems.extend(plan.browser_problems());
                 }

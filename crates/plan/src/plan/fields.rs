@@ -90,8 +90,7 @@ static FIELDS: [PlanField; 29] = [
         .for_model(OPEN_MODEL)
         .with_unit(FieldUnit::PerSecond)
         .with_default("100")
-        .with_range(0.01, 100_000.0)
-        .with_description("Total requests per second across all nodes."),
+        .with_range(0.01, 200_000_000.0).with_description("Total requests per second across all nodes. One browser or part sends at most 100,000."),
     PlanField::new("load.queue_max", "Queue", Integer)
         .in_section(SECTION_LOAD_MODEL)
         .for_model(OPEN_MODEL)

@@ -16,6 +16,10 @@ pub const PLAN_FORMAT_VERSION: u32 = 6;
 /// The first version in which clients have their own identities.
 pub const IDENTITIES_PLAN_VERSION: u32 = 5;
 
+/// The highest rate of one browser or process, in requests per second. Before version 6, it was that of
+/// a plan.
+pub const MAX_RATE_PER_PART: f64 = 100_000.0;
+
 /// A plan as stored in a file, not yet validated. See docs/reference/plan.md.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -157,9 +161,16 @@ impl PlanFile {
     /// threshold `events.lost`; version 3 cleanup, data files, skewed keys, preloading, rolling
     /// faults, the threshold `outage`, and protocols of version 2; version 4 a number of requests;
     /// version 5 keys and rows per client, admin addresses, and protocols of version 4;
-    /// version 6 later protocols.
+    /// version 6 later protocols, and rates for several parts.
     pub fn min_format_version(&self) -> u32 {
-        let without_switches = if self.has_protocol_newer_than(FLOWS_VERSION)
+        let mut rates = self
+            .load
+            .stages
+            .iter()
+            .filter_map(|stage| stage.rate_per_s)
+            .chain(self.load.rate_per_s);
+        let without_switches = if rates.any(|rate| rate > MAX_RATE_PER_PART)
+            || self.has_protocol_newer_than(FLOWS_VERSION)
             || self.threshold_metrics().any(|metric| metric == ThresholdMetric::Spread)
         {
             6

@@ -8,6 +8,7 @@
 
 use std::ops::Range;
 
+pub use super::file::MAX_RATE_PER_PART;
 use super::problem::MAX_NAME_CHARS;
 use super::{ArrivalDistribution, LoadModel, LoadStage, Plan, RowOrder};
 use crate::protocol::{DataFileUse, ProtocolFeature};
@@ -69,6 +70,11 @@ pub enum PlanSplitError {
     /// The browsers would have to coordinate. Contains the feature and what to do.
     #[error("Several browsers can't share a plan with {0}, or use one browser or --native.")]
     NeedsCoordination(&'static str),
+    /// Contains the number of parts that the rate needs.
+    #[error(
+        "One browser or process sends at most 100,000 requests per second. Lower the rate, or divide it among {0} or more parts with `fwit run --part`."
+    )]
+    RateTooHigh(u32),
     #[error("A run has from 1 to {MAX_PARTS} parts.")]
     InvalidCount,
     #[error("Each part would simulate a cluster of its own. Choose a plan for real nodes.")]
@@ -117,7 +123,16 @@ pub fn validate_native_split(plan: &Plan, count: u32) -> Result<(), PlanSplitErr
     require_enough_for_each(plan, PartKind::Native, count)
 }
 
+/// Checks that this number of browsers or processes can send the plan's highest rate.
+pub fn check_rate_per_part(plan: &Plan, count: u32) -> Result<(), PlanSplitError> {
+    let LoadModel::Open { rate_per_s, .. } = plan.load.model else { return Ok(()) };
+    // The first part also gets the fraction, which does not count.
+    let needed = (rate_per_s.floor() / MAX_RATE_PER_PART).ceil() as u32;
+    if needed > count { Err(PlanSplitError::RateTooHigh(needed)) } else { Ok(()) }
+}
+
 fn require_enough_for_each(plan: &Plan, kind: PartKind, count: u32) -> Result<(), PlanSplitError> {
+    check_rate_per_part(plan, count)?;
     let load = &plan.load;
     let peak = load.stages.iter().map(|stage| stage.target as u32).max();
     let peak = peak.filter(|_| kind == PartKind::Native);
