@@ -23,6 +23,9 @@ spec:
   template:
     spec:
       restartPolicy: Never
+      securityContext:
+        # Lets the user of fwit's image write to the volume.
+        fsGroup: 65532
       # Time for the cleanup if the Job is deleted.
       terminationGracePeriodSeconds: 120
       topologySpreadConstraints:
@@ -34,13 +37,16 @@ spec:
               batch.kubernetes.io/job-name: fwit-load
       containers:
         - name: fwit
-          image: registry.example/fwit # Any image with fwit and sh.
-          command:
-            - sh
-            - -c
-            - |
-              mkdir -p "/results/$RUN_ID" && cd "/results/$RUN_ID" &&
-              exec fwit run /plan/plan.json --part auto/4 --start-at "$START_AT" --run-id "$RUN_ID"
+          image: registry.example/fwit # The image from `cargo xtask package`, or any other with fwit.
+          command: [fwit]
+          args:
+            - run
+            - /plan/plan.json
+            - --part=auto/4
+            - --start-at=$(START_AT)
+            - --run-id=$(RUN_ID)
+            - --output=$(RUN_ID)/run.json
+          workingDir: /results
           envFrom:
             - configMapRef:
                 name: fwit-run
