@@ -23,7 +23,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       # rust-toolchain.toml chooses the compiler.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: |
             ~/.cargo/registry
@@ -32,8 +32,8 @@ jobs:
       - run: cargo fetch --locked
       - run: cargo xtask dist
       # - run: cargo xtask publish results/*.json.gz
-      - uses: actions/upload-pages-artifact@v3
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: dist-hosted
       - id: deployment
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5
