@@ -5,8 +5,6 @@
 //!
 //! End-to-end tests are in tests/cli/checks.rs.
 
-use std::fs::OpenOptions;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow};
@@ -17,23 +15,19 @@ use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::intervals::regression::{self, BaselineRule, RunWithView};
 use fwit_analysis::run::intervals::{MIN_SECONDS_FOR_INTERVAL, settings_hash};
 use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
-use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome::{Conflict, NotFound};
 use fwit_quantities::units::Micros;
 use fwit_run_file::flows::FlowResult;
-use fwit_view_model::document::{BuiltTabs, Document};
-use fwit_view_model::run::checks::describe_check;
 use fwit_view_model::run::messages;
-use quick_xml::escape::escape;
 use serde_json::{Map, Value, json};
 
 use crate::exit::ExitOutcome;
-use crate::files::{self, LoadedRun};
-use crate::flags::{ExitPolicyFlags, ExperimentGateFlags, ReportPaths, RunGateFlags};
+use crate::files::LoadedRun;
+use crate::flags::{ExitPolicyFlags, ExperimentGateFlags, RunGateFlags};
 use crate::opened_runs;
-use crate::terminal::{self, TerminalTextBuilder, TerminalTone, replace_control_chars_with_spaces};
+use crate::terminal::{TerminalTextBuilder, TerminalTone};
 
 impl ExitPolicyFlags {
     /// Marks the checks that do not count.
@@ -285,4 +279,32 @@ fn figures_json(row: &StatsRow) -> Value {
             "max": ms(StatColumn::Max, censored.max_beyond),
         },
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+
+    use super::*;
+
+    #[test]
+    fn exit_code_depends_on_checks_and_policy() {
+        let exit = |policy: ExitPolicyFlags, kind, status| {
+            let mut checks = [Check::new(kind, "x").with_result(status, "")];
+            policy.apply_waivers(&mut checks);
+            policy.exit_outcome(&checks).exit_code()
+        };
+        let plain = ExitPolicyFlags::default();
+        let codes = |policy, kind| {
+            [Passed, Inconclusive, NotChecked, Failed].map(|s| exit(policy, kind, s))
+        };
+        assert_eq!(codes(plain, CheckKind::WritesKept), [0, 0, 4, 99]);
+        assert_eq!(
+            codes(ExitPolicyFlags { strict: true, ..plain }, CheckKind::WritesKept),
+            [0, 4, 4, 99]
+        );
+        let allowing = ExitPolicyFlags { allow_findings: true, ..plain };
+        assert_eq!(codes(allowing, CheckKind::EventsDelivered), [0; 4]);
+        assert_eq!(codes(allowing, CheckKind::Threshold), [0, 0, 4, 99]);
+    }
 }

@@ -88,30 +88,8 @@ fn escape_xml(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 
     use super::*;
-
-    #[test]
-    fn exit_code_depends_on_checks_and_policy() {
-        let exit = |policy: ExitPolicyFlags, kind, status| {
-            let mut checks = [Check::new(kind, "x").with_result(status, "")];
-            policy.apply_waivers(&mut checks);
-            policy.exit_outcome(&checks).exit_code()
-        };
-        let plain = ExitPolicyFlags::default();
-        let codes = |policy, kind| {
-            [Passed, Inconclusive, NotChecked, Failed].map(|s| exit(policy, kind, s))
-        };
-        assert_eq!(codes(plain, CheckKind::WritesKept), [0, 0, 4, 99]);
-        assert_eq!(
-            codes(ExitPolicyFlags { strict: true, ..plain }, CheckKind::WritesKept),
-            [0, 4, 4, 99]
-        );
-        let allowing = ExitPolicyFlags { allow_findings: true, ..plain };
-        assert_eq!(codes(allowing, CheckKind::EventsDelivered), [0; 4]);
-        assert_eq!(codes(allowing, CheckKind::Threshold), [0, 0, 4, 99]);
-    }
 
     #[test]
     fn writes_well_formed_junit_xml() {

@@ -281,3 +281,65 @@ fn the_one_run_of_several_that_is_not_comparable_is_named() {
     let text = compare(&folder, "--by run");
     assert!(text.contains("Not comparable for oak"), "{text}");
 }
+
+#[test]
+fn peaks_make_repeats_only_if_all_are_close() {
+    let compare_peaks = |before: [u32; 3], after: [u32; 3]| {
+        let folder = TempDir::new().unwrap();
+        for (side, peaks, rate) in [("before", before, 400), ("after", after, 100)] {
+            for (day, peak) in (1..).zip(peaks) {
+                write(
+                    &folder,
+                    &format!("{side}/2026-01-0{day}.json"),
+                    &k6_summary(peak, rate + day, false),
+                );
+            }
+        }
+        compare(&folder, "")
+    };
+    let uneven = compare_peaks([100, 103, 200], [5, 8, 15]);
+    assert!(!uneven.contains("repeats") && uneven.contains("103 clients"), "{uneven}");
+    let close = compare_peaks([100, 103, 101], [99, 100, 104]);
+    assert!(close.contains("3 repeats each") && !close.contains("clients"), "{close}");
+    let apart = compare_peaks([100, 103, 101], [20, 21, 20]);
+    assert!(apart.contains("3 repeats each") && apart.contains("100–103"), "{apart}");
+}
+
+#[test]
+fn unknown_errors_are_never_shown_as_none() {
+    let folder = TempDir::new().unwrap();
+    for (name, clients) in [("calm", 5), ("busy", 50), ("peak", 400)] {
+        write(
+            &folder,
+            &format!("{name}.json"),
+            &k6_summary(clients, clients, false).replace("http_req_failed", "other"),
+        );
+    }
+    fs::write(folder.path().join("failed.json"), k6_summary(5, 5, true)).unwrap();
+    for line in [
+        "compare out",
+        "compare out --details",
+        "compare out --by name",
+        "compare out/calm.json out/busy.json --markdown",
+        "compare failed.json out/calm.json",
+        "show out/calm.json",
+        "convert out/calm.json --to markdown",
+    ] {
+        let text = run_line(folder.path(), line).text;
+        assert!(
+            text.contains("unknown")
+                && !["no errors", " 0 %", "errors fell"].iter().any(|claim| text.contains(claim)),
+            "{line}: {text}"
+        );
+    }
+    assert_eq!(run_line(folder.path(), "check out/calm.json --strict").code, 4);
+
+    let (_, saved, _) = crate::shell::run_fwit(folder.path(), &["convert", "out/calm.json"]);
+    let mut earlier: Value = serde_json::from_str(&saved).unwrap();
+    earlier["source"]["missing_failures"].take();
+    earlier["source"]["warnings"] =
+        json!(["It does not say how many requests failed: none is counted as failed."]);
+    write(&folder, "earlier.json", &earlier.to_string());
+    let shown = run_line(folder.path(), "show out/earlier.json --json").text;
+    assert!(shown.contains(r#""errors":0,"errors_known":false"#), "{shown}");
+}

@@ -10,13 +10,16 @@ mod ab;
 mod benchmark;
 mod broken_server;
 mod checks;
+mod ci_reports;
 mod client_certificates;
 #[cfg(unix)]
 mod connections;
 mod contract;
 #[cfg(unix)]
 mod curl;
+mod data_files;
 mod earlier_scripts;
+mod failed_requests;
 mod faults;
 mod flows;
 #[cfg(unix)]
@@ -35,6 +38,7 @@ mod other_pages;
 #[cfg(unix)]
 mod output_files;
 mod own_api;
+mod own_outputs;
 mod parts;
 
 #[cfg(unix)]

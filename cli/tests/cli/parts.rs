@@ -245,3 +245,54 @@ fn a_split_that_can_not_work_is_refused_before_any_request() {
     }
     assert!(api.state().requests.is_empty());
 }
+
+#[test]
+fn parts_with_the_same_flags_keep_all_their_files() {
+    let api = RestApi::default();
+    let folder = folder_with_plan(&read_plan(&api.serve(), "/items", 2));
+    let start = Timestamp::now().as_second() - 60;
+    let run = |number: u32, id: &str| {
+        let line = format!(
+            "run plan.json -c 2 -n 21 --part {number}/2 --start-at {start} --run-id {id} -o new/run.fwit.json --log new/log.csv --junit new/junit.xml"
+        );
+        let printed = run_line(folder.path(), &line);
+        assert_eq!(printed.code, 0, "{printed:?}");
+    };
+    let path = |name: &str| folder.path().join("new").join(name);
+    for number in [2, 1, 2] {
+        run(number, "monday");
+    }
+    assert_eq!(
+        ["log.csv", "log-part1.csv"].map(|name| crate::read_request_log(&path(name)).len()),
+        [10, 11]
+    );
+    assert!(path("junit-part1.xml").exists() && !path("junit-part2.xml").exists());
+    assert_eq!(read_json(&path("run-part1.fwit.json"))["part_of"]["number"], 1);
+    let file_count = || fs::read_dir(path("")).unwrap().count();
+    let before = file_count();
+    run(1, "tuesday");
+    assert_eq!(read_json(&path("run.fwit.json"))["part_of"]["run_id"], "tuesday");
+    assert_eq!(file_count(), before);
+}
+
+#[test]
+fn the_limit_on_the_rate_applies_to_each_part() {
+    let api = RestApi::default();
+    let folder = folder_with_plan(&read_plan(&api.serve(), "/items", 4));
+    let flags = "-c 4 --rate 250000 -n 30";
+    assert!(
+        run_parts(&folder, 2, flags)
+            .iter()
+            .all(|part| part.code == 1 && part.text.contains("3 or more parts"))
+    );
+    assert!(api.state().requests.is_empty());
+    for part in run_parts(&folder, 3, flags) {
+        assert_eq!(part.code, 0, "{part:?}");
+    }
+    let plan = &joined_run(&folder)["plan"];
+    assert!(plan["load"]["rate_per_s"] == 250_000.0 && plan["version"] == 6, "{plan}");
+    assert_eq!(
+        read_json(&folder.path().join("out/1.json"))["version"],
+        fwit_run_file::format::RUN_FORMAT_VERSION
+    );
+}

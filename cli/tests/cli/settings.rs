@@ -132,3 +132,22 @@ fn a_plan_is_validated_together_with_its_flags() {
     let (_, _, log) = run_fwit(folder.path(), &["plan", "plan.yaml", "--clients", "3"]);
     assert!(log.contains("nothing to revoke") && log.contains("line 2"), "{log}");
 }
+
+#[test]
+fn a_plan_may_have_any_line_ends_and_a_refusal_names_its_cause() {
+    let folder = tempfile::TempDir::new().unwrap();
+    let read = |text: &str| {
+        std::fs::write(folder.path().join("plan.yaml"), text).unwrap();
+        crate::run_line(folder.path(), "plan plan.yaml --yaml").text
+    };
+    let plan = "# A shop\nurl: http://127.0.0.1:9\nsteps:\n  - get: /items\n";
+    assert!(read(plan).contains("/items"));
+    assert_eq!(read(&plan.replace('\n', "\r")), read(plan));
+    for (text, cause) in [
+        (&*format!("```yaml\n{plan}```"), "line 1 is a Markdown code fence"),
+        ("", "it is empty"),
+        ("target: shop\nphases: 2", "begins with `target`, `phases`"),
+    ] {
+        assert!(read(text).contains(cause), "{}", read(text));
+    }
+}

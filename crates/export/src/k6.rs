@@ -622,4 +622,18 @@ mod tests {
             "/${key|url}/${value|sql}?$"
         );
     }
+
+    #[test]
+    fn a_latency_threshold_needs_most_of_the_scheduled_load() {
+        let options = |load: Value, threshold: &str| {
+            let plan = json!({ "cluster": { "protocol": "insi", "nodes": ["http://127.0.0.1:9"] }, "load": load, "thresholds": [threshold] });
+            build_k6_options(&serialization::parse_plan(&plan.to_string()).unwrap())
+        };
+        let constant = json!({ "rate": 100, "warmup": "2s", "duration": "18s", "timeout": "5s" });
+        let limited = options(constant.clone(), "p90 < 500ms");
+        assert_eq!(limited["thresholds"]["dropped_iterations"], json!(["count<=100"]));
+        assert_eq!(limited["scenarios"]["load"]["preAllocatedVUs"], 500);
+        let left_out = options(constant, "first_byte.p50 < 1s").to_string();
+        assert!(!left_out.contains("dropped") && !left_out.contains("first_byte"), "{left_out}");
+    }
 }

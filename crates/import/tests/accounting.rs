@@ -16,7 +16,12 @@ struct Format {
     unused: &'static str,
 }
 
-const FORMATS: [Format; 7] = [
+const FORMATS: [Format; 8] = [
+    Format {
+        files: &["benchmarks/vegeta-half-500", "benchmarks/vegeta-old-half-500"],
+        starts: &[],
+        unused: "^(Duration|Bytes|Success)",
+    },
     Format {
         files: &[
             "benchmarks/pgbench-ok",

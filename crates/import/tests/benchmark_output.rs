@@ -1,6 +1,7 @@
 //! Imports what benchmark programs print. The expected figures are those in the fixtures' text.
 
 use fwit_analysis::run::summary::build_run_view;
+use fwit_analysis::run::view::ErrorCount;
 use fwit_import::ImportedItem;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::import_source::OmissionCorrection;
@@ -40,6 +41,15 @@ fn runs_have_the_printed_figures_also_after_copying() {
             json!({ "requests": 488, "errors": 244, "duration_s": 1.0045, "mean_ms": 4, "p99_ms": 13, "max_ms": 45.6 }),
         ),
         ("hey-few", json!({ "requests": 60, "rate_per_s": 552.95, "p50_ms": 2.7 })),
+        ("ab-resets", json!({ "requests": 100, "errors": 20 })),
+        (
+            "vegeta-half-500",
+            json!({ "requests": 100, "errors": 50, "duration_s": 1.985, "mean_ms": 5.218, "p50_ms": 4.241, "p90_ms": 7.315, "max_ms": 27.139 }),
+        ),
+        (
+            "vegeta-old-half-500",
+            json!({ "requests": 100, "errors": 50, "duration_s": 1.984, "p50_ms": 4.342, "p95_ms": 7.78 }),
+        ),
         ("hey-refused", json!({ "requests": 20, "errors": 20 })),
         (
             "oha-half-500",
@@ -255,4 +265,45 @@ fn a_tool_is_recognized_by_its_fields() {
     let without_details = ab.lines().filter(|line| !line.contains("(Connect:"));
     let list = Vec::from_iter(without_details.map(|line| format!("- **{line}**")));
     assert_eq!(figures(&list.join("\n")), figures(&ab));
+}
+
+#[test]
+fn an_output_needs_only_the_lines_that_are_used() {
+    for (name, removed, requests, errors) in [
+        (
+            "hey-half-500",
+            &["Details", "DNS", "req write", "resp "][..],
+            488,
+            ErrorCount::Exact(244),
+        ),
+        ("hey-half-500", &["responses"], 488, ErrorCount::Unknown),
+        ("ab-resets", &["Failed", "(Connect"], 100, ErrorCount::Unknown),
+        ("vegeta-half-500", &["Bytes", "Duration", "Status"], 100, ErrorCount::Exact(50)),
+        ("vegeta-old-half-500", &["Success", "Status"], 100, ErrorCount::Unknown),
+    ] {
+        let text = read_fixture(name);
+        let kept = text.lines().filter(|line| !removed.iter().any(|part| line.contains(part)));
+        let total = build_run_view(&import(&Vec::from_iter(kept).join("\n"))[0]).total;
+        assert_eq!(
+            (total.issued, total.error_count()),
+            (requests, errors),
+            "{name} without {removed:?}"
+        );
+    }
+}
+
+#[test]
+fn outputs_keep_their_headings_without_their_indentation_and_banner() {
+    for (name, start) in [
+        ("k6-legacy-half-500", "data_received"),
+        ("k6-ok", "http_req_duration.."),
+        ("vegeta-half-500", "Requests"),
+    ] {
+        let text = read_fixture(name);
+        let table =
+            Vec::from_iter(text[text.find(start).unwrap()..].lines().map(str::trim)).join("\n");
+        let runs = import(&format!("## oak\n\n{table}\n\n## pine\n\n{table}"));
+        let names = runs.iter().map(|run| run.name.split_once(": ").unwrap().1);
+        assert_eq!(Vec::from_iter(names), ["oak", "pine"], "{name}");
+    }
 }

@@ -6,7 +6,7 @@
 use fwit_plan::json::to_pretty_string;
 use fwit_plan::plan::address_list::{AddressListEntry, parse_address_list};
 use fwit_plan::plan::duration::parse_duration_to_seconds;
-use fwit_plan::plan::source::detect_written_kind;
+use fwit_plan::plan::source::{detect_written_kind, explain_missing_plan};
 use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft, RowOrder, default_nodes};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_request_import::{
@@ -97,8 +97,8 @@ impl Target {
         only: &[String],
         order: RequestOrder,
     ) -> Result<AppliedText, String> {
-        if detect_written_kind(text.as_bytes()).is_some() {
-            return Ok(self.use_plan(read_plan_text(text)?));
+        if let Some(draft) = read_if_plan(text)? {
+            return Ok(self.use_plan(draft));
         }
         let mut changed = self.clone();
         let applied = match has_requests(text) {
@@ -164,8 +164,8 @@ impl Target {
         text: &str,
         only: &[String],
     ) -> Result<AppliedText, String> {
-        if detect_written_kind(text.as_bytes()).is_some() {
-            return Ok(self.use_plan(read_plan_text(text)?));
+        if let Some(draft) = read_if_plan(text)? {
+            return Ok(self.use_plan(draft));
         }
         let imported = if list.is_in_order() && only.is_empty() {
             import_further_steps(
@@ -384,12 +384,25 @@ impl ProtocolChoice {
 // Guesses what kind of text is in the box. It is not parsed, so that a half-typed command or
 // document is not taken for addresses.
 
+/// # Errors
+/// The text is an invalid plan, or only has a plan's keys somewhere.
+fn read_if_plan(text: &str) -> Result<Option<PlanDraft>, String> {
+    if detect_written_kind(text.as_bytes()).is_some() {
+        return read_plan_text(text).map(Some);
+    }
+    if has_any_key(text, &PLAN_KEYS) && !has_requests_to_import(text) {
+        return Err(format!("This is no plan: {}.", explain_missing_plan(text)));
+    }
+    Ok(None)
+}
+
 /// Whether a text is a HAR file, an OpenAPI document or a plan.
 pub fn is_document(text: &str) -> bool {
     has_any_key(text, &IMPORTED_DOCUMENT_KEYS) || has_any_key(text, &PLAN_KEYS)
 }
 
 const IMPORTED_DOCUMENT_KEYS: [&str; 3] = ["log", "openapi", "swagger"];
+/// They only send a text to the worker, where [`read_if_plan`] decides. The page has no YAML parser.
 const PLAN_KEYS: [&str; 2] = ["steps", "cluster"];
 
 fn has_any_key(text: &str, keys: &[&str]) -> bool {

@@ -90,6 +90,7 @@ pub fn import_selected_operations(text: &str, only: &[String]) -> Result<Importe
 
 /// Like [`import_selected_operations`], with more options.
 pub fn import_requests(text: &str, options: &ImportOptions) -> Result<ImportedProtocol, String> {
+    let text = &*fwit_plan::text_encoding::with_line_feeds(text.into());
     let ImportOptions { ref only, cookies, order } = *options;
     let (title, mut requests) = match detect_input(text)? {
         ImportInput::OpenApi(_) if order == RequestOrder::Kept => {

@@ -267,7 +267,8 @@ impl RunFile {
             .iter()
             .filter_map(|entry| entry.bytes)
             .any(|bytes| bytes.received.is_none());
-        self.version = if self.plan.version > IDENTITIES_PLAN_VERSION {
+        let whole_plan = self.part_of.as_ref().map_or(&self.plan, |part| &part.plan);
+        self.version = if self.plan.version.max(whole_plan.version) > IDENTITIES_PLAN_VERSION {
             RUN_FORMAT_VERSION
         } else if lacks_received || self.plan.version == IDENTITIES_PLAN_VERSION {
             IDENTITIES_RUN_VERSION

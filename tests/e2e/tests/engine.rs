@@ -9,6 +9,7 @@ use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
 use fwit_e2e::{Browser, PageServer};
 use fwit_plan::plan::serialization;
 use fwit_test_support::fixed_run;
+use fwit_test_support::raw_server::{Afterwards, UNFINISHED, serve_raw};
 use serde_json::{Value, json};
 
 use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
@@ -31,6 +32,7 @@ fn assert_engine_works(browser: &Browser) {
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(true));
     assert_same_url_requests_are_timed_individually(browser);
+    assert_unfinished_body_keeps_its_status(browser);
     assert_simulated_run_matches_native(browser);
 }
 
@@ -65,6 +67,21 @@ fn assert_same_url_requests_are_timed_individually(browser: &Browser) {
     // No request has the time of another one: none is shorter than the server's response time.
     let median_us = view.total.latency(Measure::Service).at_us[Percentile::P50];
     assert!(u128::from(median_us) >= usual.as_micros(), "{median_us} µs");
+}
+
+fn assert_unfinished_body_keeps_its_status(browser: &Browser) {
+    let url = serve_raw(|_| (UNFINISHED, Afterwards::WaitForClient)).unwrap();
+    let read =
+        json!({ "name": "get", "kind": "read", "request": { "method": "GET", "path": "/" } });
+    let protocol =
+        json!({ "version": 3, "title": "Slow", "no_status_requests": true, "operations": [read] });
+    let plan = json!({
+        "cluster": { "protocol": "custom", "custom": protocol, "nodes": [url] },
+        "load": { "clients": 1, "requests": 1, "warmup_s": 0, "timeout_ms": 4_000 },
+    });
+    start_run(browser, &plan);
+    let errors = wait_for_run(browser).1.errors;
+    assert!(errors[0].text.starts_with("HTTP 200, but the body did not end"), "{errors:?}");
 }
 
 fn assert_simulated_run_matches_native(browser: &Browser) {

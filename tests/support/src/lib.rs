@@ -7,6 +7,7 @@ pub mod fixed_run;
 pub mod insi;
 pub mod linearizability;
 pub mod native_server;
+pub mod raw_server;
 pub mod redirecting_api;
 pub mod rest_api;
 pub mod simulated;

@@ -450,4 +450,19 @@ mod tests {
             (Some(false), None)
         );
     }
+
+    #[test]
+    fn errors_that_are_not_all_counted_can_only_fail() {
+        for (errors, pass) in [(0, None), (1, None), (50, Some(false))] {
+            let mut run = RunView::default();
+            run.total.missing_failures = Some(crate::run::view::MissingFailures::WithoutResponse);
+            run.total.outcomes[RequestOutcome::Ok.index()] = 100;
+            run.total.outcomes[RequestOutcome::Rejected.index()] = errors;
+            assert_eq!(
+                evaluate_threshold(&parse_threshold("errors < 5%", &[]).unwrap(), (&run).into())
+                    .pass,
+                pass
+            );
+        }
+    }
 }

@@ -4,7 +4,9 @@ use fwit_analysis::grouping::{Grouping, GroupingChoice};
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::sentence::Headline;
-use fwit_analysis::run::view::{LatencySummary, Measure, Percentile, RunFile, RunView};
+use fwit_analysis::run::view::{
+    LatencySummary, Measure, OperationKind, Percentile, RunFile, RunView, StatsRow,
+};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_stats::random::RandomStream;
 
@@ -404,4 +406,32 @@ fn each_difference_of_the_setup_is_one_caveat() {
         causes(|file| file.plan.cluster.protocol = "sim".into()),
         [Cause::ClientDelay, Cause::SimulatedAndReal]
     );
+}
+
+#[test]
+fn a_sweep_names_one_operation_as_its_cost_only_if_no_other_pays() {
+    let headline_with = |other_ms: f64| {
+        let mut runs = Vec::new();
+        for clients in [1, 2, 4] {
+            for (name, [all, blob, other], rate) in
+                [("before", [10.0; 3], 100.0), ("after", [15.0, 30.0, other_ms], 900.0)]
+            {
+                for noise in [0.99, 1.0, 1.01] {
+                    let figures = |ms: f64| {
+                        run(clients, [ms * noise, 100.0 * noise, rate * noise * f64::from(clients)])
+                    };
+                    let mut view = figures(all);
+                    view.file.name = name.into();
+                    for (op, ms) in [("blob", blob), ("other", other)] {
+                        view.ops.push((op.into(), OperationKind::Write));
+                        view.by_op.push(StatsRow { op: Some(op.into()), ..figures(ms).total });
+                    }
+                    runs.push(view);
+                }
+            }
+        }
+        headline(&Grouping::new(&Vec::from_iter(&runs), &[], &GroupingChoice::default()), &runs)
+    };
+    assert!(headline_with(10.0).contains("but “blob”"), "{}", headline_with(10.0));
+    assert!(headline_with(20.0).contains("but p50"), "{}", headline_with(20.0));
 }
