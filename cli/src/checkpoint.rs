@@ -121,8 +121,7 @@ impl RunCheckpointWriter {
         let write = move || {
             append_seconds(&mut seconds, run.series.seconds);
             run.series.seconds = seconds;
-            run.part_of.clone_from(&file.part_of);
-            let run = mark_as_recovered(run, INTERRUPTION_CAUSE);
+            let run = mark_as_recovered(run.with_part_of(file.part_of.clone()), INTERRUPTION_CAUSE);
             file.write(&run.id, &json::to_compact_string(&run));
             let interval = INTERVAL.max(MIN_INTERVAL_FACTOR * start.elapsed());
             WrittenCheckpoint { seconds: run.series.seconds, next_due: Some(start + interval) }

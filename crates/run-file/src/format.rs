@@ -260,6 +260,14 @@ impl RunFile {
         self.source.as_ref()?.missing_failures()
     }
 
+    /// The plan of the whole run may need a higher version than that of the part.
+    #[must_use]
+    pub fn with_part_of(mut self, part_of: Option<Box<PartOfRun>>) -> RunFile {
+        self.part_of = part_of;
+        self.set_required_version();
+        self
+    }
+
     /// In version 3, `bytes.received` may be absent, and the plan may have version 5.
     pub fn set_required_version(&mut self) {
         let lacks_received = self

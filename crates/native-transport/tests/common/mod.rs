@@ -48,6 +48,7 @@ pub async fn send_request(
 ) -> Result<TransportResponse, TransportError> {
     transport
         .send(&TransportRequest {
+            progress: None,
             address: 0,
             base,
             request,
