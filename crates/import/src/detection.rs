@@ -11,7 +11,22 @@ pub fn all_importers() -> impl Iterator<Item = &'static Importer> {
 
 /// The importer that recognizes a file by its beginning.
 pub fn detect_importer(head: &[u8]) -> Option<&'static Importer> {
-    all_importers().find(|importer| (importer.recognizes)(head))
+    find_file_importer(head).or_else(|| {
+        let importer = TEXT_IMPORTERS.iter().find(|importer| (importer.recognizes)(head))?;
+        (!has_json_result(head)).then_some(importer)
+    })
+}
+
+fn find_file_importer(head: &[u8]) -> Option<&'static Importer> {
+    FILE_IMPORTERS.iter().copied().find(|importer| (importer.recognizes)(head))
+}
+
+/// A result in JSON has more detail than the text around it. A README may have other JSON.
+fn has_json_result(head: &[u8]) -> bool {
+    const MAX_OBJECTS: usize = 100;
+    let starts = head.array_windows().enumerate().filter(|(_, pair)| *pair == b"\n{");
+    head.starts_with(b"{")
+        || starts.take(MAX_OBJECTS).any(|(at, _)| find_file_importer(&head[at + 1..]).is_some())
 }
 
 /// Detects a file whose content starts after some lines of text, such as a command. Returns the

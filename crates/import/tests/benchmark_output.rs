@@ -302,7 +302,9 @@ fn outputs_keep_their_headings_without_their_indentation_and_banner() {
         let text = read_fixture(name);
         let table =
             Vec::from_iter(text[text.find(start).unwrap()..].lines().map(str::trim)).join("\n");
-        let runs = import(&format!("## oak\n\n{table}\n\n## pine\n\n{table}"));
+        let runs = import(&format!(
+            "# Notes\n{{\n\"vus\": 2\n}}\n## oak\n\n{table}\n\n## pine\n\n{table}"
+        ));
         let names = runs.iter().map(|run| run.name.split_once(": ").unwrap().1);
         assert_eq!(Vec::from_iter(names), ["oak", "pine"], "{name}");
     }

@@ -1,9 +1,9 @@
 //! The importers for what benchmark programs print.
 
 use super::runs::read_runs;
-use super::tools::VEGETA;
 use super::tools::{
-    APACHE_BENCH, HEY, K6, OHA, PGBENCH, REDIS_BENCHMARK, SYSBENCH, Tool, WRK, is_wrk_output,
+    APACHE_BENCH, HEY, K6, OHA, PGBENCH, REDIS_BENCHMARK, SYSBENCH, Tool, VEGETA, WRK,
+    is_wrk_output,
 };
 use crate::importer::{Importer, RecordLayout};
 
@@ -33,10 +33,8 @@ pub(crate) static TEXT_IMPORTERS: [Importer; 8] = [
 /// Scripts of wrk may print JSON, so its output is recognized before other formats.
 pub(crate) const WRK_IMPORTER: Importer = Importer { recognizes: is_wrk_output, ..importer!(WRK) };
 
-/// A result in JSON has more detail than the text around it.
 fn has_marker(tool: &Tool, head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
-    tool.has_marker_in(&text)
-        && !(OHA.imitates(tool) && OHA.has_marker_in(&text))
-        && !text.lines().any(|line| line.starts_with("{\"") || line.trim_end() == "{")
+    let is_imitation = OHA.imitates(tool) && OHA.has_marker_in(&text);
+    tool.has_marker_in(&text) && !is_imitation
 }
