@@ -26,7 +26,7 @@ pub fn differing_settings(runs: &[&RunView]) -> Vec<DifferingSetting> {
 /// The clients are taken from the measurements, so that files of other tools have them too.
 fn differing_clients(runs: &[&RunView]) -> Option<DifferingSetting> {
     let entries = runs.iter().map(|run| match u64::from(run.file.concurrency.clients) {
-        0 => RunSetting { value: PlanDifference::ABSENT.into(), phrase: None },
+        0 => RunSetting { value: "unknown".into(), phrase: None },
         count => RunSetting {
             value: count.to_string(),
             phrase: Some(format_count_with_noun(count, "client")),

@@ -1,5 +1,7 @@
 //! The dimensions in the names of runs, of their files and of their folders.
 
+use fwit_run_file::import_source::path_of_run;
+
 use super::{Dimension, DimensionKind, FILE, add_dimension, joint_levels, phrase_with_key};
 use crate::generated_names::looks_generated;
 use crate::grouping::labels::{chosen_file_name, own_name};
@@ -79,18 +81,22 @@ fn add_folder_dimensions(found: &mut Vec<Dimension>, paths: &[RunPath]) {
 }
 
 /// Beside runs of fwit, an imported run keeps the name of its file. Beside other named runs, it gets
-/// that of its folder.
+/// that of its folder. A report that only lacks the one name of all others does not differ from them.
 fn names_of_runs(runs: &[&RunView], paths: &[String]) -> Vec<String> {
     let has_own_runs = runs.iter().any(|run| !run.is_imported());
-    let has_named_run = runs.iter().zip(paths).any(|(run, path)| !own_name(run, path).is_empty());
+    let mut known = Vec::from_iter(runs.iter().zip(paths).map(|(run, path)| own_name(run, path)));
+    known.retain(|name| !name.is_empty());
     let mut names = Vec::new();
     for (run, path) in runs.iter().zip(paths) {
         let name = own_name(run, path);
+        let is_report = path_of_run(path).is_some();
         let path = RunPath::new(path);
         names.push(match path.folders.last() {
             _ if !name.is_empty() || !run.is_imported() => name,
             _ if has_own_runs => path.file.into(),
-            Some(folder) if has_named_run => (*folder).into(),
+            _ if is_report && distinct_count(&known) == 1 => known[0].clone(),
+            _ if is_report && !known.is_empty() => path.file.into(),
+            Some(folder) if !known.is_empty() => (*folder).into(),
             _ => name,
         });
     }

@@ -70,7 +70,8 @@ impl ReportedLoad {
             return Some(stated);
         }
         if runs.iter().any(|run| self.value_in(run).is_none()) {
-            return (others.is_empty() || self == Self::Rate).then_some(stated);
+            // A run without a rate had a closed load. Clients that are missing are only unknown.
+            return (self == Self::Rate).then_some(stated);
         }
         let is_round = |run: &&RunView| looks_chosen(run.file.concurrency.clients);
         let is_setting = self == Self::Clients && runs.iter().all(is_round);
