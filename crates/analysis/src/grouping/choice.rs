@@ -7,6 +7,7 @@ use fwit_run_file::import_source::LatencyDetail;
 use fwit_run_file::text_format::format_count_with_noun;
 
 use super::MAX_COMPARED_RUNS;
+use super::dimensions::describe_load;
 use super::dimensions::{Dimension, DimensionKind, PatternMatches};
 use super::labels::shortest_labels;
 use super::layout::{BY_RUN, GroupRow, Grouping, GroupingChoice, ListReason, RunApart, RunList};
@@ -437,12 +438,13 @@ fn can_be_ranked(grouping: &Grouping, runs: &[&RunView]) -> bool {
     !may_have_other_loads && !has_other_tools && is_identifiable
 }
 
-/// Outputs in one file whose rates differ widely probably differ in a setting that they don't print,
+/// Outputs in one file whose rates differ widely probably differ in a load that they don't print,
 /// unless their headings number them.
 fn are_unlikely_repeats(cell: &[usize], runs: &[&RunView], paths: &[String]) -> bool {
     const MAX_RATIO: f64 = 1.5;
     let is_far_above = |a: &usize, b: &usize| {
         runs[*a].file.source.is_some()
+            && describe_load(runs[*a]).is_empty()
             && paths[*a] == paths[*b]
             && runs[*a].file.name == runs[*b].file.name
             && runs[*a].total.rate_per_s > MAX_RATIO * runs[*b].total.rate_per_s
