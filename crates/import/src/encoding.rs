@@ -19,7 +19,6 @@ pub(crate) struct Windows1252FallbackReader<R> {
     /// Bytes that were read but not yet decoded, because a character may span two chunks.
     pending: Vec<u8>,
     is_text: Option<bool>,
-    has_cr_line_ends: Option<bool>,
     saw_non_utf8: Rc<Cell<bool>>,
 }
 
@@ -36,7 +35,6 @@ impl<R: Read> Windows1252FallbackReader<R> {
                 inner,
                 pending: Vec::new(),
                 is_text: None,
-                has_cr_line_ends: None,
                 saw_non_utf8,
             }),
             flag,
@@ -71,21 +69,32 @@ impl<R: Read> ChunkSource for Windows1252FallbackReader<R> {
         let read = self.inner.read(self.pending.get_mut(pending_len..).unwrap_or_default());
         self.pending.truncate(pending_len + *read.as_ref().unwrap_or(&0));
         let at_eof = read? == 0;
-        let is_text =
-            *self.is_text.get_or_insert_with(|| self.pending.iter().take(4096).all(|b| *b > 8));
-        if is_text
-            && *self
-                .has_cr_line_ends
-                .get_or_insert_with(|| fwit_plan::text_encoding::has_cr_line_ends(&self.pending))
-        {
-            self.pending.iter_mut().filter(|byte| **byte == b'\r').for_each(|byte| *byte = b'\n');
-        }
+        let is_text = *self.is_text.get_or_insert_with(|| begins_like_text(&self.pending));
         if !is_text || std::str::from_utf8(&self.pending).is_ok() {
             out.append(&mut self.pending);
         } else {
             self.decode_pending(at_eof, out);
         }
         Ok(!at_eof || !out.is_empty())
+    }
+}
+
+fn begins_like_text(head: &[u8]) -> bool {
+    head.iter().take(4096).all(|byte| *byte > 8)
+}
+
+/// Replaces each CR by LF.
+pub(crate) struct LineFeedReader<R>(pub R);
+
+pub(crate) fn needs_line_feeds(head: &[u8]) -> bool {
+    begins_like_text(head) && fwit_plan::text_encoding::has_cr_line_ends(head)
+}
+
+impl<R: Read> Read for LineFeedReader<R> {
+    fn read(&mut self, out: &mut [u8]) -> std::io::Result<usize> {
+        let read = self.0.read(out)?;
+        out.iter_mut().take(read).filter(|byte| **byte == b'\r').for_each(|byte| *byte = b'\n');
+        Ok(read)
     }
 }
 

@@ -12,7 +12,9 @@ use fwit_run_file::{RunFileError, gzip};
 use crate::csv_normalization::CsvStyle;
 use crate::detection::{detect_importer, detect_importer_after_preamble};
 use crate::draft::RunDraft;
-use crate::encoding::{NOT_UTF8_WARNING, Windows1252FallbackReader};
+use crate::encoding::{
+    LineFeedReader, NOT_UTF8_WARNING, Windows1252FallbackReader, needs_line_feeds,
+};
 use crate::error::{ImportError, MAX_RESULT_FILES, cancellation_error};
 use crate::file_groups::{JoinedRun, PendingFileGroups, is_part_of_run};
 use crate::importer::{Importer, MAX_RUNS_PER_FILE, RecordLayout};
@@ -399,6 +401,10 @@ fn parse_file_content(
     let mut input = ImportInput::new(name, text)?.with_overrides(overrides);
     if input.head().is_empty() {
         return Err(ImportError::empty_file());
+    }
+    if needs_line_feeds(input.head()) {
+        input =
+            ImportInput::new(name, LineFeedReader(input.into_reader()))?.with_overrides(overrides);
     }
     if let Some(error) = refuse_own_output(input.head()) {
         return Err(error);
