@@ -19,9 +19,13 @@ fn send(cells: &[&str], order: &str, requests: usize) -> (String, Vec<Value>) {
     fs::write(folder.path().join("codes.csv"), format!("code\n{}", cells.join("\n"))).unwrap();
     let printed = run_line(
         folder.path(),
-        &format!("run plan.json -c 2 -n {requests} --data codes=codes.csv --no-save"),
+        &format!("run plan.json -c 2 -n {requests} --data codes=codes.csv -o run.json"),
     );
     assert_eq!(printed.code, 0, "{printed:?}");
+    let shown = run_line(folder.path(), "show run.json").text;
+    for note in ["more than once", "In line"] {
+        assert_eq!(shown.contains(note), printed.text.contains(note), "{shown}");
+    }
     let received = api
         .state()
         .requests_to("POST", "/items")

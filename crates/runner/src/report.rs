@@ -151,21 +151,20 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         for text in ResultLabels::new(shared).describe_withheld_requests() {
             file.health.add_warning(WarningLevel::Limit, WarningKind::RequestsWithheld, &text);
         }
-        for text in shared.session.input_warnings() {
-            file.health.add_warning(WarningLevel::Limit, WarningKind::UnclearNumber, &text);
-        }
         if let Some(text) =
             shared.workload.client_demand.borrow().describe_shortage(shared.plan.load.clients)
         {
             file.health.add_warning(WarningLevel::Limit, WarningKind::TooFewClients, &text);
         }
-        if let Some(text) =
-            list_protocol_hints(&shared.protocol).into_iter().reduce(|all, next| all + " " + &next)
-        {
-            file.health.add_hint(WarningKind::PlanMistake, text);
-        }
-        for text in ResultLabels::new(shared).describe_repeated_rows() {
-            file.health.add_hint(WarningKind::RowsRepeated, text);
+        // Joined parts and the lists of caveats keep one text of each kind.
+        for (kind, texts) in [
+            (WarningKind::UnclearNumber, shared.session.input_warnings()),
+            (WarningKind::PlanMistake, list_protocol_hints(&shared.protocol)),
+            (WarningKind::RowsRepeated, ResultLabels::new(shared).describe_repeated_rows()),
+        ] {
+            if !texts.is_empty() {
+                file.health.add_hint(kind, texts.join(" "));
+            }
         }
         file.thresholds = self.evaluate_thresholds(&total, &by_op, &file, to);
         file.checks = checks::evaluate_checks(&file);

@@ -353,6 +353,8 @@ pub(super) fn list_caveats(run: &RunView) -> Caveats {
         (WarningKind::ConnectTime, Cause::ConnectTime),
         (WarningKind::TooFewClients, Cause::TooFewClients),
         (WarningKind::PlanMistake, Cause::PlanMistake),
+        (WarningKind::UnclearNumber, Cause::TextAmongNumbers),
+        (WarningKind::RowsRepeated, Cause::ReusedRows),
     ] {
         caveats.add(cause, health.warning(kind).map(|warning| warning.text.clone()));
     }
