@@ -334,6 +334,10 @@ fn unknown_errors_are_never_shown_as_none() {
     }
     assert_eq!(run_line(folder.path(), "check out/calm.json --strict").code, 4);
 
+    run_line(folder.path(), "convert out/calm.json --to summary-csv -o calm.csv");
+    let row = &crate::read_request_log(&folder.path().join("calm.csv"))[0];
+    assert_eq!(["issued", "errors", "network"].map(|name| &row[name]), ["50", "", ""]);
+
     let (_, saved, _) = crate::shell::run_fwit(folder.path(), &["convert", "out/calm.json"]);
     let mut earlier: Value = serde_json::from_str(&saved).unwrap();
     earlier["source"]["missing_failures"].take();

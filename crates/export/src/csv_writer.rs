@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use fwit_analysis::run::view::MissingFailures;
+
 use crate::error::ExportError;
 
 /// A name or message as a cell. Spreadsheets read cells that begin with `=`, `+`, `-`, `@`, a tab
@@ -75,6 +77,11 @@ impl<'a, L> Columns<'a, L> {
         let cells = |line: &L| Vec::from_iter(self.list.iter().map(|column| (column.cell)(line)));
         rows_to_csv_text(&header, lines.iter().map(cells))
     }
+}
+
+/// Empty if the count is only a lower bound, which a cell can't show.
+pub(crate) fn failures_cell(counted: impl Into<u64>, missing: Option<MissingFailures>) -> String {
+    if missing.is_none() { counted.into().to_string() } else { String::new() }
 }
 
 #[cfg(test)]

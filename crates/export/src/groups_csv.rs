@@ -64,7 +64,7 @@ fn columns(grouping: &Grouping) -> Columns<'_, Line<'_>> {
     columns.add("runs", |line| line.run_count.to_string());
     columns.add("failed_runs", |line| line.cell.failed_runs.to_string());
     columns.add("error_share", |line| {
-        number_cell(line.cell.errors.unless_unknown(line.cell.error_share).flatten())
+        number_cell(line.cell.error_share.filter(|_| line.cell.errors.is_exact()))
     });
     columns.add("metric", |line| escape_formula(&line.metric.name));
     columns.add("unit", |line| line.unit().into());

@@ -5,6 +5,7 @@ use fwit_analysis::run::view::RunView;
 use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile};
 use fwit_stats::sparse::SparseHistogram;
 
+use crate::csv_writer::failures_cell;
 use crate::csv_writer::{escape_formula, format_csv_number, rows_to_csv_text};
 use crate::error::ExportError;
 use crate::run_phase::phase_of_second;
@@ -107,7 +108,11 @@ impl<'a> Row<'a> {
             scope.to_string(),
             escape_formula(self.operation.unwrap_or_default()),
         ];
-        cells.extend([self.successes, self.errors, self.aborted].map(|count| count.to_string()));
+        cells.extend([
+            self.successes.to_string(),
+            failures_cell(self.errors, file.missing_failures()),
+            self.aborted.to_string(),
+        ]);
         for latencies in [self.cluster, self.response] {
             cells.extend(latencies.percentiles);
             cells.push(latencies.max);

@@ -8,6 +8,7 @@ use fwit_analysis::run::view::{
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_view_model::run::import_source::has_start_time;
 
+use crate::csv_writer::failures_cell;
 use crate::csv_writer::{Columns, escape_formula, format_csv_number};
 use crate::error::ExportError;
 
@@ -77,9 +78,7 @@ fn columns(run: &RunView) -> Columns<'_, Line<'_>> {
     columns.add("rate_per_s", |line| format_csv_number(line.row.rate_per_s));
     columns.add("redirected", |line| line.row.redirected.to_string());
     add_outcome_columns(&mut columns, first_outcomes);
-    columns.add("errors", |line| {
-        line.row.error_count().unless_unknown(line.row.errors().to_string()).unwrap_or_default()
-    });
+    columns.add("errors", |line| failures_cell(line.row.errors(), line.row.missing_failures));
     add_latency_columns(&mut columns);
     add_outcome_columns(&mut columns, appended_outcomes);
 
@@ -91,7 +90,12 @@ fn columns(run: &RunView) -> Columns<'_, Line<'_>> {
 
 fn add_outcome_columns(columns: &mut Columns<Line>, outcomes: &[RequestOutcome]) {
     for &outcome in outcomes {
-        columns.add(outcome.name(), move |line| line.row.outcome_count(outcome).to_string());
+        columns.add(outcome.name(), move |line| {
+            failures_cell(
+                line.row.outcome_count(outcome),
+                line.row.missing_failures.filter(|missing| missing.includes(outcome)),
+            )
+        });
     }
 }
 

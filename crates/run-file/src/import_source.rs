@@ -1,5 +1,6 @@
 //! Describes the file of another tool from which a run was imported.
 
+use fwit_quantities::sample::RequestOutcome;
 use serde::{Deserialize, Serialize};
 
 use crate::percentiles::{AvailableStatistics, LatencySummary, PERCENTILES};
@@ -64,6 +65,17 @@ pub enum MissingFailures {
     WithoutResponse,
     /// It does not say how requests ended.
     All,
+}
+
+impl MissingFailures {
+    pub fn includes(self, outcome: RequestOutcome) -> bool {
+        match self {
+            Self::WithoutResponse => {
+                matches!(outcome, RequestOutcome::Network | RequestOutcome::Timeout)
+            }
+            Self::All => outcome.is_error(),
+        }
+    }
 }
 
 /// Runs that earlier releases imported have only these texts, so they must not be reworded here.
