@@ -224,7 +224,9 @@ fn differing_duration(runs: &[&RunView]) -> Option<DifferingSetting> {
     let has_timed_run = runs.iter().any(|run| run.file.plan.load.requests == 0);
     let differs =
         lengths_s().any(|long| lengths_s().any(|short| long > MAX_SAME_DURATION_RATIO * short));
-    if !has_timed_run || !differs {
+    // A file without a duration has 0.
+    let is_unknown = runs.iter().any(|run| run.is_imported() && run.file.window.measured_s == 0.0);
+    if !has_timed_run || !differs || is_unknown {
         return None;
     }
 

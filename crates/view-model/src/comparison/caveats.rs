@@ -223,6 +223,7 @@ impl SetupFinding {
                 "In earlier versions, clients stayed on a node that they could not reach."
             }
             Self::Redirects => "A redirected request counts at the node that it was sent to first.",
+            Self::OtherDurations { shortest_s: 0.0, .. } => "Not every run has a known duration.",
             Self::OtherDurations { shortest_s, longest_s } => {
                 return format!("The runs last from {shortest_s:.1} to {longest_s:.1} s.");
             }
