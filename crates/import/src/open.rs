@@ -23,6 +23,7 @@ use crate::json_extraction::{JsonLinesExtractingReader, needs_json_extraction};
 use crate::log_cleanup::LogDecoration;
 use crate::overrides::{ImportOverrides, ValueInterpretation};
 use crate::own_outputs::refuse_own_output;
+use crate::tools::vegeta::{has_interim_reports, without_interim_reports};
 use crate::unpack::{ReadSeek, unpack};
 use crate::unsupported_formats::unsupported_format_error;
 
@@ -411,6 +412,10 @@ fn parse_file_content(
     }
     if let Some(item) = read_written_file(&mut input)? {
         return Ok(ParsedFileContent::Items(vec![item]));
+    }
+    if has_interim_reports(input.head()) {
+        let last = without_interim_reports(&input.read_remaining_text()?);
+        input = ImportInput::new(name, Cursor::new(last))?.with_overrides(overrides);
     }
     if let Some(log) = LogDecoration::detect(input.head()) {
         let plain = ChunkReader::new(log.stripping_reader(input.into_reader()));

@@ -309,3 +309,9 @@ fn outputs_keep_their_headings_without_their_indentation_and_banner() {
         assert_eq!(Vec::from_iter(names), ["oak", "pine"], "{name}");
     }
 }
+
+#[test]
+fn interim_reports_of_one_attack_are_one_run() {
+    let runs = import(&read_fixture("vegeta-every").repeat(2));
+    assert_eq!(Vec::from_iter(runs.iter().map(|run| build_run_view(run).total.issued)), [50, 50]);
+}

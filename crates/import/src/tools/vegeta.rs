@@ -381,9 +381,9 @@ impl ReportFigures<'_> {
                 .take(MAX_QUOTED_ERRORS)
                 .map(|error| quote_line(strip_url_from_error(error)));
             draft.warn(format!(
-                "The report says what went wrong, not how often: {} texts, the first are “{}”.",
-                self.errors.len(),
-                Vec::from_iter(first).join("”, “")
+                "The report says what went wrong, not how often: “{}”{}.",
+                Vec::from_iter(first).join("”, “"),
+                if self.errors.len() > MAX_QUOTED_ERRORS { " and more" } else { "" }
             ));
         }
         self.latency.add_for_sole_operation(&mut draft, op_node);
@@ -421,6 +421,31 @@ impl ReportFigures<'_> {
             draft.mark_failures_unknown();
         }
     }
+}
+
+/// `vegeta report -every` clears the screen with this before each interim report.
+const CLEAR_SCREEN: &str = "\u{1b}[2J\u{1b}[0;0H";
+/// How a report begins, as text and as JSON.
+const REPORT_STARTS: [&str; 2] = ["Requests ", "{\"latencies\""];
+
+pub(crate) fn has_interim_reports(head: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(head);
+    REPORT_STARTS.iter().any(|start| text.contains(&format!("{CLEAR_SCREEN}{start}")))
+}
+
+/// Each interim report includes the requests of those before it, so they are no repeats. The last one
+/// stays if the final report is missing.
+pub(crate) fn without_interim_reports(text: &str) -> String {
+    let mut screens = text.split(CLEAR_SCREEN).peekable();
+    let mut kept = String::from(screens.next().unwrap_or_default());
+    while let Some(screen) = screens.next() {
+        match REPORT_STARTS.iter().find_map(|start| screen.find(&format!("\n{start}"))) {
+            Some(end) => kept += &screen[end + 1..],
+            None if screens.peek().is_none() => kept += screen,
+            None => {}
+        }
+    }
+    kept
 }
 
 /// Converts the bucket boundaries to `(percentage of faster requests, latency in µs)`.
