@@ -347,3 +347,19 @@ fn unknown_errors_are_never_shown_as_none() {
     let shown = run_line(folder.path(), "show out/earlier.json --json").text;
     assert!(shown.contains(r#""errors":0,"errors_known":false"#), "{shown}");
 }
+
+#[test]
+fn an_instant_sample_before_a_transaction_is_not_its_child() {
+    let folder = TempDir::new().unwrap();
+    let mut text = "timeStamp,elapsed,label,responseCode,threadName,success,URL\n".to_string();
+    for start in (1_700_000_000_000_u64..).step_by(2_000).take(5) {
+        writeln!(
+            text,
+            "{start},0,click,500,t 1-1,false,null\n{start},1000,open,500,t 1-1,false,null"
+        )
+        .unwrap();
+    }
+    write(&folder, "run.jtl", &text);
+    let shown = run_line(folder.path(), "show out --json").text;
+    assert!(shown.contains(r#""issued":10,"#), "{shown}");
+}

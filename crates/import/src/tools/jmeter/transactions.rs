@@ -279,7 +279,9 @@ fn contains_other_row(
     spans: &[SampleSpan<'_>],
 ) -> bool {
     spans.iter().enumerate().any(|(i, inner)| {
-        let is_within = outer.from <= inner.from && inner.from < outer.to && inner.to <= outer.to;
+        // A row without a duration at the very start may also precede it.
+        let overlaps = outer.from < inner.to && inner.from < outer.to;
+        let is_within = overlaps && outer.from <= inner.from && inner.to <= outer.to;
         let is_same = (inner.from, inner.to) == (outer.from, outer.to);
         i != outer_index && is_within && (i < outer_index || !is_same || !inner.row.is_transaction)
     })
