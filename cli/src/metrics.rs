@@ -71,7 +71,8 @@ impl MetricsServer {
     pub fn serve(address: Option<SocketAddr>) -> Result<MetricsServer> {
         let Some(address) = address else { return Ok(MetricsServer(None)) };
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
-        let listener = runtime.block_on(listen::bind_address(address)).context("--metrics")?;
+        let listener =
+            runtime.block_on(listen::bind_address(address, "--metrics")).context("--metrics")?;
         terminal::print_stderr_line(&format!(
             "Metrics are at http://{}/metrics",
             listener.local_addr()?

@@ -23,7 +23,8 @@ pub async fn run_node(flags: Box<NodeFlags>) -> anyhow::Result<()> {
         flags.id
     );
     let stopped = shutdown_signal(flags.exit_on_stdin_eof)?;
-    let peers = listen::bind_address(flags.cluster.peer_address(flags.id)?).await?;
+    let peers =
+        listen::bind_address(flags.cluster.peer_address(flags.id)?, listen::PORT_FLAGS).await?;
     let mut public = listen::bind_loopback_v4_and_v6(flags.cluster.public_port(flags.id)).await?;
     for port in flags.cluster.extra_port_range(flags.id) {
         public.extend(listen::bind_loopback_v4_and_v6(port).await?);

@@ -76,8 +76,8 @@ pub async fn bind_loopback_v4_and_v6(port: u16) -> anyhow::Result<Vec<TcpListene
     bind_port(port, PORT_FLAGS, ListenScope::Loopback(1)).await
 }
 
-pub async fn bind_address(address: SocketAddr) -> anyhow::Result<TcpListener> {
-    TcpListener::bind(address).await.map_err(|error| explain_bind_error(error, address, PORT_FLAGS))
+pub async fn bind_address(address: SocketAddr, flag_name: &str) -> anyhow::Result<TcpListener> {
+    TcpListener::bind(address).await.map_err(|error| explain_bind_error(error, address, flag_name))
 }
 
 pub fn port_in_use_message(port: u16, flag_name: &str) -> String {
@@ -215,7 +215,8 @@ mod tests {
 
     #[tokio::test]
     async fn closes_slow_and_idle_clients_but_not_slow_responses_or_websockets() {
-        let listener = bind_address(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))).await.unwrap();
+        let listener =
+            bind_address(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), PORT_FLAGS).await.unwrap();
         let address = listener.local_addr().unwrap();
         let request_received = Arc::new(Notify::new());
         let release = Arc::new(Notify::new());

@@ -62,7 +62,7 @@ pub async fn serve_on_loopback(router: Router, port: u16) -> anyhow::Result<Stri
 /// # Errors
 /// When the port is in use, or the machine has no such address.
 pub async fn serve_on_address(router: Router, address: SocketAddr) -> anyhow::Result<String> {
-    spawn_servers(vec![listen::bind_address(address).await?], &router)
+    spawn_servers(vec![listen::bind_address(address, listen::PORT_FLAGS).await?], &router)
 }
 
 fn spawn_servers(listeners: Vec<TcpListener>, router: &Router) -> anyhow::Result<String> {
