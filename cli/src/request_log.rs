@@ -174,7 +174,7 @@ fn write_until_stopped(
     }
 }
 
-// The CSV rows of `--log`. docs/reference/request-log.md describes the columns.
+// The CSV rows of `--log`. docs/reference/export.md describes the columns.
 
 const HEADER: &str = "time,client,operation,node,status,outcome,latency_ms,warmup,\
                                  response_ms,responding_node,bytes,request_id,error,run,data_file,data_line\r\n";

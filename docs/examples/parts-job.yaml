@@ -1,4 +1,4 @@
-# Sends one plan from four pods: see docs/reference/scale.md. Needs Kubernetes 1.29 or later.
+# Sends one plan from four pods: see docs/scale.md. Needs Kubernetes 1.29 or later.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Sends one plan from four tasks, and checks the joined run: see docs/reference/scale.md.
+# Sends one plan from four tasks, and checks the joined run: see docs/scale.md.
 # Usage, in a folder that all nodes share: sbatch --wait parts-slurm.sh PLAN [FLAGS OF fwit run]
 #SBATCH --job-name=fwit
 #SBATCH --nodes=4

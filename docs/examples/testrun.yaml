@@ -1,4 +1,4 @@
-# Runs an exported k6 script with k6-operator: see docs/reference/scale.md. Not tested on Kubernetes.
+# Runs an exported k6 script with k6-operator: see docs/reference/export.md. Not tested on Kubernetes.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

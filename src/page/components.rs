@@ -359,7 +359,7 @@ pub fn StatisticalMethodLink(method: StatisticalMethod) -> impl IntoView {
     }
 }
 
-/// A link to a page of the manual, such as `warnings.html`, which opens in a new tab.
+/// A link to a page of the manual, such as `hosting.html`, which opens in a new tab.
 #[component]
 pub fn ManualLink(page: &'static str, text: &'static str) -> impl IntoView {
     view! {

@@ -21,7 +21,7 @@ use tokio::net::TcpListener;
 use tokio::runtime;
 use tokio::sync::oneshot;
 
-/// The headers from docs/reference/static-hosts.md.
+/// The headers from docs/hosting.md.
 const ISOLATION_HEADERS: [(&str, &str); 2] = [
     ("cross-origin-opener-policy", "same-origin"),
     ("cross-origin-embedder-policy", "credentialless"),

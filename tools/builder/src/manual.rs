@@ -26,7 +26,8 @@ const EXTRA_PAGES: [(&str, &str); 8] = [
     ("gateway/README.md", "gateway.html"),
 ];
 /// Former pages, which released versions of the page link to, and their content's new place.
-const MOVED_PAGES: [(&str, &str); 7] = [
+const MOVED_PAGES: [(&str, &str); 11] = [
+    ("capacity-search.html", "capacity.html#what-is-sent"),
     ("cli.html", "install.html"),
     ("cors.html", "browser-access.html"),
     ("dialects.html", "protocols.html"),
@@ -34,6 +35,9 @@ const MOVED_PAGES: [(&str, &str); 7] = [
     ("metrics.html", "export.html#live-metrics-for-prometheus"),
     ("proxies.html", "browser-access.html#proxies"),
     ("reliability.html", "results.html#recover-an-interrupted-run"),
+    ("request-log.html", "export.html#the-request-log"),
+    ("static-hosts.html", "hosting.html#static-hosts"),
+    ("warnings.html", "troubleshooting.html#warnings-about-a-run"),
 ];
 const MANUAL_CSS: &str = include_str!("../files/manual.css");
 
@@ -262,7 +266,8 @@ mod tests {
         let released = "ab automation browser-access capacity checks ci cli cluster compared concepts correctness \
             cors dialects experiments export faults flags format gateway glossary hosting import index install \
             latency metrics native performance plan protocols proxies reliability results scale security \
-            simulation statistics sweeps troubleshooting tutorial urls warnings your-api your-cluster";
+            simulation statistics sweeps troubleshooting tutorial urls warnings your-api your-cluster \
+            capacity-search compare fault-commands flows identities page request-log requests static-hosts versions";
         for name in released.split(' ') {
             assert!(files.contains_key(&format!("docs/{name}.html")), "{name}");
         }
