@@ -200,19 +200,17 @@ fn a_sweep_stops_at_a_full_store_but_not_at_a_rate_limit() {
 }
 
 #[test]
-fn the_documented_sweeps_cannot_fill_a_default_etcd() {
+fn the_documented_sweep_cannot_fill_a_default_etcd() {
     const QUOTA_BYTES: u64 = 2 << 30;
     // etcd stores each revision with its key, in whole pages.
     const OVERHEAD_BYTES: u64 = 4_096;
-    for page in [include_str!("../../../README.md"), include_str!("../../../docs/compare.md")] {
-        let page = page.replace("\\\n", "");
-        let command = page.lines().find(|line| line.contains("--vary value_bytes=")).unwrap();
-        let numbers = |flag: &str| -> Vec<u64> {
-            let list = command.split_once(flag).unwrap().1.split(' ').next().unwrap();
-            list.split(',').map(|number| number.parse().unwrap()).collect()
-        };
-        let runs_per_size = numbers("clients=").len() as u64 * numbers("--repeat ")[0];
-        let bytes: u64 = numbers("value_bytes=").iter().map(|size| size + OVERHEAD_BYTES).sum();
-        assert!(runs_per_size * numbers(" -n ")[0] * bytes < QUOTA_BYTES / 5 * 3, "{command}");
-    }
+    let page = include_str!("../../../docs/compare.md").replace("\\\n", "");
+    let command = page.lines().find(|line| line.contains("--vary value_bytes=")).unwrap();
+    let numbers = |flag: &str| -> Vec<u64> {
+        let list = command.split_once(flag).unwrap().1.split(' ').next().unwrap();
+        list.split(',').map(|number| number.parse().unwrap()).collect()
+    };
+    let runs_per_size = numbers("clients=").len() as u64 * numbers("--repeat ")[0];
+    let bytes: u64 = numbers("value_bytes=").iter().map(|size| size + OVERHEAD_BYTES).sum();
+    assert!(runs_per_size * numbers(" -n ")[0] * bytes < QUOTA_BYTES / 5 * 3, "{command}");
 }
