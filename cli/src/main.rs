@@ -188,6 +188,8 @@ fn run_subcommand(task: CliCommand, reports: &CiReports) -> Result<ExitOutcome> 
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use clap::{Arg, Command};
 
     use crate::flags::command_definition;
@@ -229,22 +231,61 @@ mod tests {
         format!("| {} |\n", cells.map(|cell| cell.replace('|', "\\|")).join(" | "))
     }
 
-    fn render_subcommand_sections(command: &Command, path: &str) -> String {
-        let mut text = String::new();
+    /// The visible commands below this one, each with its words after `fwit`.
+    fn list_subcommands<'a>(parent: &'a Command, prefix: &str) -> Vec<(String, &'a Command)> {
+        let mut commands = Vec::new();
         for command in
-            command.get_subcommands().filter(|c| !c.is_hide_set() && c.get_name() != "help")
+            parent.get_subcommands().filter(|c| !c.is_hide_set() && c.get_name() != "help")
         {
-            let path = format!("{path} {}", command.get_name());
-            text += &format!("\n## {path}\n\n{}.\n", command.get_about().unwrap());
-            let flags = command.get_arguments().filter(|flag| {
-                !flag.is_hide_set() && !["help", "version"].contains(&flag.get_id().as_str())
-            });
-            let rows = String::from_iter(flags.map(flag_table_row));
-            if !rows.is_empty() {
-                text += &format!("\n| flag | meaning |\n| --- | --- |\n{rows}");
-            }
-            text += &render_subcommand_sections(command, &path);
+            let name = format!("{prefix}{}", command.get_name());
+            let nested = list_subcommands(command, &format!("{name} "));
+            commands.push((name, command));
+            commands.extend(nested);
         }
+        commands
+    }
+
+    fn visible_flags(command: &Command) -> impl Iterator<Item = &Arg> {
+        command.get_arguments().filter(|flag| {
+            !flag.is_hide_set() && !["help", "version"].contains(&flag.get_id().as_str())
+        })
+    }
+
+    /// A flag that has the same help in several commands is described once, at the end.
+    fn render_flag_reference(cli: &Command) -> String {
+        let commands = list_subcommands(cli, "");
+        let mut commands_by_row: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+        for (name, command) in &commands {
+            for flag in visible_flags(command) {
+                commands_by_row.entry(flag_table_row(flag)).or_default().push(name);
+            }
+        }
+        let mut text = String::new();
+        let mut shared_rows = BTreeMap::new();
+        for (name, command) in &commands {
+            let mut own_rows = String::new();
+            let mut shared_names = Vec::new();
+            for flag in visible_flags(command) {
+                let row = flag_table_row(flag);
+                let users = &commands_by_row[&row];
+                let Some(long) = flag.get_long().filter(|_| users.len() > 1) else {
+                    own_rows += &row;
+                    continue;
+                };
+                shared_names.push(format!("`--{long}`"));
+                shared_rows
+                    .insert((long, users), format!("{} {} |\n", row.trim_end(), users.join(", ")));
+            }
+            text += &format!("\n## fwit {name}\n\n{}.\n", command.get_about().unwrap());
+            if !own_rows.is_empty() {
+                text += &format!("\n| flag | meaning |\n| --- | --- |\n{own_rows}");
+            }
+            if !shared_names.is_empty() {
+                text += &format!("\n[Shared flags](#shared-flags): {}.\n", shared_names.join(", "));
+            }
+        }
+        text += "\n## Shared flags\n\n| flag | meaning | commands |\n| --- | --- | --- |\n";
+        text.extend(shared_rows.into_values());
         text
     }
 
@@ -252,7 +293,7 @@ mod tests {
     fn the_manual_has_every_flag() {
         let mut cli = command_definition();
         cli.build();
-        assert_docs_table_current("flags.md", &render_subcommand_sections(&cli, "fwit"));
+        assert_docs_table_current("flags.md", &render_flag_reference(&cli));
     }
 
     #[test]
