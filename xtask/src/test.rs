@@ -257,7 +257,12 @@ fn lint_shell_scripts() -> Result<()> {
         return Ok(());
     };
     let mut command = Command::new(shellcheck);
-    for folder in ["docs/examples", "studies/scripts", "studies/scripts/systems"] {
+    for folder in [
+        "cli/tests/cli/manual_examples",
+        "docs/examples",
+        "studies/scripts",
+        "studies/scripts/systems",
+    ] {
         for entry in std::fs::read_dir(workspace::root_dir()?.join(folder))? {
             let path = entry?.path();
             if path.is_file() && std::fs::read_to_string(&path)?.contains("# shellcheck ") {

@@ -53,6 +53,7 @@ pub fn install_test_programs_in_ci() -> Result<()> {
         ("nginx", "nginx-light"),
         ("caddy", "caddy"),
         ("curl", "curl"),
+        ("jq", "jq"),
         ("npm", "npm"),
         ("shellcheck", "shellcheck"),
     ];

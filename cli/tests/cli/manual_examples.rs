@@ -1,42 +1,42 @@
-//! Runs the shell examples of the guides, with shortened durations.
+//! Runs the shell examples of the README and the manual, with shortened durations.
 //!
 //! The blocks of a page run in order, in one folder. A block with `file=NAME` is saved as that
 //! file. An `sh` block must exit with 0, or with the code of its `exit=CODE`, unless it has
-//! `ignore`. That marks commands that compile, run until Ctrl-C, or need the user's systems.
+//! `ignore`. That marks commands that compile, or need other programs or the user's systems.
 #![cfg(unix)]
+
+mod example_api;
 
 use std::io::{BufRead as _, BufReader};
 use std::net::{TcpListener, TcpStream};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 use std::{env, fs, thread};
 
 use tempfile::TempDir;
 
+use self::example_api::ExampleApi;
 use crate::fwit_command;
 
 const ETCD_PORT: &str = "2379";
 const LOCAL_CLUSTER_PORT: u16 = 7101;
 
-/// Replaces `fwit` in the examples. It shortens the plans in the folder, presets and searches.
-const FWIT_FUNCTION: &str = r#"
-fwit() {
-  for file in plan.json clients.json; do
-    [ ! -s $file ] || sed -i.bak -E 's/"duration(_s)?": [^,} ]+/"duration": 6/; s/"warmup(_s)?": [^,} ]+/"warmup": 0/
-      s/"(entities|clients)": [0-9]+/"clients": 5/; s/"pairs": 10, "period": "8s", "settle": "2s"/"pairs": 2, "period": 2, "settle": 0.5/' $file
-  done
-  case "$1 $3" in
-    "ab "*) set -- "$@" --pairs 2 --period 2 ;;
-    "capacity "*) set -- "$@" --time 20 ;;
-    "run --sim")
-      "$FWIT" plan "$2" | sed -E 's/"duration_s": [0-9.]+/"duration_s": 60/' > preset.json
-      shift 2
-      set -- run preset.json "$@" ;;
-  esac
-  "$FWIT" "$@"
-}
-"#;
+const FWIT_FUNCTION: &str = include_str!("manual_examples/fwit.sh");
+
+/// Shorter loads, thresholds that any machine meets, and one etcd member in place of several.
+const REPLACEMENTS: [(&str, &str); 10] = [
+    (" -n 10000", " -n 100"),
+    (" -n 5000", " -n 130"),
+    ("clients=2,8,32,128", "clients=2,8"),
+    ("--repeat 3 -o etcd", "-o etcd"),
+    (r#""1m", "rate""#, r#""1s", "rate""#),
+    (r#""2m", "rate""#, r#""1s", "rate""#),
+    ("1s..3s", "10ms..30ms"),
+    ("p95 < 50ms", "p95 < 9s"),
+    ("p95 < 300ms", "p95 < 9s"),
+    (" http://127.0.0.1:22379 http://127.0.0.1:32379", ""),
+];
 
 /// A server that is stopped when this is dropped.
 struct Server(Child);
@@ -48,11 +48,11 @@ impl Drop for Server {
     }
 }
 
-/// The first of six free ports, below the ephemeral range. `slot` differs between tests.
+/// The first of eight free ports, below the ephemeral range. `slot` differs between tests.
 fn free_ports(slot: u16) -> u16 {
     let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok();
     let mut candidates = (26_000 + slot * 100..).step_by(10);
-    candidates.find(|first| (*first..first + 6).all(is_free)).unwrap()
+    candidates.find(|first| (*first..first + 8).all(is_free)).unwrap()
 }
 
 fn start_local_cluster(folder: &Path, port: u16) -> Server {
@@ -84,94 +84,150 @@ fn start_etcd(folder: &Path, port: u16) -> Server {
     server
 }
 
-fn run_examples(slot: u16, pages: &[&str]) {
-    for page in pages {
-        let text = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(page))
-            .unwrap();
-        let blocks =
-            text.split("```").skip(1).step_by(2).map(|block| block.split_once('\n').unwrap());
-        // Blocks with `example=` are run by `own_api`.
-        let is_used = |(info, _): &(&str, &str)| {
-            info.contains(" file=")
-                || info.split(' ').next() == Some("sh")
-                    && !info.contains(" example=")
-                    && !info.contains(" ignore")
-        };
-        let blocks: Vec<_> = blocks.filter(is_used).collect();
-        let mentions = |word: &str| blocks.iter().any(|(_, code)| code.contains(word));
-        if mentions("etcd") && Command::new("etcd").arg("--version").output().is_err() {
-            assert!(env::var_os("CI").is_none(), "{page} needs etcd");
-            eprintln!("SKIPPED: the examples of {page}, because etcd is not installed");
-            continue;
-        }
-        let folder = TempDir::new().unwrap();
-        let port = free_ports(slot);
-        let _server = match (mentions(ETCD_PORT), mentions(&LOCAL_CLUSTER_PORT.to_string())) {
-            (true, _) => Some(start_etcd(folder.path(), port)),
-            (_, true) => Some(start_local_cluster(folder.path(), port)),
-            _ => None,
-        };
-        for (info, code) in blocks {
-            let code = (0..3).fold(
-                code.replace(&format!(":{ETCD_PORT}"), &format!(":{port}")),
-                |code, node| {
-                    code.replace(
-                        &format!(":{}", LOCAL_CLUSTER_PORT + node),
-                        &format!(":{}", port + node),
-                    )
-                },
-            );
-            if let Some((_, name)) = info.split_once(" file=") {
-                fs::write(folder.path().join(name), code).unwrap();
-                continue;
-            }
-            let mut shell = Command::new("sh");
-            shell.args(["-ec", &format!("{FWIT_FUNCTION}{code}")]).current_dir(&folder);
-            shell.env("FWIT", env!("CARGO_BIN_EXE_fwit")).env_remove("GITHUB_STEP_SUMMARY");
-            let output = shell.stdin(Stdio::null()).output().unwrap();
-            let expected = info.split_once(" exit=").map_or(0, |(_, code)| code.parse().unwrap());
-            let [stdout, stderr] =
-                [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
-            assert_eq!(output.status.code(), Some(expected), "{page}:\n{code}{stdout}{stderr}");
+/// A fenced block that is saved or run.
+struct Block {
+    /// The words after the fence.
+    info: Vec<String>,
+    code: String,
+}
+
+impl Block {
+    fn parse(text: &str) -> Option<Block> {
+        let (info, code) = text.split_once('\n')?;
+        let code =
+            REPLACEMENTS.iter().fold(code.to_owned(), |code, (old, new)| code.replace(old, new));
+        let block = Block { info: info.split(' ').map(String::from).collect(), code };
+        let is_command = block.info[0] == "sh" && !info.contains(" ignore");
+        (is_command || block.attribute("file=").is_some()).then_some(block)
+    }
+
+    fn attribute(&self, prefix: &str) -> Option<&str> {
+        self.info.iter().find_map(|word| word.strip_prefix(prefix))
+    }
+}
+
+/// The server that the examples of a page need.
+#[derive(Clone, Copy, PartialEq)]
+enum Target {
+    Etcd,
+    LocalCluster,
+    Api,
+    None,
+}
+
+impl Target {
+    fn for_blocks(blocks: &[Block]) -> Target {
+        let code = String::from_iter(blocks.iter().map(|block| block.code.as_str()));
+        if code.contains(ETCD_PORT) {
+            Target::Etcd
+        } else if code.contains(&LOCAL_CLUSTER_PORT.to_string()) {
+            Target::LocalCluster
+        } else if ExampleApi::is_used_by(&code) {
+            Target::Api
+        } else {
+            Target::None
         }
     }
 }
 
+fn list_pages() -> Vec<PathBuf> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let folders = ["docs", "docs/reference"].map(|name| fs::read_dir(root.join(name)).unwrap());
+    let files = folders.into_iter().flatten().map(|entry| entry.unwrap().path());
+    let pages = files.filter(|path| path.extension().is_some_and(|extension| extension == "md"));
+    pages.chain([root.join("README.md")]).collect()
+}
+
+/// Moves the manual's ports of etcd and of the local cluster to those from `port`.
+fn move_ports(code: &str, port: u16) -> String {
+    let code = code.replace(&format!(":{ETCD_PORT}"), &format!(":{port}"));
+    (0..3).fold(code, |code, node| {
+        code.replace(&format!(":{}", LOCAL_CLUSTER_PORT + node), &format!(":{}", port + node))
+    })
+}
+
+/// The error describes the first block with an unexpected exit code.
+fn run_page(blocks: &[Block], target: Target) -> Result<(), String> {
+    let folder = TempDir::new().unwrap();
+    let port = free_ports(target as u16);
+    let _server = match target {
+        Target::Etcd => Some(start_etcd(folder.path(), port)),
+        Target::LocalCluster => Some(start_local_cluster(folder.path(), port)),
+        Target::Api | Target::None => None,
+    };
+    let api = (target == Target::Api).then(|| ExampleApi::start(folder.path()));
+    for block in blocks {
+        let code = match &api {
+            Some(api) => api.localize(&block.code),
+            None => move_ports(&block.code, port),
+        };
+        if let Some(name) = block.attribute("file=") {
+            fs::write(folder.path().join(name), code).unwrap();
+            continue;
+        }
+        let mut shell = Command::new("sh");
+        shell.args(["-ec", &format!("{FWIT_FUNCTION}{code}")]).current_dir(&folder);
+        shell.env("FWIT", env!("CARGO_BIN_EXE_fwit")).env_remove("GITHUB_STEP_SUMMARY");
+        shell.env("GATEWAY_PORT", (port + 6).to_string());
+        shell.env("LOAD_DURATION", if api.is_some() { "2s" } else { "" });
+        shell.envs(["TOKEN", "ROOT_KEY"].map(|name| (name, "key-of-the-examples")));
+        let output = shell.stdin(Stdio::null()).output().unwrap();
+        let expected = block.attribute("exit=").map_or(0, |code| code.parse().unwrap());
+        if output.status.code() != Some(expected) {
+            let printed = [output.stdout, output.stderr].concat();
+            return Err(format!("{}\n{code}{}", output.status, String::from_utf8_lossy(&printed)));
+        }
+    }
+    Ok(())
+}
+
+fn run_examples(target: Target) {
+    let mut block_count = 0;
+    let mut failures = Vec::new();
+    for page in list_pages() {
+        let text = fs::read_to_string(&page).unwrap();
+        let blocks = Vec::from_iter(text.split("```").skip(1).step_by(2).filter_map(Block::parse));
+        if Target::for_blocks(&blocks) != target {
+            continue;
+        }
+        block_count += blocks.len();
+        if let Err(failure) = run_page(&blocks, target) {
+            failures.push(format!("{}: {failure}", page.display()));
+        }
+    }
+    assert!(block_count > 0 && failures.is_empty(), "{}", failures.join("\n"));
+}
+
+/// Only CI requires the program.
+fn is_installed(program: &str) -> bool {
+    if Command::new(program).arg("--version").output().is_ok() {
+        return true;
+    }
+    assert!(env::var_os("CI").is_none(), "the examples need {program}");
+    eprintln!("SKIPPED: examples of the manual, because {program} is not installed");
+    false
+}
+
 #[test]
 fn examples_with_etcd_work() {
-    run_examples(
-        0,
-        &["docs/your-cluster.md", "docs/ci.md", "docs/compare.md", "docs/reference/ab.md"],
-    );
+    if is_installed("etcd") {
+        run_examples(Target::Etcd);
+    }
 }
 
 #[test]
 fn examples_with_the_local_cluster_work() {
-    run_examples(
-        1,
-        &["docs/faults.md", "docs/reference/experiments.md", "docs/reference/fault-commands.md"],
-    );
+    run_examples(Target::LocalCluster);
 }
 
 #[test]
-fn examples_without_a_cluster_work() {
-    let guides = [
-        "capacity",
-        "concepts",
-        "hosting",
-        "install",
-        "results",
-        "troubleshooting",
-        "tutorial",
-        "urls",
-        "your-api",
-        "reference/browser-access",
-        "reference/checks",
-        "reference/correctness",
-        "reference/requests",
-        "reference/scale",
-        "reference/simulation",
-    ];
-    let pages = guides.map(|guide| format!("docs/{guide}.md"));
-    run_examples(2, &pages.each_ref().map(String::as_str));
+fn examples_with_a_web_application_work() {
+    if is_installed("jq") {
+        run_examples(Target::Api);
+    }
+}
+
+#[test]
+fn examples_without_a_server_work() {
+    run_examples(Target::None);
 }
