@@ -23,7 +23,7 @@ use fwit_plan::protocol::{
     BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, HttpMethod, Protocol, SIMULATED_PROTOCOL,
     built_in_protocol, header_problems, is_request_placeholder,
 };
-use fwit_plan::secret::{has_placeholder, is_secret_name, redact_header};
+use fwit_plan::secret::{has_placeholder, is_secret_header, redact_header};
 use fwit_request_import::{
     TypedUrl, UNENCODED_PASSWORD_ADVICE, auth_spec_from_header, escape_unknown_placeholders,
     has_unencoded_password, protocol_for_paths,
@@ -593,7 +593,7 @@ fn parse_header(header: &str) -> Result<(&str, &str)> {
 fn add_header(protocol: &mut ProtocolFile, inputs: &mut SuppliedInputs, name: &str, value: &str) {
     let is_key_header =
         protocol.auth.as_ref().is_some_and(|auth| auth.header.eq_ignore_ascii_case(name));
-    let is_secret = is_secret_name(name) || is_key_header || name.eq_ignore_ascii_case("cookie");
+    let is_secret = is_secret_header(name) || is_key_header;
     let escaped = escape_unknown_placeholders(value);
     if is_secret && !has_placeholder(&escaped) {
         inputs.secret_headers.0.push((name.into(), value.into()));

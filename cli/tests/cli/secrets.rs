@@ -444,3 +444,15 @@ fn no_secret_of_an_imported_file_reaches_an_output() {
     assert!(outputs[0].1.contains("api_key=…"), "{}", outputs[0].1);
     assert_no_secrets_in(&outputs, "JMeter");
 }
+
+#[test]
+fn a_plan_omits_each_header_that_links_omit() {
+    let folder = tempfile::TempDir::new().unwrap();
+    for name in ["Key", "Cookie", "X-Api-Key"] {
+        let printed = crate::run_line(
+            folder.path(),
+            &format!("plan http://127.0.0.1:1/a -H '{name}: s3cret'"),
+        );
+        assert!(printed.code == 0 && !printed.text.contains("s3cret"), "{printed:?}");
+    }
+}

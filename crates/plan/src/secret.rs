@@ -16,10 +16,9 @@ pub use self::literals::{
     redact_setting,
 };
 pub use self::mask::{SecretMask, quotable_parts};
-pub(crate) use self::names::is_secret_header;
 pub use self::names::{
     AUTH_SCHEMES, has_placeholder, is_credential_name, is_csrf_name, is_form_token_name,
-    is_literal_secret, is_secret_name, is_secret_parameter, mentions_password,
+    is_literal_secret, is_secret_header, is_secret_name, is_secret_parameter, mentions_password,
     split_into_lowercase_words,
 };
 pub use self::quoted::looks_like_token;

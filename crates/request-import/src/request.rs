@@ -139,7 +139,7 @@ fn classify_header(
         "cookie" => HeaderRole::Cookie,
         _ if raw.is_step && is_template(value) => HeaderRole::Verbatim,
         _ if raw.has_cookies && is_csrf_name(name) => HeaderRole::Verbatim,
-        _ if lower.contains("csrf") || lower.contains("xsrf") => HeaderRole::OrphanedCsrfToken,
+        _ if is_csrf_name(name) => HeaderRole::OrphanedCsrfToken,
         // Jira's `X-Atlassian-Token: no-check` is a constant.
         _ if is_secret_name(name) && value != "no-check" => HeaderRole::Secret,
         "host" if !raw.origin.is_empty() && !raw.origin.ends_with(value) => HeaderRole::OtherHost,

@@ -3,7 +3,8 @@
 
 use fwit_plan::protocol::file::CaptureSpec;
 use fwit_plan::secret::{
-    ForeignText, Redactor, is_credential_name, is_secret_name, looks_like_token, mentions_password,
+    ForeignText, Redactor, is_credential_name, is_secret_header, looks_like_token,
+    mentions_password,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -31,7 +32,7 @@ pub(super) fn list_response_fields(
 ) -> Vec<ResponseField> {
     let mut list = FieldList { fields: Vec::new(), is_login, redactor };
     for (name, value) in headers {
-        list.add(CaptureSpec::Header(name.clone()), value, is_secret_name(name));
+        list.add(CaptureSpec::Header(name.clone()), value, is_secret_header(name));
     }
     list.add_json(String::new(), "", &parse_body(text));
     list.fields

@@ -240,7 +240,7 @@ impl Protocol {
     /// Whether its operations themselves have a cookie or another credential.
     pub fn has_credentials_in_requests(&self) -> bool {
         let mut names = self.headers_of_operations().map(|(name, _)| name);
-        names.any(|name| crate::secret::is_secret_name(name) || name.eq_ignore_ascii_case("cookie"))
+        names.any(|name| crate::secret::is_secret_header(name))
             || !self.literal_secrets().is_empty()
     }
 

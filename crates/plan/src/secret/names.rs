@@ -148,7 +148,7 @@ pub(super) fn is_json_web_token(value: &str) -> bool {
 }
 
 /// A parameter `key` is data, but a header `Key` is not.
-pub(crate) fn is_secret_header(name: &str) -> bool {
+pub fn is_secret_header(name: &str) -> bool {
     is_secret_name(name) || ["key", "cookie"].iter().any(|other| name.eq_ignore_ascii_case(other))
 }
 

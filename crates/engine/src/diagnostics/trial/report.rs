@@ -1,7 +1,7 @@
 //! The result of a trial, as the page and the CLI show it.
 
 use fwit_plan::protocol::{Operation, OperationKind, ProtocolRequest, SET_COOKIE};
-use fwit_plan::secret::{ForeignText, Redactor, is_secret_name};
+use fwit_plan::secret::{ForeignText, Redactor, is_secret_header, is_secret_name};
 use fwit_quantities::sample::RequestOutcome;
 use serde::{Deserialize, Serialize};
 
@@ -190,7 +190,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let listed = sent.http.headers.list.iter().map(|(name, value)| {
             (
                 name.clone(),
-                if is_secret_name(name) {
+                if is_secret_header(name) {
                     hidden()
                 } else {
                     self.redactor().redact(&value.as_str().into())
