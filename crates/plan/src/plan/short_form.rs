@@ -126,12 +126,11 @@ impl ShortForm {
     /// `None` unless it sends the same requests as the protocol, and judges them alike.
     pub fn from_protocol(url: Value, protocol: &ProtocolFile) -> Option<ShortForm> {
         let mut file = protocol.clone();
+        file.copy_shared_headers_to_login();
         let shared = std::mem::take(&mut file.headers);
         let setup = file.client_setup.iter_mut().map(|step| &mut step.request);
         let operations = file.operations.iter_mut().map(|spec| &mut spec.request);
-        for request in
-            operations.chain(setup).chain(file.login.iter_mut().map(|login| &mut login.request))
-        {
+        for request in operations.chain(setup) {
             request.headers = shared.clone().into_iter().chain(request.headers.clone()).collect();
         }
         file.operations.iter_mut().for_each(|spec| step::move_type_to_headers(&mut spec.request));

@@ -69,8 +69,7 @@ impl ProtocolCompiler {
             escapes_text_bodies: true,
             ..self.context().clone()
         };
-        // Shared headers with placeholders may need values that exist only after the setup.
-        context.shared_headers.retain(|_, value| !mentions_any_placeholder(value));
+        context.shared_headers.retain(|_, value| ProtocolFile::shares_header_with_login(value));
 
         let tested_headers = Vec::from_iter(rules.iter().filter_map(ResponseRule::tested_header));
         let places = Vec::from_iter(spec.token.iter().chain(&tested_headers));
