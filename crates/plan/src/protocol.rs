@@ -106,8 +106,8 @@ pub use self::record_target::is_token_field;
 pub(crate) use self::request::MAX_RENDERED_MIB;
 pub use self::request::{ProtocolRequest, ProtocolResponse, RequestHeaders};
 pub use self::request_verbs::{
-    RequestEffect, changes_pool_item, changes_selected_records, has_reading_verb, is_collection,
-    is_login_path, is_random_id, is_session_path,
+    LOGOUT_WORDS, RequestEffect, changes_pool_item, changes_selected_records, has_reading_verb,
+    is_collection, is_login_path, is_random_id, is_session_path,
 };
 pub use self::response_rules::HttpStatusSet;
 pub use self::server_metrics::DEFAULT_SERVER_METRIC_NAMES;

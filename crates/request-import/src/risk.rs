@@ -8,8 +8,8 @@ use fwit_plan::json::text_of_value;
 use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::protocol::file::{OperationSpec, RequestSpec};
 use fwit_plan::protocol::{
-    ExistingRecords, HttpMethod, OperationKind, RequestEffect, existing_records_addressed_by,
-    has_reading_verb, placeholder_names,
+    ExistingRecords, HttpMethod, LOGOUT_WORDS, OperationKind, RequestEffect,
+    existing_records_addressed_by, has_reading_verb, placeholder_names,
 };
 
 use crate::evidence::{Certainty, Evidence, RequestSource};
@@ -256,7 +256,6 @@ pub(crate) const LOGS_IN_WITHOUT_PASSWORD: &str =
 pub(crate) const LOGIN_WORDS: [&str; 6] =
     ["authenticate", "login", "logon", "session", "signin", "token"];
 
-const LOGOUT_WORDS: [&str; 5] = ["endsession", "logoff", "logout", "revokeself", "signout"];
 pub(crate) const CHANGES_SELECTED_RECORDS: &str =
     "changes the records that a query, a filter or a list of IDs selects";
 

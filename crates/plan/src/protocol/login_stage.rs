@@ -2,9 +2,8 @@
 //! session between them may a request end on the login page.
 
 use super::file::{ProtocolFile, RequestSpec};
-use super::http_method::HttpMethod;
 use super::request_fields::edit_body_fields;
-use super::request_verbs::{is_logout_path, is_session_path};
+use super::request_verbs::is_logout;
 use super::template_text::placeholder_names;
 use crate::secret::mentions_password;
 
@@ -70,12 +69,6 @@ fn list_stages(requests: &[&RequestSpec], password: Option<&str>) -> Vec<LoginSt
         stage
     });
     stages.collect()
-}
-
-fn is_logout(request: &RequestSpec) -> bool {
-    // A form can send only POST, and names the method in a field.
-    let is_delete = request.method == HttpMethod::Delete || request.contains("_method=delete");
-    is_logout_path(&request.path) || is_delete && is_session_path(&request.path)
 }
 
 /// The templates of the fields that have a password.

@@ -8,7 +8,9 @@ use super::http_method::HttpMethod;
 use super::operation_kind::OperationKind;
 use super::path_parts::{last_segment, query_of, segments_with_actions, strip_query};
 use super::request_fields::list_fields;
-use super::template_text::{KEY_PLACEHOLDER_START, PLACEHOLDER_START, mentions_any_placeholder};
+use super::template_text::{
+    KEY_PLACEHOLDER_START, PLACEHOLDER_START, mentions_any_placeholder, replace_placeholders,
+};
 use crate::secret::split_into_lowercase_words;
 
 /// Final path segments of requests that remove an item without the method DELETE.
@@ -18,6 +20,8 @@ const UPDATING_ENDPOINTS: [&str; 8] =
     ["archive", "cancel", "close", "deactivate", "disable", "edit", "rename", "update"];
 /// Further verbs that remove data. Some of them are also the names of collections.
 const OTHER_REMOVING_VERBS: [&str; 4] = ["drop", "purge", "trash", "truncate"];
+/// Without `-` and `_`.
+pub const LOGOUT_WORDS: [&str; 5] = ["endsession", "logoff", "logout", "revokeself", "signout"];
 /// The fields, parameters and headers in which RPC protocols name the procedure.
 const CALL_FIELDS: [&str; 11] = [
     "_method",
@@ -147,9 +151,23 @@ pub fn is_login_path(path: &str) -> bool {
     has_word(strip_query(path), &["login", "logon", "signin"])
 }
 
-/// Its query counts too, as in `?action=logout`.
-pub(super) fn is_logout_path(path: &str) -> bool {
-    has_word(path, &["logout", "logoff", "signout"])
+/// Whether it ends a session, and therefore changes no record.
+pub(super) fn is_logout(request: &RequestSpec) -> bool {
+    let fixed_text = replace_placeholders(&request.path, |_| Some(String::new()));
+    let path = strip_query(&fixed_text);
+    let is_delete = request.method == HttpMethod::Delete
+        || effect_of_call(request) == Some(RequestEffect::Delete)
+        || ends_with_action(path, &REMOVING_ENDPOINTS);
+    if is_delete {
+        return is_session_path(path);
+    }
+    // A query such as `?action=logout` counts, unless the path selects a record.
+    let selects_record = mentions_any_placeholder(strip_query(&request.path));
+    is_logout_path(if selects_record { path } else { &fixed_text })
+}
+
+fn is_logout_path(path: &str) -> bool {
+    has_word(path, &LOGOUT_WORDS)
 }
 
 /// Whether a request to it may begin or end a session.

@@ -10,7 +10,7 @@ use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
 use super::record_access::RecordAccess;
 use super::record_target::token_names;
 use super::request::RequestTemplate;
-use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_session_path};
+use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_logout};
 use super::template_text::{PLACEHOLDER_START, mentions_exactly};
 
 /// A request of the run's teardown, or of a client's.
@@ -101,11 +101,6 @@ impl TeardownStep {
             may_change_existing_record,
         }
     }
-}
-
-fn is_logout(request: &RequestSpec) -> bool {
-    let segments = strip_query(&request.path).split('/');
-    segments.filter(|segment| !segment.contains(PLACEHOLDER_START)).any(is_session_path)
 }
 
 fn values_in_path_and_body(step: &Operation) -> impl Iterator<Item = &Placeholder> {
@@ -286,6 +281,9 @@ mod tests {
             ("POST /users?name=${users.name}", "DELETE /users/${id}", true),
             ("POST /users?name=${users.name}", "DELETE /me", true),
             ("POST /users?name=${users.name}", "POST /users?_method=delete", true),
+            ("PUT /sessions/${users.name}", "PATCH /sessions/${users.name}", true),
+            ("POST /users?name=${users.name}", "DELETE /users/${id}?logout=true", true),
+            ("POST /users?name=${users.name}", "POST /session?_method=DELETE", false),
             ("PUT /users/${run}-${users.name}", "DELETE /users/${run}-${users.name}", false),
             ("POST /users?name=${run}-${users.name}", "DELETE /users/${id}", false),
             ("POST /carts", "DELETE /carts/${id}", false),
