@@ -11,6 +11,7 @@ use fwit_plan::protocol::{
     ExistingRecords, HttpMethod, LOGOUT_WORDS, OperationKind, RequestEffect,
     existing_records_addressed_by, has_reading_verb, placeholder_names,
 };
+use fwit_plan::secret::mentions_password;
 
 use crate::evidence::{Certainty, Evidence, RequestSource};
 use crate::fields::list_query_and_body_fields;
@@ -245,7 +246,7 @@ fn find_password_risk(spec: &OperationSpec, fields: &[(String, String)]) -> Opti
     }
     let path = letters_in_lower_case(&spec.request.path);
     let has_empty_password =
-        fields().any(|(name, value)| value.is_empty() && name.contains("pass"));
+        fields().any(|(name, value)| value.is_empty() && mentions_password(&name));
     (has_empty_password && LOGIN_WORDS.iter().any(|word| path.contains(word)))
         .then_some(LOGS_IN_WITHOUT_PASSWORD)
 }

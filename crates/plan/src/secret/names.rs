@@ -104,8 +104,13 @@ pub fn is_form_token_name(name: &str) -> bool {
 
 /// Whether a text has a name such as `password2` or `user_pwd`.
 pub fn mentions_password(text: &str) -> bool {
-    let text = text.to_ascii_lowercase();
-    text.contains("pass") || text.contains("pwd")
+    const STEMS: [&str; 4] = ["passw", "passphrase", "passcode", "pwd"];
+    split_into_lowercase_words(text).iter().any(|word| {
+        let word = word.trim_end_matches(|c: char| c.is_ascii_digit());
+        word.ends_with("pass")
+            || word.ends_with("passe")
+            || STEMS.iter().any(|stem| word.contains(stem))
+    })
 }
 
 /// The words of a name, in lower case: `api` and `key` of `X-Api-Key`, `api_key` and `apiKey`.
@@ -294,5 +299,15 @@ mod tests {
                 proptest::prop_assert!(ranges.is_sorted_by(|a, b| a.end <= b.start));
             }
         }
+    }
+
+    #[test]
+    fn a_passenger_is_no_password() {
+        assert!(
+            ["pass1", "user[password]", "userPwd", "mot_de_passe"]
+                .into_iter()
+                .all(mentions_password)
+        );
+        assert!(!["passenger", "passport_number", "passed"].into_iter().any(mentions_password));
     }
 }
