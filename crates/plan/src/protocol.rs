@@ -102,7 +102,7 @@ pub(crate) use self::provenance::existing_records_from_setup;
 pub use self::provenance::{CapturedId, existing_records_of_steps};
 pub(crate) use self::record_access::CONSENT_PROTOCOL_VERSION;
 pub use self::record_access::{Consent, RecordAccess, SetupId};
-pub use self::record_target::is_token_field;
+pub use self::record_target::{ID_WORDS, is_token_field};
 pub(crate) use self::request::MAX_RENDERED_MIB;
 pub use self::request::{ProtocolRequest, ProtocolResponse, RequestHeaders};
 pub use self::request_verbs::{

@@ -1,5 +1,6 @@
 //! Guesses from the name of a field or a variable what kind of record it identifies.
 
+use fwit_plan::protocol::ID_WORDS;
 use fwit_plan::protocol::edit::{is_literal_id, strip_query};
 use fwit_plan::protocol::is_random_id;
 use fwit_plan::secret::split_into_lowercase_words;
@@ -86,7 +87,7 @@ pub(crate) fn is_record_id_name(name: &str) -> bool {
     let words = split_into_lowercase_words(name);
     let mut from_end =
         words.iter().rev().map(String::as_str).filter(|word| word.parse::<usize>().is_err());
-    matches!(from_end.next(), Some("id" | "ids" | "uuid" | "guid" | "pk"))
+    from_end.next().is_some_and(|word| ID_WORDS.contains(&word))
         && from_end.next().is_none_or(|noun| !NON_RECORD_NOUNS.contains(&noun))
 }
 

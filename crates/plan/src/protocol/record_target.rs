@@ -17,6 +17,8 @@ use crate::secret::{
     is_form_token_name, is_secret_header, is_secret_name, split_into_lowercase_words,
 };
 
+/// The last word in the name of a field that has an ID.
+pub const ID_WORDS: [&str; 5] = ["id", "ids", "uuid", "guid", "pk"];
 /// Words in the names of fields that accompany an ID without selecting a record.
 const VERSION_WORDS: [&str; 6] = ["etag", "match", "rev", "revision", "sha", "version"];
 /// Words before `key` that make it a credential. Others, as in `issue_key`, make it an ID.
@@ -31,7 +33,7 @@ enum ValueRole {
     Version,
     /// In a field such as `note_id`.
     Reference,
-    /// In the field `id` or `ids`.
+    /// In a field such as `id`.
     Id,
     /// A credential in the query or the body.
     Credential,
@@ -48,8 +50,8 @@ impl ValueRole {
             [.., kind, "key"] if !CREDENTIAL_KEY_WORDS.contains(&kind) => ValueRole::Reference,
             _ if is_secret_name(name) => ValueRole::Credential,
             _ if words.iter().any(|word| VERSION_WORDS.contains(word)) => ValueRole::Version,
-            ["id" | "ids"] => ValueRole::Id,
-            [.., "id" | "ids"] => ValueRole::Reference,
+            [word] if ID_WORDS.contains(&word) => ValueRole::Id,
+            [.., word] if ID_WORDS.contains(&word) => ValueRole::Reference,
             _ => ValueRole::Other,
         }
     }

@@ -7,6 +7,7 @@ use super::file::{KeySelectionSpec, OperationSpec, RequestSpec};
 use super::http_method::HttpMethod;
 use super::operation_kind::OperationKind;
 use super::path_parts::{last_segment, query_of, segments_with_actions, strip_query};
+use super::record_target::ID_WORDS;
 use super::request_fields::list_fields;
 use super::template_text::{
     KEY_PLACEHOLDER_START, PLACEHOLDER_START, mentions_any_placeholder, replace_placeholders,
@@ -189,7 +190,7 @@ pub(super) fn names_updated_record(field: &str, path: &str) -> bool {
     let [.., noun, last] = &split_into_lowercase_words(field)[..] else { return false };
     let path_words = split_into_lowercase_words(strip_query(path));
     let is_noun = |word: &String| matches!(word.strip_prefix(noun), Some("" | "s" | "es"));
-    last == "id"
+    ID_WORDS.contains(&last.as_str())
         && !mentions_any_placeholder(strip_query(path))
         && ends_with_action(path, &UPDATING_ENDPOINTS)
         && path_words.iter().any(is_noun)

@@ -46,7 +46,7 @@ enum Server {
 }
 
 /// `ID` stands for the placeholder. The first four delete the record.
-const FORMS: [(&str, &str); 8] = [
+const FORMS: [(&str, &str); 9] = [
     ("DELETE /notes/ID", ""),
     ("POST /notes/ID/delete", ""),
     ("POST /notes/ID", "_method=delete"),
@@ -58,6 +58,7 @@ const FORMS: [(&str, &str); 8] = [
     ("PUT /notes/ID", ""),
     ("POST /notes/ID/edit", ""),
     ("POST /notes/edit", "note_id=ID"),
+    ("POST /notes/edit", "pk=ID"),
 ];
 const DELETING_FORMS: usize = 4;
 
