@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use fwit_plan::protocol::file::CaptureSpec;
-use fwit_plan::protocol::{HttpMethod, IdPosition, OperationKind, find_ids_of_items_with};
+use fwit_plan::protocol::{IdPosition, OperationKind, find_ids_of_items_with};
 
 use crate::records::receipt::{IdSource, Receipt, WriteEffect};
 use crate::request::exchange::{Exchange, OperationRequest};
@@ -35,7 +35,7 @@ impl<'a, 'r> ReturnedIds<'a, 'r> {
         exchange: &'a Exchange,
         run_id: &str,
     ) -> Self {
-        let is_write = !matches!(request.http.method, HttpMethod::Get | HttpMethod::Head);
+        let is_write = request.http.method.has_body();
         ReturnedIds { is_write, ..ReturnedIds::from_operation(request, exchange) }
             .with_unique_value(run_id)
     }

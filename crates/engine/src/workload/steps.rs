@@ -179,7 +179,7 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
 }
 
 fn is_read(request: &OperationRequest<'_>) -> bool {
-    matches!(request.http.method, HttpMethod::Get | HttpMethod::Head)
+    !request.http.method.has_body()
 }
 
 fn is_among(step: &Operation, steps: &[Operation]) -> bool {

@@ -329,7 +329,7 @@ impl StepSpec {
     }
 
     pub(super) fn to_operation(&self) -> OperationSpec {
-        let is_read = matches!(self.request.method, HttpMethod::Get | HttpMethod::Head);
+        let is_read = !self.request.method.has_body();
         let kind = if is_read { OperationKind::Read } else { OperationKind::Write };
         OperationSpec {
             response_rules: self.response_rules.clone(),

@@ -52,7 +52,7 @@ impl Protocol {
 }
 
 fn is_read(step: &Operation) -> bool {
-    matches!(step.request.method, HttpMethod::Get | HttpMethod::Head)
+    !step.request.method.has_body()
 }
 
 /// Whether the record that it selects differs between runs. A header, such as a token, selects no

@@ -11,7 +11,7 @@ use super::record_access::RecordAccess;
 use super::record_target::token_names;
 use super::request::RequestTemplate;
 use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_logout};
-use super::template_text::{PLACEHOLDER_START, mentions_exactly};
+use super::template_text::mentions_exactly;
 
 /// A request of the run's teardown, or of a client's.
 #[derive(Debug)]
@@ -170,7 +170,7 @@ fn find_create_by_values(setup: &[Operation], target: &[&Placeholder]) -> Option
 }
 
 pub(super) fn is_write(step: &Operation) -> bool {
-    !matches!(step.request.method, HttpMethod::Get | HttpMethod::Head | HttpMethod::Options)
+    step.request.method.has_body()
 }
 
 pub(super) fn captures(step: &Operation, placeholder: &Placeholder) -> bool {
