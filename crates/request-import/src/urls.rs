@@ -185,7 +185,7 @@ pub(crate) fn resolve_reference(
     let reference = reference.split('#').next()?;
     let (path, query) = reference.split_at(reference.find('?').unwrap_or(reference.len()));
     let base = from.split('?').next()?;
-    let path = match path {
+    let path: String = match path {
         _ if path.contains("://") => return parse_http_url(reference),
         _ if path.starts_with("//") => {
             return parse_http_url(&format!("{}:{reference}", origin.split(':').next()?));
@@ -194,16 +194,5 @@ pub(crate) fn resolve_reference(
         "" => base.into(),
         _ => format!("{}/{path}", base.rsplit_once('/')?.0),
     };
-    let mut segments = Vec::new();
-    for segment in path.split('/').skip(1) {
-        match segment {
-            "." => {}
-            ".." => drop(segments.pop()),
-            name => segments.push(name),
-        }
-    }
-    if path.ends_with("/.") || path.ends_with("/..") {
-        segments.push("");
-    }
-    parse_http_url(&format!("{origin}/{}{query}", segments.join("/")))
+    parse_http_url(&format!("{origin}{}{query}", remove_dot_segments(&path)))
 }

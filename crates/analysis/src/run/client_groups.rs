@@ -59,10 +59,7 @@ impl ClientGroups {
             leader: leader.map(|node| node.name.clone()),
             is_steady,
             has_coarse_tails: file.left_out.iter().any(|label| label == OMITTED_TAILS_LABEL),
-            alternates_reads: matches!(
-                file.plan.read_from,
-                Some(ReadRouting::Followers | ReadRouting::Nearest)
-            ),
+            alternates_reads: file.plan.read_from.is_some_and(ReadRouting::spreads_reads),
             by_kind: Vec::new(),
         };
         ungrouped.with_groups()
