@@ -50,7 +50,7 @@ pub struct ClientGroups {
 }
 
 impl ClientGroups {
-    pub(crate) fn from_run(file: &RunFile, is_steady: bool) -> ClientGroups {
+    pub fn from_run(file: &RunFile, is_steady: bool) -> ClientGroups {
         let own = read_homes(file);
         let leader = file.nodes.iter().find(|node| node.leads == Some(true));
         let ungrouped = ClientGroups {

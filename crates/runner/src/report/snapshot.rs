@@ -82,7 +82,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         view.by_kind = summary::summarize_kinds(recorder.measurements(), &ops);
         if view.file.nodes.len() > 1 {
             view.file.homes = self.home_records(recorder);
-            view.client_groups = ClientGroups::from_period(&view.file);
+            view.client_groups = ClientGroups::from_run(&view.file, view.is_steady());
             view.file.homes.clear();
         }
     }
