@@ -1,7 +1,6 @@
 //! The caveats that concern all variants of an experiment.
 
 use fwit_run_file::text_format::{format_count_with_noun, format_integer, format_percent};
-use fwit_run_file::warning::WarningKind;
 use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
 
 use super::compare::VariantComparisons;
@@ -122,9 +121,12 @@ fn periods_of(file: &ExperimentFile, variant: usize) -> impl Iterator<Item = &Pe
 /// warnings with other counts.
 fn describe_existing_records(file: &ExperimentFile) -> Option<String> {
     let describe = |period: &PeriodRecord| {
-        let warnings = period.run.health.warnings.iter().filter(|warning| {
-            matches!(warning.kind, WarningKind::RequestsWithheld | WarningKind::UnprovenRecord)
-        });
+        let warnings = period
+            .run
+            .health
+            .warnings
+            .iter()
+            .filter(|warning| warning.kind.concerns_existing_records());
         join_if_any(warnings.map(|warning| warning.text.clone()), " ")
     };
     let of_variant = |variant| periods_of(file, variant).find_map(describe);

@@ -358,6 +358,12 @@ pub(super) fn list_caveats(run: &RunView) -> Caveats {
     ] {
         caveats.add(cause, health.warning(kind).map(|warning| warning.text.clone()));
     }
+    let of_records =
+        health.warnings.iter().filter(|warning| warning.kind.concerns_existing_records());
+    caveats.add(
+        Cause::ExistingRecords,
+        join_sentences(of_records.map(|warning| warning.text.clone())),
+    );
     if !run.file.left_out.is_empty() {
         caveats.add(Cause::Link, omitted_data_message(&run.file.left_out));
     }
@@ -623,5 +629,14 @@ mod tests {
         let check = Check::new(CheckKind::Threshold, "p99 < 1ms");
         run.file.checks.push(check.with_result(CheckStatus::Failed, "90 ms"));
         assert_eq!(names_filter(&run), [false, true]);
+    }
+
+    #[test]
+    fn withheld_requests_are_a_caveat() {
+        let mut run = sample_run_view("a", 1.0);
+        run.file
+            .health
+            .add_hint(WarningKind::RequestsWithheld, "3 deletes were withheld.".to_owned());
+        assert!(format!("{:?}", list_caveats(&run)).contains("3 deletes were withheld."));
     }
 }

@@ -136,14 +136,12 @@ fn list_warnings(run: &RunView) -> Vec<String> {
     warnings.extend(run.warnings.iter().cloned());
     for warning in &health.warnings {
         // These say that the load was not sent as planned, or may have changed existing records.
-        if matches!(
-            warning.kind,
-            WarningKind::UnclearNumber
-                | WarningKind::RequestsWithheld
-                | WarningKind::UnprovenRecord
-                | WarningKind::TooFewClients
-                | WarningKind::PlanMistake
-        ) {
+        if warning.kind.concerns_existing_records()
+            || matches!(
+                warning.kind,
+                WarningKind::UnclearNumber | WarningKind::TooFewClients | WarningKind::PlanMistake
+            )
+        {
             warnings.push(warning.text.clone());
         }
     }
