@@ -589,10 +589,11 @@ fn reads_from_followers_button(runs: OpenedComparisonRuns) -> Option<AnyView> {
 fn repeat_button(runs: &OpenedComparisonRuns, names: Memo<Vec<String>>) -> AnyView {
     let actions = expect_context::<PageActions>();
     let experiment = repeat_as_experiment_button(runs, names);
-    let is_one_test = runs.windows(2).all(|pair| pair[0].view.file.name == pair[1].view.file.name);
+    let have_one_name =
+        runs.windows(2).all(|pair| pair[0].view.file.name == pair[1].view.file.name);
     let latest = runs.iter().max_by_key(|run| &run.view.file.started_at).cloned();
     let latest = latest
-        .filter(|run| run.view.file.source.is_none() && (is_one_test || experiment.is_none()));
+        .filter(|run| run.view.file.source.is_none() && (have_one_name || experiment.is_none()));
     let again = latest.map(|run| {
         render_button("button", "Run again", move || actions.run_again(vec![run.clone()]))
     });

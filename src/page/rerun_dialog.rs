@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use fwit_page_forms::credentials::expects_key;
 use fwit_plan::plan::PlanDraft;
-use fwit_view_model::library::test_runs::test_name;
+use fwit_plan::plan::name::test_name;
 use leptos::prelude::*;
 
 use super::actions::{PageActions, Rerun};

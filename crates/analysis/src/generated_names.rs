@@ -4,11 +4,9 @@
 //! generated. A user's name with the same words is therefore treated like a generated one.
 
 use fwit_plan::plan::Plan;
+use fwit_plan::plan::name::{NOT_STICKY, STICKY};
 use fwit_plan::plan::settings::short_name_of_path;
 use fwit_run_file::text_format::format_count_with_noun;
-
-pub(crate) const STICKY: &str = "sticky";
-pub(crate) const NOT_STICKY: &str = "not sticky";
 
 /// Whether it states the clients, a rate or a URL, as generated names do.
 pub(crate) fn looks_generated(name: &str) -> bool {
@@ -32,9 +30,4 @@ pub(crate) fn states_setting(plan: &Plan, path: &str) -> bool {
     };
     // The number may have no thousands separators.
     plan.name.split(", ").any(|part| part.replace(',', "") == phrase.replace(',', ""))
-}
-
-/// `8 clients` for `8 clients, not sticky`.
-pub(crate) fn without_stickiness(name: &str) -> String {
-    name.replace(&format!(", {NOT_STICKY}"), "").replace(&format!(", {STICKY}"), "")
 }

@@ -6,12 +6,13 @@ use fwit_analysis::grouping::GroupingChoice;
 use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::view::Measure;
 use fwit_plan::plan::name::is_stickiness_label;
+use fwit_plan::plan::name::test_name;
 use fwit_view_model::comparison::compared_runs::ComparedRuns;
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::groups::{RunGroup, fingerprint};
 use fwit_view_model::library::key_figure::KeyFigure;
 use fwit_view_model::library::labels::run_count_label;
-use fwit_view_model::library::test_runs::{test_headline, test_name};
+use fwit_view_model::library::test_runs::test_headline;
 use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 

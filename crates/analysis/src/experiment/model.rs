@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use fwit_plan::data::{RunInputs, SuppliedInputs};
 use fwit_plan::json;
 use fwit_plan::plan::name::GeneratedNameParts;
+use fwit_plan::plan::name::{NOT_STICKY, STICKY};
 use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
 use fwit_plan::plan::settings::set_value_at_path;
 use fwit_plan::plan::{Plan, READ_FROM_FIELD, ReadRouting};
@@ -16,7 +17,6 @@ use fwit_stats::randomization::smallest_attainable_p;
 use serde_json::Value;
 
 use super::format::{ExperimentDesign, ExperimentFile, FORMAT_NAME, MetricMargins, VariantSpec};
-use crate::generated_names::{NOT_STICKY, STICKY};
 
 /// The time that a period takes beyond its length, for connections and last events, µs.
 const PERIOD_OVERHEAD_US: u64 = 1_000_000;

@@ -1,6 +1,7 @@
 //! Labels runs with the shortest parts of their paths and names that tell them apart.
 
 use fwit_plan::plan::ReadRouting;
+use fwit_plan::plan::name::{NOT_STICKY, STICKY, test_name};
 use fwit_quantities::units::capitalize;
 use fwit_run_file::import_source::file_stem;
 
@@ -11,13 +12,12 @@ use super::names::{
     without_timestamps_and_seeds,
 };
 use super::settings::{DifferingSetting, TEST_SETTING, differing_settings, tool_setting};
-use crate::generated_names::{NOT_STICKY, STICKY, without_stickiness};
 use crate::run::view::{RunFile, RunView, TimelineEventKind};
 
 /// What a run's name says beyond its file's name and its stickiness.
 pub(super) fn own_name(RunView { file, .. }: &RunView, path: &str) -> String {
     let Some(source) = &file.source else {
-        return without_stickiness(&file.name);
+        return test_name(&file.name);
     };
     let test = file.environment.get(TEST_SETTING).map(|test| format!(" ({test})"));
     let name = file.name.trim_start_matches(&format!("{}: ", source.tool));

@@ -1,12 +1,12 @@
 //! The settings in which compared runs differ, as the user knows them from the form.
 
 use fwit_plan::plan::fields::{field_label, format_field_value};
+use fwit_plan::plan::name::{NOT_STICKY, STICKY};
 use fwit_plan::plan::{READ_FROM_FIELD, ReadRouting};
 use fwit_quantities::units::{Micros, capitalize, format_planned_duration};
 use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
 use fwit_run_file::text_format::format_count_with_noun;
 
-use crate::generated_names::{NOT_STICKY, STICKY};
 use crate::run::compare::{PlanDifference, diff_run_plans};
 use crate::run::view::{RunEndReason, RunView};
 

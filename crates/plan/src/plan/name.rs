@@ -6,6 +6,9 @@ use super::{LoadModel, LoadStage, Plan, SIM_PRESETS, SimCluster, preset_sim_clus
 use crate::protocol::HttpMethod;
 use crate::url_parts::has_scheme;
 
+pub const STICKY: &str = "sticky";
+pub const NOT_STICKY: &str = "not sticky";
+
 /// The name of a simulation that is not a preset.
 pub const CUSTOM_SCENARIO_NAME: &str = "own simulation";
 
@@ -189,12 +192,21 @@ pub fn is_generated_name(name: &str) -> bool {
 }
 
 fn stickiness_label(is_sticky: bool) -> &'static str {
-    if is_sticky { "sticky" } else { "not sticky" }
+    if is_sticky { STICKY } else { NOT_STICKY }
 }
 
 pub fn is_stickiness_label(part: &str) -> bool {
     [true, false].map(stickiness_label).contains(&part)
         || ReadRouting::ALL.map(ReadRouting::label).contains(&part)
+}
+
+/// Without the routing, which fwit adds to the name of a run.
+pub fn test_name(run_name: &str) -> String {
+    let parts = run_name
+        .split(", ")
+        .enumerate()
+        .filter(|(index, part)| *index == 0 || !is_stickiness_label(part));
+    Vec::from_iter(parts.map(|(_, part)| part)).join(", ")
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use fwit_analysis::run::view::RunView;
 use fwit_chart::color::{ColorName, SERIES_COLOR_COUNT};
 use fwit_chart::readout::LegendSymbol;
 use fwit_chart::scene::{DashPattern, MarkerShape};
+use fwit_plan::plan::name::{NOT_STICKY, STICKY};
 
 /// The names of the colours, for users who can't see them.
 pub const COLOR_NAMES: [&str; SERIES_COLOR_COUNT] = [
@@ -59,7 +60,7 @@ impl RunStyle {
 
     /// The default styles of runs or groups with these names.
     pub fn for_names(names: &[String]) -> Vec<RunStyle> {
-        let is_swapped = names == ["sticky", "not sticky"];
+        let is_swapped = names == [STICKY, NOT_STICKY];
         let style = |(index, name): (usize, &String)| RunStyle {
             name: name.clone(),
             ..RunStyle::default_for_index(if is_swapped { 1 - index } else { index })

@@ -4,7 +4,7 @@ use fwit_analysis::judgement::series::judge_steps;
 use fwit_analysis::run::intervals::settings_hash;
 use fwit_analysis::run::view::Measure;
 use fwit_plan::plan::Plan;
-use fwit_plan::plan::name::{is_generated_name, is_stickiness_label};
+use fwit_plan::plan::name::{is_generated_name, test_name};
 use fwit_plan::plan::serialization::to_plan_file;
 
 use super::card::{LibraryCard, LibraryCardKind, describe_hosts};
@@ -30,15 +30,6 @@ impl TestKey<'_> {
             tool: &card.tool,
         })
     }
-}
-
-/// Without the routing, which fwit adds to the name of a run.
-pub fn test_name(run_name: &str) -> String {
-    let parts = run_name
-        .split(", ")
-        .enumerate()
-        .filter(|(index, part)| *index == 0 || !is_stickiness_label(part));
-    Vec::from_iter(parts.map(|(_, part)| part)).join(", ")
 }
 
 /// Oldest first, with the run `id` itself. `cards` are newest first.
