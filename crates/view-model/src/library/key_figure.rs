@@ -7,6 +7,7 @@ use super::card::{LibraryCard, LibraryCardKind};
 use super::order::LibrarySortColumn;
 use super::test_runs::MAX_RECENT_RUNS;
 use crate::number_format::format_percent;
+use crate::run::capacity::format_sustained_rate;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyFigure {
@@ -63,7 +64,8 @@ impl KeyFigure {
         Some(match self {
             Self::FailedPasses | Self::Errors => card.error_count().qualify(format_percent(value)),
             Self::TimePerPass | Self::Latency => Micros(value as u64).to_string(),
-            Self::Capacity | Self::Throughput => {
+            Self::Capacity => format!("{}/s", format_sustained_rate(value)),
+            Self::Throughput => {
                 format!("{}/s", format_three_significant_digits(value))
             }
         })
