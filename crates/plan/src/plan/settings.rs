@@ -4,6 +4,7 @@
 use serde_json::{Map, Value};
 
 use super::name::GeneratedNameParts;
+use super::name::is_generated_name;
 use super::serialization::{PlanFile, parse_plan, parse_unvalidated_plan, to_plan_file};
 use super::spellings::{implied_load_fields, saved_path, written_path};
 use super::{OPEN_MODEL, Plan, PlanFieldKind, ValidationProblem, find_plan_field};
@@ -191,13 +192,14 @@ fn change_and_validate(file: &PlanFile, settings: &[Setting]) -> Result<Plan, St
         .map_err(|problems| Vec::from_iter(problems.into_iter().map(describe)).join("; "))
 }
 
-/// A plan does not record whether its name was generated. It counts as generated if all of its
-/// parts are in the name that `plan` would get.
+/// A plan does not record whether its name was generated. It counts as generated if it has that
+/// form, or if all of its parts are in the name that `plan` would get.
 fn update_generated_name(plan: &Plan, changed: &mut Plan) {
     let generated_name = |plan: &Plan| GeneratedNameParts::from_plan(plan).name_with_stickiness();
     let old_name = generated_name(plan);
     let is_generated = |part: &str| old_name.split(", ").any(|known| known == part);
-    if changed.name.split(", ").all(is_generated) {
+    let is_outdated = changed.name == plan.name && generated_name(changed) != old_name;
+    if is_outdated && is_generated_name(&plan.name) || changed.name.split(", ").all(is_generated) {
         changed.name = generated_name(changed);
     }
 }
@@ -290,5 +292,13 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[test]
+    fn a_generated_name_follows_the_settings_on_another_cluster() {
+        let plan =
+            Plan { name: "50 clients, sticky, 3 nodes".into(), ..preset_plan("drifting").unwrap() };
+        let changed = apply_settings(&plan, &[Setting::new("clients", "5")]).unwrap();
+        assert_eq!(changed.name, "drifting, 5 clients, sticky");
     }
 }
