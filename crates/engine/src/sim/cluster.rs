@@ -19,6 +19,8 @@ use super::service_time::{DriftProcess, ServiceTimeDistribution};
 use super::store::{SimKeyValueStore, StoredValue};
 
 const NOT_FOUND_BODY: SimResponseBody = SimResponseBody::Text("404 page not found");
+const UNSUPPORTED_BODY: SimResponseBody =
+    SimResponseBody::Text("a simulated cluster does not support this request");
 
 /// The state of a simulated cluster.
 #[derive(Debug)]
@@ -244,7 +246,7 @@ impl SimClusterState {
         let factor = operation.map_or(1.0, |operation| self.factors[operation.index()]);
         match request {
             SimRequest::Ping => respond(now, 200, SimResponseBody::Role),
-            SimRequest::Unknown => respond(now, 404, NOT_FOUND_BODY),
+            SimRequest::Unknown => respond(now, 404, UNSUPPORTED_BODY),
             SimRequest::Read(name) if is_leader || self.sim.reads == FollowerReadMode::Local => {
                 self.handle_read(node, name, factor, now)
             }
