@@ -55,7 +55,7 @@ pub enum PlanSplitError {
     NoBrowser,
     /// Some parts would have nothing to do.
     #[error(
-        "{count} {noun}s can't share {available} {resource}: each needs at least one. Use {available} {noun}s \
+        "{count} {noun}s can't share {available} {resource}: each needs at least one. Use {available} \
          at most, or give the plan more {resource}.",
         noun = kind.noun()
     )]
