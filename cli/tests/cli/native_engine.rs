@@ -252,9 +252,13 @@ fn a_sweep_ends_without_its_page_and_the_next_page_gets_the_results() {
 fn a_failed_save_is_reported_to_the_current_page_and_to_a_later_one() {
     let folder = TempDir::new().unwrap();
     let api = RestApi::default();
-    let output = TempDir::new().unwrap();
-    let server = serve(&folder, &["--output", output.path().to_str().unwrap()]);
-    output.close().unwrap();
+    let parent = TempDir::new().unwrap();
+    let output = parent.path().join("runs");
+    std::fs::create_dir(&output).unwrap();
+    let server = serve(&folder, &["--output", output.to_str().unwrap()]);
+    // A missing folder would be created again.
+    std::fs::remove_dir(&output).unwrap();
+    std::fs::write(&output, "").unwrap();
     let start = start_request(&read_plan(&api.serve(), "/read", 1), "id");
     for request in [ToWorker::Start(start.into()), ToWorker::Follow { run_id: "id".into() }] {
         let (mut page, _) = Page::connect(&server);

@@ -88,7 +88,7 @@ fn errors_explain_their_cause() {
     assert_eq!(run_fwit(folder.path(), &["run", "--wrong"]).0, Some(2));
     // These errors come before anything is measured.
     write_simulated_plan(folder.path(), "long", 36_000.0, 1.0, &[]);
-    for args in [["-o", "missing/run.json"], ["-o", "."], ["--junit", "missing/checks.xml"]] {
+    for args in [["-o", "long.json/run.json"], ["-o", "."], ["--junit", "long.json/checks.xml"]] {
         let (code, _, stderr) =
             run_fwit(folder.path(), &[&["run", "long.json"][..], &args].concat());
         assert!(code == Some(1) && stderr.contains("the result cannot be saved"), "{stderr}");
