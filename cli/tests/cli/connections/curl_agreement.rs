@@ -150,10 +150,10 @@ impl Case {
         let printed = run_line(folder, &line);
         assert_ne!(printed.code, 1, "{self:?}: {printed:?}");
         let rows = read_request_log(&folder.join("log.csv"));
-        Vec::from_iter(
-            rows.iter()
-                .map(|row| Some((row["status"].parse().ok()?, row["bytes"].parse().unwrap()))),
-        )
+        Vec::from_iter(rows.iter().map(|row| {
+            let is_complete = row["outcome"] != "network";
+            is_complete.then(|| (row["status"].parse().unwrap(), row["bytes"].parse().unwrap()))
+        }))
     }
 
     fn check(&self) {
