@@ -142,7 +142,7 @@ fn an_unreadable_or_repeated_field_is_reported() {
     for (file, field, unit) in [
         ("benchmarks/pgbench-ok", "latency average", "ms"),
         ("benchmarks/sysbench-oltp", "max:", "\n"),
-        ("benchmarks/hey-ok", "Average:", "secs"),
+        ("benchmarks/hey-ok", "50% in", "secs"),
         ("benchmarks/oha-ok", "50.00% in", "ms"),
         ("benchmarks/ab-ok", "Time per request:", "[ms]"),
         ("benchmarks/k6-ok", "http_req_failed..", "%"),
