@@ -244,7 +244,7 @@ fn small_files_yield_expected_figures() {
                 .into(),
             3,
             1,
-            25.0, "which requests failed",
+            25.0, "errors are unknown",
         ),
         (
             "\"response-time\",\"DNS+dialup\",\"status-code\",\"offset\"\n\"0.03\",\"0\",\"200\",\"0\"\n"
