@@ -88,7 +88,6 @@ fn escape_xml(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-
     use super::*;
 
     #[test]

@@ -5,8 +5,7 @@ use fwit_analysis::run::view::RunView;
 use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile};
 use fwit_stats::sparse::SparseHistogram;
 
-use crate::csv_writer::failures_cell;
-use crate::csv_writer::{escape_formula, format_csv_number, rows_to_csv_text};
+use crate::csv_writer::{escape_formula, failures_cell, format_csv_number, rows_to_csv_text};
 use crate::error::ExportError;
 use crate::run_phase::phase_of_second;
 use crate::timestamps::format_time_after_start;

@@ -8,8 +8,7 @@ use fwit_analysis::run::view::{
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_view_model::run::import_source::has_start_time;
 
-use crate::csv_writer::failures_cell;
-use crate::csv_writer::{Columns, escape_formula, format_csv_number};
+use crate::csv_writer::{Columns, escape_formula, failures_cell, format_csv_number};
 use crate::error::ExportError;
 
 /// Outcomes from this index on were added later. Their columns come last, so that the others keep

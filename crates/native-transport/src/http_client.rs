@@ -7,10 +7,9 @@ use std::rc::Rc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use fwit_engine::environment::PartialResponse;
 use fwit_engine::environment::{
-    Clock as _, MAX_BODY_BYTES, RedirectMode, TimingAvailability, TransportError, TransportRequest,
-    TransportResponse,
+    Clock as _, MAX_BODY_BYTES, PartialResponse, RedirectMode, TimingAvailability, TransportError,
+    TransportRequest, TransportResponse,
 };
 use fwit_engine::request::redirect_rules::method_after_redirect;
 use fwit_plan::plan::BaseUrl;

@@ -10,8 +10,7 @@ use std::sync::Arc;
 use std::thread;
 
 use futures_util::future::{Either, select};
-use fwit_engine::environment::ResponseProgress;
-use fwit_engine::environment::{RedirectMode, TransportError, TransportRequest};
+use fwit_engine::environment::{RedirectMode, ResponseProgress, TransportError, TransportRequest};
 use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders};
 use tokio::runtime::Builder;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};

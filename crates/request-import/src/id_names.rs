@@ -1,8 +1,7 @@
 //! Guesses from the name of a field or a variable what kind of record it identifies.
 
-use fwit_plan::protocol::ID_WORDS;
 use fwit_plan::protocol::edit::{is_literal_id, strip_query};
-use fwit_plan::protocol::is_random_id;
+use fwit_plan::protocol::{ID_WORDS, is_random_id};
 use fwit_plan::secret::split_into_lowercase_words;
 
 use crate::urls::last_path_segment;

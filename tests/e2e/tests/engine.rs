@@ -3,8 +3,7 @@
 
 use std::time::Duration;
 
-use fwit_analysis::run::view::Measure;
-use fwit_analysis::run::view::Percentile;
+use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
 use fwit_e2e::{Browser, PageServer};
 use fwit_plan::plan::serialization;

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use fwit_plan::data::{RunInputs, SuppliedInputs};
 use fwit_plan::json;
-use fwit_plan::plan::name::GeneratedNameParts;
-use fwit_plan::plan::name::{NOT_STICKY, STICKY};
+use fwit_plan::plan::name::{GeneratedNameParts, NOT_STICKY, STICKY};
 use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
 use fwit_plan::plan::settings::set_value_at_path;
 use fwit_plan::plan::{Plan, READ_FROM_FIELD, ReadRouting};

@@ -7,8 +7,7 @@ use fwit_run_file::import_source::LatencyDetail;
 use fwit_run_file::text_format::format_count_with_noun;
 
 use super::MAX_COMPARED_RUNS;
-use super::dimensions::describe_load;
-use super::dimensions::{Dimension, DimensionKind, PatternMatches};
+use super::dimensions::{Dimension, DimensionKind, PatternMatches, describe_load};
 use super::labels::shortest_labels;
 use super::layout::{BY_RUN, GroupRow, Grouping, GroupingChoice, ListReason, RunApart, RunList};
 use super::levels::{level_count, levels_of};

@@ -21,8 +21,7 @@ use crate::grouping::Grouping;
 use crate::grouping::labels::has_injected_fault;
 use crate::run::client_groups::{ClientGroup, ClientGroups};
 use crate::run::compare::RunComparison;
-use crate::run::view::ErrorCount;
-use crate::run::view::{Measure, Percentile, RunView};
+use crate::run::view::{ErrorCount, Measure, Percentile, RunView};
 
 /// docs/reference/automation.md describes its JSON.
 #[derive(Clone, Debug, PartialEq, Serialize)]

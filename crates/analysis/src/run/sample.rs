@@ -2,10 +2,11 @@
 #![allow(clippy::unwrap_used, reason = "for tests only")]
 
 use fwit_plan::plan::{preset_plan, serialization};
-use fwit_quantities::sample::Measure;
-use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::format::{ConcurrencyStats, RunFile, WindowDurations};
-use fwit_run_file::format::{NodeRecord, NodeSecondStats, OperationRecord, PerSecondRecord};
+use fwit_quantities::sample::{Measure, RequestOutcome};
+use fwit_run_file::format::{
+    ConcurrencyStats, NodeRecord, NodeSecondStats, OperationRecord, PerSecondRecord, RunFile,
+    WindowDurations,
+};
 use fwit_run_file::import_source::{ImportSource, LatencyDetail, OmissionCorrection};
 use fwit_run_file::measurements::{Measurements, RunPhase};
 

@@ -11,8 +11,7 @@ use fwit_run_file::traffic::RedirectChain;
 use fwit_stats::error_groups::DataLine;
 
 use super::redirect_rules::{ReachedPage, redirect_target_label};
-use crate::environment::PartialResponse;
-use crate::environment::{TimingAvailability, TransportError, TransportResponse};
+use crate::environment::{PartialResponse, TimingAvailability, TransportError, TransportResponse};
 use crate::identity::cookies::SharedJar;
 use crate::identity::state::Identity;
 use crate::load::permits::ConnectionPermit;

@@ -7,8 +7,7 @@ use fwit_quantities::sample::{HttpVersion, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::FaultResult;
 use fwit_run_file::timeline::TimelineEventKind;
-use fwit_stats::error_groups::DataLine;
-use fwit_stats::error_groups::{ErrorGroupKey, ErrorSample};
+use fwit_stats::error_groups::{DataLine, ErrorGroupKey, ErrorSample};
 
 use super::load_level::LoadLevel;
 use super::{MAX_MULTIPLEXED_STREAMS, RecordingState, RoutingState, SharedRunState};

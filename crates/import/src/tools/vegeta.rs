@@ -16,16 +16,14 @@ use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::json_document::parse_rate;
 use super::json_document::{
     is_json_object_containing, parse_count, parse_duration_s, parse_json_document,
-    parse_latency_us, parse_rounded_latency_us,
+    parse_latency_us, parse_rate, parse_rounded_latency_us,
 };
 use super::reported_latency::ReportedLatency;
 use super::status_counts::{add_status_count, add_transport_failures};
 use super::{Importer, MAX_LIST_ENTRIES, RecordLayout};
-use crate::draft::OpNodeIndex;
-use crate::draft::{LatencyDefinition, RequestSample, RunDraft, SourceInfo};
+use crate::draft::{LatencyDefinition, OpNodeIndex, RequestSample, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::quotation::quote_line;

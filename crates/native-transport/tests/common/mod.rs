@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use fwit_engine::environment::RedirectMode;
 use fwit_engine::environment::{
-    Transport as _, TransportError, TransportRequest, TransportResponse,
+    RedirectMode, Transport as _, TransportError, TransportRequest, TransportResponse,
 };
 use fwit_native_transport::clock::NativeClock;
 use fwit_native_transport::transport::{NativeTransport, NativeTransportConfig};

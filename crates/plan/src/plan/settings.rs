@@ -3,8 +3,7 @@
 
 use serde_json::{Map, Value};
 
-use super::name::GeneratedNameParts;
-use super::name::is_generated_name;
+use super::name::{GeneratedNameParts, is_generated_name};
 use super::serialization::{PlanFile, parse_plan, parse_unvalidated_plan, to_plan_file};
 use super::spellings::{implied_load_fields, saved_path, written_path};
 use super::{OPEN_MODEL, Plan, PlanFieldKind, ValidationProblem, find_plan_field};

@@ -1,9 +1,8 @@
 //! The values and judged changes that tiles, charts and tables of a comparison all read.
 
-use fwit_analysis::judgement::ResponseClass;
 use fwit_analysis::judgement::by_clients::ChangedClients;
 use fwit_analysis::judgement::groups::{GroupTable, GroupValue};
-use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
+use fwit_analysis::judgement::{JudgedMetric, Metric, ResponseClass, Scope, Statistic};
 use fwit_analysis::run::client_groups::format_medians_ms;
 use fwit_analysis::run::view::OperationKind;
 

@@ -7,8 +7,9 @@ use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::judgement::series::RunFigures;
 use fwit_analysis::run::flows::leading_flow;
 use fwit_analysis::run::intervals::{IntervalEstimate, interval_quantile_index, settings_hash};
-use fwit_analysis::run::view::{ErrorCount, MissingFailures};
-use fwit_analysis::run::view::{Measure, Percentile, RunEndReason, RunView};
+use fwit_analysis::run::view::{
+    ErrorCount, Measure, MissingFailures, Percentile, RunEndReason, RunView,
+};
 use fwit_plan::plan::ReadRouting;
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::labels::UserLabels;

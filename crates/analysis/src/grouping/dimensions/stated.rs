@@ -3,8 +3,7 @@
 use fwit_plan::plan::settings::short_name_of_path;
 use fwit_run_file::text_format::format_count_with_noun;
 
-use super::RATE;
-use super::{CLIENTS, Dimension, DimensionKind, MISSING, PATH, TOOL, URL};
+use super::{CLIENTS, Dimension, DimensionKind, MISSING, PATH, RATE, TOOL, URL};
 use crate::grouping::MAX_NAME_CHARS;
 use crate::grouping::settings::{
     DifferingSetting, TEST_SETTING, is_generated_field, load_generator_name, tool_setting,

@@ -1,7 +1,6 @@
 //! Tiles that several kinds of boards have.
 
-use fwit_analysis::run::view::ErrorCount;
-use fwit_analysis::run::view::{LatencySummary, Percentile, RunView};
+use fwit_analysis::run::view::{ErrorCount, LatencySummary, Percentile, RunView};
 
 use crate::document::{MetricTile, TableCell};
 use crate::latency_format::{format_max, percentile_cell};
