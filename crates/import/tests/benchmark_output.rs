@@ -121,7 +121,9 @@ fn headings_name_the_runs_of_one_text() {
         "../fixtures/wrk/latency",
     ] {
         let text = read_fixture(name);
-        let fenced = |name| format!("For {name}:\n```sh\n[me@box](main)$ ./load\n{text}```\n");
+        let fenced = |name| {
+            format!("For {name}:\n```sh\n# start the load\n[me@box](main)$ ./load\n{text}```\n")
+        };
         let runs = import(&format!("## Results\n{}{}", fenced("oak"), fenced("pine")));
         assert!(runs[0].name.ends_with(": oak") && runs[1].name.ends_with(": pine"), "{name}");
         let runs = import(&format!("# before\n{text}{text}\nafter:\n$ run it\n{text}"));

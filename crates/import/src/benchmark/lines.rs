@@ -282,8 +282,12 @@ const HEADINGS: [&str; 9] = [
 /// A short line directly above an output. It counts only if each output has its own.
 const PLAIN_TITLE: &str = r"\w[\w .()+-]{0,40}$";
 
+/// The levels of a document, followed by those within its code blocks. A shell comment there must not
+/// replace the document's heading.
+const LEVELS: usize = 2 * HEADINGS.len();
+
 /// The current title at each level; empty if there is none.
-type Outline<'a> = [&'a str; HEADINGS.len()];
+type Outline<'a> = [&'a str; LEVELS];
 
 /// One name per run; empty without a heading. Each list has the lines from the start of the
 /// previous run, which must have been read.
@@ -293,10 +297,16 @@ pub(super) fn name_by_headings<'a>(lines_above: impl Iterator<Item = &'a [Line]>
     let mut outlines = Vec::new();
     let mut titles = Vec::new();
     let plain_title = Pattern::new(PLAIN_TITLE);
+    let mut is_in_code = false;
     for above in lines_above {
         let after_results = above.rsplit(|line| line.usage.get() != LineUse::Ignored).next();
-        for line in after_results.unwrap_or_default() {
-            if let Some((level, title)) = parse_heading(&patterns, line) {
+        let end_of_results = above.len() - after_results.unwrap_or_default().len();
+        for (index, line) in above.iter().enumerate() {
+            is_in_code ^= line.text.matches("```").count() == 1;
+            if index >= end_of_results
+                && let Some((level, title)) = parse_heading(&patterns, line)
+            {
+                let level = if is_in_code { HEADINGS.len() + level } else { level };
                 outline[level..].fill("");
                 outline[level] = title;
             }
@@ -329,9 +339,9 @@ fn parse_heading<'a>(patterns: &[Pattern], line: &'a Line) -> Option<(usize, &'a
 fn distinguishing_levels(outlines: &[Outline<'_>]) -> Vec<usize> {
     let distinct =
         |depth: usize| BTreeSet::from_iter(outlines.iter().map(|outline| &outline[..depth])).len();
-    let depth = (1..HEADINGS.len()).find(|depth| distinct(*depth) == distinct(HEADINGS.len()));
+    let depth = (1..LEVELS).find(|depth| distinct(*depth) == distinct(LEVELS));
     let differs = |level: &usize| outlines.iter().any(|other| other[*level] != outlines[0][*level]);
-    (0..depth.unwrap_or(HEADINGS.len())).filter(differs).collect()
+    (0..depth.unwrap_or(LEVELS)).filter(differs).collect()
 }
 
 /// The titles at these levels, or else the innermost title.
