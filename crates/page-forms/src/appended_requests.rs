@@ -47,7 +47,7 @@ pub(crate) fn append_requests(
 /// The headers and rules of all added requests must not reach the others.
 fn push_down_shared_fields(added: &mut ProtocolFile, own: &ProtocolFile) {
     added.headers.retain(|name, value| own.headers.get(name) != Some(value));
-    added.copy_shared_headers_to_login();
+    fwit_plan::protocol::copy_shared_headers_to_login(added);
     let steps = [
         &mut added.setup,
         &mut added.client_setup,

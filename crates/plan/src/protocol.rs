@@ -29,6 +29,7 @@ mod id_source;
 mod json_lookup;
 mod leader;
 mod login;
+mod login_headers;
 mod login_stage;
 mod operation;
 mod operation_kind;
@@ -89,6 +90,7 @@ pub use self::id_source::{IdPosition, find_ids_of_items_with};
 pub use self::json_lookup::with_json_encoders;
 pub use self::leader::NodeStatus;
 pub use self::login::{Login, LoginCredentials};
+pub use self::login_headers::copy_shared_headers_to_login;
 pub use self::login_stage::LoginStage;
 pub use self::operation::{
     CleanupRule, CreateTraits, KeyPool, KeySelection, Operation, OperationArgs,
@@ -102,12 +104,12 @@ pub(crate) use self::provenance::existing_records_from_setup;
 pub use self::provenance::{CapturedId, existing_records_of_steps};
 pub(crate) use self::record_access::CONSENT_PROTOCOL_VERSION;
 pub use self::record_access::{Consent, RecordAccess, SetupId};
-pub use self::record_target::{ID_WORDS, is_token_field};
+pub use self::record_target::is_token_field;
 pub(crate) use self::request::MAX_RENDERED_MIB;
 pub use self::request::{ProtocolRequest, ProtocolResponse, RequestHeaders};
 pub use self::request_verbs::{
-    LOGOUT_WORDS, RequestEffect, changes_pool_item, changes_selected_records, has_reading_verb,
-    is_collection, is_login_path, is_random_id, is_session_path,
+    ID_WORDS, LOGOUT_WORDS, RequestEffect, changes_pool_item, changes_selected_records,
+    has_reading_verb, is_collection, is_login_path, is_random_id, is_session_path,
 };
 pub use self::response_rules::HttpStatusSet;
 pub use self::server_metrics::DEFAULT_SERVER_METRIC_NAMES;

@@ -126,7 +126,7 @@ impl ShortForm {
     /// `None` unless it sends the same requests as the protocol, and judges them alike.
     pub fn from_protocol(url: Value, protocol: &ProtocolFile) -> Option<ShortForm> {
         let mut file = protocol.clone();
-        file.copy_shared_headers_to_login();
+        crate::protocol::copy_shared_headers_to_login(&mut file);
         let shared = std::mem::take(&mut file.headers);
         let setup = file.client_setup.iter_mut().map(|step| &mut step.request);
         let operations = file.operations.iter_mut().map(|spec| &mut spec.request);

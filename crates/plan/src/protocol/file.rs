@@ -14,7 +14,6 @@ use serde_json::Value;
 
 use super::http_method::HttpMethod;
 use super::operation_kind::OperationKind;
-use super::template_text::mentions_any_placeholder;
 
 pub use self::cluster::{
     EventStreamSpec, FaultSpec, LeaderDiscoverySpec, LeaderHintSpec, ServerMetricsSpec,
@@ -439,21 +438,6 @@ impl RequestSpec {
 }
 
 impl ProtocolFile {
-    /// The shared headers that the login gets. One with a placeholder may need a value of the setup.
-    pub(super) fn shares_header_with_login(value: &str) -> bool {
-        !mentions_any_placeholder(value)
-    }
-
-    /// Lets the login keep its headers if the shared ones are removed.
-    pub fn copy_shared_headers_to_login(&mut self) {
-        let Some(login) = &mut self.login else { return };
-        for (name, value) in
-            self.headers.iter().filter(|(_, value)| Self::shares_header_with_login(value))
-        {
-            login.request.headers.entry(name.clone()).or_insert_with(|| value.clone());
-        }
-    }
-
     /// A protocol with only these operations.
     pub fn new(title: &str, operations: Vec<OperationSpec>) -> ProtocolFile {
         ProtocolFile {
@@ -688,19 +672,5 @@ impl<'de> Visitor<'de> for StepVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<FlowStepSpec, A::Error> {
         FlowStepOptions::deserialize(MapAccessDeserializer::new(map)).map(FlowStepSpec::from)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_login_keeps_only_the_fixed_shared_headers() {
-        let text = r#"{"title": "T", "operations": [], "headers": {"X-Tenant": "a", "X-Id": "${uuid}"},
-            "login": {"request": {"method": "POST", "path": "/login"}}}"#;
-        let mut file: ProtocolFile = serde_json::from_str(text).unwrap();
-        file.copy_shared_headers_to_login();
-        assert_eq!(Vec::from_iter(file.login.unwrap().request.headers.into_keys()), ["X-Tenant"]);
     }
 }

@@ -10,15 +10,13 @@ use super::headers::path_on_node;
 use super::path_parts::{query_of, strip_query};
 use super::placeholder::{RUN_PLACEHOLDER, is_identifier, is_reserved_name};
 use super::request_fields::{RequestField, list_fields};
-use super::request_verbs::{RequestEffect, effect_of_call, names_updated_record};
+use super::request_verbs::{ID_WORDS, RequestEffect, effect_of_call, names_updated_record};
 use super::template_text::{mentions_exactly, placeholder_names};
 use crate::json::to_compact_string;
 use crate::secret::{
     is_form_token_name, is_secret_header, is_secret_name, split_into_lowercase_words,
 };
 
-/// The last word in the name of a field that has an ID.
-pub const ID_WORDS: [&str; 5] = ["id", "ids", "uuid", "guid", "pk"];
 /// Words in the names of fields that accompany an ID without selecting a record.
 const VERSION_WORDS: [&str; 6] = ["etag", "match", "rev", "revision", "sha", "version"];
 /// Words before `key` that make it a credential. Others, as in `issue_key`, make it an ID.

@@ -7,7 +7,6 @@ use super::file::{KeySelectionSpec, OperationSpec, RequestSpec};
 use super::http_method::HttpMethod;
 use super::operation_kind::OperationKind;
 use super::path_parts::{last_segment, query_of, segments_with_actions, strip_query};
-use super::record_target::ID_WORDS;
 use super::request_fields::list_fields;
 use super::template_text::{
     KEY_PLACEHOLDER_START, PLACEHOLDER_START, mentions_any_placeholder, replace_placeholders,
@@ -21,6 +20,9 @@ const UPDATING_ENDPOINTS: [&str; 8] =
     ["archive", "cancel", "close", "deactivate", "disable", "edit", "rename", "update"];
 /// Further verbs that remove data. Some of them are also the names of collections.
 const OTHER_REMOVING_VERBS: [&str; 4] = ["drop", "purge", "trash", "truncate"];
+/// The last word in the name of a field that has an ID.
+pub const ID_WORDS: [&str; 5] = ["id", "ids", "uuid", "guid", "pk"];
+
 /// Without `-` and `_`.
 pub const LOGOUT_WORDS: [&str; 5] = ["endsession", "logoff", "logout", "revokeself", "signout"];
 /// The fields, parameters and headers in which RPC protocols name the procedure.

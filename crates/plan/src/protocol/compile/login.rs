@@ -7,6 +7,7 @@ use super::{ProtocolCompiler, RequestContext};
 use crate::protocol::features::DYNAMIC_VALUES_VERSION;
 use crate::protocol::file::{CaptureSpec, LoginSpec, ProtocolFile, RequestSpec, ResponseRuleSpec};
 use crate::protocol::login::Login;
+use crate::protocol::login_headers::is_shared_with_login;
 use crate::protocol::placeholder::{
     CLIENT_SECRET_PLACEHOLDER, PASSWORD_PLACEHOLDER, PlaceholderScope, RUN_PLACEHOLDER,
     TemplateVariable, USER_PLACEHOLDER,
@@ -69,7 +70,7 @@ impl ProtocolCompiler {
             escapes_text_bodies: true,
             ..self.context().clone()
         };
-        context.shared_headers.retain(|_, value| ProtocolFile::shares_header_with_login(value));
+        context.shared_headers.retain(|_, value| is_shared_with_login(value));
 
         let tested_headers = Vec::from_iter(rules.iter().filter_map(ResponseRule::tested_header));
         let places = Vec::from_iter(spec.token.iter().chain(&tested_headers));
