@@ -10,8 +10,8 @@ use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
 use super::record_access::RecordAccess;
 use super::record_target::token_names;
 use super::request::RequestTemplate;
-use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_logout};
-use super::template_text::mentions_exactly;
+use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_logout, is_session_path};
+use super::template_text::{PLACEHOLDER_START, mentions_exactly};
 
 /// A request of the run's teardown, or of a client's.
 #[derive(Debug)]
@@ -60,7 +60,7 @@ impl TeardownStep {
             .map_or(0, |index| index + 1)
             .max(count_capturing_steps(setup, &operation.request));
 
-        let changes_record = !is_logout(spec);
+        let changes_record = !(is_logout(spec) && addresses_session(spec));
         let is_related = |(index, step): &(usize, &Operation)| {
             Some(*index) == create
                 || known_create.is_none() && changes_record && may_undo(step)
@@ -101,6 +101,12 @@ impl TeardownStep {
             may_change_existing_record,
         }
     }
+}
+
+/// A logout skips the check of its record, so a word in a query or in a record's name is not enough.
+fn addresses_session(request: &RequestSpec) -> bool {
+    let segments = strip_query(&request.path).split('/');
+    segments.filter(|segment| !segment.contains(PLACEHOLDER_START)).any(is_session_path)
 }
 
 fn values_in_path_and_body(step: &Operation) -> impl Iterator<Item = &Placeholder> {
@@ -284,6 +290,8 @@ mod tests {
             ("PUT /sessions/${users.name}", "PATCH /sessions/${users.name}", true),
             ("POST /users?name=${users.name}", "DELETE /users/${id}?logout=true", true),
             ("POST /users?name=${users.name}", "POST /session?_method=DELETE", false),
+            ("PUT /users/session-${users.name}", "DELETE /users/session-${users.name}", true),
+            ("POST /users?name=${users.name}", "POST /users/disable?id=${id}&logout=true", true),
             ("PUT /users/${run}-${users.name}", "DELETE /users/${run}-${users.name}", false),
             ("POST /users?name=${run}-${users.name}", "DELETE /users/${id}", false),
             ("POST /carts", "DELETE /carts/${id}", false),
