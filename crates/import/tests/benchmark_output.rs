@@ -126,6 +126,13 @@ fn headings_name_the_runs_of_one_text() {
         };
         let runs = import(&format!("## Results\n{}{}", fenced("oak"), fenced("pine")));
         assert!(runs[0].name.ends_with(": oak") && runs[1].name.ends_with(": pine"), "{name}");
+        for form in ["-----\nRunning NAME...\n-----", "====\nNAME\n====", "`cargo run NAME`\n"] {
+            let titles = ["oak", "pine", "oak"];
+            let outputs = titles.map(|title| format!("{}\n{text}", form.replace("NAME", title)));
+            let runs = import(&outputs.concat());
+            let names = Vec::from_iter(runs.iter().map(|run| run.name.split_once(": ").unwrap().1));
+            assert_eq!(names, titles, "{name}: {form}");
+        }
         let runs = import(&format!("# before\n{text}{text}\nafter:\n$ run it\n{text}"));
         let names = Vec::from_iter(runs.iter().map(|run| run.name.split_once(": ").unwrap().1));
         assert_eq!(names, ["before", "before", "after"], "{name}");

@@ -267,7 +267,7 @@ fn make_names_distinct(same_name: &mut [Occurrence<'_>]) {
 }
 
 /// From the outermost level to the innermost.
-const HEADINGS: [&str; 9] = [
+const HEADINGS: [&str; 10] = [
     r"# ?(\w.{0,200}?) ?#*$",
     r"## ?(\w.{0,200}?) ?#*$",
     r"### ?(\w.{0,200}?) ?#*$",
@@ -277,7 +277,11 @@ const HEADINGS: [&str; 9] = [
     r"\*\*(\w.{0,60}?):?\*\*:?$",
     r"(\w[\w .=-]{0,40}):$",
     r"((?i)before|after|old|new|baseline)$",
+    r"`(\w[^`]{0,80})`:?$",
 ];
+
+/// A title between two horizontal rules has the level of `== title ==`.
+const BANNER_LEVEL: usize = 4;
 
 /// A short line directly above an output. It counts only if each output has its own.
 const PLAIN_TITLE: &str = r"\w[\w .()+-]{0,40}$";
@@ -303,9 +307,11 @@ pub(super) fn name_by_headings<'a>(lines_above: impl Iterator<Item = &'a [Line]>
         let end_of_results = above.len() - after_results.unwrap_or_default().len();
         for (index, line) in above.iter().enumerate() {
             is_in_code ^= line.text.matches("```").count() == 1;
-            if index >= end_of_results
-                && let Some((level, title)) = parse_heading(&patterns, line)
-            {
+            if index < end_of_results {
+                continue;
+            }
+            let banner = || Some((BANNER_LEVEL, title_between_rules(above, index)?));
+            if let Some((level, title)) = parse_heading(&patterns, line).or_else(banner) {
                 let level = if is_in_code { HEADINGS.len() + level } else { level };
                 outline[level..].fill("");
                 outline[level] = title;
@@ -332,6 +338,19 @@ fn parse_heading<'a>(patterns: &[Pattern], line: &'a Line) -> Option<(usize, &'a
         .enumerate()
         .find_map(|(level, pattern)| Some((level, *pattern.groups(line)?.first()?)))?;
     (!title.ends_with("distribution")).then_some((level, title))
+}
+
+fn title_between_rules(lines: &[Line], index: usize) -> Option<&str> {
+    const MIN_RULE_CHARS: usize = 3;
+    const MAX_TITLE_BYTES: usize = 200;
+    let is_rule = |line: &Line| {
+        line.text.len() >= MIN_RULE_CHARS && line.text.chars().all(|c| "-=*#─━═".contains(c))
+    };
+    let [before, title, after] = lines.get(index.checked_sub(1)?..)?.first_chunk()?;
+    let is_title =
+        title.text.len() <= MAX_TITLE_BYTES && title.text.contains(char::is_alphanumeric);
+    let is_banner = is_rule(before) && is_title && is_rule(after);
+    is_banner.then(|| title.text.trim_end_matches(['.', '…', ' ']))
 }
 
 /// The levels at which the runs' headings differ. Inner ones count only if they tell further runs
