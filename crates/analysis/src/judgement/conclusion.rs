@@ -4,7 +4,7 @@ use fwit_quantities::sides::Sides;
 use serde::Serialize;
 
 use super::evidence::{Basis, Reason, Role};
-use super::judge::{Certainty, JudgedMetric, Judgement, Outcome};
+use super::judge::{Certainty, JudgedMetric, Judgement, MIN_UNCONFIRMED_CHANGE, Outcome};
 use super::statistic::{Scope, Statistic};
 
 /// Of many operations, some are slower by chance. An unproven one is named from this factor on.
@@ -309,10 +309,21 @@ impl Judgement {
             && judged.all(JudgedMetric::is_equivalent)
     }
 
+    /// An unproven change that is too large to omit when a variant is called the best.
+    pub(super) fn possible_broad_cost(&self) -> Option<&JudgedMetric> {
+        most_important(self.unproven_regressions().filter(|judged| {
+            judged.is_decisive() && (judged.estimate.ratio - 1.0).abs() >= MIN_UNCONFIRMED_CHANGE
+        }))
+    }
+
+    fn unproven_regressions(&self) -> impl Iterator<Item = &JudgedMetric> {
+        let undecided = self.all().filter(|judged| judged.verdict.outcome() == Outcome::Undecided);
+        undecided.filter(|judged| judged.looks_like_regression())
+    }
+
     /// The most important figure that measured worse by more than its margin, without a proof.
     pub(super) fn possible_regression(&self) -> Option<&JudgedMetric> {
-        let undecided = self.all().filter(|judged| judged.verdict.outcome() == Outcome::Undecided);
-        most_important(undecided.filter(|judged| judged.looks_like_regression()))
+        most_important(self.unproven_regressions())
     }
 }
 

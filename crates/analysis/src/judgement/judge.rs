@@ -16,7 +16,7 @@ use crate::run::columns::BetterDirection;
 const MIN_TENDENCY: f64 = 0.005;
 
 /// Without an interval, a value other than a tail must change by this share.
-const MIN_UNCONFIRMED_CHANGE: f64 = 0.2;
+pub(super) const MIN_UNCONFIRMED_CHANGE: f64 = 0.2;
 /// A smaller change is within the precision of the histograms.
 const MIN_CHANGE: f64 = 0.01;
 

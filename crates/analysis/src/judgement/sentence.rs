@@ -210,6 +210,9 @@ impl<'a> Variants<'a> {
         let name = capitalize_generated(self.names[best]);
         let place = if ranking.is_clear { "best" } else { "among the best" };
         let mut headline = Headline::new(format!("{name} is {place}: {}", gain.describe("")));
+        if let Some(cost) = self.judgements[best].possible_broad_cost() {
+            headline.text += &describe_second(gain, cost);
+        }
         if self.conclusion_of(other).has_cost() {
             headline.text += &format!("; {} is worse", self.names[other]);
             headline.reason = self.describe(other);
@@ -239,11 +242,14 @@ impl<'a> Variants<'a> {
                 if reason != Reason::Responses(ResponseClass::Errors) =>
             {
                 let names = Sides::new(self.baseline, self.names[most_important]);
-                Headline::new(describe_conclusion(
-                    conclusion,
-                    names,
-                    &format!(" for {}", names.candidate),
-                ))
+                let place = format!(" for {}", names.candidate);
+                let mut headline = Headline::new(describe_conclusion(conclusion, names, &place));
+                let is_unproven = |variant: &usize| {
+                    matches!(self.conclusion_of(*variant), Conclusion::MayBeNoise(_))
+                };
+                headline
+                    .add_reason((0..compared).find(is_unproven).map(|other| self.describe(other)));
+                headline
             }
             _ => {
                 let mut headline = Headline::new(self.describe(most_important));

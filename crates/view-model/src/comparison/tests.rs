@@ -229,6 +229,22 @@ fn caveat(runs: &[RunView], cause: Cause) -> String {
 }
 
 #[test]
+fn the_best_variant_is_named_with_its_large_unproven_cost() {
+    for (p99_ms, is_named) in [(76.0, true), (44.0, false)] {
+        let runs = [("main", 12.0, 40.0), ("cache", 6.0, p99_ms), ("pool", 12.1, 40.0)].map(
+            |(name, p50_ms, p99_ms)| {
+                let mut view = run(8, [p50_ms, p99_ms, 1e3]);
+                view.file.name = name.into();
+                view
+            },
+        );
+        let text = headline(&group(&runs), &runs);
+        assert!(text.starts_with("cache is best"), "{text}");
+        assert_eq!(text.contains("but p99 may be 90 % slower"), is_named, "{text}");
+    }
+}
+
+#[test]
 fn headlines_of_simulated_sweeps_are_rarely_wrong() {
     let grouping = group(&sweep(0, [0.0; 5], [1.0; 5]));
     let count = |noise, factor, matches: fn(&str) -> bool| {
