@@ -169,7 +169,7 @@ pub(super) fn is_logout(request: &RequestSpec) -> bool {
     is_logout_path(if selects_record { path } else { &fixed_text })
 }
 
-fn is_logout_path(path: &str) -> bool {
+pub(super) fn is_logout_path(path: &str) -> bool {
     has_word(path, &LOGOUT_WORDS)
 }
 

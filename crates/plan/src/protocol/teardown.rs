@@ -10,7 +10,9 @@ use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
 use super::record_access::RecordAccess;
 use super::record_target::token_names;
 use super::request::RequestTemplate;
-use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_logout, is_session_path};
+use super::request_verbs::{
+    REMOVING_ENDPOINTS, RequestEffect, is_logout, is_logout_path, is_session_path,
+};
 use super::template_text::{PLACEHOLDER_START, mentions_exactly};
 
 /// A request of the run's teardown, or of a client's.
@@ -60,7 +62,7 @@ impl TeardownStep {
             .map_or(0, |index| index + 1)
             .max(count_capturing_steps(setup, &operation.request));
 
-        let changes_record = !(is_logout(spec) && addresses_session(spec));
+        let changes_record = !(is_logout(spec) && addresses_session(spec, &operation));
         let is_related = |(index, step): &(usize, &Operation)| {
             Some(*index) == create
                 || known_create.is_none() && changes_record && may_undo(step)
@@ -103,10 +105,25 @@ impl TeardownStep {
     }
 }
 
-/// A logout skips the check of its record, so a word in a query or in a record's name is not enough.
-fn addresses_session(request: &RequestSpec) -> bool {
-    let segments = strip_query(&request.path).split('/');
-    segments.filter(|segment| !segment.contains(PLACEHOLDER_START)).any(is_session_path)
+/// A logout skips the check of its record, so its path must end at the session. A server names the
+/// session of a login; one that the user has named may be a record, such as a conference's session.
+fn addresses_session(request: &RequestSpec, step: &Operation) -> bool {
+    let path = strip_query(&request.path);
+    let Some((before, after)) = path.rsplit_once(PLACEHOLDER_START) else {
+        return is_session_path(path);
+    };
+    if after.split('/').skip(1).any(is_session_path) {
+        return true;
+    }
+
+    let mut parents = before.rsplit('/').skip(1);
+    let collection = parents.find(|segment| !REMOVING_ENDPOINTS.contains(segment));
+    let collection =
+        collection.filter(|name| !name.contains(PLACEHOLDER_START)).unwrap_or_default();
+    let values = step.request.path.placeholders();
+    let last_value = values.get(before.matches(PLACEHOLDER_START).count());
+    let is_named_by_server = last_value.is_some_and(|(found, _)| !is_chosen_by_user(found));
+    is_logout_path(collection) || is_session_path(collection) && is_named_by_server
 }
 
 fn values_in_path_and_body(step: &Operation) -> impl Iterator<Item = &Placeholder> {
@@ -294,6 +311,10 @@ mod tests {
             ("POST /users?name=${users.name}", "POST /users/disable?id=${id}&logout=true", true),
             ("PUT /users/${run}-${users.name}", "DELETE /users/${run}-${users.name}", false),
             ("POST /users?name=${run}-${users.name}", "DELETE /users/${id}", false),
+            ("PUT /sessions/${users.name}", "DELETE /sessions/${users.name}", true),
+            ("POST /guests?name=${users.name}", "DELETE /sessions/7/guests/${id}", true),
+            ("POST /login/${users.name}", "DELETE /t/${users.team}/sessions/${id}", false),
+            ("POST /login/${users.name}", "DELETE /users/${users.name}/session", false),
             ("POST /carts", "DELETE /carts/${id}", false),
             ("POST /login/${users.name}", "POST /logout/${users.name}", false),
             ("POST /login/${users.name}", "DELETE /sessions/${access_token}", false),
