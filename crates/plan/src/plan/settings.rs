@@ -196,10 +196,11 @@ fn change_and_validate(file: &PlanFile, settings: &[Setting]) -> Result<Plan, St
 fn update_generated_name(plan: &Plan, changed: &mut Plan) {
     let generated_name = |plan: &Plan| GeneratedNameParts::from_plan(plan).name_with_stickiness();
     let old_name = generated_name(plan);
+    let new_name = generated_name(changed);
     let is_generated = |part: &str| old_name.split(", ").any(|known| known == part);
-    let is_outdated = changed.name == plan.name && generated_name(changed) != old_name;
+    let is_outdated = changed.name == plan.name && new_name != old_name;
     if is_outdated && is_generated_name(&plan.name) || changed.name.split(", ").all(is_generated) {
-        changed.name = generated_name(changed);
+        changed.name = new_name;
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::placeholder::{CLIENT_KEY_NAME, Placeholder, RUN_PLACEHOLDER, TemplateVariable};
+use super::teardown::is_write;
 use super::template::TextTemplate;
 use super::{ClientSteps, HttpMethod, KeySelection, Operation, Protocol};
 
@@ -26,11 +27,11 @@ impl Protocol {
                 || is_post && step.request.body == TextTemplate::default();
             if is_own {
                 own_names.extend(step.captures.keys().map(String::as_str));
-            } else if !is_post && !is_read(step) {
+            } else if !is_post && is_write(step) {
                 return Some(step);
             }
         }
-        let is_shared = |step: &&Operation| !is_read(step) && !has_own_value(step, &own_names);
+        let is_shared = |step: &&Operation| is_write(step) && !has_own_value(step, &own_names);
         self.teardown
             .iter()
             .map(|step| &step.operation)
@@ -47,12 +48,8 @@ impl Protocol {
         }
         let replacing = setup.iter().filter(|step| step.request.method != HttpMethod::Post);
         let mut steps = replacing.chain(teardown.iter().map(|step| &step.operation));
-        steps.find(|step| !is_read(step) && step.request.placeholders().next().is_none())
+        steps.find(|step| is_write(step) && step.request.placeholders().next().is_none())
     }
-}
-
-fn is_read(step: &Operation) -> bool {
-    !step.request.method.has_body()
 }
 
 /// Whether the record that it selects differs between runs. A header, such as a token, selects no
