@@ -7,7 +7,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use fwit_plan::data::COOKIE;
 use fwit_plan::protocol::encode_query_value;
 use fwit_plan::protocol::file::{AuthSpec, ProtocolFile};
-use fwit_plan::secret::{AUTH_SCHEMES, is_csrf_name, is_literal_secret};
+use fwit_plan::secret::{auth_scheme, is_csrf_name, is_literal_secret};
 
 use crate::imported_request::ImportedRequest;
 use crate::notes::{NoteKind, Notes};
@@ -108,16 +108,7 @@ fn dropped_header_note(dropped: &AuthSpec, retained: &AuthSpec) -> String {
 /// How a header sends its secret.
 pub fn auth_spec_from_header(name: &str, value: &str) -> AuthSpec {
     let name = name.trim();
-    // A variable after the scheme has already been removed. The first word of a key must not be
-    // mistaken for a scheme and kept.
-    let is_scheme =
-        |scheme: &str| scheme.len() < 20 && scheme.bytes().all(|b| b.is_ascii_alphabetic());
-    let scheme = value.split_whitespace().next().filter(|scheme| {
-        AUTH_SCHEMES.contains(&scheme.to_ascii_lowercase().as_str())
-            || name.eq_ignore_ascii_case("authorization")
-                && value.trim().contains(' ')
-                && is_scheme(scheme)
-    });
+    let scheme = auth_scheme(name, value.trim());
     let basic = scheme.is_some_and(|scheme| scheme.eq_ignore_ascii_case("basic"));
     let prefix = scheme.filter(|_| !basic).map(|scheme| format!("{scheme} ")).unwrap_or_default();
     AuthSpec { header: name.into(), prefix, basic, sigv4: false }

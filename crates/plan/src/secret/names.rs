@@ -183,6 +183,18 @@ fn looks_like_api_key(name: &str, value: &str) -> bool {
 
 /// Authentication schemes that precede the key, in `Authorization` and in other headers.
 pub const AUTH_SCHEMES: [&str; 6] = ["basic", "bearer", "token", "apikey", "jwt", "key"];
+/// The first word of a header's value, if that is a scheme and not the start of a key.
+pub fn auth_scheme<'a>(header: &str, value: &'a str) -> Option<&'a str> {
+    const MAX_SCHEME_BYTES: usize = 19;
+    let (first, rest) = value.split_once([' ', '\t']).unwrap_or((value, ""));
+    let is_known = AUTH_SCHEMES.contains(&first.to_ascii_lowercase().as_str());
+    let is_custom = header.to_ascii_lowercase().ends_with("authorization")
+        && !rest.is_empty()
+        && first.len() <= MAX_SCHEME_BYTES
+        && first.bytes().all(|byte| byte.is_ascii_alphabetic());
+    (is_known || is_custom).then_some(first)
+}
+
 /// A shorter text next to a placeholder, such as `user-`, is no secret.
 const MIN_AFFIX_BYTES: usize = 6;
 /// Stands for each byte of a placeholder.
@@ -240,11 +252,7 @@ pub(super) fn field_literals(value: &str) -> Vec<Range<usize>> {
 /// `name=value`.
 pub(super) fn header_literals(name: &str, value: &str) -> Vec<Range<usize>> {
     let blanked = blank_placeholders(value);
-    let scheme = blanked.split_once(' ').map(|(first, _)| first).filter(|first| {
-        AUTH_SCHEMES.contains(&first.to_ascii_lowercase().as_str())
-            || name.to_ascii_lowercase().ends_with("authorization")
-                && first.bytes().all(|byte| byte.is_ascii_alphabetic())
-    });
+    let scheme = auth_scheme(name, &blanked).filter(|scheme| scheme.len() < value.len());
     let after_scheme = scheme.map_or(0, str::len)..value.len();
     let words = split_range(&blanked, after_scheme, &[' ', ';', ',', '&']);
     let values = words.map(|word| match blanked[word.clone()].split_once('=') {
