@@ -11,8 +11,8 @@ use fwit_run_file::leadership::WriteGap;
 use fwit_run_file::text_format::format_integer;
 use fwit_run_file::timeline::TimelineEventKind;
 
-use super::outages::{Outage, was_frozen_in_second, write_gaps_of_cluster};
-use super::second_state::{SecondState, find_unserved_ranges};
+use super::outages::{Outage, is_explained_by_freeze, write_gaps_of_cluster};
+use super::second_state::{SecondState, find_unserved_ranges, is_unlikely_by_chance};
 use super::useless_responses::is_create;
 use super::view::{ErrorGroup, StatsRow};
 use crate::judgement::failures::are_most_requests;
@@ -92,32 +92,27 @@ fn list_second_activity(file: &RunFile) -> Vec<SecondActivity> {
     let first_s = file.window.warmup_s.floor();
     let end_s = file.window.warmup_s + file.window.measured_s;
     let is_complete = |t_s: u32| f64::from(t_s) + 1.0 <= end_s + ROUNDING_TOLERANCE_S;
+    let activity = |t_s, errors, state| {
+        let is_unobserved =
+            state != SecondState::Served && is_explained_by_freeze(file, t_s, errors);
+        SecondActivity { t_s, state: if is_unobserved { SecondState::Unobserved } else { state } }
+    };
     let mut seconds = Vec::new();
     for second in &file.series.seconds {
         if f64::from(second.t_s) >= first_s && is_complete(second.t_s) {
-            seconds.push(SecondActivity {
-                t_s: second.t_s,
-                state: SecondState::new(
-                    second.ops.values().map(|op| u64::from(op.successes)).sum(),
-                    second.ops.values().map(|op| u64::from(op.errors)).sum(),
-                    second.in_flight + second.waiting,
-                ),
-            });
+            let successes = second.ops.values().map(|op| u64::from(op.successes)).sum();
+            let errors = second.ops.values().map(|op| u64::from(op.errors)).sum();
+            let state = SecondState::new(successes, errors, second.in_flight + second.waiting);
+            seconds.push(activity(second.t_s, errors, state));
         }
     }
     if has_continuous_demand(file) {
         // The file has no seconds after the last request.
         let next = seconds.last().map_or(first_s as u32, |last| last.t_s + 1);
         let more = (next..).take_while(|t_s| is_complete(*t_s)).take(MAX_RUN_S);
-        seconds.extend(more.map(|t_s| SecondActivity { t_s, state: SecondState::Idle }));
+        seconds.extend(more.map(|t_s| activity(t_s, 0, SecondState::Idle)));
         for second in seconds.iter_mut().filter(|second| second.state == SecondState::Idle) {
             second.state = SecondState::Unserved;
-        }
-    }
-    // While fwit itself does not run, nobody waits for the cluster.
-    for second in &mut seconds {
-        if second.state != SecondState::Served && was_frozen_in_second(file, second.t_s) {
-            second.state = SecondState::Unobserved;
         }
     }
     seconds
@@ -153,10 +148,8 @@ fn longest_exact_outage(file: &RunFile, seconds: &[SecondActivity]) -> Option<Ou
     Some(Outage { from_s, until_s, is_writes_only: false, is_exact: !is_lower_bound })
 }
 
-/// A gap without successful requests is reported if it lasts at least this many seconds …
+/// A gap without successful requests is reported if it lasts at least this many seconds.
 const MIN_GAP_S: usize = 3;
-/// … and if at least this many successful requests were expected in it.
-const MIN_EXPECTED_IN_GAP: f64 = 10.0;
 
 /// Finds the longest time without a successful request.
 #[derive(Clone, Copy)]
@@ -173,7 +166,7 @@ impl SilentGap {
         let longest = ranges.into_iter().rev().max_by_key(Range::len)?;
         let length_s = longest.len();
         let usual_per_s = completed as f64 / (seconds.len() - length_s).max(1) as f64;
-        if length_s < MIN_GAP_S || usual_per_s * (length_s as f64) < MIN_EXPECTED_IN_GAP {
+        if length_s < MIN_GAP_S || !is_unlikely_by_chance(usual_per_s, length_s as f64) {
             return None;
         }
         let start_s = seconds.get(longest.start)?.t_s;

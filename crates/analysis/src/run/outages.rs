@@ -10,7 +10,7 @@ use fwit_run_file::leadership::WriteGap;
 use serde::{Deserialize, Serialize};
 
 use super::measured_seconds::{count_successes, end_of_complete_seconds, first_measured_second};
-use super::second_state::{SecondState, find_unserved_ranges};
+use super::second_state::{SecondState, find_unserved_ranges, is_unlikely_by_chance};
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Outage {
@@ -78,10 +78,6 @@ pub(super) fn find_outages(file: &RunFile) -> Vec<Outage> {
     outages
 }
 
-/// Seconds without a successful request are an outage only if the run's usual throughput would have
-/// had this many requests in them. By chance, that happens once in e^15 times.
-const MIN_MISSING_REQUESTS: f64 = 15.0;
-
 /// Periods without a successful request, although requests were waiting or failing.
 fn idle_periods(file: &RunFile) -> Vec<Outage> {
     let measured = first_measured_second(file)..end_of_complete_seconds(file);
@@ -104,7 +100,7 @@ fn idle_periods(file: &RunFile) -> Vec<Outage> {
         }));
     let successes: u64 = active.iter().map(|second| count_successes(second)).sum();
     let usual_per_s = successes as f64 / active.len().max(1) as f64;
-    periods.retain(|period| usual_per_s * (period.until_s - period.from_s) >= MIN_MISSING_REQUESTS);
+    periods.retain(|period| is_unlikely_by_chance(usual_per_s, period.until_s - period.from_s));
     periods
 }
 
@@ -119,7 +115,7 @@ fn state_of_second(
     let operations = second.ops.iter().filter(|(name, _)| working.contains(name));
     let errors: u64 = operations.map(|(_, op)| u64::from(op.errors)).sum();
     let failures = errors.saturating_sub(count_timeouts(second).min(max_scattered_timeouts));
-    if failures == 0 && was_frozen_in_second(file, second.t_s) {
+    if is_explained_by_freeze(file, second.t_s, failures) {
         return SecondState::Unobserved;
     }
     SecondState::new(count_successes(second), failures, second.in_flight + second.waiting)
@@ -159,10 +155,11 @@ fn pauses_between(
     })
 }
 
-/// A late timer does not count here, since it leaves a part of the second for requests.
-pub(super) fn was_frozen_in_second(file: &RunFile, t_s: u32) -> bool {
-    pauses_between(file, t_s.into(), f64::from(t_s) + 1.0)
-        .any(|span| span.kind != DisturbanceKind::Late)
+/// While fwit itself does not run, nobody waits for the cluster, but failures are still evidence. A
+/// late timer does not count, since it leaves a part of the second for requests.
+pub(super) fn is_explained_by_freeze(file: &RunFile, t_s: u32, failures: u64) -> bool {
+    let mut pauses = pauses_between(file, t_s.into(), f64::from(t_s) + 1.0);
+    failures == 0 && pauses.any(|span| span.kind != DisturbanceKind::Late)
 }
 
 /// The gaps between acknowledged writes, without fwit's own pauses.

@@ -45,3 +45,10 @@ pub fn find_unserved_ranges(states: impl IntoIterator<Item = SecondState>) -> Ve
     ranges.extend(ongoing);
     ranges
 }
+
+/// Whether a time without a successful request is too long for the usual throughput.
+pub fn is_unlikely_by_chance(usual_per_s: f64, length_s: f64) -> bool {
+    /// With random arrivals, so many requests are missing once in e^15 times.
+    const MIN_MISSING_REQUESTS: f64 = 15.0;
+    usual_per_s * length_s >= MIN_MISSING_REQUESTS
+}

@@ -2,7 +2,7 @@
 
 use fwit_analysis::checks::{CheckKind, CheckStatus, overall_status};
 use fwit_analysis::run::fault_phases::MAX_FAULT_EFFECT_DELAY_S;
-use fwit_analysis::run::second_state::{SecondState, find_unserved_ranges};
+use fwit_analysis::run::second_state::{SecondState, find_unserved_ranges, is_unlikely_by_chance};
 use fwit_analysis::run::view::{
     DisturbanceKind, DisturbanceSpan, EventImpact, LiveSnapshot, PerSecondView, RunView,
     ThroughputRecovery, TimeRangeStats, TimelineEventKind,
@@ -221,9 +221,7 @@ fn describe_disturbance(span: &DisturbanceSpan, origin_s: u32) -> String {
     }
 }
 
-/// Seconds without a success are shown as an outage once this many requests are missing, judging by
-/// the [`USUAL_RATE_SECONDS`] before them.
-const MIN_MISSING_REQUESTS: f64 = 10.0;
+/// The usual throughput is that of so many seconds before an ongoing outage.
 const USUAL_RATE_SECONDS: usize = 10;
 
 /// The number of `seconds` at the end without a success, if they are an outage.
@@ -243,7 +241,7 @@ pub(crate) fn find_ongoing_outage_s(
     let usual_per_s =
         before.clone().map(|s| f64::from(s.successes)).sum::<f64>() / before.count().max(1) as f64;
     let is_trying = live.in_flight + live.waiting > 0 || seconds.last()?.errors > 0;
-    (is_trying && usual_per_s * idle_s as f64 >= MIN_MISSING_REQUESTS).then_some(idle_s)
+    (is_trying && is_unlikely_by_chance(usual_per_s, idle_s as f64)).then_some(idle_s)
 }
 
 #[cfg(test)]
