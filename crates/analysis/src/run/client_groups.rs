@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use fwit_plan::plan::ReadRouting;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::format_three_significant_digits;
-use fwit_run_file::format::{HomeRecord, RunFile};
+use fwit_run_file::format::{HomeRecord, OutcomeCounts, RunFile};
 use fwit_run_file::text_format::join_with_and;
 use serde::{Deserialize, Serialize};
 
@@ -65,8 +65,16 @@ impl ClientGroups {
         ungrouped.with_groups()
     }
 
+    /// A period's outages are not analysed, so any fault counts as one.
     pub fn from_period(file: &RunFile) -> ClientGroups {
-        ClientGroups::from_run(file, file.faults.is_empty() && file.plan.load.stages.is_empty())
+        let mut total = OutcomeCounts::default();
+        file.counts.iter().for_each(|record| total.merge(&record.counts));
+        let ended = total.successes().saturating_add(total.errors());
+        let error_share = total.errors() as f64 / ended.max(1) as f64;
+        ClientGroups::from_run(
+            file,
+            file.faults.is_empty() && has_steady_conditions(file, error_share),
+        )
     }
 
     pub fn from_repeats(repeats: &[&ClientGroups]) -> ClientGroups {
@@ -221,6 +229,16 @@ pub fn format_medians_ms(ascending_us: &[f64]) -> String {
         [low, high] => format!("{} or {}", ms(low), ms(high)),
         [low, .., high] => format!("{} to {}", ms(low), ms(high)),
     }
+}
+
+/// Whether a run had one load, one leader and few errors.
+pub(super) fn has_steady_conditions(file: &RunFile, error_share: f64) -> bool {
+    /// From this share of errors on, the successful requests are not representative.
+    const MAX_ERROR_SHARE: f64 = 0.01;
+    error_share < MAX_ERROR_SHARE
+        && file.capacity.is_none()
+        && file.plan.load.stages.is_empty()
+        && file.leadership.iter().all(|history| history.elections().is_empty())
 }
 
 fn common_leader<'a>(runs: &[&'a ClientGroups]) -> Option<&'a String> {

@@ -16,6 +16,7 @@ use super::fault_phases::FaultPhases;
 use super::intervals::view::RunIntervalEstimates;
 
 pub use super::client_groups::ClientGroups;
+use super::client_groups::has_steady_conditions;
 pub use super::error_count::ErrorCount;
 pub use super::event_impact::{EventImpact, ThroughputRecovery, TimeRangeStats};
 pub use super::latency_groups::view::LatencyGroupsView;
@@ -145,13 +146,7 @@ impl RunView {
 
     /// Whether figures of the whole run are typical of each client's requests.
     pub fn is_steady(&self) -> bool {
-        /// From this share of errors on, the successful requests are not representative.
-        const MAX_ERROR_SHARE: f64 = 0.01;
-        self.outages.is_empty()
-            && self.total.error_share() < MAX_ERROR_SHARE
-            && self.file.capacity.is_none()
-            && self.file.plan.load.stages.is_empty()
-            && self.file.leadership.iter().all(|history| history.elections().is_empty())
+        self.outages.is_empty() && has_steady_conditions(&self.file, self.total.error_share())
     }
 
     /// Whether leader stickiness was on.
