@@ -204,7 +204,9 @@ fn thresholds_are_decided_for_the_joined_run_and_comparisons_join_each_folder() 
     }
     assert_eq!(run_line(folder.path(), "check before").code, 99);
     // The missing part may explain the rate.
-    assert_eq!(run_line(folder.path(), "check before/1.json").code, 4);
+    let incomplete = run_line(folder.path(), "check before/1.json");
+    assert_eq!(incomplete.code, 4);
+    assert!(incomplete.text.contains("Only 1 of 2 parts gave a result"), "{incomplete:?}");
     let compared = run_line(folder.path(), "compare before after");
     assert!(
         compared.text.starts_with("before → after")

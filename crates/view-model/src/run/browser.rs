@@ -192,6 +192,7 @@ impl<'a> BrowserStatus<'a> {
             (BrowserStatus::NoResult, _) => "no result",
             (BrowserStatus::Unfinished, _) => "unfinished",
             (BrowserStatus::Finished { .. }, HealthVerdict::ClientLimited) => "overloaded",
+            (BrowserStatus::Finished { .. }, HealthVerdict::Doubtful) => "timing warning",
             (BrowserStatus::Finished { .. }, verdict) => verdict.name(),
         }
     }
@@ -313,9 +314,15 @@ pub(crate) fn browser_table_notes(view: &RunView) -> Vec<String> {
         return Vec::new();
     };
     let noun = view.file.part_kind().noun();
+    let all = format_count_with_noun(browsers.len() as u64, noun);
+    let with_result = browsers.iter().filter(|browser| browser.ended.is_some()).count();
+    let senders = if with_result == browsers.len() {
+        format!("{all} shared the load")
+    } else {
+        format!("Only {with_result} of {all} gave a result")
+    };
     let mut sentences = vec![format!(
-        "{} shared the load. All other counts and percentiles are of their requests together.",
-        format_count_with_noun(browsers.len() as u64, noun)
+        "{senders}. All other counts and percentiles are of their requests together."
     )];
     if within > 0.0 {
         let ms = format_three_significant_digits(within * 1e3);
