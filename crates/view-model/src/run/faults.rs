@@ -137,7 +137,8 @@ pub(crate) fn describe_rolling_fault(run: &RunView) -> Option<Vec<String>> {
     };
     let errors =
         format_count_with_noun(rolling_steps(run).map(|step| step.errors).sum(), "request");
-    let effects = rolling_steps(run).filter_map(|step| step.outage_us).max().map(|outage| {
+    let longest_outage = rolling_steps(run).filter_map(|step| step.outage_us).max();
+    let effects = longest_outage.filter(|_| fault.injected > 0).map(|outage| {
         format!("The longest write outage was {}, and {errors} failed.", Micros(outage))
     });
     let headline = format!("“{action}” {verdict}: {}.", reason.trim_end_matches('.'));
@@ -246,6 +247,10 @@ pub(crate) fn find_ongoing_outage_s(
 
 #[cfg(test)]
 mod tests {
+    use fwit_analysis::checks::check_with_default_name;
+    use fwit_analysis::run::sample::sample_run_view;
+    use fwit_run_file::faults::RollingResult;
+
     use super::*;
 
     #[test]
@@ -265,5 +270,26 @@ mod tests {
         );
         e.recovery = ThroughputRecovery::After(3.5);
         assert_eq!(recovery_label(&e), "after about 4 s");
+    }
+
+    #[test]
+    fn only_an_injected_rolling_fault_has_effects() {
+        for injected in [0, 1] {
+            let text = "at 2s: rolling crash";
+            let steps = vec![RollingStep { outage_us: Some(142_000), ..RollingStep::default() }];
+            let rolling = Some(RollingResult { steps, ..RollingResult::default() });
+            let mut run = sample_run_view("a", 1.0);
+            run.file.faults = vec![FaultResult {
+                text: text.into(),
+                injected,
+                rolling,
+                ..FaultResult::default()
+            }];
+            let mut check = check_with_default_name(CheckKind::Fault);
+            check.name = text.into();
+            run.file.checks = vec![check];
+            let sentences = describe_rolling_fault(&run).unwrap().concat();
+            assert_eq!(sentences.contains("142"), injected > 0, "{sentences}");
+        }
     }
 }
