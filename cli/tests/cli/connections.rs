@@ -1,6 +1,6 @@
 //! The native client's connections: HTTP/2, keep-alive, `--resolve` and `--proxy`.
 
-mod certificates;
+pub mod certificates;
 mod curl_agreement;
 mod proxy;
 mod server;

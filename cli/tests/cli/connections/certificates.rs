@@ -1,4 +1,4 @@
-//! Certificates for the name `node.test`.
+//! Self-signed certificates, by default for the name `node.test`.
 
 use std::sync::Arc;
 
@@ -21,7 +21,12 @@ pub struct Certificate {
 
 impl Certificate {
     pub fn self_signed() -> Certificate {
-        let certified = rcgen::generate_simple_self_signed([NAME.to_owned()]).unwrap();
+        Certificate::for_names(&[NAME])
+    }
+
+    pub fn for_names(names: &[&str]) -> Certificate {
+        let names = Vec::from_iter(names.iter().copied().map(String::from));
+        let certified = rcgen::generate_simple_self_signed(names).unwrap();
         Certificate {
             der: certified.cert.der().to_vec(),
             key: certified.signing_key.serialize_der(),

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 use fwit_test_support::rest_api::{ApiRequest, RestApi};
@@ -10,10 +9,8 @@ use serde_json::{Value, json};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Runtime;
 use tokio_rustls::TlsAcceptor;
-use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
-use tokio_rustls::rustls::{ServerConfig, crypto};
 
-use crate::client_certificates::pem;
+use crate::connections::certificates::Certificate;
 
 const ORIGINS: [&str; 4] = [
     "http://127.0.0.1:8080",
@@ -54,7 +51,9 @@ impl ExampleApi {
         let runtime = Runtime::new().unwrap();
         let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0")).unwrap();
         let tls_port = listener.local_addr().unwrap().port();
-        let acceptor = self_signed_acceptor(&folder.join("cert.pem"));
+        let certificate = Certificate::for_names(&["127.0.0.1", "www.example"]);
+        fs::write(folder.join("cert.pem"), certificate.to_pem()).unwrap();
+        let acceptor = certificate.acceptor(false);
         runtime.spawn(proxy_tls(listener, acceptor, url.replace("http://", "")));
         ExampleApi { url, tls_port, _runtime: runtime }
     }
@@ -110,20 +109,6 @@ fn recorded_login(url: &str) -> Value {
         entry(get("/orders"), 200, "Orders", json!([])),
         entry(get("/products"), 200, "Products", json!([])),
     ] } })
-}
-
-fn self_signed_acceptor(certificate_path: &Path) -> TlsAcceptor {
-    let names = ["127.0.0.1", "www.example"].map(String::from);
-    let certified = rcgen::generate_simple_self_signed(names).unwrap();
-    fs::write(certificate_path, pem("CERTIFICATE", certified.cert.der())).unwrap();
-    let key = PrivatePkcs8KeyDer::from(certified.signing_key.serialize_der());
-    let config = ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()))
-        .with_safe_default_protocol_versions()
-        .unwrap()
-        .with_no_client_auth()
-        .with_single_cert(vec![certified.cert.der().clone()], key.into())
-        .unwrap();
-    TlsAcceptor::from(Arc::new(config))
 }
 
 async fn proxy_tls(listener: TcpListener, acceptor: TlsAcceptor, upstream: String) {
