@@ -10,7 +10,7 @@ use fwit_plan::plan::duration::parse_duration_to_seconds;
 use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::protocol::file::CaptureSpec;
 use fwit_plan::protocol::{HttpMethod, MAX_FLOW_STEPS};
-use fwit_plan::secret::is_secret_name;
+use fwit_plan::secret::{is_secret_name, is_token_header};
 use fwit_plan::url_parts::UrlParts;
 
 use self::options::parse_curl_args;
@@ -407,7 +407,7 @@ fn find_token_variable(requests: &[ImportedRequest]) -> Option<(usize, ResponseV
     let is_token = |variable: &ResponseVariable| {
         let mut headers = requests.iter().flat_map(|request| &request.headers);
         headers.any(|(name, value)| {
-            let is_secret = is_secret_name(name)
+            let is_secret = is_token_header(name)
                 || is_secret_name(&variable.name) && !name.eq_ignore_ascii_case("cookie");
             is_secret && value.contains(&variable.marker)
         })

@@ -17,7 +17,7 @@ use fwit_plan::protocol::file::{
     BodyConditionSpec, ExpectationSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile,
 };
 use fwit_plan::protocol::{HttpMethod, MAX_FLOW_STEPS, OperationKind};
-use fwit_plan::secret::{is_csrf_name, is_secret_name};
+use fwit_plan::secret::is_credential_header;
 use serde_json::Value;
 
 use self::client_login::{Login, prepare_login};
@@ -204,8 +204,8 @@ fn needs_cookie_jar(requests: &[ImportedRequest], login: Option<&Login>) -> bool
 /// with a token. Such a request loses the header, and gets a risk.
 fn mark_conflicting_credentials(steps: &mut [&mut ImportedRequest]) {
     let headers = steps.iter().flat_map(|raw| &raw.headers);
-    let with_token = headers
-        .filter(|(name, value)| is_secret_name(name) && !is_csrf_name(name) && value.has_marker());
+    let with_token =
+        headers.filter(|(name, value)| is_credential_header(name) && value.has_marker());
     let token_headers = Vec::from_iter(with_token.map(|(name, _)| name.to_ascii_lowercase()));
     for raw in steps {
         let count = raw.headers.len();

@@ -7,7 +7,7 @@ use base64::engine::general_purpose::STANDARD;
 use fwit_plan::json::{parse_keeping_digits, text_of_value};
 use fwit_plan::protocol::file::CaptureSpec;
 use fwit_plan::protocol::{HttpMethod, encode_query_value};
-use fwit_plan::secret::{is_csrf_name, is_secret_name};
+use fwit_plan::secret::{is_credential_header, is_token_header};
 use fwit_plan::url_parts::without_query;
 use serde_json::Value;
 
@@ -486,7 +486,7 @@ impl<'a> Member<'a> {
 
 /// The last word of a secret such as `Bearer …`.
 fn header_value(name: &str, value: &str) -> Option<ResponseValue> {
-    let last = value.rsplit(' ').next().filter(|_| is_secret_name(name))?;
+    let last = value.rsplit(' ').next().filter(|_| is_token_header(name))?;
     Some(ResponseValue { place: CaptureSpec::Header(name.into()), text: last.into() })
 }
 
@@ -511,14 +511,12 @@ fn find_login(
 
 fn find_token(values: &ResponseValues, later: &[ImportedRequest]) -> Option<CaptureSpec> {
     let headers = later.iter().flat_map(|request| &request.headers);
-    headers.filter(|(name, _)| is_secret_name(name) && !is_csrf_name(name)).find_map(
-        |(name, value)| {
-            let token = value.strip_prefix(&auth_spec_from_header(name, value).prefix)?;
-            let found =
-                values.iter().find(|value| value.text == token && token.len() >= MIN_TOKEN_BYTES);
-            found.map(|value| value.place.clone())
-        },
-    )
+    headers.filter(|(name, _)| is_credential_header(name)).find_map(|(name, value)| {
+        let token = value.strip_prefix(&auth_spec_from_header(name, value).prefix)?;
+        let found =
+            values.iter().find(|value| value.text == token && token.len() >= MIN_TOKEN_BYTES);
+        found.map(|value| value.place.clone())
+    })
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use fwit_plan::protocol::edit::{edit_body_fields, set_login};
 use fwit_plan::protocol::file::{CaptureSpec, ProtocolFile, RequestSpec};
 use fwit_plan::protocol::percent_decode;
-use fwit_plan::secret::is_secret_name;
+use fwit_plan::secret::is_token_header;
 
 use crate::credentials::{
     AuthHeaderCounts, ImportedCredentials, api_key_template, auth_spec_from_header,
@@ -35,7 +35,7 @@ pub(crate) fn add_login(
     // Placeholders take the place of the secrets in its body.
     own_notes.withdraw(NoteKind::RemovedSecret);
     notes.append(own_notes);
-    let secret_header = raw.headers.iter().find(|(name, _)| is_secret_name(name));
+    let secret_header = raw.headers.iter().find(|(name, _)| is_token_header(name));
     let secret_header = secret_header.map(|(name, value)| auth_spec_from_header(name, value));
     if let Some(auth) = &secret_header {
         request.headers.insert(auth.header.clone(), api_key_template(auth));
@@ -84,7 +84,7 @@ pub(crate) fn find_credentials(
     file: &ProtocolFile,
     raw: &ImportedRequest,
 ) -> Option<ImportedCredentials> {
-    let header = raw.headers.iter().find(|(name, _)| is_secret_name(name));
+    let header = raw.headers.iter().find(|(name, _)| is_token_header(name));
     let has_second_secret = file.login.as_ref()?.request.contains("${client_secret");
     if let Some((name, value)) = header.filter(|_| !has_second_secret) {
         return ImportedCredentials::from_headers(

@@ -12,7 +12,7 @@ use fwit_plan::protocol::file::{
     VALUES_POOL,
 };
 use fwit_plan::protocol::{HttpMethod, MAX_OPERATIONS, OperationKind};
-use fwit_plan::secret::is_secret_name;
+use fwit_plan::secret::is_token_header;
 
 use crate::credentials::{
     self, AuthHeaderCounts, ImportedCredentials, PastedCookies, cookie_auth,
@@ -225,7 +225,7 @@ struct RequestIdentity<'a> {
 impl<'a> RequestIdentity<'a> {
     fn new(method: HttpMethod, raw: &'a ImportedRequest) -> RequestIdentity<'a> {
         let headers =
-            raw.headers.iter().filter(|(name, _)| !raw.is_recorded() && !is_secret_name(name));
+            raw.headers.iter().filter(|(name, _)| !raw.is_recorded() && !is_token_header(name));
         RequestIdentity {
             method: method.name(),
             path: &raw.path,

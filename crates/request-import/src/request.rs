@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use fwit_plan::protocol::edit::edit_body_fields;
 use fwit_plan::protocol::file::{AuthSpec, RequestSpec};
 use fwit_plan::protocol::{HttpMethod, NODE_PLACEHOLDER, is_forbidden_header};
-use fwit_plan::secret::{has_placeholder, is_csrf_name, is_literal_secret, is_secret_name};
+use fwit_plan::secret::{has_placeholder, is_csrf_name, is_literal_secret, is_token_header};
 use serde_json::Value;
 
 use crate::credentials::{AuthHeaderCounts, auth_spec_from_header, cookie_auth};
@@ -141,7 +141,7 @@ fn classify_header(
         _ if raw.has_cookies && is_csrf_name(name) => HeaderRole::Verbatim,
         _ if is_csrf_name(name) => HeaderRole::OrphanedCsrfToken,
         // Jira's `X-Atlassian-Token: no-check` is a constant.
-        _ if is_secret_name(name) && value != "no-check" => HeaderRole::Secret,
+        _ if is_token_header(name) && value != "no-check" => HeaderRole::Secret,
         "host" if !raw.origin.is_empty() && !raw.origin.ends_with(value) => HeaderRole::OtherHost,
         "host" | "content-length" => HeaderRole::Implied,
         "accept" if value == "*/*" => HeaderRole::Implied,

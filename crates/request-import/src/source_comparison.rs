@@ -2,7 +2,7 @@
 //! differ.
 
 use fwit_plan::protocol::file::{AuthSpec, OperationSpec, ProtocolFile};
-use fwit_plan::secret::{is_csrf_name, is_secret_name};
+use fwit_plan::secret::is_credential_header;
 
 use crate::credentials::{auth_spec_from_header, cookie_auth};
 use crate::imported_request::ImportedRequest;
@@ -29,8 +29,7 @@ fn credentials_of<'a>(
     request: &'a ImportedRequest,
     sent: &AuthSpec,
 ) -> Option<(AuthSpec, &'a str)> {
-    let secrets =
-        || request.headers.iter().filter(|(name, _)| is_secret_name(name) && !is_csrf_name(name));
+    let secrets = || request.headers.iter().filter(|(name, _)| is_credential_header(name));
     let header =
         secrets().find(|(name, _)| name.eq_ignore_ascii_case(&sent.header)).or(secrets().next());
     let in_header =

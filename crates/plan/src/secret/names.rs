@@ -152,9 +152,18 @@ pub(super) fn is_json_web_token(value: &str) -> bool {
         && is_base64()
 }
 
-/// A parameter `key` is data, but a header `Key` is not.
+/// Whether a header has one key or token. A parameter `key` is data, but a header `Key` is not.
+pub fn is_token_header(name: &str) -> bool {
+    is_secret_name(name) || name.eq_ignore_ascii_case("key")
+}
+
+/// Whether a header's token identifies its sender, which a CSRF token does not.
+pub fn is_credential_header(name: &str) -> bool {
+    is_token_header(name) && !is_csrf_name(name)
+}
+
 pub fn is_secret_header(name: &str) -> bool {
-    is_secret_name(name) || ["key", "cookie"].iter().any(|other| name.eq_ignore_ascii_case(other))
+    is_token_header(name) || name.eq_ignore_ascii_case("cookie")
 }
 
 pub fn is_secret_parameter(query: &str, name: &str, value: &str) -> bool {

@@ -1,7 +1,7 @@
 //! Applies the options of one curl command to a request.
 
 use fwit_plan::protocol::HttpMethod;
-use fwit_plan::secret::is_secret_name;
+use fwit_plan::secret::is_token_header;
 use fwit_plan::url_parts::UrlParts;
 
 use super::arguments::{
@@ -450,7 +450,7 @@ impl CurlOptions {
             *value = substitute_variables(value, variables);
             let has_unknown_variable = value.contains(VARIABLE_START);
             *value = variables_to_placeholders(value, |_| "", notes);
-            if has_unknown_variable && !is_secret_name(name) {
+            if has_unknown_variable && !is_token_header(name) {
                 let lacks = if value.is_empty() {
                     "has no value yet"
                 } else {

@@ -308,6 +308,7 @@ fn chooses_one_api_key_header() {
         ("curl a.test/x -H 'X-Api-Key: s3' -H 'Authorization: s3 s3'", "Authorization", "", false),
         ("curl a.test/x -H \"Authorization: Bearer $TOKEN\"", "Authorization", "Bearer ", false),
         ("curl a.test/x -H 'X-Api-Key: s3' -H 'X-Author: me'", "X-Api-Key", "", false),
+        ("curl a.test/x -H 'Key: s3'", "Key", "", false),
         ("curl http://me:s3@a.test/x", "Authorization", "", true),
     ] {
         let imported = import_protocol(text).unwrap();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use fwit_plan::json::to_compact_string;
 use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::protocol::{RequestEffect, placeholder_names};
-use fwit_plan::secret::{is_csrf_name, is_literal_secret, is_secret_name};
+use fwit_plan::secret::{is_credential_header, is_csrf_name, is_literal_secret};
 
 use super::preview_operation;
 use crate::credentials::{ImportedCredentials, api_key_template, auth_spec_from_header};
@@ -68,10 +68,7 @@ fn literal_value(request: &ImportedRequest, field: &str) -> Option<ImportedCrede
 
 fn yields_token(request: &ImportedRequest, later: &[ImportedRequest]) -> bool {
     let secrets = || {
-        later
-            .iter()
-            .flat_map(|later| &later.headers)
-            .filter(|(name, _)| is_secret_name(name) && !is_csrf_name(name))
+        later.iter().flat_map(|later| &later.headers).filter(|(name, _)| is_credential_header(name))
     };
     request.outputs.iter().any(|output| secrets().any(|(_, value)| value.contains(&output.marker)))
 }
