@@ -78,6 +78,20 @@ fn shortened_outputs_under_numbered_headings_are_repeats() {
 }
 
 #[test]
+fn a_report_without_its_log_has_the_name_of_its_folder() {
+    let folder = TempDir::new().unwrap();
+    let paths =
+        ["out/shop-20260216150610439/simulation.log", "out/shop-20260216151138261/js/stats.json"];
+    write_outputs(&folder, &paths, |path, _| {
+        let log = include_str!("../../../crates/import/tests/fixtures/gatling/simulation-3.2.log");
+        let report = include_str!("../../../crates/import/tests/fixtures/gatling/stats.json");
+        if path.contains("stats") { report } else { log }.into()
+    });
+    let text = run(&folder, "compare out");
+    assert!(text.contains(" → shop"), "{text}");
+}
+
+#[test]
 fn one_run_in_two_formats_is_no_repeat() {
     let folder = TempDir::new().unwrap();
     let output = include_str!("../../../crates/import/tests/benchmarks/k6-ok.txt");

@@ -81,7 +81,7 @@ fn add_folder_dimensions(found: &mut Vec<Dimension>, paths: &[RunPath]) {
 }
 
 /// Beside runs of fwit, an imported run keeps the name of its file. Beside other named runs, it gets
-/// that of its folder. A report that only lacks the one name of all others does not differ from them.
+/// that of its folder. A report that only lacks the name that several others share does not differ from them.
 fn names_of_runs(runs: &[&RunView], paths: &[String]) -> Vec<String> {
     let has_own_runs = runs.iter().any(|run| !run.is_imported());
     let mut known = Vec::from_iter(runs.iter().zip(paths).map(|(run, path)| own_name(run, path)));
@@ -94,7 +94,7 @@ fn names_of_runs(runs: &[&RunView], paths: &[String]) -> Vec<String> {
         names.push(match path.folders.last() {
             _ if !name.is_empty() || !run.is_imported() => name,
             _ if has_own_runs => path.file.into(),
-            _ if is_report && distinct_count(&known) == 1 => known[0].clone(),
+            _ if is_report && known.len() > 1 && distinct_count(&known) == 1 => known[0].clone(),
             _ if is_report && !known.is_empty() => path.file.into(),
             Some(folder) if !known.is_empty() => (*folder).into(),
             _ => name,
