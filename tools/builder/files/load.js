@@ -25,20 +25,24 @@ const download = async (name) => {
   return { response, ended: reportProgress(response.clone()).catch(() => {}) };
 };
 
+const first = download(FIRST);
+// The first file is enough to show a link's result. The others then follow one at a time, because parallel downloads
+// would take bandwidth and CPU time from the first chart.
+const isLink = /^#\/(link|compare\/.*[?&]from=\d+\.)/.test(location.hash);
+let nextMayStart = isLink ? first.then(({ ended }) => ended) : Promise.resolve();
+
 const compile = async (name) => {
-  const bytes = await (await download(name)).response.arrayBuffer();
+  const received = nextMayStart.then(() => download(name)).then(({ response }) => response.arrayBuffer());
+  if (isLink) nextMayStart = received.catch(() => {});
+  const bytes = await received;
   // Only the length is checked: with an integrity hash, `fetch` would report no progress.
   if (bytes.byteLength !== sizes[name]) throw `${name}: it is cut, or of another build`;
   return WebAssembly.compile(bytes);
 };
 
-const first = download(FIRST);
-// The first file is enough to show a link's result, so for a link it gets the whole bandwidth.
-const isLink = /^#\/(link|compare\/.*[?&]from=\d+\.)/.test(location.hash);
-const restMayStart = isLink ? first.then(({ ended }) => ended) : Promise.resolve();
 const restNames = awaited.filter((name) => name !== FIRST && name !== RESULTS);
-const rest = restMayStart.then(() => Promise.all(restNames.map(compile)));
-const early = awaited.includes(RESULTS) ? [restMayStart.then(() => compile(RESULTS))] : [];
+const rest = Promise.all(restNames.map(compile));
+const early = awaited.includes(RESULTS) ? [compile(RESULTS)] : [];
 const takeResults = () => early.pop() ?? compile(RESULTS);
 
 try {
