@@ -187,6 +187,12 @@ fn an_edited_test_runs_again_after_a_reload_and_names_the_slowed_endpoint() {
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
     let row = text_of(&browser, ".group:has(polyline)");
     assert!(row.contains("Shop") && row.contains("2 runs"), "{row}");
+    // The audit measures diagonally, so its result depends on the number of lines in the row.
+    let distance_px = wait(
+        &browser,
+        "(([box, button]) => button.x - box.x - box.width / 2)(['input', '.opens-row'].map((part) => document.querySelector(`.group ${part}`).getBoundingClientRect()))",
+    );
+    assert!(distance_px.as_f64().unwrap() >= 12.0, "{distance_px}");
     crate::axe::assert_accessible(&browser);
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
 }
