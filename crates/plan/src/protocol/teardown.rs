@@ -108,22 +108,23 @@ impl TeardownStep {
 /// A logout skips the check of its record, so its path must end at the session. A server names the
 /// session of a login; one that the user has named may be a record, such as a conference's session.
 fn addresses_session(request: &RequestSpec, step: &Operation) -> bool {
-    let path = strip_query(&request.path);
-    let Some((before, after)) = path.rsplit_once(PLACEHOLDER_START) else {
-        return is_session_path(path);
-    };
-    if after.split('/').skip(1).any(is_session_path) {
-        return true;
-    }
+    let count_values = |segment: &&str| segment.matches(PLACEHOLDER_START).count();
+    let is_name = |segment: &&str| !segment.is_empty() && !REMOVING_ENDPOINTS.contains(segment);
+    let segments = Vec::from_iter(strip_query(&request.path).split('/').filter(is_name));
+    let is_session = |segment: &&str| count_values(segment) == 0 && is_session_path(segment);
+    let Some(index) = segments.iter().rposition(is_session) else { return false };
 
-    let mut parents = before.rsplit('/').skip(1);
-    let collection = parents.find(|segment| !REMOVING_ENDPOINTS.contains(segment));
-    let collection =
-        collection.filter(|name| !name.contains(PLACEHOLDER_START)).unwrap_or_default();
-    let values = step.request.path.placeholders();
-    let last_value = values.get(before.matches(PLACEHOLDER_START).count());
-    let is_named_by_server = last_value.is_some_and(|(found, _)| !is_chosen_by_user(found));
-    is_logout_path(collection) || is_session_path(collection) && is_named_by_server
+    let earlier_values = segments[..index].iter().map(count_values).sum();
+    let mut values = values_in_path_and_body(step).skip(earlier_values);
+    let is_logout_endpoint = is_logout_path(segments[index]);
+    match &segments[index + 1..] {
+        [] => true,
+        [_] if is_logout_endpoint => true,
+        [id] if count_values(id) > 0 => !values.take(count_values(id)).any(is_chosen_by_user),
+        // A fixed name may be `current`, or a collection in which the query selects a record.
+        [_] => !values.any(is_chosen_by_user),
+        _ => is_logout_endpoint && !values.any(is_chosen_by_user),
+    }
 }
 
 fn values_in_path_and_body(step: &Operation) -> impl Iterator<Item = &Placeholder> {
@@ -315,6 +316,13 @@ mod tests {
             ("POST /guests?name=${users.name}", "DELETE /sessions/7/guests/${id}", true),
             ("POST /login/${users.name}", "DELETE /t/${users.team}/sessions/${id}", false),
             ("POST /login/${users.name}", "DELETE /users/${users.name}/session", false),
+            ("POST /guests?name=${users.name}", "DELETE /sessions/${id}/guests", true),
+            ("POST /guests?name=${users.name}", "DELETE /sessions/7/guests", true),
+            ("POST /guests?name=${users.name}", "DELETE /sessions/guests?name=${users.name}", true),
+            ("POST /login/${users.name}", "DELETE /sessions/current/", false),
+            ("POST /login/${users.name}", "PUT /session/destroy/${id}", false),
+            ("POST /login/${users.name}", "POST /sessions/${id}/revoke", false),
+            ("POST /login/${users.name}", "POST /logout/all/devices", false),
             ("POST /carts", "DELETE /carts/${id}", false),
             ("POST /login/${users.name}", "POST /logout/${users.name}", false),
             ("POST /login/${users.name}", "DELETE /sessions/${access_token}", false),
