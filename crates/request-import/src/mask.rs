@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use fwit_plan::json::to_compact_string;
-use fwit_plan::secret::{AUTH_SCHEMES, is_secret_name};
+use fwit_plan::secret::{is_secret_name, strip_known_scheme};
 use fwit_plan::url_parts::has_scheme;
 
 use crate::imported_protocol::ImportedProtocol;
@@ -94,8 +94,7 @@ fn find_named_secrets(text: &str) -> Vec<Range<usize>> {
 fn value_at(text: &str, start: usize, ends: &str) -> Range<usize> {
     let value = text[start..].trim_start_matches([' ', '\\']);
     let value = value.strip_prefix(['"', '\'']).unwrap_or(value);
-    let has_scheme = |(word, _): &(&str, &str)| AUTH_SCHEMES.contains(&&*word.to_ascii_lowercase());
-    let value = value.split_once(' ').filter(has_scheme).map_or(value, |(_, token)| token);
+    let value = strip_known_scheme(value);
     let start = text.len() - value.len();
     start..start + value.find(|c| ends.contains(c)).unwrap_or(value.len())
 }

@@ -191,17 +191,28 @@ fn looks_like_api_key(name: &str, value: &str) -> bool {
 }
 
 /// Authentication schemes that precede the key, in `Authorization` and in other headers.
-pub const AUTH_SCHEMES: [&str; 6] = ["basic", "bearer", "token", "apikey", "jwt", "key"];
+const AUTH_SCHEMES: [&str; 6] = ["basic", "bearer", "token", "apikey", "jwt", "key"];
+
+pub(super) fn is_known_scheme(word: &str) -> bool {
+    AUTH_SCHEMES.iter().any(|scheme| word.eq_ignore_ascii_case(scheme))
+}
+
+/// A credential without a first word such as `Bearer`.
+pub fn strip_known_scheme(value: &str) -> &str {
+    match value.split_once(' ') {
+        Some((scheme, token)) if is_known_scheme(scheme) => token,
+        _ => value,
+    }
+}
 /// The first word of a header's value, if that is a scheme and not the start of a key.
 pub fn auth_scheme<'a>(header: &str, value: &'a str) -> Option<&'a str> {
     const MAX_SCHEME_BYTES: usize = 19;
     let (first, rest) = value.split_once([' ', '\t']).unwrap_or((value, ""));
-    let is_known = AUTH_SCHEMES.contains(&first.to_ascii_lowercase().as_str());
     let is_custom = header.to_ascii_lowercase().ends_with("authorization")
         && !rest.is_empty()
         && first.len() <= MAX_SCHEME_BYTES
         && first.bytes().all(|byte| byte.is_ascii_alphabetic());
-    (is_known || is_custom).then_some(first)
+    (is_known_scheme(first) || is_custom).then_some(first)
 }
 
 /// A shorter text next to a placeholder, such as `user-`, is no secret.

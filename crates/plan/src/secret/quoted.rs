@@ -2,7 +2,9 @@
 
 use super::literals::edit_quoted_fields;
 use super::mask::MIN_KEY_PART_BYTES;
-use super::names::{AUTH_SCHEMES, is_json_web_token, is_secret_name, is_secret_parameter};
+use super::names::{
+    is_json_web_token, is_known_scheme, is_secret_name, is_secret_parameter, strip_known_scheme,
+};
 use crate::protocol::percent_decode;
 use crate::url_parts::{UrlParts, without_query};
 
@@ -27,15 +29,7 @@ pub(super) fn find_quoted_secrets(text: &str) -> Vec<String> {
         return found;
     }
     let mut inspect = |name: &str, value: &mut String| {
-        let value = value.trim_end_matches('"');
-        let token = match value.split_once(' ') {
-            Some((scheme, token))
-                if AUTH_SCHEMES.contains(&scheme.to_ascii_lowercase().as_str()) =>
-            {
-                token
-            }
-            _ => value,
-        };
+        let token = strip_known_scheme(value.trim_end_matches('"'));
         // A sentence is the message about a field, as in `{"password": ["This field is required."]}`.
         if looks_like_token(name, token) && !token.contains(' ') {
             found.push(token.to_owned());
@@ -108,7 +102,7 @@ impl WordContext {
                 && (word.contains(['-', '_']) || is_one_of(&["authorization", "password", "token"]))
         };
         match self {
-            WordContext::Credential if is_one_of(&AUTH_SCHEMES) => WordContext::Token,
+            WordContext::Credential if is_known_scheme(word) => WordContext::Token,
             WordContext::Cookies if word.contains('=') => self,
             _ if is_one_of(&["cookie", "set-cookie"]) => WordContext::Cookies,
             _ if is_one_of(&["bearer"]) => WordContext::Token,
