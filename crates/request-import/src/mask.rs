@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use fwit_plan::json::to_compact_string;
-use fwit_plan::secret::{is_secret_name, strip_known_scheme};
+use fwit_plan::secret::{is_secret_name, is_token_header, strip_known_scheme};
 use fwit_plan::url_parts::has_scheme;
 
 use crate::imported_protocol::ImportedProtocol;
@@ -56,13 +56,16 @@ const COOKIE_OPTIONS: [&str; 2] = [" -b", " --cookie"];
 fn find_named_secrets(text: &str) -> Vec<Range<usize>> {
     let is_in_name = |c: char| c.is_ascii_alphanumeric() || "_-".contains(c);
     let mut ranges = Vec::new();
-    for (at, _) in text.match_indices([':', '=']) {
+    for (at, separator) in text.match_indices([':', '=']) {
         let before = text[..at].trim_end_matches(['"', '\'', '\\']);
         let (rest, name) = before.split_at(before.trim_end_matches(is_in_name).len());
         let is_host_or_path = rest.ends_with(['/', '.', '@']);
+        // A quote before the colon ends the name of a JSON field.
+        let is_header = separator == ":" && before.len() == at;
+        let is_secret = if is_header { is_token_header(name) } else { is_secret_name(name) };
         if name.eq_ignore_ascii_case("cookie") {
             ranges.push(value_at(text, at + 1, "'\"\\\n"));
-        } else if is_secret_name(name) && !is_host_or_path {
+        } else if is_secret && !is_host_or_path {
             ranges.push(value_at(text, at + 1, " '\"\\\n&,;})"));
         }
     }
@@ -109,6 +112,7 @@ mod tests {
     fn masked_commands_have_no_secret_and_the_same_requests() {
         for text in [
             "curl a:1/x -H 'Authorization: Bearer SECRET1' -H 'X-Api-Key: SECRET2'",
+            "curl 'a:1/x?key=page' -H 'Authorization: Bearer SECRET1' -H 'Key: SECRET2'",
             "curl -u me:SECRET a:1/x -H 'Cookie: a=SECRET2; b=SECRET3'",
             "curl 'http://me:SEC%40RET@a:1/x?api_key=SECRET2&page=2'",
             "T=SECRET\ncurl http://auth:1/x -H \"Authorization: Bearer $T\"",
