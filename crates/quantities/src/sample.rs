@@ -431,6 +431,11 @@ impl Measure {
     }
 }
 
+/// The fraction of failed requests among those that were not aborted. 0 without requests.
+pub fn error_share(errors: u64, successes: u64) -> f64 {
+    errors as f64 / errors.saturating_add(successes).max(1) as f64
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

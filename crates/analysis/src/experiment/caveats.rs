@@ -1,11 +1,12 @@
 //! The caveats that concern all variants of an experiment.
 
+use fwit_run_file::format::OutcomeCounts;
 use fwit_run_file::text_format::{format_count_with_noun, format_integer, format_percent};
 use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
 
 use super::compare::VariantComparisons;
 use super::format::{ExperimentFile, PeriodRecord};
-use super::metrics::{EndedRequests, OperationGroup, PeriodMetricSelector, primary_metrics};
+use super::metrics::{OperationGroup, PeriodMetricSelector, count_outcomes, primary_metrics};
 use super::model::min_pairs_for_significance;
 use super::outlier_detection::{carryover_effect_note, outlier_period_note};
 use crate::judgement::caveat::{Cause, Caveats};
@@ -138,15 +139,12 @@ fn describe_existing_records(file: &ExperimentFile) -> Option<String> {
 fn describe_errors(file: &ExperimentFile) -> Option<String> {
     let mut shares = Vec::new();
     for (index, variant) in file.variants.iter().enumerate() {
-        let mut failed = 0.0;
-        let mut all = 0.0;
+        let mut total = OutcomeCounts::default();
         for period in periods_of(file, index) {
-            let ended = EndedRequests::count(&period.run, OperationGroup::All);
-            failed += ended.errors as f64;
-            all += ended.successes as f64 + ended.errors as f64;
+            total.merge(&count_outcomes(&period.run, OperationGroup::All));
         }
-        if failed > 0.0 {
-            shares.push(format!("{} with {}", format_percent(failed / all), variant.name));
+        if total.errors() > 0 {
+            shares.push(format!("{} with {}", format_percent(total.error_share()), variant.name));
         }
     }
     (!shares.is_empty()).then(|| format!("Requests failed: {}.", shares.join(", ")))

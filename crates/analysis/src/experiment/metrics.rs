@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::ratio::{describe_ratio, format_ratio_range, format_ratio_short};
-use fwit_quantities::sample::{Measure, RequestOutcome};
-use fwit_run_file::format::RunFile;
+use fwit_quantities::sample::Measure;
+use fwit_run_file::format::{OutcomeCounts, RunFile};
 use fwit_stats::buckets::{BucketedSample, PercentileVisibility, percentile_visibility};
 use fwit_stats::histogram::new_latency_histogram;
 use fwit_stats::metric_family::SampleSizeAdvice;
@@ -45,33 +45,12 @@ impl PeriodMetrics {
     }
 }
 
-/// The requests that were not aborted.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct EndedRequests {
-    pub successes: u64,
-    pub errors: u64,
-}
-
-impl EndedRequests {
-    pub(super) fn count(run: &RunFile, group: OperationGroup) -> EndedRequests {
-        let mut ended = EndedRequests::default();
-        for (_, counts) in run.totals.iter().filter(|(op, _)| group.includes(kind_of(run, op))) {
-            for (outcome, count) in RequestOutcome::ALL.into_iter().zip(counts.counts_by_outcome())
-            {
-                if outcome.is_success() {
-                    ended.successes = ended.successes.saturating_add(count);
-                }
-                if outcome.is_error() {
-                    ended.errors = ended.errors.saturating_add(count);
-                }
-            }
-        }
-        ended
+pub(super) fn count_outcomes(run: &RunFile, group: OperationGroup) -> OutcomeCounts {
+    let mut total = OutcomeCounts::default();
+    for (_, counts) in run.totals.iter().filter(|(op, _)| group.includes(kind_of(run, op))) {
+        total.merge(counts);
     }
-
-    fn error_share(self) -> f64 {
-        self.errors as f64 / self.successes.saturating_add(self.errors).max(1) as f64
-    }
+    total
 }
 
 fn kind_of(run: &RunFile, op: &str) -> Option<OperationKind> {
@@ -85,7 +64,7 @@ pub(super) fn extract_period_metrics(run: &RunFile, measure: Measure) -> PeriodM
         throughput: throughput_of(run),
         groups: OperationGroup::IN_ORDER.map(|group| latencies_of_group(run, measure, group)),
         by_op: latencies_by_operation(run, measure),
-        error_share: EndedRequests::count(run, OperationGroup::All).error_share(),
+        error_share: count_outcomes(run, OperationGroup::All).error_share(),
         client_delay: ClientDelay { mean_us, p99_us },
     }
 }
@@ -105,8 +84,8 @@ fn latencies_of_group(
     group: OperationGroup,
 ) -> LatencyDistribution {
     let latencies = sum_latencies(run, measure, |op| group.includes(kind_of(run, op)));
-    let ended = EndedRequests::count(run, group);
-    if ended.errors > ended.successes {
+    let ended = count_outcomes(run, group);
+    if ended.errors() > ended.successes() {
         return latencies.with_timeout_as_fallback(run.plan.load.timeout_ms * 1e3);
     }
     latencies

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fwit_quantities::sample::error_share;
 use fwit_quantities::sides::Sides;
 use fwit_stats::multiplicity::hochberg_adjust;
 use fwit_stats::repeats::{PooledVariance, RatioTest, find_disturbed_groups, geometric_mean};
@@ -294,15 +295,12 @@ fn failed_shares(runs: &[&RunView]) -> BTreeMap<String, f64> {
 
 impl GroupCell {
     fn new(runs: &[&RunView], metrics: &[Metric], measure: Measure) -> GroupCell {
-        let errors: f64 = runs.iter().map(|run| run.total.errors() as f64).sum();
-        let successes: f64 = runs.iter().map(|run| run.total.successes() as f64).sum();
+        let errors = runs.iter().map(|run| run.total.errors()).fold(0, u64::saturating_add);
+        let successes = runs.iter().map(|run| run.total.successes()).fold(0, u64::saturating_add);
         GroupCell {
             metrics: metrics.iter().map(|metric| GroupValue::new(metric, runs, measure)).collect(),
-            error_share: has_load(runs).then(|| errors / f64::max(errors + successes, 1.0)),
-            errors: ErrorCount::new(
-                errors as u64,
-                runs.iter().find_map(|run| run.total.missing_failures),
-            ),
+            error_share: has_load(runs).then(|| error_share(errors, successes)),
+            errors: ErrorCount::new(errors, runs.iter().find_map(|run| run.total.missing_failures)),
             failed_shares: failed_shares(runs),
             failed_runs: runs.iter().filter(|run| has_mostly_failed(run)).count(),
             is_disturbed: false,

@@ -69,11 +69,9 @@ impl ClientGroups {
     pub fn from_period(file: &RunFile) -> ClientGroups {
         let mut total = OutcomeCounts::default();
         file.counts.iter().for_each(|record| total.merge(&record.counts));
-        let ended = total.successes().saturating_add(total.errors());
-        let error_share = total.errors() as f64 / ended.max(1) as f64;
         ClientGroups::from_run(
             file,
-            file.faults.is_empty() && has_steady_conditions(file, error_share),
+            file.faults.is_empty() && has_steady_conditions(file, total.error_share()),
         )
     }
 

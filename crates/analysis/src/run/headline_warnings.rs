@@ -11,6 +11,7 @@ use fwit_run_file::leadership::WriteGap;
 use fwit_run_file::text_format::format_integer;
 use fwit_run_file::timeline::TimelineEventKind;
 
+use super::measured_seconds::count_successes;
 use super::outages::{Outage, is_explained_by_freeze, write_gaps_of_cluster};
 use super::second_state::{SecondState, find_unserved_ranges, is_unlikely_by_chance};
 use super::useless_responses::is_create;
@@ -100,7 +101,7 @@ fn list_second_activity(file: &RunFile) -> Vec<SecondActivity> {
     let mut seconds = Vec::new();
     for second in &file.series.seconds {
         if f64::from(second.t_s) >= first_s && is_complete(second.t_s) {
-            let successes = second.ops.values().map(|op| u64::from(op.successes)).sum();
+            let successes = count_successes(second);
             let errors = second.ops.values().map(|op| u64::from(op.errors)).sum();
             let state = SecondState::new(successes, errors, second.in_flight + second.waiting);
             seconds.push(activity(second.t_s, errors, state));

@@ -263,8 +263,7 @@ impl StatsRow {
 
     /// The fraction of failed requests among those that were not aborted.
     pub fn error_share(&self) -> f64 {
-        let ended = self.successes() + self.errors();
-        if ended == 0 { 0.0 } else { self.errors() as f64 / ended as f64 }
+        fwit_quantities::sample::error_share(self.errors(), self.successes())
     }
 
     /// The latency of that kind.

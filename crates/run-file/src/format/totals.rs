@@ -1,6 +1,6 @@
 //! The counts and latencies of a run by operation and node, as its file has them.
 
-use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome};
+use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome, error_share};
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::is_zero_count;
@@ -93,6 +93,10 @@ impl OutcomeCounts {
     pub fn errors(&self) -> u64 {
         let all = RequestOutcome::ALL.into_iter().zip(self.counts_by_outcome());
         all.filter(|(o, _)| o.is_error()).fold(0_u64, |sum, (_, n)| sum.saturating_add(n))
+    }
+
+    pub fn error_share(&self) -> f64 {
+        error_share(self.errors(), self.successes())
     }
 
     /// Whether the outcomes add up to `issued`.
