@@ -4,7 +4,7 @@ use fwit_quantities::sides::Sides;
 use serde::Serialize;
 
 use super::evidence::{Basis, Reason, Role};
-use super::judge::{Certainty, JudgedMetric, Judgement, MIN_UNCONFIRMED_CHANGE, Outcome};
+use super::judge::{Certainty, JudgedMetric, Judgement, Outcome, is_large_change};
 use super::statistic::{Scope, Statistic};
 
 /// Of many operations, some are slower by chance. An unproven one is named from this factor on.
@@ -311,9 +311,10 @@ impl Judgement {
 
     /// An unproven change that is too large to omit when a variant is called the best.
     pub(super) fn possible_broad_cost(&self) -> Option<&JudgedMetric> {
-        most_important(self.unproven_regressions().filter(|judged| {
-            judged.is_decisive() && (judged.estimate.ratio - 1.0).abs() >= MIN_UNCONFIRMED_CHANGE
-        }))
+        most_important(
+            self.unproven_regressions()
+                .filter(|judged| judged.is_decisive() && is_large_change(judged.estimate.ratio)),
+        )
     }
 
     fn unproven_regressions(&self) -> impl Iterator<Item = &JudgedMetric> {

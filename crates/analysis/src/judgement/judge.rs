@@ -16,7 +16,7 @@ use crate::run::columns::BetterDirection;
 const MIN_TENDENCY: f64 = 0.005;
 
 /// Without an interval, a value other than a tail must change by this share.
-pub(super) const MIN_UNCONFIRMED_CHANGE: f64 = 0.2;
+const MIN_UNCONFIRMED_CHANGE: f64 = 0.2;
 /// A smaller change is within the precision of the histograms.
 const MIN_CHANGE: f64 = 0.01;
 
@@ -474,7 +474,7 @@ impl Estimate {
         if self.metric.is_tail() {
             return ratio.max(1.0 / ratio) >= LARGE_TAIL_FACTOR;
         }
-        (ratio - 1.0).abs() >= MIN_UNCONFIRMED_CHANGE - f64::EPSILON
+        is_large_change(ratio)
     }
 
     /// The outcome if both sides have done the same work.
@@ -579,6 +579,11 @@ pub enum ChangeAssessment {
     Same,
     /// The values differ, but neither direction is better, or there are too few samples to tell.
     Neutral,
+}
+
+/// Whether a change is worth naming although it is not confirmed.
+pub(super) fn is_large_change(ratio: f64) -> bool {
+    (ratio - 1.0).abs() >= MIN_UNCONFIRMED_CHANGE - f64::EPSILON
 }
 
 #[cfg(test)]
