@@ -209,7 +209,8 @@ impl<'a> Conclusion<'a> {
         match self {
             Conclusion::Changed { first, .. } => first.weight(),
             Conclusion::NotComparable(..) | Conclusion::Masked(..) => 0.0,
-            Conclusion::MayBeNoise(_) => -1.0,
+            // Between -1 and 0, and higher for a larger change.
+            Conclusion::MayBeNoise(judged) => -1.0 / (1.0 + judged.weight()),
             Conclusion::Undecided => -2.0,
             Conclusion::PartlyEquivalent(_) => -2.5,
             Conclusion::Equivalent => -3.0,

@@ -247,8 +247,11 @@ impl<'a> Variants<'a> {
                 let is_unproven = |variant: &usize| {
                     matches!(self.conclusion_of(*variant), Conclusion::MayBeNoise(_))
                 };
-                headline
-                    .add_reason((0..compared).find(is_unproven).map(|other| self.describe(other)));
+                let importance = |variant: &usize| self.conclusion_of(*variant).importance();
+                let largest = (0..compared)
+                    .filter(is_unproven)
+                    .min_by(|a, b| importance(b).total_cmp(&importance(a)));
+                headline.add_reason(largest.map(|other| self.describe(other)));
                 headline
             }
             _ => {

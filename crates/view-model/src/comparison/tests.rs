@@ -245,6 +245,27 @@ fn the_best_variant_is_named_with_its_large_unproven_cost() {
 }
 
 #[test]
+fn the_largest_unproven_change_is_named() {
+    for not_found in [0, 9_000] {
+        let mut runs = Vec::new();
+        for (name, p50_ms) in [("main", 12.0), ("cache", 15.0), ("pool", 17.0), ("shard", 12.1)] {
+            // With other responses than the baseline, a variant is not comparable.
+            let not_found = if name == "shard" { 0 } else { not_found };
+            for noise in [0.7, 1.0, 1.4] {
+                let mut view = run(8, [noise * p50_ms, 40.0, 1e3]);
+                view.file.name = name.into();
+                view.total.outcomes[RequestOutcome::Ok.index()] -= not_found;
+                view.total.outcomes[RequestOutcome::NotFound.index()] = not_found;
+                runs.push(view);
+            }
+        }
+        let Headline { text, reason, .. } = answer(&group(&runs), &Vec::from_iter(&runs)).0;
+        let unproven = if not_found == 0 { &text } else { &reason };
+        assert!(unproven.contains("pool") && !unproven.contains("cache"), "{text} {reason}");
+    }
+}
+
+#[test]
 fn headlines_of_simulated_sweeps_are_rarely_wrong() {
     let grouping = group(&sweep(0, [0.0; 5], [1.0; 5]));
     let count = |noise, factor, matches: fn(&str) -> bool| {
