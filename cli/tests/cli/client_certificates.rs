@@ -20,7 +20,7 @@ use crate::fwit_command;
 /// Where the SEC1 key begins in a PKCS#8 key for P-256.
 const SEC1_OFFSET: usize = 29;
 
-pub fn pem(label: &str, der: &[u8]) -> String {
+fn pem(label: &str, der: &[u8]) -> String {
     format!("-----BEGIN {label}-----\r\n{}\r\n-----END {label}-----\r\n", STANDARD.encode(der))
 }
 

@@ -86,6 +86,7 @@ fn names_of_runs(runs: &[&RunView], paths: &[String]) -> Vec<String> {
     let has_own_runs = runs.iter().any(|run| !run.is_imported());
     let mut known = Vec::from_iter(runs.iter().zip(paths).map(|(run, path)| own_name(run, path)));
     known.retain(|name| !name.is_empty());
+    let is_name_shared = known.len() > 1 && distinct_count(&known) == 1;
     let mut names = Vec::new();
     for (run, path) in runs.iter().zip(paths) {
         let name = own_name(run, path);
@@ -94,7 +95,7 @@ fn names_of_runs(runs: &[&RunView], paths: &[String]) -> Vec<String> {
         names.push(match path.folders.last() {
             _ if !name.is_empty() || !run.is_imported() => name,
             _ if has_own_runs => path.file.into(),
-            _ if is_report && known.len() > 1 && distinct_count(&known) == 1 => known[0].clone(),
+            _ if is_report && is_name_shared => known[0].clone(),
             _ if is_report && !known.is_empty() => path.file.into(),
             Some(folder) if !known.is_empty() => (*folder).into(),
             _ => name,
