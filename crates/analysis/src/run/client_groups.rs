@@ -301,3 +301,28 @@ fn split_homes(homes: &[HomeRecord], kind: OperationKind) -> Vec<Vec<String>> {
     }
     parts
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_period_with_many_errors_is_not_steady() {
+        for (timeout, is_steady) in [(1, true), (50, false)] {
+            let counts =
+                OutcomeCounts { issued: 1_000 + timeout, ok: 1_000, timeout, ..Default::default() };
+            let mut file = RunFile::new(Default::default());
+            file.counts.push(fwit_run_file::format::NodeCountsRecord {
+                op: "get".into(),
+                node: "n1".into(),
+                redirected: 0,
+                preflights: 0,
+                completed: None,
+                bytes: None,
+                last_hop: None,
+                counts,
+            });
+            assert_eq!(ClientGroups::from_period(&file).is_steady, is_steady);
+        }
+    }
+}
