@@ -52,6 +52,7 @@ use crate::page::filter_options::MAIN_PERCENTILES;
 use crate::page::view_state::{ResultTab, ResultViewState, percentile_label};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{Fact, FactKind};
+use crate::run::read_routing::has_only_fresh_routed_reads;
 use crate::run::selection::NODES_IGNORED_NOTE;
 use crate::run::stickiness::BLENDED_GROUPS_NOTE;
 use crate::run::table_cells::format_compared_metric;
@@ -444,6 +445,9 @@ fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec<String> {
     }
     if runs.iter().all(|run| has_kept_writes(run)) {
         facts.push("no lost writes".into());
+    }
+    if has_only_fresh_routed_reads(runs) {
+        facts.push("no stale reads".into());
     }
     facts
 }

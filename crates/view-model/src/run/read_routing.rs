@@ -65,3 +65,10 @@ pub(crate) fn describe_stale_reads(name: &str, run: &RunView) -> Option<String> 
         .filter(|stale| stale.share > 0.0 && run.file.plan.routes_reads_separately())?;
     Some(format!("In “{name}”, {} checked reads returned a stale value.", stale.describe()))
 }
+
+/// Whether a run routes its reads, and the checked reads of every run returned the newest value.
+pub(crate) fn has_only_fresh_routed_reads(runs: &[&RunView]) -> bool {
+    let is_fresh =
+        |run: &&RunView| StaleReads::count([*run]).is_some_and(|stale| stale.share == 0.0);
+    runs.iter().any(|run| run.file.plan.routes_reads_separately()) && runs.iter().all(is_fresh)
+}
