@@ -221,7 +221,7 @@ fn reason_not_to_check_linearizability(
     } else if checker.reads_of_own_values == 0 {
         Some("no read returned a value of this run that could be compared".to_string())
     } else if checker.linearizable_reads == 0 {
-        Some("no read promised the newest value: no response came from a known leader".to_string())
+        Some("no read promised the newest value: none was served by a known leader".to_string())
     } else {
         None
     }
