@@ -143,15 +143,16 @@ pub(crate) fn browser_rows(view: &RunView) -> Vec<BrowserRow> {
 
 fn browser_row(b: &BrowserResult, kind: PartKind) -> BrowserRow {
     let status = BrowserStatus::of(b);
+    let if_known = |text: String| if b.ended.is_some() { text } else { "–".into() };
     let environment = b.environment.iter().map(|(label, text)| format!("{label}: {text}"));
     BrowserRow {
         name: b.name.clone(),
-        rate: format_three_significant_digits(b.successes_per_s()),
-        errors: format_integer(b.errors),
-        in_flight: format_three_significant_digits(b.in_flight),
+        rate: if_known(format_three_significant_digits(b.successes_per_s())),
+        errors: if_known(format_integer(b.errors)),
+        in_flight: if_known(format_three_significant_digits(b.in_flight)),
         service_p50: percentile_cell(&b.service, Percentile::P50),
         service_p99: percentile_cell(&b.service, Percentile::P99),
-        start_offset: if b.ended.is_some() { format!("{:.2}", b.started_s) } else { "–".into() },
+        start_offset: if_known(format!("{:.2}", b.started_s)),
         status: if kind == PartKind::Native {
             status.short_text(b).into()
         } else {
@@ -322,7 +323,7 @@ pub(crate) fn browser_table_notes(view: &RunView) -> Vec<String> {
         format!("Only {with_result} of {all} gave a result")
     };
     let mut sentences = vec![format!(
-        "{senders}. All other counts and percentiles are of their requests together."
+        "{senders}. All other counts and percentiles cover the recorded requests together."
     )];
     if within > 0.0 {
         let ms = format_three_significant_digits(within * 1e3);
@@ -457,6 +458,7 @@ mod tests {
             ]
         );
         assert_eq!((rows[0].rate.as_str(), rows[1].start_offset.as_str()), ("200", "–"));
+        assert_eq!([&rows[1].rate, &rows[1].errors, &rows[1].in_flight], ["–"; 3]);
     }
 
     #[test]
