@@ -47,8 +47,7 @@ fn every_kind_of_result_has_the_gain_and_the_price() {
 
 #[test]
 fn routings_have_no_stale_reads_only_if_none_was_found_in_a_check() {
-    const SWEEP: &str =
-        "run 'three regions' --sim -z 10s --set keys.space=5 --vary read_from=leader,followers";
+    const SWEEP: &str = "run 'three regions' --sim -z 10s --set keys.space=5 --vary read_from=leader,followers,nearest";
     // A single client with a short replication lag never reads a value that is being replaced.
     for (settings, is_fresh) in [
         ("-c 1 --set cluster.sim.between.mean_ms=5 --verify", true),
@@ -58,6 +57,9 @@ fn routings_have_no_stale_reads_only_if_none_was_found_in_a_check() {
         let output = run(&TempDir::new().unwrap(), &format!("{SWEEP} {settings}"));
         let text = Vec::from_iter(output.split_whitespace()).join(" ");
         assert_eq!(text.contains("no stale reads"), is_fresh, "{text}");
+        let names_both = text.contains("“reads from followers”")
+            && text.contains("“reads from the nearest nodes”");
+        assert_eq!(names_both, settings.contains("mean_ms=300"), "{text}");
     }
 }
 

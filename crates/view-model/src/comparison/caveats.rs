@@ -29,7 +29,7 @@ use crate::page::share_link_messages::omitted_data_message;
 use crate::run::browser::describe_browser_limit;
 use crate::run::facts::late_responses_note;
 use crate::run::messages::describe_timing_problem;
-use crate::run::read_routing::describe_stale_reads;
+use crate::run::read_routing::{describe_stale_reads, has_stale_routed_reads};
 use crate::run::stickiness::stickiness_note;
 use crate::run::verdict::describe_added_delay;
 
@@ -89,7 +89,10 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
 
     for (name, run) in input.names.iter().zip(input.whole_runs) {
         add_notes_of_run(caveats, name, run);
-        caveats.add(Cause::StaleReads, describe_stale_reads(name, run));
+    }
+    if let Some(names) = names_where(input, has_stale_routed_reads) {
+        caveats
+            .add(Cause::StaleReads, describe_stale_reads(&names, input.whole_runs.iter().copied()));
     }
     // Older files don't count their unsent requests.
     caveats.add(Cause::UnsentLoad, sentence("The load fell behind its rate in", has_fallen_behind));

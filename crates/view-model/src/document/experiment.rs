@@ -44,7 +44,7 @@ use crate::number_format::{format_elapsed, format_percent};
 use crate::page::view_state::{ResultTab, percentile_label};
 use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
 use crate::run::messages;
-use crate::run::read_routing::describe_stale_reads;
+use crate::run::read_routing::{describe_stale_reads, has_stale_routed_reads};
 use crate::statistical_methods;
 use crate::tone::ColorTone;
 
@@ -61,12 +61,7 @@ pub fn experiment_document(
         Some(ResultTab::Details),
     ];
     let mut caveats = view.caveats.clone();
-    for variant in &view.variants {
-        caveats.add(
-            Cause::StaleReads,
-            variant.run.as_ref().and_then(|run| describe_stale_reads(&variant.name, run)),
-        );
-    }
+    caveats.add(Cause::StaleReads, describe_stale_variants(view));
     let document = Document {
         keys: variant_styles(view),
         headline: experiment_headline(view),
@@ -85,6 +80,15 @@ pub fn experiment_document(
                 .in_text_if(true),
         ],
     })
+}
+
+fn describe_stale_variants(view: &ExperimentView) -> Option<String> {
+    let stale = view
+        .variants
+        .iter()
+        .filter(|variant| variant.run.as_ref().is_some_and(has_stale_routed_reads));
+    let names = Vec::from_iter(stale.clone().map(|variant| format!("“{}”", variant.name)));
+    describe_stale_reads(&names.join(", "), stale.flat_map(|variant| &variant.run))
 }
 
 fn facts_of(view: &ExperimentView) -> Vec<String> {

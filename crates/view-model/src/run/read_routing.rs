@@ -59,11 +59,18 @@ impl StaleReads {
     }
 }
 
-/// A caveat for a compared run that routes its reads. `None` unless some were found to be stale.
-pub(crate) fn describe_stale_reads(name: &str, run: &RunView) -> Option<String> {
-    let stale = StaleReads::count([run])
-        .filter(|stale| stale.share > 0.0 && run.file.plan.routes_reads_separately())?;
-    Some(format!("In “{name}”, {} checked reads returned a stale value.", stale.describe()))
+pub(crate) fn has_stale_routed_reads(run: &RunView) -> bool {
+    run.file.plan.routes_reads_separately()
+        && StaleReads::count([run]).is_some_and(|stale| stale.share > 0.0)
+}
+
+/// A caveat about those of the runs that had stale reads. `names` lists them.
+pub(crate) fn describe_stale_reads<'a>(
+    names: &str,
+    runs: impl Iterator<Item = &'a RunView>,
+) -> Option<String> {
+    let stale = StaleReads::count(runs.filter(|run| has_stale_routed_reads(run)))?;
+    Some(format!("In {names}, {} checked reads returned a stale value.", stale.describe()))
 }
 
 /// Whether a run routes its reads, and the checked reads of every run returned the newest value.
