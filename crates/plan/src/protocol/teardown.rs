@@ -123,6 +123,8 @@ fn addresses_session(request: &RequestSpec, step: &Operation) -> bool {
         [id] if count_values(id) > 0 => !values.take(count_values(id)).any(is_chosen_by_user),
         // A fixed name may be `current`, or a collection in which the query selects a record.
         [_] => !values.any(is_chosen_by_user),
+        // An ID further down selects a record, as in `/signout/items/${id}`.
+        below if below.iter().any(|segment| count_values(segment) > 0) => false,
         _ => is_logout_endpoint && !values.any(is_chosen_by_user),
     }
 }
@@ -319,6 +321,7 @@ mod tests {
             ("POST /guests?name=${users.name}", "DELETE /sessions/${id}/guests", true),
             ("POST /guests?name=${users.name}", "DELETE /sessions/7/guests", true),
             ("POST /guests?name=${users.name}", "DELETE /sessions/guests?name=${users.name}", true),
+            ("POST /signout/items?name=${users.name}", "DELETE /signout/items/${id}", true),
             ("POST /login/${users.name}", "DELETE /sessions/current/", false),
             ("POST /login/${users.name}", "PUT /session/destroy/${id}", false),
             ("POST /login/${users.name}", "POST /sessions/${id}/revoke", false),
