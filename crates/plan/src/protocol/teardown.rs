@@ -6,7 +6,7 @@ use super::http_method::HttpMethod;
 use super::login::Login;
 use super::operation::Operation;
 use super::path_parts::{segments_with_actions, strip_query};
-use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
+use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER, is_reserved_name};
 use super::record_access::RecordAccess;
 use super::record_target::token_names;
 use super::request::RequestTemplate;
@@ -62,7 +62,7 @@ impl TeardownStep {
             .map_or(0, |index| index + 1)
             .max(count_capturing_steps(setup, &operation.request));
 
-        let changes_record = !(is_logout(spec) && addresses_session(spec, &operation));
+        let changes_record = !(is_logout(spec) && addresses_session(spec, &operation, &target));
         let is_related = |(index, step): &(usize, &Operation)| {
             Some(*index) == create
                 || known_create.is_none() && changes_record && may_undo(step)
@@ -107,7 +107,8 @@ impl TeardownStep {
 
 /// A logout skips the check of its record, so its path must end at the session. A server names the
 /// session of a login; one that the user has named may be a record, such as a conference's session.
-fn addresses_session(request: &RequestSpec, step: &Operation) -> bool {
+/// `target` has the values of the request that are not tokens.
+fn addresses_session(request: &RequestSpec, step: &Operation, target: &[&Placeholder]) -> bool {
     let count_values = |segment: &&str| segment.matches(PLACEHOLDER_START).count();
     let is_name = |segment: &&str| !segment.is_empty() && !REMOVING_ENDPOINTS.contains(segment);
     let segments = Vec::from_iter(strip_query(&request.path).split('/').filter(is_name));
@@ -116,16 +117,20 @@ fn addresses_session(request: &RequestSpec, step: &Operation) -> bool {
 
     let earlier_values = segments[..index].iter().map(count_values).sum();
     let mut values = values_in_path_and_body(step).skip(earlier_values);
+    let may_select_record = |found: &Placeholder| {
+        let is_variable = matches!(found, Placeholder::Named(name) if !is_reserved_name(name));
+        is_chosen_by_user(found) || is_variable && target.contains(&found)
+    };
     let is_logout_endpoint = is_logout_path(segments[index]);
     match &segments[index + 1..] {
         [] => true,
         [_] if is_logout_endpoint => true,
         [id] if count_values(id) > 0 => !values.take(count_values(id)).any(is_chosen_by_user),
         // A fixed name may be `current`, or a collection in which the query selects a record.
-        [_] => !values.any(is_chosen_by_user),
+        [_] => !values.any(may_select_record),
         // An ID further down selects a record, as in `/signout/items/${id}`.
         below if below.iter().any(|segment| count_values(segment) > 0) => false,
-        _ => is_logout_endpoint && !values.any(is_chosen_by_user),
+        _ => is_logout_endpoint && !values.any(may_select_record),
     }
 }
 
@@ -322,6 +327,9 @@ mod tests {
             ("POST /guests?name=${users.name}", "DELETE /sessions/7/guests", true),
             ("POST /guests?name=${users.name}", "DELETE /sessions/guests?name=${users.name}", true),
             ("POST /signout/items?name=${users.name}", "DELETE /signout/items/${id}", true),
+            ("POST /guests?name=${users.name}", "DELETE /sessions/guests?id=${id}", true),
+            ("POST /login/${users.name}", "DELETE /sessions/current?csrf=${id}", false),
+            ("POST /login/${users.name}", "DELETE /sessions/current?token=${access_token}", false),
             ("POST /login/${users.name}", "DELETE /sessions/current/", false),
             ("POST /login/${users.name}", "PUT /session/destroy/${id}", false),
             ("POST /login/${users.name}", "POST /sessions/${id}/revoke", false),
