@@ -39,7 +39,7 @@ fn final_outage_s(file: &RunFile) -> Option<f64> {
 
 /// Fails if no request succeeded, or more than half of those without an error threshold failed.
 pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
-    let total = sum_counts(file.totals.values());
+    let total: OutcomeCounts = file.totals.values().sum();
     // Requests of the warm-up may have ended in the measured time.
     if total.issued == 0 && file.counts.iter().all(|counts| counts.successes_for_rate() == 0) {
         return (NotChecked, NOTHING_MEASURED_MESSAGE.into());
@@ -55,8 +55,8 @@ pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
     }
     let thresholds = ErrorThresholds::of_run(file);
     let has_no_threshold = |op: &str| !thresholds.covers(op);
-    let rest =
-        sum_counts(file.totals.iter().filter(|(op, _)| has_no_threshold(op)).map(|(_, c)| c));
+    let rest: OutcomeCounts =
+        file.totals.iter().filter(|(op, _)| has_no_threshold(op)).map(|(_, c)| c).sum();
     let ended = rest.successes().saturating_add(rest.errors());
     let has_enough = thresholds.is_empty() || ended >= MIN_REQUESTS_TO_FAIL;
     if has_enough && are_most_requests(rest.errors() as f64 / ended as f64) {
@@ -334,18 +334,11 @@ pub(super) fn evaluate_reads_return_values(file: &RunFile) -> StatusAndDetail {
 
 const NOTHING_MEASURED_MESSAGE: &str = "no request was measured";
 
-fn sum_counts<'a>(counts: impl Iterator<Item = &'a OutcomeCounts>) -> OutcomeCounts {
-    counts.fold(OutcomeCounts::default(), |mut sum, counts| {
-        sum.merge(counts);
-        sum
-    })
-}
-
 /// The counts of all operations of a kind. Includes the warm-up, because `verify` covers it too.
 pub(super) fn counts_for_operation_kind(file: &RunFile, kind: OperationKind) -> OutcomeCounts {
     let is_of_kind = |name: &str| file.operations.iter().any(|o| o.name == name && o.kind == kind);
     let all = file.totals.iter().chain(&file.warmup_totals);
-    sum_counts(all.filter(|(op, _)| is_of_kind(op)).map(|(_, counts)| counts))
+    all.filter(|(op, _)| is_of_kind(op)).map(|(_, counts)| counts).sum()
 }
 
 /// Whether no request of the measured time has succeeded or failed.

@@ -139,10 +139,9 @@ fn describe_existing_records(file: &ExperimentFile) -> Option<String> {
 fn describe_errors(file: &ExperimentFile) -> Option<String> {
     let mut shares = Vec::new();
     for (index, variant) in file.variants.iter().enumerate() {
-        let mut total = OutcomeCounts::default();
-        for period in periods_of(file, index) {
-            total.merge(&count_outcomes(&period.run, OperationGroup::All));
-        }
+        let total: OutcomeCounts = periods_of(file, index)
+            .map(|period| count_outcomes(&period.run, OperationGroup::All))
+            .sum();
         if total.errors() > 0 {
             shares.push(format!("{} with {}", format_percent(total.error_share()), variant.name));
         }

@@ -46,11 +46,8 @@ impl PeriodMetrics {
 }
 
 pub(super) fn count_outcomes(run: &RunFile, group: OperationGroup) -> OutcomeCounts {
-    let mut total = OutcomeCounts::default();
-    for (_, counts) in run.totals.iter().filter(|(op, _)| group.includes(kind_of(run, op))) {
-        total.merge(counts);
-    }
-    total
+    let included = run.totals.iter().filter(|(op, _)| group.includes(kind_of(run, op)));
+    included.map(|(_, counts)| counts).sum()
 }
 
 fn kind_of(run: &RunFile, op: &str) -> Option<OperationKind> {

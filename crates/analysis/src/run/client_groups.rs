@@ -67,8 +67,7 @@ impl ClientGroups {
 
     /// A period's outages are not analysed, so any fault counts as one.
     pub fn from_period(file: &RunFile) -> ClientGroups {
-        let mut total = OutcomeCounts::default();
-        file.counts.iter().for_each(|record| total.merge(&record.counts));
+        let total: OutcomeCounts = file.counts.iter().map(|record| &record.counts).sum();
         ClientGroups::from_run(
             file,
             file.faults.is_empty() && has_steady_conditions(file, total.error_share()),

@@ -221,9 +221,8 @@ impl NotFound {
     }
 
     fn in_all_reads(file: &RunFile) -> Option<NotFound> {
-        let mut reads = OutcomeCounts::default();
         let read_ops = file.operations.iter().filter(|op| op.kind == OperationKind::Read);
-        read_ops.filter_map(|op| file.totals.get(&op.name)).for_each(|counts| reads.merge(counts));
+        let reads: OutcomeCounts = read_ops.filter_map(|op| file.totals.get(&op.name)).sum();
         let count = reads.not_found;
         (count > 0 && count == reads.successes()).then_some(NotFound::AllReads { count })
     }
@@ -327,8 +326,7 @@ struct WarmupFailures {
 
 impl WarmupFailures {
     fn find(file: &RunFile) -> Option<WarmupFailures> {
-        let mut sum = OutcomeCounts::default();
-        file.warmup_totals.values().for_each(|counts| sum.merge(counts));
+        let sum: OutcomeCounts = file.warmup_totals.values().sum();
         let ended = RequestOutcome::ALL.into_iter().zip(sum.counts_by_outcome());
         let failed = ended.filter(|(outcome, count)| outcome.is_error() && *count > 0);
         let (outcome, count) = failed.max_by_key(|(_, count)| *count)?;

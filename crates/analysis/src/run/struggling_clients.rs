@@ -1,5 +1,6 @@
 //! Finds the clients that fare much worse than the others, such as one whose key is throttled.
 
+use fwit_quantities::sample;
 use fwit_stats::descriptive::upper_median;
 
 use super::view::{RunView, VirtualClientView};
@@ -25,12 +26,16 @@ pub struct StrugglingClient<'a> {
     pub latency_ratio: Option<f64>,
 }
 
+fn success_count(client: &VirtualClientView) -> u64 {
+    client.ops.iter().map(|op| op.count).fold(0, u64::saturating_add)
+}
+
 fn request_count(client: &VirtualClientView) -> u64 {
-    client.ops.iter().map(|op| op.count).fold(client.errors, u64::saturating_add)
+    success_count(client).saturating_add(client.errors)
 }
 
 fn error_share(client: &VirtualClientView) -> f64 {
-    client.errors as f64 / request_count(client).max(1) as f64
+    sample::error_share(client.errors, success_count(client))
 }
 
 /// `None` if there are too few to say what is usual.

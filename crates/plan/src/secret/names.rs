@@ -204,6 +204,7 @@ pub fn strip_known_scheme(value: &str) -> &str {
         _ => value,
     }
 }
+
 /// The first word of a header's value, if that is a scheme and not the start of a key.
 pub fn auth_scheme<'a>(header: &str, value: &'a str) -> Option<&'a str> {
     const MAX_SCHEME_BYTES: usize = 19;

@@ -1,5 +1,8 @@
 //! The counts and latencies of a run by operation and node, as its file has them.
 
+use std::borrow::Borrow;
+use std::iter::Sum;
+
 use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome, error_share};
 use serde::{Deserialize, Serialize, Serializer};
 
@@ -102,6 +105,16 @@ impl OutcomeCounts {
     /// Whether the outcomes add up to `issued`.
     pub fn outcomes_sum_to_issued(&self) -> bool {
         self.counts_by_outcome().iter().fold(0_u64, |a, b| a.saturating_add(*b)) == self.issued
+    }
+}
+
+impl<C: Borrow<OutcomeCounts>> Sum<C> for OutcomeCounts {
+    fn sum<I: Iterator<Item = C>>(all: I) -> OutcomeCounts {
+        let mut total = OutcomeCounts::default();
+        for counts in all {
+            total.merge(counts.borrow());
+        }
+        total
     }
 }
 
