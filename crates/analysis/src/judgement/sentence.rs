@@ -32,7 +32,7 @@ impl Reason {
             Reason::Rounding => "the difference is within the rounding of the files",
             Reason::LowerBound => "a value is only a lower bound",
             Reason::OtherLimit => "the limits differ",
-            Reason::TwoPeaks => "reads alternate between fast and slow nodes",
+            Reason::TwoPeaks => "the latencies have two peaks",
         }
         .into()
     }
