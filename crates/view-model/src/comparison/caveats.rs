@@ -91,8 +91,8 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
         add_notes_of_run(caveats, name, run);
     }
     if let Some(names) = names_where(input, has_stale_routed_reads) {
-        caveats
-            .add(Cause::StaleReads, describe_stale_reads(&names, input.whole_runs.iter().copied()));
+        let stale = input.whole_runs.iter().copied().filter(|run| has_stale_routed_reads(run));
+        caveats.add(Cause::StaleReads, describe_stale_reads(&names, stale));
     }
     // Older files don't count their unsent requests.
     caveats.add(Cause::UnsentLoad, sentence("The load fell behind its rate in", has_fallen_behind));

@@ -64,13 +64,28 @@ pub(crate) fn has_stale_routed_reads(run: &RunView) -> bool {
         && StaleReads::count([run]).is_some_and(|stale| stale.share > 0.0)
 }
 
-/// A caveat about those of the runs that had stale reads. `names` lists them.
+/// A caveat about runs that had stale reads. `names` lists them. Their shares are not pooled,
+/// because their routings or loads may differ.
 pub(crate) fn describe_stale_reads<'a>(
     names: &str,
     runs: impl Iterator<Item = &'a RunView>,
 ) -> Option<String> {
-    let stale = StaleReads::count(runs.filter(|run| has_stale_routed_reads(run)))?;
-    Some(format!("In {names}, {} checked reads returned a stale value.", stale.describe()))
+    let counts = Vec::from_iter(runs.filter_map(|run| StaleReads::count([run])));
+    Some(format!("In {names}, {} checked reads returned a stale value.", describe_shares(&counts)?))
+}
+
+fn describe_shares(counts: &[StaleReads]) -> Option<String> {
+    if let [only] = counts {
+        return Some(only.describe());
+    }
+    let shares = counts.iter().map(|stale| stale.share);
+    let lowest = format_percent(shares.clone().reduce(f64::min)?);
+    let highest = format_percent(shares.reduce(f64::max)?);
+    Some(if lowest == highest {
+        format!("{lowest} of the")
+    } else {
+        format!("{lowest} to {highest} of the")
+    })
 }
 
 /// Whether a run routes its reads, and the checked reads of every run returned the newest value.
@@ -78,4 +93,23 @@ pub(crate) fn has_only_fresh_routed_reads(runs: &[&RunView]) -> bool {
     let is_fresh =
         |run: &&RunView| StaleReads::count([*run]).is_some_and(|stale| stale.share == 0.0);
     runs.iter().any(|run| run.file.plan.routes_reads_separately()) && runs.iter().all(is_fresh)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stale_reads_of_several_runs_are_a_range() {
+        let describe = |shares: &[f64]| {
+            let counts =
+                Vec::from_iter(shares.iter().map(|&share| StaleReads { share, checked: 800 }));
+            describe_shares(&counts)
+        };
+        let [low, high] = [0.01, 0.4].map(format_percent);
+        assert_eq!(describe(&[]), None);
+        assert_eq!(describe(&[0.4]), Some(format!("{high} of 800")));
+        assert_eq!(describe(&[0.4, 0.4]), Some(format!("{high} of the")));
+        assert_eq!(describe(&[0.4, 0.01, 0.2]), Some(format!("{low} to {high} of the")));
+    }
 }
