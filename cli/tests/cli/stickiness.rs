@@ -47,19 +47,32 @@ fn every_kind_of_result_has_the_gain_and_the_price() {
 
 #[test]
 fn routings_have_no_stale_reads_only_if_none_was_found_in_a_check() {
-    const SWEEP: &str = "run 'three regions' --sim -z 10s --set keys.space=5 --vary read_from=leader,followers,nearest";
+    const SWEEP: &str = "run 'three regions' -z 10s --vary read_from=leader,followers,nearest";
+    const EXPERIMENT: &str = "experiment routings.json --pairs 6 --period 4s";
+    let routings = json!({
+        "base": { "cluster": { "protocol": "insi", "nodes": ["http://127.0.0.1:7101"] } },
+        "variants": [
+            { "name": "reads from the leader", "changes": { "read_from": "leader" } },
+            { "name": "reads from followers", "changes": { "read_from": "followers" } },
+            { "name": "reads from the nearest nodes", "changes": { "read_from": "nearest" } },
+        ],
+    });
     // A single client with a short replication lag never reads a value that is being replaced.
     for (settings, is_fresh) in [
         ("-c 1 --set cluster.sim.between.mean_ms=5 --verify", true),
         ("-c 1 --set cluster.sim.between.mean_ms=5", false),
         ("-c 6 --set cluster.sim.between.mean_ms=300 --verify", false),
     ] {
-        let output = run(&TempDir::new().unwrap(), &format!("{SWEEP} {settings}"));
-        let text = Vec::from_iter(output.split_whitespace()).join(" ");
-        assert_eq!(text.contains("no stale reads"), is_fresh, "{text}");
-        let names_both = text.contains("“reads from followers”")
-            && text.contains("“reads from the nearest nodes”");
-        assert_eq!(names_both, settings.contains("mean_ms=300"), "{text}");
+        for command in [SWEEP, EXPERIMENT] {
+            let folder = TempDir::new().unwrap();
+            std::fs::write(folder.path().join("routings.json"), routings.to_string()).unwrap();
+            let output = run(&folder, &format!("{command} --sim --set keys.space=5 {settings}"));
+            let text = Vec::from_iter(output.split_whitespace()).join(" ");
+            assert_eq!(text.contains("no stale reads"), is_fresh, "{text}");
+            let names_both = text.contains("“reads from followers”")
+                && text.contains("“reads from the nearest nodes”");
+            assert_eq!(names_both, settings.contains("mean_ms=300"), "{text}");
+        }
     }
 }
 

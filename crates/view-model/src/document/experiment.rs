@@ -44,7 +44,9 @@ use crate::number_format::{format_elapsed, format_percent};
 use crate::page::view_state::{ResultTab, percentile_label};
 use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
 use crate::run::messages;
-use crate::run::read_routing::{describe_stale_reads, has_stale_routed_reads};
+use crate::run::read_routing::{
+    describe_stale_reads, has_only_fresh_routed_reads, has_stale_routed_reads,
+};
 use crate::statistical_methods;
 use crate::tone::ColorTone;
 
@@ -111,6 +113,11 @@ fn facts_of(view: &ExperimentView) -> Vec<String> {
         Vec::from_iter(view.checks.iter().filter(|check| check.kind == CheckKind::WritesKept));
     if !kept.is_empty() && kept.iter().all(|check| check.status == CheckStatus::Passed) {
         facts.push("no lost writes".into());
+    }
+    // A variant's run lacks the periods of incomplete pairs, which may have had stale reads.
+    let runs = Vec::from_iter(view.variants.iter().flat_map(|variant| &variant.run));
+    if view.pairs_used == view.pairs && has_only_fresh_routed_reads(&runs) {
+        facts.push("no stale reads".into());
     }
     facts
 }
