@@ -11,6 +11,7 @@ use super::metric_choice::ChosenMetric;
 use super::profile::RunProfile;
 use super::statistic::{Statistic, ValueLimit};
 use super::work::WorkDifference;
+use crate::run::client_groups::ClientGroups;
 use crate::run::view::{Measure, Percentile};
 
 /// The runs or periods of one side.
@@ -22,6 +23,7 @@ pub struct EvidenceBuilder<'a> {
     candidate: Side<'a>,
     measure: Measure,
     work: WorkDifference,
+    routed_clients: Sides<Option<ClientGroups>>,
 }
 
 impl<'a> EvidenceBuilder<'a> {
@@ -34,7 +36,9 @@ impl<'a> EvidenceBuilder<'a> {
         let baseline = Vec::from_iter(baseline);
         let candidate = Vec::from_iter(candidate);
         let work = compare_work(Sides::new(&baseline, &candidate));
-        EvidenceBuilder { baseline, candidate, measure, work }
+        let routed_clients =
+            Sides::new(&baseline, &candidate).map(|side| pool_routed_clients(side));
+        EvidenceBuilder { baseline, candidate, measure, work, routed_clients }
     }
 
     pub(crate) fn work(&self) -> &WorkDifference {
@@ -73,10 +77,10 @@ impl<'a> EvidenceBuilder<'a> {
         if metric.statistic != Statistic::Percentile(0.5) {
             return;
         }
-        let peaks = Sides::new(&self.baseline, &self.candidate).map(|side| {
-            side.iter()
-                .find_map(|run| run.routed_clients.as_ref()?.peaks_us(metric.scope.requests()))
-        });
+        let peaks = self
+            .routed_clients
+            .as_ref()
+            .map(|clients| clients.as_ref()?.peaks_us(metric.scope.requests()));
         if peaks.iter().all(Option::is_none) {
             return;
         }
@@ -229,4 +233,54 @@ fn flaw_of_limits(estimate: &Estimate) -> Option<Reason> {
 fn typical_us(side: &Side, op: &str, percentile: Percentile) -> Option<f64> {
     let values = side.iter().filter_map(|run| run.percentiles_by_op.get(op)?[percentile as usize]);
     geometric_mean(&Vec::from_iter(values.map(|us| us.max(1) as f64)))
+}
+
+/// Of all repeats together, so that a verdict is about the medians that the tables show. An unsteady
+/// repeat is left out, because it would hide the peaks of the others.
+fn pool_routed_clients(side: &[&RunProfile]) -> Option<ClientGroups> {
+    let routed = side.iter().flat_map(|run| &run.routed_clients);
+    let repeats = Vec::from_iter(routed.filter(|clients| clients.is_steady()));
+    (!repeats.is_empty()).then(|| ClientGroups::from_repeats(&repeats))
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_plan::plan::ReadRouting;
+    use fwit_plan::protocol::OperationKind;
+    use fwit_run_file::format::{HomeLatency, HomeRecord, RunFile};
+    use fwit_stats::sparse::SparseHistogram;
+
+    use super::*;
+    use crate::judgement::statistic::Scope;
+
+    /// A run with a hundred reads of each latency.
+    fn profile(latencies_us: [u64; 2], is_steady: bool) -> RunProfile {
+        let mut hist = SparseHistogram::default();
+        latencies_us.repeat(100).into_iter().for_each(|us| hist.record(us));
+        let reads = HomeLatency { op: "get".into(), kind: OperationKind::Read, hist, timeouts: 0 };
+        let mut file = RunFile::new(Default::default());
+        file.plan.read_from = Some(ReadRouting::Followers);
+        file.homes.push(HomeRecord { node: "n1".into(), clients: 4, latency: vec![reads] });
+        RunProfile {
+            routed_clients: Some(ClientGroups::from_run(&file, is_steady)),
+            ..RunProfile::default()
+        }
+    }
+
+    #[test]
+    fn only_the_peaks_of_all_repeats_together_prevent_a_verdict() {
+        let baseline = profile([3_000; 2], true);
+        for (repeats, has_peaks) in [
+            ([[1_000; 2], [1_000; 2], [9_000; 2], [9_000; 2]], true),
+            ([[1_000, 9_000], [2_000; 2], [2_000; 2], [2_000; 2]], false),
+        ] {
+            let mut repeats = Vec::from(repeats.map(|latencies_us| profile(latencies_us, true)));
+            repeats.push(profile([1_000, 9_000], false));
+            let metric = Metric::new(Statistic::Percentile(0.5), Scope::Kind(OperationKind::Read));
+            let mut estimate = Estimate::new(metric, Sides::new(3_000.0, 2_000.0));
+            EvidenceBuilder::new([&baseline], &repeats, Measure::Cluster)
+                .allow_for_peaks(&mut estimate);
+            assert_eq!(matches!(estimate.flaw, Some(Reason::TwoPeaks)), has_peaks);
+        }
+    }
 }

@@ -111,6 +111,10 @@ impl ClientGroups {
         if self.is_assumed { &[] } else { &self.homes }
     }
 
+    pub(crate) fn is_steady(&self) -> bool {
+        self.is_steady
+    }
+
     pub fn has_groups(&self) -> bool {
         !self.by_kind.is_empty()
     }
