@@ -77,6 +77,15 @@ fn routings_have_no_stale_reads_only_if_none_was_found_in_a_check() {
 }
 
 #[test]
+fn the_summary_of_a_run_has_its_stale_reads() {
+    const RUN: &str = "run 'three regions' --sim -z 10s -c 6 --verify --set keys.space=5 --set cluster.sim.between.mean_ms=300";
+    for (routing, is_stale) in [("leader", false), ("followers", true)] {
+        let text = run(&TempDir::new().unwrap(), &format!("{RUN} --set read_from={routing}"));
+        assert_eq!(text.contains("returned a stale value"), is_stale, "{text}");
+    }
+}
+
+#[test]
 fn a_spread_passes_only_if_the_clients_of_each_node_were_measured() {
     let folder = TempDir::new().unwrap();
     for (settings, threshold, status) in [

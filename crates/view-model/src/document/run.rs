@@ -388,7 +388,7 @@ fn describe_skipped_checks(run: &RunView) -> Option<String> {
         .then(|| format!("A capacity search skips these checks: {}.", names.join(", ")))
 }
 
-fn describe_allowed_stale_reads(run: &RunView) -> Option<String> {
+pub(super) fn describe_allowed_stale_reads(run: &RunView) -> Option<String> {
     let results = run.file.verification.as_ref()?;
     let allowed = results.stale_read_count().saturating_sub(results.forbidden_stale_read_count());
     let reads = format_count_with_noun(allowed, "read");

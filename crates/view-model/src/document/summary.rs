@@ -13,6 +13,7 @@ use super::errors::{describe_status_counts, error_messages_table};
 use super::flow_table::flow_blocks;
 use super::rough_legend::add_rough_value_legend;
 use super::run::board::node_status_blocks;
+use super::run::describe_allowed_stale_reads;
 use super::stats_table::{column_header, latency_table_with_columns};
 use super::{Block, ColumnHeader, Document, TextStyle, hint_block, text_block};
 use crate::run::browser::describe_browser_limit;
@@ -134,6 +135,7 @@ fn list_warnings(run: &RunView) -> Vec<String> {
     let health = &run.file.health;
     let mut warnings = problems_beside_verdict(run);
     warnings.extend(run.warnings.iter().cloned());
+    warnings.extend(describe_allowed_stale_reads(run));
     for warning in &health.warnings {
         // These say that the load was not sent as planned, or may have changed existing records.
         if warning.kind.concerns_existing_records()
