@@ -79,6 +79,8 @@ pub(crate) struct Exchange {
     pub is_page_after_write: bool,
     /// Whether it refuses the credentials of a client that a fault has revoked.
     pub is_expected_refusal: bool,
+    /// Whether the server has responded to a password with its form again.
+    pub is_refused_login: bool,
     /// “Not found” or a conflict, which stay true of the record whatever the operation expects.
     pub(super) record_outcome: Option<RequestOutcome>,
 }
@@ -110,6 +112,7 @@ impl Exchange {
             is_unproven: false,
             is_page_after_write: false,
             is_expected_refusal: false,
+            is_refused_login: false,
             record_outcome: None,
         }
     }

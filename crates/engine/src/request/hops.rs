@@ -325,8 +325,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         let mismatch = last.find_mismatch()?;
         let is_login_page = matches!(mismatch, Mismatch::SentToLogin);
+        let is_refused_login = matches!(mismatch, Mismatch::RefusedLogin);
         let problem = last.describe(mismatch, &self.redactor_for(request));
         exchange.is_unproven |= is_login_page;
+        exchange.is_refused_login = is_refused_login;
         Some(problem)
     }
 

@@ -56,7 +56,9 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
         if is_setup_of_client {
             let has_lost_value = result.outcome == RequestOutcome::Ok && result.captured.is_err();
             let may_have_created = may_have_taken_effect(result.outcome) || has_lost_value;
-            identity.setup.set_step_unconfirmed(may_have_created && !is_read);
+            // A sign-up that returns to its form looks like a refused login, but may have succeeded.
+            let is_refused = result.is_refused_login && !self.may_create_record_of_teardown(step);
+            identity.setup.set_step_unconfirmed(may_have_created && !is_read && !is_refused);
         }
         if error.is_none() && (is_setup_of_client || is_among(step, self.protocol.setup_requests()))
         {
@@ -110,6 +112,14 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
             || is_session_path(&request.http.path)
             || request.identity.is_revoked();
         result.has_reached_interstitial() || result.is_unproven && !may_lead_to_login
+    }
+
+    fn may_create_record_of_teardown(&self, step: &Operation) -> bool {
+        let steps = self.protocol.client_steps();
+        let of_records = steps.teardown.iter().filter(|teardown| !teardown.is_logout);
+        of_records
+            .flat_map(|teardown| &teardown.related_steps)
+            .any(|index| std::ptr::eq(&steps.setup[*index], step))
     }
 
     /// Returns why the step has failed.

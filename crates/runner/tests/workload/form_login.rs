@@ -100,6 +100,17 @@ fn a_refused_form_stops_the_run_with_its_cause() {
 }
 
 #[test]
+fn a_refused_form_leaves_something_behind_only_if_it_may_be_a_sign_up() {
+    for (teardown, may_remain) in [("POST /logout", false), ("DELETE /users/${users.name}", true)] {
+        let mut scenario = scenario(false, "guessed");
+        scenario.protocol()["client_teardown"] = json!([step(teardown, &json!({}))]);
+        let error = scenario.run(&start_site(100.0)).unwrap_err().to_string();
+        assert!(error.contains("asks for the password again"), "{error}");
+        assert_eq!(error.contains("what it created may remain"), may_remain, "{error}");
+    }
+}
+
+#[test]
 fn a_rule_decides_about_a_login() {
     let mut scenario = scenario(true, "p&w");
     scenario.protocol()["login"]["answers"] = json!([{ "status": "302", "class": "rejected" }]);
