@@ -100,7 +100,8 @@ fn evaluate_freshness(
     let mut detail = format!("{} checked", format_integer(checked));
     let stale = verified.stale_read_count();
     if stale > 0 {
-        detail += &format!("; {} were stale where that is allowed", format_integer(stale));
+        let verb = if stale == 1 { "was" } else { "were" };
+        detail += &format!("; {} {verb} stale where that is allowed", format_integer(stale));
     }
     (Passed, detail)
 }

@@ -475,7 +475,12 @@ fn generator_overload_warning(
         let Sides { baseline: a, candidate: b } = p99.map(|us| Micros(us as u64));
         format!("{a} too long with “{}” and {b} with “{}”", names.baseline, names.candidate)
     } else {
-        format!("{} too long in both", Micros(longer_us as u64))
+        format!(
+            "{} too long with “{}” and “{}”",
+            Micros(longer_us as u64),
+            names.baseline,
+            names.candidate
+        )
     };
     Some(format!("The load generator was busy: times are up to {times}."))
 }

@@ -366,7 +366,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             (Some(problem), _) => problem.clone(),
             _ if let Some(page) = exchange.other_page() => {
                 format!(
-                    "redirected to {}, which says nothing about the record",
+                    "redirected to {}, which does not confirm the request",
                     redactor.redact(page)
                 )
             }
