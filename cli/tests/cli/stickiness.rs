@@ -47,7 +47,8 @@ fn every_kind_of_result_has_the_gain_and_the_price() {
 
 #[test]
 fn routings_have_no_stale_reads_only_if_none_was_found_in_a_check() {
-    const SWEEP: &str = "run 'three regions' -z 10s --vary read_from=leader,followers,nearest";
+    const SWEEP: &str =
+        "run 'three regions' -z 10s --vary read_from=leader,followers,nearest --repeat 2";
     const EXPERIMENT: &str = "experiment routings.json --pairs 6 --period 4s";
     let routings = json!({
         "base": { "cluster": { "protocol": "insi", "nodes": ["http://127.0.0.1:7101"] } },

@@ -29,7 +29,7 @@ use crate::page::share_link_messages::omitted_data_message;
 use crate::run::browser::describe_browser_limit;
 use crate::run::facts::late_responses_note;
 use crate::run::messages::describe_timing_problem;
-use crate::run::read_routing::{describe_stale_reads, has_stale_routed_reads};
+use crate::run::read_routing::{StaleReads, describe_stale_reads};
 use crate::run::stickiness::stickiness_note;
 use crate::run::verdict::describe_added_delay;
 
@@ -90,10 +90,7 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
     for (name, run) in input.names.iter().zip(input.whole_runs) {
         add_notes_of_run(caveats, name, run);
     }
-    if let Some(names) = names_where(input, has_stale_routed_reads) {
-        let stale = input.whole_runs.iter().copied().filter(|run| has_stale_routed_reads(run));
-        caveats.add(Cause::StaleReads, describe_stale_reads(&names, stale));
-    }
+    caveats.add(Cause::StaleReads, describe_stale_groups(input));
     // Older files don't count their unsent requests.
     caveats.add(Cause::UnsentLoad, sentence("The load fell behind its rate in", has_fallen_behind));
 }
@@ -457,6 +454,18 @@ fn describe_disagreeing_repeats(table: &GroupTable) -> Option<String> {
         }
     }
     describe_disagreeing_repeats(table.by_clients.as_deref()?)
+}
+
+fn describe_stale_groups(input: HeadlineInput) -> Option<String> {
+    let grouping = input.table.grouping;
+    let mut groups = Vec::new();
+    for (index, row) in grouping.rows.iter().enumerate() {
+        for (group, runs) in row.runs.iter().enumerate() {
+            let stale = StaleReads::count_routed(runs.iter().map(|run| input.whole_runs[*run]));
+            groups.extend(stale.map(|stale| (cell_name(grouping, index, group), stale)));
+        }
+    }
+    describe_stale_reads(groups)
 }
 
 fn describe_empty_cells(grouping: &Grouping) -> Option<String> {

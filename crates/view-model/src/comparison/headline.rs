@@ -116,17 +116,14 @@ fn trade_off_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
         }
         _ => false,
     };
-    let routed = row.runs[group]
-        .iter()
-        .map(|run| whole_runs[*run])
-        .filter(|run| run.file.plan.routes_reads_separately());
+    let repeats = row.runs[group].iter().map(|run| whole_runs[*run]);
     let trade_off = TradeOff {
         name: &table.grouping.names[group],
         judgement: cells[group].shown_judgement(),
         of_all: &cells[group].judgement,
         clients: Sides::new(&cells[BASELINE].clients, &cells[group].clients),
         is_throughput_apart,
-        stale_share: StaleReads::count(routed)
+        stale_share: StaleReads::count_routed(repeats)
             .filter(|_| is_unfiltered(input))
             .map(|stale| stale.share),
     };

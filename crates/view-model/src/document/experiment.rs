@@ -44,9 +44,7 @@ use crate::number_format::{format_elapsed, format_percent};
 use crate::page::view_state::{ResultTab, percentile_label};
 use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
 use crate::run::messages;
-use crate::run::read_routing::{
-    describe_stale_reads, has_only_fresh_routed_reads, has_stale_routed_reads,
-};
+use crate::run::read_routing::{StaleReads, describe_stale_reads, has_only_fresh_routed_reads};
 use crate::statistical_methods;
 use crate::tone::ColorTone;
 
@@ -85,12 +83,10 @@ pub fn experiment_document(
 }
 
 fn describe_stale_variants(view: &ExperimentView) -> Option<String> {
-    let stale = view
-        .variants
-        .iter()
-        .filter(|variant| variant.run.as_ref().is_some_and(has_stale_routed_reads));
-    let names = Vec::from_iter(stale.clone().map(|variant| format!("“{}”", variant.name)));
-    describe_stale_reads(&names.join(", "), stale.flat_map(|variant| &variant.run))
+    let count = |variant: &VariantView| {
+        Some((variant.name.clone(), StaleReads::count_routed(&variant.run)?))
+    };
+    describe_stale_reads(view.variants.iter().filter_map(count).collect())
 }
 
 fn facts_of(view: &ExperimentView) -> Vec<String> {

@@ -6,7 +6,7 @@ use fwit_plan::plan::{Plan, ReadRouting};
 
 use super::browser::plans_of;
 use super::stickiness::has_known_leader;
-use crate::number_format::{format_integer, format_percent};
+use crate::number_format::{format_count_with_noun, format_integer, format_percent};
 
 /// The plan to run after these, if they compare stickiness.
 pub fn plan_with_reads_from_followers(runs: &[&RunView]) -> Option<Plan> {
@@ -53,39 +53,34 @@ impl StaleReads {
         (checked > 0).then(|| StaleReads { share: stale / checked as f64, checked })
     }
 
+    /// Of those repeats that route their reads separately.
+    pub fn count_routed<'a>(runs: impl IntoIterator<Item = &'a RunView>) -> Option<StaleReads> {
+        StaleReads::count(runs.into_iter().filter(|run| run.file.plan.routes_reads_separately()))
+    }
+
     /// `1.20 % of 752`.
     pub fn describe(self) -> String {
         format!("{} of {}", format_percent(self.share), format_integer(self.checked))
     }
 }
 
-pub(crate) fn has_stale_routed_reads(run: &RunView) -> bool {
-    run.file.plan.routes_reads_separately()
-        && StaleReads::count([run]).is_some_and(|stale| stale.share > 0.0)
-}
-
-/// A caveat about runs that had stale reads. `names` lists them. Their shares are not pooled,
-/// because their routings or loads may differ.
-pub(crate) fn describe_stale_reads<'a>(
-    names: &str,
-    runs: impl Iterator<Item = &'a RunView>,
-) -> Option<String> {
-    let counts = Vec::from_iter(runs.filter_map(|run| StaleReads::count([run])));
-    Some(format!("In {names}, {} checked reads returned a stale value.", describe_shares(&counts)?))
-}
-
-fn describe_shares(counts: &[StaleReads]) -> Option<String> {
-    if let [only] = counts {
-        return Some(only.describe());
+/// A caveat about the named groups that had stale reads, with the highest share first.
+pub(crate) fn describe_stale_reads(mut groups: Vec<(String, StaleReads)>) -> Option<String> {
+    const MAX_NAMED_GROUPS: usize = 3;
+    groups.retain(|(_, stale)| stale.share > 0.0);
+    if groups.is_empty() {
+        return None;
     }
-    let shares = counts.iter().map(|stale| stale.share);
-    let lowest = format_percent(shares.clone().reduce(f64::min)?);
-    let highest = format_percent(shares.reduce(f64::max)?);
-    Some(if lowest == highest {
-        format!("{lowest} of the")
-    } else {
-        format!("{lowest} to {highest} of the")
-    })
+    groups.sort_by(|(_, a), (_, b)| b.share.total_cmp(&a.share));
+    let named = groups.iter().take(MAX_NAMED_GROUPS);
+    let mut parts = Vec::from_iter(
+        named.map(|(name, stale)| format!("{} checked reads in “{name}”", stale.describe())),
+    );
+    let others = (groups.len() - parts.len()) as u64;
+    if others > 0 {
+        parts.push(format!("and some in {}", format_count_with_noun(others, "other group")));
+    }
+    Some(format!("A stale value was returned by {}.", parts.join(", ")))
 }
 
 /// Whether a run routes its reads, and the checked reads of every run returned the newest value.
@@ -100,16 +95,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_stale_reads_of_several_runs_are_a_range() {
-        let describe = |shares: &[f64]| {
-            let counts =
-                Vec::from_iter(shares.iter().map(|&share| StaleReads { share, checked: 800 }));
-            describe_shares(&counts)
-        };
-        let [low, high] = [0.01, 0.4].map(format_percent);
-        assert_eq!(describe(&[]), None);
-        assert_eq!(describe(&[0.4]), Some(format!("{high} of 800")));
-        assert_eq!(describe(&[0.4, 0.4]), Some(format!("{high} of the")));
-        assert_eq!(describe(&[0.4, 0.01, 0.2]), Some(format!("{low} to {high} of the")));
+    fn the_groups_with_the_most_stale_reads_are_named() {
+        let group =
+            |(name, share): (&str, f64)| (name.to_string(), StaleReads { share, checked: 800 });
+        assert_eq!(describe_stale_reads(vec![group(("a", 0.0))]), None);
+
+        let groups = [("a", 0.0), ("b", 0.1), ("c", 0.4), ("d", 0.2), ("e", 0.3)].map(group);
+        let text = describe_stale_reads(groups.into()).unwrap();
+        let first = format!("by {} of 800 checked reads in “c”, ", format_percent(0.4));
+        assert!(text.contains(&first), "{text}");
+        assert!(text.ends_with("in “d”, and some in 1 other group."), "{text}");
     }
 }
