@@ -10,7 +10,9 @@ use super::headers::path_on_node;
 use super::path_parts::{query_of, strip_query};
 use super::placeholder::{RUN_PLACEHOLDER, is_identifier, is_reserved_name};
 use super::request_fields::{RequestField, list_fields};
-use super::request_verbs::{ID_WORDS, RequestEffect, effect_of_call, names_updated_record};
+use super::request_verbs::{
+    ID_WORDS, RequestEffect, effect_of_call, has_any_word, names_updated_record,
+};
 use super::template_text::{mentions_exactly, placeholder_names};
 use crate::json::to_compact_string;
 use crate::secret::{
@@ -54,10 +56,13 @@ impl ValueRole {
         }
     }
 
-    fn from_field(field: &RequestField, key_header: Option<&str>) -> ValueRole {
+    fn from_field(field: &RequestField, path: &str, key_header: Option<&str>) -> ValueRole {
         let is_key_header = key_header.is_some_and(|name| name.eq_ignore_ascii_case(&field.name));
         if field.is_header && (is_key_header || is_secret_header(&field.name)) {
             return ValueRole::Token;
+        }
+        if names_item_of_sessions(&field.name, path) {
+            return ValueRole::Reference;
         }
         ValueRole::from_field_name(&field.name)
     }
@@ -74,6 +79,18 @@ impl ValueRole {
     }
 }
 
+/// A field such as `session_id` has a credential, except at a collection of sessions. There it
+/// selects one of them, which may be another user's, or a conference's.
+fn names_item_of_sessions(field: &str, path: &str) -> bool {
+    let words = split_into_lowercase_words(field);
+    let names_session = match Vec::from_iter(words.iter().map(String::as_str))[..] {
+        ["session" | "sessionid"] => true,
+        ["session", word] => word != "key" && !is_secret_name(word),
+        _ => false,
+    };
+    names_session && has_any_word(strip_query(path), &["sessions"])
+}
+
 /// Whether a field has a CSRF token or a credential. One such as `issue_key` has an ID instead.
 pub fn is_token_field(name: &str) -> bool {
     ValueRole::from_field_name(name) >= ValueRole::Credential
@@ -82,8 +99,9 @@ pub fn is_token_field(name: &str) -> bool {
 /// The placeholders that a request sends as CSRF tokens or credentials, and not in its path.
 pub(super) fn token_names(request: &RequestSpec) -> Vec<String> {
     let fields = list_fields(request);
-    let tokens =
-        fields.iter().filter(|field| ValueRole::from_field(field, None) >= ValueRole::Credential);
+    let tokens = fields
+        .iter()
+        .filter(|field| ValueRole::from_field(field, &request.path, None) >= ValueRole::Credential);
     let names = tokens.flat_map(|field| placeholder_names(&field.value));
     let is_token = |name: &&str| {
         is_identifier(name)
@@ -127,7 +145,7 @@ impl RecordTarget {
         let sent = BTreeSet::from_iter(placeholder_names(&rest));
         let fields = list_fields(request);
         let key_header = file.auth.as_ref().map(|auth| auth.header.as_str());
-        let role_of = |field: &RequestField| match ValueRole::from_field(field, key_header) {
+        let role_of = |field: &RequestField| match ValueRole::from_field(field, path, key_header) {
             ValueRole::Reference if names_updated_record(&field.name, path) => ValueRole::Id,
             role => role,
         };
@@ -229,4 +247,24 @@ pub(super) fn list_id_names(file: &ProtocolFile) -> BTreeSet<String> {
         names.extend(placeholder_names(&to_compact_string(&spec.cleanup)).map(String::from));
     }
     names
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_session_field_has_an_id_only_at_a_collection_of_sessions() {
+        for (path, is_id) in [
+            ("/sessions?session_id=${value}", true),
+            ("/sessions/delete?sessionName=${value}", true),
+            ("/sessions?session_token=${value}", false),
+            ("/cart?session_id=${value}", false),
+        ] {
+            let delete = serde_json::json!({ "name": "a", "kind": "write", "request": { "method": "DELETE", "path": path } });
+            let file = serde_json::json!({ "title": "T", "operations": [delete] });
+            let ids = list_id_names(&serde_json::from_value(file).unwrap());
+            assert_eq!(ids.contains("value"), is_id, "{path}");
+        }
+    }
 }

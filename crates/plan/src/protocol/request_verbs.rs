@@ -114,7 +114,7 @@ fn may_be_id(segment: &str) -> bool {
     mentions_any_placeholder(segment) || is_literal_id(segment) || is_random_id(segment)
 }
 
-fn has_any_word(text: &str, words: &[&str]) -> bool {
+pub(super) fn has_any_word(text: &str, words: &[&str]) -> bool {
     split_into_lowercase_words(text).iter().any(|word| words.contains(&word.as_str()))
 }
 
