@@ -31,6 +31,7 @@ mod leader;
 mod login;
 mod login_headers;
 mod login_stage;
+mod logout;
 mod operation;
 mod operation_kind;
 mod path_parts;

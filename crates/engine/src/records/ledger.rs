@@ -369,7 +369,7 @@ fn ground_for_teardown(step: &TeardownStep, setups: Setups<'_>) -> Result<Ground
     }
     let mut ground = ground_for_name(step, setups.undone_by(step))?;
     for id in &access.setup_ids {
-        // A client may end its session however it has got that, but not one from a list.
+        // A logout may send what the login has returned, but not a session from a list.
         let is_listed = setups
             .receipt_for(id)
             .is_some_and(|receipt| receipt.source_of(&id.name) == IdSource::List);
@@ -386,7 +386,7 @@ fn ground_for_name(step: &TeardownStep, setup: &SetupReceipts) -> Result<Ground,
     if of_create == Some(WriteEffect::Created) {
         return Ok(Ground::Evidence);
     }
-    let of_read = step.read_by_path.filter(|_| !step.is_logout).and_then(|index| setup.get(index));
+    let of_read = step.read_by_path.and_then(|index| setup.get(index));
     if of_read.is_some_and(|read| read.has_found_record)
         || setup.related_effects(step).any(|effect| effect == WriteEffect::FoundExisting)
     {

@@ -42,7 +42,7 @@ impl ClientSteps {
             teardown.into_iter().zip(&file.client_teardown).map(|(mut operation, spec)| {
                 operation.access =
                     RecordAccess::new(&spec.to_operation(), file, &file.client_setup);
-                TeardownStep::new(&setup, operation, &spec.request, login)
+                TeardownStep::new(&setup, operation, &spec.request, login, file)
             });
         ClientSteps {
             teardown: teardown.collect(),

@@ -1,9 +1,9 @@
 //! Finds the login and the logout among requests that are sent in order. Only outside of the
 //! session between them may a request end on the login page.
 
-use super::file::{ProtocolFile, RequestSpec};
+use super::file::{ProtocolFile, RequestSpec, StepSpec};
 use super::request_fields::edit_body_fields;
-use super::request_verbs::is_logout;
+use super::request_verbs::may_end_session;
 use super::template_text::placeholder_names;
 use crate::secret::mentions_password;
 
@@ -24,16 +24,18 @@ impl LoginStage {
         file: &ProtocolFile,
         steps_before_login: usize,
     ) -> Vec<LoginStage> {
-        let requests = Vec::from_iter(file.client_setup.iter().map(|step| &step.request));
         if file.login.is_none() {
-            return list_stages(
-                &requests,
-                requests.iter().copied().find_map(only_password).as_deref(),
-            );
+            return LoginStage::list_for_setup(&file.client_setup);
         }
         let mut stages = vec![LoginStage::BeforeLogin; steps_before_login];
-        stages.resize(requests.len(), LoginStage::LoggedIn);
+        stages.resize(file.client_setup.len(), LoginStage::LoggedIn);
         stages
+    }
+
+    /// For a setup that contains its own login, if it has one.
+    pub(super) fn list_for_setup(steps: &[StepSpec]) -> Vec<LoginStage> {
+        let requests = Vec::from_iter(steps.iter().map(|step| &step.request));
+        list_stages(&requests, requests.iter().copied().find_map(only_password).as_deref())
     }
 
     /// For requests after the setup. With another password than the setup's, a request is no login.
@@ -62,7 +64,7 @@ fn list_stages(requests: &[&RequestSpec], password: Option<&str>) -> Vec<LoginSt
         stage = match stage {
             _ if is_login(request) => LoginStage::Login,
             LoginStage::BeforeLogin => stage,
-            _ if is_logout(request) => LoginStage::LoggedOut,
+            _ if may_end_session(request) => LoginStage::LoggedOut,
             LoginStage::Login => LoginStage::LoggedIn,
             LoginStage::LoggedIn | LoginStage::LoggedOut => stage,
         };

@@ -97,18 +97,22 @@ pub fn is_token_field(name: &str) -> bool {
 }
 
 /// The placeholders that a request sends as CSRF tokens or credentials, and not in its path.
-pub(super) fn token_names(request: &RequestSpec) -> Vec<String> {
+/// A placeholder is listed once for each such use.
+pub(super) fn token_placeholders(request: &RequestSpec, key_header: Option<&str>) -> Vec<String> {
+    let path = strip_query(&request.path);
     let fields = list_fields(request);
-    let tokens = fields
-        .iter()
-        .filter(|field| ValueRole::from_field(field, &request.path, None) >= ValueRole::Credential);
-    let names = tokens.flat_map(|field| placeholder_names(&field.value));
-    let is_token = |name: &&str| {
-        is_identifier(name)
-            && !is_reserved_name(name)
-            && !mentions_exactly(strip_query(&request.path), name)
+    let is_token = |field: &&RequestField| {
+        ValueRole::from_field(field, path, key_header) >= ValueRole::Credential
     };
-    names.filter(is_token).map(String::from).collect()
+    let names = fields.iter().filter(is_token).flat_map(|field| placeholder_names(&field.value));
+    names.filter(|name| !mentions_exactly(path, name)).map(String::from).collect()
+}
+
+/// Those of [`token_placeholders`] that are variables, and no cells or generated values.
+pub(super) fn token_names(request: &RequestSpec) -> Vec<String> {
+    let mut names = token_placeholders(request, None);
+    names.retain(|name| is_identifier(name) && !is_reserved_name(name));
+    names
 }
 
 /// The named values of a request that may select a record.

@@ -154,8 +154,8 @@ pub fn is_login_path(path: &str) -> bool {
     has_word(strip_query(path), &["login", "logon", "signin"])
 }
 
-/// Whether it ends a session, and therefore changes no record.
-pub(super) fn is_logout(request: &RequestSpec) -> bool {
+/// Whether the login page may follow it. It may still change a record.
+pub(super) fn may_end_session(request: &RequestSpec) -> bool {
     let fixed_text = replace_placeholders(&request.path, |_| Some(String::new()));
     let path = strip_query(&fixed_text);
     let is_delete = request.method == HttpMethod::Delete
@@ -167,6 +167,13 @@ pub(super) fn is_logout(request: &RequestSpec) -> bool {
     // A query such as `?action=logout` counts, unless the path selects a record.
     let selects_record = mentions_any_placeholder(strip_query(&request.path));
     is_logout_path(if selects_record { path } else { &fixed_text })
+}
+
+/// Whether it names a logout outside its path, as `action=logout` does.
+pub(super) fn calls_logout(request: &RequestSpec) -> bool {
+    list_fields(request).iter().any(|field| {
+        called_name(&field.name.to_ascii_lowercase(), &field.value).is_some_and(is_logout_path)
+    })
 }
 
 pub(super) fn is_logout_path(path: &str) -> bool {

@@ -4,16 +4,15 @@ use super::existing_records::is_supplied;
 use super::file::{ProtocolFile, RequestSpec, StepSpec};
 use super::http_method::HttpMethod;
 use super::login::Login;
+use super::logout::is_logout;
 use super::operation::Operation;
 use super::path_parts::{segments_with_actions, strip_query};
-use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER, is_reserved_name};
+use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
 use super::record_access::RecordAccess;
 use super::record_target::token_names;
 use super::request::RequestTemplate;
-use super::request_verbs::{
-    REMOVING_ENDPOINTS, RequestEffect, is_logout, is_logout_path, is_session_path,
-};
-use super::template_text::{PLACEHOLDER_START, mentions_exactly};
+use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect};
+use super::template_text::mentions_exactly;
 
 /// A request of the run's teardown, or of a client's.
 #[derive(Debug)]
@@ -43,6 +42,7 @@ impl TeardownStep {
         operation: Operation,
         spec: &RequestSpec,
         login: Option<&Login>,
+        file: &ProtocolFile,
     ) -> TeardownStep {
         let tokens = token_names(spec);
         let is_token = |found: &Placeholder| {
@@ -62,7 +62,8 @@ impl TeardownStep {
             .map_or(0, |index| index + 1)
             .max(count_capturing_steps(setup, &operation.request));
 
-        let changes_record = !(is_logout(spec) && addresses_session(spec, &operation, &target));
+        let setup_specs = if operation.is_client_step { &file.client_setup } else { &file.setup };
+        let changes_record = !is_logout(spec, operation.access.effect, setup_specs, file);
         let is_related = |(index, step): &(usize, &Operation)| {
             Some(*index) == create
                 || known_create.is_none() && changes_record && may_undo(step)
@@ -102,35 +103,6 @@ impl TeardownStep {
             create_by_path,
             may_change_existing_record,
         }
-    }
-}
-
-/// A logout skips the check of its record, so its path must end at the session. A server names the
-/// session of a login; one that the user has named may be a record, such as a conference's session.
-/// `target` has the values of the request that are not tokens.
-fn addresses_session(request: &RequestSpec, step: &Operation, target: &[&Placeholder]) -> bool {
-    let count_values = |segment: &&str| segment.matches(PLACEHOLDER_START).count();
-    let is_name = |segment: &&str| !segment.is_empty() && !REMOVING_ENDPOINTS.contains(segment);
-    let segments = Vec::from_iter(strip_query(&request.path).split('/').filter(is_name));
-    let is_session = |segment: &&str| count_values(segment) == 0 && is_session_path(segment);
-    let Some(index) = segments.iter().rposition(is_session) else { return false };
-
-    let earlier_values = segments[..index].iter().map(count_values).sum();
-    let mut values = values_in_path_and_body(step).skip(earlier_values);
-    let may_select_record = |found: &Placeholder| {
-        let is_variable = matches!(found, Placeholder::Named(name) if !is_reserved_name(name));
-        is_chosen_by_user(found) || is_variable && target.contains(&found)
-    };
-    let is_logout_endpoint = is_logout_path(segments[index]);
-    match &segments[index + 1..] {
-        [] => true,
-        [_] if is_logout_endpoint => true,
-        [id] if count_values(id) > 0 => !values.take(count_values(id)).any(is_chosen_by_user),
-        // A fixed name may be `current`, or a collection in which the query selects a record.
-        [_] => !values.any(may_select_record),
-        // An ID further down selects a record, as in `/signout/items/${id}`.
-        below if below.iter().any(|segment| count_values(segment) > 0) => false,
-        _ => is_logout_endpoint && !values.any(may_select_record),
     }
 }
 
@@ -256,7 +228,7 @@ pub(super) fn relate_run_teardown(
 ) -> Vec<TeardownStep> {
     let relate = |(mut operation, spec): (Operation, &StepSpec)| {
         operation.access = RecordAccess::new(&spec.to_operation(), file, &[]);
-        TeardownStep::new(setup, operation, &spec.request, None)
+        TeardownStep::new(setup, operation, &spec.request, None, file)
     };
     teardown.into_iter().zip(&file.teardown).map(relate).collect()
 }
@@ -320,23 +292,9 @@ mod tests {
             ("PUT /users/${run}-${users.name}", "DELETE /users/${run}-${users.name}", false),
             ("POST /users?name=${run}-${users.name}", "DELETE /users/${id}", false),
             ("PUT /sessions/${users.name}", "DELETE /sessions/${users.name}", true),
-            ("POST /guests?name=${users.name}", "DELETE /sessions/7/guests/${id}", true),
-            ("POST /login/${users.name}", "DELETE /t/${users.team}/sessions/${id}", false),
-            ("POST /login/${users.name}", "DELETE /users/${users.name}/session", false),
-            ("POST /guests?name=${users.name}", "DELETE /sessions/${id}/guests", true),
-            ("POST /guests?name=${users.name}", "DELETE /sessions/7/guests", true),
-            ("POST /guests?name=${users.name}", "DELETE /sessions/guests?name=${users.name}", true),
-            ("POST /signout/items?name=${users.name}", "DELETE /signout/items/${id}", true),
-            ("POST /guests?name=${users.name}", "DELETE /sessions/guests?id=${id}", true),
-            ("POST /login/${users.name}", "DELETE /sessions/current?csrf=${id}", false),
-            ("POST /login/${users.name}", "DELETE /sessions/current?token=${access_token}", false),
-            ("POST /login/${users.name}", "DELETE /sessions/current/", false),
-            ("POST /login/${users.name}", "PUT /session/destroy/${id}", false),
-            ("POST /login/${users.name}", "POST /sessions/${id}/revoke", false),
-            ("POST /login/${users.name}", "POST /logout/all/devices", false),
             ("POST /carts", "DELETE /carts/${id}", false),
-            ("POST /login/${users.name}", "POST /logout/${users.name}", false),
-            ("POST /login/${users.name}", "DELETE /sessions/${access_token}", false),
+            ("POST /guests?name=${users.name}", "DELETE /sessions/guests?id=${id}", true),
+            ("POST /login?name=${users.name}", "DELETE /sessions/${access_token}", false),
         ] {
             let get = json!({ "name": "get", "kind": "read", "key": "any", "request": { "method": "GET", "path": "/" } });
             let file = json!({

@@ -303,9 +303,10 @@ fn a_teardown_keeps_a_literal_target_that_its_setup_only_read_or_could_not_creat
         step("PUT /db/taken", &json!({ "answers": accept })),
         step("POST /db", &json!({ "answers": accept, "body": { "name": "posted" } })),
         step("GET /db/read", &json!({})),
+        step("GET /db/sessions?id=7", &json!({})),
         step("PUT /db/new", &json!({})),
     ];
-    let teardown = ["taken", "posted", "read", "new", "other"]
+    let teardown = ["taken", "posted", "read", "sessions?id=7", "new", "other"]
         .map(|name| step(&format!("DELETE /db/{name}"), &json!({})));
     scenario.protocol()["setup"] = json!(setup);
     scenario.protocol()["teardown"] = json!(teardown);
