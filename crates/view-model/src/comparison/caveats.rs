@@ -416,6 +416,14 @@ fn add_runs_left_out(caveats: &mut Caveats, Grouping { copies, left_out, note, .
     caveats.add(Cause::Duplicates, (*copies > 0).then(|| format!("{duplicates} left out.")));
 }
 
+/// The name of each cell, and the indexes of its runs.
+fn named_cells(grouping: &Grouping) -> impl Iterator<Item = (String, &[usize])> {
+    grouping.rows.iter().enumerate().flat_map(move |(index, row)| {
+        let cells = row.runs.iter().enumerate();
+        cells.map(move |(group, runs)| (cell_name(grouping, index, group), runs.as_slice()))
+    })
+}
+
 /// `sticky at 48 clients`, without the part that all cells share.
 fn cell_name(grouping: &Grouping, row: usize, group: usize) -> String {
     let name = &grouping.names[group];
@@ -457,29 +465,18 @@ fn describe_disagreeing_repeats(table: &GroupTable) -> Option<String> {
 }
 
 fn describe_stale_groups(input: HeadlineInput) -> Option<String> {
-    let grouping = input.table.grouping;
-    let mut groups = Vec::new();
-    for (index, row) in grouping.rows.iter().enumerate() {
-        for (group, runs) in row.runs.iter().enumerate() {
-            let stale = StaleReads::count_routed(runs.iter().map(|run| input.whole_runs[*run]));
-            groups.extend(stale.map(|stale| (cell_name(grouping, index, group), stale)));
-        }
-    }
-    describe_stale_reads(groups)
+    let groups = named_cells(input.table.grouping).filter_map(|(name, runs)| {
+        let stale = StaleReads::count_routed(runs.iter().map(|run| input.whole_runs[*run]))?;
+        Some((name, stale))
+    });
+    describe_stale_reads(groups.collect())
 }
 
 fn describe_empty_cells(grouping: &Grouping) -> Option<String> {
-    let mut empty = Vec::new();
-    for (index, row) in grouping.rows.iter().enumerate() {
-        for (group, runs) in row.runs.iter().enumerate() {
-            if runs.is_empty() {
-                empty.push(cell_name(grouping, index, group));
-            }
-        }
-    }
+    let empty = Vec::from_iter(named_cells(grouping).filter(|(_, runs)| runs.is_empty()));
     match &empty[..] {
         [] => None,
-        [name] => Some(format!("There is no run of {name}.")),
+        [(name, _)] => Some(format!("There is no run of {name}.")),
         _ => Some(format!("{} cells have no run.", empty.len())),
     }
 }

@@ -6,7 +6,7 @@ use fwit_plan::plan::{Plan, ReadRouting};
 
 use super::browser::plans_of;
 use super::stickiness::has_known_leader;
-use crate::number_format::{format_count_with_noun, format_integer, format_percent};
+use crate::number_format::{format_integer, format_percent, join_some_with_and};
 
 /// The plan to run after these, if they compare stickiness.
 pub fn plan_with_reads_from_followers(runs: &[&RunView]) -> Option<Plan> {
@@ -66,21 +66,20 @@ impl StaleReads {
 
 /// A caveat about the named groups that had stale reads, with the highest share first.
 pub(crate) fn describe_stale_reads(mut groups: Vec<(String, StaleReads)>) -> Option<String> {
-    const MAX_NAMED_GROUPS: usize = 3;
+    const MAX_LIST_ITEMS: usize = 4;
     groups.retain(|(_, stale)| stale.share > 0.0);
     if groups.is_empty() {
         return None;
     }
     groups.sort_by(|(_, a), (_, b)| b.share.total_cmp(&a.share));
-    let named = groups.iter().take(MAX_NAMED_GROUPS);
-    let mut parts = Vec::from_iter(
-        named.map(|(name, stale)| format!("{} checked reads in “{name}”", stale.describe())),
+    let parts = Vec::from_iter(
+        groups.iter().map(|(name, stale)| format!("“{name}” ({} checked reads)", stale.describe())),
     );
-    let others = (groups.len() - parts.len()) as u64;
-    if others > 0 {
-        parts.push(format!("and some in {}", format_count_with_noun(others, "other group")));
-    }
-    Some(format!("A stale value was returned by {}.", parts.join(", ")))
+    let noun = if parts.len() > MAX_LIST_ITEMS { " groups" } else { "" };
+    Some(format!(
+        "Reads returned a stale value in {}{noun}.",
+        join_some_with_and(&parts, MAX_LIST_ITEMS)
+    ))
 }
 
 /// Whether a run routes its reads, and the checked reads of every run returned the newest value.
@@ -100,10 +99,11 @@ mod tests {
             |(name, share): (&str, f64)| (name.to_string(), StaleReads { share, checked: 800 });
         assert_eq!(describe_stale_reads(vec![group(("a", 0.0))]), None);
 
-        let groups = [("a", 0.0), ("b", 0.1), ("c", 0.4), ("d", 0.2), ("e", 0.3)].map(group);
+        let groups =
+            [("a", 0.0), ("b", 0.1), ("c", 0.4), ("d", 0.2), ("e", 0.3), ("f", 0.1)].map(group);
         let text = describe_stale_reads(groups.into()).unwrap();
-        let first = format!("by {} of 800 checked reads in “c”, ", format_percent(0.4));
+        let first = format!("value in “c” ({} of 800 checked reads), “e” ", format_percent(0.4));
         assert!(text.contains(&first), "{text}");
-        assert!(text.ends_with("in “d”, and some in 1 other group."), "{text}");
+        assert!(text.ends_with(") and 2 more groups."), "{text}");
     }
 }
