@@ -356,7 +356,8 @@ pub(super) fn list_caveats(run: &RunView) -> Caveats {
         (WarningKind::UnclearNumber, Cause::TextAmongNumbers),
         (WarningKind::RowsRepeated, Cause::ReusedRows),
     ] {
-        caveats.add(cause, health.warning(kind).map(|warning| warning.text.clone()));
+        let of_kind = health.warnings.iter().filter(|warning| warning.kind == kind);
+        caveats.add(cause, join_sentences(of_kind.map(|warning| warning.text.clone())));
     }
     let of_records =
         health.warnings.iter().filter(|warning| warning.kind.concerns_existing_records());
@@ -388,7 +389,7 @@ fn describe_skipped_checks(run: &RunView) -> Option<String> {
         .then(|| format!("A capacity search skips these checks: {}.", names.join(", ")))
 }
 
-pub(super) fn describe_allowed_stale_reads(run: &RunView) -> Option<String> {
+fn describe_allowed_stale_reads(run: &RunView) -> Option<String> {
     let results = run.file.verification.as_ref()?;
     let allowed = results.stale_read_count().saturating_sub(results.forbidden_stale_read_count());
     let reads = format_count_with_noun(allowed, "read");

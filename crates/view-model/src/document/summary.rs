@@ -13,18 +13,19 @@ use super::errors::{describe_status_counts, error_messages_table};
 use super::flow_table::flow_blocks;
 use super::rough_legend::add_rough_value_legend;
 use super::run::board::node_status_blocks;
-use super::run::describe_allowed_stale_reads;
+use super::run::list_caveats;
 use super::stats_table::{column_header, latency_table_with_columns};
 use super::{Block, ColumnHeader, Document, TextStyle, hint_block, text_block};
+use super::{Cause, Caveats};
 use crate::run::browser::describe_browser_limit;
 use crate::run::checks::{self, SeriousFailure};
 use crate::run::errors::{UnlimitedFailures, advice_for_run};
-use crate::run::facts::{late_responses_note, run_setup_facts};
+use crate::run::facts::run_setup_facts;
 use crate::run::flows::has_only_flows;
 use crate::run::table_cells::StatColumn;
 use crate::run::verdict::{problems_beside_verdict, run_verdict};
 use crate::run::verification::RemainingData;
-use crate::run::{messages, stickiness, subscribers};
+use crate::run::{messages, subscribers};
 use crate::tone::ColorTone;
 
 /// The parts of a summary, in order. A histogram may go between the first two.
@@ -39,14 +40,15 @@ pub struct RunSummary {
 
 pub fn run_summary(run: &RunView) -> RunSummary {
     let facts = run_setup_facts(run).into_iter().map(|fact| fact.text).collect();
+    let caveats = list_caveats(run);
     RunSummary {
         head: Document {
             notes: finding_blocks(run),
             ..Document::new(&run.file.name, facts, &run.file.started_at)
         },
         figures: figure_blocks(run),
-        warnings: list_warnings(run),
-        notes: list_notes(run),
+        warnings: list_warnings(run, &caveats),
+        notes: list_notes(run, &caveats),
     }
 }
 
@@ -131,47 +133,41 @@ fn min_samples_for(percentile: Percentile) -> u64 {
     samples
 }
 
-fn list_warnings(run: &RunView) -> Vec<String> {
-    let health = &run.file.health;
+/// The summary has these caveats in its head, its verdict, or a more detailed line.
+const CAUSES_WITH_OWN_PLACE: [Cause; 4] =
+    [Cause::Browser, Cause::UndecidedChecks, Cause::Timing, Cause::Events];
+/// Every other caveat is a warning.
+const CAUSES_OF_NOTES: [Cause; 4] =
+    [Cause::LateResponses, Cause::ConnectTime, Cause::Stickiness, Cause::ReusedRows];
+
+fn list_warnings(run: &RunView, caveats: &Caveats) -> Vec<String> {
     let mut warnings = problems_beside_verdict(run);
-    warnings.extend(run.warnings.iter().cloned());
-    warnings.extend(describe_allowed_stale_reads(run));
-    for warning in &health.warnings {
-        // These say that the load was not sent as planned, or may have changed existing records.
-        if warning.kind.concerns_existing_records()
-            || matches!(
-                warning.kind,
-                WarningKind::UnclearNumber | WarningKind::TooFewClients | WarningKind::PlanMistake
-            )
-        {
-            warnings.push(warning.text.clone());
+    for (cause, line) in caveats.iter() {
+        if !CAUSES_WITH_OWN_PLACE.contains(&cause) && !CAUSES_OF_NOTES.contains(&cause) {
+            warnings.push(line.clone());
         }
     }
-    if health.verdict != HealthVerdict::Healthy || run.is_simulated() {
+    if run.file.health.verdict != HealthVerdict::Healthy || run.is_simulated() {
         let (label, reason) = messages::run_health_label_and_reason(run);
         warnings.push(format!("{label} {reason}"));
     }
     warnings
 }
 
-fn list_notes(run: &RunView) -> Vec<String> {
-    let hint = |kind: WarningKind| run.file.health.warning(kind).map(|hint| hint.text.clone());
+fn list_notes(run: &RunView, caveats: &Caveats) -> Vec<String> {
     let passed = |kind: CheckKind| {
         let mut checks = run.file.checks.iter();
         checks.find(|check| check.kind == kind && check.status == CheckStatus::Passed)
     };
+    let of_caveats = CAUSES_OF_NOTES.map(|cause| caveats.line(cause).cloned());
     let notes = [
-        late_responses_note(run),
-        hint(WarningKind::ClientsPaused),
-        hint(WarningKind::ConnectTime),
-        stickiness::stickiness_note(run),
+        run.file.health.warning(WarningKind::ClientsPaused).map(|hint| hint.text.clone()),
         subscribers::event_delivery_summary(run).map(|delivery| delivery.line),
-        hint(WarningKind::RowsRepeated),
         passed(CheckKind::Revocation).map(|check| format!("Revocation: {}.", check.detail)),
         passed(CheckKind::Cleanup).map(|check| format!("Cleanup: {}.", check.detail)),
         RemainingData::find(run).map(|data| data.describe()),
     ];
-    notes.into_iter().flatten().collect()
+    of_caveats.into_iter().chain(notes).flatten().collect()
 }
 
 /// The thresholds that were met, the verdict, and the checks that did not pass, worst first.
