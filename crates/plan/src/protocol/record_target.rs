@@ -24,7 +24,8 @@ const VERSION_WORDS: [&str; 6] = ["etag", "match", "rev", "revision", "sha", "ve
 /// Words before `key` that make it a credential. Others, as in `issue_key`, make it an ID.
 const CREDENTIAL_KEY_WORDS: [&str; 5] = ["access", "api", "auth", "secret", "session"];
 /// Words in a path at which a credential is itself the record.
-const CREDENTIAL_PATH_WORDS: [&str; 6] = ["key", "keys", "revoke", "secrets", "token", "tokens"];
+const CREDENTIAL_PATH_WORDS: [&str; 7] =
+    ["key", "keys", "revoke", "secrets", "sessions", "token", "tokens"];
 
 /// What a value outside the path is for. Of several roles, the last one counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -262,7 +263,9 @@ mod tests {
         for (path, is_id) in [
             ("/sessions?session_id=${value}", true),
             ("/sessions/delete?sessionName=${value}", true),
-            ("/sessions?session_token=${value}", false),
+            ("/sessions?token=${value}", true),
+            ("/sessions?session_id=${value}&reason=${text}", true),
+            ("/sessions?session_token=${value}&id=${id}", false),
             ("/cart?session_id=${value}", false),
         ] {
             let delete = serde_json::json!({ "name": "a", "kind": "write", "request": { "method": "DELETE", "path": path } });
