@@ -12,12 +12,14 @@ use super::login_stage::LoginStage;
 use super::path_parts::{last_segment, query_of, segments_with_actions, strip_query};
 use super::placeholder::{CLIENT_KEY_NAME, is_reserved_name, parse_dynamic};
 use super::record_target::token_placeholders;
+use super::request_fields::list_fields;
 use super::request_verbs::{
     REMOVING_ENDPOINTS, RequestEffect, calls_logout, effect_of_call, is_login_path, is_logout_path,
     is_overwrite, is_session_path,
 };
-use super::template_text::{mentions_any_placeholder, placeholder_names};
+use super::template_text::{mentions_any_placeholder, mentions_exactly, placeholder_names};
 use crate::json::to_compact_string;
+use crate::secret::is_form_token_name;
 
 /// Path segments that say which of the sender's sessions end.
 const SCOPE_WORDS: [&str; 7] = ["all", "current", "devices", "everywhere", "me", "mine", "self"];
@@ -31,20 +33,38 @@ pub(super) fn is_logout(
 ) -> bool {
     let Some(selectors) = Selectors::find(request, effect) else { return false };
     let login = LoginValues::new(setup, file);
-    let tokens = token_placeholders(request, file.auth.as_ref().map(|auth| auth.header.as_str()));
-    let text = to_compact_string(request);
-    let is_only_token = |name: &str| {
-        let uses = placeholder_names(&text).filter(|other| *other == name).count();
-        tokens.iter().filter(|token| *token == name).count() >= uses
-    };
     let is_unknown = |name: &&str| {
-        may_select_record(name) && !login.returned.contains(*name) && !is_only_token(name)
+        may_select_record(name)
+            && !login.returned.contains(*name)
+            && !is_own_token(name, request, file)
     };
     let names_other_record = placeholder_names(&selectors.of_session).any(|name| is_unknown(&name));
     let names_other_owner = placeholder_names(&selectors.of_owner)
         .filter(is_unknown)
         .any(|name| !login.sent.contains(name));
     !names_other_record && !names_other_owner
+}
+
+/// Whether a request sends a value only as a CSRF token, or as a credential that other requests send
+/// too. Any other credential may be from a list of other users' sessions.
+fn is_own_token(name: &str, request: &RequestSpec, file: &ProtocolFile) -> bool {
+    let key_header = file.auth.as_ref().map(|auth| auth.header.as_str());
+    let count_as_token = |request: &RequestSpec| {
+        token_placeholders(request, key_header).iter().filter(|token| *token == name).count()
+    };
+    let uses =
+        placeholder_names(&to_compact_string(request)).filter(|other| *other == name).count();
+    if count_as_token(request) < uses {
+        return false;
+    }
+    let is_form_token = list_fields(request)
+        .iter()
+        .any(|field| is_form_token_name(&field.name) && mentions_exactly(&field.value, name));
+    let setups = file.setup.iter().chain(&file.client_setup).map(|step| &step.request);
+    let mut earlier = setups
+        .chain(file.login.iter().map(|login| &login.request))
+        .chain(file.operations.iter().map(|operation| &operation.request));
+    is_form_token || earlier.any(|other| count_as_token(other) > 0)
 }
 
 fn may_select_record(name: &str) -> bool {
@@ -116,10 +136,15 @@ impl LoginValues {
         if let Some(login) = &file.login {
             values.add_sent(&login.request);
         }
+        let is_named_login = |step: &StepSpec| {
+            step.capture.contains_key(CLIENT_KEY_NAME)
+                || step.request.method.has_body() && is_login_path(last_segment(&step.request.path))
+        };
+        // A password is the weakest sign, because a create may send one too.
+        let has_named_login = file.login.is_some() || setup.iter().any(is_named_login);
         for (step, stage) in setup.iter().zip(LoginStage::list_for_setup(setup)) {
-            let is_login = stage == LoginStage::Login && file.login.is_none()
-                || step.capture.contains_key(CLIENT_KEY_NAME)
-                || is_login_path(last_segment(&step.request.path));
+            let is_login =
+                if has_named_login { is_named_login(step) } else { stage == LoginStage::Login };
             if is_login {
                 values.add_sent(&step.request);
                 values.returned.extend(step.capture.keys().cloned());
@@ -165,7 +190,7 @@ mod tests {
         let file = json!({
             "title": "T",
             "auth": { "header": "Authorization" },
-            "operations": [{ "name": "get", "kind": "read", "key": "any", "request": request("GET /") }],
+            "operations": [{ "name": "get", "kind": "read", "key": "any", "request": request("GET / X-Auth-Token=${users.key}") }],
             "client_setup": Value::from_iter(setup.iter().map(step)),
             "client_teardown": [{ "request": request(teardown) }],
         });
@@ -180,13 +205,15 @@ mod tests {
     }
 
     /// Each way to delete at a path, with `VALUE` in each place.
-    fn list_deletes(path: &str) -> [String; 10] {
+    fn list_deletes(path: &str) -> [String; 12] {
         [
             "DELETE PATH/VALUE",
             "DELETE PATH?id=VALUE",
             "DELETE PATH?name=VALUE",
             "DELETE PATH name=VALUE",
             "DELETE PATH X-Record=VALUE",
+            "DELETE PATH X-Session-Id=VALUE",
+            "DELETE PATH?token=VALUE",
             "DELETE /events/VALUEPATH",
             "POST PATH _method=delete&id=VALUE",
             "POST PATH/VALUE/revoke",
@@ -227,7 +254,7 @@ mod tests {
             "DELETE /sessions?session_id=${own}",
             "DELETE /sessions/current/",
             "DELETE /sessions/current?csrf=${read}",
-            "DELETE /sessions/current?token=${read}",
+            "DELETE /sessions/current?token=${own}",
             "DELETE /t/${users.team}/sessions/${own}",
             "DELETE /users/${users.name}/session",
             "PUT /session/destroy/${own}",
@@ -241,7 +268,7 @@ mod tests {
         for teardown in [
             "DELETE /sessions/${users.name}",
             "DELETE /sessions?name=${users.name}",
-            "DELETE /sessions?name=${users.name} X-Auth-Token=${users.name}",
+            "DELETE /sessions?name=${users.key} X-Auth-Token=${users.key}",
             "DELETE /sessions?session_id=${created}",
             "DELETE /sessions/current?id=${created}",
             "DELETE /sessions/${own}?guest=${users.talk}",
@@ -268,6 +295,13 @@ mod tests {
             (&[("POST /sessions name=${users.name}", "client_key")], true),
             (&[("POST /sessions name=${users.name}", "id")], false),
             (&[(LOGIN, "id"), ("POST /sessions password=${users.room_code}", "id")], false),
+            (
+                &[
+                    ("POST /login password=${users.password}", "id"),
+                    ("PUT /sessions password=${users.password}", "id"),
+                ],
+                false,
+            ),
         ] {
             let teardown = format!("DELETE /sessions/${{{}}}", setup[0].1);
             assert_eq!(is_logout_after(setup, &teardown), expected, "{setup:?}");
