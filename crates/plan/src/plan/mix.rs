@@ -71,7 +71,7 @@ impl Plan {
         for step in protocol.client_steps().teardown.iter().chain(protocol.teardown_requests()) {
             if step.operation.access.consent.is_explicit {
                 changing.push((&step.operation.name, ExistingRecords::Listed));
-            } else if step.may_change_existing_record {
+            } else if step.may_change_existing_record && !step.has_id_from_read {
                 changing.push((&step.operation.name, ExistingRecords::Supplied));
             }
         }

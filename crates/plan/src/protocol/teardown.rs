@@ -8,7 +8,7 @@ use super::logout::is_logout;
 use super::operation::Operation;
 use super::path_parts::{segments_with_actions, strip_query};
 use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
-use super::record_access::RecordAccess;
+use super::record_access::{RecordAccess, SetupId};
 use super::record_target::token_names;
 use super::request::RequestTemplate;
 use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect};
@@ -28,6 +28,8 @@ pub struct TeardownStep {
     pub create_by_path: Option<usize>,
     /// The user has named its target, so that may have existed before the run.
     pub may_change_existing_record: bool,
+    /// An ID of its target is from a read, so it is sent only with consent, or if the record is new.
+    pub has_id_from_read: bool,
     /// A cell of a data file names its target, and no captured ID does.
     pub is_named_by_cell: bool,
     /// The read of the setup that has its path, if no write is related to it.
@@ -91,11 +93,16 @@ impl TeardownStep {
         let is_cell = |found: &&Placeholder| matches!(found, Placeholder::Column { .. });
         let has_cell = target.iter().any(is_cell)
             || target.is_empty() && operation.is_client_step && sent.iter().any(is_cell);
+        let is_from_read = |id: &SetupId| {
+            let steps = if id.is_of_client { &file.client_setup } else { &file.setup };
+            !steps[id.step].request.method.has_body()
+        };
         TeardownStep {
             is_named_by_cell: may_change_existing_record
                 && has_cell
                 && operation.access.setup_ids.is_empty(),
             read_by_path: find_read_by_path(setup, &operation).filter(|_| related_steps.is_empty()),
+            has_id_from_read: operation.access.setup_ids.iter().any(is_from_read),
             is_logout: !changes_record,
             operation,
             required_steps,

@@ -127,6 +127,16 @@ fn a_teardown_ends_the_clients_session_but_keeps_a_record_that_is_called_a_sessi
 }
 
 #[test]
+fn a_teardown_of_an_id_from_a_read_is_neither_announced_as_a_risk_nor_sent() {
+    let api = start_site(100.0);
+    let mut scenario = scenario(false, "p&w");
+    scenario.protocol()["client_teardown"] = json!([step("DELETE /notes/${csrf}", &json!({}))]);
+    assert_eq!(scenario.prepare().0.operations_changing_existing_records(), []);
+    scenario.run(&api).unwrap();
+    assert!(api.state().requests_to("DELETE", "/").is_empty());
+}
+
+#[test]
 fn a_rule_decides_about_a_login() {
     let mut scenario = scenario(true, "p&w");
     scenario.protocol()["login"]["answers"] = json!([{ "status": "302", "class": "rejected" }]);
