@@ -236,6 +236,15 @@ impl Protocol {
         &self.teardown
     }
 
+    /// Those of a client, then those of the run.
+    pub fn all_teardown_steps(&self) -> impl Iterator<Item = &TeardownStep> {
+        self.client_steps().teardown.iter().chain(&self.teardown)
+    }
+
+    pub fn teardown_step_of(&self, operation: &Operation) -> Option<&TeardownStep> {
+        self.all_teardown_steps().find(|step| std::ptr::eq(&step.operation, operation))
+    }
+
     pub fn flows(&self) -> &[Flow] {
         &self.flows
     }

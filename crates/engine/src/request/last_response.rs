@@ -88,16 +88,11 @@ impl LastResponse<'_, '_> {
             return false;
         }
 
-        let is_teardown = self
-            .protocol
-            .client_steps()
-            .teardown
-            .iter()
-            .any(|step| std::ptr::eq(&step.operation, operation));
-        let may_end_session = is_teardown || operation.access.effect == RequestEffect::Delete;
-        if may_end_session && is_session_path(self.path)
-            || is_teardown && self.request.identity.is_revoked()
-        {
+        let may_lead_to_login = match self.protocol.teardown_step_of(operation) {
+            Some(step) => step.may_lead_to_login || self.request.identity.is_revoked(),
+            None => operation.access.effect == RequestEffect::Delete && is_session_path(self.path),
+        };
+        if may_lead_to_login {
             return false;
         }
         let is_unfollowed = self.reply.location.is_some();

@@ -113,7 +113,7 @@ let count = self.senders_of(step).filter(|identity| self.may_leave_record(step, 
 
     /// A warning for each teardown request that the ledger refuses.
     pub fn describe_withheld_teardown(&self) -> Vec<String> {
-        let warnings = self.teardown_steps().filter_map(|step| {
+        let warnings = self.protocol.all_teardown_steps().filter_map(|step| {
             let refusals = Vec::from_iter(
                 self.senders_of(step)
                     .filter_map(|identity| self.decide_teardown(step, identity)?.err()),
@@ -131,7 +131,7 @@ let count = self.senders_of(step).filter(|identity| self.may_leave_record(step, 
     /// A warning for each request that only the version of its protocol allows.
     pub fn describe_unproven_changes(&self) -> Vec<String> {
         let mut decisions = self.decide_operations();
-        for step in self.teardown_steps() {
+        for step in self.protocol.all_teardown_steps() {
             let of_step =
                 self.senders_of(step).filter_map(|identity| self.decide_teardown(step, identity));
             decisions.extend(of_step.map(|decision| (&step.operation, decision)));
@@ -199,10 +199,6 @@ let count = self.senders_of(step).filter(|identity| self.may_leave_record(step, 
             run: &self.session.setup.receipts.borrow(),
             client: &identity.setup.receipts.borrow(),
         })
-    }
-
-    fn teardown_steps(&self) -> impl Iterator<Item = &'a TeardownStep> {
-        self.protocol.client_steps().teardown.iter().chain(self.protocol.teardown_requests())
     }
 
     fn senders_of(&self, step: &TeardownStep) -> impl Iterator<Item = &'a Identity> {

@@ -1,8 +1,6 @@
 //! Sends one request of a setup or a teardown, and decides whether it has succeeded.
 
-use fwit_plan::protocol::{
-    CLIENT_KEY_NAME, HttpMethod, Operation, Protocol, ValueText, is_session_path,
-};
+use fwit_plan::protocol::{CLIENT_KEY_NAME, HttpMethod, Operation, Protocol, ValueText};
 use fwit_plan::secret::invalid_api_key_message;
 use fwit_quantities::sample::RequestOutcome;
 
@@ -109,7 +107,7 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
         }
         // After a sign-up, a logout or a revocation, that page is also where a success leads.
         let may_lead_to_login = is_among(step, &self.protocol.client_steps().setup)
-            || is_session_path(&request.http.path)
+            || self.protocol.teardown_step_of(step).is_some_and(|step| step.may_lead_to_login)
             || request.identity.is_revoked();
         result.has_reached_interstitial() || result.is_unproven && !may_lead_to_login
     }

@@ -68,7 +68,7 @@ impl Plan {
                 changing.push((operation.name.as_str(), records));
             }
         }
-        for step in protocol.client_steps().teardown.iter().chain(protocol.teardown_requests()) {
+        for step in protocol.all_teardown_steps() {
             if step.operation.access.consent.is_explicit {
                 changing.push((&step.operation.name, ExistingRecords::Listed));
             } else if step.may_change_existing_record && !step.has_id_from_read {

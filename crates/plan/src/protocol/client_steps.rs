@@ -21,31 +21,31 @@ pub struct ClientSteps {
 impl ClientSteps {
     pub(super) fn new(
         mut setup: Vec<Operation>,
-        mut teardown: Vec<Operation>,
+        teardown: Vec<Operation>,
         file: &ProtocolFile,
         login: Option<&Login>,
     ) -> ClientSteps {
         let steps_before_login =
             login.map_or(0, |login| count_steps_before_login(&setup, file, login));
-        let teardown_requests =
-            Vec::from_iter(file.client_teardown.iter().map(|step| &step.request));
-        let stages = [
-            LoginStage::list_for_client_setup(file, steps_before_login),
-            LoginStage::list(file, &teardown_requests),
-        ]
-        .concat();
-        for (step, stage) in setup.iter_mut().chain(&mut teardown).zip(stages) {
+        let stages = LoginStage::list_for_client_setup(file, steps_before_login);
+        for (step, stage) in setup.iter_mut().zip(stages) {
             step.is_client_step = true;
             step.login_stage = stage;
         }
         let teardown =
             teardown.into_iter().zip(&file.client_teardown).map(|(mut operation, spec)| {
+                operation.is_client_step = true;
                 operation.access =
                     RecordAccess::new(&spec.to_operation(), file, &file.client_setup);
                 TeardownStep::new(&setup, operation, &spec.request, login, file)
             });
+        let mut teardown = Vec::from_iter(teardown);
+        let stages = LoginStage::list_for_client_teardown(file, &teardown);
+        for (step, stage) in teardown.iter_mut().zip(stages) {
+            step.operation.login_stage = stage;
+        }
         ClientSteps {
-            teardown: teardown.collect(),
+            teardown,
             steps_before_login,
             session_values: login
                 .map(|login| list_session_values(&setup, login))

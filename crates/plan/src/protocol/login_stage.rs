@@ -4,6 +4,7 @@
 use super::file::{ProtocolFile, RequestSpec, StepSpec};
 use super::request_fields::edit_body_fields;
 use super::request_verbs::may_end_session;
+use super::teardown::TeardownStep;
 use super::template_text::placeholder_names;
 use crate::secret::mentions_password;
 
@@ -35,21 +36,39 @@ impl LoginStage {
     /// For a setup that contains its own login, if it has one.
     pub(super) fn list_for_setup(steps: &[StepSpec]) -> Vec<LoginStage> {
         let requests = Vec::from_iter(steps.iter().map(|step| &step.request));
-        list_stages(&requests, requests.iter().copied().find_map(only_password).as_deref())
+        let password = requests.iter().copied().find_map(only_password);
+        list_stages(&requests, password.as_deref(), |_| true)
     }
 
-    /// For requests after the setup. With another password than the setup's, a request is no login.
+    /// For requests after the setup.
     pub(super) fn list(file: &ProtocolFile, requests: &[&RequestSpec]) -> Vec<LoginStage> {
-        let setup = file.client_setup.iter().map(|step| &step.request);
-        let earlier = file.login.iter().map(|login| &login.request).chain(setup);
-        list_stages(
-            requests,
-            earlier.chain(requests.iter().copied()).find_map(only_password).as_deref(),
-        )
+        list_stages(requests, first_password(file, requests).as_deref(), |_| true)
+    }
+
+    /// `steps` are those of the file's `client_teardown`.
+    pub(super) fn list_for_client_teardown(
+        file: &ProtocolFile,
+        steps: &[TeardownStep],
+    ) -> Vec<LoginStage> {
+        let requests = Vec::from_iter(file.client_teardown.iter().map(|step| &step.request));
+        let password = first_password(file, &requests);
+        list_stages(&requests, password.as_deref(), |index| steps[index].may_lead_to_login)
     }
 }
 
-fn list_stages(requests: &[&RequestSpec], password: Option<&str>) -> Vec<LoginStage> {
+/// With another password than the setup's, a later request is no login.
+fn first_password(file: &ProtocolFile, requests: &[&RequestSpec]) -> Option<String> {
+    let setup = file.client_setup.iter().map(|step| &step.request);
+    let earlier = file.login.iter().map(|login| &login.request).chain(setup);
+    earlier.chain(requests.iter().copied()).find_map(only_password)
+}
+
+/// `may_be_logout` is false for the index of a request that is known to change a record instead.
+fn list_stages(
+    requests: &[&RequestSpec],
+    password: Option<&str>,
+    may_be_logout: impl Fn(usize) -> bool,
+) -> Vec<LoginStage> {
     // A sign-up sends the same password, but before the login.
     let last_sender = requests
         .iter()
@@ -60,11 +79,11 @@ fn list_stages(requests: &[&RequestSpec], password: Option<&str>) -> Vec<LoginSt
     };
     let mut stage =
         if last_sender.is_some() { LoginStage::BeforeLogin } else { LoginStage::LoggedIn };
-    let stages = requests.iter().map(|request| {
+    let stages = requests.iter().enumerate().map(|(index, request)| {
         stage = match stage {
             _ if is_login(request) => LoginStage::Login,
             LoginStage::BeforeLogin => stage,
-            _ if may_end_session(request) => LoginStage::LoggedOut,
+            _ if may_end_session(request) && may_be_logout(index) => LoginStage::LoggedOut,
             LoginStage::Login => LoginStage::LoggedIn,
             LoginStage::LoggedIn | LoginStage::LoggedOut => stage,
         };

@@ -10,7 +10,7 @@ use super::existing_records::is_supplied;
 use super::file::{ProtocolFile, RequestSpec, StepSpec};
 use super::login_stage::LoginStage;
 use super::path_parts::{last_segment, query_of, segments_with_actions, strip_query};
-use super::placeholder::{CLIENT_KEY_NAME, is_reserved_name, parse_dynamic};
+use super::placeholder::{CLIENT_KEY_NAME, RUN_PLACEHOLDER, is_reserved_name, parse_dynamic};
 use super::record_target::token_placeholders;
 use super::request_fields::list_fields;
 use super::request_verbs::{
@@ -38,7 +38,9 @@ pub(super) fn is_logout(
             && !login.returned.contains(*name)
             && !is_own_token(name, request, file)
     };
-    let names_other_record = placeholder_names(&selectors.of_session).any(|name| is_unknown(&name));
+    // A name with the run's ID is that of a record which the run has created.
+    let names_other_record = placeholder_names(&selectors.of_session)
+        .any(|name| name == RUN_PLACEHOLDER || is_unknown(&name));
     let names_other_owner = placeholder_names(&selectors.of_owner)
         .filter(is_unknown)
         .any(|name| !login.sent.contains(name));
@@ -274,6 +276,7 @@ mod tests {
             "DELETE /sessions/${own}?guest=${users.talk}",
             "DELETE /sessions/${own}/guests",
             "DELETE /sessions/keynote",
+            "DELETE /sessions/test-${run}",
             "DELETE /${own}",
             "DELETE /me?action=logout",
             "PATCH /sessions/${own}",

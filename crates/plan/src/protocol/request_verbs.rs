@@ -166,7 +166,10 @@ pub(super) fn may_end_session(request: &RequestSpec) -> bool {
     }
     // A query such as `?action=logout` counts, unless the path selects a record.
     let selects_record = mentions_any_placeholder(strip_query(&request.path));
-    is_logout_path(if selects_record { path } else { &fixed_text })
+    if selects_record {
+        return is_logout_path(path);
+    }
+    is_logout_path(&fixed_text) || calls_logout(request)
 }
 
 /// Whether it names a logout outside its path, as `action=logout` does.

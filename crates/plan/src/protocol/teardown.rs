@@ -11,7 +11,9 @@ use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
 use super::record_access::{RecordAccess, SetupId};
 use super::record_target::token_names;
 use super::request::RequestTemplate;
-use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect};
+use super::request_verbs::{
+    REMOVING_ENDPOINTS, RequestEffect, is_overwrite, is_session_path, may_end_session,
+};
 use super::template_text::mentions_exactly;
 
 /// A request of the run's teardown, or of a client's.
@@ -35,6 +37,8 @@ pub struct TeardownStep {
     /// The read of the setup that has its path, if no write is related to it.
     pub read_by_path: Option<usize>,
     pub is_logout: bool,
+    /// It may end the session, so a redirect to the login page is no sign of a failure.
+    pub may_lead_to_login: bool,
 }
 
 impl TeardownStep {
@@ -103,6 +107,7 @@ impl TeardownStep {
                 && operation.access.setup_ids.is_empty(),
             read_by_path: find_read_by_path(setup, &operation).filter(|_| related_steps.is_empty()),
             has_id_from_read: operation.access.setup_ids.iter().any(is_from_read),
+            may_lead_to_login: !changes_record || may_be_other_logout(spec, &operation.access),
             is_logout: !changes_record,
             operation,
             required_steps,
@@ -111,6 +116,14 @@ impl TeardownStep {
             may_change_existing_record,
         }
     }
+}
+
+/// Whether a request that is no proven logout may still be one. A delete or an update needs the
+/// consent with which users send such a logout; otherwise its target is a record of the setup.
+fn may_be_other_logout(spec: &RequestSpec, access: &RecordAccess) -> bool {
+    let changes_target = access.effect == RequestEffect::Delete || is_overwrite(spec);
+    (is_session_path(&spec.path) || may_end_session(spec))
+        && (access.consent.is_explicit || !changes_target)
 }
 
 fn values_in_path_and_body(step: &Operation) -> impl Iterator<Item = &Placeholder> {
@@ -244,7 +257,7 @@ pub(super) fn relate_run_teardown(
 mod tests {
     use serde_json::{Value, json};
 
-    use crate::protocol::parse_protocol;
+    use crate::protocol::{LoginStage, parse_protocol};
 
     fn step(request: &str, captured: &[&str]) -> Value {
         let (method, path) = request.split_once(' ').unwrap();
@@ -314,5 +327,16 @@ mod tests {
             let found = protocol.client_steps().teardown[0].may_change_existing_record;
             assert_eq!(found, expected, "{create}, {teardown}");
         }
+    }
+
+    #[test]
+    fn the_delete_of_a_record_does_not_end_the_session() {
+        let teardown = ["DELETE /sessions/7/guests", "DELETE /sessions/current"]
+            .map(|request| step(request, &[]));
+        let get = json!({ "name": "get", "kind": "read", "key": "any", "request": { "method": "GET", "path": "/" } });
+        let file = json!({ "title": "T", "operations": [get], "client_setup": [step("POST /login", &[])], "client_teardown": teardown });
+        let protocol = parse_protocol("custom", &file.to_string()).unwrap();
+        let stages = protocol.all_teardown_steps().map(|step| step.operation.login_stage);
+        assert_eq!(Vec::from_iter(stages), [LoginStage::LoggedIn, LoginStage::LoggedOut]);
     }
 }

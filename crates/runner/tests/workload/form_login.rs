@@ -265,11 +265,27 @@ fn the_redirects_of_a_revoked_client_are_listed_but_fail_no_check() {
 }
 
 #[test]
+fn a_record_below_sessions_is_not_deleted_by_a_request_that_ends_at_the_login_form() {
+    let by_field = json!({ "type": FORM, "body": "action=logout" });
+    for (teardown, status) in [
+        (step("POST /sessions/7/guests/${run}/delete", &json!({})), CheckStatus::NotChecked),
+        (step("POST /sessions/current/delete", &json!({})), CheckStatus::Passed),
+        (step("POST /index.php", &by_field), CheckStatus::Passed),
+    ] {
+        let mut scenario = scenario(false, "p&w");
+        scenario.protocol()["client_teardown"] = json!([teardown]);
+        let file = scenario.run(&start_site(2.0)).unwrap();
+        assert_check(&file, CheckKind::Cleanup, status, "teardown");
+    }
+}
+
+#[test]
 fn a_teardown_that_ends_at_the_login_form_is_no_success_unless_it_logs_out() {
     for (request, lifetime_s, status) in [
         ("POST /account/delete", 100.0, CheckStatus::Passed),
         ("POST /account/delete", 2.0, CheckStatus::NotChecked),
         ("POST /logout", 2.0, CheckStatus::Passed),
+        ("POST /session/${users.name}/delete", 2.0, CheckStatus::Passed),
     ] {
         let mut scenario = scenario(false, "p&w");
         // No setup has created the accounts.
