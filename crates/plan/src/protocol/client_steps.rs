@@ -40,7 +40,8 @@ impl ClientSteps {
                 TeardownStep::new(&setup, operation, &spec.request, login, file)
             });
         let mut teardown = Vec::from_iter(teardown);
-        let stages = LoginStage::list_for_client_teardown(file, &teardown);
+        let stages =
+            LoginStage::list_for_client_teardown(file, |index| teardown[index].may_lead_to_login);
         for (step, stage) in teardown.iter_mut().zip(stages) {
             step.operation.login_stage = stage;
         }

@@ -4,7 +4,6 @@
 use super::file::{ProtocolFile, RequestSpec, StepSpec};
 use super::request_fields::edit_body_fields;
 use super::request_verbs::may_end_session;
-use super::teardown::TeardownStep;
 use super::template_text::placeholder_names;
 use crate::secret::mentions_password;
 
@@ -45,14 +44,14 @@ impl LoginStage {
         list_stages(requests, first_password(file, requests).as_deref(), |_| true)
     }
 
-    /// `steps` are those of the file's `client_teardown`.
+    /// `may_be_logout` gets an index of the file's `client_teardown`.
     pub(super) fn list_for_client_teardown(
         file: &ProtocolFile,
-        steps: &[TeardownStep],
+        may_be_logout: impl Fn(usize) -> bool,
     ) -> Vec<LoginStage> {
         let requests = Vec::from_iter(file.client_teardown.iter().map(|step| &step.request));
         let password = first_password(file, &requests);
-        list_stages(&requests, password.as_deref(), |index| steps[index].may_lead_to_login)
+        list_stages(&requests, password.as_deref(), may_be_logout)
     }
 }
 
