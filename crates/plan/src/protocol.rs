@@ -30,6 +30,7 @@ mod json_lookup;
 mod leader;
 mod login;
 mod login_headers;
+mod login_requests;
 mod login_stage;
 mod logout;
 mod operation;
@@ -110,7 +111,7 @@ pub(crate) use self::request::MAX_RENDERED_MIB;
 pub use self::request::{ProtocolRequest, ProtocolResponse, RequestHeaders};
 pub use self::request_verbs::{
     ID_WORDS, LOGOUT_WORDS, RequestEffect, changes_pool_item, changes_selected_records,
-    has_reading_verb, is_collection, is_login_path, is_random_id, is_session_path,
+    has_reading_verb, is_collection, is_login_path, is_random_id,
 };
 pub use self::response_rules::HttpStatusSet;
 pub use self::server_metrics::DEFAULT_SERVER_METRIC_NAMES;
@@ -239,10 +240,6 @@ impl Protocol {
     /// Those of a client, then those of the run.
     pub fn all_teardown_steps(&self) -> impl Iterator<Item = &TeardownStep> {
         self.client_steps().teardown.iter().chain(&self.teardown)
-    }
-
-    pub fn teardown_step_of(&self, operation: &Operation) -> Option<&TeardownStep> {
-        self.all_teardown_steps().find(|step| std::ptr::eq(&step.operation, operation))
     }
 
     pub fn flows(&self) -> &[Flow] {

@@ -9,6 +9,7 @@ mod flows;
 mod form_login;
 mod ids;
 mod login;
+mod logouts;
 mod outcomes;
 mod recordings;
 mod records;

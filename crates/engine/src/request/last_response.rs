@@ -2,8 +2,7 @@
 //! teardowns and trials all use this.
 
 use fwit_plan::protocol::{
-    Expectation, LoginStage, MissedExpectation, OperationKind, Protocol, RequestEffect,
-    is_login_path, is_session_path,
+    Expectation, LoginStage, MissedExpectation, OperationKind, Protocol, is_login_path,
 };
 use fwit_plan::secret::Redactor;
 
@@ -84,17 +83,11 @@ impl LastResponse<'_, '_> {
             return false;
         };
         let (operation, stage) = (self.request.operation, self.request.login_stage());
-        if matches!(stage, LoginStage::BeforeLogin | LoginStage::LoggedOut) {
+        let follows_revocation = operation.is_client_step && self.request.identity.is_revoked();
+        if follows_revocation || matches!(stage, LoginStage::BeforeLogin | LoginStage::LoggedOut) {
             return false;
         }
 
-        let may_lead_to_login = match self.protocol.teardown_step_of(operation) {
-            Some(step) => step.may_lead_to_login || self.request.identity.is_revoked(),
-            None => operation.access.effect == RequestEffect::Delete && is_session_path(self.path),
-        };
-        if may_lead_to_login {
-            return false;
-        }
         let is_unfollowed = self.reply.location.is_some();
         if self.login_pages.is_login_form(page, self.reply)
             || is_unfollowed && self.login_pages.contains(page) && is_login_path(page)

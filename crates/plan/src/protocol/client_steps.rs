@@ -4,8 +4,9 @@ use super::file::{CaptureSpec, ProtocolFile};
 use super::login::Login;
 use super::login_stage::LoginStage;
 use super::operation::Operation;
-use super::record_access::RecordAccess;
-use super::teardown::{TeardownStep, count_capturing_steps, is_chosen_by_user, is_write, uses};
+use super::teardown::{
+    TeardownOwner, TeardownStep, count_capturing_steps, is_chosen_by_user, is_write, uses,
+};
 use crate::secret::{is_csrf_name, mentions_password};
 
 #[derive(Debug, Default)]
@@ -32,21 +33,8 @@ impl ClientSteps {
             step.is_client_step = true;
             step.login_stage = stage;
         }
-        let teardown =
-            teardown.into_iter().zip(&file.client_teardown).map(|(mut operation, spec)| {
-                operation.is_client_step = true;
-                operation.access =
-                    RecordAccess::new(&spec.to_operation(), file, &file.client_setup);
-                TeardownStep::new(&setup, operation, &spec.request, login, file)
-            });
-        let mut teardown = Vec::from_iter(teardown);
-        let stages =
-            LoginStage::list_for_client_teardown(file, |index| teardown[index].may_lead_to_login);
-        for (step, stage) in teardown.iter_mut().zip(stages) {
-            step.operation.login_stage = stage;
-        }
         ClientSteps {
-            teardown,
+            teardown: TeardownStep::list(TeardownOwner::Client(login), &setup, teardown, file),
             steps_before_login,
             session_values: login
                 .map(|login| list_session_values(&setup, login))

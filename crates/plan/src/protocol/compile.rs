@@ -22,7 +22,8 @@ use super::file::{
 use super::headers::header_problems;
 use super::http_method::HttpMethod;
 use super::json_lookup::JsonPointer;
-use super::login_stage::{LoginStage, list_passwords};
+use super::login_requests::list_passwords;
+use super::login_stage::LoginStage;
 use super::operation::{CleanupRule, CreateTraits, KeyPool, KeySelection, Operation};
 use super::operation_kind::OperationKind;
 use super::placeholder::{
@@ -36,7 +37,7 @@ use super::request::HeaderSets;
 use super::response_rules::{BodyCondition, HttpStatusSet, ResponseRule};
 use super::setup_values::SetupValues;
 use super::step_state::list_unneeded_values;
-use super::teardown::relate_run_teardown;
+use super::teardown::{TeardownOwner, TeardownStep};
 use super::template_text::{mentions_exactly, mentions_key};
 
 /// An operation's index must fit into a byte.
@@ -235,7 +236,7 @@ impl ProtocolCompiler {
         // The run's teardown has no client's values.
         self.setup_values = values_of_run;
         let teardown = self.compile_steps("teardown", &file.teardown, &shared);
-        let teardown = relate_run_teardown(&setup, teardown, &file);
+        let teardown = TeardownStep::list(TeardownOwner::Run, &setup, teardown, &file);
 
         let leader_hint = file.hint.as_ref().and_then(|hint| self.compile_leader_hint(hint));
         if let Some(header) = &file.request_id {

@@ -7,7 +7,7 @@ use super::http_method::HttpMethod;
 use super::operation::Operation;
 use super::operation_kind::OperationKind;
 use super::path_parts::{last_segment, segments_with_actions, strip_query};
-use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
+use super::placeholder::{RUN_PLACEHOLDER, is_supplied, parse_dynamic};
 use super::record_target::token_names;
 use super::request_fields::{edit_body_fields, list_fields};
 use super::request_verbs::{
@@ -227,14 +227,6 @@ fn source_of(template: &str) -> ValueSource {
         }
     });
     sources.max().unwrap_or(ValueSource::Literal)
-}
-
-/// Whether an existing record may have the value too.
-pub(super) fn is_supplied(placeholder: &Placeholder) -> bool {
-    match placeholder {
-        Placeholder::Generated(value) => !value.is_unique(),
-        other => matches!(other, Placeholder::Column { .. }),
-    }
 }
 
 /// The source of the body's field `id`, or of the one that has the name of the returned ID.

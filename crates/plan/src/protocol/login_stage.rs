@@ -1,11 +1,10 @@
 //! Finds the login and the logout among requests that are sent in order. Only outside of the
 //! session between them may a request end on the login page.
 
-use super::file::{ProtocolFile, RequestSpec, StepSpec};
-use super::request_fields::edit_body_fields;
-use super::request_verbs::may_end_session;
-use super::template_text::placeholder_names;
-use crate::secret::mentions_password;
+use super::file::{OperationSpec, ProtocolFile, StepSpec};
+use super::login_requests::find_password_logins;
+use super::logout::LogoutFinder;
+use super::request_verbs::RequestEffect;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LoginStage {
@@ -25,87 +24,67 @@ impl LoginStage {
         steps_before_login: usize,
     ) -> Vec<LoginStage> {
         if file.login.is_none() {
-            return LoginStage::list_for_setup(&file.client_setup);
+            let steps = Vec::from_iter(file.client_setup.iter().map(StepSpec::to_operation));
+            return LoginStage::list(file, &[], &Vec::from_iter(&steps));
         }
         let mut stages = vec![LoginStage::BeforeLogin; steps_before_login];
         stages.resize(file.client_setup.len(), LoginStage::LoggedIn);
         stages
     }
 
-    /// For a setup that contains its own login, if it has one.
-    pub(super) fn list_for_setup(steps: &[StepSpec]) -> Vec<LoginStage> {
-        let requests = Vec::from_iter(steps.iter().map(|step| &step.request));
-        let password = requests.iter().copied().find_map(only_password);
-        list_stages(&requests, password.as_deref(), |_| true)
-    }
-
-    /// For requests after the setup.
-    pub(super) fn list(file: &ProtocolFile, requests: &[&RequestSpec]) -> Vec<LoginStage> {
-        list_stages(requests, first_password(file, requests).as_deref(), |_| true)
-    }
-
-    /// `may_be_logout` gets an index of the file's `client_teardown`.
-    pub(super) fn list_for_client_teardown(
+    /// For the steps that follow `setup`.
+    pub(super) fn list(
         file: &ProtocolFile,
-        may_be_logout: impl Fn(usize) -> bool,
+        setup: &[StepSpec],
+        steps: &[&OperationSpec],
     ) -> Vec<LoginStage> {
-        let requests = Vec::from_iter(file.client_teardown.iter().map(|step| &step.request));
-        let password = first_password(file, &requests);
-        list_stages(&requests, password.as_deref(), may_be_logout)
+        follow_session(file, setup, steps).iter().map(|step| step.stage).collect()
+    }
+
+    /// A write that ends on the login page has undone nothing. So it needs the session, even if it
+    /// follows the logout.
+    pub(super) fn list_for_teardown(
+        file: &ProtocolFile,
+        setup: &[StepSpec],
+        teardown: &[StepSpec],
+    ) -> Vec<LoginStage> {
+        let specs = Vec::from_iter(teardown.iter().map(StepSpec::to_operation));
+        let steps = follow_session(file, setup, &Vec::from_iter(&specs));
+        let stages = steps.iter().zip(&specs).map(|(step, spec)| match step.stage {
+            LoginStage::Login => LoginStage::Login,
+            _ if step.is_logout => LoginStage::LoggedOut,
+            stage if RequestEffect::from_spec(spec) == RequestEffect::Read => stage,
+            _ => LoginStage::LoggedIn,
+        });
+        stages.collect()
     }
 }
 
-/// With another password than the setup's, a later request is no login.
-fn first_password(file: &ProtocolFile, requests: &[&RequestSpec]) -> Option<String> {
-    let setup = file.client_setup.iter().map(|step| &step.request);
-    let earlier = file.login.iter().map(|login| &login.request).chain(setup);
-    earlier.chain(requests.iter().copied()).find_map(only_password)
+struct SessionStep {
+    stage: LoginStage,
+    is_logout: bool,
 }
 
-/// `may_be_logout` is false for the index of a request that is known to change a record instead.
-fn list_stages(
-    requests: &[&RequestSpec],
-    password: Option<&str>,
-    may_be_logout: impl Fn(usize) -> bool,
-) -> Vec<LoginStage> {
-    // A sign-up sends the same password, but before the login.
-    let last_sender = requests
-        .iter()
-        .rfind(|request| password.is_some() && only_password(request).as_deref() == password);
-    let is_login = |request: &RequestSpec| {
-        last_sender.is_some_and(|login| login.path == request.path)
-            && only_password(request).is_some()
-    };
+fn follow_session(
+    file: &ProtocolFile,
+    setup: &[StepSpec],
+    steps: &[&OperationSpec],
+) -> Vec<SessionStep> {
+    let logins = find_password_logins(file, setup, steps);
+    let mut logouts = LogoutFinder::new(file, setup);
     let mut stage =
-        if last_sender.is_some() { LoginStage::BeforeLogin } else { LoginStage::LoggedIn };
-    let stages = requests.iter().enumerate().map(|(index, request)| {
+        if logins.contains(&true) { LoginStage::BeforeLogin } else { LoginStage::LoggedIn };
+    let steps = steps.iter().zip(logins).map(|(step, is_login)| {
+        let is_logout = logouts.find(step).is_some();
+        logouts.login.add_step(step, is_login);
         stage = match stage {
-            _ if is_login(request) => LoginStage::Login,
+            _ if is_login => LoginStage::Login,
             LoginStage::BeforeLogin => stage,
-            _ if may_end_session(request) && may_be_logout(index) => LoginStage::LoggedOut,
+            _ if is_logout => LoginStage::LoggedOut,
             LoginStage::Login => LoginStage::LoggedIn,
             LoginStage::LoggedIn | LoginStage::LoggedOut => stage,
         };
-        stage
+        SessionStep { stage, is_logout }
     });
-    stages.collect()
-}
-
-/// The templates of the fields that have a password.
-pub(super) fn list_passwords(request: &RequestSpec) -> Vec<String> {
-    let mut passwords = Vec::new();
-    edit_body_fields(&mut request.clone(), &mut |name, value| {
-        if !value.is_empty()
-            && (mentions_password(name) || placeholder_names(value).any(mentions_password))
-        {
-            passwords.push(value.clone());
-        }
-    });
-    passwords
-}
-
-/// A form with two of them sets a password.
-fn only_password(request: &RequestSpec) -> Option<String> {
-    let [password] = list_passwords(request).try_into().ok()?;
-    Some(password)
+    steps.collect()
 }

@@ -1,79 +1,169 @@
-//! Decides whether a teardown request only ends its sender's session. Such a request needs no
-//! evidence that a record is new.
+//! Decides whether a request ends its sender's session. Setups, flows, lone operations and
+//! teardowns all use this.
 //!
 //! A path alone does not show this, because `/sessions` may hold a conference's sessions. So each
 //! value that could select a record must also be known from the login.
 
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
-use super::existing_records::is_supplied;
-use super::file::{ProtocolFile, RequestSpec, StepSpec};
-use super::login_stage::LoginStage;
+use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
+use super::login_requests::LoginValues;
 use super::path_parts::{last_segment, query_of, segments_with_actions, strip_query};
-use super::placeholder::{CLIENT_KEY_NAME, RUN_PLACEHOLDER, is_reserved_name, parse_dynamic};
+use super::placeholder::{RUN_PLACEHOLDER, is_reserved_name, is_supplied, parse_dynamic};
 use super::record_target::token_placeholders;
-use super::request_fields::list_fields;
+use super::request_fields::{list_fields, without_page_headers};
 use super::request_verbs::{
-    REMOVING_ENDPOINTS, RequestEffect, calls_logout, effect_of_call, is_login_path, is_logout_path,
-    is_overwrite, is_session_path,
+    REMOVING_ENDPOINTS, RequestEffect, calls_logout, effect_of_call, is_logout_path, is_overwrite,
+    is_session_path,
 };
-use super::template_text::{mentions_any_placeholder, mentions_exactly, placeholder_names};
+use super::template_text::{
+    mentions_any_placeholder, mentions_exactly, placeholder_names, strip_placeholders,
+};
 use crate::json::to_compact_string;
-use crate::secret::is_form_token_name;
+use crate::secret::{is_form_token_name, split_into_lowercase_words};
 
 /// Path segments that say which of the sender's sessions end.
 const SCOPE_WORDS: [&str; 7] = ["all", "current", "devices", "everywhere", "me", "mine", "self"];
+/// Besides those that remove something.
+const ENDING_VERBS: [&str; 6] = ["clear", "close", "end", "expire", "invalidate", "terminate"];
 
-/// `setup` is the one that the request undoes.
-pub(super) fn is_logout(
-    request: &RequestSpec,
-    effect: RequestEffect,
-    setup: &[StepSpec],
-    file: &ProtocolFile,
-) -> bool {
-    let Some(selectors) = Selectors::find(request, effect) else { return false };
-    let login = LoginValues::new(setup, file);
-    let is_unknown = |name: &&str| {
-        may_select_record(name)
-            && !login.returned.contains(*name)
-            && !is_own_token(name, request, file)
-    };
-    // A name with the run's ID is that of a record which the run has created.
-    let names_other_record = placeholder_names(&selectors.of_session)
-        .any(|name| name == RUN_PLACEHOLDER || is_unknown(&name));
-    let names_other_owner = placeholder_names(&selectors.of_owner)
-        .filter(is_unknown)
-        .any(|name| !login.sent.contains(name));
-    !names_other_record && !names_other_owner
+/// The login page may follow either kind.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Logout {
+    /// It only ends the session, so it needs no evidence that a record is new.
+    OwnSession,
+    /// It might change a record instead, so the rules for records apply to it.
+    Presumed,
 }
 
-/// Whether a request sends a value only as a CSRF token, or as a credential that other requests send
-/// too. Any other credential may be from a list of other users' sessions.
-fn is_own_token(name: &str, request: &RequestSpec, file: &ProtocolFile) -> bool {
-    let key_header = file.auth.as_ref().map(|auth| auth.header.as_str());
-    let count_as_token = |request: &RequestSpec| {
-        token_placeholders(request, key_header).iter().filter(|token| *token == name).count()
-    };
-    let uses =
-        placeholder_names(&to_compact_string(request)).filter(|other| *other == name).count();
-    if count_as_token(request) < uses {
+pub(super) struct LogoutFinder<'a> {
+    pub login: LoginValues,
+    file: &'a ProtocolFile,
+    tokens_of_other_requests: OnceCell<BTreeSet<String>>,
+}
+
+impl<'a> LogoutFinder<'a> {
+    /// For the requests that follow `setup`.
+    pub fn new(file: &'a ProtocolFile, setup: &[StepSpec]) -> LogoutFinder<'a> {
+        LogoutFinder {
+            login: LoginValues::new(file, setup),
+            file,
+            tokens_of_other_requests: OnceCell::new(),
+        }
+    }
+
+    pub fn find(&self, spec: &OperationSpec) -> Option<Logout> {
+        let request = &without_page_headers(&spec.request);
+        let effect = RequestEffect::from_spec(spec);
+        let by_values = |request: &RequestSpec, effect| {
+            self.find_by_values(request, effect, spec.changes_listed_records)
+        };
+        by_values(request, effect).or_else(|| {
+            let ends_session = strip_ending_verb(request)
+                .is_some_and(|session| by_values(&session, RequestEffect::Delete).is_some());
+            (ends_session || names_logout(request, effect)).then_some(Logout::Presumed)
+        })
+    }
+
+    fn find_by_values(
+        &self,
+        request: &RequestSpec,
+        effect: RequestEffect,
+        has_consent: bool,
+    ) -> Option<Logout> {
+        let selectors = Selectors::find(request, effect)?;
+        let is_unknown = |name: &&str| {
+            may_select_record(name, request)
+                && !self.login.returned.contains(*name)
+                && !self.is_own_token(name, request)
+        };
+        let is_sent = |name: &str| self.login.sent.contains(name);
+        if !placeholder_names(&selectors.of_owner).filter(is_unknown).all(is_sent) {
+            return None;
+        }
+        // A name with the run's ID is that of a record which the run has created.
+        let names = Vec::from_iter(
+            placeholder_names(&selectors.of_session)
+                .filter(|name| *name == RUN_PLACEHOLDER || is_unknown(name)),
+        );
+        if names.is_empty() {
+            return Some(Logout::OwnSession);
+        }
+        // Some servers name a session after its user. Without consent, the target is the run's record.
+        (has_consent && names.into_iter().all(is_sent)).then_some(Logout::Presumed)
+    }
+
+    /// Whether a request sends a value only as a CSRF token, or as a credential that other requests
+    /// send too. Any other credential may be from a list of other users' sessions.
+    fn is_own_token(&self, name: &str, request: &RequestSpec) -> bool {
+        let uses_as_token = self.list_tokens(request).iter().filter(|token| *token == name).count();
+        let uses =
+            placeholder_names(&to_compact_string(request)).filter(|other| *other == name).count();
+        if uses_as_token < uses {
+            return false;
+        }
+        let is_form_token = list_fields(request)
+            .iter()
+            .any(|field| is_form_token_name(&field.name) && mentions_exactly(&field.value, name));
+        is_form_token || self.tokens_of_other_requests().contains(name)
+    }
+
+    fn tokens_of_other_requests(&self) -> &BTreeSet<String> {
+        self.tokens_of_other_requests.get_or_init(|| {
+            let file = self.file;
+            let is_other = |spec: &&OperationSpec| {
+                Selectors::find(&spec.request, RequestEffect::from_spec(spec)).is_none()
+            };
+            let setups = file.setup.iter().chain(&file.client_setup).map(|step| &step.request);
+            setups
+                .chain(file.login.iter().map(|login| &login.request))
+                .chain(file.operations.iter().filter(is_other).map(|spec| &spec.request))
+                .flat_map(|request| self.list_tokens(request))
+                .collect()
+        })
+    }
+
+    fn list_tokens(&self, request: &RequestSpec) -> Vec<String> {
+        token_placeholders(request, self.file.auth.as_ref().map(|auth| auth.header.as_str()))
+    }
+}
+
+fn may_select_record(name: &str, request: &RequestSpec) -> bool {
+    // Elsewhere, a unique value may only label the request.
+    let is_in_path = mentions_exactly(strip_query(&request.path), name);
+    match parse_dynamic(name) {
+        Some(Ok(placeholder)) => is_supplied(&placeholder) || is_in_path,
+        _ if name == RUN_PLACEHOLDER => is_in_path,
+        _ => name == "key" || !is_reserved_name(name),
+    }
+}
+
+/// Whether its endpoint or its call is a logout by name, whatever values it sends.
+fn names_logout(request: &RequestSpec, effect: RequestEffect) -> bool {
+    let fixed_text = strip_placeholders(&request.path);
+    if is_logout_path(last_segment(&fixed_text)) {
+        return true;
+    }
+    if effect >= RequestEffect::Update {
         return false;
     }
-    let is_form_token = list_fields(request)
-        .iter()
-        .any(|field| is_form_token_name(&field.name) && mentions_exactly(&field.value, name));
-    let setups = file.setup.iter().chain(&file.client_setup).map(|step| &step.request);
-    let mut earlier = setups
-        .chain(file.login.iter().map(|login| &login.request))
-        .chain(file.operations.iter().map(|operation| &operation.request));
-    is_form_token || earlier.any(|other| count_as_token(other) > 0)
+    // A query such as `?mode=logout` counts, unless the path selects a record.
+    let is_call = !mentions_any_placeholder(strip_query(&request.path))
+        && (is_logout_path(query_of(&fixed_text)) || calls_logout(request));
+    is_call || Selectors::find(request, effect).is_some()
 }
 
-fn may_select_record(name: &str) -> bool {
-    match parse_dynamic(name) {
-        Some(Ok(placeholder)) => is_supplied(&placeholder),
-        _ => !is_reserved_name(name),
-    }
+/// The request without a last segment such as `end`, `revoke-all` or `destroy.php`.
+fn strip_ending_verb(request: &RequestSpec) -> Option<RequestSpec> {
+    let mut segments = segments_with_actions(&request.path);
+    let last = segments.pop().filter(|segment| !mentions_any_placeholder(segment))?;
+    let words = split_into_lowercase_words(last.split('.').next()?);
+    let (verb, scope) = words.split_first()?;
+    let is_ending = REMOVING_ENDPOINTS.iter().chain(&ENDING_VERBS).any(|known| known == verb)
+        && scope.iter().all(|word| SCOPE_WORDS.contains(&word.as_str()));
+    let path = format!("/{}?{}", segments.join("/"), query_of(&request.path));
+    is_ending.then(|| RequestSpec { path, ..request.clone() })
 }
 
 /// The templates whose values select what a request ends.
@@ -85,7 +175,7 @@ struct Selectors {
 }
 
 impl Selectors {
-    /// `None` if the request is no logout, whatever its values are.
+    /// `None` if the request does not have the form of a logout.
     fn find(request: &RequestSpec, effect: RequestEffect) -> Option<Selectors> {
         let mut segments = segments_with_actions(&request.path);
         segments.retain(|segment| !REMOVING_ENDPOINTS.contains(segment));
@@ -125,49 +215,11 @@ impl Selectors {
     }
 }
 
-/// The names of the values that a login sends and returns.
-#[derive(Default)]
-struct LoginValues {
-    sent: BTreeSet<String>,
-    returned: BTreeSet<String>,
-}
-
-impl LoginValues {
-    fn new(setup: &[StepSpec], file: &ProtocolFile) -> LoginValues {
-        let mut values = LoginValues::default();
-        if let Some(login) = &file.login {
-            values.add_sent(&login.request);
-        }
-        let is_named_login = |step: &StepSpec| {
-            step.capture.contains_key(CLIENT_KEY_NAME)
-                || step.request.method.has_body() && is_login_path(last_segment(&step.request.path))
-        };
-        // A password is the weakest sign, because a create may send one too.
-        let has_named_login = file.login.is_some() || setup.iter().any(is_named_login);
-        for (step, stage) in setup.iter().zip(LoginStage::list_for_setup(setup)) {
-            let is_login =
-                if has_named_login { is_named_login(step) } else { stage == LoginStage::Login };
-            if is_login {
-                values.add_sent(&step.request);
-                values.returned.extend(step.capture.keys().cloned());
-            } else {
-                // A later capture replaces an earlier one of the same name.
-                values.sent.retain(|name| !step.capture.contains_key(name));
-                values.returned.retain(|name| !step.capture.contains_key(name));
-            }
-        }
-        values
-    }
-
-    fn add_sent(&mut self, request: &RequestSpec) {
-        self.sent.extend(placeholder_names(&to_compact_string(request)).map(String::from));
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::{Value, json};
 
+    use super::*;
     use crate::protocol::parse_protocol;
 
     /// From `METHOD PATH [FORM]`. A form that begins with `X-` is a header.
@@ -253,6 +305,7 @@ mod tests {
             "POST /session?_method=DELETE",
             "DELETE /sessions X-Auth-Token=${users.key}",
             "DELETE /sessions X-Request-Id=${uuid}",
+            "DELETE /sessions X-Test-Run=${run}",
             "DELETE /sessions?session_id=${own}",
             "DELETE /sessions/current/",
             "DELETE /sessions/current?csrf=${read}",
@@ -308,6 +361,26 @@ mod tests {
         ] {
             let teardown = format!("DELETE /sessions/${{{}}}", setup[0].1);
             assert_eq!(is_logout_after(setup, &teardown), expected, "{setup:?}");
+        }
+    }
+
+    #[test]
+    fn an_operation_is_no_logout_if_a_key_or_another_token_selects_its_session() {
+        let page = json!({ "Origin": "${node}", "Referer": "${node}/posts/${post}" });
+        for (text, expected) in [
+            ("DELETE /sessions", Some(Logout::OwnSession)),
+            ("POST /sessions/close", Some(Logout::Presumed)),
+            ("DELETE /sessions/${key}", None),
+            ("DELETE /sessions?id=${key}", None),
+            ("DELETE /sessions?token=${listed}", None),
+            ("POST /sessions/clear-guests", None),
+            ("POST /users/disable?logout=true", None),
+        ] {
+            let mut operation = json!({ "name": "a", "kind": "write", "request": request(text) });
+            operation["request"]["headers"] = page.clone();
+            let file: ProtocolFile =
+                serde_json::from_value(json!({ "title": "T", "operations": [operation] })).unwrap();
+            assert_eq!(LogoutFinder::new(&file, &[]).find(&file.operations[0]), expected, "{text}");
         }
     }
 }

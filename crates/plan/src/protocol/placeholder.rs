@@ -169,6 +169,14 @@ pub fn is_identifier(name: &str) -> bool {
         && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_')
 }
 
+/// Whether an existing record may have the value too.
+pub(super) fn is_supplied(placeholder: &Placeholder) -> bool {
+    match placeholder {
+        Placeholder::Generated(value) => !value.is_unique(),
+        other => matches!(other, Placeholder::Column { .. }),
+    }
+}
+
 /// Whether a placeholder of this name already has a meaning.
 pub fn is_reserved_name(name: &str) -> bool {
     parse_variable(name).is_some()

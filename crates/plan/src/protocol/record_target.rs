@@ -6,10 +6,9 @@
 use std::collections::BTreeSet;
 
 use super::file::{CaptureSpec, OperationSpec, ProtocolFile, RequestSpec};
-use super::headers::path_on_node;
 use super::path_parts::{query_of, strip_query};
 use super::placeholder::{RUN_PLACEHOLDER, is_identifier, is_reserved_name};
-use super::request_fields::{RequestField, list_fields};
+use super::request_fields::{RequestField, list_fields, without_page_headers};
 use super::request_verbs::{
     ID_WORDS, RequestEffect, effect_of_call, has_any_word, names_updated_record,
 };
@@ -136,9 +135,7 @@ impl RecordTarget {
         file: &ProtocolFile,
         known: &[(&str, Option<&CaptureSpec>)],
     ) -> RecordTarget {
-        let mut request = spec.request.clone();
-        request.headers.retain(|name, value| path_on_node(name, value).is_none());
-        let request = &request;
+        let request = &without_page_headers(&spec.request);
         let path = strip_query(&request.path);
         let is_known = |name: &&str| *name == "key" || known.iter().any(|(other, _)| other == name);
         let in_path = Vec::from_iter(placeholder_names(path).filter(is_known).map(String::from));

@@ -2,6 +2,7 @@
 //! its headers.
 
 use super::file::RequestSpec;
+use super::headers::path_on_node;
 use super::path_parts::query_of;
 use super::template_text::PLACEHOLDER_START;
 use crate::secret::literals;
@@ -64,4 +65,11 @@ pub fn list_unquoted_arguments(text: &str) -> Vec<(String, String)> {
         }
     }
     arguments
+}
+
+/// `Origin` and `Referer` name the page that sends a request, and never its target.
+pub(super) fn without_page_headers(request: &RequestSpec) -> RequestSpec {
+    let mut request = request.clone();
+    request.headers.retain(|name, value| path_on_node(name, value).is_none());
+    request
 }

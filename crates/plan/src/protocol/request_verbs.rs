@@ -8,9 +8,7 @@ use super::http_method::HttpMethod;
 use super::operation_kind::OperationKind;
 use super::path_parts::{last_segment, query_of, segments_with_actions, strip_query};
 use super::request_fields::list_fields;
-use super::template_text::{
-    KEY_PLACEHOLDER_START, PLACEHOLDER_START, mentions_any_placeholder, replace_placeholders,
-};
+use super::template_text::{KEY_PLACEHOLDER_START, PLACEHOLDER_START, mentions_any_placeholder};
 use crate::secret::split_into_lowercase_words;
 
 /// Final path segments of requests that remove an item without the method DELETE.
@@ -154,24 +152,6 @@ pub fn is_login_path(path: &str) -> bool {
     has_word(strip_query(path), &["login", "logon", "signin"])
 }
 
-/// Whether the login page may follow it. It may still change a record.
-pub(super) fn may_end_session(request: &RequestSpec) -> bool {
-    let fixed_text = replace_placeholders(&request.path, |_| Some(String::new()));
-    let path = strip_query(&fixed_text);
-    let is_delete = request.method == HttpMethod::Delete
-        || effect_of_call(request) == Some(RequestEffect::Delete)
-        || ends_with_action(path, &REMOVING_ENDPOINTS);
-    if is_delete {
-        return is_session_path(path);
-    }
-    // A query such as `?action=logout` counts, unless the path selects a record.
-    let selects_record = mentions_any_placeholder(strip_query(&request.path));
-    if selects_record {
-        return is_logout_path(path);
-    }
-    is_logout_path(&fixed_text) || calls_logout(request)
-}
-
 /// Whether it names a logout outside its path, as `action=logout` does.
 pub(super) fn calls_logout(request: &RequestSpec) -> bool {
     list_fields(request).iter().any(|field| {
@@ -184,7 +164,7 @@ pub(super) fn is_logout_path(path: &str) -> bool {
 }
 
 /// Whether a request to it may begin or end a session.
-pub fn is_session_path(path: &str) -> bool {
+pub(super) fn is_session_path(path: &str) -> bool {
     let path = strip_query(path);
     is_login_path(path) || is_logout_path(path) || has_word(path, &["session", "sessions"])
 }

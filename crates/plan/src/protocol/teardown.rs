@@ -1,20 +1,25 @@
 //! Relates each request of a teardown to the requests of the setup that it undoes.
 
-use super::existing_records::is_supplied;
-use super::file::{ProtocolFile, RequestSpec, StepSpec};
+use super::file::{ProtocolFile, RequestSpec};
 use super::http_method::HttpMethod;
 use super::login::Login;
-use super::logout::is_logout;
+use super::login_stage::LoginStage;
+use super::logout::{Logout, LogoutFinder};
 use super::operation::Operation;
 use super::path_parts::{segments_with_actions, strip_query};
-use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
+use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER, is_supplied};
 use super::record_access::{RecordAccess, SetupId};
 use super::record_target::token_names;
 use super::request::RequestTemplate;
-use super::request_verbs::{
-    REMOVING_ENDPOINTS, RequestEffect, is_overwrite, is_session_path, may_end_session,
-};
+use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect};
 use super::template_text::mentions_exactly;
+
+#[derive(Clone, Copy)]
+pub(super) enum TeardownOwner<'a> {
+    Run,
+    /// With the protocol's login, which precedes the teardown.
+    Client(Option<&'a Login>),
+}
 
 /// A request of the run's teardown, or of a client's.
 #[derive(Debug)]
@@ -37,16 +42,40 @@ pub struct TeardownStep {
     /// The read of the setup that has its path, if no write is related to it.
     pub read_by_path: Option<usize>,
     pub is_logout: bool,
-    /// It may end the session, so a redirect to the login page is no sign of a failure.
-    pub may_lead_to_login: bool,
 }
 
 impl TeardownStep {
-    /// `login` is the one that precedes a client's teardown.
-    pub(super) fn new(
+    pub(super) fn list(
+        owner: TeardownOwner<'_>,
+        setup: &[Operation],
+        teardown: Vec<Operation>,
+        file: &ProtocolFile,
+    ) -> Vec<TeardownStep> {
+        let (setup_specs, specs, login) = match owner {
+            TeardownOwner::Run => (&file.setup, &file.teardown, None),
+            TeardownOwner::Client(login) => (&file.client_setup, &file.client_teardown, login),
+        };
+        let is_of_client = matches!(owner, TeardownOwner::Client(_));
+        let client_setup = if is_of_client { &file.client_setup[..] } else { &[] };
+        let stages = LoginStage::list_for_teardown(file, setup_specs, specs);
+        let logouts = LogoutFinder::new(file, setup_specs);
+        let steps =
+            teardown.into_iter().zip(specs).zip(stages).map(|((mut operation, spec), stage)| {
+                let spec = spec.to_operation();
+                operation.is_client_step = is_of_client;
+                operation.login_stage = stage;
+                operation.access = RecordAccess::new(&spec, file, client_setup);
+                let is_logout = logouts.find(&spec) == Some(Logout::OwnSession);
+                TeardownStep::new(setup, operation, &spec.request, is_logout, login, file)
+            });
+        steps.collect()
+    }
+
+    fn new(
         setup: &[Operation],
         operation: Operation,
         spec: &RequestSpec,
+        is_logout: bool,
         login: Option<&Login>,
         file: &ProtocolFile,
     ) -> TeardownStep {
@@ -68,8 +97,7 @@ impl TeardownStep {
             .map_or(0, |index| index + 1)
             .max(count_capturing_steps(setup, &operation.request));
 
-        let setup_specs = if operation.is_client_step { &file.client_setup } else { &file.setup };
-        let changes_record = !is_logout(spec, operation.access.effect, setup_specs, file);
+        let changes_record = !is_logout;
         let is_related = |(index, step): &(usize, &Operation)| {
             Some(*index) == create
                 || known_create.is_none() && changes_record && may_undo(step)
@@ -107,8 +135,7 @@ impl TeardownStep {
                 && operation.access.setup_ids.is_empty(),
             read_by_path: find_read_by_path(setup, &operation).filter(|_| related_steps.is_empty()),
             has_id_from_read: operation.access.setup_ids.iter().any(is_from_read),
-            may_lead_to_login: !changes_record || may_be_other_logout(spec, &operation.access),
-            is_logout: !changes_record,
+            is_logout,
             operation,
             required_steps,
             related_steps,
@@ -116,14 +143,6 @@ impl TeardownStep {
             may_change_existing_record,
         }
     }
-}
-
-/// Whether a request that is no proven logout may still be one. A delete or an update needs the
-/// consent with which users send such a logout; otherwise its target is a record of the setup.
-fn may_be_other_logout(spec: &RequestSpec, access: &RecordAccess) -> bool {
-    let changes_target = access.effect == RequestEffect::Delete || is_overwrite(spec);
-    (is_session_path(&spec.path) || may_end_session(spec))
-        && (access.consent.is_explicit || !changes_target)
 }
 
 fn values_in_path_and_body(step: &Operation) -> impl Iterator<Item = &Placeholder> {
@@ -239,18 +258,6 @@ fn find_read_by_path(setup: &[Operation], teardown: &Operation) -> Option<usize>
         return None;
     }
     setup.iter().position(|step| !is_write(step) && url_of(step) == url_of(teardown))
-}
-
-pub(super) fn relate_run_teardown(
-    setup: &[Operation],
-    teardown: Vec<Operation>,
-    file: &ProtocolFile,
-) -> Vec<TeardownStep> {
-    let relate = |(mut operation, spec): (Operation, &StepSpec)| {
-        operation.access = RecordAccess::new(&spec.to_operation(), file, &[]);
-        TeardownStep::new(setup, operation, &spec.request, None, file)
-    };
-    teardown.into_iter().zip(&file.teardown).map(relate).collect()
 }
 
 #[cfg(test)]

@@ -70,6 +70,10 @@ pub(super) fn is_whole_file(text: &str) -> bool {
     text.starts_with("${file(") && text.ends_with(")}")
 }
 
+pub(super) fn strip_placeholders(text: &str) -> String {
+    replace_placeholders(text, |_| Some(String::new()))
+}
+
 /// Replaces the placeholders for whose name `replace` returns a text.
 pub(super) fn replace_placeholders(text: &str, replace: impl Fn(&str) -> Option<String>) -> String {
     let mut parts = text.split(PLACEHOLDER_START);

@@ -297,6 +297,23 @@ fn a_teardown_that_ends_at_the_login_form_is_no_success_unless_it_logs_out() {
 }
 
 #[test]
+fn a_teardown_fails_at_the_login_form_even_beside_a_logout_or_a_login() {
+    let delete = step("POST /notes/${run}/delete", &json!({}));
+    let logout = step("POST /logout", &json!({}));
+    let login = scenario(false, "p&w").protocol()["client_setup"][1].clone();
+    for (teardown, status) in [
+        (json!([logout, delete]), CheckStatus::NotChecked),
+        (json!([delete, login]), CheckStatus::NotChecked),
+        (json!([logout, login, delete]), CheckStatus::Passed),
+    ] {
+        let mut scenario = scenario(false, "p&w");
+        scenario.protocol()["client_teardown"] = teardown;
+        let file = scenario.run(&start_site(2.0)).unwrap();
+        assert_check(&file, CheckKind::Cleanup, status, "teardown");
+    }
+}
+
+#[test]
 fn a_renewal_fetches_the_csrf_tokens_that_each_login_replaces() {
     let api = RestApi::default();
     let mut logins = 0;

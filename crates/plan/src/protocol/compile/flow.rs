@@ -48,7 +48,7 @@ impl ProtocolCompiler {
             self.check_find_by(op, spec, file);
 
             operation.access = RecordAccess::for_operation(spec, file);
-            operation.login_stage = LoginStage::list(file, &[&spec.request])[0];
+            operation.login_stage = LoginStage::list(file, &file.client_setup, &[spec])[0];
             operation.pass_names = self.find_pass_names(spec, operation);
             operation.picks_at_random = !spec.has_named_pool() && !spec.capture.is_empty();
             // The next step can't wait for another create, so the first one is repeated at once.
@@ -81,9 +81,9 @@ impl ProtocolCompiler {
                 let states = StepState::list(file, steps);
                 self.check_flow(name, &states, operations);
                 let mut steps = self.compile_flow_steps(name, steps, &states, records, operations);
-                let requests =
-                    Vec::from_iter(steps.iter().map(|step| &file.operations[step.op].request));
-                for (step, stage) in steps.iter_mut().zip(LoginStage::list(file, &requests)) {
+                let specs = Vec::from_iter(steps.iter().map(|step| &file.operations[step.op]));
+                let stages = LoginStage::list(file, &file.client_setup, &specs);
+                for (step, stage) in steps.iter_mut().zip(stages) {
                     step.login_stage = stage;
                 }
                 Flow { name: name.clone(), steps }

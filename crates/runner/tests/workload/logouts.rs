@@ -1,0 +1,144 @@
+//! Which requests may end at the login form, wherever a plan sends them.
+
+use super::*;
+
+const FORM: &str = "application/x-www-form-urlencoded";
+
+/// Every other path redirects to the login form.
+fn start_site() -> RestApi {
+    let api = RestApi::default();
+    let mut count = 0;
+    api.respond_instead(move |request, _| {
+        count += 1;
+        let record = json!({ "id": format!("Record{count}") });
+        Some(match request.path.as_str() {
+            "/enter" => (200, json!("<input type=password>")),
+            "/check" | "/page" => (200, record),
+            "/records" => (201, record),
+            _ => (303, json!({ "location": "/enter" })),
+        })
+    });
+    api
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Place {
+    ClientSetup,
+    LoneOperation,
+    Flow,
+    FlowWithLogin,
+    ClientTeardown,
+}
+
+const PLACES: [Place; 5] = [
+    Place::ClientSetup,
+    Place::LoneOperation,
+    Place::Flow,
+    Place::FlowWithLogin,
+    Place::ClientTeardown,
+];
+
+fn scenario(place: Place, request: &str, options: &Value) -> Scenario {
+    let id = json!({ "pointer": "/id" });
+    let requests = [
+        ("form", "GET /enter", json!({})),
+        (
+            "login",
+            "POST /check",
+            json!({ "type": FORM, "body": "password=right", "capture": { "own": id } }),
+        ),
+        ("page", "GET /page", json!({ "capture": { "read": id } })),
+        ("create", "POST /records", json!({ "capture": { "created": id } })),
+        ("tried", request, options.clone()),
+    ];
+    let steps = requests.each_ref().map(|(_, request, options)| step(request, options));
+    let operations = requests.each_ref().map(|(name, request, options)| {
+        let mut operation = operation(name, "any", request, options);
+        operation["pool"] = "none".into();
+        // Otherwise fwit repeats the login, and the cleanup has an extra session to end.
+        operation["always_creates"] = (*name == "login").into();
+        operation
+    });
+    let ([setup @ .., last_step], [.., tried]) = (&steps, &operations);
+    let other = operation("other", "any", "GET /page", &json!({ "pool": "none" }));
+    let names = requests.each_ref().map(|(name, ..)| name);
+    let mut protocol = match place {
+        Place::ClientSetup => json!({ "client_setup": steps, "operations": [other] }),
+        Place::LoneOperation => json!({ "client_setup": setup, "operations": [other, tried] }),
+        Place::Flow => {
+            json!({ "client_setup": setup, "operations": [tried], "flows": { "main": ["tried"] } })
+        }
+        Place::FlowWithLogin => json!({ "operations": operations, "flows": { "main": names } }),
+        Place::ClientTeardown => {
+            json!({ "client_setup": setup, "operations": [other], "client_teardown": [last_step] })
+        }
+    };
+    protocol["title"] = "Site".into();
+    protocol["cookies"] = true.into();
+    let mut scenario = Scenario::with_protocol(&protocol);
+    scenario.plan["load"] = json!({ "clients": 1, "rate": 10, "warmup": 0, "duration": 3 });
+    scenario
+}
+
+fn assert_in_each_place(request: &str, options: &Value, fails: bool) {
+    let (method, path) = request.split_once(' ').unwrap();
+    let prefix = path.split('$').next().unwrap();
+    for place in PLACES {
+        // A setup takes no consent.
+        if matches!(place, Place::ClientSetup) && options["changes_listed_records"] == true {
+            continue;
+        }
+        let api = start_site();
+        let report = match scenario(place, request, options).run(&api) {
+            Ok(file) => json!([json!(file.errors), json!(file.checks)]).to_string(),
+            Err(error) => error.to_string(),
+        };
+        let context = format!("{place:?}, {request}: {report}");
+        assert!(!api.state().requests_to(method, prefix).is_empty(), "{context}");
+        assert_eq!(report.contains("asks for a login"), fails, "{context}");
+    }
+}
+
+#[test]
+fn a_request_for_a_record_fails_whatever_its_collection_is_called() {
+    for collection in ["talks", "sessions", "session", "signout"] {
+        for request in [
+            "POST /NAME/${created}/delete",
+            "POST /NAME/delete?id=${created}",
+            "POST /NAME/${created}/close",
+            "POST /NAME/${created}/guests",
+            "POST /NAME/${run}/cancel",
+            "POST /NAME/${uuid}/delete",
+            "POST /NAME/7/guests/${run}/delete",
+            "POST /events/${run}/NAME/delete",
+        ] {
+            for has_consent in [false, true] {
+                let options = json!({ "changes_listed_records": has_consent });
+                assert_in_each_place(&request.replace("NAME", collection), &options, true);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_logout_may_lead_to_the_form() {
+    for request in [
+        "POST /logout",
+        "GET /logout/${read}",
+        "POST /user/logout/confirm?form=${read}",
+        "GET /ucp.php?mode=logout&sid=${read}",
+        "POST /session?_method=delete&csrf=${read}",
+        "POST /sessions/${own}/delete",
+        "POST /session/end",
+        "POST /sessions/revoke-all",
+        "GET /session/destroy.php",
+    ] {
+        assert_in_each_place(request, &json!({}), false);
+    }
+}
+
+#[test]
+fn a_plan_can_expect_the_form_after_any_request() {
+    let options = json!({ "expect": { "header": "Location", "contains": "/enter" } });
+    assert_in_each_place("POST /sessions/${created}/delete", &options, false);
+}
