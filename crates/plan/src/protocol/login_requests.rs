@@ -7,7 +7,7 @@ use super::path_parts::last_segment;
 use super::placeholder::CLIENT_KEY_NAME;
 use super::request_fields::edit_body_fields;
 use super::request_verbs::is_login_path;
-use super::template_text::placeholder_names;
+use super::template_text::{placeholder_names, strip_placeholders};
 use crate::json::to_compact_string;
 use crate::secret::mentions_password;
 
@@ -34,8 +34,9 @@ pub(super) fn find_password_logins(
 
 /// Such a login may have no password.
 fn is_named_login(step: &OperationSpec) -> bool {
+    let fixed_text = strip_placeholders(&step.request.path);
     step.capture.contains_key(CLIENT_KEY_NAME)
-        || step.request.method.has_body() && is_login_path(last_segment(&step.request.path))
+        || step.request.method.has_body() && is_login_path(last_segment(&fixed_text))
 }
 
 /// The names of the values that a login sends and returns.
