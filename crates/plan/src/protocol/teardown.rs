@@ -334,6 +334,7 @@ mod tests {
             ("POST /login/${users.name}", "POST /logout/${users.name}", false),
             ("POST /login/${users.name}", "DELETE /sessions/${access_token}", false),
             ("PUT /sessions/${users.login}", "DELETE /sessions/${id}", true),
+            ("POST /login/${users.name}", "DELETE /t/${users.team}/sessions/${id}", true),
             ("POST /carts", "DELETE /carts/${id}", false),
             ("POST /guests?name=${users.name}", "DELETE /sessions/guests?id=${id}", true),
             ("POST /login?name=${users.name}", "DELETE /sessions/${access_token}", false),
