@@ -17,7 +17,6 @@ use super::run::list_caveats;
 use super::stats_table::{column_header, latency_table_with_columns};
 use super::{Block, ColumnHeader, Document, TextStyle, hint_block, text_block};
 use super::{Cause, Caveats};
-use crate::run::browser::describe_browser_limit;
 use crate::run::checks::{self, SeriousFailure};
 use crate::run::errors::{UnlimitedFailures, advice_for_run};
 use crate::run::facts::run_setup_facts;
@@ -43,7 +42,7 @@ pub fn run_summary(run: &RunView) -> RunSummary {
     let caveats = list_caveats(run);
     RunSummary {
         head: Document {
-            notes: finding_blocks(run),
+            notes: finding_blocks(run, &caveats),
             ..Document::new(&run.file.name, facts, &run.file.started_at)
         },
         figures: figure_blocks(run),
@@ -52,9 +51,9 @@ pub fn run_summary(run: &RunView) -> RunSummary {
     }
 }
 
-fn finding_blocks(run: &RunView) -> Vec<Block> {
+fn finding_blocks(run: &RunView, caveats: &Caveats) -> Vec<Block> {
     let mut blocks = Vec::new();
-    if let Some(limit) = describe_browser_limit(&[run]) {
+    if let Some(limit) = caveats.line(Cause::Browser).cloned() {
         blocks.push(note_block(ColorTone::Warn, limit, Vec::new()));
     }
     let verdict = run_verdict(run);
