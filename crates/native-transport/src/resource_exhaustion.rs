@@ -8,6 +8,7 @@ use fwit_engine::environment::TransportError;
 /// A resource that this machine has run out of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ExhaustedResource {
+    #[cfg(unix)]
     Files,
     Ports,
     Memory,
@@ -17,6 +18,7 @@ impl ExhaustedResource {
     /// The reason, and what to do.
     fn error_message(self) -> &'static str {
         match self {
+            #[cfg(unix)]
             ExhaustedResource::Files => {
                 "this machine allows fwit no more open files. Raise `ulimit -n`, or limit the \
                  connections with --connections"
