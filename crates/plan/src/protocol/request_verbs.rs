@@ -91,6 +91,16 @@ fn effect_of_write(spec: &OperationSpec) -> RequestEffect {
     }
 }
 
+/// Whether it is a read that would change no record even as a write. `GET /account/close` would.
+pub(super) fn is_plain_read(spec: &OperationSpec) -> bool {
+    let as_write = OperationSpec { kind: OperationKind::Write, ..spec.clone() };
+    let path = &spec.request.path;
+    let has_verb = names_removal(path) || has_any_word(path, &UPDATING_ENDPOINTS);
+    spec.kind == OperationKind::Read
+        && !has_verb
+        && RequestEffect::from_spec(&as_write) == RequestEffect::Write
+}
+
 /// Whether an operation changes an item of a named pool. A POST to `/users/${key}/notes` only adds
 /// a note.
 pub fn changes_pool_item(spec: &OperationSpec) -> bool {

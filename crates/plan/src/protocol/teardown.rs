@@ -1,6 +1,6 @@
 //! Relates each request of a teardown to the requests of the setup that it undoes.
 
-use super::file::{ProtocolFile, RequestSpec};
+use super::file::{OperationSpec, ProtocolFile};
 use super::http_method::HttpMethod;
 use super::login::Login;
 use super::login_stage::LoginStage;
@@ -11,7 +11,7 @@ use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER, is_su
 use super::record_access::{RecordAccess, SetupId};
 use super::record_target::token_names;
 use super::request::RequestTemplate;
-use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect};
+use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_plain_read};
 use super::template_text::mentions_exactly;
 
 #[derive(Clone, Copy)]
@@ -66,7 +66,7 @@ impl TeardownStep {
                 operation.login_stage = stage;
                 operation.access = RecordAccess::new(&spec, file, client_setup);
                 let is_logout = logouts.find(&spec) == Some(Logout::OwnSession);
-                TeardownStep::new(setup, operation, &spec.request, is_logout, login, file)
+                TeardownStep::new(setup, operation, &spec, is_logout, login, file)
             });
         steps.collect()
     }
@@ -74,12 +74,12 @@ impl TeardownStep {
     fn new(
         setup: &[Operation],
         operation: Operation,
-        spec: &RequestSpec,
+        spec: &OperationSpec,
         is_logout: bool,
         login: Option<&Login>,
         file: &ProtocolFile,
     ) -> TeardownStep {
-        let tokens = token_names(spec);
+        let tokens = token_names(&spec.request);
         let is_token = |found: &Placeholder| {
             tokens.iter().any(|name| found.has_name(name))
                 && operation.access.setup_ids.iter().all(|id| !found.has_name(&id.name))
@@ -97,7 +97,8 @@ impl TeardownStep {
             .map_or(0, |index| index + 1)
             .max(count_capturing_steps(setup, &operation.request));
 
-        let changes_record = !is_logout;
+        let only_reads = target.is_empty() && is_plain_read(spec);
+        let changes_record = !is_logout && !only_reads;
         let is_related = |(index, step): &(usize, &Operation)| {
             Some(*index) == create
                 || known_create.is_none() && changes_record && may_undo(step)
@@ -335,6 +336,12 @@ mod tests {
             ("POST /login/${users.name}", "DELETE /sessions/${access_token}", false),
             ("PUT /sessions/${users.login}", "DELETE /sessions/${id}", true),
             ("POST /login/${users.name}", "DELETE /t/${users.team}/sessions/${id}", true),
+            ("POST /login/${users.name}", "GET /account", false),
+            ("POST /login/${users.name}", "GET /account/close", true),
+            ("POST /login/${users.name}", "GET /account/delete/confirm", true),
+            ("POST /login/${users.name}", "GET /users/7/ban", true),
+            ("POST /login/${users.name}", "GET /account?action=delete", true),
+            ("POST /login/${users.name}", "GET /ban?name=${users.name}", true),
             ("POST /carts", "DELETE /carts/${id}", false),
             ("POST /guests?name=${users.name}", "DELETE /sessions/guests?id=${id}", true),
             ("POST /login?name=${users.name}", "DELETE /sessions/${access_token}", false),

@@ -300,10 +300,12 @@ fn a_teardown_that_ends_at_the_login_form_is_no_success_unless_it_logs_out() {
 fn a_teardown_fails_at_the_login_form_even_beside_a_logout_or_a_login() {
     let delete = step("POST /notes/${run}/delete", &json!({}));
     let logout = step("POST /logout", &json!({}));
+    let page = step("GET /page", &json!({}));
     let login = scenario(false, "p&w").protocol()["client_setup"][1].clone();
     for (teardown, status) in [
         (json!([logout, delete]), CheckStatus::NotChecked),
         (json!([delete, login]), CheckStatus::NotChecked),
+        (json!([logout, page]), CheckStatus::Passed),
         (json!([logout, login, delete]), CheckStatus::Passed),
     ] {
         let mut scenario = scenario(false, "p&w");
