@@ -1,7 +1,7 @@
 //! Sends one request of a setup or a teardown, and decides whether it has succeeded.
 
 use fwit_plan::protocol::{
-    CLIENT_KEY_NAME, HttpMethod, LoginStage, Operation, Protocol, RequestEffect, ValueText,
+    CLIENT_KEY_NAME, HttpMethod, LoginStage, Operation, Protocol, ValueText,
 };
 use fwit_plan::secret::invalid_api_key_message;
 use fwit_quantities::sample::RequestOutcome;
@@ -108,9 +108,8 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
             return false;
         }
         // After a sign-up, a login, a logout or a revocation, that page is also where a success leads.
-        let may_log_in = step.sends_password && step.access.effect == RequestEffect::Write;
         let may_lead_to_login = is_among(step, &self.protocol.client_steps().setup)
-            || may_log_in
+            || step.only_logs_in
             || step.login_stage == LoginStage::LoggedOut
             || request.identity.is_revoked();
         result.has_reached_interstitial() || result.is_unproven && !may_lead_to_login

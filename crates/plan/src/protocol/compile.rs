@@ -22,7 +22,7 @@ use super::file::{
 use super::headers::header_problems;
 use super::http_method::HttpMethod;
 use super::json_lookup::JsonPointer;
-use super::login_requests::list_passwords;
+use super::login_requests::{list_passwords, only_logs_in};
 use super::login_stage::LoginStage;
 use super::operation::{CleanupRule, CreateTraits, KeyPool, KeySelection, Operation};
 use super::operation_kind::OperationKind;
@@ -577,6 +577,7 @@ impl ProtocolCompiler {
             picks_at_random: false,
             expectation,
             sends_password: !list_passwords(&spec.request).is_empty(),
+            only_logs_in: only_logs_in(spec),
             login_stage: LoginStage::default(),
             capture_format: self.capture_format,
             id_names: spec

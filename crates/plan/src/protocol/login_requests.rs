@@ -6,7 +6,7 @@ use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
 use super::path_parts::last_segment;
 use super::placeholder::CLIENT_KEY_NAME;
 use super::request_fields::edit_body_fields;
-use super::request_verbs::is_login_path;
+use super::request_verbs::{RequestEffect, is_login_path, is_session_path};
 use super::template_text::{placeholder_names, strip_placeholders};
 use crate::json::to_compact_string;
 use crate::secret::mentions_password;
@@ -37,6 +37,15 @@ fn is_named_login(step: &OperationSpec) -> bool {
     let fixed_text = strip_placeholders(&step.request.path);
     step.capture.contains_key(CLIENT_KEY_NAME)
         || step.request.method.has_body() && is_login_path(last_segment(&fixed_text))
+}
+
+/// A request that confirms a change with the password does more than that.
+pub(super) fn only_logs_in(step: &OperationSpec) -> bool {
+    let fixed_text = strip_placeholders(&step.request.path);
+    let starts_session =
+        is_session_path(last_segment(&fixed_text)) && only_password(&step.request).is_some();
+    (is_named_login(step) || starts_session)
+        && RequestEffect::from_spec(step) == RequestEffect::Write
 }
 
 /// The names of the values that a login sends and returns.

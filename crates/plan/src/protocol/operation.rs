@@ -77,6 +77,7 @@ pub struct Operation {
     pub picks_at_random: bool,
     pub expectation: Option<Expectation>,
     pub sends_password: bool,
+    pub only_logs_in: bool,
     /// A step of a flow has its own.
     pub login_stage: LoginStage,
     pub(super) capture_format: CaptureFormat,

@@ -98,7 +98,7 @@ impl TeardownStep {
             .max(count_capturing_steps(setup, &operation.request));
 
         let only_reads = target.is_empty() && is_plain_read(spec);
-        let changes_record = !is_logout && !only_reads;
+        let changes_record = !is_logout && !only_reads && !operation.only_logs_in;
         let is_related = |(index, step): &(usize, &Operation)| {
             Some(*index) == create
                 || known_create.is_none() && changes_record && may_undo(step)
@@ -342,6 +342,9 @@ mod tests {
             ("POST /login/${users.name}", "GET /users/7/ban", true),
             ("POST /login/${users.name}", "GET /account?action=delete", true),
             ("POST /login/${users.name}", "GET /ban?name=${users.name}", true),
+            ("POST /login/${users.name}", "POST /login?name=${users.name}", false),
+            ("POST /login/${users.name}", "PUT /login?name=${users.name}", true),
+            ("POST /login/${users.name}", "POST /users/${users.name}/login", true),
             ("POST /carts", "DELETE /carts/${id}", false),
             ("POST /guests?name=${users.name}", "DELETE /sessions/guests?id=${id}", true),
             ("POST /login?name=${users.name}", "DELETE /sessions/${access_token}", false),
