@@ -218,7 +218,10 @@ impl ProtocolCompiler {
         let login = file.login.as_ref().and_then(|login| self.compile_login(login, &file));
         shared.extend(login.iter().flat_map(|login| login.token_rejections.clone()));
 
-        let setup = self.compile_steps("setup", &file.setup, &shared);
+        let mut setup = self.compile_steps("setup", &file.setup, &shared);
+        for (step, stage) in setup.iter_mut().zip(LoginStage::list_for_setup(&file, &file.setup)) {
+            step.login_stage = stage;
+        }
         let values_of_run = self.setup_values.clone();
         let client_setup = self.compile_client_setup(&file, &shared);
 

@@ -24,12 +24,17 @@ impl LoginStage {
         steps_before_login: usize,
     ) -> Vec<LoginStage> {
         if file.login.is_none() {
-            let steps = Vec::from_iter(file.client_setup.iter().map(StepSpec::to_operation));
-            return LoginStage::list(file, &[], &Vec::from_iter(&steps));
+            return LoginStage::list_for_setup(file, &file.client_setup);
         }
         let mut stages = vec![LoginStage::BeforeLogin; steps_before_login];
         stages.resize(file.client_setup.len(), LoginStage::LoggedIn);
         stages
+    }
+
+    /// For a setup that contains its own login, if it has one.
+    pub(super) fn list_for_setup(file: &ProtocolFile, setup: &[StepSpec]) -> Vec<LoginStage> {
+        let steps = Vec::from_iter(setup.iter().map(StepSpec::to_operation));
+        LoginStage::list(file, &[], &Vec::from_iter(&steps))
     }
 
     /// For the steps that follow `setup`.

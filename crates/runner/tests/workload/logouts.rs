@@ -23,19 +23,23 @@ fn start_site() -> RestApi {
 
 #[derive(Clone, Copy, Debug)]
 enum Place {
+    RunSetup,
     ClientSetup,
     LoneOperation,
     Flow,
     FlowWithLogin,
     ClientTeardown,
+    RunTeardown,
 }
 
-const PLACES: [Place; 5] = [
+const PLACES: [Place; 7] = [
+    Place::RunSetup,
     Place::ClientSetup,
     Place::LoneOperation,
     Place::Flow,
     Place::FlowWithLogin,
     Place::ClientTeardown,
+    Place::RunTeardown,
 ];
 
 fn scenario(place: Place, request: &str, options: &Value) -> Scenario {
@@ -63,6 +67,7 @@ fn scenario(place: Place, request: &str, options: &Value) -> Scenario {
     let other = operation("other", "any", "GET /page", &json!({ "pool": "none" }));
     let names = requests.each_ref().map(|(name, ..)| name);
     let mut protocol = match place {
+        Place::RunSetup => json!({ "setup": steps, "operations": [other] }),
         Place::ClientSetup => json!({ "client_setup": steps, "operations": [other] }),
         Place::LoneOperation => json!({ "client_setup": setup, "operations": [other, tried] }),
         Place::Flow => {
@@ -71,6 +76,9 @@ fn scenario(place: Place, request: &str, options: &Value) -> Scenario {
         Place::FlowWithLogin => json!({ "operations": operations, "flows": { "main": names } }),
         Place::ClientTeardown => {
             json!({ "client_setup": setup, "operations": [other], "client_teardown": [last_step] })
+        }
+        Place::RunTeardown => {
+            json!({ "setup": setup, "operations": [other], "teardown": [last_step] })
         }
     };
     protocol["title"] = "Site".into();
@@ -85,7 +93,9 @@ fn assert_in_each_place(request: &str, options: &Value, fails: bool) {
     let prefix = path.split('$').next().unwrap();
     for place in PLACES {
         // A setup takes no consent.
-        if matches!(place, Place::ClientSetup) && options["changes_listed_records"] == true {
+        if matches!(place, Place::RunSetup | Place::ClientSetup)
+            && options["changes_listed_records"] == true
+        {
             continue;
         }
         let api = start_site();
