@@ -14,8 +14,8 @@ use super::placeholder::{RUN_PLACEHOLDER, is_reserved_name, is_supplied, parse_d
 use super::record_target::token_placeholders;
 use super::request_fields::{list_fields, without_page_headers};
 use super::request_verbs::{
-    REMOVING_ENDPOINTS, RequestEffect, calls_logout, effect_of_call, is_logout_path, is_overwrite,
-    is_session_path,
+    CALL_FIELDS, ID_WORDS, REMOVING_ENDPOINTS, RequestEffect, calls_logout, effect_of_call,
+    is_collection, is_logout_path, is_overwrite, is_session_path, top_level_names,
 };
 use super::template_text::{
     mentions_any_placeholder, mentions_exactly, placeholder_names, strip_placeholders,
@@ -25,6 +25,9 @@ use crate::secret::{is_form_token_name, split_into_lowercase_words};
 
 /// Path segments that say which of the sender's sessions end.
 const SCOPE_WORDS: [&str; 7] = ["all", "current", "devices", "everywhere", "me", "mine", "self"];
+/// Fields that forms and frameworks add to any request.
+const FRAMEWORK_FIELDS: [&str; 6] = ["commit", "format", "locale", "next", "submit", "utf8"];
+
 /// Besides those that remove something.
 const ENDING_VERBS: [&str; 6] = ["clear", "close", "end", "expire", "invalidate", "terminate"];
 
@@ -200,7 +203,10 @@ impl Selectors {
         }
 
         let has_form_of_logout = if changes_target {
-            ends_at_session && (is_delete || is_logout_endpoint)
+            let is_at_collection =
+                segments.last().is_some_and(|last| below.is_empty() && is_collection(last));
+            let names_record = has_literal_selector(request, is_at_collection);
+            ends_at_session && (is_delete || is_logout_endpoint) && !names_record
         } else {
             // Such as `/logout/saml`, or `/index.php?action=logout`.
             (is_logout_endpoint || calls_logout(request))
@@ -213,6 +219,26 @@ impl Selectors {
             of_session: to_compact_string(&(below, query_of(path), body, multipart)),
         })
     }
+}
+
+/// Whether a field without a placeholder names a record, as `id=7` does. At a collection, any unknown
+/// field may be a filter.
+fn has_literal_selector(request: &RequestSpec, is_at_collection: bool) -> bool {
+    let fields = list_fields(request);
+    let is_literal = |name: &String| {
+        !fields.iter().any(|field| field.name == *name && mentions_any_placeholder(&field.value))
+    };
+    let selects = |name: &str| {
+        let is_known = CALL_FIELDS.contains(&name)
+            || FRAMEWORK_FIELDS.contains(&name)
+            || SCOPE_WORDS.contains(&name)
+            || is_form_token_name(name);
+        ID_WORDS.contains(&name) || is_at_collection && !is_known
+    };
+    top_level_names(request)
+        .into_iter()
+        .filter(is_literal)
+        .any(|name| selects(&name.to_ascii_lowercase()))
 }
 
 #[cfg(test)]
@@ -308,6 +334,9 @@ mod tests {
             "DELETE /sessions X-Test-Run=${run}",
             "DELETE /sessions?session_id=${own}",
             "DELETE /sessions/current/",
+            "DELETE /sessions?all=true",
+            "DELETE /session?then=home",
+            "POST /sessions _method=delete&utf8=1&commit=Leave",
             "DELETE /sessions/current?csrf=${read}",
             "DELETE /sessions/current?token=${own}",
             "DELETE /t/${users.team}/sessions/${own}",
@@ -329,6 +358,9 @@ mod tests {
             "DELETE /sessions/${own}?guest=${users.talk}",
             "DELETE /sessions/${own}/guests",
             "DELETE /sessions/keynote",
+            "DELETE /sessions?name=keynote",
+            "DELETE /session?id=7",
+            "POST /sessions/delete id=7",
             "DELETE /sessions/test-${run}",
             "DELETE /${own}",
             "DELETE /me?action=logout",
@@ -381,6 +413,21 @@ mod tests {
             let file: ProtocolFile =
                 serde_json::from_value(json!({ "title": "T", "operations": [operation] })).unwrap();
             assert_eq!(LogoutFinder::new(&file, &[]).find(&file.operations[0]), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn an_id_in_a_json_body_names_a_record() {
+        for body in [
+            json!({ "id": 7 }),
+            json!({ "ids": [7, 8] }),
+            json!({ "ids": ["a"] }),
+            json!([7]),
+            json!(r#"{"id": 7}"#),
+        ] {
+            let request = json!({ "method": "DELETE", "path": "/sessions", "body": body });
+            let request = serde_json::from_value(request).unwrap();
+            assert!(Selectors::find(&request, RequestEffect::Delete).is_none(), "{body}");
         }
     }
 }

@@ -24,7 +24,7 @@ pub const ID_WORDS: [&str; 5] = ["id", "ids", "uuid", "guid", "pk"];
 /// Without `-` and `_`.
 pub const LOGOUT_WORDS: [&str; 5] = ["endsession", "logoff", "logout", "revokeself", "signout"];
 /// The fields, parameters and headers in which RPC protocols name the procedure.
-const CALL_FIELDS: [&str; 11] = [
+pub(super) const CALL_FIELDS: [&str; 11] = [
     "_method",
     "do",
     "x-http-method-override",
@@ -311,9 +311,22 @@ pub fn changes_selected_records(path: &str, names: &[String]) -> bool {
     selects_in_collection || is_action_on_ids
 }
 
-/// The names of a request's query parameters and top-level fields. A repeated `id` and a body that
-/// is a list of values count as `ids`, and a query without a body as `filter`.
+/// The [`top_level_names`]. A repeated `id` also counts as `ids`, and a query without a body as
+/// `filter`.
 pub(super) fn selector_names(request: &RequestSpec) -> Vec<String> {
+    let mut names = top_level_names(request);
+    if request.body.is_none() && !names.is_empty() {
+        names.push("filter".into());
+    }
+    if names.iter().filter(|name| *name == "id").count() > 1 {
+        names.push("ids".into());
+    }
+    names
+}
+
+/// The names of a request's query parameters and top-level fields. A body that is a list of values
+/// counts as `ids`.
+pub(super) fn top_level_names(request: &RequestSpec) -> Vec<String> {
     let form_names = |form: &str| -> Vec<String> {
         let names =
             form.split('&').filter_map(|pair| Some(percent_decode(pair.split_once('=')?.0)));
@@ -331,11 +344,7 @@ pub(super) fn selector_names(request: &RequestSpec) -> Vec<String> {
             names.push("ids".into());
         }
         Some(Value::String(form)) => names.extend(form_names(form)),
-        None if !names.is_empty() => names.push("filter".into()),
         _ => {}
-    }
-    if names.iter().filter(|name| *name == "id").count() > 1 {
-        names.push("ids".into());
     }
     names
 }
