@@ -94,10 +94,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 exchange.reply().map(|reply| reply.network_timing).unwrap_or_default(),
             );
             drop(hop.permit);
-            let next = exchange
-                .reply()
-                .filter(|_| redirects < MAX_REDIRECTS)
-                .and_then(|reply| self.redirects().moved_request(exchange.node, base, http, reply));
+            let next = exchange.reply().filter(|_| redirects < MAX_REDIRECTS).and_then(|reply| {
+                self.redirects().moved_request(operation, exchange.node, base, http, reply)
+            });
             let can_follow = next.is_some()
                 || (!is_followed && self.redirects().try_following_in_browser(request, &exchange));
             let next_node = if can_follow {
@@ -124,7 +123,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     exchange.problem = Some("the leader was not found within the timeout".into());
                     break;
                 }
-                Err(_) if redirects == 0 && operation.expects_status(exchange.status()) => {
+                Err(_) if redirects == 0 && expects_redirect(operation, exchange.status()) => {
                     self.accept_unfollowed_redirect(request, &mut exchange);
                     break;
                 }
@@ -440,6 +439,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     fn redirects(&self) -> RedirectResolver<'_, T, C> {
         RedirectResolver::new(self)
     }
+}
+
+/// A 307 or 308 asks for the same request again, so its location alone shows no success.
+fn expects_redirect(operation: &Operation, status: u16) -> bool {
+    operation.expects_status(status) || operation.expects_location() && matches!(status, 301..=303)
 }
 
 fn capture_values(request: &OperationRequest<'_>, exchange: &mut Exchange) {

@@ -1,9 +1,7 @@
 //! Decides whether the last response to a request is what its user expects. The load, setups,
 //! teardowns and trials all use this.
 
-use fwit_plan::protocol::{
-    Expectation, LoginStage, MissedExpectation, OperationKind, Protocol, is_login_path,
-};
+use fwit_plan::protocol::{LoginStage, MissedExpectation, OperationKind, Protocol, is_login_path};
 use fwit_plan::secret::Redactor;
 
 use super::error_message::extract_error_message;
@@ -39,9 +37,7 @@ impl LastResponse<'_, '_> {
         {
             self.login_pages.record_read_before_login(self.last_path(), self.reply);
         }
-        if self.exchange.outcome.is_success()
-            && !operation.expectation.as_ref().is_some_and(Expectation::names_location)
-        {
+        if self.exchange.outcome.is_success() && !operation.expects_location() {
             if self.is_refused_login() {
                 return Some(Mismatch::RefusedLogin);
             }

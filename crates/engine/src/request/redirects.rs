@@ -1,7 +1,7 @@
 //! Finds the next node for a request that was redirected, or rejected by a follower.
 
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{HttpMethod, Protocol, ProtocolRequest};
+use fwit_plan::protocol::{HttpMethod, Operation, Protocol, ProtocolRequest};
 use fwit_plan::secret::{ForeignHeaders, ForeignText};
 use fwit_plan::url_parts::{split_origin_and_path, without_query};
 use fwit_quantities::units::Micros;
@@ -177,6 +177,7 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
     /// to another trusted origin.
     pub fn moved_request(
         &self,
+        operation: &Operation,
         node: u16,
         base: &str,
         request: &ProtocolRequest<'_>,
@@ -204,11 +205,12 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         if host(origin) != host(base) {
             http.headers.to_mut().list.retain(|(name, _)| !name.eq_ignore_ascii_case("host"));
         }
+        let keeps_headers = !keeps_body || !method.has_body() && operation.needs_location_of_read();
         Some(Box::new(MovedRequest {
             node,
             origin: origin.into(),
             http,
-            headers: if keeps_body { ForeignHeaders::default() } else { reply.headers.clone() },
+            headers: if keeps_headers { reply.headers.clone() } else { ForeignHeaders::default() },
         }))
     }
 

@@ -210,6 +210,20 @@ impl Operation {
         self.expectation.as_ref().is_some_and(|expected| expected.names_status(status))
     }
 
+    pub fn expects_location(&self) -> bool {
+        self.expectation.as_ref().is_some_and(Expectation::names_location)
+    }
+
+    /// Whether it tests or captures where a GET is redirected to. A write captures only from its own
+    /// redirect, because a later one may name another record.
+    pub fn needs_location_of_read(&self) -> bool {
+        if self.request.method.has_body() {
+            return self.expects_location() && !self.has_captures();
+        }
+        self.expects_location()
+            || self.captures.values().any(|place| matches!(place, CaptureSpec::Location(_)))
+    }
+
     pub fn captures_cookie(&self) -> bool {
         self.key_from
             .iter()
