@@ -1,6 +1,6 @@
 //! Recognizes a response that asks for a login. Web applications send it with status 200.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 
 use fwit_plan::protocol::is_login_path;
 
@@ -13,21 +13,38 @@ const MAX_PAGES: usize = 64;
 
 /// The paths at which the plan's own reads have found a password field, before their login.
 #[derive(Debug, Default)]
-pub(crate) struct LoginPages(RefCell<Vec<String>>);
+pub(crate) struct LoginPages {
+    paths: RefCell<Vec<String>>,
+    /// The run's setup may log in elsewhere, as an administrator.
+    has_page_of_clients: Cell<bool>,
+}
 
 impl LoginPages {
-    pub fn record_read_before_login(&self, path: &str, reply: &TransportResponse) {
-        if !self.contains(path) && self.0.borrow().len() < MAX_PAGES && asks_for_password(reply) {
-            self.0.borrow_mut().push(page_of(path).into());
+    pub fn record_read_before_login(
+        &self,
+        path: &str,
+        reply: &TransportResponse,
+        is_of_client: bool,
+    ) {
+        let is_new = !self.contains(path) && self.paths.borrow().len() < MAX_PAGES;
+        let is_first_of_clients = is_of_client && !self.is_known();
+        if !(is_new || is_first_of_clients) || !asks_for_password(reply) {
+            return;
+        }
+        if is_new {
+            self.paths.borrow_mut().push(page_of(path).into());
+        }
+        if is_of_client {
+            self.has_page_of_clients.set(true);
         }
     }
 
     pub fn is_known(&self) -> bool {
-        !self.0.borrow().is_empty()
+        self.has_page_of_clients.get()
     }
 
     pub fn contains(&self, path: &str) -> bool {
-        self.0.borrow().iter().any(|page| page == page_of(path))
+        self.paths.borrow().iter().any(|page| page == page_of(path))
     }
 
     /// The path alone is not enough, because it may show other content to a member.

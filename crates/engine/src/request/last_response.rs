@@ -35,7 +35,8 @@ impl LastResponse<'_, '_> {
         if self.request.login_stage() == LoginStage::BeforeLogin
             && !self.request.http.method.has_body()
         {
-            self.login_pages.record_read_before_login(self.last_path(), self.reply);
+            let is_of_client = !operation.is_among(self.protocol.setup_requests());
+            self.login_pages.record_read_before_login(self.last_path(), self.reply, is_of_client);
         }
         if self.exchange.outcome.is_success() && !operation.expects_location() {
             if self.is_refused_login() {
@@ -101,6 +102,10 @@ impl LastResponse<'_, '_> {
             && self.exchange.captured.is_ok();
         let is_presumed =
             self.login_pages.is_presumed_login_page(page) && !is_login_path(self.path);
+        let teardown = self.protocol.all_teardown_steps().map(|step| &step.operation);
+        if is_presumed && operation.is_among(teardown) {
+            return true;
+        }
         // The page with a result may be told where to return to as well.
         let is_explained =
             self.login_pages.is_known() && operation.expects_status(self.exchange.first_status());

@@ -42,7 +42,7 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
         node: u16,
     ) -> StepResult<'a> {
         let request = self.build_step(step, identity);
-        let is_setup_of_client = is_among(step, &self.protocol.client_steps().setup);
+        let is_setup_of_client = step.is_among(&self.protocol.client_steps().setup);
         let is_read = is_read(&request);
         // Set before it is sent, because the wait for its response may be cancelled.
         if is_setup_of_client && !is_read {
@@ -60,7 +60,7 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
             let is_refused = result.is_refused_login && !self.may_create_record_of_teardown(step);
             identity.setup.set_step_unconfirmed(may_have_created && !is_read && !is_refused);
         }
-        if error.is_none() && (is_setup_of_client || is_among(step, self.protocol.setup_requests()))
+        if error.is_none() && (is_setup_of_client || step.is_among(self.protocol.setup_requests()))
         {
             let receipts = if is_setup_of_client {
                 &identity.setup.receipts
@@ -104,11 +104,11 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
     /// Whether a write has ended on a page, such as a login form, that is no sign of its success.
     fn is_write_turned_away(&self, request: &OperationRequest<'_>, result: &Exchange) -> bool {
         let step = request.operation;
-        if is_read(request) || is_among(step, self.protocol.setup_requests()) {
+        if is_read(request) || step.is_among(self.protocol.setup_requests()) {
             return false;
         }
         // After a sign-up, a login, a logout or a revocation, that page is also where a success leads.
-        let may_lead_to_login = is_among(step, &self.protocol.client_steps().setup)
+        let may_lead_to_login = step.is_among(&self.protocol.client_steps().setup)
             || step.only_logs_in
             || step.login_stage == LoginStage::LoggedOut
             || request.identity.is_revoked();
@@ -191,10 +191,6 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
 
 fn is_read(request: &OperationRequest<'_>) -> bool {
     !request.http.method.has_body()
-}
-
-fn is_among(step: &Operation, steps: &[Operation]) -> bool {
-    steps.iter().any(|other| std::ptr::eq(other, step))
 }
 
 /// A setup or teardown request, and its result.

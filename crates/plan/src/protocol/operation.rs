@@ -206,6 +206,11 @@ impl Operation {
         })
     }
 
+    /// By identity, because two steps may be equal.
+    pub fn is_among<'a>(&self, steps: impl IntoIterator<Item = &'a Operation>) -> bool {
+        steps.into_iter().any(|step| std::ptr::eq(step, self))
+    }
+
     pub fn expects_status(&self, status: u16) -> bool {
         self.expectation.as_ref().is_some_and(|expected| expected.names_status(status))
     }

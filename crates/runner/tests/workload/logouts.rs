@@ -13,7 +13,8 @@ fn start_site() -> RestApi {
         let record = json!({ "id": format!("Record{count}") });
         Some(match request.path.as_str() {
             "/enter" => (200, json!("<input type=password>")),
-            "/check" | "/page" => (200, record),
+            "/check" | "/page" | "/login" => (200, record),
+            "/notes" => (303, json!({ "location": "/login" })),
             "/records" => (201, record),
             _ => (303, json!({ "location": "/enter" })),
         })
@@ -88,6 +89,14 @@ fn scenario(place: Place, request: &str, options: &Value) -> Scenario {
     scenario
 }
 
+/// Returns the errors and the checks, or why the run did not start.
+fn run(scenario: &Scenario, api: &RestApi) -> String {
+    match scenario.run(api) {
+        Ok(file) => json!([file.errors, file.checks]).to_string(),
+        Err(error) => error.to_string(),
+    }
+}
+
 fn assert_in_each_place(request: &str, options: &Value, fails: bool) {
     let (method, path) = request.split_once(' ').unwrap();
     let prefix = path.split('$').next().unwrap();
@@ -99,10 +108,7 @@ fn assert_in_each_place(request: &str, options: &Value, fails: bool) {
             continue;
         }
         let api = start_site();
-        let report = match scenario(place, request, options).run(&api) {
-            Ok(file) => json!([json!(file.errors), json!(file.checks)]).to_string(),
-            Err(error) => error.to_string(),
-        };
+        let report = run(&scenario(place, request, options), &api);
         let context = format!("{place:?}, {request}: {report}");
         assert!(!api.state().requests_to(method, prefix).is_empty(), "{context}");
         assert_eq!(report.contains("asks for a login"), fails, "{context}");
@@ -151,4 +157,14 @@ fn a_logout_may_lead_to_the_form() {
 fn a_plan_can_expect_the_form_after_any_request() {
     let options = json!({ "expect": { "header": "Location", "contains": "/enter" } });
     assert_in_each_place("POST /sessions/${created}/delete", &options, false);
+}
+
+#[test]
+fn a_path_shows_the_login_page_if_no_client_has_read_the_form() {
+    for place in [Place::Flow, Place::ClientTeardown] {
+        let mut scenario = scenario(place, "POST /notes", &json!({}));
+        let protocol = scenario.protocol();
+        protocol["setup"] = std::mem::replace(&mut protocol["client_setup"], json!([]));
+        assert!(run(&scenario, &start_site()).contains("asks for a login"), "{place:?}");
+    }
 }
