@@ -61,7 +61,7 @@ get http://127.0.0.1:19461/db/api/v1/ping | grep -c '"n1"' >/dev/null
 plan plan.json 9461 '"thresholds": ["errors < 1%"]'
 expect 0 'Saved as a.json' run plan.json --native -o a.json
 expect 0 '"status": *"passed"' run plan.json --native -o b.json --json
-expect 0 p99 show a.json
+expect 0 p50 show a.json
 expect 0 requests/s compare a.json b.json
 plan impossible.json 9461 '"thresholds": ["cluster.p50 < 1ms"]'
 expect 99 'cluster.p50' run impossible.json --native --no-save
