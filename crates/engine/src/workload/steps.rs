@@ -118,9 +118,8 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
     fn may_create_record_of_teardown(&self, step: &Operation) -> bool {
         let steps = self.protocol.client_steps();
         let of_records = steps.teardown.iter().filter(|teardown| !teardown.is_logout);
-        of_records
-            .flat_map(|teardown| &teardown.related_steps)
-            .any(|index| std::ptr::eq(&steps.setup[*index], step))
+        let related = of_records.flat_map(|teardown| &teardown.related_steps);
+        step.is_among(related.map(|index| &steps.setup[*index]))
     }
 
     /// Returns why the step has failed.

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
-use super::path_parts::last_segment;
+use super::path_parts::last_fixed_segment;
 use super::placeholder::CLIENT_KEY_NAME;
 use super::request_fields::edit_body_fields;
 use super::request_verbs::{RequestEffect, is_login_path, is_session_path};
-use super::template_text::{placeholder_names, strip_placeholders};
+use super::template_text::placeholder_names;
 use crate::json::to_compact_string;
 use crate::secret::mentions_password;
 
@@ -34,16 +34,14 @@ pub(super) fn find_password_logins(
 
 /// Such a login may have no password.
 fn is_named_login(step: &OperationSpec) -> bool {
-    let fixed_text = strip_placeholders(&step.request.path);
     step.capture.contains_key(CLIENT_KEY_NAME)
-        || step.request.method.has_body() && is_login_path(last_segment(&fixed_text))
+        || step.request.method.has_body() && is_login_path(&last_fixed_segment(&step.request.path))
 }
 
 /// A request that confirms a change with the password does more than that.
 pub(super) fn only_logs_in(step: &OperationSpec) -> bool {
-    let fixed_text = strip_placeholders(&step.request.path);
-    let starts_session =
-        is_session_path(last_segment(&fixed_text)) && only_password(&step.request).is_some();
+    let starts_session = is_session_path(&last_fixed_segment(&step.request.path))
+        && only_password(&step.request).is_some();
     (is_named_login(step) || starts_session)
         && RequestEffect::from_spec(step) == RequestEffect::Write
 }

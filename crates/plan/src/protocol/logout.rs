@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
 use super::login_requests::LoginValues;
-use super::path_parts::{last_segment, query_of, segments_with_actions, strip_query};
+use super::path_parts::{last_fixed_segment, query_of, segments_with_actions, strip_query};
 use super::placeholder::{RUN_PLACEHOLDER, is_reserved_name, is_supplied, parse_dynamic};
 use super::record_target::token_placeholders;
 use super::request_fields::{list_fields, without_page_headers};
@@ -144,8 +144,7 @@ fn may_select_record(name: &str, request: &RequestSpec) -> bool {
 
 /// Whether its endpoint or its call is a logout by name, whatever values it sends.
 fn names_logout(request: &RequestSpec, effect: RequestEffect) -> bool {
-    let fixed_text = strip_placeholders(&request.path);
-    if is_logout_path(last_segment(&fixed_text)) {
+    if is_logout_path(&last_fixed_segment(&request.path)) {
         return true;
     }
     if effect >= RequestEffect::Update {
@@ -153,7 +152,7 @@ fn names_logout(request: &RequestSpec, effect: RequestEffect) -> bool {
     }
     // A query such as `?mode=logout` counts, unless the path selects a record.
     let is_call = !mentions_any_placeholder(strip_query(&request.path))
-        && (is_logout_path(query_of(&fixed_text)) || calls_logout(request));
+        && (is_logout_path(query_of(&strip_placeholders(&request.path))) || calls_logout(request));
     is_call || Selectors::find(request, effect).is_some()
 }
 

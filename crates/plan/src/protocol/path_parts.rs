@@ -1,5 +1,7 @@
 //! Takes the path of a request apart.
 
+use super::template_text::strip_placeholders;
+
 pub fn strip_query(path: &str) -> &str {
     path.split('?').next().unwrap_or_default()
 }
@@ -11,6 +13,11 @@ pub(super) fn query_of(path: &str) -> &str {
 
 pub(super) fn last_segment(path: &str) -> &str {
     strip_query(path).trim_end_matches('/').rsplit('/').next().unwrap_or_default()
+}
+
+/// `login` for `/login/${name}`.
+pub(super) fn last_fixed_segment(path: &str) -> String {
+    last_segment(&strip_placeholders(path)).into()
 }
 
 /// The segments before the query. An action after a colon, as in `/users/5:ban`, is one of its own.
