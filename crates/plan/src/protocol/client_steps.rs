@@ -2,7 +2,7 @@
 
 use super::file::{CaptureSpec, ProtocolFile};
 use super::login::Login;
-use super::login_stage::LoginStage;
+use super::login_stage::SessionTracker;
 use super::operation::Operation;
 use super::teardown::{
     TeardownOwner, TeardownStep, count_capturing_steps, is_chosen_by_user, is_write, uses,
@@ -20,21 +20,24 @@ pub struct ClientSteps {
 }
 
 impl ClientSteps {
+    /// Lets `session` follow the setup.
     pub(super) fn new(
         mut setup: Vec<Operation>,
         teardown: Vec<Operation>,
+        session: &mut SessionTracker<'_>,
         file: &ProtocolFile,
         login: Option<&Login>,
     ) -> ClientSteps {
         let steps_before_login =
             login.map_or(0, |login| count_steps_before_login(&setup, file, login));
-        let stages = LoginStage::list_for_client_setup(file, steps_before_login);
+        let stages = session.follow_client_setup(steps_before_login);
         for (step, stage) in setup.iter_mut().zip(stages) {
             step.is_client_step = true;
             step.login_stage = stage;
         }
+        let owner = TeardownOwner::Client(login);
         ClientSteps {
-            teardown: TeardownStep::list(TeardownOwner::Client(login), &setup, teardown, file),
+            teardown: TeardownStep::list(owner, &setup, teardown, session.clone(), file),
             steps_before_login,
             session_values: login
                 .map(|login| list_session_values(&setup, login))

@@ -9,6 +9,7 @@ pub(super) mod request;
 use std::collections::{BTreeMap, BTreeSet};
 
 use self::cleanup::{NamedPools, assign_create_traits};
+use self::flow::assign_login_stages;
 use super::Protocol;
 use super::capture::{CaptureFormat, ValueExtractor};
 use super::client_steps::ClientSteps;
@@ -23,7 +24,7 @@ use super::headers::header_problems;
 use super::http_method::HttpMethod;
 use super::json_lookup::JsonPointer;
 use super::login_requests::{list_passwords, only_logs_in};
-use super::login_stage::LoginStage;
+use super::login_stage::{LoginStage, SessionTracker};
 use super::operation::{CleanupRule, CreateTraits, KeyPool, KeySelection, Operation};
 use super::operation_kind::OperationKind;
 use super::placeholder::{
@@ -219,7 +220,8 @@ impl ProtocolCompiler {
         shared.extend(login.iter().flat_map(|login| login.token_rejections.clone()));
 
         let mut setup = self.compile_steps("setup", &file.setup, &shared);
-        for (step, stage) in setup.iter_mut().zip(LoginStage::list_for_setup(&file, &file.setup)) {
+        let mut run_session = SessionTracker::new(&file);
+        for (step, stage) in setup.iter_mut().zip(run_session.follow_setup(&file.setup)) {
             step.login_stage = stage;
         }
         let values_of_run = self.setup_values.clone();
@@ -231,15 +233,18 @@ impl ProtocolCompiler {
         self.assign_cleanup_rules(specs, &mut operations);
         let cleanup_requests = self.compile_cleanup_requests(specs, &mut operations, &shared);
         assign_create_traits(specs, &mut operations);
-        let flows = self.compile_flows(&file, &flow_records, &mut operations);
+        let mut flows = self.compile_flows(&file, &flow_records, &mut operations);
 
         let client_teardown =
             self.compile_client_steps("client_teardown", &file.client_teardown, &shared);
-        let client_steps = ClientSteps::new(client_setup, client_teardown, &file, login.as_ref());
+        let mut session = SessionTracker::new(&file);
+        let client_steps =
+            ClientSteps::new(client_setup, client_teardown, &mut session, &file, login.as_ref());
+        assign_login_stages(&file, &session, &mut operations, &mut flows);
         // The run's teardown has no client's values.
         self.setup_values = values_of_run;
         let teardown = self.compile_steps("teardown", &file.teardown, &shared);
-        let teardown = TeardownStep::list(TeardownOwner::Run, &setup, teardown, &file);
+        let teardown = TeardownStep::list(TeardownOwner::Run, &setup, teardown, run_session, &file);
 
         let leader_hint = file.hint.as_ref().and_then(|hint| self.compile_leader_hint(hint));
         if let Some(header) = &file.request_id {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
+use super::file::{OperationSpec, ProtocolFile, RequestSpec};
 use super::path_parts::last_fixed_segment;
 use super::placeholder::CLIENT_KEY_NAME;
 use super::request_fields::edit_body_fields;
@@ -11,20 +11,12 @@ use super::template_text::placeholder_names;
 use crate::json::to_compact_string;
 use crate::secret::mentions_password;
 
-/// Whether each of the steps that follow `setup` logs in with a password.
-pub(super) fn find_password_logins(
-    file: &ProtocolFile,
-    setup: &[StepSpec],
-    steps: &[&OperationSpec],
-) -> Vec<bool> {
+/// Whether each step logs in, judged only by its sender's first password.
+pub(super) fn find_password_logins(password: Option<&str>, steps: &[&OperationSpec]) -> Vec<bool> {
     let requests = || steps.iter().map(|step| &step.request);
-    let setup = setup.iter().map(|step| &step.request);
-    let earlier = file.login.iter().map(|login| &login.request).chain(setup);
-    // With another password than the first one, a request is no login.
-    let password = earlier.chain(requests()).find_map(only_password);
     // A sign-up sends the same password, but before the login.
-    let last_sender =
-        requests().rfind(|request| password.is_some() && only_password(request) == password);
+    let last_sender = requests()
+        .rfind(|request| password.is_some() && only_password(request).as_deref() == password);
     let is_login = |request: &RequestSpec| {
         last_sender.is_some_and(|login| login.path == request.path)
             && only_password(request).is_some()
@@ -33,7 +25,7 @@ pub(super) fn find_password_logins(
 }
 
 /// Such a login may have no password.
-fn is_named_login(step: &OperationSpec) -> bool {
+pub(super) fn is_named_login(step: &OperationSpec) -> bool {
     step.capture.contains_key(CLIENT_KEY_NAME)
         || step.request.method.has_body() && is_login_path(&last_fixed_segment(&step.request.path))
 }
@@ -46,25 +38,23 @@ pub(super) fn only_logs_in(step: &OperationSpec) -> bool {
         && RequestEffect::from_spec(step) == RequestEffect::Write
 }
 
+/// Unlike the sender of a password elsewhere, it can't be a sign-up or a confirmation.
+pub(super) fn is_certain_login(step: &OperationSpec) -> bool {
+    only_password(&step.request).is_some() && only_logs_in(step)
+}
+
 /// The names of the values that a login sends and returns.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct LoginValues {
     pub sent: BTreeSet<String>,
     pub returned: BTreeSet<String>,
 }
 
 impl LoginValues {
-    pub fn new(file: &ProtocolFile, setup: &[StepSpec]) -> LoginValues {
+    pub fn new(file: &ProtocolFile) -> LoginValues {
         let mut values = LoginValues::default();
         if let Some(login) = &file.login {
             values.add_sent(&login.request);
-        }
-        let steps = Vec::from_iter(setup.iter().map(StepSpec::to_operation));
-        // A password is the weakest sign, because a create may send one too.
-        let has_named_login = file.login.is_some() || steps.iter().any(is_named_login);
-        let by_password = find_password_logins(file, &[], &Vec::from_iter(&steps));
-        for (step, is_password_login) in steps.iter().zip(by_password) {
-            values.add_step(step, is_password_login && !has_named_login);
         }
         values
     }
@@ -101,7 +91,7 @@ pub(super) fn list_passwords(request: &RequestSpec) -> Vec<String> {
 }
 
 /// A form with two of them sets a password.
-fn only_password(request: &RequestSpec) -> Option<String> {
+pub(super) fn only_password(request: &RequestSpec) -> Option<String> {
     let [password] = list_passwords(request).try_into().ok()?;
     Some(password)
 }

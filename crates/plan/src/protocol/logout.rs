@@ -7,7 +7,7 @@
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
-use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
+use super::file::{OperationSpec, ProtocolFile, RequestSpec};
 use super::login_requests::LoginValues;
 use super::path_parts::{last_fixed_segment, query_of, segments_with_actions, strip_query};
 use super::placeholder::{RUN_PLACEHOLDER, is_reserved_name, is_supplied, parse_dynamic};
@@ -40,6 +40,7 @@ pub(super) enum Logout {
     Presumed,
 }
 
+#[derive(Clone)]
 pub(super) struct LogoutFinder<'a> {
     pub login: LoginValues,
     file: &'a ProtocolFile,
@@ -47,10 +48,9 @@ pub(super) struct LogoutFinder<'a> {
 }
 
 impl<'a> LogoutFinder<'a> {
-    /// For the requests that follow `setup`.
-    pub fn new(file: &'a ProtocolFile, setup: &[StepSpec]) -> LogoutFinder<'a> {
+    pub fn new(file: &'a ProtocolFile) -> LogoutFinder<'a> {
         LogoutFinder {
-            login: LoginValues::new(file, setup),
+            login: LoginValues::new(file),
             file,
             tokens_of_other_requests: OnceCell::new(),
         }
@@ -411,7 +411,7 @@ mod tests {
             operation["request"]["headers"] = page.clone();
             let file: ProtocolFile =
                 serde_json::from_value(json!({ "title": "T", "operations": [operation] })).unwrap();
-            assert_eq!(LogoutFinder::new(&file, &[]).find(&file.operations[0]), expected, "{text}");
+            assert_eq!(LogoutFinder::new(&file).find(&file.operations[0]), expected, "{text}");
         }
     }
 

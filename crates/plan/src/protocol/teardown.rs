@@ -1,10 +1,10 @@
 //! Relates each request of a teardown to the requests of the setup that it undoes.
 
-use super::file::{OperationSpec, ProtocolFile};
+use super::file::{OperationSpec, ProtocolFile, StepSpec};
 use super::http_method::HttpMethod;
 use super::login::Login;
-use super::login_stage::LoginStage;
-use super::logout::{Logout, LogoutFinder};
+use super::login_stage::SessionTracker;
+use super::logout::Logout;
 use super::operation::Operation;
 use super::path_parts::{segments_with_actions, strip_query};
 use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER, is_supplied};
@@ -45,29 +45,29 @@ pub struct TeardownStep {
 }
 
 impl TeardownStep {
+    /// `session` has followed the setup.
     pub(super) fn list(
         owner: TeardownOwner<'_>,
         setup: &[Operation],
         teardown: Vec<Operation>,
+        session: SessionTracker<'_>,
         file: &ProtocolFile,
     ) -> Vec<TeardownStep> {
-        let (setup_specs, specs, login) = match owner {
-            TeardownOwner::Run => (&file.setup, &file.teardown, None),
-            TeardownOwner::Client(login) => (&file.client_setup, &file.client_teardown, login),
+        let (specs, login) = match owner {
+            TeardownOwner::Run => (&file.teardown, None),
+            TeardownOwner::Client(login) => (&file.client_teardown, login),
         };
         let is_of_client = matches!(owner, TeardownOwner::Client(_));
         let client_setup = if is_of_client { &file.client_setup[..] } else { &[] };
-        let stages = LoginStage::list_for_teardown(file, setup_specs, specs);
-        let logouts = LogoutFinder::new(file, setup_specs);
-        let steps =
-            teardown.into_iter().zip(specs).zip(stages).map(|((mut operation, spec), stage)| {
-                let spec = spec.to_operation();
-                operation.is_client_step = is_of_client;
-                operation.login_stage = stage;
-                operation.access = RecordAccess::new(&spec, file, client_setup);
-                let is_logout = logouts.find(&spec) == Some(Logout::OwnSession);
-                TeardownStep::new(setup, operation, &spec, is_logout, login, file)
-            });
+        let specs = Vec::from_iter(specs.iter().map(StepSpec::to_operation));
+        let steps = teardown.into_iter().zip(&specs).zip(session.follow_teardown(&specs));
+        let steps = steps.map(|((mut operation, spec), in_session)| {
+            operation.is_client_step = is_of_client;
+            operation.login_stage = in_session.stage;
+            operation.access = RecordAccess::new(spec, file, client_setup);
+            let is_logout = in_session.logout == Some(Logout::OwnSession);
+            TeardownStep::new(setup, operation, spec, is_logout, login, file)
+        });
         steps.collect()
     }
 

@@ -11,10 +11,10 @@ fn start_site() -> RestApi {
         let redirect = |target: &str| (302, json!({ "location": target }));
         Some(match request.path.split('?').next().unwrap() {
             "/enter" => (200, json!("<input type=password>")),
-            "/check" if request.body.ends_with(b"=right") => {
+            "/check" | "/signin" if request.body.ends_with(b"=right") => {
                 (302, json!({ "location": "/home", "cookies": ["id=member"] }))
             }
-            "/check" | "/register" => redirect("/enter"),
+            "/check" | "/signin" | "/register" => redirect("/enter"),
             "/logout" => (302, json!({ "location": "/enter", "cookies": ["id=; Max-Age=0"] })),
             "/home" if !request.headers.contains_key("cookie") => redirect("/enter"),
             "/twice" => redirect("/private"),
@@ -102,6 +102,37 @@ fn a_setup_fails_if_its_login_returns_to_the_form() {
             .to_string()
             .contains("asks for the password again")
     );
+}
+
+#[test]
+fn another_request_with_a_password_hides_no_failure_wherever_the_setup_ends() {
+    let post = |path, password| format!("{{post: {path}, form: {{password: {password}}}}}");
+    let (form, page, refused) = ("{get: /enter}", "{get: /a}", "{post: /register}");
+    let (login, wrong) = (&*post("/signin", "right"), &*post("/signin", "wrong"));
+    let (create, confirm) = (&*post("/users", "other"), &*post("/confirm", "right"));
+    let sign_up = &*post("/register", "right");
+    for (parts, error) in [
+        (&[&[create][..], &[form, wrong]][..], "asks for the password again"),
+        (&[&[create], &[form, login], &[refused]], "redirected to /enter"),
+        (&[&[form, login], &[form, wrong]], "asks for the password again"),
+        (&[&[form, login], &[refused], &[page, confirm]], "redirected to /enter"),
+        (&[&[form, login], &["{get: /register}"], &[page, confirm]], "redirected to /enter"),
+        (&[&[create], &[form, login], &[page, confirm]], ""),
+        (&[&[sign_up], &[refused, form, login]], ""),
+        (&[&[form, login], &["{post: /logout}"], &["{get: /home}", form, login]], ""),
+    ] {
+        for setup_parts in 0..=parts.len() {
+            let (setup, flow) = parts.split_at(setup_parts);
+            let (setup, flow) =
+                (setup.concat().join(", "), [&flow.concat()[..], &[page]].concat().join(", "));
+            let plan = format!("{LOAD}cookies: true\nclient_setup: [{setup}]\nsteps: [{flow}]");
+            let text: String = match Scenario::from_short_form(&plan).run(&start_site()) {
+                Ok(file) => file.errors.iter().map(|group| group.text.as_str()).collect(),
+                Err(error) => error.to_string(),
+            };
+            assert!(text.contains(error) && text.is_empty() == error.is_empty(), "{plan}: {text}");
+        }
+    }
 }
 
 #[test]

@@ -4,6 +4,10 @@ use super::*;
 
 const FORM: &str = "application/x-www-form-urlencoded";
 
+/// A protocol's login must not have a literal password.
+const PASSWORD: &str = "password=${choice(right)}";
+const OTHER_PASSWORD: &str = "password=${choice(other)}";
+
 /// Every other path redirects to the login form.
 fn start_site() -> RestApi {
     let api = RestApi::default();
@@ -13,7 +17,8 @@ fn start_site() -> RestApi {
         let record = json!({ "id": format!("Record{count}") });
         Some(match request.path.as_str() {
             "/enter" => (200, json!("<input type=password>")),
-            "/check" | "/page" | "/login" => (200, record),
+            "/check" | "/page" => (200, record),
+            "/login" => (200, json!({ "id": "Token1234", "cookies": ["session=Session-0"] })),
             "/notes" => (303, json!({ "location": "/login" })),
             "/records" => (201, record),
             _ => (303, json!({ "location": "/enter" })),
@@ -43,6 +48,33 @@ const PLACES: [Place; 7] = [
     Place::RunTeardown,
 ];
 
+#[derive(Clone, Copy, Debug)]
+enum ProtocolLogin {
+    Absent,
+    Token,
+    Cookie,
+}
+
+const LOGINS: [ProtocolLogin; 3] =
+    [ProtocolLogin::Absent, ProtocolLogin::Token, ProtocolLogin::Cookie];
+
+/// It has another password than the scenario's own login, unless both are in the same session.
+fn add_login(protocol: &mut Value, login: ProtocolLogin) {
+    let request = |body| step("POST /login", &json!({ "type": FORM, "body": body }));
+    match login {
+        ProtocolLogin::Absent => {}
+        ProtocolLogin::Token => {
+            protocol["auth"] = json!({ "header": "Authorization" });
+            protocol["login"] = request(OTHER_PASSWORD);
+            protocol["login"]["token"] = json!({ "pointer": "/id" });
+        }
+        ProtocolLogin::Cookie => {
+            let is_of_run = protocol.get("setup").is_some();
+            protocol["login"] = request(if is_of_run { OTHER_PASSWORD } else { PASSWORD });
+        }
+    }
+}
+
 fn scenario(place: Place, request: &str, options: &Value) -> Scenario {
     let id = json!({ "pointer": "/id" });
     let requests = [
@@ -50,7 +82,7 @@ fn scenario(place: Place, request: &str, options: &Value) -> Scenario {
         (
             "login",
             "POST /check",
-            json!({ "type": FORM, "body": "password=right", "capture": { "own": id } }),
+            json!({ "type": FORM, "body": PASSWORD, "capture": { "own": id } }),
         ),
         ("page", "GET /page", json!({ "capture": { "read": id } })),
         ("create", "POST /records", json!({ "capture": { "created": id } })),
@@ -98,6 +130,12 @@ fn run(scenario: &Scenario, api: &RestApi) -> String {
 }
 
 fn assert_in_each_place(request: &str, options: &Value, fails: bool) {
+    for login in LOGINS {
+        assert_with_login(login, request, options, fails);
+    }
+}
+
+fn assert_with_login(login: ProtocolLogin, request: &str, options: &Value, fails: bool) {
     let (method, path) = request.split_once(' ').unwrap();
     let prefix = path.split('$').next().unwrap();
     for place in PLACES {
@@ -108,8 +146,10 @@ fn assert_in_each_place(request: &str, options: &Value, fails: bool) {
             continue;
         }
         let api = start_site();
-        let report = run(&scenario(place, request, options), &api);
-        let context = format!("{place:?}, {request}: {report}");
+        let mut scenario = scenario(place, request, options);
+        add_login(scenario.protocol(), login);
+        let report = run(&scenario, &api);
+        let context = format!("{place:?}, {login:?}, {request}: {report}");
         assert!(!api.state().requests_to(method, prefix).is_empty(), "{context}");
         assert_eq!(report.contains("asks for a login"), fails, "{context}");
     }
@@ -144,7 +184,6 @@ fn a_logout_may_lead_to_the_form() {
         "POST /user/logout/confirm?form=${read}",
         "GET /ucp.php?mode=logout&sid=${read}",
         "POST /session?_method=delete&csrf=${read}",
-        "POST /sessions/${own}/delete",
         "POST /session/end",
         "POST /sessions/revoke-all",
         "GET /session/destroy.php",
@@ -154,9 +193,30 @@ fn a_logout_may_lead_to_the_form() {
 }
 
 #[test]
+fn a_password_alone_shows_whose_session_an_id_is_only_without_another_login() {
+    for login in LOGINS {
+        let fails = !matches!(login, ProtocolLogin::Absent);
+        assert_with_login(login, "POST /sessions/${own}/delete", &json!({}), fails);
+    }
+}
+
+#[test]
 fn a_plan_can_expect_the_form_after_any_request() {
     let options = json!({ "expect": { "header": "Location", "contains": "/enter" } });
     assert_in_each_place("POST /sessions/${created}/delete", &options, false);
+}
+
+#[test]
+fn a_later_password_does_not_replace_the_protocols_login() {
+    for (password, request) in [(PASSWORD, "POST /notes"), (OTHER_PASSWORD, "GET /notes")] {
+        let mut scenario = scenario(Place::FlowWithLogin, request, &json!({}));
+        let protocol = scenario.protocol();
+        add_login(protocol, ProtocolLogin::Cookie);
+        protocol["operations"][1]["request"]["body"] = password.into();
+        protocol["flows"]["main"] = json!(["tried", "login", "form", "page", "create"]);
+        let report = run(&scenario, &start_site());
+        assert!(report.contains("asks for a login"), "{request}: {report}");
+    }
 }
 
 #[test]

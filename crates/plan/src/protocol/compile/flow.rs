@@ -10,7 +10,7 @@ use crate::plan::duration::parse_duration_to_millis;
 use crate::protocol::encoding::PlaceholderEncoding;
 use crate::protocol::file::{CaptureSpec, FlowStepSpec, OperationSpec, ProtocolFile};
 use crate::protocol::flow::{Flow, FlowStep, MAX_FLOW_STEPS, ThinkTime};
-use crate::protocol::login_stage::LoginStage;
+use crate::protocol::login_stage::{LoginStage, SessionTracker};
 use crate::protocol::operation::{CleanupRule, Operation};
 use crate::protocol::placeholder::{
     MAX_IDENTIFIER_CHARS, Placeholder, PlaceholderScope, RUN_PLACEHOLDER, is_identifier,
@@ -48,7 +48,6 @@ impl ProtocolCompiler {
             self.check_find_by(op, spec, file);
 
             operation.access = RecordAccess::for_operation(spec, file);
-            operation.login_stage = LoginStage::list(file, &file.client_setup, &[spec])[0];
             operation.pass_names = self.find_pass_names(spec, operation);
             operation.picks_at_random = !spec.has_named_pool() && !spec.capture.is_empty();
             // The next step can't wait for another create, so the first one is repeated at once.
@@ -80,12 +79,7 @@ impl ProtocolCompiler {
             .map(|((name, steps), records)| {
                 let states = StepState::list(file, steps);
                 self.check_flow(name, &states, operations);
-                let mut steps = self.compile_flow_steps(name, steps, &states, records, operations);
-                let specs = Vec::from_iter(steps.iter().map(|step| &file.operations[step.op]));
-                let stages = LoginStage::list(file, &file.client_setup, &specs);
-                for (step, stage) in steps.iter_mut().zip(stages) {
-                    step.login_stage = stage;
-                }
+                let steps = self.compile_flow_steps(name, steps, &states, records, operations);
                 Flow { name: name.clone(), steps }
             })
             .collect()
@@ -243,6 +237,24 @@ impl ProtocolCompiler {
             );
         }
         compiled
+    }
+}
+
+/// `session` has followed a client's setup.
+pub(super) fn assign_login_stages(
+    file: &ProtocolFile,
+    session: &SessionTracker<'_>,
+    operations: &mut [Operation],
+    flows: &mut [Flow],
+) {
+    for (operation, spec) in operations.iter_mut().zip(&file.operations) {
+        operation.login_stage = session.clone().follow(&[spec])[0].stage;
+    }
+    for Flow { steps, .. } in flows {
+        let specs = Vec::from_iter(steps.iter().map(|step| &file.operations[step.op]));
+        for (step, in_session) in steps.iter_mut().zip(session.clone().follow(&specs)) {
+            step.login_stage = in_session.stage;
+        }
     }
 }
 
