@@ -57,9 +57,15 @@ impl LoginPages {
         returns_to_own_form(path, last_path, reply) || self.is_login_form(last_path, reply)
     }
 
-    /// A guess from the words of a path, only for plans that read no login page.
-    pub fn is_presumed_login_page(&self, path: &str) -> bool {
-        !self.is_known() && is_login_path(path)
+    /// A guess from the words of a path. If the clients have read a form, another page also needs a
+    /// password field.
+    pub fn is_presumed_login_page(&self, path: &str, reply: &TransportResponse) -> bool {
+        is_login_path(path) && (!self.is_known() || asks_for_password(reply))
+    }
+
+    /// Whether the text of a redirect's target is needed to judge it.
+    pub fn needs_text(&self, path: &str) -> bool {
+        self.contains(path) || self.is_known() && is_login_path(path)
     }
 }
 

@@ -53,7 +53,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let is_followed = self.session.followed_in_browser.is_followed(&operation.name);
             let needs_text = request.needs_text
                 || may_show_login_form
-                || moved.is_some() && self.session.login_pages.contains(&http.path);
+                || moved.is_some() && self.session.login_pages.needs_text(&http.path);
             let wants_text =
                 |status| needs_text || self.protocol.needs_body_text(operation, status);
             let progress = ResponseProgress::default();

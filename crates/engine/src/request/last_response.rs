@@ -101,7 +101,7 @@ impl LastResponse<'_, '_> {
             && operation.has_captures()
             && self.exchange.captured.is_ok();
         let is_presumed =
-            self.login_pages.is_presumed_login_page(page) && !is_login_path(self.path);
+            self.login_pages.is_presumed_login_page(page, self.reply) && !is_login_path(self.path);
         let teardown = self.protocol.all_teardown_steps().map(|step| &step.operation);
         if is_presumed && operation.is_among(teardown) {
             return true;

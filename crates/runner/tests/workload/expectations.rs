@@ -10,7 +10,8 @@ fn start_site() -> RestApi {
     api.respond_instead(|request, _| {
         let redirect = |target: &str| (302, json!({ "location": target }));
         Some(match request.path.split('?').next().unwrap() {
-            "/enter" => (200, json!("<input type=password>")),
+            "/admin" => redirect("/admin/login"),
+            "/enter" | "/admin/login" => (200, json!("<input type=password>")),
             "/check" | "/signin" if request.body.ends_with(b"=right") => {
                 (302, json!({ "location": "/home", "cookies": ["id=member"] }))
             }
@@ -74,6 +75,7 @@ fn loads_and_trials_agree_on_what_fails() {
         (&format!("{}, {{get: /home}}, {{post: /logout}}, {{get: /home}}", login("right")), ""),
         (&format!("{}, {{post: /register}}", login("right")), "redirected to /enter"),
         (&format!("{}, {{get: /private}}", login("right")), ""),
+        (&format!("{}, {{get: /admin}}", login("right")), "redirected to /admin/login"),
         (&format!("{{post: /register, form: {{password: right}}}}, {}", login("right")), ""),
     ] {
         let scenario = Scenario::from_short_form(&format!("{LOAD}cookies: true\nsteps: [{steps}]"));
