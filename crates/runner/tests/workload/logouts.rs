@@ -201,6 +201,14 @@ fn a_password_alone_shows_whose_session_an_id_is_only_without_another_login() {
 }
 
 #[test]
+fn an_id_that_a_step_sets_is_not_that_of_the_session() {
+    let mut scenario = scenario(Place::FlowWithLogin, "POST /sessions/${own}/delete", &json!({}));
+    scenario.protocol()["flows"]["main"][4] = json!({ "do": "tried", "set": { "own": "${uuid}" } });
+    let report = run(&scenario, &start_site());
+    assert!(report.contains("asks for a login"), "{report}");
+}
+
+#[test]
 fn a_plan_can_expect_the_form_after_any_request() {
     let options = json!({ "expect": { "header": "Location", "contains": "/enter" } });
     assert_in_each_place("POST /sessions/${created}/delete", &options, false);
