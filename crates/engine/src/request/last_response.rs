@@ -59,18 +59,17 @@ impl LastResponse<'_, '_> {
 
     fn is_refused_login(&self) -> bool {
         let operation = self.request.operation;
-        let is_refused = match self.request.login_stage() {
-            LoginStage::Login => {
-                self.login_pages.is_refusal(self.path, self.last_path(), self.reply)
-            }
+        let may_sign_up = match self.request.login_stage() {
+            LoginStage::BeforeLogin => true,
+            _ => operation.is_client_step && operation.expectation.is_none(),
+        };
+        let is_refused = if self.request.login_stage() == LoginStage::Login {
+            self.login_pages.is_refusal(self.path, self.last_path(), self.reply)
+        } else {
             // A sign-up may lead to the login page, but not back to its own form.
-            stage
-                if operation.sends_password
-                    && (operation.is_client_step || stage == LoginStage::BeforeLogin) =>
-            {
-                returns_to_own_form(self.path, self.last_path(), self.reply)
-            }
-            _ => false,
+            operation.sends_password
+                && (may_sign_up || self.login_pages.contains(self.path))
+                && returns_to_own_form(self.path, self.last_path(), self.reply)
         };
         is_refused && !operation.has_rule_for(&self.reply.as_protocol_response())
     }

@@ -97,11 +97,16 @@ impl<'a> SessionTracker<'a> {
         }
         self.has_named_login |= specs.iter().copied().any(is_named_login);
         let by_password = find_password_logins(self.password.as_deref(), specs);
-        let is_login = |index: usize| {
-            specs.get(index).is_some_and(|spec| by_password[index] || is_certain_login(spec))
+        let last_certain = specs.iter().rposition(|spec| is_certain_login(spec));
+        // Before a certain login, the password is a sign-up's. In its session, it confirms a change.
+        let is_login = |index: usize, session: Session| {
+            let Some(spec) = specs.get(index) else { return false };
+            let may_log_in =
+                session != Session::Certain && last_certain.is_none_or(|last| last < index);
+            is_certain_login(spec) || by_password[index] && may_log_in
         };
         let awaits_login = match self.session {
-            Session::Absent => (0..specs.len()).any(is_login),
+            Session::Absent => last_certain.is_some() || by_password.contains(&true),
             Session::Presumed => by_password.contains(&true),
             Session::Certain => false,
         };
@@ -113,10 +118,10 @@ impl<'a> SessionTracker<'a> {
             // A password is the weakest sign, because a create may send one too.
             self.logouts.login.add_step(spec, by_password[index] && !self.has_named_login);
             stage = match stage {
-                _ if is_login(index) => LoginStage::Login,
+                _ if is_login(index, self.session) => LoginStage::Login,
                 LoginStage::BeforeLogin => stage,
-                _ if is_read(spec) && is_login(index + 1) => LoginStage::BeforeLogin,
                 _ if logout.is_some() => LoginStage::LoggedOut,
+                _ if is_read(spec) && is_login(index + 1, self.session) => LoginStage::BeforeLogin,
                 LoginStage::Login => LoginStage::LoggedIn,
                 LoginStage::LoggedIn | LoginStage::LoggedOut => stage,
             };

@@ -11,7 +11,7 @@ fn start_site() -> RestApi {
         let redirect = |target: &str| (302, json!({ "location": target }));
         Some(match request.path.split('?').next().unwrap() {
             "/admin" => redirect("/admin/login"),
-            "/enter" | "/admin/login" => (200, json!("<input type=password>")),
+            "/enter" | "/admin/login" | "/settings" => (200, json!("<input type=password>")),
             "/check" | "/signin" if request.body.ends_with(b"=right") => {
                 (302, json!({ "location": "/home", "cookies": ["id=member"] }))
             }
@@ -111,15 +111,17 @@ fn another_request_with_a_password_hides_no_failure_wherever_the_setup_ends() {
     let post = |path, password| format!("{{post: {path}, form: {{password: {password}}}}}");
     let (form, page, refused) = ("{get: /enter}", "{get: /a}", "{post: /register}");
     let (login, wrong) = (&*post("/signin", "right"), &*post("/signin", "wrong"));
-    let (create, confirm) = (&*post("/users", "other"), &*post("/confirm", "right"));
+    let create = &*post("/users", "other");
+    let confirm = "{post: /settings, form: {password: right}, expect: {contains: input}}";
     let sign_up = &*post("/register", "right");
     for (parts, error) in [
         (&[&[create][..], &[form, wrong]][..], "asks for the password again"),
         (&[&[create], &[form, login], &[refused]], "redirected to /enter"),
         (&[&[form, login], &[form, wrong]], "asks for the password again"),
         (&[&[form, login], &[refused], &[page, confirm]], "redirected to /enter"),
-        (&[&[form, login], &["{get: /register}"], &[page, confirm]], "redirected to /enter"),
-        (&[&[create], &[form, login], &[page, confirm]], ""),
+        (&[&[form, login], &["{get: /register}"], &[confirm]], "redirected to /enter"),
+        (&[&[create], &[form, login], &["{get: /settings}", confirm]], ""),
+        (&[&[&post("/register", "other"), form, login]], ""),
         (&[&[sign_up], &[refused, form, login]], ""),
         (&[&[form, login], &["{post: /logout}"], &["{get: /home}", form, login]], ""),
     ] {

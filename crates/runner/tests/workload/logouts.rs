@@ -58,9 +58,9 @@ enum ProtocolLogin {
 const LOGINS: [ProtocolLogin; 3] =
     [ProtocolLogin::Absent, ProtocolLogin::Token, ProtocolLogin::Cookie];
 
-/// It has another password than the scenario's own login, unless both are in the same session.
+/// It has another password than the scenario's own login.
 fn add_login(protocol: &mut Value, login: ProtocolLogin) {
-    let request = |body| step("POST /login", &json!({ "type": FORM, "body": body }));
+    let request = |body: &str| step("POST /login", &json!({ "type": FORM, "body": body }));
     match login {
         ProtocolLogin::Absent => {}
         ProtocolLogin::Token => {
@@ -68,9 +68,16 @@ fn add_login(protocol: &mut Value, login: ProtocolLogin) {
             protocol["login"] = request(OTHER_PASSWORD);
             protocol["login"]["token"] = json!({ "pointer": "/id" });
         }
+        // Otherwise the clients would find the form for the run.
+        ProtocolLogin::Cookie if protocol.get("setup").is_some() => {
+            protocol["login"] = request(OTHER_PASSWORD)
+        }
         ProtocolLogin::Cookie => {
-            let is_of_run = protocol.get("setup").is_some();
-            protocol["login"] = request(if is_of_run { OTHER_PASSWORD } else { PASSWORD });
+            protocol["login"] = request(&format!("{OTHER_PASSWORD}&csrf=${{csrf}}"));
+            let form =
+                step("GET /enter", &json!({ "capture": { "csrf": { "regex": "<(input)" } } }));
+            let others = protocol["client_setup"].as_array().cloned().unwrap_or_default();
+            protocol["client_setup"] = [vec![form], others].concat().into();
         }
     }
 }
@@ -216,14 +223,14 @@ fn a_plan_can_expect_the_form_after_any_request() {
 
 #[test]
 fn a_later_password_does_not_replace_the_protocols_login() {
-    for (password, request) in [(PASSWORD, "POST /notes"), (OTHER_PASSWORD, "GET /notes")] {
-        let mut scenario = scenario(Place::FlowWithLogin, request, &json!({}));
+    for password in [PASSWORD, OTHER_PASSWORD] {
+        let mut scenario = scenario(Place::FlowWithLogin, "GET /private", &json!({}));
         let protocol = scenario.protocol();
         add_login(protocol, ProtocolLogin::Cookie);
         protocol["operations"][1]["request"]["body"] = password.into();
         protocol["flows"]["main"] = json!(["tried", "login", "form", "page", "create"]);
         let report = run(&scenario, &start_site());
-        assert!(report.contains("asks for a login"), "{request}: {report}");
+        assert!(report.contains("asks for a login"), "{password}: {report}");
     }
 }
 
