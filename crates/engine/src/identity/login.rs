@@ -251,6 +251,7 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             if next.is_none() {
                 let path = format!("{}{}", prefix.trim_end_matches('/'), request.path);
                 let last_path = moved.as_ref().map_or(&*path, |moved| &moved.path);
+                self.session.login_pages.record_login(&path, last_path, &reply);
                 let is_login_form_again =
                     !is_decided && self.session.login_pages.is_refusal(&path, last_path, &reply);
                 return Ok(LoginResponse { reply, is_login_form_again });

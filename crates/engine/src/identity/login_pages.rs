@@ -11,7 +11,8 @@ pub(crate) const LOGIN_FORM_AGAIN: &str = "the response asks for the password ag
 /// A path may differ for each visitor.
 const MAX_PAGES: usize = 64;
 
-/// The paths at which the plan's own reads have found a password field, before their login.
+/// The paths at which the plan has logged in, or at which its reads have found a password field
+/// before that.
 #[derive(Debug, Default)]
 pub(crate) struct LoginPages {
     paths: RefCell<Vec<String>>,
@@ -26,16 +27,33 @@ impl LoginPages {
         reply: &TransportResponse,
         is_of_client: bool,
     ) {
-        let is_new = !self.contains(path) && self.paths.borrow().len() < MAX_PAGES;
         let is_first_of_clients = is_of_client && !self.is_known();
-        if !(is_new || is_first_of_clients) || !asks_for_password(reply) {
+        if !(self.can_add(path) || is_first_of_clients) || !asks_for_password(reply) {
             return;
         }
-        if is_new {
-            self.paths.borrow_mut().push(page_of(path).into());
-        }
+        self.add(path);
         if is_of_client {
             self.has_page_of_clients.set(true);
+        }
+    }
+
+    /// For a login to `path` whose redirects have ended at `last_path`. A page that asks for a
+    /// password even after the login can't show a lost session.
+    pub fn record_login(&self, path: &str, last_path: &str, reply: &TransportResponse) {
+        // A path with the user's name differs for each login, so these leave room for the forms.
+        let has_room = self.paths.borrow().len() < MAX_PAGES / 2;
+        if has_room && !self.contains(path) && !returns_to_own_form(path, last_path, reply) {
+            self.add(path);
+        }
+    }
+
+    fn can_add(&self, path: &str) -> bool {
+        !self.contains(path) && self.paths.borrow().len() < MAX_PAGES
+    }
+
+    fn add(&self, path: &str) {
+        if self.can_add(path) {
+            self.paths.borrow_mut().push(page_of(path).into());
         }
     }
 

@@ -38,6 +38,9 @@ impl LastResponse<'_, '_> {
             let is_of_client = !operation.is_among(self.protocol.setup_requests());
             self.login_pages.record_read_before_login(self.last_path(), self.reply, is_of_client);
         }
+        if self.request.login_stage() == LoginStage::Login {
+            self.login_pages.record_login(self.path, self.last_path(), self.reply);
+        }
         if self.exchange.outcome.is_success() && !operation.expects_location() {
             if self.is_refused_login() {
                 return Some(Mismatch::RefusedLogin);

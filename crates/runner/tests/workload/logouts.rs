@@ -243,3 +243,36 @@ fn a_path_shows_the_login_page_if_no_client_has_read_the_form() {
         assert!(run(&scenario, &start_site()).contains("asks for a login"), "{place:?}");
     }
 }
+
+#[test]
+fn the_path_of_a_login_shows_its_form_without_a_read() {
+    let password = json!({ "type": FORM, "body": PASSWORD });
+    let login = step("POST /enter", &password);
+    let write = step("POST /notes", &json!({}));
+    for (mut protocol, request, error) in [
+        (json!({ "login": login }), "POST /notes", "asks for a login"),
+        (json!({ "client_setup": [login] }), "POST /notes", "asks for a login"),
+        (json!({ "login": login, "client_setup": [write] }), "GET /page", "asks for a login"),
+        (json!({ "setup": [login, write] }), "GET /page", "asks for a login"),
+        (json!({ "login": login }), "POST /enter", "asks for the password again"),
+    ] {
+        let api = RestApi::default();
+        api.respond_instead(|request, _| {
+            Some(match request.path.as_str() {
+                "/enter" if !request.body.ends_with(b"=right") => {
+                    (200, json!("<input type=password>"))
+                }
+                "/notes" => (303, json!({ "location": "/enter" })),
+                _ => (200, json!({ "cookies": ["session=Session-0"] })),
+            })
+        });
+        let mut options = json!({ "pool": "none" });
+        if request == "POST /enter" {
+            (options["type"], options["body"]) = (FORM.into(), OTHER_PASSWORD.into());
+        }
+        protocol["operations"] = json!([operation("tried", "any", request, &options)]);
+        (protocol["title"], protocol["cookies"]) = ("Site".into(), true.into());
+        let report = run(&Scenario::with_protocol(&protocol), &api);
+        assert!(report.contains(error), "{protocol}: {report}");
+    }
+}
