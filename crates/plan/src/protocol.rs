@@ -6,6 +6,7 @@
 //!
 //! tests/e2e runs each built-in protocol against its real system.
 
+mod account_logins;
 mod built_in;
 mod capture;
 mod capture_pattern;

@@ -1,6 +1,7 @@
 //! Whole runs against a REST API on a virtual clock: logins, IDs from responses, data files, setup
 //! and cleanup.
 
+mod accounts;
 mod cleanup;
 mod client_keys;
 mod data;

@@ -392,6 +392,12 @@ fn ground_for_name(step: &TeardownStep, setup: &SetupReceipts) -> Result<Ground,
     {
         return Err(Refusal::ExistedBefore);
     }
+    let has_created = |sign_up: &Option<usize>| {
+        sign_up.and_then(|index| setup.effect_of(index)) == Some(WriteEffect::Created)
+    };
+    if !step.sign_ups.iter().all(has_created) {
+        return Err(Refusal::NamedByUser);
+    }
     if of_create.or(setup.related_effects(step).next()) == Some(WriteEffect::Created) {
         return Ok(Ground::Evidence);
     }

@@ -35,7 +35,7 @@ impl ClientSteps {
             step.is_client_step = true;
             step.login_stage = stage;
         }
-        let owner = TeardownOwner::Client(login);
+        let owner = TeardownOwner::Client { login, steps_before_login };
         ClientSteps {
             teardown: TeardownStep::list(owner, &setup, teardown, session.clone(), file),
             steps_before_login,

@@ -1,5 +1,6 @@
 //! Relates each request of a teardown to the requests of the setup that it undoes.
 
+use super::account_logins::AccountLogins;
 use super::file::{OperationSpec, ProtocolFile, StepSpec};
 use super::http_method::HttpMethod;
 use super::login::Login;
@@ -18,7 +19,10 @@ use super::template_text::mentions_exactly;
 pub(super) enum TeardownOwner<'a> {
     Run,
     /// With the protocol's login, which precedes the teardown.
-    Client(Option<&'a Login>),
+    Client {
+        login: Option<&'a Login>,
+        steps_before_login: usize,
+    },
 }
 
 /// A request of the run's teardown, or of a client's.
@@ -42,6 +46,8 @@ pub struct TeardownStep {
     /// The read of the setup that has its path, if no write is related to it.
     pub read_by_path: Option<usize>,
     pub is_logout: bool,
+    /// For each account of a data file that it may change, the setup's write that may have created it.
+    pub sign_ups: Vec<Option<usize>>,
 }
 
 impl TeardownStep {
@@ -53,11 +59,22 @@ impl TeardownStep {
         session: SessionTracker<'_>,
         file: &ProtocolFile,
     ) -> Vec<TeardownStep> {
-        let (specs, login) = match owner {
-            TeardownOwner::Run => (&file.teardown, None),
-            TeardownOwner::Client(login) => (&file.client_teardown, login),
+        let (setup_specs, specs, login, steps_before_login) = match owner {
+            TeardownOwner::Run => (&file.setup, &file.teardown, None, 0),
+            TeardownOwner::Client { login, steps_before_login } => {
+                (&file.client_setup, &file.client_teardown, login, steps_before_login)
+            }
         };
-        let is_of_client = matches!(owner, TeardownOwner::Client(_));
+        let is_of_client = matches!(owner, TeardownOwner::Client { .. });
+        let mut accounts = AccountLogins::from_setup(setup_specs);
+        if let Some(login) = &file.login {
+            accounts.add(&login.request, steps_before_login);
+        }
+        // The teardown sends the cookies that the load has received.
+        if is_of_client && file.cookies {
+            file.operations.iter().for_each(|spec| accounts.add_if_login(spec));
+        }
+
         let client_setup = if is_of_client { &file.client_setup[..] } else { &[] };
         let specs = Vec::from_iter(specs.iter().map(StepSpec::to_operation));
         let steps = teardown.into_iter().zip(&specs).zip(session.follow_teardown(&specs));
@@ -66,7 +83,9 @@ impl TeardownStep {
             operation.login_stage = in_session.stage;
             operation.access = RecordAccess::new(spec, file, client_setup);
             let is_logout = in_session.logout == Some(Logout::OwnSession);
-            TeardownStep::new(setup, operation, spec, is_logout, login, file)
+            let step = TeardownStep::new(setup, operation, spec, is_logout, login, &accounts, file);
+            accounts.add_if_login(spec);
+            step
         });
         steps.collect()
     }
@@ -77,6 +96,7 @@ impl TeardownStep {
         spec: &OperationSpec,
         is_logout: bool,
         login: Option<&Login>,
+        accounts: &AccountLogins<'_>,
         file: &ProtocolFile,
     ) -> TeardownStep {
         let tokens = token_names(&spec.request);
@@ -130,7 +150,12 @@ impl TeardownStep {
             let steps = if id.is_of_client { &file.client_setup } else { &file.setup };
             !steps[id.step].request.method.has_body()
         };
+        let mut sign_ups = accounts.list_sign_ups(&spec.request, &target);
+        // Without a sign-up, `DELETE /cart` can only be meant to undo the setup's `PUT /cart`.
+        sign_ups
+            .retain(|sign_up| changes_record && (sign_up.is_some() || create_by_path.is_none()));
         TeardownStep {
+            sign_ups,
             is_named_by_cell: may_change_existing_record
                 && has_cell
                 && operation.access.setup_ids.is_empty(),
