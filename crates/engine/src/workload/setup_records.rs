@@ -98,8 +98,20 @@ impl<'a> SetupRecords<'a> {
 
     fn describe_remains(&self, steps: &[TeardownStep]) -> Vec<String> {
         let remains = steps.iter().filter_map(|step| {
-let count = self.senders_of(step).filter(|identity| self.may_leave_record(step, identity)).count();
-(count > 0).then(|| format!("{} was not sent{}, because its record may have existed before. What the setup created may remain", step.operation.name, for_clients(step, count))) });
+            let count = self
+                .senders_of(step)
+                .filter(|identity| self.may_leave_record(step, identity))
+                .count();
+            if count == 0 {
+                return None;
+            }
+            Some(format!(
+                "{} was not sent{}, because its record may have existed before. What the setup \
+                 created may remain",
+                step.operation.name,
+                for_clients(step, count)
+            ))
+        });
         remains.collect()
     }
 
