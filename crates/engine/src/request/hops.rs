@@ -36,7 +36,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let operation = request.operation;
         let mut deadline = issued + self.plan.load.timeout;
         let may_show_login_form =
-            matches!(request.login_stage(), LoginStage::BeforeLogin | LoginStage::Login);
+            operation.sends_password || request.login_stage() == LoginStage::BeforeLogin;
         let mut exchange = Exchange::new(hop.node, issued);
         let mut moved: Option<Box<MovedRequest>> = None;
         for redirects in 0.. {

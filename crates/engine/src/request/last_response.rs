@@ -62,19 +62,31 @@ impl LastResponse<'_, '_> {
 
     fn is_refused_login(&self) -> bool {
         let operation = self.request.operation;
-        let may_sign_up = match self.request.login_stage() {
-            LoginStage::BeforeLogin => true,
-            _ => operation.is_client_step && operation.expectation.is_none(),
-        };
         let is_refused = if self.request.login_stage() == LoginStage::Login {
             self.login_pages.is_refusal(self.path, self.last_path(), self.reply)
         } else {
-            // A sign-up may lead to the login page, but not back to its own form.
             operation.sends_password
-                && (may_sign_up || self.login_pages.contains(self.path))
+                && self.must_leave_own_form()
                 && returns_to_own_form(self.path, self.last_path(), self.reply)
         };
         is_refused && !operation.has_rule_for(&self.reply.as_protocol_response())
+    }
+
+    /// For a request with a password that is no known login.
+    fn must_leave_own_form(&self) -> bool {
+        // A sign-up may lead to the login page, but not back to its own form.
+        if self.request.login_stage() == LoginStage::BeforeLogin
+            || self.login_pages.contains(self.path)
+        {
+            return true;
+        }
+        // A form for settings often redirects to itself after a success.
+        let has_stayed =
+            self.request.is_step_of_flow() && self.exchange.redirect_target().is_none();
+        // Earlier plans rely on this for a client's steps, and on its absence for lone operations and
+        // the run's steps.
+        let operation = self.request.operation;
+        operation.expectation.is_none() && (operation.is_client_step || has_stayed)
     }
 
     fn is_sent_to_login(&self) -> bool {

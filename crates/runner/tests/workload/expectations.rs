@@ -10,8 +10,11 @@ fn start_site() -> RestApi {
     api.respond_instead(|request, _| {
         let redirect = |target: &str| (302, json!({ "location": target }));
         Some(match request.path.split('?').next().unwrap() {
+            "/profile" if request.method == "POST" => redirect("/profile"),
             "/admin" => redirect("/admin/login"),
-            "/enter" | "/admin/login" | "/settings" => (200, json!("<input type=password>")),
+            "/enter" | "/admin/login" | "/profile" | "/settings" => {
+                (200, json!("<input type=password>"))
+            }
             "/check" | "/signin" if request.body.ends_with(b"=right") => {
                 (302, json!({ "location": "/home", "cookies": ["id=member"] }))
             }
@@ -75,6 +78,7 @@ fn loads_and_trials_agree_on_what_fails() {
         (&format!("{}, {{get: /home}}, {{post: /logout}}, {{get: /home}}", login("right")), ""),
         (&format!("{}, {{post: /register}}", login("right")), "redirected to /enter"),
         (&format!("{}, {{get: /private}}", login("right")), ""),
+        ("{post: /signin, form: {password: right}}, {post: /profile, form: {password: right}}", ""),
         (&format!("{}, {{get: /admin}}", login("right")), "redirected to /admin/login"),
         (&format!("{{post: /register, form: {{password: right}}}}, {}", login("right")), ""),
     ] {
@@ -122,6 +126,7 @@ fn another_request_with_a_password_hides_no_failure_wherever_the_setup_ends() {
         (&[&[form, login], &["{get: /register}"], &[confirm]], "redirected to /enter"),
         (&[&[create], &[form, login], &["{get: /settings}", confirm]], ""),
         (&[&[&post("/register", "other"), form, login]], ""),
+        (&[&[form, login], &[&post("/settings", "right")]], "asks for the password again"),
         (&[&[sign_up], &[refused, form, login]], ""),
         (&[&[form, login], &["{post: /logout}"], &["{get: /home}", form, login]], ""),
     ] {

@@ -70,7 +70,7 @@ fn add_login(protocol: &mut Value, login: ProtocolLogin) {
         }
         // Otherwise the clients would find the form for the run.
         ProtocolLogin::Cookie if protocol.get("setup").is_some() => {
-            protocol["login"] = request(OTHER_PASSWORD)
+            protocol["login"] = request(OTHER_PASSWORD);
         }
         ProtocolLogin::Cookie => {
             protocol["login"] = request(&format!("{OTHER_PASSWORD}&csrf=${{csrf}}"));
