@@ -235,6 +235,21 @@ fn a_later_password_does_not_replace_the_protocols_login() {
 }
 
 #[test]
+fn the_password_of_the_protocols_login_starts_another_session_after_a_logout() {
+    let post = |path, body| step(&format!("POST {path}"), &json!({ "type": FORM, "body": body }));
+    let mut scenario = scenario(Place::ClientSetup, "GET /page", &json!({}));
+    scenario.protocol()["client_setup"] = json!([post("/records", PASSWORD)]);
+    scenario.protocol()["client_teardown"] = json!([
+        post("/logout", ""),
+        post("/check", OTHER_PASSWORD),
+        step("GET /private", &json!({}))
+    ]);
+    add_login(scenario.protocol(), ProtocolLogin::Cookie);
+    let report = run(&scenario, &start_site());
+    assert!(report.contains("GET /private") && report.contains("asks for a login"), "{report}");
+}
+
+#[test]
 fn a_path_shows_the_login_page_if_no_client_has_read_the_form() {
     for place in [Place::Flow, Place::ClientTeardown] {
         let mut scenario = scenario(place, "POST /notes", &json!({}));
