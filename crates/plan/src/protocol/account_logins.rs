@@ -3,17 +3,36 @@
 
 use super::file::{OperationSpec, RequestSpec, StepSpec};
 use super::login_requests::{is_certain_login, is_named_login, list_passwords};
-use super::path_parts::last_fixed_segment;
+use super::path_parts::{last_fixed_segment, segments_with_actions};
 use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
-use super::request_verbs::is_session_path;
+use super::request_verbs::has_word;
 use super::template_text::{mentions_exactly, placeholder_names};
 use crate::json::to_compact_string;
+
+/// Last path segments at which an account is created or changed, without `-` and `_`.
+const ACCOUNT_WORDS: [&str; 15] = [
+    "account",
+    "accounts",
+    "customer",
+    "customers",
+    "me",
+    "member",
+    "members",
+    "profile",
+    "register",
+    "registration",
+    "registrations",
+    "self",
+    "signup",
+    "user",
+    "users",
+];
 
 struct AccountLogin {
     request: RequestSpec,
     cells: Vec<Placeholder>,
-    /// The index of the setup's write that may have created the account.
-    sign_up: Option<usize>,
+    /// The index of the setup's first write that sends all the cells.
+    first_sender: Option<usize>,
 }
 
 /// Those whose session a sender may have during its teardown.
@@ -26,9 +45,10 @@ impl<'a> AccountLogins<'a> {
     pub fn from_setup(setup: &'a [StepSpec]) -> AccountLogins<'a> {
         let mut accounts = AccountLogins { setup, logins: Vec::new() };
         for step in setup.iter().map(StepSpec::to_operation) {
-            // Only a setup ends at a failure. Elsewhere, a refused login leaves the earlier session.
+            // It replaces the session from the same path. Outside of a setup, it may be refused
+            // without ending the run, and the earlier session then remains.
             if is_certain_login(&step) {
-                accounts.logins.clear();
+                accounts.logins.retain(|login| login.request.path != step.request.path);
             }
             accounts.add_if_login(&step);
         }
@@ -58,25 +78,41 @@ impl<'a> AccountLogins<'a> {
             let sent = list_cells(&to_compact_string(&step.request));
             step.request.method.has_body() && cells.iter().all(|cell| sent.contains(cell))
         });
-        // The status 201 of `POST /sessions` is that of the session.
-        let sign_up = first_sender.filter(|index| {
-            !is_session_path(&last_fixed_segment(&self.setup[*index].request.path))
-        });
-        self.logins.push(AccountLogin { request: login.clone(), cells, sign_up });
+        self.logins.push(AccountLogin { request: login.clone(), cells, first_sender });
     }
 
     /// The sign-up of each account that a request may change. `target` has the values that name
-    /// its record.
+    /// its record. `undoes_write` is true if it deletes a path that the setup has written to.
     pub fn list_sign_ups(
         &self,
         request: &RequestSpec,
         target: &[&Placeholder],
+        undoes_write: bool,
     ) -> Vec<Option<usize>> {
         let may_change = |login: &&AccountLogin| {
             *request != login.request && target.iter().all(|found| login.cells.contains(found))
         };
-        self.logins.iter().filter(may_change).map(|login| login.sign_up).collect()
+        // The status 201 of `POST /tokens` is that of a token, so it counts only below that path.
+        let creates_target = |index: &usize| {
+            let path = &self.setup[*index].request.path;
+            let segments = segments_with_actions(&request.path);
+            let below = segments.strip_prefix(&segments_with_actions(path)[..]);
+            is_account_path(path)
+                || below.is_some_and(|below| !below.iter().copied().any(is_account_path))
+        };
+        // Without a sign-up, `DELETE /cart` is meant to undo the setup's `PUT /cart`.
+        let has_other_target = undoes_write && !is_account_path(&request.path);
+        let sign_ups = self
+            .logins
+            .iter()
+            .filter(may_change)
+            .map(|login| login.first_sender.filter(creates_target));
+        sign_ups.filter(|sign_up| sign_up.is_some() || !has_other_target).collect()
     }
+}
+
+fn is_account_path(path: &str) -> bool {
+    has_word(&last_fixed_segment(path), &ACCOUNT_WORDS)
 }
 
 fn list_cells(text: &str) -> Vec<Placeholder> {

@@ -153,7 +153,7 @@ fn has_removing_verb(spec: &OperationSpec) -> bool {
     has_verb && (has_id || spec.kind != OperationKind::Read)
 }
 
-fn has_word(text: &str, words: &[&str]) -> bool {
+pub(super) fn has_word(text: &str, words: &[&str]) -> bool {
     let letters = text.to_ascii_lowercase().replace(['_', '-'], "");
     letters.split(|c: char| !c.is_ascii_alphabetic()).any(|word| words.contains(&word))
 }

@@ -150,10 +150,11 @@ impl TeardownStep {
             let steps = if id.is_of_client { &file.client_setup } else { &file.setup };
             !steps[id.step].request.method.has_body()
         };
-        let mut sign_ups = accounts.list_sign_ups(&spec.request, &target);
-        // Without a sign-up, `DELETE /cart` can only be meant to undo the setup's `PUT /cart`.
-        sign_ups
-            .retain(|sign_up| changes_record && (sign_up.is_some() || create_by_path.is_none()));
+        let sign_ups = if changes_record {
+            accounts.list_sign_ups(&spec.request, &target, create_by_path.is_some())
+        } else {
+            Vec::new()
+        };
         TeardownStep {
             sign_ups,
             is_named_by_cell: may_change_existing_record

@@ -58,7 +58,7 @@ fn only_its_own_sign_up_shows_that_an_account_is_new() {
         (vec![with_password("POST /new/users", OF_FILE)], OF_FILE, true),
         (vec![with_password("POST /users", OF_RUN)], OF_RUN, true),
     ] {
-        for login in ["POST /login", "POST /check", "POST /new/sessions"] {
+        for login in ["POST /login", "POST /check", "POST /new/tokens"] {
             let login = with_password(login, user);
             for after in ["GET /page", "POST /notes?title=${run}", "POST /new/notes"].map(plain) {
                 for teardown in ["DELETE /me", "POST /me/unregister"] {
@@ -75,11 +75,17 @@ fn only_its_own_sign_up_shows_that_an_account_is_new() {
 fn a_teardown_is_sent_if_it_is_not_meant_for_the_account() {
     let login = with_password("POST /login", OF_FILE);
     let sign_up = with_password("POST /users", OF_FILE);
+    let for_token = with_password("POST /new/tokens", OF_FILE);
     let confirmation = with_password("POST /confirm", "me");
     let as_new_user = with_password("POST /login", OF_RUN);
     for (setup, teardown, expected) in [
         (json!([login, plain("PUT /cart")]), "DELETE /cart", true),
-        (json!([sign_up, login, plain("PUT /me")]), "DELETE /me", false),
+        (json!([login, plain("PUT /me")]), "DELETE /me", false),
+        (json!([sign_up, login, plain("PUT /person")]), "DELETE /person", false),
+        (json!([login, with_password("POST /sessions", OF_RUN)]), "DELETE /me", false),
+        (json!([with_password("POST /new/auth", OF_FILE)]), "POST /new/auth/me/delete", false),
+        (json!([for_token, login]), "DELETE /me", false),
+        (json!([for_token]), "DELETE /new/tokens/current", true),
         (json!([login, as_new_user, confirmation]), "DELETE /me", true),
         (json!([as_new_user, login]), "DELETE /me", false),
     ] {
