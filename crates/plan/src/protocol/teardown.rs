@@ -124,7 +124,9 @@ impl TeardownStep {
                 || known_create.is_none() && changes_record && may_undo(step)
                 || target.iter().any(|found| uses(step, found) || captures(step, found))
         };
-        let required_writes = || writes(&setup[..required_steps]);
+        // Another login undoes none of them.
+        let required_writes =
+            || writes(&setup[..required_steps]).filter(|_| !operation.only_logs_in);
         let related = required_writes().filter(is_related);
         let mut sent = Vec::from_iter(related.flat_map(|(_, step)| values_in_path_and_body(step)));
         // Without a create, the target may be the account that has logged in.

@@ -13,11 +13,15 @@ fn plain(request: &str) -> Value {
     step(request, &json!({}))
 }
 
-/// Whether the server gets the last request of the teardown. Paths below `/new` respond with 201.
+/// Whether the server gets the last request of the teardown.
 fn is_sent(mut protocol: Value, teardown: &str) -> bool {
     let api = RestApi::default();
     api.respond_instead(|request, _| {
-        let status = if request.path.starts_with("/new") { 201 } else { 200 };
+        let status = match request.path.split('/').nth(1) {
+            Some("new") => 201,
+            Some("taken") => 409,
+            _ => 200,
+        };
         Some((status, json!({ "cookies": ["session=Session-0"] })))
     });
     (protocol["title"], protocol["cookies"]) = ("Site".into(), true.into());
@@ -103,4 +107,15 @@ fn the_runs_teardown_keeps_the_account_too() {
             expected
         );
     }
+}
+
+#[test]
+fn a_teardown_logs_in_again_after_a_sign_up_has_found_the_account() {
+    let mut sign_up = with_password("POST /taken/users", OF_FILE);
+    sign_up["answers"] = json!([{ "status": "409", "class": "ok" }]);
+    let login = with_password("POST /login", OF_FILE);
+    assert!(is_sent(
+        json!({ "client_setup": [sign_up], "client_teardown": [login] }),
+        "POST /login"
+    ));
 }
