@@ -43,8 +43,10 @@ mod provenance;
 mod record_access;
 mod record_target;
 mod request;
+mod request_cells;
 mod request_fields;
 mod request_verbs;
+mod resource;
 mod response_rules;
 mod server_metrics;
 mod setup_values;
@@ -54,6 +56,7 @@ mod step_switch;
 pub mod stream_splitter;
 mod subscription;
 mod teardown;
+mod teardown_target;
 mod template;
 mod template_text;
 

@@ -382,8 +382,11 @@ fn ground_for_teardown(step: &TeardownStep, setups: Setups<'_>) -> Result<Ground
 
 /// What the requests of a setup have shown about the record that a teardown request names.
 fn ground_for_name(step: &TeardownStep, setup: &SetupReceipts) -> Result<Ground, Refusal> {
+    let has_created = |index: &usize| setup.effect_of(*index) == Some(WriteEffect::Created);
+    let has_required_creates =
+        step.required_creates.iter().all(|writes| writes.iter().any(has_created));
     let of_create = step.create_by_path.and_then(|index| setup.effect_of(index));
-    if of_create == Some(WriteEffect::Created) {
+    if has_required_creates && of_create == Some(WriteEffect::Created) {
         return Ok(Ground::Evidence);
     }
     let of_read = step.read_by_path.and_then(|index| setup.get(index));
@@ -392,19 +395,13 @@ fn ground_for_name(step: &TeardownStep, setup: &SetupReceipts) -> Result<Ground,
     {
         return Err(Refusal::ExistedBefore);
     }
-    let has_created = |sign_up: &Option<usize>| {
-        sign_up.and_then(|index| setup.effect_of(index)) == Some(WriteEffect::Created)
-    };
-    if !step.sign_ups.iter().all(has_created) {
+    if !has_required_creates {
         return Err(Refusal::NamedByUser);
     }
     if of_create.or(setup.related_effects(step).next()) == Some(WriteEffect::Created) {
         return Ok(Ground::Evidence);
     }
-    let may_change_it =
-        step.operation.access.effect >= RequestEffect::Action || !step.related_steps.is_empty();
-    let needs_status_201 =
-        step.is_named_by_cell && may_change_it || step.may_change_existing_record && setup.is_alone;
+    let needs_status_201 = step.may_change_existing_record && setup.is_alone;
     if needs_status_201 { Err(Refusal::NamedByUser) } else { Ok(Ground::Plan) }
 }
 

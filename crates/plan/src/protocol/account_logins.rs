@@ -1,121 +1,118 @@
-//! Finds the logins whose account a data file names. A teardown request such as `DELETE /me` changes
-//! that account, whatever else the setup has created.
+//! Finds the accounts of data files whose session a sender may have during its teardown.
 
-use super::file::{OperationSpec, RequestSpec, StepSpec};
-use super::login_requests::{is_certain_login, is_named_login, list_passwords};
-use super::path_parts::{last_fixed_segment, segments_with_actions};
-use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
-use super::request_verbs::has_word;
-use super::template_text::{mentions_exactly, placeholder_names};
+use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
+use super::login_requests::{is_certain_login, may_log_in};
+use super::placeholder::RUN_PLACEHOLDER;
+use super::record_target::token_placeholders;
+use super::request_cells::{Cells, is_cell, list_cells, list_naming_cells};
+use super::resource::Resource;
+use super::template_text::mentions_exactly;
 use crate::json::to_compact_string;
 
-/// Last path segments at which an account is created or changed, without `-` and `_`.
-const ACCOUNT_WORDS: [&str; 15] = [
-    "account",
-    "accounts",
-    "customer",
-    "customers",
-    "me",
-    "member",
-    "members",
-    "profile",
-    "register",
-    "registration",
-    "registrations",
-    "self",
-    "signup",
-    "user",
-    "users",
-];
-
-struct AccountLogin {
-    request: RequestSpec,
-    cells: Vec<Placeholder>,
-    /// The index of the setup's first write that sends all the cells.
-    first_sender: Option<usize>,
+pub(super) struct Account {
+    /// `None` if no login is known, as for a token in a cell.
+    pub login_path: Option<String>,
+    pub cells: Cells,
+    /// The index of the setup's write that may have created it.
+    pub sign_up: Option<usize>,
 }
 
-/// Those whose session a sender may have during its teardown.
 pub(super) struct AccountLogins<'a> {
+    file: &'a ProtocolFile,
     setup: &'a [StepSpec],
-    logins: Vec<AccountLogin>,
+    pub accounts: Vec<Account>,
+    /// A login or a sign-up has the run's ID, and no cell names its account.
+    has_account_of_run: bool,
 }
 
 impl<'a> AccountLogins<'a> {
-    pub fn from_setup(setup: &'a [StepSpec]) -> AccountLogins<'a> {
-        let mut accounts = AccountLogins { setup, logins: Vec::new() };
-        for step in setup.iter().map(StepSpec::to_operation) {
+    pub fn new(
+        file: &'a ProtocolFile,
+        setup: &'a [StepSpec],
+        steps_before_login: usize,
+    ) -> AccountLogins<'a> {
+        let mut logins =
+            AccountLogins { file, setup, accounts: Vec::new(), has_account_of_run: false };
+        for (index, step) in setup.iter().map(StepSpec::to_operation).enumerate() {
             // It replaces the session from the same path. Outside of a setup, it may be refused
             // without ending the run, and the earlier session then remains.
             if is_certain_login(&step) {
-                accounts.logins.retain(|login| login.request.path != step.request.path);
+                logins
+                    .accounts
+                    .retain(|account| account.login_path.as_ref() != Some(&step.request.path));
             }
-            accounts.add_if_login(&step);
+            logins.add_request(&step, index);
         }
-        accounts
+        if let Some(login) = &file.login {
+            logins.add_login(&login.request, steps_before_login);
+        }
+        logins
     }
 
-    /// Any request with a password counts, because a missed login would cost an account.
-    pub fn add_if_login(&mut self, spec: &OperationSpec) {
-        if is_named_login(spec) || !list_passwords(&spec.request).is_empty() {
-            self.add(&spec.request, self.setup.len());
-        }
-    }
-
-    /// Its sign-up is among the first `setup_steps` requests of the setup.
-    pub fn add(&mut self, login: &RequestSpec, setup_steps: usize) {
-        let text = to_compact_string(login);
-        let cells = list_cells(&text);
-        let passwords = list_cells(&list_passwords(login).concat());
-        let is_named_by_cell = cells.iter().any(|cell| !passwords.contains(cell));
-        // In a header, the run's ID only labels the request.
-        let fields = to_compact_string(&(&login.path, &login.body, &login.multipart));
-        if !is_named_by_cell || mentions_exactly(&fields, RUN_PLACEHOLDER) {
+    /// The request follows `earlier_steps` requests of the setup.
+    pub fn add_request(&mut self, spec: &OperationSpec, earlier_steps: usize) {
+        if may_log_in(spec) {
+            // A sign-up may start a session itself.
+            self.add_login(&spec.request, earlier_steps + 1);
             return;
         }
+        let tokens = token_placeholders(&spec.request, self.file.key_header());
+        let cells = Cells::from_iter(tokens.into_iter().filter(|name| is_cell(name)));
+        self.add_account(None, cells, earlier_steps);
+    }
 
-        let first_sender = self.setup[..setup_steps].iter().position(|step| {
-            let sent = list_cells(&to_compact_string(&step.request));
-            step.request.method.has_body() && cells.iter().all(|cell| sent.contains(cell))
+    fn add_login(&mut self, login: &RequestSpec, sign_up_steps: usize) {
+        if list_naming_cells(login).is_empty() {
+            self.has_account_of_run |= sends_run_id(login);
+            // Otherwise only its password shows that the account is a data file's.
+            if self.knows_account() {
+                return;
+            }
+        }
+        self.add_account(Some(login.path.clone()), list_cells(login), sign_up_steps);
+    }
+
+    /// Its sign-up is among the first `sign_up_steps` requests of the setup.
+    fn add_account(&mut self, login_path: Option<String>, cells: Cells, sign_up_steps: usize) {
+        if cells.is_empty() {
+            return;
+        }
+        // The status 201 of `POST /tokens` is that of a token.
+        let sign_up = find_first_sender(self.setup, &cells).filter(|index| {
+            *index < sign_up_steps
+                && Resource::from_path(&self.setup[*index].request.path).is_account()
         });
-        self.logins.push(AccountLogin { request: login.clone(), cells, first_sender });
+        self.accounts.push(Account { login_path, cells, sign_up });
     }
 
-    /// The sign-up of each account that a request may change. `target` has the values that name
-    /// its record. `undoes_write` is true if it deletes a path that the setup has written to.
-    pub fn list_sign_ups(
-        &self,
-        request: &RequestSpec,
-        target: &[&Placeholder],
-        undoes_write: bool,
-    ) -> Vec<Option<usize>> {
-        let may_change = |login: &&AccountLogin| {
-            *request != login.request && target.iter().all(|found| login.cells.contains(found))
+    fn knows_account(&self) -> bool {
+        self.has_account_of_run || !self.accounts.is_empty()
+    }
+
+    /// Without a known account, the first write that sends a name may have started a session.
+    pub fn find_presumed_login(&self) -> Option<usize> {
+        if self.knows_account() {
+            return None;
+        }
+        let sends_name = |request: &RequestSpec| {
+            !list_naming_cells(request).is_empty()
+                && (!sends_run_id(request) || Resource::from_path(&request.path).is_account())
         };
-        // The status 201 of `POST /tokens` is that of a token, so it counts only below that path.
-        let creates_target = |index: &usize| {
-            let path = &self.setup[*index].request.path;
-            let segments = segments_with_actions(&request.path);
-            let below = segments.strip_prefix(&segments_with_actions(path)[..]);
-            is_account_path(path)
-                || below.is_some_and(|below| !below.iter().copied().any(is_account_path))
-        };
-        // Without a sign-up, `DELETE /cart` is meant to undo the setup's `PUT /cart`.
-        let has_other_target = undoes_write && !is_account_path(&request.path);
-        let sign_ups = self
-            .logins
+        self.setup
             .iter()
-            .filter(may_change)
-            .map(|login| login.first_sender.filter(creates_target));
-        sign_ups.filter(|sign_up| sign_up.is_some() || !has_other_target).collect()
+            .position(|step| step.request.method.may_create() && sends_name(&step.request))
     }
 }
 
-fn is_account_path(path: &str) -> bool {
-    has_word(&last_fixed_segment(path), &ACCOUNT_WORDS)
+/// The index of the first write that sends all the cells.
+pub(super) fn find_first_sender(setup: &[StepSpec], cells: &Cells) -> Option<usize> {
+    setup.iter().position(|step| {
+        step.request.method.may_create() && cells.is_subset(&list_cells(&step.request))
+    })
 }
 
-fn list_cells(text: &str) -> Vec<Placeholder> {
-    let placeholders = placeholder_names(text).filter_map(|name| parse_dynamic(name)?.ok());
-    placeholders.filter(|found| matches!(found, Placeholder::Column { .. })).collect()
+/// In a header, the run's ID only labels the request.
+fn sends_run_id(request: &RequestSpec) -> bool {
+    let fields = to_compact_string(&(&request.path, &request.body, &request.multipart));
+    mentions_exactly(&fields, RUN_PLACEHOLDER)
 }

@@ -438,6 +438,10 @@ impl RequestSpec {
 }
 
 impl ProtocolFile {
+    pub(super) fn key_header(&self) -> Option<&str> {
+        self.auth.as_ref().map(|auth| auth.header.as_str())
+    }
+
     /// A protocol with only these operations.
     pub fn new(title: &str, operations: Vec<OperationSpec>) -> ProtocolFile {
         ProtocolFile {

@@ -45,4 +45,8 @@ impl HttpMethod {
     pub fn has_body(self) -> bool {
         !matches!(self, HttpMethod::Get | HttpMethod::Head | HttpMethod::Options)
     }
+
+    pub(super) fn may_create(self) -> bool {
+        self.has_body() && self != HttpMethod::Delete
+    }
 }

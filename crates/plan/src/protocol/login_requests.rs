@@ -30,6 +30,11 @@ pub(super) fn is_named_login(step: &OperationSpec) -> bool {
         || step.request.method.has_body() && is_login_path(&last_fixed_segment(&step.request.path))
 }
 
+/// Any request with a password counts, for rules in which a missed login would cost an account.
+pub(super) fn may_log_in(step: &OperationSpec) -> bool {
+    is_named_login(step) || !list_passwords(&step.request).is_empty()
+}
+
 /// A request that confirms a change with the password does more than that.
 pub(super) fn only_logs_in(step: &OperationSpec) -> bool {
     let starts_session = is_session_path(&last_fixed_segment(&step.request.path))

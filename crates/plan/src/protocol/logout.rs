@@ -135,7 +135,7 @@ impl<'a> LogoutFinder<'a> {
     }
 
     fn list_tokens(&self, request: &RequestSpec) -> Vec<String> {
-        token_placeholders(request, self.file.auth.as_ref().map(|auth| auth.header.as_str()))
+        token_placeholders(request, self.file.key_header())
     }
 }
 

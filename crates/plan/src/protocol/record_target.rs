@@ -96,6 +96,11 @@ pub fn is_token_field(name: &str) -> bool {
     ValueRole::from_field_name(name) >= ValueRole::Credential
 }
 
+/// Such as `id` or `note_id`.
+pub(super) fn is_id_field(name: &str) -> bool {
+    matches!(ValueRole::from_field_name(name), ValueRole::Id | ValueRole::Reference)
+}
+
 /// The placeholders that a request sends as CSRF tokens or credentials, and not in its path.
 /// A placeholder is listed once for each such use.
 pub(super) fn token_placeholders(request: &RequestSpec, key_header: Option<&str>) -> Vec<String> {
@@ -146,7 +151,7 @@ impl RecordTarget {
         });
         let sent = BTreeSet::from_iter(placeholder_names(&rest));
         let fields = list_fields(request);
-        let key_header = file.auth.as_ref().map(|auth| auth.header.as_str());
+        let key_header = file.key_header();
         let role_of = |field: &RequestField| match ValueRole::from_field(field, path, key_header) {
             ValueRole::Reference if names_updated_record(&field.name, path) => ValueRole::Id,
             role => role,

@@ -14,7 +14,7 @@ use crate::secret::split_into_lowercase_words;
 /// Final path segments of requests that remove an item without the method DELETE.
 pub(super) const REMOVING_ENDPOINTS: [&str; 4] = ["delete", "destroy", "remove", "revoke"];
 /// Final path segments of requests that change an item with POST.
-const UPDATING_ENDPOINTS: [&str; 8] =
+pub(super) const UPDATING_ENDPOINTS: [&str; 8] =
     ["archive", "cancel", "close", "deactivate", "disable", "edit", "rename", "update"];
 /// Further verbs that remove data. Some of them are also the names of collections.
 const OTHER_REMOVING_VERBS: [&str; 4] = ["drop", "purge", "trash", "truncate"];
@@ -153,7 +153,7 @@ fn has_removing_verb(spec: &OperationSpec) -> bool {
     has_verb && (has_id || spec.kind != OperationKind::Read)
 }
 
-pub(super) fn has_word(text: &str, words: &[&str]) -> bool {
+fn has_word(text: &str, words: &[&str]) -> bool {
     let letters = text.to_ascii_lowercase().replace(['_', '-'], "");
     letters.split(|c: char| !c.is_ascii_alphabetic()).any(|word| words.contains(&word))
 }

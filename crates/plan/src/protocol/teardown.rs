@@ -12,7 +12,9 @@ use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER, is_su
 use super::record_access::{RecordAccess, SetupId};
 use super::record_target::token_names;
 use super::request::RequestTemplate;
+use super::request_cells::cells_in;
 use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_plain_read};
+use super::teardown_target::TeardownTarget;
 use super::template_text::mentions_exactly;
 
 #[derive(Clone, Copy)]
@@ -41,13 +43,12 @@ pub struct TeardownStep {
     pub may_change_existing_record: bool,
     /// An ID of its target is from a read, so it is sent only with consent, or if the record is new.
     pub has_id_from_read: bool,
-    /// A cell of a data file names its target, and no captured ID does.
-    pub is_named_by_cell: bool,
     /// The read of the setup that has its path, if no write is related to it.
     pub read_by_path: Option<usize>,
     pub is_logout: bool,
-    /// For each account of a data file that it may change, the setup's write that may have created it.
-    pub sign_ups: Vec<Option<usize>>,
+    /// For each record or account of a data file that it may change, the setup's writes of which one
+    /// must have had status 201.
+    pub required_creates: Vec<Vec<usize>>,
 }
 
 impl TeardownStep {
@@ -66,13 +67,10 @@ impl TeardownStep {
             }
         };
         let is_of_client = matches!(owner, TeardownOwner::Client { .. });
-        let mut accounts = AccountLogins::from_setup(setup_specs);
-        if let Some(login) = &file.login {
-            accounts.add(&login.request, steps_before_login);
-        }
+        let mut accounts = AccountLogins::new(file, setup_specs, steps_before_login);
         // The teardown sends the cookies that the load has received.
         if is_of_client && file.cookies {
-            file.operations.iter().for_each(|spec| accounts.add_if_login(spec));
+            file.operations.iter().for_each(|spec| accounts.add_request(spec, setup.len()));
         }
 
         let client_setup = if is_of_client { &file.client_setup[..] } else { &[] };
@@ -83,9 +81,8 @@ impl TeardownStep {
             operation.login_stage = in_session.stage;
             operation.access = RecordAccess::new(spec, file, client_setup);
             let is_logout = in_session.logout == Some(Logout::OwnSession);
-            let step = TeardownStep::new(setup, operation, spec, is_logout, login, &accounts, file);
-            accounts.add_if_login(spec);
-            step
+            accounts.add_request(spec, setup.len());
+            TeardownStep::new(setup, operation, spec, is_logout, login, &accounts, file)
         });
         steps.collect()
     }
@@ -117,7 +114,11 @@ impl TeardownStep {
             .map_or(0, |index| index + 1)
             .max(count_capturing_steps(setup, &operation.request));
 
-        let only_reads = target.is_empty() && is_plain_read(spec);
+        let is_label = |found: &&Placeholder| {
+            found.has_name(RUN_PLACEHOLDER)
+                || matches!(found, Placeholder::Generated(_)) && !is_supplied(found)
+        };
+        let only_reads = target.iter().all(is_label) && is_plain_read(spec);
         let changes_record = !is_logout && !only_reads && !operation.only_logs_in;
         let is_related = |(index, step): &(usize, &Operation)| {
             Some(*index) == create
@@ -133,7 +134,8 @@ impl TeardownStep {
         if let Some(login) = login.filter(|_| known_create.is_none()) {
             sent.extend(login.request.placeholders().map(|(found, _)| found));
         }
-        let may_change_existing_record = changes_record && may_name_existing_record(&target, &sent);
+        let may_change_existing_record =
+            changes_record && may_name_existing_record(path_of(&operation), &target, &sent);
 
         // A login may return the ID of the account that an earlier write has found by its name.
         let sends_same_name = |step: &Operation| {
@@ -145,23 +147,18 @@ impl TeardownStep {
             required_writes().filter(|write| is_related(write) || sends_same_name(write.1));
         let mut related_steps = Vec::from_iter(related.map(|(index, _)| index));
         related_steps.sort_by_key(|index| !sends_same_name(&setup[*index]));
-        let is_cell = |found: &&Placeholder| matches!(found, Placeholder::Column { .. });
-        let has_cell = target.iter().any(is_cell)
-            || target.is_empty() && operation.is_client_step && sent.iter().any(is_cell);
         let is_from_read = |id: &SetupId| {
             let steps = if id.is_of_client { &file.client_setup } else { &file.setup };
             !steps[id.step].request.method.has_body()
         };
-        let sign_ups = if changes_record {
-            accounts.list_sign_ups(&spec.request, &target, create_by_path.is_some())
+        let required_creates = if changes_record {
+            TeardownTarget::new(file, spec, &operation)
+                .list_required_creates(accounts, create_by_path)
         } else {
             Vec::new()
         };
         TeardownStep {
-            sign_ups,
-            is_named_by_cell: may_change_existing_record
-                && has_cell
-                && operation.access.setup_ids.is_empty(),
+            required_creates,
             read_by_path: find_read_by_path(setup, &operation).filter(|_| related_steps.is_empty()),
             has_id_from_read: operation.access.setup_ids.iter().any(is_from_read),
             is_logout,
@@ -181,9 +178,13 @@ fn values_in_path_and_body(step: &Operation) -> impl Iterator<Item = &Placeholde
 
 /// Whether the user has chosen the name of a teardown's target. `sent` has the values of the writes
 /// that may have created it.
-fn may_name_existing_record(target: &[&Placeholder], sent: &[&Placeholder]) -> bool {
+fn may_name_existing_record(path: &str, target: &[&Placeholder], sent: &[&Placeholder]) -> bool {
     let has_run_id =
         |values: &[&Placeholder]| values.iter().any(|found| found.has_name(RUN_PLACEHOLDER));
+    // Beside a name in the path, a field with the run's ID only labels the request.
+    if mentions_exactly(path, CLIENT_PLACEHOLDER) || !cells_in(path).is_empty() {
+        return !mentions_exactly(path, RUN_PLACEHOLDER);
+    }
     if has_run_id(target) {
         return false;
     }
@@ -196,10 +197,7 @@ fn may_name_existing_record(target: &[&Placeholder], sent: &[&Placeholder]) -> b
 
 fn writes(setup: &[Operation]) -> impl DoubleEndedIterator<Item = (usize, &Operation)> {
     // A delete only makes room for the create.
-    setup
-        .iter()
-        .enumerate()
-        .filter(|(_, step)| is_write(step) && step.request.method != HttpMethod::Delete)
+    setup.iter().enumerate().filter(|(_, step)| step.request.method.may_create())
 }
 
 /// The first write to the path of a DELETE, or to its collection, that sends or captures its values.
@@ -374,6 +372,7 @@ mod tests {
             ("POST /login/${users.name}", "PUT /login?name=${users.name}", true),
             ("POST /login/${users.name}", "POST /users/${users.name}/login", true),
             ("POST /carts", "DELETE /carts/${id}", false),
+            ("PUT /users/u${client}", "DELETE /users/u${client}?reason=${run}", true),
             ("POST /guests?name=${users.name}", "DELETE /sessions/guests?id=${id}", true),
             ("POST /login?name=${users.name}", "DELETE /sessions/${access_token}", false),
         ] {

@@ -13,8 +13,13 @@ fn plain(request: &str) -> Value {
     step(request, &json!({}))
 }
 
-/// Whether the server gets the last request of the teardown.
-fn is_sent(mut protocol: Value, teardown: &str) -> bool {
+fn with_capture(mut step: Value, name: &str) -> Value {
+    step["capture"] = json!({ name: { "pointer": "/id" } });
+    step
+}
+
+/// The first segment of a path selects the status.
+fn start_site() -> RestApi {
     let api = RestApi::default();
     api.respond_instead(|request, _| {
         let status = match request.path.split('/').nth(1) {
@@ -22,20 +27,42 @@ fn is_sent(mut protocol: Value, teardown: &str) -> bool {
             Some("taken") => 409,
             _ => 200,
         };
-        Some((status, json!({ "cookies": ["session=Session-0"] })))
+        Some((status, json!({ "cookies": ["session=Session-0"], "id": "id-7" })))
     });
+    api
+}
+
+fn scenario(mut protocol: Value) -> Scenario {
     (protocol["title"], protocol["cookies"]) = ("Site".into(), true.into());
     if protocol["operations"].is_null() {
         protocol["operations"] =
             json!([operation("page", "any", "GET /page", &json!({ "pool": "none" }))]);
     }
     let mut scenario = Scenario::with_protocol(&protocol);
-    scenario.add_file("users", b"name,password\nann,first-secret\nbob,second-secret\n");
+    scenario
+        .add_file("users", b"name,password,team\nann,first-secret,red\nbob,second-secret,blue\n");
     scenario.plan["data"] = json!({ "users": { "order": "per_client" } });
     scenario.plan["load"] = json!({ "clients": 2, "rate": 4, "warmup": 0, "duration": 1 });
-    scenario.run(&api).unwrap();
-    let (method, path) = teardown.split_once(' ').unwrap();
-    !api.state().requests_to(method, path).is_empty()
+    scenario
+}
+
+fn has_received(api: &RestApi, request: &str) -> bool {
+    let (method, path) = request.split_once(' ').unwrap();
+    let (prefix, suffix) = (path.split('$').next().unwrap(), path.rsplit('}').next().unwrap());
+    api.state().requests_to(method, prefix).iter().any(|request| request.path.ends_with(suffix))
+}
+
+/// Whether the server gets the last request of the teardown.
+fn is_sent(protocol: Value, teardown: &str) -> bool {
+    let api = start_site();
+    scenario(protocol).run(&api).unwrap();
+    has_received(&api, teardown)
+}
+
+#[track_caller]
+fn assert_sent_after(setup: &[Value], teardown: &str, expected: bool) {
+    let protocol = json!({ "client_setup": setup, "client_teardown": [plain(teardown)] });
+    assert_eq!(is_sent(protocol.clone(), teardown), expected, "{protocol}");
 }
 
 /// One protocol for each place of the login.
@@ -83,18 +110,39 @@ fn a_teardown_is_sent_if_it_is_not_meant_for_the_account() {
     let confirmation = with_password("POST /confirm", "me");
     let as_new_user = with_password("POST /login", OF_RUN);
     for (setup, teardown, expected) in [
-        (json!([login, plain("PUT /cart")]), "DELETE /cart", true),
+        (json!([login, plain("PUT /cart")]), "DELETE /cart", false),
+        (json!([login, plain("PUT /new/cart")]), "DELETE /new/cart", true),
+        (
+            json!([with_password("POST /new/users", OF_FILE), plain("PUT /cart")]),
+            "DELETE /cart",
+            true,
+        ),
+        (json!([with_password("POST /new/auth", OF_FILE)]), "POST /new/auth/unregister", false),
+        (json!([with_password("POST /login?device=${run}", OF_FILE)]), "DELETE /me", false),
+        (json!([with_password("POST /login", "${run}-${users.name}")]), "DELETE /me", true),
+        (json!([with_password("POST /login", "ann")]), "DELETE /me", false),
+        (json!([plain("GET /enter?token=${users.password}")]), "DELETE /me", false),
+        (json!([login]), "GET /goodbye?nonce=${uuid}", true),
         (json!([login, plain("PUT /me")]), "DELETE /me", false),
         (json!([sign_up, login, plain("PUT /person")]), "DELETE /person", false),
         (json!([login, with_password("POST /sessions", OF_RUN)]), "DELETE /me", false),
         (json!([with_password("POST /new/auth", OF_FILE)]), "POST /new/auth/me/delete", false),
+        (
+            json!([plain("POST /enter?name=${users.name}"), plain("POST /new/users")]),
+            "DELETE /new/users",
+            false,
+        ),
+        (
+            json!([plain("PUT /notes/${client}?text=${users.team}")]),
+            "DELETE /notes/${client}",
+            true,
+        ),
         (json!([for_token, login]), "DELETE /me", false),
         (json!([for_token]), "DELETE /new/tokens/current", true),
         (json!([login, as_new_user, confirmation]), "DELETE /me", true),
         (json!([as_new_user, login]), "DELETE /me", false),
     ] {
-        let protocol = json!({ "client_setup": setup, "client_teardown": [plain(teardown)] });
-        assert_eq!(is_sent(protocol, teardown), expected, "{setup}");
+        assert_sent_after(setup.as_array().unwrap(), teardown, expected);
     }
 }
 
@@ -118,4 +166,100 @@ fn a_teardown_logs_in_again_after_a_sign_up_has_found_the_account() {
         json!({ "client_setup": [sign_up], "client_teardown": [login] }),
         "POST /login"
     ));
+}
+
+#[test]
+fn no_value_in_a_field_allows_the_delete_of_an_existing_account() {
+    let note = with_capture(plain("POST /new/notes?reason=${run}&team=${users.team}"), "note");
+    for (entry, expected) in [
+        (with_password("POST /login", OF_FILE), false),
+        (with_password("POST /new/tokens", OF_FILE), false),
+        (plain("POST /users?name=${users.name}"), false),
+        (with_password("POST /new/users?team=${users.team}", OF_FILE), true),
+    ] {
+        let setup = [with_capture(entry, "own"), note.clone()];
+        for request in
+            ["POST /me/delete", "POST /unregister", "DELETE /person", "DELETE /users/${users.name}"]
+        {
+            for value in [
+                "choice(a,b)",
+                "int(1,9)",
+                "uuid",
+                "now",
+                "client",
+                "run",
+                "users.team",
+                "own",
+                "note",
+            ] {
+                assert_sent_after(&setup, &format!("{request}?reason=${{{value}}}"), expected);
+            }
+        }
+    }
+}
+
+#[test]
+fn an_existing_account_deletes_only_what_the_setup_has_created() {
+    let login = with_capture(with_password("POST /new/tokens", OF_FILE), "own");
+    for (create, teardown, expected) in [
+        ("POST /new/upload", "DELETE /files/${id}", true),
+        ("POST /new/upload", "POST /delete.php?file_id=${id}", true),
+        ("POST /new/notes", "POST /notes/delete?note=${id}", true),
+        ("POST /new/createNote", "POST /deleteNote?note=${id}", true),
+        ("POST /new/orders", "POST /orders/${id}/refunds", true),
+        ("GET /page", "POST /people/${id}/bans", false),
+        ("POST /new/notes", "DELETE /users/${id}", false),
+        ("POST /new/notes", "POST /users/${id}/ban", false),
+        ("POST /new/notes", "DELETE /people/${own}", false),
+        ("POST /new/notes", "DELETE /tokens/${own}", true),
+        ("POST /new/notes", "POST /oauth/revoke?token=${own}", true),
+        ("PUT /users/${users.name}", "DELETE /users/${id}", false),
+        ("POST /users?name=${run}", "DELETE /users/${id}", true),
+        ("POST /new/signup?name=${run}", "DELETE /users/${id}", true),
+        ("POST /new/users?name=${run}", "DELETE /new/users?name=${run}", false),
+        ("POST /new/users?by=${users.name}", "DELETE /new/users/${users.name}", false),
+        ("PUT /new/members/${users.name}", "DELETE /new/members/${users.name}", true),
+        ("PUT /notes/${run}", "DELETE /notes/${run}", true),
+        ("POST /notes?tag=${run}", "POST /notes/delete?tag=${run}", true),
+        ("POST /notes?tag=${run}", "POST /notes/delete?reason=${run}", false),
+        ("POST /teams?tag=${run}", "DELETE /teams?name=${users.team}&tag=${run}", false),
+        ("POST /new/teams?name=${users.team}", "POST /teams/delete?name=${users.team}", true),
+        ("POST /new/teams?name=${users.team}", "POST /teams/${users.team}/delete", true),
+        ("POST /teams?name=${users.team}", "POST /teams/${users.team}/delete", false),
+    ] {
+        assert_sent_after(&[login.clone(), with_capture(plain(create), "id")], teardown, expected);
+    }
+}
+
+#[test]
+fn only_its_own_create_shows_that_the_record_of_a_cell_is_new() {
+    for (create, expected) in [
+        ("POST /new/teams?name=${users.team}", true),
+        ("POST /new/found?name=${users.team}", true),
+        ("POST /teams?name=${users.team}", false),
+        ("POST /new/found", false),
+        ("POST /new/notes?team=${users.team}", false),
+        ("PUT /new/teams/${users.team}/logo", false),
+    ] {
+        for teardown in ["DELETE /teams/${users.team}?", "POST /teams/delete?name=${users.team}&"] {
+            for field in ["a=b", "reason=${run}"] {
+                assert_sent_after(&[plain(create)], &format!("{teardown}{field}"), expected);
+            }
+        }
+    }
+}
+
+#[test]
+fn trials_and_parts_keep_the_same_accounts() {
+    let teardown = "POST /me/delete?reason=${run}";
+    for (sign_up, expected) in [("POST /users", false), ("POST /new/users", true)] {
+        let setup = [sign_up, "POST /login"].map(|request| with_password(request, OF_FILE));
+        let mut scenario =
+            scenario(json!({ "client_setup": setup, "client_teardown": [plain(teardown)] }));
+        let (of_trial, of_part) = (start_site(), start_site());
+        scenario.trial(&of_trial);
+        scenario.part = Some(PartIndex { index: 1, count: 2 });
+        scenario.run(&of_part).unwrap();
+        assert_eq!([of_trial, of_part].map(|api| has_received(&api, teardown)), [expected; 2]);
+    }
 }

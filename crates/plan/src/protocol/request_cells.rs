@@ -1,0 +1,39 @@
+//! Finds the cells of data files that a request sends. Each is the name of its placeholder.
+
+use std::collections::BTreeSet;
+
+use super::file::RequestSpec;
+use super::login_requests::list_passwords;
+use super::path_parts::segments_with_actions;
+use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
+use super::request_fields::{list_fields, without_page_headers};
+use super::template_text::{mentions_exactly, placeholder_names};
+use crate::json::to_compact_string;
+
+pub(super) type Cells = BTreeSet<String>;
+
+pub(super) fn is_cell(name: &str) -> bool {
+    matches!(parse_dynamic(name), Some(Ok(Placeholder::Column { .. })))
+}
+
+pub(super) fn cells_in(template: &str) -> Cells {
+    placeholder_names(template).filter(|name| is_cell(name)).map(String::from).collect()
+}
+
+pub(super) fn list_cells(request: &RequestSpec) -> Cells {
+    cells_in(&to_compact_string(&without_page_headers(request)))
+}
+
+/// Those that may name an existing record. A password does not, and neither does a cell that shares
+/// its field or its path segment with the run's ID.
+pub(super) fn list_naming_cells(request: &RequestSpec) -> Cells {
+    let passwords = list_passwords(request);
+    let fields = list_fields(request).into_iter().map(|field| field.value);
+    let segments = segments_with_actions(&request.path).into_iter().map(String::from);
+    let (exempt, naming): (Vec<_>, Vec<_>) = fields
+        .chain(segments)
+        .partition(|value| passwords.contains(value) || mentions_exactly(value, RUN_PLACEHOLDER));
+    let only_exempt = &cells_in(&exempt.concat()) - &cells_in(&naming.concat());
+    // A body may have no fields, so this starts from all cells.
+    &list_cells(request) - &only_exempt
+}
