@@ -80,11 +80,9 @@ impl LastResponse<'_, '_> {
         {
             return true;
         }
-        // A form for settings often redirects to itself after a success.
-        let has_stayed =
-            self.request.is_step_of_flow() && self.exchange.redirect_target().is_none();
-        // Earlier plans rely on this for a client's steps, and on its absence for lone operations and
-        // the run's steps.
+        // A form for settings often redirects to itself after a success. In a client's steps, earlier
+        // plans rely on an error for that too.
+        let has_stayed = self.exchange.redirect_target().is_none();
         let operation = self.request.operation;
         operation.expectation.is_none() && (operation.is_client_step || has_stayed)
     }

@@ -145,6 +145,37 @@ fn another_request_with_a_password_hides_no_failure_wherever_the_setup_ends() {
 }
 
 #[test]
+fn a_password_that_gets_its_form_again_is_refused_in_every_place() {
+    let fields = json!({ "type": "application/x-www-form-urlencoded", "body": "password=right" });
+    let login = step("POST /signin", &fields);
+    let page = operation("page", "any", "GET /a", &json!({ "pool": "none" }));
+    for place in ["setup", "client_setup", "operations", "client_teardown", "teardown"] {
+        for is_expected in [false, true] {
+            let mut fields = fields.clone();
+            if is_expected {
+                fields["expect"] = json!({ "contains": "input" });
+            }
+            let request = if place == "operations" {
+                fields["pool"] = "none".into();
+                operation("confirm", "any", "POST /settings", &fields)
+            } else {
+                step("POST /settings", &fields)
+            };
+            let mut protocol = json!({
+                "title": "Site", "cookies": true, "operations": [page],
+                "setup": [login], "client_setup": [login], "client_teardown": [], "teardown": [],
+            });
+            protocol[place].as_array_mut().unwrap().push(request);
+            let result = match Scenario::with_protocol(&protocol).run(&start_site()) {
+                Ok(file) => json!(file).to_string(),
+                Err(error) => error.to_string(),
+            };
+            assert_eq!(result.contains("asks for the password again"), !is_expected, "{place}");
+        }
+    }
+}
+
+#[test]
 fn only_plans_that_ask_for_it_keep_the_types_of_captures() {
     let steps = "steps: [{get: /a, capture: {n: /n, d: /digits, l: /list}}, {post: /b, json: ['${n}', '${d}', '${l}', '${n|json}']}]";
     let short = || Scenario::from_short_form(steps);
