@@ -28,10 +28,13 @@ impl LoginPages {
         is_of_client: bool,
     ) {
         let is_first_of_clients = is_of_client && !self.is_known();
-        if !(self.can_add(path) || is_first_of_clients) || !asks_for_password(reply) {
+        let is_new = self.can_add(path, MAX_PAGES);
+        if !(is_new || is_first_of_clients) || !asks_for_password(reply) {
             return;
         }
-        self.add(path);
+        if is_new {
+            self.add(path);
+        }
         if is_of_client {
             self.has_page_of_clients.set(true);
         }
@@ -41,20 +44,17 @@ impl LoginPages {
     /// password even after the login can't show a lost session.
     pub fn record_login(&self, path: &str, last_path: &str, reply: &TransportResponse) {
         // A path with the user's name differs for each login, so these leave room for the forms.
-        let has_room = self.paths.borrow().len() < MAX_PAGES / 2;
-        if has_room && !self.contains(path) && !returns_to_own_form(path, last_path, reply) {
+        if self.can_add(path, MAX_PAGES / 2) && !returns_to_own_form(path, last_path, reply) {
             self.add(path);
         }
     }
 
-    fn can_add(&self, path: &str) -> bool {
-        !self.contains(path) && self.paths.borrow().len() < MAX_PAGES
+    fn can_add(&self, path: &str, max_pages: usize) -> bool {
+        !self.contains(path) && self.paths.borrow().len() < max_pages
     }
 
     fn add(&self, path: &str) {
-        if self.can_add(path) {
-            self.paths.borrow_mut().push(page_of(path).into());
-        }
+        self.paths.borrow_mut().push(page_of(path).into());
     }
 
     pub fn is_known(&self) -> bool {
