@@ -70,8 +70,12 @@ impl LoginValues {
             self.returned.extend(step.capture.keys().cloned());
             return;
         }
-        // A later capture replaces an earlier one of the same name.
-        for name in step.capture.keys() {
+        self.forget(step.capture.keys());
+    }
+
+    /// For the names to which a later capture or a step's `set` gives other values.
+    pub fn forget<'n>(&mut self, names: impl IntoIterator<Item = &'n String>) {
+        for name in names {
             self.sent.remove(name);
             self.returned.remove(name);
         }

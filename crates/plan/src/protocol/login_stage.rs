@@ -73,13 +73,13 @@ impl<'a> SessionTracker<'a> {
 
     pub fn follow_setup(&mut self, setup: &[StepSpec]) -> Vec<LoginStage> {
         let specs = Vec::from_iter(setup.iter().map(StepSpec::to_operation));
-        self.follow(&Vec::from_iter(&specs)).iter().map(|step| step.stage).collect()
+        self.follow(&Vec::from_iter(&specs), &[]).iter().map(|step| step.stage).collect()
     }
 
     /// A write that ends on the login page has undone nothing. So it needs the session, even if it
     /// follows the logout.
     pub fn follow_teardown(mut self, specs: &[OperationSpec]) -> Vec<SessionStep> {
-        let mut steps = self.follow(&Vec::from_iter(specs));
+        let mut steps = self.follow(&Vec::from_iter(specs), &[]);
         for (step, spec) in steps.iter_mut().zip(specs) {
             step.stage = match step.stage {
                 LoginStage::Login => LoginStage::Login,
@@ -91,7 +91,12 @@ impl<'a> SessionTracker<'a> {
         steps
     }
 
-    pub fn follow(&mut self, specs: &[&OperationSpec]) -> Vec<SessionStep> {
+    /// For the steps of a flow, `set_names` has the names in each step's `set`.
+    pub fn follow(
+        &mut self,
+        specs: &[&OperationSpec],
+        set_names: &[Vec<String>],
+    ) -> Vec<SessionStep> {
         if self.password.is_none() {
             self.password = specs.iter().find_map(|spec| only_password(&spec.request));
         }
@@ -114,6 +119,7 @@ impl<'a> SessionTracker<'a> {
         let mut stage = if awaits_login { LoginStage::BeforeLogin } else { LoginStage::LoggedIn };
         let mut steps = Vec::new();
         for (index, spec) in specs.iter().enumerate() {
+            self.logouts.login.forget(set_names.get(index).into_iter().flatten());
             let logout = self.logouts.find(spec);
             // A password is the weakest sign, because a create may send one too.
             self.logouts.login.add_step(spec, by_password[index] && !self.has_named_login);

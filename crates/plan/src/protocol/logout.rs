@@ -7,7 +7,7 @@
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
-use super::file::{FlowStepSpec, OperationSpec, ProtocolFile, RequestSpec};
+use super::file::{OperationSpec, ProtocolFile, RequestSpec};
 use super::login_requests::LoginValues;
 use super::path_parts::{last_fixed_segment, query_of, segments_with_actions, strip_query};
 use super::placeholder::{RUN_PLACEHOLDER, is_reserved_name, is_supplied, parse_dynamic};
@@ -78,7 +78,7 @@ impl<'a> LogoutFinder<'a> {
         let selectors = Selectors::find(request, effect)?;
         let is_unknown = |name: &&str| {
             may_select_record(name, request)
-                && !self.is_from_login(name)
+                && !self.login.returned.contains(*name)
                 && !self.is_own_token(name, request)
         };
         let is_sent = |name: &str| self.login.sent.contains(name);
@@ -95,13 +95,6 @@ impl<'a> LogoutFinder<'a> {
         }
         // Some servers name a session after its user. Without consent, the target is the run's record.
         (has_consent && names.into_iter().all(is_sent)).then_some(Logout::Presumed)
-    }
-
-    /// A step's `set` may replace the login's value.
-    fn is_from_login(&self, name: &str) -> bool {
-        let mut fixed_values =
-            self.file.flows.values().flatten().flat_map(FlowStepSpec::fixed_values);
-        self.login.returned.contains(name) && fixed_values.all(|(other, _)| other != name)
     }
 
     /// Whether a request sends a value only as a CSRF token, or as a credential that other requests

@@ -248,11 +248,14 @@ pub(super) fn assign_login_stages(
     flows: &mut [Flow],
 ) {
     for (operation, spec) in operations.iter_mut().zip(&file.operations) {
-        operation.login_stage = session.clone().follow(&[spec])[0].stage;
+        operation.login_stage = session.clone().follow(&[spec], &[])[0].stage;
     }
     for Flow { steps, .. } in flows {
         let specs = Vec::from_iter(steps.iter().map(|step| &file.operations[step.op]));
-        for (step, in_session) in steps.iter_mut().zip(session.clone().follow(&specs)) {
+        let set_names =
+            |step: &FlowStep| step.fixed_values.iter().map(|(name, _)| name.clone()).collect();
+        let followed = session.clone().follow(&specs, &Vec::from_iter(steps.iter().map(set_names)));
+        for (step, in_session) in steps.iter_mut().zip(followed) {
             step.login_stage = in_session.stage;
         }
     }
