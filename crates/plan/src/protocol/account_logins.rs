@@ -4,7 +4,7 @@ use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
 use super::login_requests::{is_certain_login, may_log_in};
 use super::placeholder::RUN_PLACEHOLDER;
 use super::record_target::token_placeholders;
-use super::request_cells::{Cells, is_cell, list_cells, list_naming_cells};
+use super::request_cells::{Cells, cells_in, list_cells, list_naming_cells};
 use super::resource::Resource;
 use super::template_text::mentions_exactly;
 use crate::json::to_compact_string;
@@ -31,6 +31,18 @@ impl<'a> AccountLogins<'a> {
         setup: &'a [StepSpec],
         steps_before_login: usize,
     ) -> AccountLogins<'a> {
+        let mut logins = AccountLogins::from_setup(file, setup);
+        if let Some(login) = &file.login {
+            logins.add_login(&login.request, steps_before_login);
+        }
+        for value in file.headers.values().filter(|value| !mentions_exactly(value, RUN_PLACEHOLDER))
+        {
+            logins.add_account(None, cells_in(value), setup.len());
+        }
+        logins
+    }
+
+    fn from_setup(file: &'a ProtocolFile, setup: &'a [StepSpec]) -> AccountLogins<'a> {
         let mut logins =
             AccountLogins { file, setup, accounts: Vec::new(), has_account_of_run: false };
         for (index, step) in setup.iter().map(StepSpec::to_operation).enumerate() {
@@ -43,10 +55,14 @@ impl<'a> AccountLogins<'a> {
             }
             logins.add_request(&step, index);
         }
-        if let Some(login) = &file.login {
-            logins.add_login(&login.request, steps_before_login);
-        }
         logins
+    }
+
+    /// For a client that sends a value of the run's setup, which may be a token.
+    pub fn add_accounts_of_run(&mut self) {
+        let of_run = AccountLogins::from_setup(self.file, &self.file.setup).accounts;
+        self.accounts
+            .extend(of_run.into_iter().map(|account| Account { sign_up: None, ..account }));
     }
 
     /// The request follows `earlier_steps` requests of the setup.
@@ -57,7 +73,8 @@ impl<'a> AccountLogins<'a> {
             return;
         }
         let tokens = token_placeholders(&spec.request, self.file.key_header());
-        let cells = Cells::from_iter(tokens.into_iter().filter(|name| is_cell(name)));
+        let mut cells = list_naming_cells(&spec.request);
+        cells.retain(|cell| tokens.contains(cell));
         self.add_account(None, cells, earlier_steps);
     }
 

@@ -82,6 +82,9 @@ impl TeardownStep {
             operation.access = RecordAccess::new(spec, file, client_setup);
             let is_logout = in_session.logout == Some(Logout::OwnSession);
             accounts.add_request(spec, setup.len());
+            if is_of_client && sends_capture_of_run(&operation, file) {
+                accounts.add_accounts_of_run();
+            }
             TeardownStep::new(setup, operation, spec, is_logout, login, &accounts, file)
         });
         steps.collect()
@@ -169,6 +172,11 @@ impl TeardownStep {
             may_change_existing_record,
         }
     }
+}
+
+fn sends_capture_of_run(step: &Operation, file: &ProtocolFile) -> bool {
+    let mut names = file.setup.iter().flat_map(|step| step.capture.keys());
+    names.any(|name| step.request.placeholders().any(|(found, _)| found.has_name(name)))
 }
 
 fn values_in_path_and_body(step: &Operation) -> impl Iterator<Item = &Placeholder> {

@@ -263,3 +263,24 @@ fn trials_and_parts_keep_the_same_accounts() {
         assert_eq!([of_trial, of_part].map(|api| has_received(&api, teardown)), [expected; 2]);
     }
 }
+
+#[test]
+fn an_account_is_kept_wherever_its_token_comes_from() {
+    for (user, token, expected) in [
+        (OF_RUN, "${users.password}", false),
+        (OF_FILE, "${token}", false),
+        (OF_RUN, "${token}", true),
+        (OF_FILE, "${run}-${users.name}", true),
+    ] {
+        let setup = [with_capture(with_password("POST /login", user), "token")];
+        let headers = json!({ "X-Token": token });
+        let delete = step("DELETE /me", &json!({ "headers": headers }));
+        let mut protocols = vec![json!({ "setup": setup, "client_teardown": [delete] })];
+        if token != "${token}" {
+            protocols.push(json!({ "headers": headers, "client_teardown": [plain("DELETE /me")] }));
+        }
+        for protocol in protocols {
+            assert_eq!(is_sent(protocol.clone(), "DELETE /me"), expected, "{protocol}");
+        }
+    }
+}
