@@ -118,7 +118,7 @@ pub fn is_collection(segment: &str) -> bool {
     segment.ends_with('s') && segment != "status"
 }
 
-fn may_be_id(segment: &str) -> bool {
+pub(super) fn may_be_id(segment: &str) -> bool {
     mentions_any_placeholder(segment) || is_literal_id(segment) || is_random_id(segment)
 }
 

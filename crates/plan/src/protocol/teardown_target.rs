@@ -9,13 +9,13 @@ use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
 use super::http_method::HttpMethod;
 use super::login_requests::may_log_in;
 use super::operation::Operation;
-use super::path_parts::{last_segment, strip_query};
+use super::path_parts::{last_segment, segments_with_actions, strip_query};
 use super::placeholder::RUN_PLACEHOLDER;
 use super::record_access::{RecordAccess, list_setup_captures};
 use super::record_target::is_id_field;
 use super::request_cells::{Cells, cells_in, list_naming_cells};
 use super::request_fields::list_fields;
-use super::request_verbs::{RequestEffect, is_overwrite};
+use super::request_verbs::{RequestEffect, is_overwrite, may_be_id};
 use super::resource::Resource;
 use super::template_text::{mentions_any_placeholder, mentions_exactly, placeholder_names};
 use crate::json::to_compact_string;
@@ -178,6 +178,7 @@ impl<'a> TeardownTarget<'a> {
             }
             let text = to_compact_string(&step.request);
             Resource::from_path(path).creates(&self.resource)
+                && self.has_parents_of(path)
                 && selectors
                     .iter()
                     .all(|name| mentions_exactly(&text, name) || step.capture.contains_key(name))
@@ -208,9 +209,16 @@ impl<'a> TeardownTarget<'a> {
         let has_known_kind = self.resource.is_collection()
             || self.resource.is_account()
             || self.id_in_path().is_some();
-        names_kind
-            && has_known_kind
-            && !Resource::list(self.path).iter().any(|own| written.creates(own))
+        let has_same_kind = self.has_parents_of(&write.path)
+            && Resource::list(self.path).iter().any(|own| written.creates(own));
+        names_kind && has_known_kind && !has_same_kind
+    }
+
+    /// `POST /groups/7/users` may only add an existing user to a group, so its record has that parent.
+    fn has_parents_of(&self, path: &str) -> bool {
+        let own = segments_with_actions(self.path);
+        let mut parents = segments_with_actions(path).into_iter().rev().skip(1);
+        parents.all(|segment| !may_be_id(segment) || own.contains(&segment))
     }
 }
 

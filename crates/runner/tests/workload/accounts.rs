@@ -238,6 +238,7 @@ fn only_its_own_create_shows_that_the_record_of_a_cell_is_new() {
         ("POST /new/found?name=${users.team}", true),
         ("POST /teams?name=${users.team}", false),
         ("POST /new/found", false),
+        ("POST /new/leagues/7/teams?name=${users.team}", false),
         ("POST /new/notes?team=${users.team}", false),
         ("PUT /new/teams/${users.team}/logo", false),
     ] {
