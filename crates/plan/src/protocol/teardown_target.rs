@@ -17,7 +17,9 @@ use super::request_cells::{Cells, cells_in, list_naming_cells};
 use super::request_fields::list_fields;
 use super::request_verbs::{RequestEffect, is_overwrite, may_be_id};
 use super::resource::Resource;
-use super::template_text::{mentions_any_placeholder, mentions_exactly, placeholder_names};
+use super::template_text::{
+    PLACEHOLDER_START, mentions_any_placeholder, mentions_exactly, placeholder_names,
+};
 use crate::json::to_compact_string;
 
 pub(super) struct TeardownTarget<'a> {
@@ -148,6 +150,11 @@ impl<'a> TeardownTarget<'a> {
     fn selects_record_of(&self, source: &StepSpec, name: &str) -> bool {
         let path = &source.request.path;
         let has_same_resource = Resource::from_path(path) == self.resource;
+        let is_search =
+            !source.request.method.has_body() && mentions_exactly(path, RUN_PLACEHOLDER);
+        if is_search && has_same_resource {
+            return true;
+        }
         let is_from_collection = has_same_resource
             && self.resource.is_collection()
             && !is_overwrite(&source.request)
@@ -196,7 +203,10 @@ impl<'a> TeardownTarget<'a> {
         {
             return true;
         }
-        self.resource.is_collection()
+        // In `/teams/${id}/me`, the ID is a parent's.
+        let (before_id, _) = self.path.rsplit_once(PLACEHOLDER_START).unwrap_or_default();
+        let (collection, _) = before_id.rsplit_once('/').unwrap_or_default();
+        Resource::from_path(collection) == self.resource
             && self.id_in_path().is_some_and(|id| !account.cells.contains(id))
     }
 

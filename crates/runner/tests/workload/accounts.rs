@@ -14,7 +14,8 @@ fn plain(request: &str) -> Value {
 }
 
 fn with_capture(mut step: Value, name: &str) -> Value {
-    step["capture"] = json!({ name: { "pointer": "/id" } });
+    let pointer = if step["request"]["method"] == "GET" { "/items/0/id" } else { "/id" };
+    step["capture"] = json!({ name: { "pointer": pointer } });
     step
 }
 
@@ -27,7 +28,8 @@ fn start_site() -> RestApi {
             Some("taken") => 409,
             _ => 200,
         };
-        Some((status, json!({ "cookies": ["session=Session-0"], "id": "id-7" })))
+        let name = request.path.split_once("name=").unwrap_or_default().1;
+Some((status, json!({ "cookies": ["session=Session-0"], "id": "id-7", "items": [{ "id": "id-7", "name": name }] })))
     });
     api
 }
@@ -215,6 +217,9 @@ fn an_existing_account_deletes_only_what_the_setup_has_created() {
         ("POST /new/notes", "POST /oauth/revoke?token=${own}", true),
         ("PUT /users/${users.name}", "DELETE /users/${id}", false),
         ("POST /users?name=${run}", "DELETE /users/${id}", true),
+        ("POST /new/user?name=${run}", "DELETE /user/${id}", true),
+        ("GET /user?name=u-${run}", "POST /user/${id}/delete", true),
+        ("GET /user", "POST /user/${id}/delete", false),
         ("POST /new/signup?name=${run}", "DELETE /users/${id}", true),
         ("POST /new/users?name=${run}", "DELETE /new/users?name=${run}", false),
         ("POST /new/users?by=${users.name}", "DELETE /new/users/${users.name}", false),
