@@ -353,10 +353,11 @@ fn ground_for_setup_id(
         _ if !access.needs_evidence() => Ok(Ground::Harmless),
         (_, WriteEffect::FoundExisting) => Err(Refusal::ExistedBefore),
         (_, WriteEffect::Created) => Ok(Ground::Evidence),
-        (IdSource::ItemWithUniqueValue, _) => Ok(Ground::UniqueValue),
+        (IdSource::ItemWithUniqueValue, _) if !receipt.may_be_existing => Ok(Ground::UniqueValue),
         (IdSource::OnlyItem, _) => Err(Refusal::Foreign),
-        _ if receipt.has_unique_value => Ok(Ground::UniqueValue),
+        _ if receipt.has_unique_value && !receipt.may_be_existing => Ok(Ground::UniqueValue),
         _ if consent.covers_setup_writes => Ok(Ground::SetupWithout201),
+        _ if receipt.may_be_existing => Err(Refusal::NamedByUser),
         _ => Err(Refusal::NotProvenNew),
     }
 }
@@ -369,12 +370,17 @@ fn ground_for_teardown(step: &TeardownStep, setups: Setups<'_>) -> Result<Ground
     }
     let mut ground = ground_for_name(step, setups.undone_by(step))?;
     for id in &access.setup_ids {
+        let receipt = setups.receipt_for(id);
         // A logout may send what the login has returned, but not a session from a list.
-        let is_listed = setups
-            .receipt_for(id)
-            .is_some_and(|receipt| receipt.source_of(&id.name) == IdSource::List);
-        if !step.is_logout || is_listed {
-            ground = ground.max(ground_for_setup_id(access, id, setups)?);
+        if step.is_logout
+            && receipt.is_none_or(|receipt| receipt.source_of(&id.name) != IdSource::List)
+        {
+            continue;
+        }
+        ground = ground.max(ground_for_setup_id(access, id, setups)?);
+        // Unlike the load, a teardown keeps the record of a cell in every version.
+        if receipt.is_some_and(|receipt| receipt.may_be_existing) {
+            return Err(Refusal::NamedByUser);
         }
     }
     Ok(ground)

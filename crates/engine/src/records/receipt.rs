@@ -52,6 +52,8 @@ pub(crate) struct Receipt {
     pub has_found_record: bool,
     /// Whether its path or its body had a value that is new in every run.
     pub has_unique_value: bool,
+    /// It had no status 201, and its request may return an existing record despite a unique value.
+    pub may_be_existing: bool,
     /// By the names of the captures.
     pub sources: Vec<(String, IdSource)>,
 }

@@ -54,14 +54,16 @@ impl<'a, 'r> ReturnedIds<'a, 'r> {
         });
         let status = self.exchange.status();
         let is_sent = |value: &String| http.path.contains(value) || http.body.contains(value);
+        let effect = match operation.create.always_creates {
+            true => WriteEffect::Created,
+            false => WriteEffect::from_status(status),
+        };
         Receipt {
             is_write: self.is_write,
-            effect: match operation.create.always_creates {
-                true => WriteEffect::Created,
-                false => WriteEffect::from_status(status),
-            },
+            effect,
             has_found_record: (200..300).contains(&status),
             has_unique_value: self.unique_values.iter().any(is_sent),
+            may_be_existing: operation.may_find_record && effect != WriteEffect::Created,
             sources: sources.collect(),
         }
     }

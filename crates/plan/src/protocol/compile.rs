@@ -32,7 +32,7 @@ use super::placeholder::{
     TemplateVariable, is_identifier, is_reserved_name,
 };
 use super::provenance::FlowRecords;
-use super::record_access::RecordAccess;
+use super::record_access::{RecordAccess, may_find_record};
 use super::record_target::list_id_names;
 use super::request::HeaderSets;
 use super::response_rules::{BodyCondition, HttpStatusSet, ResponseRule};
@@ -586,6 +586,7 @@ impl ProtocolCompiler {
             expectation,
             sends_password: !list_passwords(&spec.request).is_empty(),
             only_logs_in: only_logs_in(spec),
+            may_find_record: may_find_record(spec),
             login_stage: LoginStage::default(),
             capture_format: self.capture_format,
             id_names: spec

@@ -78,6 +78,8 @@ pub struct Operation {
     pub expectation: Option<Expectation>,
     pub sends_password: bool,
     pub only_logs_in: bool,
+    /// It may return an existing record, even if it sends a unique value.
+    pub may_find_record: bool,
     /// A step of a flow has its own.
     pub login_stage: LoginStage,
     pub(super) capture_format: CaptureFormat,

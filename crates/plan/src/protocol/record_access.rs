@@ -4,8 +4,14 @@ use std::collections::BTreeMap;
 
 use super::features::{FLOWS_VERSION, RECORD_SAFETY_VERSION};
 use super::file::{CaptureSpec, OperationSpec, ProtocolFile, StepSpec};
+use super::http_method::HttpMethod;
+use super::path_parts::strip_query;
+use super::placeholder::RUN_PLACEHOLDER;
 use super::record_target::RecordTarget;
+use super::request_cells::{is_cell, list_naming_cells};
 use super::request_verbs::RequestEffect;
+use super::resource::Resource;
+use super::template_text::{mentions_exactly, mentions_new_value, placeholder_names};
 
 /// From this version on, changing the records of a listed pool needs consent.
 pub(crate) const CONSENT_PROTOCOL_VERSION: u32 = 3;
@@ -97,4 +103,26 @@ pub(super) fn list_setup_captures<'a>(
         }
     }
     captures
+}
+
+/// Whether a write updates a record, or sends a cell as the name of a record or an account.
+pub(super) fn may_find_record(spec: &OperationSpec) -> bool {
+    let request = &spec.request;
+    let path = strip_query(&request.path);
+    if !request.method.has_body()
+        || mentions_exactly(path, RUN_PLACEHOLDER)
+        || mentions_new_value(path)
+    {
+        return false;
+    }
+    let is_account = Resource::from_path(path).is_account();
+    if is_account && !list_naming_cells(request).is_empty() {
+        return true;
+    }
+    let has_existing_target = match placeholder_names(path).last() {
+        Some(name) => is_cell(name),
+        // Some servers create with PUT.
+        None => request.method != HttpMethod::Put || is_account,
+    };
+    has_existing_target && RequestEffect::from_spec(spec) == RequestEffect::Update
 }

@@ -11,7 +11,7 @@ use super::login_requests::may_log_in;
 use super::operation::Operation;
 use super::path_parts::{last_segment, segments_with_actions, strip_query};
 use super::placeholder::RUN_PLACEHOLDER;
-use super::record_access::{RecordAccess, list_setup_captures};
+use super::record_access::{RecordAccess, list_setup_captures, may_find_record};
 use super::record_target::is_id_field;
 use super::request_cells::{Cells, cells_in, list_naming_cells};
 use super::request_fields::list_fields;
@@ -141,8 +141,9 @@ impl<'a> TeardownTarget<'a> {
             let Some((id, source, _)) = captures.iter().rfind(|(id, ..)| id.name == name) else {
                 return false;
             };
-            let may_be_new =
-                source.request.method.may_create() || self.access.setup_ids.contains(id);
+            let is_from_create =
+                source.request.method.may_create() && !may_find_record(&source.to_operation());
+            let may_be_new = is_from_create || self.access.setup_ids.contains(id);
             may_be_new && self.selects_record_of(source, name)
         })
     }

@@ -209,6 +209,7 @@ fn an_existing_account_deletes_only_what_the_setup_has_created() {
         ("POST /new/notes", "POST /notes/delete?note=${id}", true),
         ("POST /new/createNote", "POST /deleteNote?note=${id}", true),
         ("POST /new/orders", "POST /orders/${id}/refunds", true),
+        ("PATCH /me", "POST /people/${id}/bans", false),
         ("GET /page", "POST /people/${id}/bans", false),
         ("POST /new/notes", "DELETE /users/${id}", false),
         ("POST /new/notes", "POST /users/${id}/ban", false),
@@ -288,5 +289,30 @@ fn an_account_is_kept_wherever_its_token_comes_from() {
         for protocol in protocols {
             assert_eq!(is_sent(protocol.clone(), "DELETE /me"), expected, "{protocol}");
         }
+    }
+}
+
+#[test]
+fn a_unique_value_does_not_make_an_updated_record_new() {
+    for (write, delete, expected) in [
+        ("PATCH /teams/${users.team}?note=${run}", "DELETE /teams/${id}", false),
+        ("POST /teams/${users.team}/edit?note=${run}", "DELETE /teams/${id}", false),
+        (
+            "POST /rpc?method=user.update&note=${run}",
+            "POST /rpc?method=user.delete&id=${id}",
+            false,
+        ),
+        ("POST /users?name=${users.name}&note=${run}", "DELETE /users/${id}", false),
+        ("POST /new/users?name=${users.name}&note=${run}", "DELETE /users/${id}", true),
+        ("PUT /teams/${run}-${users.team}", "DELETE /teams/${id}", true),
+        ("PUT /teams?name=${run}", "DELETE /teams/${id}", true),
+        ("POST /teams/${users.team}/notes?note=${run}", "DELETE /notes/${id}", true),
+    ] {
+        let setup = [plain("GET /page/${users.team}"), with_capture(plain(write), "id")];
+        assert_sent_after(&setup, delete, expected);
+
+        let in_load = operation("delete", "any", delete, &json!({ "pool": "none" }));
+        let protocol = json!({ "version": 5, "client_setup": setup, "operations": [in_load] });
+        assert_eq!(scenario(protocol).run(&start_site()).is_ok(), expected, "{write}");
     }
 }
