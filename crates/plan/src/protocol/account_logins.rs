@@ -5,6 +5,7 @@ use super::login_requests::{is_certain_login, may_log_in};
 use super::placeholder::RUN_PLACEHOLDER;
 use super::record_target::token_placeholders;
 use super::request_cells::{Cells, cells_in, list_cells, list_naming_cells};
+use super::request_verbs::is_session_path;
 use super::resource::Resource;
 use super::template_text::mentions_exactly;
 use crate::json::to_compact_string;
@@ -80,9 +81,13 @@ impl<'a> AccountLogins<'a> {
 
     fn add_login(&mut self, login: &RequestSpec, sign_up_steps: usize) {
         if list_naming_cells(login).is_empty() {
-            self.has_account_of_run |= sends_run_id(login);
-            // Otherwise only its password shows that the account is a data file's.
-            if self.knows_account() {
+            let is_of_run = sends_run_id(login);
+            // Elsewhere, the password may be that of another record, such as a shared link.
+            let is_of_account =
+                is_session_path(&login.path) || Resource::from_path(&login.path).is_account();
+            self.has_account_of_run |= is_of_run && is_of_account;
+            // Without another account, the password alone shows that this one is a data file's.
+            if is_of_run || self.knows_account() {
                 return;
             }
         }

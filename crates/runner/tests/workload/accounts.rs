@@ -139,6 +139,11 @@ fn a_teardown_is_sent_if_it_is_not_meant_for_the_account() {
             "DELETE /notes/${client}",
             true,
         ),
+        (
+            json!([with_password("POST /links", OF_RUN), plain("POST /enter?name=${users.name}")]),
+            "DELETE /me",
+            false,
+        ),
         (json!([for_token, login]), "DELETE /me", false),
         (json!([for_token]), "DELETE /new/tokens/current", true),
         (json!([login, as_new_user, confirmation]), "DELETE /me", true),
