@@ -15,7 +15,7 @@ use super::record_access::{RecordAccess, list_setup_captures, may_find_record};
 use super::record_target::is_id_field;
 use super::request_cells::{Cells, cells_in, list_naming_cells};
 use super::request_fields::list_fields;
-use super::request_verbs::{RequestEffect, is_overwrite, may_be_id};
+use super::request_verbs::{is_overwrite, may_be_id};
 use super::resource::Resource;
 use super::template_text::{
     PLACEHOLDER_START, mentions_any_placeholder, mentions_exactly, placeholder_names,
@@ -66,8 +66,7 @@ impl<'a> TeardownTarget<'a> {
         let mut required = Vec::from_iter(of_accounts);
 
         let cells = self.naming_cells();
-        let has_write = self.setup().iter().any(|step| step.request.method.may_create());
-        if !cells.is_empty() && (has_write || self.access.effect >= RequestEffect::Action) {
+        if !cells.is_empty() {
             let sender =
                 find_first_sender(self.setup(), &cells).filter(|index| !self.is_other_kind(*index));
             required.push(Vec::from_iter(create.or(sender)));
@@ -124,11 +123,14 @@ impl<'a> TeardownTarget<'a> {
         let of_setups =
             self.file.setup.iter().chain(&self.file.client_setup).map(|step| &step.request);
         let mut requests = of_setups.chain(self.file.operations.iter().map(|spec| &spec.request));
-        // Beside a cell, the run's ID may only label the request.
-        let has_cell = list_naming_cells(self.request)
+        self.is_selected_by_fields() && !self.has_cell_in_field() && requests.any(has_same_name)
+    }
+
+    /// That cell may name the record, while the other fields only label the request.
+    fn has_cell_in_field(&self) -> bool {
+        list_naming_cells(self.request)
             .iter()
-            .any(|cell| !list_fields_with(self.request, cell).is_empty());
-        self.is_selected_by_fields() && !has_cell && requests.any(has_same_name)
+            .any(|cell| !list_fields_with(self.request, cell).is_empty())
     }
 
     /// The ledger has its own rules for a captured ID.
@@ -166,6 +168,9 @@ impl<'a> TeardownTarget<'a> {
         // Any other response may have the ID of the sender's account.
         if self.resource.is_account() {
             return is_id && is_from_collection;
+        }
+        if !is_in_path && !has_same_resource && self.has_cell_in_field() {
+            return false;
         }
         let revokes_token = !is_in_path && last_segment(self.path) == "revoke";
         let is_from_login = may_log_in(&source.to_operation());

@@ -144,6 +144,7 @@ fn a_teardown_is_sent_if_it_is_not_meant_for_the_account() {
             "DELETE /me",
             false,
         ),
+        (json!([]), "POST /ban?name=${users.name}", false),
         (json!([for_token, login]), "DELETE /me", false),
         (json!([for_token]), "DELETE /new/tokens/current", true),
         (json!([login, as_new_user, confirmation]), "DELETE /me", true),
@@ -217,6 +218,7 @@ fn an_existing_account_deletes_only_what_the_setup_has_created() {
         ("PATCH /me", "POST /people/${id}/bans", false),
         ("GET /page", "POST /people/${id}/bans", false),
         ("POST /new/notes", "DELETE /users/${id}", false),
+        ("POST /new/jobs", "DELETE /teams?name=${users.team}&job_id=${id}", false),
         ("POST /new/notes", "POST /users/${id}/ban", false),
         ("POST /new/notes", "DELETE /people/${own}", false),
         ("POST /new/notes", "DELETE /tokens/${own}", true),
@@ -253,7 +255,11 @@ fn only_its_own_create_shows_that_the_record_of_a_cell_is_new() {
         ("POST /new/notes?team=${users.team}", false),
         ("PUT /new/teams/${users.team}/logo", false),
     ] {
-        for teardown in ["DELETE /teams/${users.team}?", "POST /teams/delete?name=${users.team}&"] {
+        for teardown in [
+            "POST /teams/${users.team}/ban?",
+            "DELETE /teams/${users.team}?",
+            "POST /teams/delete?name=${users.team}&",
+        ] {
             for field in ["a=b", "reason=${run}"] {
                 assert_sent_after(&[plain(create)], &format!("{teardown}{field}"), expected);
             }
