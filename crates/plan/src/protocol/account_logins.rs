@@ -22,8 +22,8 @@ pub(super) struct AccountLogins<'a> {
     file: &'a ProtocolFile,
     setup: &'a [StepSpec],
     pub accounts: Vec<Account>,
-    /// A login or a sign-up has the run's ID, and no cell names its account.
-    has_account_of_run: bool,
+    /// After this many requests of the setup, the sender has an account that the run's ID names.
+    steps_until_own_account: Option<usize>,
 }
 
 impl<'a> AccountLogins<'a> {
@@ -45,7 +45,7 @@ impl<'a> AccountLogins<'a> {
 
     fn from_setup(file: &'a ProtocolFile, setup: &'a [StepSpec]) -> AccountLogins<'a> {
         let mut logins =
-            AccountLogins { file, setup, accounts: Vec::new(), has_account_of_run: false };
+            AccountLogins { file, setup, accounts: Vec::new(), steps_until_own_account: None };
         for (index, step) in setup.iter().map(StepSpec::to_operation).enumerate() {
             // It replaces the session from the same path. Outside of a setup, it may be refused
             // without ending the run, and the earlier session then remains.
@@ -85,9 +85,11 @@ impl<'a> AccountLogins<'a> {
             // Elsewhere, the password may be that of another record, such as a shared link.
             let is_of_account =
                 is_session_path(&login.path) || Resource::from_path(&login.path).is_account();
-            self.has_account_of_run |= is_of_run && is_of_account;
+            if is_of_run && is_of_account {
+                self.steps_until_own_account.get_or_insert(sign_up_steps);
+            }
             // Without another account, the password alone shows that this one is a data file's.
-            if is_of_run || self.knows_account() {
+            if is_of_run || self.steps_until_own_account.is_some() || !self.accounts.is_empty() {
                 return;
             }
         }
@@ -107,22 +109,22 @@ impl<'a> AccountLogins<'a> {
         self.accounts.push(Account { login_path, cells, sign_up });
     }
 
-    fn knows_account(&self) -> bool {
-        self.has_account_of_run || !self.accounts.is_empty()
-    }
-
     /// Without a known account, the first write that sends a name may have started a session.
     pub fn find_presumed_login(&self) -> Option<usize> {
-        if self.knows_account() {
+        if !self.accounts.is_empty() {
             return None;
         }
         let sends_name = |request: &RequestSpec| {
             !list_naming_cells(request).is_empty()
                 && (!sends_run_id(request) || Resource::from_path(&request.path).is_account())
         };
-        self.setup
-            .iter()
-            .position(|step| step.request.method.may_create() && sends_name(&step.request))
+        let mut steps = self.setup.iter().take(self.steps_until_own_account.unwrap_or(usize::MAX));
+        // A login among them has been replaced by a later one.
+        steps.position(|step| {
+            step.request.method.may_create()
+                && !may_log_in(&step.to_operation())
+                && sends_name(&step.request)
+        })
     }
 }
 

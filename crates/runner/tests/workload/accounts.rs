@@ -145,6 +145,12 @@ fn a_teardown_is_sent_if_it_is_not_meant_for_the_account() {
             false,
         ),
         (json!([]), "POST /ban?name=${users.name}", false),
+        (
+            json!([plain("POST /enter?name=${users.name}"), with_password("PUT /me", OF_RUN)]),
+            "DELETE /me",
+            false,
+        ),
+        (json!([as_new_user, plain("POST /notes?text=${users.team}")]), "DELETE /me", true),
         (json!([for_token, login]), "DELETE /me", false),
         (json!([for_token]), "DELETE /new/tokens/current", true),
         (json!([login, as_new_user, confirmation]), "DELETE /me", true),
