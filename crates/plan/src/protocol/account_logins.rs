@@ -82,9 +82,10 @@ impl<'a> AccountLogins<'a> {
     fn add_login(&mut self, login: &RequestSpec, sign_up_steps: usize) {
         if list_naming_cells(login).is_empty() {
             let is_of_run = sends_run_id(login);
-            // Elsewhere, the password may be that of another record, such as a shared link.
+            // At another collection, the password is that of a record, such as a shared link.
+            let resource = Resource::from_path(&login.path);
             let is_of_account =
-                is_session_path(&login.path) || Resource::from_path(&login.path).is_account();
+                !resource.is_collection() || resource.is_account() || is_session_path(&login.path);
             if is_of_run && is_of_account {
                 self.steps_until_own_account.get_or_insert(sign_up_steps);
             }

@@ -151,6 +151,7 @@ fn a_teardown_is_sent_if_it_is_not_meant_for_the_account() {
             false,
         ),
         (json!([as_new_user, plain("POST /notes?text=${users.team}")]), "DELETE /me", true),
+        (json!([with_password("POST /graphql", OF_RUN), confirmation]), "DELETE /me", true),
         (json!([for_token, login]), "DELETE /me", false),
         (json!([for_token]), "DELETE /new/tokens/current", true),
         (json!([login, as_new_user, confirmation]), "DELETE /me", true),
