@@ -29,7 +29,8 @@ fn start_site() -> RestApi {
             _ => 200,
         };
         let name = request.path.split_once("name=").unwrap_or_default().1;
-Some((status, json!({ "cookies": ["session=Session-0"], "id": "id-7", "items": [{ "id": "id-7", "name": name }] })))
+        let items = json!([{ "id": "id-7", "name": name }]);
+        Some((status, json!({ "cookies": ["session=Session-0"], "id": "id-7", "items": items })))
     });
     api
 }

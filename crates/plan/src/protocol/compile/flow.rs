@@ -270,7 +270,9 @@ fn parse_think_time(think: &Value) -> Result<ThinkTime, String> {
     };
     let (min, max) = text.split_once("..").unwrap_or((&text, &text));
     match (parse(min), parse(max)) {
-(Some(min), Some(max)) if min <= max => Ok(ThinkTime { min, jitter: max.since(min) }),
-_ => Err("write a duration of up to an hour with its unit, such as 500ms or 2s, or an ascending range such as 1s..3s".into()),
-}
+        (Some(min), Some(max)) if min <= max => Ok(ThinkTime { min, jitter: max.since(min) }),
+        _ => Err("write a duration of up to an hour with its unit, such as 500ms or 2s, \
+                  or an ascending range such as 1s..3s"
+            .into()),
+    }
 }
