@@ -21,7 +21,12 @@ const ACCOUNT_WORDS: [&str; 11] = [
     "users",
 ];
 /// Words that name no kind of record, besides the verbs that update or remove.
-const IGNORED_WORDS: [&str; 7] = ["add", "create", "current", "html", "json", "new", "php"];
+const IGNORED_WORDS: [&str; 6] = ["add", "create", "current", "html", "json", "new"];
+/// Any other text after a dot may name a record, as in `/users.keys`.
+const FILE_EXTENSIONS: [&str; 16] = [
+    "action", "ashx", "asmx", "asp", "aspx", "cfm", "cgi", "do", "htm", "jsf", "jsp", "php", "pl",
+    "py", "xhtml", "xml",
+];
 
 /// The words of one path segment. A path such as `/delete` has none.
 #[derive(Default, PartialEq, Eq)]
@@ -54,7 +59,7 @@ impl Resource {
             return None;
         }
         let ignored = [&IGNORED_WORDS[..], &REMOVING_ENDPOINTS, &UPDATING_ENDPOINTS].concat();
-        let mut words = split_into_lowercase_words(segment);
+        let mut words = split_into_lowercase_words(strip_extension(segment));
         words.retain(|word| !word.is_empty() && !ignored.contains(&word.as_str()));
         (!words.is_empty()).then_some(Resource(words))
     }
@@ -68,13 +73,27 @@ impl Resource {
             || self.0.last().is_some_and(|word| ACCOUNT_WORDS.contains(&word.as_str()))
     }
 
+    /// `/user_register` is one, but `/event_registration` is not.
     fn is_sign_up(&self) -> bool {
-        SIGN_UP_WORDS.contains(&self.0.concat().as_str())
+        let words = self.0.iter().map(String::as_str);
+        let action = String::from_iter(words.filter(|word| !ACCOUNT_WORDS.contains(word)));
+        SIGN_UP_WORDS.contains(&action.as_str())
     }
 
     /// Whether a write to it creates the records of `other`, as `/users` does for `/me`.
     pub fn creates(&self, other: &Resource) -> bool {
         let are_accounts = self.is_account() && other.is_account();
         self == other || are_accounts && (self.is_sign_up() || !other.is_collection())
+    }
+}
+
+fn strip_extension(segment: &str) -> &str {
+    match segment.rsplit_once('.') {
+        Some((stem, extension))
+            if FILE_EXTENSIONS.contains(&extension.to_ascii_lowercase().as_str()) =>
+        {
+            stem
+        }
+        _ => segment,
     }
 }

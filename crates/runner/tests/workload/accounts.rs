@@ -335,3 +335,21 @@ fn a_unique_value_does_not_make_an_updated_record_new() {
         assert_eq!(scenario(protocol).run(&start_site()).is_ok(), expected, "{write}");
     }
 }
+
+#[test]
+fn a_sign_up_is_recognized_with_a_file_extension() {
+    for (page, expected) in [
+        ("register", true),
+        ("sign_up", true),
+        ("user_register", true),
+        ("users", true),
+        ("users.keys", false),
+        ("event_registration", false),
+        ("register_device", false),
+    ] {
+        for extension in ["", ".aspx", ".ASP", ".do", ".json", ".php"] {
+            let sign_up = with_password(&format!("POST /new/{page}{extension}"), OF_FILE);
+            assert_sent_after(&[sign_up], "DELETE /me", expected);
+        }
+    }
+}
