@@ -59,6 +59,7 @@ mod teardown;
 mod teardown_target;
 mod template;
 mod template_text;
+mod user_name;
 
 use std::fmt;
 

@@ -4,11 +4,11 @@ use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
 use super::login_requests::{is_certain_login, may_log_in};
 use super::placeholder::RUN_PLACEHOLDER;
 use super::record_target::token_placeholders;
-use super::request_cells::{Cells, cells_in, list_cells, list_naming_cells};
+use super::request_cells::{Cells, cells_in, find_first_sender, list_cells, list_naming_cells};
 use super::request_verbs::is_session_path;
 use super::resource::Resource;
 use super::template_text::mentions_exactly;
-use crate::json::to_compact_string;
+use super::user_name::UserName;
 
 pub(super) struct Account {
     /// `None` if no login is known, as for a token in a cell.
@@ -22,7 +22,7 @@ pub(super) struct AccountLogins<'a> {
     file: &'a ProtocolFile,
     setup: &'a [StepSpec],
     pub accounts: Vec<Account>,
-    /// After this many requests of the setup, the sender has an account that the run's ID names.
+    /// After this many requests of the setup, the sender has an account with a new name.
     steps_until_own_account: Option<usize>,
 }
 
@@ -81,32 +81,41 @@ impl<'a> AccountLogins<'a> {
 
     fn add_login(&mut self, login: &RequestSpec, sign_up_steps: usize) {
         if list_naming_cells(login).is_empty() {
-            let is_of_run = sends_run_id(login);
-            // At another collection, the password is that of a record, such as a shared link.
-            let resource = Resource::from_path(&login.path);
-            let is_of_account =
-                !resource.is_collection() || resource.is_account() || is_session_path(&login.path);
-            if is_of_run && is_of_account {
-                self.steps_until_own_account.get_or_insert(sign_up_steps);
+            let user = UserName::from_request(login);
+            if user.as_ref().is_some_and(UserName::is_new) {
+                // At another collection, the password is that of a record, such as a shared link.
+                let resource = Resource::from_path(&login.path);
+                if !resource.is_collection()
+                    || resource.is_account()
+                    || is_session_path(&login.path)
+                {
+                    self.steps_until_own_account.get_or_insert(sign_up_steps);
+                }
+                return;
             }
-            // Without another account, the password alone shows that this one is a data file's.
-            if is_of_run || self.steps_until_own_account.is_some() || !self.accounts.is_empty() {
+            let has_account = self.steps_until_own_account.is_some() || !self.accounts.is_empty();
+            let is_confirmation = has_account && user.is_none() && !is_session_path(&login.path);
+            if is_confirmation {
                 return;
             }
         }
-        self.add_account(Some(login.path.clone()), list_cells(login), sign_up_steps);
+        self.add_account(Some(login), list_cells(login), sign_up_steps);
     }
 
     /// Its sign-up is among the first `sign_up_steps` requests of the setup.
-    fn add_account(&mut self, login_path: Option<String>, cells: Cells, sign_up_steps: usize) {
+    fn add_account(&mut self, login: Option<&RequestSpec>, cells: Cells, sign_up_steps: usize) {
         if cells.is_empty() {
             return;
         }
-        // The status 201 of `POST /tokens` is that of a token.
-        let sign_up = find_first_sender(self.setup, &cells).filter(|index| {
-            *index < sign_up_steps
-                && Resource::from_path(&self.setup[*index].request.path).is_account()
-        });
+        let user = login.and_then(UserName::from_request);
+        let is_sign_up = |step: &StepSpec| {
+            // The status 201 of `POST /tokens` is that of a token.
+            Resource::from_path(&step.request.path).is_account()
+                && user.as_ref().is_none_or(|user| user.is_registered_by(step))
+        };
+        let sign_up = find_first_sender(self.setup, &cells)
+            .filter(|index| *index < sign_up_steps && is_sign_up(&self.setup[*index]));
+        let login_path = login.map(|login| login.path.clone());
         self.accounts.push(Account { login_path, cells, sign_up });
     }
 
@@ -115,29 +124,12 @@ impl<'a> AccountLogins<'a> {
         if !self.accounts.is_empty() {
             return None;
         }
-        let sends_name = |request: &RequestSpec| {
-            !list_naming_cells(request).is_empty()
-                && (!sends_run_id(request) || Resource::from_path(&request.path).is_account())
-        };
         let mut steps = self.setup.iter().take(self.steps_until_own_account.unwrap_or(usize::MAX));
         // A login among them has been replaced by a later one.
         steps.position(|step| {
             step.request.method.may_create()
                 && !may_log_in(&step.to_operation())
-                && sends_name(&step.request)
+                && !list_naming_cells(&step.request).is_empty()
         })
     }
-}
-
-/// The index of the first write that sends all the cells.
-pub(super) fn find_first_sender(setup: &[StepSpec], cells: &Cells) -> Option<usize> {
-    setup.iter().position(|step| {
-        step.request.method.may_create() && cells.is_subset(&list_cells(&step.request))
-    })
-}
-
-/// In a header, the run's ID only labels the request.
-fn sends_run_id(request: &RequestSpec) -> bool {
-    let fields = to_compact_string(&(&request.path, &request.body, &request.multipart));
-    mentions_exactly(&fields, RUN_PLACEHOLDER)
 }

@@ -17,6 +17,7 @@ use super::template_text::{
     KEY_NUMBER_PLACEHOLDER, KEY_PLACEHOLDER, mentions, mentions_any_placeholder, mentions_key,
     mentions_value,
 };
+use super::user_name::{USER_FIELDS, normalize_field_name};
 use crate::json::digits_of_placeholder;
 use crate::secret::is_credential_name;
 use crate::url_parts::without_query;
@@ -237,21 +238,8 @@ pub fn set_login(
     emptied
 }
 
-/// The fields of a login that name the user, the most specific first. They are in lower case,
-/// without `_` and `-`.
-const USER_FIELDS: [&str; 11] = [
-    "username",
-    "user",
-    "email",
-    "login",
-    "userid",
-    "identity",
-    "account",
-    "name",
-    "clientid",
-    "roleid",
-    "accesskeyid",
-];
+/// They take the place of the user in a program's login.
+const PROGRAM_FIELDS: [&str; 3] = ["clientid", "roleid", "accesskeyid"];
 
 /// The names of the fields in a login's body that get a placeholder.
 struct CredentialFields<'a> {
@@ -266,13 +254,14 @@ struct CredentialFields<'a> {
 impl<'a> CredentialFields<'a> {
     /// `names` are those of all fields of the body.
     fn find(names: &'a [String], has_key_in_header: bool) -> CredentialFields<'a> {
-        let normalize = |name: &str| name.to_ascii_lowercase().replace(['_', '-'], "");
         let user = USER_FIELDS
             .iter()
-            .find_map(|known| names.iter().find(|name| normalize(name) == *known));
+            .chain(&PROGRAM_FIELDS)
+            .find_map(|known| names.iter().find(|name| normalize_field_name(name) == *known));
         let secrets: Vec<&'a String> =
             names.iter().filter(|name| is_credential_name(name) && Some(*name) != user).collect();
-        let password = secrets.iter().copied().find(|name| normalize(name).contains("pass"));
+        let password =
+            secrets.iter().copied().find(|name| normalize_field_name(name).contains("pass"));
         let has_password = user.is_some() && password.is_some();
 
         // A client's credentials in a header may come with those of a user in the body.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::file::RequestSpec;
+use super::file::{RequestSpec, StepSpec};
 use super::login_requests::list_passwords;
 use super::path_parts::segments_with_actions;
 use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
@@ -36,4 +36,11 @@ pub(super) fn list_naming_cells(request: &RequestSpec) -> Cells {
     let only_exempt = &cells_in(&exempt.concat()) - &cells_in(&naming.concat());
     // A body may have no fields, so this starts from all cells.
     &list_cells(request) - &only_exempt
+}
+
+/// The index of the first write that sends all the cells.
+pub(super) fn find_first_sender(setup: &[StepSpec], cells: &Cells) -> Option<usize> {
+    setup.iter().position(|step| {
+        step.request.method.may_create() && cells.is_subset(&list_cells(&step.request))
+    })
 }

@@ -4,7 +4,7 @@
 //! A request may change the record that its cells name, and its sender's account. Only a sign that
 //! it addresses another record of the setup exempts it. A value that it merely sends is no such sign.
 
-use super::account_logins::{Account, AccountLogins, find_first_sender};
+use super::account_logins::{Account, AccountLogins};
 use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
 use super::http_method::HttpMethod;
 use super::login_requests::may_log_in;
@@ -13,7 +13,7 @@ use super::path_parts::{last_segment, segments_with_actions, strip_query};
 use super::placeholder::RUN_PLACEHOLDER;
 use super::record_access::{RecordAccess, list_setup_captures, may_find_record};
 use super::record_target::is_id_field;
-use super::request_cells::{Cells, cells_in, list_naming_cells};
+use super::request_cells::{Cells, cells_in, find_first_sender, list_naming_cells};
 use super::request_fields::list_fields;
 use super::request_verbs::{is_overwrite, may_be_id};
 use super::resource::Resource;

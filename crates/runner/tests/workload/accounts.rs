@@ -6,7 +6,12 @@ const OF_FILE: &str = "${users.name}";
 const OF_RUN: &str = "u-${run}";
 
 fn with_password(request: &str, user: &str) -> Value {
-    step(request, &json!({ "body": { "user": user, "password": "${users.password}" } }))
+    with_fields(request, json!({ "user": user }))
+}
+
+fn with_fields(request: &str, mut body: Value) -> Value {
+    body["password"] = "${users.password}".into();
+    step(request, &json!({ "body": body }))
 }
 
 fn plain(request: &str) -> Value {
@@ -110,7 +115,7 @@ fn a_teardown_is_sent_if_it_is_not_meant_for_the_account() {
     let login = with_password("POST /login", OF_FILE);
     let sign_up = with_password("POST /users", OF_FILE);
     let for_token = with_password("POST /new/tokens", OF_FILE);
-    let confirmation = with_password("POST /confirm", "me");
+    let confirmation = with_fields("POST /confirm", json!({}));
     let as_new_user = with_password("POST /login", OF_RUN);
     for (setup, teardown, expected) in [
         (json!([login, plain("PUT /cart")]), "DELETE /cart", false),
@@ -352,4 +357,63 @@ fn a_sign_up_is_recognized_with_a_file_extension() {
             assert_sent_after(&[sign_up], "DELETE /me", expected);
         }
     }
+}
+
+#[test]
+fn only_the_name_of_its_user_shows_that_a_login_is_of_a_new_account() {
+    for (user, is_new) in [
+        (OF_FILE, false),
+        ("ann", false),
+        ("u${client}", false),
+        (OF_RUN, true),
+        ("u-${uuid}", true),
+    ] {
+        for (field, is_known) in
+            [("user_name", true), ("user[email]", true), ("name", true), ("who", false)]
+        {
+            for label in ["device", "device_name", "client_id"] {
+                let login = with_fields(
+                    "POST /check",
+                    json!({ field: user, label: "${run}", "remember": "on" }),
+                );
+                for protocol in list_protocols(&[], &login, &plain("GET /page"), "DELETE /me") {
+                    assert_eq!(
+                        is_sent(protocol.clone(), "DELETE /me"),
+                        is_new && is_known,
+                        "{protocol}"
+                    );
+                }
+            }
+        }
+    }
+    for (login, expected) in [
+        (plain("POST /enter?name=${users.name}&device=${run}"), false),
+        (with_fields("POST /tokens", json!({ "email": "ann", "name": "${run}" })), false),
+        (
+            with_fields("POST /login", json!({ "device[name]": "${run}", "user[name]": "ann" })),
+            false,
+        ),
+        (with_fields("POST /login/${run}", json!({ "user": "ann" })), false),
+        (with_fields("PUT /users/u-${run}", json!({})), true),
+    ] {
+        assert_sent_after(&[login], "DELETE /me", expected);
+    }
+}
+
+#[test]
+fn a_sign_up_does_not_count_for_another_user_with_the_same_password() {
+    for own in [OF_RUN, "${run}-${users.name}", "new-${users.name}"] {
+        let sign_up = with_capture(with_password("POST /new/users", own), "id");
+        for (user, expected) in [(own, true), ("${id}", true), ("admin", false), (OF_FILE, false)] {
+            for login in ["POST /login", "POST /check"] {
+                assert_sent_after(
+                    &[sign_up.clone(), with_password(login, user)],
+                    "DELETE /me",
+                    expected,
+                );
+            }
+        }
+    }
+    let login = with_fields("POST /login", json!({ "who": "admin" }));
+    assert_sent_after(&[with_password("POST /users", OF_RUN), login], "DELETE /me", false);
 }

@@ -1,0 +1,61 @@
+//! The name of the user that a login or a sign-up sends.
+
+use super::file::{RequestSpec, StepSpec};
+use super::path_parts::last_segment;
+use super::placeholder::RUN_PLACEHOLDER;
+use super::request_fields::list_fields;
+use super::resource::Resource;
+use super::template_text::{mentions_any_placeholder, mentions_exactly, mentions_new_value};
+
+/// The normalized names of the fields that name the user, the most specific first.
+pub(super) const USER_FIELDS: [&str; 8] =
+    ["username", "user", "email", "login", "userid", "identity", "account", "name"];
+
+pub(super) fn normalize_field_name(name: &str) -> String {
+    name.to_ascii_lowercase().replace(['_', '-'], "")
+}
+
+/// A template.
+pub(super) struct UserName(String);
+
+impl UserName {
+    pub fn from_request(request: &RequestSpec) -> Option<UserName> {
+        UserName::from_fields(request).or_else(|| UserName::from_path(&request.path))
+    }
+
+    /// As in `PUT /users/${name}`.
+    fn from_path(path: &str) -> Option<UserName> {
+        let name = last_segment(path);
+        let is_user = mentions_any_placeholder(name) && Resource::from_path(path).is_account();
+        is_user.then(|| UserName(name.into()))
+    }
+
+    fn from_fields(request: &RequestSpec) -> Option<UserName> {
+        let mut fields = list_fields(request);
+        fields.retain(|field| !field.is_header);
+        USER_FIELDS.iter().find_map(|known| {
+            let matches = fields
+                .iter()
+                .filter(|field| normalize_field_name(strip_parents(&field.name)) == *known);
+            // Both `user[name]` and `device[name]` match, so a name that may exist has priority.
+            matches.map(|field| UserName(field.value.clone())).min_by_key(UserName::is_new)
+        })
+    }
+
+    /// Whether no account can have had it before the run.
+    pub fn is_new(&self) -> bool {
+        mentions_exactly(&self.0, RUN_PLACEHOLDER) || mentions_new_value(&self.0)
+    }
+
+    /// Another user's sign-up may send the same password.
+    pub fn is_registered_by(&self, sign_up: &StepSpec) -> bool {
+        last_segment(&sign_up.request.path) == self.0
+            || list_fields(&sign_up.request).iter().any(|field| field.value == self.0)
+            || sign_up.capture.keys().any(|name| mentions_exactly(&self.0, name))
+    }
+}
+
+/// `email` for `user[email]`.
+fn strip_parents(field: &str) -> &str {
+    field.rsplit(['[', ']', '.', '$']).find(|part| !part.is_empty()).unwrap_or_default()
+}
