@@ -81,7 +81,8 @@ impl<'a> AccountLogins<'a> {
 
     fn add_login(&mut self, login: &RequestSpec, sign_up_steps: usize) {
         if list_naming_cells(login).is_empty() {
-            let user = UserName::from_request(login);
+            let earlier = self.setup.get(..sign_up_steps).unwrap_or(self.setup);
+            let user = UserName::from_request(login).map(|user| user.resolve(earlier));
             if user.as_ref().is_some_and(UserName::is_new) {
                 // At another collection, the password is that of a record, such as a shared link.
                 let resource = Resource::from_path(&login.path);

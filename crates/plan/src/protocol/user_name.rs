@@ -1,6 +1,7 @@
 //! The name of the user that a login or a sign-up sends.
 
 use super::file::{RequestSpec, StepSpec};
+use super::login_requests::list_passwords;
 use super::path_parts::last_segment;
 use super::placeholder::RUN_PLACEHOLDER;
 use super::request_fields::list_fields;
@@ -51,7 +52,18 @@ impl UserName {
     pub fn is_registered_by(&self, sign_up: &StepSpec) -> bool {
         last_segment(&sign_up.request.path) == self.0
             || list_fields(&sign_up.request).iter().any(|field| field.value == self.0)
-            || sign_up.capture.keys().any(|name| mentions_exactly(&self.0, name))
+            || self.is_captured_by(sign_up)
+    }
+
+    /// For a name that a sign-up has returned, the name that this sign-up has sent.
+    pub fn resolve(self, setup: &[StepSpec]) -> UserName {
+        let source = setup.iter().rfind(|step| self.is_captured_by(step));
+        let sign_up = source.filter(|step| !list_passwords(&step.request).is_empty());
+        sign_up.and_then(|step| UserName::from_request(&step.request)).unwrap_or(self)
+    }
+
+    fn is_captured_by(&self, step: &StepSpec) -> bool {
+        step.capture.keys().any(|name| self.0 == format!("${{{name}}}"))
     }
 }
 

@@ -417,3 +417,15 @@ fn a_sign_up_does_not_count_for_another_user_with_the_same_password() {
     let login = with_fields("POST /login", json!({ "who": "admin" }));
     assert_sent_after(&[with_password("POST /users", OF_RUN), login], "DELETE /me", false);
 }
+
+#[test]
+fn a_captured_user_name_is_new_if_its_sign_up_sent_a_new_one() {
+    for (source, expected) in [
+        (with_password("POST /users", "u-${uuid}"), true),
+        (with_password("POST /users", "ann"), false),
+        (plain("POST /new/leases?name=${run}"), false),
+    ] {
+        let setup = [with_capture(source, "id"), with_password("POST /login", "${id}")];
+        assert_sent_after(&setup, "DELETE /me", expected);
+    }
+}
