@@ -238,7 +238,7 @@ fn describe_refusal(refusal: Refusal) -> &'static str {
         }
         Refusal::ExistedBefore => "the setup found an existing record",
         Refusal::NamedByUser => {
-            "the plan or a data file names the record, and no setup request created it with status 201"
+            "the plan or a data file names the record, and fwit recognized no setup request that created it with status 201"
         }
         Refusal::Undecided | Refusal::NotProvenNew | Refusal::MayBeReused => {
             "the setup request got no status 201, and had no unique value such as ${run}"
