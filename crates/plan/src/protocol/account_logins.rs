@@ -8,7 +8,7 @@ use super::request_cells::{Cells, cells_in, find_first_sender, list_cells, list_
 use super::request_verbs::is_session_path;
 use super::resource::Resource;
 use super::template_text::mentions_exactly;
-use super::user_name::UserName;
+use super::user_name::{UserName, is_sign_up};
 
 pub(super) struct Account {
     /// `None` if no login is known, as for a token in a cell.
@@ -83,7 +83,8 @@ impl<'a> AccountLogins<'a> {
         if list_naming_cells(login).is_empty() {
             let earlier = self.setup.get(..sign_up_steps).unwrap_or(self.setup);
             let user = UserName::from_request(login).map(|user| user.resolve(earlier));
-            if user.as_ref().is_some_and(UserName::is_new) {
+            if user.as_ref().is_some_and(|user| user.is_new(self.file.setup.iter().chain(earlier)))
+            {
                 // At another collection, the password is that of a record, such as a shared link.
                 let resource = Resource::from_path(&login.path);
                 if !resource.is_collection()
@@ -109,13 +110,9 @@ impl<'a> AccountLogins<'a> {
             return;
         }
         let user = login.and_then(UserName::from_request);
-        let is_sign_up = |step: &StepSpec| {
-            // The status 201 of `POST /tokens` is that of a token.
-            Resource::from_path(&step.request.path).is_account()
-                && user.as_ref().is_none_or(|user| user.is_registered_by(step))
-        };
-        let sign_up = find_first_sender(self.setup, &cells)
-            .filter(|index| *index < sign_up_steps && is_sign_up(&self.setup[*index]));
+        let sign_up = find_first_sender(self.setup, &cells).filter(|index| {
+            *index < sign_up_steps && is_sign_up(&self.setup[*index], user.as_ref())
+        });
         let login_path = login.map(|login| login.path.clone());
         self.accounts.push(Account { login_path, cells, sign_up });
     }

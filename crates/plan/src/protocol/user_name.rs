@@ -16,8 +16,11 @@ pub(super) fn normalize_field_name(name: &str) -> String {
     name.to_ascii_lowercase().replace(['_', '-'], "")
 }
 
-/// A template.
-pub(super) struct UserName(String);
+pub(super) struct UserName {
+    template: String,
+    /// Its field is `name`, which may as well name a token or a device.
+    may_be_label: bool,
+}
 
 impl UserName {
     pub fn from_request(request: &RequestSpec) -> Option<UserName> {
@@ -28,7 +31,7 @@ impl UserName {
     fn from_path(path: &str) -> Option<UserName> {
         let name = last_segment(path);
         let is_user = mentions_any_placeholder(name) && Resource::from_path(path).is_account();
-        is_user.then(|| UserName(name.into()))
+        is_user.then(|| UserName { template: name.into(), may_be_label: false })
     }
 
     fn from_fields(request: &RequestSpec) -> Option<UserName> {
@@ -39,19 +42,28 @@ impl UserName {
                 .iter()
                 .filter(|field| normalize_field_name(strip_parents(&field.name)) == *known);
             // Both `user[name]` and `device[name]` match, so a name that may exist has priority.
-            matches.map(|field| UserName(field.value.clone())).min_by_key(UserName::is_new)
+            matches
+                .map(|field| UserName {
+                    template: field.value.clone(),
+                    may_be_label: *known == "name",
+                })
+                .min_by_key(UserName::has_new_value)
         })
     }
 
     /// Whether no account can have had it before the run.
-    pub fn is_new(&self) -> bool {
-        mentions_exactly(&self.0, RUN_PLACEHOLDER) || mentions_new_value(&self.0)
+    pub fn is_new<'a>(&self, mut earlier: impl Iterator<Item = &'a StepSpec>) -> bool {
+        self.has_new_value()
+            && (!self.may_be_label || earlier.any(|step| is_sign_up(step, Some(self))))
     }
 
-    /// Another user's sign-up may send the same password.
-    pub fn is_registered_by(&self, sign_up: &StepSpec) -> bool {
-        last_segment(&sign_up.request.path) == self.0
-            || list_fields(&sign_up.request).iter().any(|field| field.value == self.0)
+    fn has_new_value(&self) -> bool {
+        mentions_exactly(&self.template, RUN_PLACEHOLDER) || mentions_new_value(&self.template)
+    }
+
+    fn is_registered_by(&self, sign_up: &StepSpec) -> bool {
+        last_segment(&sign_up.request.path) == self.template
+            || list_fields(&sign_up.request).iter().any(|field| field.value == self.template)
             || self.is_captured_by(sign_up)
     }
 
@@ -63,8 +75,15 @@ impl UserName {
     }
 
     fn is_captured_by(&self, step: &StepSpec) -> bool {
-        step.capture.keys().any(|name| self.0 == format!("${{{name}}}"))
+        step.capture.keys().any(|name| self.template == format!("${{{name}}}"))
     }
+}
+
+/// `POST /tokens` creates only a token, and another user's sign-up may send the same password.
+pub(super) fn is_sign_up(step: &StepSpec, user: Option<&UserName>) -> bool {
+    step.request.method.may_create()
+        && Resource::from_path(&step.request.path).is_account()
+        && user.is_none_or(|user| user.is_registered_by(step))
 }
 
 /// `email` for `user[email]`.

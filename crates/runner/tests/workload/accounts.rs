@@ -369,7 +369,7 @@ fn only_the_name_of_its_user_shows_that_a_login_is_of_a_new_account() {
         ("u-${uuid}", true),
     ] {
         for (field, is_known) in
-            [("user_name", true), ("user[email]", true), ("name", true), ("who", false)]
+            [("user_name", true), ("user[email]", true), ("name", false), ("who", false)]
         {
             for label in ["device", "device_name", "client_id"] {
                 let login = with_fields(
@@ -427,5 +427,20 @@ fn a_captured_user_name_is_new_if_its_sign_up_sent_a_new_one() {
     ] {
         let setup = [with_capture(source, "id"), with_password("POST /login", "${id}")];
         assert_sent_after(&setup, "DELETE /me", expected);
+    }
+}
+
+#[test]
+fn the_field_name_has_a_new_user_only_after_that_users_sign_up() {
+    let sign_up = with_fields("POST /users", json!({ "name": OF_RUN }));
+    for (fields, expected) in [
+        (json!({ "name": OF_RUN }), true),
+        (json!({ "identifier": "ann", "name": "token-${run}" }), false),
+    ] {
+        assert_sent_after(
+            &[sign_up.clone(), with_fields("POST /check", fields)],
+            "DELETE /me",
+            expected,
+        );
     }
 }
