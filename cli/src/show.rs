@@ -303,9 +303,11 @@ fn write_latency_histogram(sheet: &mut TerminalTextBuilder, run: &RunView) {
     if bars.len() < MIN_BARS || max_count == 0 {
         return;
     }
+    // The table of a flow has response times, which also include the wait in the client.
+    let measure = if run.file.flows.is_empty() { "" } else { "cluster latency" };
     let mut table = TerminalTable::new(vec![
         TerminalColumn::right_aligned("from ms"),
-        TerminalColumn::left_aligned(""),
+        TerminalColumn::left_aligned(measure),
         TerminalColumn::right_aligned("responses"),
     ]);
     for Bar { from_us, count } in bars {
