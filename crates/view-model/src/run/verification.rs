@@ -83,7 +83,7 @@ pub(crate) fn describe_verification(results: &VerificationResult) -> Vec<Verific
 
 fn describe_linearizability(histories: &LinearizabilityResult) -> String {
     if let Some(reason) = &histories.not_checked {
-        return format!("Whether keys are linearizable was not checked: {reason}.");
+        return format!("Whether keys are linearizable is unknown: {reason}.");
     }
     let checked = format!(
         "{} on {}",
