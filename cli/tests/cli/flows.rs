@@ -63,6 +63,7 @@ fn every_output_has_the_passes_that_the_server_saw() {
     let run = run_line(folder.path(), &format!("{RUN} -n 3000 -o a.json"));
     assert!(run.code == 0 && run.text.contains("✓ buy.cluster.p95"), "{run:?}");
     assert!(run.text.contains("of the passes through “buy” failed"), "{run:?}");
+    assert!(run.text.contains("from ms cluster latency responses"), "{run:?}");
     let count = |status| {
         api.state()
             .requests_to("POST", "/orders/")
