@@ -117,17 +117,18 @@ impl<'a> AccountLogins<'a> {
         self.accounts.push(Account { login_path, cells, sign_up });
     }
 
-    /// Without a known account, the first write that sends a name may have started a session.
-    pub fn find_presumed_login(&self) -> Option<usize> {
+    /// Without a known account, each write that sends a name may have started a session.
+    pub fn list_presumed_logins(&self) -> Vec<usize> {
         if !self.accounts.is_empty() {
-            return None;
+            return Vec::new();
         }
-        let mut steps = self.setup.iter().take(self.steps_until_own_account.unwrap_or(usize::MAX));
+        let steps = self.setup.iter().take(self.steps_until_own_account.unwrap_or(usize::MAX));
         // A login among them has been replaced by a later one.
-        steps.position(|step| {
+        let writes = steps.enumerate().filter(|(_, step)| {
             step.request.method.may_create()
                 && !may_log_in(&step.to_operation())
                 && !list_naming_cells(&step.request).is_empty()
-        })
+        });
+        writes.map(|(index, _)| index).collect()
     }
 }

@@ -20,6 +20,7 @@ use super::resource::Resource;
 use super::template_text::{
     PLACEHOLDER_START, mentions_any_placeholder, mentions_exactly, placeholder_names,
 };
+use super::user_name::is_sign_up;
 use crate::json::to_compact_string;
 
 pub(super) struct TeardownTarget<'a> {
@@ -80,14 +81,17 @@ impl<'a> TeardownTarget<'a> {
         logins: &AccountLogins<'_>,
         create: Option<usize>,
     ) -> Option<Account> {
-        let login = logins.find_presumed_login().filter(|_| self.is_of_client)?;
+        let presumed = logins.list_presumed_logins();
+        let first = *presumed.first().filter(|_| self.is_of_client)?;
         let has_own_target =
-            self.id_in_path().is_some() || create.is_some_and(|index| index != login);
+            self.id_in_path().is_some() || create.is_some_and(|index| !presumed.contains(&index));
         if has_own_target && !self.resource.is_account() {
             return None;
         }
-        let cells = list_naming_cells(&self.setup()[login].request);
-        let sign_up = (!self.is_other_kind(login)).then_some(login);
+        let cells = list_naming_cells(&self.setup()[first].request);
+        // The status 201 of `POST /visit` says nothing about an account that a later write enters.
+        let is_of_account = presumed.len() == 1 || is_sign_up(&self.setup()[first], None);
+        let sign_up = (is_of_account && !self.is_other_kind(first)).then_some(first);
         Some(Account { login_path: None, cells, sign_up })
     }
 

@@ -444,3 +444,18 @@ fn the_field_name_has_a_new_user_only_after_that_users_sign_up() {
         );
     }
 }
+
+#[test]
+fn an_earlier_write_with_a_cell_does_not_hide_a_login_without_a_password() {
+    for (page, expected) in [("visit", false), ("notes", false), ("users", true)] {
+        for label in ["", "&tag=${run}"] {
+            let first = plain(&format!("POST /new/{page}?name=${{users.name}}{label}"));
+            let setup = [first, plain("POST /enter?name=${users.name}")];
+            for teardown in ["DELETE /me", "POST /unregister"] {
+                assert_sent_after(&setup, teardown, expected);
+            }
+        }
+    }
+    let setup = ["POST /new/visit?name=${users.name}&tag=${run}", "PUT /person?name=${users.name}"];
+    assert_sent_after(&setup.map(plain), "DELETE /person", false);
+}
