@@ -85,12 +85,7 @@ impl<'a> AccountLogins<'a> {
             let user = UserName::from_request(login).map(|user| user.resolve(earlier));
             if user.as_ref().is_some_and(|user| user.is_new(self.file.setup.iter().chain(earlier)))
             {
-                // At another collection, the password is that of a record, such as a shared link.
-                let resource = Resource::from_path(&login.path);
-                if !resource.is_collection()
-                    || resource.is_account()
-                    || is_session_path(&login.path)
-                {
+                if takes_account_password(&login.path) {
                     self.steps_until_own_account.get_or_insert(sign_up_steps);
                 }
                 return;
@@ -131,4 +126,10 @@ impl<'a> AccountLogins<'a> {
         });
         writes.map(|(index, _)| index).collect()
     }
+}
+
+/// At another collection, the password is that of a record, such as a shared link.
+fn takes_account_password(path: &str) -> bool {
+    let resource = Resource::from_path(path);
+    !resource.is_collection() || resource.is_account() || is_session_path(path)
 }
