@@ -19,7 +19,8 @@ pub use self::mask::{SecretMask, quotable_parts};
 pub use self::names::{
     auth_scheme, has_placeholder, is_credential_header, is_credential_name, is_csrf_name,
     is_form_token_name, is_literal_secret, is_secret_header, is_secret_name, is_secret_parameter,
-    is_token_header, mentions_password, split_into_lowercase_words, strip_known_scheme,
+    is_token_header, letters_in_lower_case, mentions_password, split_into_lowercase_words,
+    strip_known_scheme,
 };
 pub use self::quoted::looks_like_token;
 pub use self::redactor::Redactor;

@@ -2,7 +2,7 @@
 
 use fwit_plan::protocol::edit::{is_literal_id, strip_query};
 use fwit_plan::protocol::{ID_WORDS, is_random_id};
-use fwit_plan::secret::split_into_lowercase_words;
+use fwit_plan::secret::{letters_in_lower_case, split_into_lowercase_words};
 
 use crate::urls::last_path_segment;
 
@@ -36,10 +36,6 @@ pub(crate) fn is_id_or_key_name(name: &str) -> bool {
     ["id", "key", "k", "uuid", "guid"].contains(&lower.as_str())
         || ["_id", "-id", "_key", "-key"].iter().any(|end| lower.ends_with(end))
         || name.ends_with("Id")
-}
-
-pub(crate) fn letters_in_lower_case(text: &str) -> String {
-    text.to_ascii_lowercase().replace(['_', '-'], "")
 }
 
 /// What a field refers to: `user` for `user_id` and `userIds`. `None` if it is no reference.

@@ -12,7 +12,7 @@ use fwit_plan::protocol::file::{
     VALUES_POOL,
 };
 use fwit_plan::protocol::{HttpMethod, MAX_OPERATIONS, OperationKind};
-use fwit_plan::secret::is_token_header;
+use fwit_plan::secret::{is_token_header, letters_in_lower_case};
 
 use crate::credentials::{
     self, AuthHeaderCounts, ImportedCredentials, PastedCookies, cookie_auth,
@@ -21,7 +21,7 @@ use crate::credentials::{
 use crate::evidence::Evidence;
 use crate::existing_records::{self, IDENTIFYING_FIELDS, literal_text, record_fields};
 use crate::failed_requests::note_failed_requests;
-use crate::id_names::{is_id_or_key_name, letters_in_lower_case};
+use crate::id_names::is_id_or_key_name;
 use crate::imported_protocol::{ImportedProtocol, no_request_error};
 use crate::imported_request::{ImportedRequest, RequestsAndNotes, distinct_origins};
 use crate::login::{self, find_credentials};

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::protocol::edit::{is_literal_id, strip_query};
 use fwit_plan::protocol::{HttpMethod, is_collection, is_token_field};
-use fwit_plan::secret::is_form_token_name;
+use fwit_plan::secret::{is_form_token_name, letters_in_lower_case};
 use fwit_plan::url_parts::split_origin_and_path;
 
 use crate::evidence::{Certainty, Evidence};
 use crate::fields::{FieldPlace, list_fields, list_query_and_body_fields};
 use crate::id_names::{
     WRAPPERS, is_absent_id, is_distinctive, is_fixed_id, is_id_or_key_name, is_own_id_name,
-    is_path_of, is_record_id_name, letters_in_lower_case, list_segments,
+    is_path_of, is_record_id_name, list_segments,
 };
 use crate::imported_request::ImportedRequest;
 use crate::json_values::JsonValue;

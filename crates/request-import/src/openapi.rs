@@ -9,6 +9,7 @@ mod sample;
 
 use fwit_plan::protocol::file::AuthSpec;
 use fwit_plan::protocol::{HttpMethod, MAX_OPERATIONS, percent_decode};
+use fwit_plan::secret::letters_in_lower_case;
 use fwit_plan::url_parts::has_scheme;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -163,7 +164,7 @@ fn find_risk(method: HttpMethod, path: &str, operation: &Value) -> Option<&'stat
     let path = path.to_ascii_lowercase();
     let segments: Vec<&str> = path.split('/').filter(|segment| !segment.is_empty()).collect();
     let id = operation.get("operationId").and_then(Value::as_str).unwrap_or_default();
-    let id = id.to_ascii_lowercase().replace(['_', '-'], "");
+    let id = letters_in_lower_case(id);
     let is_bulk_delete = ["deleteall", "deletebyquery", "deletemany", "bulkdelete"]
         .iter()
         .any(|name| id.contains(name));

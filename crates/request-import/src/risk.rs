@@ -11,11 +11,11 @@ use fwit_plan::protocol::{
     ExistingRecords, HttpMethod, LOGOUT_WORDS, OperationKind, RequestEffect,
     existing_records_addressed_by, has_reading_verb, placeholder_names,
 };
-use fwit_plan::secret::mentions_password;
+use fwit_plan::secret::{letters_in_lower_case, mentions_password};
 
 use crate::evidence::{Certainty, Evidence, RequestSource};
 use crate::fields::list_query_and_body_fields;
-use crate::id_names::{is_absent_id, is_fixed_id, letters_in_lower_case, list_segments};
+use crate::id_names::{is_absent_id, is_fixed_id, list_segments};
 use crate::imported_request::ImportedRequest;
 use crate::notes::Notes;
 use crate::placeholders::Placeholders;

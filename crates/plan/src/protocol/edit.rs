@@ -17,9 +17,9 @@ use super::template_text::{
     KEY_NUMBER_PLACEHOLDER, KEY_PLACEHOLDER, mentions, mentions_any_placeholder, mentions_key,
     mentions_value,
 };
-use super::user_name::{USER_FIELDS, normalize_field_name};
+use super::user_name::USER_FIELDS;
 use crate::json::digits_of_placeholder;
-use crate::secret::is_credential_name;
+use crate::secret::{is_credential_name, letters_in_lower_case};
 use crate::url_parts::without_query;
 
 pub use super::path_parts::strip_query;
@@ -257,11 +257,11 @@ impl<'a> CredentialFields<'a> {
         let user = USER_FIELDS
             .iter()
             .chain(&PROGRAM_FIELDS)
-            .find_map(|known| names.iter().find(|name| normalize_field_name(name) == *known));
+            .find_map(|known| names.iter().find(|name| letters_in_lower_case(name) == *known));
         let secrets: Vec<&'a String> =
             names.iter().filter(|name| is_credential_name(name) && Some(*name) != user).collect();
         let password =
-            secrets.iter().copied().find(|name| normalize_field_name(name).contains("pass"));
+            secrets.iter().copied().find(|name| letters_in_lower_case(name).contains("pass"));
         let has_password = user.is_some() && password.is_some();
 
         // A client's credentials in a header may come with those of a user in the body.

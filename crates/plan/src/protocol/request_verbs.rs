@@ -9,7 +9,7 @@ use super::operation_kind::OperationKind;
 use super::path_parts::{last_segment, query_of, segments_with_actions, strip_query};
 use super::request_fields::list_fields;
 use super::template_text::{KEY_PLACEHOLDER_START, PLACEHOLDER_START, mentions_any_placeholder};
-use crate::secret::split_into_lowercase_words;
+use crate::secret::{letters_in_lower_case, split_into_lowercase_words};
 
 /// Final path segments of requests that remove an item without the method DELETE.
 pub(super) const REMOVING_ENDPOINTS: [&str; 4] = ["delete", "destroy", "remove", "revoke"];
@@ -154,7 +154,7 @@ fn has_removing_verb(spec: &OperationSpec) -> bool {
 }
 
 fn has_word(text: &str, words: &[&str]) -> bool {
-    let letters = text.to_ascii_lowercase().replace(['_', '-'], "");
+    let letters = letters_in_lower_case(text);
     letters.split(|c: char| !c.is_ascii_alphabetic()).any(|word| words.contains(&word))
 }
 

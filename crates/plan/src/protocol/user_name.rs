@@ -7,14 +7,11 @@ use super::placeholder::RUN_PLACEHOLDER;
 use super::request_fields::list_fields;
 use super::resource::Resource;
 use super::template_text::{mentions_any_placeholder, mentions_exactly, mentions_new_value};
+use crate::secret::letters_in_lower_case;
 
-/// The normalized names of the fields that name the user, the most specific first.
+/// The fields that name the user, the most specific first. They are in lower case, without `_` and `-`.
 pub(super) const USER_FIELDS: [&str; 8] =
     ["username", "user", "email", "login", "userid", "identity", "account", "name"];
-
-pub(super) fn normalize_field_name(name: &str) -> String {
-    name.to_ascii_lowercase().replace(['_', '-'], "")
-}
 
 pub(super) struct UserName {
     template: String,
@@ -40,7 +37,7 @@ impl UserName {
         USER_FIELDS.iter().find_map(|known| {
             let matches = fields
                 .iter()
-                .filter(|field| normalize_field_name(strip_parents(&field.name)) == *known);
+                .filter(|field| letters_in_lower_case(strip_parents(&field.name)) == *known);
             // Both `user[name]` and `device[name]` match, so a name that may exist has priority.
             matches
                 .map(|field| UserName {

@@ -113,6 +113,11 @@ pub fn mentions_password(text: &str) -> bool {
     })
 }
 
+/// `apikey` for `api_key`, `Api-Key` and `apiKey`.
+pub fn letters_in_lower_case(text: &str) -> String {
+    text.to_ascii_lowercase().replace(['_', '-'], "")
+}
+
 /// The words of a name, in lower case: `api` and `key` of `X-Api-Key`, `api_key` and `apiKey`.
 pub fn split_into_lowercase_words(name: &str) -> Vec<String> {
     let mut words = vec![String::new()];

@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use fwit_plan::json::to_compact_string;
 use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::protocol::{RequestEffect, placeholder_names};
-use fwit_plan::secret::{is_credential_header, is_csrf_name, is_literal_secret};
+use fwit_plan::secret::{
+    is_credential_header, is_csrf_name, is_literal_secret, letters_in_lower_case,
+};
 
 use super::preview_operation;
 use crate::credentials::{ImportedCredentials, api_key_template, auth_spec_from_header};
 use crate::fields::{FieldPlace, list_fields, replace_fields};
-use crate::id_names::letters_in_lower_case;
 use crate::imported_protocol::USERS_FILE;
 use crate::imported_request::ImportedRequest;
 use crate::mask::SECRET_MASK;

@@ -9,7 +9,7 @@ use std::ops::Range;
 use fwit_plan::protocol::edit::{is_literal_id, is_read, strip_query};
 use fwit_plan::protocol::file::CaptureSpec;
 use fwit_plan::protocol::{HttpMethod, IdPosition, existing_records_addressed_by, percent_decode};
-use fwit_plan::secret::{is_csrf_name, is_form_token_name, is_secret_name};
+use fwit_plan::secret::{is_csrf_name, is_form_token_name, is_secret_name, letters_in_lower_case};
 
 use super::list_items::{TypedTexts, WantedValue};
 use super::patterns::{hidden_field, list_item_patterns, segment_after};
@@ -17,7 +17,7 @@ use super::preview_operation;
 use crate::fields::{Field, FieldPlace, list_fields, replace_fields, sent_values};
 use crate::id_names::{
     MIN_DISTINCTIVE_CHARS, WRAPPERS, is_absent_id, is_distinctive, is_id_or_key_name,
-    is_own_id_name, is_path_of, is_record_id_name, letters_in_lower_case, referenced_noun,
+    is_own_id_name, is_path_of, is_record_id_name, referenced_noun,
 };
 use crate::imported_request::ImportedRequest;
 use crate::json_values::JsonValue;

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use fwit_plan::protocol::{HttpMethod, encode_query_value};
+use fwit_plan::secret::letters_in_lower_case;
 use serde_json::Value;
 
 use super::path::KeyParameter;
 use super::sample::properties;
 use super::{DocumentedOperation, resolve_ref};
-use crate::id_names::{is_id_or_key_name, is_path_of, letters_in_lower_case, referenced_noun};
+use crate::id_names::{is_id_or_key_name, is_path_of, referenced_noun};
 use crate::placeholders::{
     KEY_PLACEHOLDER_START, VALUE_MARKER, VALUE_PLACEHOLDER, VARIABLE_END, VARIABLE_START,
     reference_marker,
