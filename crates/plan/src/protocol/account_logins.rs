@@ -5,7 +5,7 @@ use super::login_requests::{is_certain_login, may_log_in};
 use super::placeholder::RUN_PLACEHOLDER;
 use super::record_target::token_placeholders;
 use super::request_cells::{Cells, cells_in, find_first_sender, list_cells, list_naming_cells};
-use super::request_verbs::is_session_path;
+use super::request_verbs::{is_overwrite, is_session_path};
 use super::resource::Resource;
 use super::template_text::mentions_exactly;
 use super::user_name::{UserName, is_sign_up};
@@ -85,7 +85,8 @@ impl<'a> AccountLogins<'a> {
             let user = UserName::from_request(login).map(|user| user.resolve(earlier));
             if user.as_ref().is_some_and(|user| user.is_new(self.file.setup.iter().chain(earlier)))
             {
-                if takes_account_password(&login.path) {
+                // Elsewhere, the password is that of a record, such as a shared link.
+                if may_address_account(&login.path) {
                     self.steps_until_own_account.get_or_insert(sign_up_steps);
                 }
                 return;
@@ -119,17 +120,21 @@ impl<'a> AccountLogins<'a> {
         }
         let steps = self.setup.iter().take(self.steps_until_own_account.unwrap_or(usize::MAX));
         // A login among them has been replaced by a later one.
-        let writes = steps.enumerate().filter(|(_, step)| {
+        let mut writes = steps.enumerate().filter(|(_, step)| {
             step.request.method.may_create()
                 && !may_log_in(&step.to_operation())
                 && !list_naming_cells(&step.request).is_empty()
         });
-        writes.map(|(index, _)| index).collect()
+        let first = writes.next();
+        // `PUT /roles/${name}` only adds to what the first write has created.
+        let later = writes.filter(|(_, step)| {
+            !is_overwrite(&step.request) || may_address_account(&step.request.path)
+        });
+        first.into_iter().chain(later).map(|(index, _)| index).collect()
     }
 }
 
-/// At another collection, the password is that of a record, such as a shared link.
-fn takes_account_password(path: &str) -> bool {
+fn may_address_account(path: &str) -> bool {
     let resource = Resource::from_path(path);
     !resource.is_collection() || resource.is_account() || is_session_path(path)
 }
