@@ -6,26 +6,28 @@
 #![cfg(unix)]
 
 mod example_api;
+mod example_etcd;
 
 use std::io::{BufRead as _, BufReader};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
-use std::{env, fs, thread};
+use std::{env, fs};
 
 use tempfile::TempDir;
 
 use self::example_api::ExampleApi;
+use self::example_etcd::{ExampleEtcd, ROOT_LOGIN};
 use crate::fwit_command;
 
-const ETCD_PORT: &str = "2379";
 const LOCAL_CLUSTER_PORT: u16 = 7101;
 
 const FWIT_FUNCTION: &str = include_str!("manual_examples/fwit.sh");
 
 /// Shorter loads, thresholds that any machine meets, and one etcd member in place of several.
-const REPLACEMENTS: [(&str, &str); 10] = [
+const REPLACEMENTS: [(&str, &str); 12] = [
+    (" --key-env ETCD_KEY", " --key-env ETCD_KEY -c 2 -z 2s"),
+    (" --ca ca.crt", " --ca ca.crt -c 2 -z 2s"),
     (" -n 10000", " -n 100"),
     (" -n 5000", " -n 130"),
     ("clients=2,8,32,128", "clients=2,8"),
@@ -70,20 +72,6 @@ fn start_local_cluster(folder: &Path, port: u16) -> Server {
     server
 }
 
-fn start_etcd(folder: &Path, port: u16) -> Server {
-    let [client, peer] = [port, port + 1].map(|port| format!("http://127.0.0.1:{port}"));
-    let mut command = Command::new("etcd");
-    command.args(["--listen-client-urls", &client, "--advertise-client-urls", &client]);
-    command.args(["--listen-peer-urls", &peer, "--data-dir", "etcd"]).current_dir(folder);
-    let server = Server(command.stderr(Stdio::null()).spawn().unwrap());
-    let deadline = Instant::now() + Duration::from_secs(60);
-    while TcpStream::connect(("127.0.0.1", port)).is_err() {
-        assert!(Instant::now() < deadline, "etcd did not start");
-        thread::sleep(Duration::from_millis(50));
-    }
-    server
-}
-
 /// A fenced block that is saved or run.
 struct Block {
     /// The words after the fence.
@@ -106,6 +94,10 @@ impl Block {
     }
 }
 
+fn join_code(blocks: &[Block]) -> String {
+    blocks.iter().map(|block| block.code.as_str()).collect()
+}
+
 /// The server that the examples of a page need.
 #[derive(Clone, Copy, PartialEq)]
 enum Target {
@@ -117,8 +109,8 @@ enum Target {
 
 impl Target {
     fn for_blocks(blocks: &[Block]) -> Target {
-        let code = String::from_iter(blocks.iter().map(|block| block.code.as_str()));
-        if code.contains(ETCD_PORT) {
+        let code = join_code(blocks);
+        if ExampleEtcd::is_used_by(&code) {
             Target::Etcd
         } else if code.contains(&LOCAL_CLUSTER_PORT.to_string()) {
             Target::LocalCluster
@@ -138,10 +130,9 @@ fn list_pages() -> Vec<PathBuf> {
     pages.chain([root.join("README.md")]).collect()
 }
 
-/// Moves the manual's ports of etcd and of the local cluster to those from `port`.
+/// Moves the manual's ports of the local cluster to those from `port`.
 fn move_ports(code: &str, port: u16) -> String {
-    let code = code.replace(&format!(":{ETCD_PORT}"), &format!(":{port}"));
-    (0..3).fold(code, |code, node| {
+    (0..3).fold(code.to_owned(), |code, node| {
         code.replace(&format!(":{}", LOCAL_CLUSTER_PORT + node), &format!(":{}", port + node))
     })
 }
@@ -150,16 +141,16 @@ fn move_ports(code: &str, port: u16) -> String {
 fn run_page(blocks: &[Block], target: Target) -> Result<(), String> {
     let folder = TempDir::new().unwrap();
     let port = free_ports(target as u16);
-    let _server = match target {
-        Target::Etcd => Some(start_etcd(folder.path(), port)),
-        Target::LocalCluster => Some(start_local_cluster(folder.path(), port)),
-        Target::Api | Target::None => None,
-    };
+    let _cluster =
+        (target == Target::LocalCluster).then(|| start_local_cluster(folder.path(), port));
+    let etcd = (target == Target::Etcd)
+        .then(|| ExampleEtcd::start(folder.path(), port, &join_code(blocks)));
     let api = (target == Target::Api).then(|| ExampleApi::start(folder.path()));
     for block in blocks {
-        let code = match &api {
-            Some(api) => api.localize(&block.code),
-            None => move_ports(&block.code, port),
+        let code = match (&api, &etcd) {
+            (Some(api), _) => api.localize(&block.code),
+            (_, Some(etcd)) => etcd.localize(&block.code),
+            (None, None) => move_ports(&block.code, port),
         };
         if let Some(name) = block.attribute("file=") {
             fs::write(folder.path().join(name), code).unwrap();
@@ -171,6 +162,7 @@ fn run_page(blocks: &[Block], target: Target) -> Result<(), String> {
         shell.env("GATEWAY_PORT", (port + 6).to_string());
         shell.env("LOAD_DURATION", if api.is_some() { "2s" } else { "" });
         shell.envs(["TOKEN", "ROOT_KEY"].map(|name| (name, "key-of-the-examples")));
+        shell.env("ETCD_KEY", ROOT_LOGIN);
         let output = shell.stdin(Stdio::null()).output().unwrap();
         let expected = block.attribute("exit=").map_or(0, |code| code.parse().unwrap());
         if output.status.code() != Some(expected) {
@@ -210,7 +202,7 @@ fn is_installed(program: &str) -> bool {
 
 #[test]
 fn examples_with_etcd_work() {
-    if is_installed("etcd") {
+    if is_installed("etcd") && is_installed("etcdctl") {
         run_examples(Target::Etcd);
     }
 }

@@ -44,10 +44,12 @@ impl Certificate {
     }
 
     pub fn to_pem(&self) -> String {
-        format!(
-            "-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n",
-            BASE64.encode(&self.der)
-        )
+        encode_pem("CERTIFICATE", &self.der)
+    }
+
+    #[cfg(unix)]
+    pub fn key_to_pem(&self) -> String {
+        encode_pem("PRIVATE KEY", &self.key)
     }
 
     pub fn acceptor(&self, offers_http2: bool) -> TlsAcceptor {
@@ -68,6 +70,10 @@ impl Certificate {
             .collect();
         TlsAcceptor::from(Arc::new(config))
     }
+}
+
+fn encode_pem(label: &str, der: &[u8]) -> String {
+    format!("-----BEGIN {label}-----\n{}\n-----END {label}-----\n", BASE64.encode(der))
 }
 
 /// The lengths of a DER value's header and of its content.
