@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::file::{RequestSpec, StepSpec};
 use super::login_requests::list_passwords;
 use super::path_parts::segments_with_actions;
-use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
+use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER, parse_dynamic};
 use super::request_fields::{list_fields, without_page_headers};
 use super::template_text::{mentions_exactly, placeholder_names};
 use crate::json::to_compact_string;
@@ -24,18 +24,33 @@ pub(super) fn list_cells(request: &RequestSpec) -> Cells {
     cells_in(&to_compact_string(&without_page_headers(request)))
 }
 
-/// Those that may name an existing record. A password does not, and neither does a cell that shares
-/// its field or its path segment with the run's ID.
+/// Those that may name an existing record.
 pub(super) fn list_naming_cells(request: &RequestSpec) -> Cells {
+    list_naming_placeholders(request).into_iter().filter(|name| is_cell(name)).collect()
+}
+
+/// Whether a cell or the client's number, outside of the headers, may name an existing record.
+pub(super) fn sends_chosen_name(request: &RequestSpec) -> bool {
+    let mut request = request.clone();
+    request.headers.clear();
+    list_naming_placeholders(&request)
+        .iter()
+        .any(|name| is_cell(name) || name == CLIENT_PLACEHOLDER)
+}
+
+/// A password names no record. A value that shares its field or its path segment with the run's ID
+/// names only a new one.
+fn list_naming_placeholders(request: &RequestSpec) -> BTreeSet<String> {
+    let names_in = |text: &str| BTreeSet::from_iter(placeholder_names(text).map(String::from));
     let passwords = list_passwords(request);
     let fields = list_fields(request).into_iter().map(|field| field.value);
     let segments = segments_with_actions(&request.path).into_iter().map(String::from);
     let (exempt, naming): (Vec<_>, Vec<_>) = fields
         .chain(segments)
         .partition(|value| passwords.contains(value) || mentions_exactly(value, RUN_PLACEHOLDER));
-    let only_exempt = &cells_in(&exempt.concat()) - &cells_in(&naming.concat());
-    // A body may have no fields, so this starts from all cells.
-    &list_cells(request) - &only_exempt
+    let only_exempt = &names_in(&exempt.concat()) - &names_in(&naming.concat());
+    // A body may have no fields, so this starts from all placeholders.
+    &names_in(&to_compact_string(&without_page_headers(request))) - &only_exempt
 }
 
 /// The index of the first write that sends all the cells.

@@ -1,7 +1,7 @@
 //! Relates each request of a teardown to the requests of the setup that it undoes.
 
 use super::account_logins::AccountLogins;
-use super::file::{OperationSpec, ProtocolFile, StepSpec};
+use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
 use super::http_method::HttpMethod;
 use super::login::Login;
 use super::login_stage::SessionTracker;
@@ -12,7 +12,7 @@ use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER, is_su
 use super::record_access::{RecordAccess, SetupId};
 use super::record_target::token_names;
 use super::request::RequestTemplate;
-use super::request_cells::cells_in;
+use super::request_cells::sends_chosen_name;
 use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_plain_read};
 use super::teardown_target::TeardownTarget;
 use super::template_text::mentions_exactly;
@@ -138,7 +138,7 @@ impl TeardownStep {
             sent.extend(login.request.placeholders().map(|(found, _)| found));
         }
         let may_change_existing_record =
-            changes_record && may_name_existing_record(path_of(&operation), &target, &sent);
+            changes_record && may_name_existing_record(&spec.request, &target, &sent);
 
         // A login may return the ID of the account that an earlier write has found by its name.
         let sends_same_name = |step: &Operation| {
@@ -186,15 +186,19 @@ fn values_in_path_and_body(step: &Operation) -> impl Iterator<Item = &Placeholde
 
 /// Whether the user has chosen the name of a teardown's target. `sent` has the values of the writes
 /// that may have created it.
-fn may_name_existing_record(path: &str, target: &[&Placeholder], sent: &[&Placeholder]) -> bool {
+fn may_name_existing_record(
+    request: &RequestSpec,
+    target: &[&Placeholder],
+    sent: &[&Placeholder],
+) -> bool {
     let has_run_id =
         |values: &[&Placeholder]| values.iter().any(|found| found.has_name(RUN_PLACEHOLDER));
-    // Beside a name in the path, a field with the run's ID only labels the request.
-    if mentions_exactly(path, CLIENT_PLACEHOLDER) || !cells_in(path).is_empty() {
-        return !mentions_exactly(path, RUN_PLACEHOLDER);
-    }
-    if has_run_id(target) {
+    if mentions_exactly(strip_query(&request.path), RUN_PLACEHOLDER) {
         return false;
+    }
+    // Beside such a name, a field with the run's ID may only label the request.
+    if has_run_id(target) {
+        return sends_chosen_name(request);
     }
     if target.iter().any(|found| is_chosen_by_user(found)) {
         return true;
@@ -381,6 +385,9 @@ mod tests {
             ("POST /login/${users.name}", "POST /users/${users.name}/login", true),
             ("POST /carts", "DELETE /carts/${id}", false),
             ("PUT /users/u${client}", "DELETE /users/u${client}?reason=${run}", true),
+            ("PUT /users/u${client}", "POST /ban?name=u${client}&reason=${run}", true),
+            ("PUT /users/${users.name}", "POST /ban?name=${users.name}&reason=${run}", true),
+            ("PUT /users/${run}-${client}", "POST /ban?name=${run}-${client}", false),
             ("POST /guests?name=${users.name}", "DELETE /sessions/guests?id=${id}", true),
             ("POST /login?name=${users.name}", "DELETE /sessions/${access_token}", false),
         ] {

@@ -459,3 +459,27 @@ fn an_earlier_write_with_a_cell_does_not_hide_a_login_without_a_password() {
     let setup = ["POST /new/visit?name=${users.name}&tag=${run}", "PUT /person?name=${users.name}"];
     assert_sent_after(&setup.map(plain), "DELETE /person", false);
 }
+
+#[test]
+fn a_trial_keeps_a_record_that_only_the_clients_number_names() {
+    for (create, name, expected) in [
+        ("POST /teams", "t${client}", false),
+        ("POST /new/teams", "t${client}", true),
+        ("POST /teams", "t${client}-${run}", true),
+    ] {
+        for reason in ["none", "${run}"] {
+            for delete in [
+                plain(&format!("POST /delete/{name}?reason={reason}")),
+                plain(&format!("POST /delete?name={name}&reason={reason}")),
+                step("POST /delete", &json!({ "body": { "name": name, "reason": reason } })),
+            ] {
+                let setup = [plain(&format!("{create}?name={name}"))];
+                let protocol = json!({ "client_setup": setup, "client_teardown": [delete] });
+                let api = start_site();
+                scenario(protocol.clone()).trial(&api);
+                let deletes = api.state().requests_to("POST", "/delete").len();
+                assert_eq!(deletes, usize::from(expected), "{protocol}");
+            }
+        }
+    }
+}
