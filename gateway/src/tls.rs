@@ -32,7 +32,7 @@ pub fn build_client_config(
         .context("TLS")?;
     let trusted =
         if insecure { None } else { Some(TrustedCertificates::new(ca_files, provider.clone())?) };
-    let verifier = Arc::new(NodeVerifier { provider, trusted });
+    let verifier = Arc::new(NodeVerifier { provider, trusted, client: certificate.clone() });
     Ok(builder
         .dangerous()
         .with_custom_certificate_verifier(verifier)
@@ -65,6 +65,26 @@ impl TrustedCertificates {
             WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build()?;
         Ok(Self { webpki, certificates })
     }
+
+    fn verify(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        ocsp: &[u8],
+        now: UnixTime,
+    ) -> Result<(), Error> {
+        let verified = self.webpki.verify_server_cert(certificate, intermediates, name, ocsp, now);
+        // Most self-signed certificates are their own authority (`openssl req -x509`). rustls has
+        // checked the dates before this error, but not the name.
+        if let Err(Error::InvalidCertificate(CertificateError::Other(error))) = &verified
+            && error.0.downcast_ref() == Some(&webpki::Error::CaUsedAsEndEntity)
+            && self.certificates.iter().any(|known| known == certificate)
+        {
+            return verify_server_name(&ParsedCertificate::try_from(certificate)?, name);
+        }
+        verified.map(drop)
+    }
 }
 
 #[derive(Debug)]
@@ -73,6 +93,7 @@ struct NodeVerifier {
     /// `None` accepts every certificate (`--insecure`). The handshake's signature then proves nothing.
     /// It is not verified, because that fails for a certificate of X.509 version 1.
     trusted: Option<TrustedCertificates>,
+    client: Arc<ClientCertificate>,
 }
 
 impl ServerCertVerifier for NodeVerifier {
@@ -84,21 +105,11 @@ impl ServerCertVerifier for NodeVerifier {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let Some(trusted) = &self.trusted else { return Ok(ServerCertVerified::assertion()) };
-        let verified =
-            trusted.webpki.verify_server_cert(certificate, intermediates, name, ocsp, now);
-        let Err(Error::InvalidCertificate(CertificateError::Other(error))) = &verified else {
-            return verified;
-        };
-        // Most self-signed certificates are their own authority (`openssl req -x509`). rustls has
-        // checked the dates before this error, but not the name.
-        if error.0.downcast_ref() == Some(&webpki::Error::CaUsedAsEndEntity)
-            && trusted.certificates.iter().any(|known| known == certificate)
-        {
-            verify_server_name(&ParsedCertificate::try_from(certificate)?, name)?;
-            return Ok(ServerCertVerified::assertion());
+        if let Some(trusted) = &self.trusted {
+            trusted.verify(certificate, intermediates, name, ocsp, now)?;
         }
-        verified
+        self.client.has_accepted_node.store(true, Ordering::Relaxed);
+        Ok(ServerCertVerified::assertion())
     }
 
     fn verify_tls12_signature(
@@ -148,6 +159,8 @@ pub struct ClientCertificateFlags {
 pub struct ClientCertificate {
     key: Option<Arc<CertifiedKey>>,
     was_requested: AtomicBool,
+    /// A node asks before its own certificate is verified. If that fails, it never sees this one.
+    has_accepted_node: AtomicBool,
 }
 
 impl ClientCertificateFlags {
@@ -196,7 +209,9 @@ impl ClientCertificate {
     /// What to check if connections break before any response. With TLS 1.3, a node rejects a
     /// certificate only after the handshake, so the error is often just a broken pipe.
     pub fn rejection_advice(&self) -> Option<&'static str> {
-        self.was_requested.load(Ordering::Relaxed).then_some(match self.key {
+        let may_be_rejected = self.was_requested.load(Ordering::Relaxed)
+            && self.has_accepted_node.load(Ordering::Relaxed);
+        may_be_rejected.then_some(match self.key {
             None => "the node asks for a client certificate: use --client-cert FILE --client-key FILE",
             Some(_) => "the node may have rejected --client-cert: check its issuer, its expiry date and its key usage",
         })

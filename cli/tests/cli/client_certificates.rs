@@ -128,6 +128,15 @@ fn a_native_run_presents_the_certificate_or_says_what_is_wrong() {
 }
 
 #[test]
+fn an_untrusted_node_is_not_said_to_reject_the_certificate() {
+    let (url, folder) = start_server();
+    let args = ["run", &url, "--no-save", "--client-cert", "both.pem"];
+    let output = fwit_command(&folder, &args).output().unwrap();
+    let message = String::from_utf8_lossy(&output.stderr);
+    assert!(message.contains("--ca FILE") && !message.contains("--client-cert"), "{message}");
+}
+
+#[test]
 fn the_gateway_presents_the_certificate_or_names_the_flags() {
     let (url, folder) = start_server();
     for (flags, expected) in [("--client-cert both.pem", "200 OK"), ("", "use --client-cert FILE")]
