@@ -8,7 +8,7 @@ use super::http_method::HttpMethod;
 use super::path_parts::strip_query;
 use super::placeholder::RUN_PLACEHOLDER;
 use super::record_target::RecordTarget;
-use super::request_cells::{is_cell, list_naming_cells};
+use super::request_cells::{is_chosen_name, list_naming_cells};
 use super::request_verbs::RequestEffect;
 use super::resource::Resource;
 use super::template_text::{mentions_exactly, mentions_new_value, placeholder_names};
@@ -120,7 +120,7 @@ pub(super) fn may_find_record(spec: &OperationSpec) -> bool {
         return true;
     }
     let has_existing_target = match placeholder_names(path).last() {
-        Some(name) => is_cell(name),
+        Some(name) => is_chosen_name(name),
         // Some servers create with PUT.
         None => request.method != HttpMethod::Put || is_account,
     };

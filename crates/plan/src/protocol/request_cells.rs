@@ -16,6 +16,11 @@ pub(super) fn is_cell(name: &str) -> bool {
     matches!(parse_dynamic(name), Some(Ok(Placeholder::Column { .. })))
 }
 
+/// Such a placeholder has the same values in every run, so an existing record may have that name.
+pub(super) fn is_chosen_name(name: &str) -> bool {
+    is_cell(name) || name == CLIENT_PLACEHOLDER
+}
+
 pub(super) fn cells_in(template: &str) -> Cells {
     placeholder_names(template).filter(|name| is_cell(name)).map(String::from).collect()
 }
@@ -33,9 +38,7 @@ pub(super) fn list_naming_cells(request: &RequestSpec) -> Cells {
 pub(super) fn sends_chosen_name(request: &RequestSpec) -> bool {
     let mut request = request.clone();
     request.headers.clear();
-    list_naming_placeholders(&request)
-        .iter()
-        .any(|name| is_cell(name) || name == CLIENT_PLACEHOLDER)
+    list_naming_placeholders(&request).iter().any(|name| is_chosen_name(name))
 }
 
 /// A password names no record. A value that shares its field or its path segment with the run's ID

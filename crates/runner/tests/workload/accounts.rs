@@ -328,6 +328,8 @@ fn a_unique_value_does_not_make_an_updated_record_new() {
         ),
         ("POST /users?name=${users.name}&note=${run}", "DELETE /users/${id}", false),
         ("POST /new/users?name=${users.name}&note=${run}", "DELETE /users/${id}", true),
+        ("PUT /teams/t${client}?note=${run}", "DELETE /teams/${id}", false),
+        ("PUT /new/teams/t${client}?note=${run}", "DELETE /teams/${id}", true),
         ("PUT /teams/${run}-${users.team}", "DELETE /teams/${id}", true),
         ("PUT /teams?name=${run}", "DELETE /teams/${id}", true),
         ("POST /teams/${users.team}/notes?note=${run}", "DELETE /notes/${id}", true),
