@@ -33,7 +33,7 @@ impl ExistingRecords {
         match self {
             ExistingRecords::Listed => "IDs from a list",
             ExistingRecords::Numbered => "numbered IDs",
-            ExistingRecords::Supplied => "IDs from a data file or a range",
+            ExistingRecords::Supplied => "IDs from a data file, a range or the client's number",
             ExistingRecords::Selected => "a query, a filter or a list of IDs",
             ExistingRecords::Fixed => "a fixed ID or path",
             ExistingRecords::Referenced => "a write with a value that was read",
