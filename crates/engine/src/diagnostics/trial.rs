@@ -346,8 +346,7 @@ mod tests {
     fn lists_the_reasons_for_a_preflight() {
         let couch = fwit_plan::protocol::built_in_protocol("couchdb").unwrap();
         let request = couch.build_request(0, &GeneratedRequest::default().as_operation_args());
-        let list =
-            preflight_reasons(&request, true, couch.auth_header("a:b").map(|(name, _)| name));
+        let list = preflight_reasons(&request, couch.auth_header("a:b").map(|(name, _)| name));
         let expected = [
             "the method PUT",
             "the header Content-Type: application/json",

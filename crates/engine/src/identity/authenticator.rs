@@ -112,6 +112,12 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         run_key.map(Credential::RunKey)
     }
 
+    /// The header to which [`Self::send`] adds a key, a token or a signature, if it adds any.
+    pub(crate) fn credential_header(&self) -> Option<&'a str> {
+        let auth = self.protocol.source_file().auth.as_ref()?;
+        self.credential().map(|_| auth.header.as_str())
+    }
+
     /// Sends a request with the identity's credentials.
     pub(crate) fn send(
         self,

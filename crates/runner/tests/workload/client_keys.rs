@@ -327,3 +327,31 @@ fn a_client_whose_account_existed_is_never_counted_as_revoked() {
         assert_eq!(file.faults[0].error.is_some(), expected.is_empty());
     }
 }
+
+#[test]
+fn a_trial_shows_the_keys_header_only_for_requests_that_had_it() {
+    let login = "login: {request: {method: POST, path: /token}, token: {pointer: /key}}";
+    for fields in [
+        "cookies: true",
+        "client_setup: [{post: /keys, capture: {client_key: /key}}]",
+        "client_setup: [{post: /keys, headers: {Authorization: 'Bearer ${client}'}}]",
+        login,
+    ] {
+        for key in [None, Some("key-of-the-run")] {
+            let api = RestApi::default();
+            api.respond_instead(|_, _| Some((200, json!({ "key": "key-of-the-client" }))));
+            let auth = "auth: {header: Authorization, prefix: 'Bearer '}";
+            let yaml = format!("{auth}\n{fields}\nsteps: [{{get: /notes}}]");
+            let report = Scenario { key, ..Scenario::from_short_form(&yaml) }.trial(&api);
+            for (method, path) in [("POST", "/keys"), ("GET", "/notes")] {
+                let state = api.state();
+                let received = state.requests_to(method, path).into_iter();
+                let received = received.filter(|sent| sent.headers.contains_key("authorization"));
+                let steps = report.steps.iter().filter(|step| step.request.ends_with(path));
+                let headers = steps.flat_map(|step| &step.headers);
+                let shown = headers.filter(|(name, _)| name == "Authorization");
+                assert_eq!(shown.count(), received.count(), "{path}, {fields}, {key:?}");
+            }
+        }
+    }
+}

@@ -10,8 +10,8 @@ use crate::diagnostics::response_fields::{
     ResponseField, list_response_fields, list_tokens, without_secret_fields,
 };
 use crate::environment::{Clock, Transport};
+use crate::identity::authenticator::Authenticator;
 use crate::records::SharedPoolItem;
-
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::workload::setup_records::SetupRecords;
 
@@ -121,13 +121,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let base = shared.admin_base_url(sent.operation, result.node).or_else(own_base);
         let base =
             base.map(|base| shared.session.redactor().redact(&(*base).into())).unwrap_or_default();
-        let has_key = shared.session.has_credentials(&shared.protocol);
-        let reasons = preflight_reasons(
-            request,
-            has_key,
-            shared.protocol.token_header("").map(|(name, _)| name),
-        )
-        .into_iter();
+        let reasons =
+            preflight_reasons(request, self.added_key_header(sent).as_deref()).into_iter();
         let text = result.reply().and_then(|reply| reply.text.clone()).unwrap_or_default();
         // The fields of an error have messages, such as `"password": "too short"`.
         let has_values = result.outcome == RequestOutcome::Ok || lacks_captured_value(result);
@@ -197,10 +192,19 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 },
             )
         });
-        let has_key = shared.session.has_credentials(&shared.protocol);
-        let key = shared.protocol.token_header("").filter(|_| has_key).map(|(name, _)| name);
-        let secret = shared.session.inputs.secret_headers.names();
-        listed.chain(secret.chain(key).map(|name| (name.into(), hidden()))).collect()
+        let secret = shared.session.inputs.secret_headers.names().map(String::from);
+        let added = secret.chain(self.added_key_header(sent));
+        listed.chain(added.map(|name| (name, hidden()))).collect()
+    }
+
+    /// The name of the header with the sender's credential, unless the request lists that header.
+    fn added_key_header(&self, sent: &OperationRequest<'_>) -> Option<String> {
+        let auth = Authenticator {
+            is_client_step: sent.operation.is_client_step,
+            ..self.shared.auth_for(sent.identity)
+        };
+        let name = auth.credential_header()?;
+        sent.http.headers.get(name).is_none().then(|| name.into())
     }
 
     /// `ID 17`, or the names of the values that a pass keeps.
@@ -334,7 +338,6 @@ pub(super) fn text_excerpt(text: &ForeignText, redactor: &Redactor) -> String {
 /// The parts of a request that make a browser send a preflight (Fetch standard).
 pub(super) fn preflight_reasons(
     request: &ProtocolRequest,
-    has_api_key: bool,
     key_header_name: Option<&str>,
 ) -> Vec<String> {
     let mut list = Vec::new();
@@ -346,7 +349,7 @@ pub(super) fn preflight_reasons(
         let headers = request.headers.list.iter();
         list.extend(headers.map(|(name, value)| format!("the header {name}: {value}")));
     }
-    if has_api_key && let Some(name) = key_header_name {
+    if let Some(name) = key_header_name {
         list.push(format!("the header {name}"));
     }
     list
