@@ -295,7 +295,11 @@ pub(super) fn find_new_connections(input: &HealthInput) -> Option<Finding<'stati
     let closed = new.saturating_sub(u64::from(input.connections_needed) + without_response);
     let is_excessive = closed > TOLERATED_NEW_CONNECTIONS
         && closed as f64 > MAX_NEW_CONNECTION_FRACTION * timed as f64;
-    is_excessive.then_some(Finding::NewConnections { new, timed_requests: timed })
+    is_excessive.then_some(Finding::NewConnections {
+        new,
+        timed_requests: timed,
+        in_browser: input.in_browser,
+    })
 }
 
 /// The time that `Connection: close` costs, and that latencies leave out.

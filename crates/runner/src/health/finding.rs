@@ -58,6 +58,7 @@ pub(super) enum Finding<'a> {
     NewConnections {
         new: u64,
         timed_requests: u64,
+        in_browser: bool,
     },
     CachedResponses(u64),
     NearBrowserRate {
@@ -228,11 +229,17 @@ pub(super) fn describe_finding(finding: Finding<'_>) -> String {
                  times do not include this wait, but it lowers the rate.{proxy}"
             )
         }
-        Finding::NewConnections { new, timed_requests: timed } => format!(
-            "{new} of {timed} requests opened a new connection: something closes them \
-             (keep-alive off or short, a proxy, or WebKit on Linux, which opens one for every \
-             POST). Each one costs a round trip or more."
-        ),
+        Finding::NewConnections { new, timed_requests: timed, in_browser } => {
+            let others = if in_browser {
+                "a proxy, or WebKit on Linux, which opens one for every POST"
+            } else {
+                "or a proxy"
+            };
+            format!(
+                "{new} of {timed} requests opened a new connection: something closes them \
+                 (keep-alive off or short, {others}). Each one costs a round trip or more."
+            )
+        }
         Finding::CachedResponses(cached) => format!(
             "{cached} responses came from the browser's cache instead of the nodes: with an API \
              key the browser may cache responses. Send “Cache-Control: no-store”."
@@ -313,4 +320,17 @@ pub(super) const MAX_FRACTION_OF_BROWSER_RATE: NamedFraction =
 pub(super) struct NamedFraction {
     pub value: f64,
     pub name: &'static str,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_connections_are_attributed_to_webkit_only_in_a_browser() {
+        for in_browser in [false, true] {
+            let finding = Finding::NewConnections { new: 90, timed_requests: 100, in_browser };
+            assert_eq!(describe_finding(finding).contains("WebKit"), in_browser);
+        }
+    }
 }
