@@ -475,7 +475,8 @@ fn a_trial_keeps_a_record_that_only_the_clients_number_names() {
                 plain(&format!("POST /delete?name={name}&reason={reason}")),
                 step("POST /delete", &json!({ "body": { "name": name, "reason": reason } })),
             ] {
-                let setup = [plain(&format!("{create}?name={name}"))];
+                let setup =
+                    ["GET /page/${users.team}", &format!("{create}?name={name}")].map(plain);
                 let protocol = json!({ "client_setup": setup, "client_teardown": [delete] });
                 let api = start_site();
                 scenario(protocol.clone()).trial(&api);
