@@ -59,6 +59,7 @@ mod teardown;
 mod teardown_target;
 mod template;
 mod template_text;
+mod update_target;
 mod user_name;
 
 use std::fmt;

@@ -119,7 +119,9 @@ impl Ledger {
             Change::Capture { access, name, receipt, item } => {
                 self.ground_for_capture(access, name, receipt, item)
             }
-            Change::SetupCapture { access, id, setups } => ground_for_setup_id(access, id, setups),
+            Change::SetupCapture { access, id, setups } => {
+                ground_for_setup_capture(access, id, setups)
+            }
             Change::Teardown { step, setups } => ground_for_teardown(step, setups),
             Change::AdditionalItem(item) => self.prove_new(item),
             Change::CleanupItem { item, must_exist } => self.ground_in_cleanup(item, must_exist),
@@ -336,6 +338,17 @@ impl Ledger {
     }
 }
 
+/// The weakest of the grounds for an ID and for the records that were updated to get it.
+fn ground_for_setup_capture(
+    access: &RecordAccess,
+    id: &SetupId,
+    setups: Setups<'_>,
+) -> Result<Ground, Refusal> {
+    setups.trace_updates(id).try_fold(Ground::Harmless, |weakest, id| {
+        Ok(weakest.max(ground_for_setup_id(access, id, setups)?))
+    })
+}
+
 /// A setup is never repeated, so its one response must decide.
 fn ground_for_setup_id(
     access: &RecordAccess,
@@ -369,7 +382,7 @@ fn ground_for_teardown(step: &TeardownStep, setups: Setups<'_>) -> Result<Ground
         return Ok(Ground::Plan);
     }
     let mut ground = ground_for_name(step, setups.undone_by(step))?;
-    for id in &access.setup_ids {
+    for id in access.setup_ids.iter().flat_map(|id| setups.trace_updates(id)) {
         let receipt = setups.receipt_for(id);
         // A logout may send what the login has returned, but not a session from a list.
         if step.is_logout

@@ -1,6 +1,7 @@
 //! What the response to one request has shown about the records that its captures name.
 
 use std::cell::RefCell;
+use std::iter::successors;
 
 use fwit_plan::protocol::{SetupId, TeardownStep};
 
@@ -128,6 +129,14 @@ impl<'a> Setups<'a> {
     pub fn receipt_for(self, id: &SetupId) -> Option<&'a Receipt> {
         let setup = if id.is_of_client { self.client } else { self.run };
         setup.get(id.step)
+    }
+
+    /// The ID, and then those of the records that the setup has only updated to get it.
+    pub fn trace_updates(self, id: &'a SetupId) -> impl Iterator<Item = &'a SetupId> {
+        successors(Some(id), move |id| {
+            let effect = self.receipt_for(id)?.effect;
+            id.updated_id.as_deref().filter(|_| effect != WriteEffect::Created)
+        })
     }
 
     pub fn undone_by(self, step: &TeardownStep) -> &'a SetupReceipts {

@@ -4,9 +4,8 @@ use super::file::{CaptureSpec, ProtocolFile};
 use super::login::Login;
 use super::login_stage::SessionTracker;
 use super::operation::Operation;
-use super::teardown::{
-    TeardownOwner, TeardownStep, count_capturing_steps, is_chosen_by_user, is_write, uses,
-};
+use super::placeholder::is_chosen_by_user;
+use super::teardown::{TeardownOwner, TeardownStep, count_capturing_steps, is_write, uses};
 use crate::secret::{is_csrf_name, mentions_password};
 
 #[derive(Debug, Default)]

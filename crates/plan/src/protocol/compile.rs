@@ -32,7 +32,7 @@ use super::placeholder::{
     TemplateVariable, is_identifier, is_reserved_name,
 };
 use super::provenance::FlowRecords;
-use super::record_access::{RecordAccess, may_find_record};
+use super::record_access::RecordAccess;
 use super::record_target::list_id_names;
 use super::request::HeaderSets;
 use super::response_rules::{BodyCondition, HttpStatusSet, ResponseRule};
@@ -40,6 +40,7 @@ use super::setup_values::SetupValues;
 use super::step_state::list_unneeded_values;
 use super::teardown::{TeardownOwner, TeardownStep};
 use super::template_text::{mentions_exactly, mentions_key};
+use super::update_target::may_find_record;
 
 /// An operation's index must fit into a byte.
 pub const MAX_OPERATIONS: usize = 255;

@@ -104,6 +104,13 @@ impl Placeholder {
         matches!(self, Placeholder::Named(own) if own == name)
     }
 
+    /// Like [`Placeholder::parse`], for a protocol that may be invalid. Any other text is a name.
+    pub(super) fn from_name(name: &str) -> Placeholder {
+        let known = parse_variable(name).map(Placeholder::Variable);
+        let known = known.or_else(|| parse_dynamic(name)?.ok());
+        known.unwrap_or_else(|| Placeholder::Named(name.into()))
+    }
+
     /// Parses the text between `${` and `|` or `}`.
     pub fn parse(text: &str, scope: &PlaceholderScope) -> Result<Placeholder, String> {
         if let Some(variable) = parse_variable(text) {
@@ -169,7 +176,12 @@ pub fn is_identifier(name: &str) -> bool {
         && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_')
 }
 
-/// Whether an existing record may have the value too.
+/// Whether an existing record may have the value as its name.
+pub(super) fn is_chosen_by_user(placeholder: &Placeholder) -> bool {
+    is_supplied(placeholder) || placeholder.has_name(CLIENT_PLACEHOLDER)
+}
+
+/// Whether it is a cell, or a generated value that may repeat.
 pub(super) fn is_supplied(placeholder: &Placeholder) -> bool {
     match placeholder {
         Placeholder::Generated(value) => !value.is_unique(),

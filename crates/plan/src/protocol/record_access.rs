@@ -1,17 +1,13 @@
 //! What the engine must know of a request to decide whether it may change its record.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::features::{FLOWS_VERSION, RECORD_SAFETY_VERSION};
 use super::file::{CaptureSpec, OperationSpec, ProtocolFile, StepSpec};
-use super::http_method::HttpMethod;
-use super::path_parts::strip_query;
-use super::placeholder::RUN_PLACEHOLDER;
 use super::record_target::RecordTarget;
-use super::request_cells::{is_chosen_name, list_naming_cells};
 use super::request_verbs::RequestEffect;
-use super::resource::Resource;
-use super::template_text::{mentions_exactly, mentions_new_value, placeholder_names};
+use super::update_target::UpdateTarget;
 
 /// From this version on, changing the records of a listed pool needs consent.
 pub(crate) const CONSENT_PROTOCOL_VERSION: u32 = 3;
@@ -24,6 +20,8 @@ pub struct SetupId {
     pub is_of_client: bool,
     /// The index of the request in that setup.
     pub step: usize,
+    /// The earlier ID whose record that request updates.
+    pub updated_id: Option<Arc<SetupId>>,
 }
 
 /// Which records the plan lets a request change without a proof that the run has created them.
@@ -94,35 +92,22 @@ pub(super) fn list_setup_captures<'a>(
     file: &'a ProtocolFile,
     client_setup: &'a [StepSpec],
 ) -> Vec<(SetupId, &'a StepSpec, &'a CaptureSpec)> {
-    let mut captures = Vec::new();
+    let mut captures: Vec<(SetupId, _, _)> = Vec::new();
     for (steps, is_of_client) in [(&file.setup[..], false), (client_setup, true)] {
-        for (step, spec) in steps.iter().enumerate() {
+        for (step, spec) in steps.iter().enumerate().filter(|(_, spec)| !spec.capture.is_empty()) {
+            let updated = match UpdateTarget::find(&spec.to_operation()) {
+                Some(UpdateTarget::Captured(name)) => {
+                    captures.iter().rfind(|(id, ..)| id.name == name)
+                }
+                _ => None,
+            };
+            let updated_id = updated.map(|(id, ..)| Arc::new(id.clone()));
             for (name, place) in &spec.capture {
-                captures.push((SetupId { name: name.clone(), is_of_client, step }, spec, place));
+                let updated_id = updated_id.clone();
+                let id = SetupId { name: name.clone(), is_of_client, step, updated_id };
+                captures.push((id, spec, place));
             }
         }
     }
     captures
-}
-
-/// Whether a write updates a record, or sends a cell as the name of a record or an account.
-pub(super) fn may_find_record(spec: &OperationSpec) -> bool {
-    let request = &spec.request;
-    let path = strip_query(&request.path);
-    if !request.method.has_body()
-        || mentions_exactly(path, RUN_PLACEHOLDER)
-        || mentions_new_value(path)
-    {
-        return false;
-    }
-    let is_account = Resource::from_path(path).is_account();
-    if is_account && !list_naming_cells(request).is_empty() {
-        return true;
-    }
-    let has_existing_target = match placeholder_names(path).last() {
-        Some(name) => is_chosen_name(name),
-        // Some servers create with PUT.
-        None => request.method != HttpMethod::Put || is_account,
-    };
-    has_existing_target && RequestEffect::from_spec(spec) == RequestEffect::Update
 }

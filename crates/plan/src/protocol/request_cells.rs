@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::file::{RequestSpec, StepSpec};
 use super::login_requests::list_passwords;
 use super::path_parts::segments_with_actions;
-use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER, parse_dynamic};
+use super::placeholder::{Placeholder, RUN_PLACEHOLDER, is_chosen_by_user};
 use super::request_fields::{list_fields, without_page_headers};
 use super::template_text::{mentions_exactly, placeholder_names};
 use crate::json::to_compact_string;
@@ -13,12 +13,7 @@ use crate::json::to_compact_string;
 pub(super) type Cells = BTreeSet<String>;
 
 pub(super) fn is_cell(name: &str) -> bool {
-    matches!(parse_dynamic(name), Some(Ok(Placeholder::Column { .. })))
-}
-
-/// Such a placeholder has the same values in every run, so an existing record may have that name.
-pub(super) fn is_chosen_name(name: &str) -> bool {
-    is_cell(name) || name == CLIENT_PLACEHOLDER
+    matches!(Placeholder::from_name(name), Placeholder::Column { .. })
 }
 
 pub(super) fn cells_in(template: &str) -> Cells {
@@ -34,11 +29,12 @@ pub(super) fn list_naming_cells(request: &RequestSpec) -> Cells {
     list_naming_placeholders(request).into_iter().filter(|name| is_cell(name)).collect()
 }
 
-/// Whether a cell or the client's number, outside of the headers, may name an existing record.
+/// Whether a value that the user has chosen, outside of the headers, may name an existing record.
 pub(super) fn sends_chosen_name(request: &RequestSpec) -> bool {
     let mut request = request.clone();
     request.headers.clear();
-    list_naming_placeholders(&request).iter().any(|name| is_chosen_name(name))
+    let names = list_naming_placeholders(&request);
+    names.iter().any(|name| is_chosen_by_user(&Placeholder::from_name(name)))
 }
 
 /// A password names no record. A value that shares its field or its path segment with the run's ID

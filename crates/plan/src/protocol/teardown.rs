@@ -8,7 +8,7 @@ use super::login_stage::SessionTracker;
 use super::logout::Logout;
 use super::operation::Operation;
 use super::path_parts::{segments_with_actions, strip_query};
-use super::placeholder::{CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER, is_supplied};
+use super::placeholder::{Placeholder, RUN_PLACEHOLDER, is_chosen_by_user, is_supplied};
 use super::record_access::{RecordAccess, SetupId};
 use super::record_target::token_names;
 use super::request::RequestTemplate;
@@ -262,11 +262,6 @@ pub(super) fn captures(step: &Operation, placeholder: &Placeholder) -> bool {
 pub(super) fn count_capturing_steps(setup: &[Operation], request: &RequestTemplate) -> usize {
     let first_capture = |(found, _)| setup.iter().position(|step| captures(step, found));
     request.placeholders().filter_map(first_capture).max().map_or(0, |index| index + 1)
-}
-
-/// An existing record may have such a value too.
-pub(super) fn is_chosen_by_user(placeholder: &Placeholder) -> bool {
-    is_supplied(placeholder) || placeholder.has_name(CLIENT_PLACEHOLDER)
 }
 
 pub(super) fn uses(step: &Operation, placeholder: &Placeholder) -> bool {

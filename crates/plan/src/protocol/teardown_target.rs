@@ -11,7 +11,7 @@ use super::login_requests::may_log_in;
 use super::operation::Operation;
 use super::path_parts::{last_segment, segments_with_actions, strip_query};
 use super::placeholder::RUN_PLACEHOLDER;
-use super::record_access::{RecordAccess, list_setup_captures, may_find_record};
+use super::record_access::{RecordAccess, list_setup_captures};
 use super::record_target::is_id_field;
 use super::request_cells::{Cells, cells_in, find_first_sender, list_naming_cells};
 use super::request_fields::list_fields;
@@ -20,6 +20,7 @@ use super::resource::Resource;
 use super::template_text::{
     PLACEHOLDER_START, mentions_any_placeholder, mentions_exactly, placeholder_names,
 };
+use super::update_target::may_find_record;
 use super::user_name::is_sign_up;
 use crate::json::to_compact_string;
 

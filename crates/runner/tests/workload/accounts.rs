@@ -4,6 +4,9 @@ use super::*;
 
 const OF_FILE: &str = "${users.name}";
 const OF_RUN: &str = "u-${run}";
+/// Templates of names that an existing record may have.
+const CHOSEN_NAMES: [&str; 5] =
+    ["${users.team}", "t${client}", "${int(1,9)}", "${choice(red,blue)}", "${text(3)}"];
 
 fn with_password(request: &str, user: &str) -> Value {
     with_fields(request, json!({ "user": user }))
@@ -71,6 +74,23 @@ fn is_sent(protocol: Value, teardown: &str) -> bool {
 fn assert_sent_after(setup: &[Value], teardown: &str, expected: bool) {
     let protocol = json!({ "client_setup": setup, "client_teardown": [plain(teardown)] });
     assert_eq!(is_sent(protocol.clone(), teardown), expected, "{protocol}");
+}
+
+/// Checks the delete in a teardown, in the mix and in a flow.
+#[track_caller]
+fn assert_may_delete_after(setup: &[Value], delete: &str, expected: bool) {
+    let setup = [&[plain("GET /page/${users.team}")], setup].concat();
+    assert_sent_after(&setup, delete, expected);
+
+    let in_load = operation("delete", "any", delete, &json!({ "pool": "none" }));
+    let in_mix = json!({ "version": 5, "client_setup": setup, "operations": [in_load] });
+    let mut in_flow = in_mix.clone();
+    in_flow["flows"] = json!({ "remove": ["delete"] });
+    for protocol in [in_mix, in_flow] {
+        let api = start_site();
+        assert_eq!(scenario(protocol.clone()).run(&api).is_ok(), expected, "{protocol}");
+        assert_eq!(has_received(&api, delete), expected, "{protocol}");
+    }
 }
 
 /// One protocol for each place of the login.
@@ -319,8 +339,6 @@ fn an_account_is_kept_wherever_its_token_comes_from() {
 #[test]
 fn a_unique_value_does_not_make_an_updated_record_new() {
     for (write, delete, expected) in [
-        ("PATCH /teams/${users.team}?note=${run}", "DELETE /teams/${id}", false),
-        ("POST /teams/${users.team}/edit?note=${run}", "DELETE /teams/${id}", false),
         (
             "POST /rpc?method=user.update&note=${run}",
             "POST /rpc?method=user.delete&id=${id}",
@@ -328,18 +346,55 @@ fn a_unique_value_does_not_make_an_updated_record_new() {
         ),
         ("POST /users?name=${users.name}&note=${run}", "DELETE /users/${id}", false),
         ("POST /new/users?name=${users.name}&note=${run}", "DELETE /users/${id}", true),
-        ("PUT /teams/t${client}?note=${run}", "DELETE /teams/${id}", false),
-        ("PUT /new/teams/t${client}?note=${run}", "DELETE /teams/${id}", true),
-        ("PUT /teams/${run}-${users.team}", "DELETE /teams/${id}", true),
         ("PUT /teams?name=${run}", "DELETE /teams/${id}", true),
+        ("PUT /teams/add?name=${run}", "DELETE /teams/${id}", true),
+        ("PUT /acl/token?name=${run}", "DELETE /acl/token/${id}", true),
+        ("PUT /team/7?note=${run}", "DELETE /team/${id}", false),
         ("POST /teams/${users.team}/notes?note=${run}", "DELETE /notes/${id}", true),
     ] {
-        let setup = [plain("GET /page/${users.team}"), with_capture(plain(write), "id")];
-        assert_sent_after(&setup, delete, expected);
+        assert_may_delete_after(&[with_capture(plain(write), "id")], delete, expected);
+    }
+}
 
-        let in_load = operation("delete", "any", delete, &json!({ "pool": "none" }));
-        let protocol = json!({ "version": 5, "client_setup": setup, "operations": [in_load] });
-        assert_eq!(scenario(protocol).run(&start_site()).is_ok(), expected, "{write}");
+#[test]
+fn the_id_from_an_update_needs_a_new_name_or_status_201() {
+    let new_names = ["${run}-${users.team}", "${uuid}", "t${unique(10)}", "${text(20)}"];
+    for name in CHOSEN_NAMES.iter().chain(&["7", "red"]).chain(&new_names) {
+        for (method, end) in [("PUT", ""), ("PATCH", ""), ("POST", "/edit")] {
+            for prefix in ["", "/new"] {
+                let update = plain(&format!("{method} {prefix}/teams/{name}{end}?note=${{run}}"));
+                let is_new = new_names.contains(name) || prefix == "/new";
+                let setup = [with_capture(update, "id")];
+                assert_may_delete_after(&setup, "DELETE /teams/${id}", is_new);
+            }
+        }
+    }
+}
+
+#[test]
+fn the_id_from_an_update_is_only_as_new_as_the_captured_id_in_its_path() {
+    for (source, is_new) in [
+        ("GET /teams", false),
+        ("PATCH /teams/${int(1,9)}?note=${run}", false),
+        ("GET /teams?name=${run}", true),
+        ("POST /teams?name=${run}", true),
+        ("POST /new/teams", true),
+    ] {
+        for name in ["team", "id"] {
+            let source = with_capture(plain(source), name);
+            let update = |prefix: &str, captured: &str| {
+                let request = format!("PUT {prefix}/teams/${{{name}}}?note=${{run}}");
+                with_capture(plain(&request), captured)
+            };
+            for (updates, expected) in [
+                (vec![update("", "id")], is_new),
+                (vec![update("", name), update("", "id")], is_new),
+                (vec![update("/new", "id")], true),
+            ] {
+                let setup = [vec![source.clone()], updates].concat();
+                assert_may_delete_after(&setup, "DELETE /teams/${id}", expected);
+            }
+        }
     }
 }
 
@@ -463,12 +518,13 @@ fn an_earlier_write_with_a_cell_does_not_hide_a_login_without_a_password() {
 }
 
 #[test]
-fn a_trial_keeps_a_record_that_only_the_clients_number_names() {
-    for (create, name, expected) in [
-        ("POST /teams", "t${client}", false),
-        ("POST /new/teams", "t${client}", true),
-        ("POST /teams", "t${client}-${run}", true),
-    ] {
+fn a_trial_keeps_a_record_whose_name_the_user_has_chosen() {
+    let mut cases = vec![("POST /new/teams", "t${client}".to_owned(), true)];
+    for name in CHOSEN_NAMES {
+        cases.push(("POST /teams", name.into(), false));
+        cases.push(("POST /teams", format!("{name}-${{run}}"), true));
+    }
+    for (create, name, expected) in cases {
         for reason in ["none", "${run}"] {
             for delete in [
                 plain(&format!("POST /delete/{name}?reason={reason}")),
