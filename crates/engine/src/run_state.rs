@@ -43,6 +43,7 @@ use crate::monitoring::server_metrics::ServerMetricsLog;
 use crate::monitoring::timeline::RunTimeline;
 use crate::recorder::Recorder;
 use crate::records::SharedPoolItem;
+use crate::request::exchange::OperationRequest;
 use crate::run_windows::RunWindows;
 use crate::workload::key_owners::KeyOwners;
 use crate::workload::session::WorkloadSession;
@@ -172,6 +173,17 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             identity,
             cookies: &identity.cookies,
             is_client_step: false,
+        }
+    }
+
+    pub(crate) fn auth_for_request<'a>(
+        &'a self,
+        request: &'a OperationRequest<'_>,
+    ) -> Authenticator<'a, T, C> {
+        Authenticator {
+            is_client_step: request.operation.is_client_step,
+            cookies: request.cookies(),
+            ..self.auth_for(request.identity)
         }
     }
 

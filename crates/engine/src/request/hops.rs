@@ -16,7 +16,6 @@ use super::redirect_rules::{ReachedPage, redirect_target_label};
 use super::redirects::RedirectResolver;
 use super::write_effect::may_have_taken_effect;
 use crate::environment::{Clock, RedirectMode, ResponseProgress, Transport, TransportRequest};
-use crate::identity::authenticator::Authenticator;
 use crate::identity::cookies::append_cookies;
 use crate::identity::state::CredentialReaction;
 use crate::load::request_log::{LoggedRequest, ResponseDetails};
@@ -42,11 +41,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         for redirects in 0.. {
             let address = hop.permit.address_index();
             let base = self.base_url_for_hop(operation, exchange.node, address);
-            let auth = Authenticator {
-                is_client_step: operation.is_client_step,
-                cookies: request.cookies(),
-                ..self.auth_for(request.identity)
-            };
+            let auth = self.auth_for_request(request);
             let (base, http) = moved
                 .as_ref()
                 .map_or((&*base, &request.http), |moved| (&moved.origin, &moved.http));

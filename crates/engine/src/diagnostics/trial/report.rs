@@ -10,7 +10,6 @@ use crate::diagnostics::response_fields::{
     ResponseField, list_response_fields, list_tokens, without_secret_fields,
 };
 use crate::environment::{Clock, Transport};
-use crate::identity::authenticator::Authenticator;
 use crate::records::SharedPoolItem;
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::workload::setup_records::SetupRecords;
@@ -199,11 +198,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
 
     /// The name of the header with the sender's credential, unless the request lists that header.
     fn added_key_header(&self, sent: &OperationRequest<'_>) -> Option<String> {
-        let auth = Authenticator {
-            is_client_step: sent.operation.is_client_step,
-            ..self.shared.auth_for(sent.identity)
-        };
-        let name = auth.credential_header()?;
+        let name = self.shared.auth_for_request(sent).credential_header()?;
         sent.http.headers.get(name).is_none().then(|| name.into())
     }
 
