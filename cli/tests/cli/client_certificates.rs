@@ -6,8 +6,6 @@ use std::net::{TcpListener, TcpStream};
 use std::process::Stdio;
 use std::sync::Arc;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::server::WebPkiClientVerifier;
@@ -16,12 +14,14 @@ use serde_json::json;
 use tempfile::TempDir;
 
 use crate::fwit_command;
+use crate::pem::encode_pem;
 
 /// Where the SEC1 key begins in a PKCS#8 key for P-256.
 const SEC1_OFFSET: usize = 29;
 
+/// With the line ends of Windows.
 fn pem(label: &str, der: &[u8]) -> String {
-    format!("-----BEGIN {label}-----\r\n{}\r\n-----END {label}-----\r\n", STANDARD.encode(der))
+    encode_pem(label, der).replace('\n', "\r\n")
 }
 
 fn parameters(name: &str, is_authority: bool) -> (CertificateParams, KeyPair) {

@@ -40,6 +40,7 @@ mod output_files;
 mod own_api;
 mod own_outputs;
 mod parts;
+mod pem;
 
 #[cfg(unix)]
 mod secrets;

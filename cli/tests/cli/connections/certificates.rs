@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
 use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::rustls::{ServerConfig, crypto};
+
+use crate::pem::encode_pem;
 
 pub const NAME: &str = "node.test";
 const SEQUENCE_TAG: u8 = 0x30;
@@ -70,10 +70,6 @@ impl Certificate {
             .collect();
         TlsAcceptor::from(Arc::new(config))
     }
-}
-
-fn encode_pem(label: &str, der: &[u8]) -> String {
-    format!("-----BEGIN {label}-----\n{}\n-----END {label}-----\n", BASE64.encode(der))
 }
 
 /// The lengths of a DER value's header and of its content.
