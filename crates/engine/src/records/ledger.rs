@@ -365,7 +365,7 @@ fn ground_for_setup_id(
         (source, _) if source.is_foreign() => Err(Refusal::Foreign),
         _ if !access.needs_evidence() => Ok(Ground::Harmless),
         (_, WriteEffect::FoundExisting) => Err(Refusal::ExistedBefore),
-        (_, WriteEffect::Created) => Ok(Ground::Evidence),
+        _ if setups.has_created(id) => Ok(Ground::Evidence),
         (IdSource::ItemWithUniqueValue, _) if !receipt.may_be_existing => Ok(Ground::UniqueValue),
         (IdSource::OnlyItem, _) => Err(Refusal::Foreign),
         _ if receipt.has_unique_value && !receipt.may_be_existing => Ok(Ground::UniqueValue),
@@ -392,7 +392,7 @@ fn ground_for_teardown(step: &TeardownStep, setups: Setups<'_>) -> Result<Ground
         }
         ground = ground.max(ground_for_setup_id(access, id, setups)?);
         // Unlike the load, a teardown keeps the record of a cell in every version.
-        if receipt.is_some_and(|receipt| receipt.may_be_existing) {
+        if receipt.is_some_and(|receipt| receipt.may_be_existing) && !setups.has_created(id) {
             return Err(Refusal::NamedByUser);
         }
     }

@@ -127,16 +127,22 @@ pub(crate) struct Setups<'a> {
 
 impl<'a> Setups<'a> {
     pub fn receipt_for(self, id: &SetupId) -> Option<&'a Receipt> {
-        let setup = if id.is_of_client { self.client } else { self.run };
-        setup.get(id.step)
+        self.setup_of(id).get(id.step)
+    }
+
+    /// Whether the request that returned the ID had status 201, or an earlier PUT of its record.
+    pub fn has_created(self, id: &SetupId) -> bool {
+        let mut steps = id.earlier_put.into_iter().chain([id.step]);
+        steps.any(|step| self.setup_of(id).effect_of(step) == Some(WriteEffect::Created))
+    }
+
+    fn setup_of(self, id: &SetupId) -> &'a SetupReceipts {
+        if id.is_of_client { self.client } else { self.run }
     }
 
     /// The ID, and then those of the records that the setup has only updated to get it.
     pub fn trace_updates(self, id: &'a SetupId) -> impl Iterator<Item = &'a SetupId> {
-        successors(Some(id), move |id| {
-            let effect = self.receipt_for(id)?.effect;
-            id.updated_id.as_deref().filter(|_| effect != WriteEffect::Created)
-        })
+        successors(Some(id), move |id| id.updated_id.as_deref().filter(|_| !self.has_created(id)))
     }
 
     pub fn undone_by(self, step: &TeardownStep) -> &'a SetupReceipts {

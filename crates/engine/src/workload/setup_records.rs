@@ -241,7 +241,7 @@ fn describe_refusal(refusal: Refusal) -> &'static str {
             "the plan or a data file names the record, and fwit recognized no setup request that created it with status 201"
         }
         Refusal::Undecided | Refusal::NotProvenNew | Refusal::MayBeReused => {
-            "the setup request got no status 201, and had no unique value such as ${run}"
+            "the setup request that returned its ID got no status 201, and had no unique value such as ${run}"
         }
     }
 }

@@ -7,7 +7,7 @@ use super::features::{FLOWS_VERSION, RECORD_SAFETY_VERSION};
 use super::file::{CaptureSpec, OperationSpec, ProtocolFile, StepSpec};
 use super::record_target::RecordTarget;
 use super::request_verbs::RequestEffect;
-use super::update_target::UpdateTarget;
+use super::update_target::{UpdateTarget, find_earlier_put};
 
 /// From this version on, changing the records of a listed pool needs consent.
 pub(crate) const CONSENT_PROTOCOL_VERSION: u32 = 3;
@@ -22,6 +22,8 @@ pub struct SetupId {
     pub step: usize,
     /// The earlier ID whose record that request updates.
     pub updated_id: Option<Arc<SetupId>>,
+    /// The index of an earlier PUT of the record that the request updates, in the same setup.
+    pub earlier_put: Option<usize>,
 }
 
 /// Which records the plan lets a request change without a proof that the run has created them.
@@ -102,9 +104,10 @@ pub(super) fn list_setup_captures<'a>(
                 _ => None,
             };
             let updated_id = updated.map(|(id, ..)| Arc::new(id.clone()));
+            let earlier_put = find_earlier_put(&steps[..step], &spec.request);
             for (name, place) in &spec.capture {
-                let updated_id = updated_id.clone();
-                let id = SetupId { name: name.clone(), is_of_client, step, updated_id };
+                let (name, updated_id) = (name.clone(), updated_id.clone());
+                let id = SetupId { name, is_of_client, step, updated_id, earlier_put };
                 captures.push((id, spec, place));
             }
         }

@@ -101,6 +101,11 @@ pub(super) fn is_id_field(name: &str) -> bool {
     matches!(ValueRole::from_field_name(name), ValueRole::Id | ValueRole::Reference)
 }
 
+/// Such as `id`. One such as `note_id` may have the ID of another record.
+pub(super) fn is_own_id_field(name: &str) -> bool {
+    ValueRole::from_field_name(name) == ValueRole::Id
+}
+
 /// The placeholders that a request sends as CSRF tokens or credentials, and not in its path.
 /// A placeholder is listed once for each such use.
 pub(super) fn token_placeholders(request: &RequestSpec, key_header: Option<&str>) -> Vec<String> {

@@ -1,11 +1,13 @@
 //! Tells which record a write updates. A unique value in its fields does not make that record new.
 
-use super::file::OperationSpec;
+use super::file::{OperationSpec, RequestSpec, StepSpec};
 use super::http_method::HttpMethod;
-use super::path_parts::{segments_with_actions, strip_query};
+use super::path_parts::{last_segment, segments_with_actions, strip_query};
 use super::placeholder::{Placeholder, RUN_PLACEHOLDER, is_chosen_by_user};
+use super::record_target::is_own_id_field;
 use super::request_cells::list_naming_cells;
-use super::request_verbs::{RequestEffect, may_be_id};
+use super::request_fields::list_fields;
+use super::request_verbs::{RequestEffect, is_collection, is_overwrite, may_be_id};
 use super::resource::Resource;
 use super::template_text::{mentions_exactly, mentions_new_value, placeholder_names};
 
@@ -18,14 +20,11 @@ pub(super) enum UpdateTarget {
 }
 
 impl UpdateTarget {
-    /// `None` if the request updates nothing, or has a new name in its path.
+    /// `None` if the request updates nothing, or gives its record a new name.
     pub fn find(spec: &OperationSpec) -> Option<UpdateTarget> {
         let request = &spec.request;
         let path = strip_query(&request.path);
-        if !request.method.has_body()
-            || mentions_exactly(path, RUN_PLACEHOLDER)
-            || mentions_new_value(path)
-        {
+        if !request.method.has_body() || has_new_name(path) {
             return None;
         }
         // A sign-up may return the account that already has the cell as its name.
@@ -35,12 +34,22 @@ impl UpdateTarget {
         if RequestEffect::from_spec(spec) != RequestEffect::Update {
             return None;
         }
-        match placeholder_names(path).last().map(Placeholder::from_name) {
+        if request.method != HttpMethod::Put || names_record(path) {
+            return UpdateTarget::from_address(path);
+        }
+        // Some servers create with PUT, unless a field has the record's ID.
+        let mut fields = list_fields(request);
+        fields.retain(|field| !field.is_header && is_own_id_field(&field.name));
+        fields.iter().find_map(|field| UpdateTarget::from_address(&field.value))
+    }
+
+    /// `address` is the template of a path or of an ID. Earlier placeholders name parents.
+    fn from_address(address: &str) -> Option<UpdateTarget> {
+        match placeholder_names(address).last().map(Placeholder::from_name) {
+            _ if has_new_name(address) => None,
             Some(found) if is_chosen_by_user(&found) => Some(UpdateTarget::MayExist),
             Some(Placeholder::Named(name)) => Some(UpdateTarget::Captured(name)),
             Some(Placeholder::Generated(_)) => None,
-            // Some servers create with PUT.
-            None if request.method == HttpMethod::Put && !names_record(path) => None,
             _ => Some(UpdateTarget::MayExist),
         }
     }
@@ -48,6 +57,25 @@ impl UpdateTarget {
 
 pub(super) fn may_find_record(spec: &OperationSpec) -> bool {
     UpdateTarget::find(spec) == Some(UpdateTarget::MayExist)
+}
+
+/// The index of the first of the `earlier` requests that is a PUT of the record which `update` changes.
+pub(super) fn find_earlier_put(earlier: &[StepSpec], update: &RequestSpec) -> Option<usize> {
+    let path = strip_query(&update.path);
+    // Each request generates its own values.
+    let is_generated = |name| matches!(Placeholder::from_name(name), Placeholder::Generated(_));
+    let is_of_one_record = is_overwrite(update)
+        && names_record(path)
+        && !is_collection(last_segment(path))
+        && !placeholder_names(path).any(is_generated);
+    let puts_record = |step: &StepSpec| {
+        step.request.method == HttpMethod::Put && strip_query(&step.request.path) == path
+    };
+    earlier.iter().position(puts_record).filter(|_| is_of_one_record)
+}
+
+fn has_new_name(template: &str) -> bool {
+    mentions_exactly(template, RUN_PLACEHOLDER) || mentions_new_value(template)
 }
 
 /// `/profile`, `/team/7` and `/teams/red` do, but `/teams` and `/acl/token` do not.

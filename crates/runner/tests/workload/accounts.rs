@@ -27,11 +27,12 @@ fn with_capture(mut step: Value, name: &str) -> Value {
     step
 }
 
-/// The first segment of a path selects the status.
+/// The first segment of a path selects the status, or the query `new`.
 fn start_site() -> RestApi {
     let api = RestApi::default();
     api.respond_instead(|request, _| {
         let status = match request.path.split('/').nth(1) {
+            _ if request.path.ends_with("?new") => 201,
             Some("new") => 201,
             Some("taken") => 409,
             _ => 200,
@@ -350,6 +351,10 @@ fn a_unique_value_does_not_make_an_updated_record_new() {
         ("PUT /teams/add?name=${run}", "DELETE /teams/${id}", true),
         ("PUT /acl/token?name=${run}", "DELETE /acl/token/${id}", true),
         ("PUT /team/7?note=${run}", "DELETE /team/${id}", false),
+        ("PUT /teams?id=7&note=${run}", "DELETE /teams/${id}", false),
+        ("PUT /teams?id=${int(1,9)}&note=${run}", "DELETE /teams/${id}", false),
+        ("PUT /teams?id=${uuid}", "DELETE /teams/${id}", true),
+        ("PUT /teams?owner_id=7&name=${run}", "DELETE /teams/${id}", true),
         ("POST /teams/${users.team}/notes?note=${run}", "DELETE /notes/${id}", true),
     ] {
         assert_may_delete_after(&[with_capture(plain(write), "id")], delete, expected);
@@ -372,7 +377,25 @@ fn the_id_from_an_update_needs_a_new_name_or_status_201() {
 }
 
 #[test]
-fn the_id_from_an_update_is_only_as_new_as_the_captured_id_in_its_path() {
+fn an_update_keeps_the_evidence_from_an_earlier_put_of_its_record() {
+    for (put, updated, expected) in [
+        ("/teams/red?new", "/teams/red", true),
+        ("/teams/${users.team}?new", "/teams/${users.team}", true),
+        ("/teams/red", "/teams/red", false),
+        ("/teams/blue?new", "/teams/red", false),
+        ("/teams/${int(1,9)}?new", "/teams/${int(1,9)}", false),
+        ("/teams/7/players?new", "/teams/7/players", false),
+    ] {
+        for method in ["PUT", "PATCH"] {
+            let update = with_capture(plain(&format!("{method} {updated}?note=${{run}}")), "id");
+            let setup = [plain(&format!("PUT {put}")), update];
+            assert_may_delete_after(&setup, "DELETE /teams/${id}", expected);
+        }
+    }
+}
+
+#[test]
+fn the_id_from_an_update_is_only_as_new_as_the_captured_id_that_it_updates() {
     for (source, is_new) in [
         ("GET /teams", false),
         ("PATCH /teams/${int(1,9)}?note=${run}", false),
@@ -386,7 +409,9 @@ fn the_id_from_an_update_is_only_as_new_as_the_captured_id_in_its_path() {
                 let request = format!("PUT {prefix}/teams/${{{name}}}?note=${{run}}");
                 with_capture(plain(&request), captured)
             };
+            let by_field = plain(&format!("PUT /teams?id=${{{name}}}&note=${{run}}"));
             for (updates, expected) in [
+                (vec![with_capture(by_field, "id")], is_new),
                 (vec![update("", "id")], is_new),
                 (vec![update("", name), update("", "id")], is_new),
                 (vec![update("/new", "id")], true),
