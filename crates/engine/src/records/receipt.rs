@@ -145,6 +145,14 @@ impl<'a> Setups<'a> {
         successors(Some(id), move |id| id.updated_id.as_deref().filter(|_| !self.has_created(id)))
     }
 
+    /// Whether a teardown request has an ID that a write of the run's setup may have created.
+    pub fn may_run_have_created_target_of(self, step: &TeardownStep) -> bool {
+        let of_run = step.operation.access.setup_ids.iter().filter(|id| !id.is_of_client);
+        of_run
+            .filter_map(|id| self.receipt_for(id))
+            .any(|receipt| receipt.is_write && receipt.effect != WriteEffect::FoundExisting)
+    }
+
     pub fn undone_by(self, step: &TeardownStep) -> &'a SetupReceipts {
         if step.operation.is_client_step { self.client } else { self.run }
     }

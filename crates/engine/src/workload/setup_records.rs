@@ -116,11 +116,15 @@ impl<'a> SetupRecords<'a> {
     }
 
     fn may_leave_record(&self, step: &TeardownStep, identity: &Identity) -> bool {
-        let is_allowed = matches!(self.decide_teardown(step, identity), Some(Ok(_)));
-        !is_allowed
-            && self.with_setups(identity, |setups| {
-                setups.undone_by(step).may_have_created_target_of(step)
-            })
+        let decision = self.decide_teardown(step, identity);
+        if matches!(decision, Some(Ok(_))) {
+            return false;
+        }
+        let is_withheld_from_client = decision.is_some() && step.operation.is_client_step;
+        self.with_setups(identity, |setups| {
+            setups.undone_by(step).may_have_created_target_of(step)
+                || is_withheld_from_client && setups.may_run_have_created_target_of(step)
+        })
     }
 
     /// A warning for each teardown request that the ledger refuses.
