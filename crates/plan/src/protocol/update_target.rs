@@ -1,5 +1,7 @@
 //! Tells which record a write updates. A unique value in its fields does not make that record new.
 
+use serde_json::Value;
+
 use super::file::{OperationSpec, RequestSpec, StepSpec};
 use super::http_method::HttpMethod;
 use super::path_parts::{last_segment, segments_with_actions, strip_query};
@@ -38,9 +40,7 @@ impl UpdateTarget {
             return UpdateTarget::from_address(path);
         }
         // Some servers create with PUT, unless a field has the record's ID.
-        let mut fields = list_fields(request);
-        fields.retain(|field| !field.is_header && is_own_id_field(&field.name));
-        fields.iter().find_map(|field| UpdateTarget::from_address(&field.value))
+        list_own_ids(request).iter().find_map(|id| UpdateTarget::from_address(id))
     }
 
     /// `address` is the template of a path or of an ID. Earlier placeholders name parents.
@@ -72,6 +72,16 @@ pub(super) fn find_earlier_put(earlier: &[StepSpec], update: &RequestSpec) -> Op
         step.request.method == HttpMethod::Put && strip_query(&step.request.path) == path
     };
     earlier.iter().position(puts_record).filter(|_| is_of_one_record)
+}
+
+/// The values of the fields such as `id`, in the query and the body.
+fn list_own_ids(request: &RequestSpec) -> Vec<String> {
+    let fields = list_fields(request).into_iter().filter(|field| !field.is_header);
+    let texts = fields.map(|field| (field.name, field.value));
+    let members = request.body.iter().filter_map(Value::as_object).flatten();
+    let numbers = members.filter(|(_, value)| value.is_number());
+    let numbers = numbers.map(|(name, value)| (name.clone(), value.to_string()));
+    texts.chain(numbers).filter(|(name, _)| is_own_id_field(name)).map(|(_, id)| id).collect()
 }
 
 fn has_new_name(template: &str) -> bool {

@@ -351,10 +351,6 @@ fn a_unique_value_does_not_make_an_updated_record_new() {
         ("PUT /teams/add?name=${run}", "DELETE /teams/${id}", true),
         ("PUT /acl/token?name=${run}", "DELETE /acl/token/${id}", true),
         ("PUT /team/7?note=${run}", "DELETE /team/${id}", false),
-        ("PUT /teams?id=7&note=${run}", "DELETE /teams/${id}", false),
-        ("PUT /teams?id=${int(1,9)}&note=${run}", "DELETE /teams/${id}", false),
-        ("PUT /teams?id=${uuid}", "DELETE /teams/${id}", true),
-        ("PUT /teams?owner_id=7&name=${run}", "DELETE /teams/${id}", true),
         ("POST /teams/${users.team}/notes?note=${run}", "DELETE /notes/${id}", true),
     ] {
         assert_may_delete_after(&[with_capture(plain(write), "id")], delete, expected);
@@ -372,6 +368,25 @@ fn the_id_from_an_update_needs_a_new_name_or_status_201() {
                 let setup = [with_capture(update, "id")];
                 assert_may_delete_after(&setup, "DELETE /teams/${id}", is_new);
             }
+        }
+    }
+}
+
+#[test]
+fn a_put_to_a_collection_updates_the_record_of_its_id_field() {
+    for (field, value, is_new) in [
+        ("id", json!(7), false),
+        ("_id", json!("red"), false),
+        ("id", json!("${int(1,9)}"), false),
+        ("id", json!("${uuid}"), true),
+        ("owner_id", json!(7), true),
+    ] {
+        let text = value.as_str().map_or_else(|| value.to_string(), String::from);
+        for put in [
+            plain(&format!("PUT /teams?{field}={text}&note=${{run}}")),
+            step("PUT /teams", &json!({ "body": { field: value, "note": "${run}" } })),
+        ] {
+            assert_may_delete_after(&[with_capture(put, "id")], "DELETE /teams/${id}", is_new);
         }
     }
 }
