@@ -62,16 +62,20 @@ pub(super) fn may_find_record(spec: &OperationSpec) -> bool {
 /// The index of the first of the `earlier` requests that is a PUT of the record which `update` changes.
 pub(super) fn find_earlier_put(earlier: &[StepSpec], update: &RequestSpec) -> Option<usize> {
     let path = strip_query(&update.path);
-    // Each request generates its own values.
-    let is_generated = |name| matches!(Placeholder::from_name(name), Placeholder::Generated(_));
+    // Each request generates its own values, and may take another row of a data file.
+    let is_constant = |name| matches!(Placeholder::from_name(name), Placeholder::Named(_));
     let is_of_one_record = is_overwrite(update)
         && names_record(path)
         && !is_collection(last_segment(path))
-        && !placeholder_names(path).any(is_generated);
+        && placeholder_names(path).all(is_constant);
     let puts_record = |step: &StepSpec| {
         step.request.method == HttpMethod::Put && strip_query(&step.request.path) == path
     };
-    earlier.iter().position(puts_record).filter(|_| is_of_one_record)
+    // Before such a step, the same template is another record's path.
+    let changes_path =
+        |step: &StepSpec| placeholder_names(path).any(|name| step.capture.contains_key(name));
+    let start = earlier.iter().rposition(changes_path).map_or(0, |index| index + 1);
+    (start..earlier.len()).find(|index| is_of_one_record && puts_record(&earlier[*index]))
 }
 
 /// The values of the fields such as `id`, in the query and the body.

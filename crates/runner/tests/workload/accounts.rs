@@ -395,7 +395,8 @@ fn a_put_to_a_collection_updates_the_record_of_its_id_field() {
 fn an_update_keeps_the_evidence_from_an_earlier_put_of_its_record() {
     for (put, updated, expected) in [
         ("/teams/red?new", "/teams/red", true),
-        ("/teams/${users.team}?new", "/teams/${users.team}", true),
+        ("/teams/t${client}?new", "/teams/t${client}", true),
+        ("/teams/${users.team}?new", "/teams/${users.team}", false),
         ("/teams/red", "/teams/red", false),
         ("/teams/blue?new", "/teams/red", false),
         ("/teams/${int(1,9)}?new", "/teams/${int(1,9)}", false),
@@ -406,6 +407,17 @@ fn an_update_keeps_the_evidence_from_an_earlier_put_of_its_record() {
             let setup = [plain(&format!("PUT {put}")), update];
             assert_may_delete_after(&setup, "DELETE /teams/${id}", expected);
         }
+    }
+}
+
+#[test]
+fn an_earlier_put_is_no_evidence_after_its_path_has_changed() {
+    let read = with_capture(plain("GET /teams"), "team");
+    let put = plain("PUT /teams/${team}/logo?new");
+    let update = with_capture(plain("PUT /teams/${team}/logo?note=${run}"), "id");
+    for (between, expected) in [(plain("GET /page"), true), (read.clone(), false)] {
+        let setup = [read.clone(), put.clone(), between, update.clone()];
+        assert_may_delete_after(&setup, "DELETE /logos/${id}", expected);
     }
 }
 
