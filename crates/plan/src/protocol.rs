@@ -125,6 +125,7 @@ pub use self::step_state::StepState;
 pub use self::step_switch::{switch_off_dependent_steps, switch_steps};
 pub use self::subscription::{EventStreamKind, EventSubscription};
 pub use self::teardown::TeardownStep;
+pub use self::teardown_target::ProvingWrite;
 pub use self::template::is_request_placeholder;
 pub use self::template_text::{KEY_PLACEHOLDER_START, placeholder_names};
 

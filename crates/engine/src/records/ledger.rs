@@ -7,7 +7,9 @@
 use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 
-use fwit_plan::protocol::{Operation, RecordAccess, RequestEffect, SetupId, TeardownStep};
+use fwit_plan::protocol::{
+    Operation, ProvingWrite, RecordAccess, RequestEffect, SetupId, TeardownStep,
+};
 use fwit_quantities::sample::RequestOutcome;
 
 use super::receipt::{IdSource, Receipt, SetupReceipts, Setups, WriteEffect};
@@ -49,6 +51,8 @@ pub(crate) enum Refusal {
     ExistedBefore,
     /// The plan or a data file has chosen its ID.
     NamedByUser,
+    /// The setup may have created the record of another row of a data file.
+    OtherRow,
     /// It may have been deleted, and its number given to another record.
     MayBeReused,
 }
@@ -396,12 +400,12 @@ fn ground_for_teardown(step: &TeardownStep, setups: Setups<'_>) -> Result<Ground
             return Err(Refusal::NamedByUser);
         }
     }
-    Ok(ground)
+    if setups.has_rows_of_creates(step) { Ok(ground) } else { Err(Refusal::OtherRow) }
 }
 
 /// What the requests of a setup have shown about the record that a teardown request names.
 fn ground_for_name(step: &TeardownStep, setup: &SetupReceipts) -> Result<Ground, Refusal> {
-    let has_created = |index: &usize| setup.effect_of(*index) == Some(WriteEffect::Created);
+    let has_created = |write: &ProvingWrite| setup.has_created(write.step);
     let has_required_creates =
         step.required_creates.iter().all(|writes| writes.iter().any(has_created));
     let of_create = step.create_by_path.and_then(|index| setup.effect_of(index));

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::iter::successors;
 
-use fwit_plan::protocol::{SetupId, TeardownStep};
+use fwit_plan::protocol::{ProvingWrite, SetupId, TeardownStep};
 
 /// Where a response had a captured ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,12 +91,18 @@ impl SetupReceipts {
         Some(self.get(step)?.effect)
     }
 
+    pub fn has_created(&self, step: usize) -> bool {
+        self.effect_of(step) == Some(WriteEffect::Created)
+    }
+
     pub fn related_effects(&self, step: &TeardownStep) -> impl Iterator<Item = WriteEffect> {
         step.related_steps.iter().filter_map(|index| self.effect_of(*index))
     }
 
     pub fn may_have_created_target_of(&self, step: &TeardownStep) -> bool {
+        let mut proving_writes = step.required_creates.iter().flatten();
         self.related_effects(step).any(|effect| effect != WriteEffect::FoundExisting)
+            || proving_writes.any(|write| self.has_created(write.step))
     }
 
     /// If the server responds to a step with 201 for some clients, the others have found their
@@ -123,6 +129,8 @@ impl SetupReceipts {
 pub(crate) struct Setups<'a> {
     pub run: &'a SetupReceipts,
     pub client: &'a SetupReceipts,
+    /// Whether all requests of one sender take the same row of the data file with this name.
+    pub has_fixed_row: &'a dyn Fn(&str) -> bool,
 }
 
 impl<'a> Setups<'a> {
@@ -133,7 +141,7 @@ impl<'a> Setups<'a> {
     /// Whether the request that returned the ID had status 201, or an earlier PUT of its record.
     pub fn has_created(self, id: &SetupId) -> bool {
         let mut steps = id.earlier_put.into_iter().chain([id.step]);
-        steps.any(|step| self.setup_of(id).effect_of(step) == Some(WriteEffect::Created))
+        steps.any(|step| self.setup_of(id).has_created(step))
     }
 
     fn setup_of(self, id: &SetupId) -> &'a SetupReceipts {
@@ -151,6 +159,16 @@ impl<'a> Setups<'a> {
         of_run
             .filter_map(|id| self.receipt_for(id))
             .any(|receipt| receipt.is_write && receipt.effect != WriteEffect::FoundExisting)
+    }
+
+    /// Whether a teardown request addresses the rows for which the setup has created records.
+    pub fn has_rows_of_creates(self, step: &TeardownStep) -> bool {
+        let is_fixed = |file: &String| (self.has_fixed_row)(file);
+        let is_proof = |write: &ProvingWrite| {
+            self.undone_by(step).has_created(write.step) && write.row_files.iter().all(is_fixed)
+        };
+        step.row_files.iter().all(is_fixed)
+            && step.required_creates.iter().all(|writes| writes.iter().any(is_proof))
     }
 
     pub fn undone_by(self, step: &TeardownStep) -> &'a SetupReceipts {

@@ -228,7 +228,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
                 RemainingReason::NotProvenNew
             }
             Refusal::ExistedBefore => RemainingReason::ExistedBefore,
-            Refusal::NamedByUser => RemainingReason::MayBeRealRecord,
+            Refusal::NamedByUser | Refusal::OtherRow => RemainingReason::MayBeRealRecord,
             Refusal::MayBeReused => RemainingReason::DeleteUnconfirmed,
         })
     }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use fwit_plan::plan::Plan;
+use fwit_plan::plan::{Plan, RowOrder};
 use fwit_plan::protocol::{CapturedId, Operation, Protocol, TeardownStep};
 use fwit_run_file::text_format::format_count_with_noun;
 
@@ -214,7 +214,14 @@ impl<'a> SetupRecords<'a> {
         read(Setups {
             run: &self.session.setup.receipts.borrow(),
             client: &identity.setup.receipts.borrow(),
+            has_fixed_row: &|file| self.has_fixed_row(file),
         })
+    }
+
+    fn has_fixed_row(&self, file: &str) -> bool {
+        let table = self.session.inputs.file(file).and_then(|file| file.table.as_ref());
+        self.plan.row_order(file) == RowOrder::PerClient
+            || table.is_some_and(|table| table.row_count() == 1)
     }
 
     fn senders_of(&self, step: &TeardownStep) -> impl Iterator<Item = &'a Identity> {
@@ -243,6 +250,9 @@ fn describe_refusal(refusal: Refusal) -> &'static str {
         Refusal::ExistedBefore => "the setup found an existing record",
         Refusal::NamedByUser => {
             "the plan or a data file names the record, and fwit recognized no setup request that created it with status 201"
+        }
+        Refusal::OtherRow => {
+            "the setup may have created the record of another row: each request takes a new row of a data file, unless the file's order is “per_client”"
         }
         Refusal::Undecided | Refusal::NotProvenNew | Refusal::MayBeReused => {
             "the setup request that returned its ID got no status 201, and had no unique value such as ${run}"

@@ -16,6 +16,8 @@ pub(super) struct Account {
     pub cells: Cells,
     /// The index of the setup's write that may have created it.
     pub sign_up: Option<usize>,
+    /// That write has started the session, so no other request selects the account by its own row.
+    pub is_entered_by_sign_up: bool,
 }
 
 pub(super) struct AccountLogins<'a> {
@@ -110,7 +112,10 @@ impl<'a> AccountLogins<'a> {
             *index < sign_up_steps && is_sign_up(&self.setup[*index], user.as_ref())
         });
         let login_path = login.map(|login| login.path.clone());
-        self.accounts.push(Account { login_path, cells, sign_up });
+        let is_entered_by_sign_up = sign_up.is_some_and(|index| {
+            index + 1 == sign_up_steps && login == Some(&self.setup[index].request)
+        });
+        self.accounts.push(Account { login_path, cells, sign_up, is_entered_by_sign_up });
     }
 
     /// Without a known account, each write that sends a name may have started a session.

@@ -20,6 +20,15 @@ pub(super) fn cells_in(template: &str) -> Cells {
     placeholder_names(template).filter(|name| is_cell(name)).map(String::from).collect()
 }
 
+/// The names of the data files that have these cells.
+pub(super) fn list_files(cells: &Cells) -> BTreeSet<String> {
+    let file_of = |cell: &String| match Placeholder::from_name(cell) {
+        Placeholder::Column { file, .. } => Some(file),
+        _ => None,
+    };
+    cells.iter().filter_map(file_of).collect()
+}
+
 pub(super) fn list_cells(request: &RequestSpec) -> Cells {
     cells_in(&to_compact_string(&without_page_headers(request)))
 }

@@ -1,5 +1,7 @@
 //! Relates each request of a teardown to the requests of the setup that it undoes.
 
+use std::collections::BTreeSet;
+
 use super::account_logins::AccountLogins;
 use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
 use super::http_method::HttpMethod;
@@ -14,7 +16,7 @@ use super::record_target::token_names;
 use super::request::RequestTemplate;
 use super::request_cells::sends_chosen_name;
 use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_plain_read};
-use super::teardown_target::TeardownTarget;
+use super::teardown_target::{ProvingWrite, TeardownTarget};
 use super::template_text::mentions_exactly;
 
 #[derive(Clone, Copy)]
@@ -48,7 +50,9 @@ pub struct TeardownStep {
     pub is_logout: bool,
     /// For each record or account of a data file that it may change, the setup's writes of which one
     /// must have had status 201.
-    pub required_creates: Vec<Vec<usize>>,
+    pub required_creates: Vec<Vec<ProvingWrite>>,
+    /// The data files whose row selects what it changes.
+    pub row_files: BTreeSet<String>,
 }
 
 impl TeardownStep {
@@ -154,14 +158,15 @@ impl TeardownStep {
             let steps = if id.is_of_client { &file.client_setup } else { &file.setup };
             !steps[id.step].request.method.has_body()
         };
-        let required_creates = if changes_record {
-            TeardownTarget::new(file, spec, &operation)
-                .list_required_creates(accounts, create_by_path)
+        let (required_creates, row_files) = if changes_record {
+            let target = TeardownTarget::new(file, spec, &operation);
+            (target.list_required_creates(accounts, create_by_path), target.list_row_files())
         } else {
-            Vec::new()
+            Default::default()
         };
         TeardownStep {
             required_creates,
+            row_files,
             read_by_path: find_read_by_path(setup, &operation).filter(|_| related_steps.is_empty()),
             has_id_from_read: operation.access.setup_ids.iter().any(is_from_read),
             is_logout,

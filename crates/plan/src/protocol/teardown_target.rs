@@ -4,6 +4,8 @@
 //! A request may change the record that its cells name, and its sender's account. Only a sign that
 //! it addresses another record of the setup exempts it. A value that it merely sends is no such sign.
 
+use std::collections::BTreeSet;
+
 use super::account_logins::{Account, AccountLogins};
 use super::file::{OperationSpec, ProtocolFile, RequestSpec, StepSpec};
 use super::http_method::HttpMethod;
@@ -13,7 +15,7 @@ use super::path_parts::{last_segment, segments_with_actions, strip_query};
 use super::placeholder::RUN_PLACEHOLDER;
 use super::record_access::{RecordAccess, list_setup_captures};
 use super::record_target::is_id_field;
-use super::request_cells::{Cells, cells_in, find_first_sender, list_naming_cells};
+use super::request_cells::{Cells, cells_in, find_first_sender, list_files, list_naming_cells};
 use super::request_fields::list_fields;
 use super::request_verbs::{is_overwrite, may_be_id};
 use super::resource::Resource;
@@ -23,6 +25,29 @@ use super::template_text::{
 use super::update_target::may_find_record;
 use super::user_name::is_sign_up;
 use crate::json::to_compact_string;
+
+/// A write of the setup whose status 201 shows that a record is new.
+#[derive(Debug)]
+pub struct ProvingWrite {
+    /// Its index in the setup.
+    pub step: usize,
+    /// It shows that only if all of the sender's requests take the same row of these data files.
+    pub row_files: BTreeSet<String>,
+}
+
+impl ProvingWrite {
+    fn new(step: usize) -> ProvingWrite {
+        ProvingWrite { step, row_files: BTreeSet::new() }
+    }
+
+    fn from_sign_up(account: &Account) -> Option<ProvingWrite> {
+        let mut write = ProvingWrite::new(account.sign_up?);
+        if !account.is_entered_by_sign_up {
+            write.row_files = list_files(&account.cells);
+        }
+        Some(write)
+    }
+}
 
 pub(super) struct TeardownTarget<'a> {
     file: &'a ProtocolFile,
@@ -50,12 +75,12 @@ impl<'a> TeardownTarget<'a> {
         }
     }
 
-    /// For each record, the indexes of the setup's writes whose status 201 shows that it is new.
+    /// For each record, the writes of which one must show that it is new.
     pub fn list_required_creates(
         &self,
         logins: &AccountLogins<'_>,
         create_by_path: Option<usize>,
-    ) -> Vec<Vec<usize>> {
+    ) -> Vec<Vec<ProvingWrite>> {
         if self.is_named_by_run() || self.is_named_by_capture() {
             return Vec::new();
         }
@@ -63,7 +88,8 @@ impl<'a> TeardownTarget<'a> {
         let presumed = self.find_presumed_account(logins, create);
         let of_accounts = logins.accounts.iter().chain(&presumed).map(|account| {
             let other_record = create.filter(|index| self.differs_from(account, *index));
-            Vec::from_iter(account.sign_up.into_iter().chain(other_record))
+            let sign_up = ProvingWrite::from_sign_up(account);
+            Vec::from_iter(sign_up.into_iter().chain(other_record.map(ProvingWrite::new)))
         });
         let mut required = Vec::from_iter(of_accounts);
 
@@ -71,9 +97,20 @@ impl<'a> TeardownTarget<'a> {
         if !cells.is_empty() {
             let sender =
                 find_first_sender(self.setup(), &cells).filter(|index| !self.is_other_kind(*index));
-            required.push(Vec::from_iter(create.or(sender)));
+            required.push(Vec::from_iter(create.or(sender).map(ProvingWrite::new)));
         }
         required
+    }
+
+    /// The data files whose row selects the record, or the parent of a captured ID.
+    pub fn list_row_files(&self) -> BTreeSet<String> {
+        if self.is_named_by_run() {
+            BTreeSet::new()
+        } else if self.is_named_by_capture() {
+            list_files(&cells_in(self.path))
+        } else {
+            list_files(&self.naming_cells())
+        }
     }
 
     /// A presumed login may as well be a create, so any target of its own exempts the request.
@@ -93,7 +130,12 @@ impl<'a> TeardownTarget<'a> {
         // The status 201 of `POST /visit` says nothing about an account that a later write enters.
         let is_of_account = presumed.len() == 1 || is_sign_up(&self.setup()[first], None);
         let sign_up = (is_of_account && !self.is_other_kind(first)).then_some(first);
-        Some(Account { login_path: None, cells, sign_up })
+        Some(Account {
+            login_path: None,
+            cells,
+            sign_up,
+            is_entered_by_sign_up: presumed.len() == 1,
+        })
     }
 
     fn setup(&self) -> &'a [StepSpec] {

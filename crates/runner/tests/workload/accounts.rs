@@ -464,6 +464,58 @@ fn a_withheld_teardown_leaves_the_cleanup_unchecked_whichever_setup_has_its_id()
 }
 
 #[test]
+fn status_201_shows_that_a_record_is_new_only_for_the_same_row() {
+    let create = with_capture(plain("POST /new/teams?name=${users.team}"), "id");
+    let sign_up = with_password("POST /new/users", OF_FILE);
+    let login = with_password("POST /login", OF_FILE);
+    for (setup, delete, needs_same_row) in [
+        (json!([create]), "DELETE /new/teams/${users.team}", true),
+        (json!([create]), "DELETE /new/teams?name=${users.team}", true),
+        (json!([create]), "DELETE /clubs/${users.name}/teams/${id}", true),
+        (json!([sign_up, login]), "DELETE /me", true),
+        (json!([create]), "DELETE /new/teams/${id}", false),
+        (json!([create]), "DELETE /new/teams/${run}-${users.team}", false),
+        (json!([sign_up]), "DELETE /me", false),
+    ] {
+        for owner in ["", "client_"] {
+            let mut protocol = json!({ format!("{owner}teardown"): [plain(delete)] });
+            protocol[format!("{owner}setup")] = setup.clone();
+            for order in ["per_client", "sequential", "random", "zipfian"] {
+                let api = start_site();
+                let mut scenario = scenario(protocol.clone());
+                scenario.plan["data"]["users"]["order"] = order.into();
+                let file = scenario.run(&api).unwrap();
+                let expected = order == "per_client" || !needs_same_row;
+                let is_sent = !api.state().requests_to("DELETE", "/").is_empty();
+                assert_eq!(is_sent, expected, "{order} {protocol}");
+                if !expected {
+                    assert_check(&file, CheckKind::Cleanup, CheckStatus::NotChecked, "may remain");
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn a_login_outside_the_setup_may_enter_the_account_of_another_row() {
+    let sign_up = [with_password("POST /new/users", OF_FILE)];
+    let login = with_password("POST /login", OF_FILE);
+    for protocol in list_protocols(&sign_up, &login, &plain("GET /page"), "DELETE /me") {
+        for (rows, expected) in
+            [("ann,first-secret\n", true), ("ann,first-secret\nbob,second-secret\n", false)]
+        {
+            let api = start_site();
+            let mut scenario = scenario(protocol.clone());
+            scenario.inputs.files.clear();
+            scenario.add_file("users", format!("name,password\n{rows}").as_bytes());
+            scenario.plan["data"]["users"]["order"] = "sequential".into();
+            scenario.run(&api).unwrap();
+            assert_eq!(has_received(&api, "DELETE /me"), expected, "{rows} {protocol}");
+        }
+    }
+}
+
+#[test]
 fn a_sign_up_is_recognized_with_a_file_extension() {
     for (page, expected) in [
         ("register", true),
