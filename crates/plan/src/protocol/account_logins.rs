@@ -16,8 +16,9 @@ pub(super) struct Account {
     pub cells: Cells,
     /// The index of the setup's write that may have created it.
     pub sign_up: Option<usize>,
-    /// That write has started the session, so no other request selects the account by its own row.
-    pub is_entered_by_sign_up: bool,
+    /// The index of the setup's request that has started its session. `None` if other requests select
+    /// the account, each by its own row.
+    pub login_step: Option<usize>,
 }
 
 pub(super) struct AccountLogins<'a> {
@@ -64,8 +65,12 @@ impl<'a> AccountLogins<'a> {
     /// For a client that sends a value of the run's setup, which may be a token.
     pub fn add_accounts_of_run(&mut self) {
         let of_run = AccountLogins::from_setup(self.file, &self.file.setup).accounts;
-        self.accounts
-            .extend(of_run.into_iter().map(|account| Account { sign_up: None, ..account }));
+        // The run's setup precedes all requests of the client's.
+        self.accounts.extend(of_run.into_iter().map(|account| Account {
+            sign_up: None,
+            login_step: account.login_step.map(|_| 0),
+            ..account
+        }));
     }
 
     /// The request follows `earlier_steps` requests of the setup.
@@ -112,10 +117,10 @@ impl<'a> AccountLogins<'a> {
             *index < sign_up_steps && is_sign_up(&self.setup[*index], user.as_ref())
         });
         let login_path = login.map(|login| login.path.clone());
-        let is_entered_by_sign_up = sign_up.is_some_and(|index| {
-            index + 1 == sign_up_steps && login == Some(&self.setup[index].request)
-        });
-        self.accounts.push(Account { login_path, cells, sign_up, is_entered_by_sign_up });
+        let is_login =
+            |index: &usize| self.setup.get(*index).is_some_and(|step| Some(&step.request) == login);
+        let login_step = sign_up_steps.checked_sub(1).filter(is_login);
+        self.accounts.push(Account { login_path, cells, sign_up, login_step });
     }
 
     /// Without a known account, each write that sends a name may have started a session.

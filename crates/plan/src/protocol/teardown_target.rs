@@ -40,12 +40,12 @@ impl ProvingWrite {
         ProvingWrite { step, row_files: BTreeSet::new() }
     }
 
-    fn from_sign_up(account: &Account) -> Option<ProvingWrite> {
-        let mut write = ProvingWrite::new(account.sign_up?);
-        if !account.is_entered_by_sign_up {
-            write.row_files = list_files(&account.cells);
+    /// The write must have had the account that the teardown request has.
+    fn for_account(step: usize, account: &Account) -> ProvingWrite {
+        if account.login_step.is_some_and(|login| login <= step) {
+            return ProvingWrite::new(step);
         }
-        Some(write)
+        ProvingWrite { step, row_files: list_files(&account.cells) }
     }
 }
 
@@ -88,8 +88,8 @@ impl<'a> TeardownTarget<'a> {
         let presumed = self.find_presumed_account(logins, create);
         let of_accounts = logins.accounts.iter().chain(&presumed).map(|account| {
             let other_record = create.filter(|index| self.differs_from(account, *index));
-            let sign_up = ProvingWrite::from_sign_up(account);
-            Vec::from_iter(sign_up.into_iter().chain(other_record.map(ProvingWrite::new)))
+            let writes = account.sign_up.into_iter().chain(other_record);
+            Vec::from_iter(writes.map(|step| ProvingWrite::for_account(step, account)))
         });
         let mut required = Vec::from_iter(of_accounts);
 
@@ -130,12 +130,7 @@ impl<'a> TeardownTarget<'a> {
         // The status 201 of `POST /visit` says nothing about an account that a later write enters.
         let is_of_account = presumed.len() == 1 || is_sign_up(&self.setup()[first], None);
         let sign_up = (is_of_account && !self.is_other_kind(first)).then_some(first);
-        Some(Account {
-            login_path: None,
-            cells,
-            sign_up,
-            is_entered_by_sign_up: presumed.len() == 1,
-        })
+        Some(Account { login_path: None, cells, sign_up, login_step: presumed.last().copied() })
     }
 
     fn setup(&self) -> &'a [StepSpec] {

@@ -473,6 +473,8 @@ fn status_201_shows_that_a_record_is_new_only_for_the_same_row() {
         (json!([create]), "DELETE /new/teams?name=${users.team}", true),
         (json!([create]), "DELETE /clubs/${users.name}/teams/${id}", true),
         (json!([sign_up, login]), "DELETE /me", true),
+        (json!([plain("PUT /new/cart"), login]), "DELETE /new/cart", true),
+        (json!([login, plain("PUT /new/cart")]), "DELETE /new/cart", false),
         (json!([create]), "DELETE /new/teams/${id}", false),
         (json!([create]), "DELETE /new/teams/${run}-${users.team}", false),
         (json!([sign_up]), "DELETE /me", false),
@@ -497,10 +499,20 @@ fn status_201_shows_that_a_record_is_new_only_for_the_same_row() {
 }
 
 #[test]
-fn a_login_outside_the_setup_may_enter_the_account_of_another_row() {
+fn a_later_login_may_enter_the_account_of_another_row() {
     let sign_up = [with_password("POST /new/users", OF_FILE)];
     let login = with_password("POST /login", OF_FILE);
-    for protocol in list_protocols(&sign_up, &login, &plain("GET /page"), "DELETE /me") {
+    let (cart, delete_cart) = (plain("PUT /new/cart"), "DELETE /new/cart");
+    let mut protocols =
+        list_protocols(&sign_up, &login, &plain("GET /page"), "DELETE /me").to_vec();
+    let [_, later_logins @ ..] = list_protocols(&[], &login, &cart, delete_cart);
+    protocols.extend(later_logins);
+    protocols.push(json!({
+        "headers": { "Authorization": "Bearer ${users.password}" },
+        "client_setup": [cart],
+        "client_teardown": [plain(delete_cart)],
+    }));
+    for protocol in protocols {
         for (rows, expected) in
             [("ann,first-secret\n", true), ("ann,first-secret\nbob,second-secret\n", false)]
         {
@@ -510,7 +522,8 @@ fn a_login_outside_the_setup_may_enter_the_account_of_another_row() {
             scenario.add_file("users", format!("name,password\n{rows}").as_bytes());
             scenario.plan["data"]["users"]["order"] = "sequential".into();
             scenario.run(&api).unwrap();
-            assert_eq!(has_received(&api, "DELETE /me"), expected, "{rows} {protocol}");
+            let is_sent = !api.state().requests_to("DELETE", "/").is_empty();
+            assert_eq!(is_sent, expected, "{rows} {protocol}");
         }
     }
 }
