@@ -99,6 +99,10 @@ impl SetupReceipts {
         step.related_steps.iter().filter_map(|index| self.effect_of(*index))
     }
 
+    pub fn may_have_created_any_record(&self) -> bool {
+        self.steps.iter().any(|step| step.is_write && step.effect != WriteEffect::FoundExisting)
+    }
+
     pub fn may_have_created_target_of(&self, step: &TeardownStep) -> bool {
         let mut proving_writes = step.required_creates.iter().flatten();
         self.related_effects(step).any(|effect| effect != WriteEffect::FoundExisting)
@@ -151,14 +155,6 @@ impl<'a> Setups<'a> {
     /// The ID, and then those of the records that the setup has only updated to get it.
     pub fn trace_updates(self, id: &'a SetupId) -> impl Iterator<Item = &'a SetupId> {
         successors(Some(id), move |id| id.updated_id.as_deref().filter(|_| !self.has_created(id)))
-    }
-
-    /// Whether a teardown request has an ID that a write of the run's setup may have created.
-    pub fn may_run_have_created_target_of(self, step: &TeardownStep) -> bool {
-        let of_run = step.operation.access.setup_ids.iter().filter(|id| !id.is_of_client);
-        of_run
-            .filter_map(|id| self.receipt_for(id))
-            .any(|receipt| receipt.is_write && receipt.effect != WriteEffect::FoundExisting)
     }
 
     /// Whether a teardown request addresses the rows for which the setup has created records.

@@ -116,15 +116,24 @@ impl<'a> SetupRecords<'a> {
     }
 
     fn may_leave_record(&self, step: &TeardownStep, identity: &Identity) -> bool {
-        let decision = self.decide_teardown(step, identity);
-        if matches!(decision, Some(Ok(_))) {
-            return false;
-        }
-        let is_withheld_from_client = decision.is_some() && step.operation.is_client_step;
-        self.with_setups(identity, |setups| {
+        let is_origin_unknown = match self.decide_teardown(step, identity) {
+            Some(Ok(_)) => return false,
+            Some(Err(Refusal::ExistedBefore)) | None => false,
+            Some(Err(_)) => true,
+        };
+        let is_of_own_setup = self.with_setups(identity, |setups| {
             setups.undone_by(step).may_have_created_target_of(step)
-                || is_withheld_from_client && setups.may_run_have_created_target_of(step)
-        })
+        });
+        is_of_own_setup || is_origin_unknown && self.may_other_setup_have_created_record(step)
+    }
+
+    /// That is the run's setup for a client's teardown, and any client's for the run's teardown.
+    fn may_other_setup_have_created_record(&self, step: &TeardownStep) -> bool {
+        if step.operation.is_client_step {
+            return self.session.setup.receipts.borrow().may_have_created_any_record();
+        }
+        let mut clients = self.identities.clients.iter();
+        clients.any(|client| client.setup.receipts.borrow().may_have_created_any_record())
     }
 
     /// A warning for each teardown request that the ledger refuses.

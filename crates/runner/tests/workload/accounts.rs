@@ -451,12 +451,16 @@ fn the_id_from_an_update_is_only_as_new_as_the_captured_id_that_it_updates() {
 }
 
 #[test]
-fn a_withheld_teardown_leaves_the_cleanup_unchecked_whichever_setup_has_its_id() {
+fn a_withheld_teardown_leaves_the_cleanup_unchecked_whichever_setup_has_its_create() {
     let create = with_capture(plain("POST /teams?name=${users.team}"), "id");
-    for (setup, teardown) in
-        [("setup", "teardown"), ("setup", "client_teardown"), ("client_setup", "client_teardown")]
-    {
-        let delete = plain("DELETE /teams/${id}");
+    for (setup, teardown, name) in [
+        ("setup", "teardown", "${id}"),
+        ("setup", "client_teardown", "${id}"),
+        ("setup", "client_teardown", "${users.team}"),
+        ("client_setup", "teardown", "${users.team}"),
+        ("client_setup", "client_teardown", "${id}"),
+    ] {
+        let delete = plain(&format!("DELETE /teams/{name}"));
         let protocol = json!({ "version": 5, setup: [create], teardown: [delete] });
         let file = scenario(protocol).run(&start_site()).unwrap();
         assert_check(&file, CheckKind::Cleanup, CheckStatus::NotChecked, "may remain");
