@@ -395,7 +395,7 @@ fn ground_for_teardown(step: &TeardownStep, setups: Setups<'_>) -> Result<Ground
             continue;
         }
         ground = ground.max(ground_for_setup_id(access, id, setups)?);
-        // Unlike the load, a teardown keeps the record of a cell in every version.
+        // Unlike the load, a teardown keeps such a record in every version.
         if receipt.is_some_and(|receipt| receipt.may_be_existing) && !setups.has_created(id) {
             return Err(Refusal::NamedByUser);
         }

@@ -6,6 +6,7 @@
 
 use super::file::RequestSpec;
 use super::generated::GeneratedValue;
+use super::placeholder::RUN_PLACEHOLDER;
 
 pub(super) const PLACEHOLDER_START: &str = "${";
 /// How a placeholder for the key begins, whatever its encoder is.
@@ -32,6 +33,11 @@ pub(super) fn mentions_new_value(text: &str) -> bool {
         .filter_map(GeneratedValue::parse)
         .flatten()
         .any(|value| value.is_new_in_each_run())
+}
+
+/// Whether it has the run's ID or such a generated value, so that no existing record has this name.
+pub(super) fn has_new_name(text: &str) -> bool {
+    mentions_exactly(text, RUN_PLACEHOLDER) || mentions_new_value(text)
 }
 
 pub(super) fn mentions_key(text: &str) -> bool {

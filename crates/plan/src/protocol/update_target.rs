@@ -5,13 +5,13 @@ use serde_json::Value;
 use super::file::{OperationSpec, RequestSpec, StepSpec};
 use super::http_method::HttpMethod;
 use super::path_parts::{last_segment, segments_with_actions, strip_query};
-use super::placeholder::{Placeholder, RUN_PLACEHOLDER, is_chosen_by_user};
+use super::placeholder::{Placeholder, is_chosen_by_user};
 use super::record_target::is_own_id_field;
 use super::request_cells::list_naming_cells;
 use super::request_fields::list_fields;
 use super::request_verbs::{RequestEffect, is_collection, is_overwrite, may_be_id};
 use super::resource::Resource;
-use super::template_text::{mentions_exactly, mentions_new_value, placeholder_names};
+use super::template_text::{has_new_name, placeholder_names};
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum UpdateTarget {
@@ -68,6 +68,9 @@ pub(super) fn find_earlier_put(earlier: &[StepSpec], update: &RequestSpec) -> Op
         && names_record(path)
         && !is_collection(last_segment(path))
         && placeholder_names(path).all(is_constant);
+    if !is_of_one_record {
+        return None;
+    }
     let puts_record = |step: &StepSpec| {
         step.request.method == HttpMethod::Put && strip_query(&step.request.path) == path
     };
@@ -75,7 +78,7 @@ pub(super) fn find_earlier_put(earlier: &[StepSpec], update: &RequestSpec) -> Op
     let changes_path =
         |step: &StepSpec| placeholder_names(path).any(|name| step.capture.contains_key(name));
     let start = earlier.iter().rposition(changes_path).map_or(0, |index| index + 1);
-    (start..earlier.len()).find(|index| is_of_one_record && puts_record(&earlier[*index]))
+    (start..earlier.len()).find(|index| puts_record(&earlier[*index]))
 }
 
 /// The values of the fields such as `id`, in the query and the body.
@@ -86,10 +89,6 @@ fn list_own_ids(request: &RequestSpec) -> Vec<String> {
     let numbers = members.filter(|(_, value)| value.is_number());
     let numbers = numbers.map(|(name, value)| (name.clone(), value.to_string()));
     texts.chain(numbers).filter(|(name, _)| is_own_id_field(name)).map(|(_, id)| id).collect()
-}
-
-fn has_new_name(template: &str) -> bool {
-    mentions_exactly(template, RUN_PLACEHOLDER) || mentions_new_value(template)
 }
 
 /// `/profile`, `/team/7` and `/teams/red` do, but `/teams` and `/acl/token` do not.

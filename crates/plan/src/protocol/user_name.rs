@@ -3,10 +3,9 @@
 use super::file::{RequestSpec, StepSpec};
 use super::login_requests::list_passwords;
 use super::path_parts::last_segment;
-use super::placeholder::RUN_PLACEHOLDER;
 use super::request_fields::list_fields;
 use super::resource::Resource;
-use super::template_text::{mentions_any_placeholder, mentions_exactly, mentions_new_value};
+use super::template_text::{has_new_name, mentions_any_placeholder};
 use crate::secret::letters_in_lower_case;
 
 /// The fields that name the user, the most specific first. They are in lower case, without `_` and `-`.
@@ -55,7 +54,7 @@ impl UserName {
     }
 
     fn has_new_value(&self) -> bool {
-        mentions_exactly(&self.template, RUN_PLACEHOLDER) || mentions_new_value(&self.template)
+        has_new_name(&self.template)
     }
 
     fn is_registered_by(&self, sign_up: &StepSpec) -> bool {
