@@ -227,7 +227,8 @@ impl<'a> SetupRecords<'a> {
         })
     }
 
-    fn has_fixed_row(&self, file: &str) -> bool {
+    /// Whether all requests of one sender take the same row of a data file.
+    pub(super) fn has_fixed_row(&self, file: &str) -> bool {
         let table = self.session.inputs.file(file).and_then(|file| file.table.as_ref());
         self.plan.row_order(file) == RowOrder::PerClient
             || table.is_some_and(|table| table.row_count() == 1)

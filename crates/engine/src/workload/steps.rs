@@ -8,6 +8,7 @@ use fwit_quantities::sample::RequestOutcome;
 
 use super::returned_ids::ReturnedIds;
 use super::session::WorkloadSession;
+use super::setup_records::SetupRecords;
 use crate::environment::{Clock, Transport};
 use crate::identity::state::Identity;
 use crate::request::exchange::{Exchange, OperationRequest};
@@ -19,6 +20,9 @@ const UNAUTHORIZED: u16 = 401;
 const NOT_FOUND: u16 = 404;
 const MISSING_ADMIN_ADVICE: &str =
     "If the admin API has its own port, give each node its “admin” address";
+
+const OTHER_ROW_ADVICE: &str =
+    "Each request takes a new row of a data file, unless the file's order is “per_client”";
 
 const MISSING_KEY_ADVICE: &str = "No API key was given: enter one in the form, or use --key-env";
 
@@ -122,6 +126,16 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
         step.is_among(related.map(|index| &steps.setup[*index]))
     }
 
+    /// Whether a teardown request may name another record than the setup, by a new row of a data file.
+    fn may_have_other_row(&self, request: &OperationRequest<'_>) -> bool {
+        let Some(values) = &request.values else { return false };
+        let records = SetupRecords::new(self.sender);
+        request
+            .operation
+            .is_among(self.protocol.teardown_requests().iter().map(|step| &step.operation))
+            && values.rows.borrow().iter().any(|(file, _)| !records.has_fixed_row(file))
+    }
+
     /// Returns why the step has failed.
     fn store_step_result(
         &self,
@@ -141,6 +155,9 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
                 Ok(())
             }
             (_, Err(error)) => Err(error.clone()),
+            (RequestOutcome::NotFound, _) if self.may_have_other_row(request) => {
+                Err(format!("{}. {OTHER_ROW_ADVICE}", self.sender.error_message(request, result)))
+            }
             // What should be deleted does not exist. But a client's setup has just created it, so
             // the path may be wrong.
             (RequestOutcome::NotFound, _) if !step.is_client_step || result.has_pending_attempt => {

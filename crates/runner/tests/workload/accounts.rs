@@ -35,6 +35,7 @@ fn start_site() -> RestApi {
             _ if request.path.ends_with("?new") => 201,
             Some("new") => 201,
             Some("taken") => 409,
+            Some("gone") => 404,
             _ => 200,
         };
         let name = request.path.split_once("name=").unwrap_or_default().1;
@@ -499,6 +500,22 @@ fn status_201_shows_that_a_record_is_new_only_for_the_same_row() {
                 }
             }
         }
+    }
+}
+
+#[test]
+fn a_404_for_another_row_does_not_show_that_the_record_is_gone() {
+    let protocol = json!({
+        "setup": [plain("PUT /new/teams/${run}-${users.team}")],
+        "teardown": [plain("DELETE /gone/teams/${run}-${users.team}")],
+    });
+    for (order, status, detail) in [
+        ("per_client", CheckStatus::Passed, "1 teardown"),
+        ("sequential", CheckStatus::NotChecked, "new row"),
+    ] {
+        let mut scenario = scenario(protocol.clone());
+        scenario.plan["data"]["users"]["order"] = order.into();
+        assert_check(&scenario.run(&start_site()).unwrap(), CheckKind::Cleanup, status, detail);
     }
 }
 
