@@ -139,7 +139,10 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("fwit-xtask-{}-{name}", std::process::id()));
         fs::create_dir_all(&folder).unwrap();
         let path = folder.join("fwit-cluster");
-        fs::write(&path, format!("#!/bin/sh\n{body}\n")).unwrap();
+        // If this process had the file open, another test's child could inherit it, and keep it busy.
+        let mut writer = std::process::Command::new("sh");
+        writer.args(["-c", r#"printf '#!/bin/sh\n%s\n' "$0" > "$1""#, body]).arg(&path);
+        assert!(writer.status().unwrap().success());
         fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
         path
     }
