@@ -22,7 +22,7 @@ pub fn run_convert(flags: &ConvertFlags) -> Result<()> {
     let measure = Measure::ALL.into_iter().find(|measure| measure.name() == flags.measure);
     let choice =
         ExportSelection { op: flags.op.clone(), measure: measure.unwrap_or(Measure::Cluster) };
-    let folder = flags.output.as_ref().filter(|path| path.is_dir());
+    let folder = flags.output.as_ref().filter(|path| files::names_folder(path));
     if let Some(folder) = folder {
         for run in open_runs(&flags.file, &flags.read)? {
             let RunExportFile { name, text, .. } =
@@ -38,7 +38,7 @@ pub fn run_convert(flags: &ConvertFlags) -> Result<()> {
     let count = runs.len();
     let (Some(run), 1) = (runs.pop(), count) else {
         bail!(
-            "{} has {count} runs: name a folder with --output to write one file per run",
+            "{} has {count} runs: name a folder with --output to write one file per run. A new folder needs a final slash, as in `-o runs/`",
             describe_paths(&flags.file)
         );
     };

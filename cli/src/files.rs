@@ -263,14 +263,15 @@ pub fn write_output(path: &Path, text: &str) -> Result<()> {
     written.with_context(|| format!("cannot write {}", path.display()))
 }
 
+/// Whether the path is a folder, or ends with a separator like one that has yet to be created.
+pub fn names_folder(path: &Path) -> bool {
+    path.is_dir() || path.to_string_lossy().ends_with(std::path::is_separator)
+}
+
 /// Checks that the path can be written later, so that a problem is noticed before hours of
 /// measuring.
 pub fn check_writable(path: &Path) -> Result<()> {
-    ensure!(
-        !path.is_dir() && !path.to_string_lossy().ends_with(std::path::is_separator),
-        "{} is a folder: name a file in it",
-        path.display()
-    );
+    ensure!(!names_folder(path), "{} is a folder: name a file in it", path.display());
     if is_stream(path) {
         return Ok(());
     }

@@ -70,9 +70,16 @@ pub fn open_single_run(paths: &[PathBuf]) -> Result<LoadedRun> {
     match runs.pop() {
         Some(run) if count == 1 => Ok(run),
         None => bail!("{name} has no run"),
-        Some(_) => bail!(
-            "{name} has {count} runs, but only one is expected: `fwit convert FILE -o FOLDER` writes one file per run"
-        ),
+        Some(_) => {
+            bail!("{name} has {count} runs, but only one is expected: {}", how_to_select_run(paths))
+        }
+    }
+}
+
+fn how_to_select_run(paths: &[PathBuf]) -> &'static str {
+    match paths {
+        [file] if !file.is_dir() => "`fwit convert FILE -o FOLDER/` writes one file per run",
+        _ => "name the file of one run",
     }
 }
 

@@ -89,7 +89,7 @@ pub struct ConvertFlags {
     /// The format [default: by the file extension of --output, otherwise fwit]
     #[arg(long, value_name = "FORMAT", value_parser = export_format_parser())]
     pub to: Option<String>,
-    /// Write to this file; in a folder, each run of the file gets its own [default: standard
+    /// Write to this file; in a folder such as `runs/`, each run gets its own [default: standard
     /// output]
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,

@@ -81,3 +81,26 @@ fn a_sweep_first_says_that_its_folder_has_runs() {
     assert!(sweep().starts_with("A sweep of 2 runs"));
     assert!(sweep().starts_with("sweep already has 2 results."));
 }
+
+#[test]
+fn the_advice_for_several_runs_leads_to_a_single_run() {
+    let folder = folder_with_run();
+    assert_eq!(run(&folder, "run sim.json --vary clients=2,4 -o sweep").0, Some(0));
+    assert_eq!(run(&folder, "report sweep -o both.html").0, Some(0));
+    let assert_refused = |line: &str, advice: &str| {
+        let printed = crate::run_line(folder.path(), line);
+        assert!(printed.code == 1 && printed.text.contains(advice), "{line}: {printed:?}");
+    };
+    assert_refused("check both.html", "`fwit convert FILE -o FOLDER/`");
+    assert_refused("convert both.html -o runs", "as in `-o runs/`");
+    assert!(!folder.path().join("runs").exists());
+
+    assert_eq!(run(&folder, "convert both.html -o runs/").0, Some(0));
+    assert_refused("check runs", "name the file of one run");
+    let files = fs::read_dir(folder.path().join("runs")).unwrap();
+    let names = Vec::from_iter(files.map(|file| file.unwrap().file_name().into_string().unwrap()));
+    assert_eq!(names.len(), 2);
+    for name in names {
+        assert_eq!(run(&folder, &format!("check runs/{name}")).0, Some(0));
+    }
+}
