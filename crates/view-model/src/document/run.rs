@@ -15,7 +15,6 @@ use fwit_analysis::run::view::{
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::color::ColorName;
 use fwit_quantities::units::capitalize;
-use fwit_run_file::warning::WarningKind;
 
 use self::faults::{describe_lasting_change, shown_fault};
 use self::tabs::{
@@ -349,13 +348,7 @@ pub(super) fn list_caveats(run: &RunView) -> Caveats {
     caveats.add(Cause::Events, describe_delivery_problem(run));
     caveats.add(Cause::Stickiness, stickiness_note(run));
     caveats.add(Cause::LateResponses, late_responses_note(run));
-    for (kind, cause) in [
-        (WarningKind::ConnectTime, Cause::ConnectTime),
-        (WarningKind::TooFewClients, Cause::TooFewClients),
-        (WarningKind::PlanMistake, Cause::PlanMistake),
-        (WarningKind::UnclearNumber, Cause::TextAmongNumbers),
-        (WarningKind::RowsRepeated, Cause::ReusedRows),
-    ] {
+    for (kind, cause) in messages::WARNING_CAUSES {
         let of_kind = health.warnings.iter().filter(|warning| warning.kind == kind);
         caveats.add(cause, join_sentences(of_kind.map(|warning| warning.text.clone())));
     }
@@ -613,6 +606,7 @@ mod tests {
     use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
     use fwit_analysis::run::sample::sample_run_view;
     use fwit_analysis::run::select::SelectionView;
+    use fwit_run_file::warning::WarningKind;
 
     use super::*;
 

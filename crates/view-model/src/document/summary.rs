@@ -146,8 +146,9 @@ fn list_warnings(run: &RunView, caveats: &Caveats) -> Vec<String> {
             warnings.push(line.clone());
         }
     }
-    if run.file.health.verdict != HealthVerdict::Healthy || run.is_simulated() {
-        let (label, reason) = messages::run_health_label_and_reason(run);
+    let health = messages::health_without_caveats(&run.file.health);
+    if health.verdict != HealthVerdict::Healthy || run.is_simulated() {
+        let (label, reason) = messages::run_health_label_and_reason(run, &health);
         warnings.push(format!("{label} {reason}"));
     }
     warnings

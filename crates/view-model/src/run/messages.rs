@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
     LiveRunPhase, LiveSnapshot, Percentile, RunEndReason, RunView,
@@ -11,12 +12,40 @@ use fwit_plan::plan::Plan;
 use fwit_plan::protocol::Operation;
 use fwit_quantities::units::{Micros, capitalize, format_three_significant_digits};
 use fwit_run_file::format::WindowDurations;
-use fwit_run_file::warning::WarningKind;
+use fwit_run_file::warning::{RunWarning, WarningKind, WarningLevel};
 
 use super::browser::find_browser_limit;
 use crate::number_format::{format_bytes, format_count_with_noun};
 
 pub use fwit_quantities::units::format_planned_duration;
+
+/// The warnings that a result shows as a caveat of their own, besides those about existing records.
+pub(crate) const WARNING_CAUSES: [(WarningKind, Cause); 5] = [
+    (WarningKind::ConnectTime, Cause::ConnectTime),
+    (WarningKind::TooFewClients, Cause::TooFewClients),
+    (WarningKind::PlanMistake, Cause::PlanMistake),
+    (WarningKind::UnclearNumber, Cause::TextAmongNumbers),
+    (WarningKind::RowsRepeated, Cause::ReusedRows),
+];
+
+/// The health without the limits that have a caveat of their own, so that none is shown twice or
+/// as a problem of the timing.
+pub(crate) fn health_without_caveats(health: &GeneratorHealth) -> GeneratorHealth {
+    let has_caveat = |warning: &&RunWarning| {
+        let is_listed = WARNING_CAUSES.iter().any(|(kind, _)| *kind == warning.kind);
+        warning.level == WarningLevel::Limit
+            && (is_listed || warning.kind.concerns_existing_records())
+    };
+    let mut rest = health.clone();
+    for warning in health.warnings.iter().filter(has_caveat) {
+        rest.limits.retain(|text| *text != warning.text);
+        rest.warnings.retain(|other| other != warning);
+        if rest.verdict == HealthVerdict::ClientLimited {
+            rest.verdict = rest.verdict_from_warnings();
+        }
+    }
+    rest
+}
 
 /// A simulation has no measurement to evaluate, but its model may have reached a limit.
 fn health_label_and_meaning(
@@ -82,9 +111,12 @@ fn describe_client_side_cause(health: &GeneratorHealth) -> Option<&'static str> 
 }
 
 /// Like [`health_label_and_reason`]. Closing other programs does not help a browser at its limit.
-pub(crate) fn run_health_label_and_reason(run: &RunView) -> (&'static str, String) {
-    let (label, reason) = health_label_and_reason(&run.file.health, run.is_simulated());
-    if run.file.health.limits.is_empty() && find_browser_limit(run).is_some() {
+pub(crate) fn run_health_label_and_reason(
+    run: &RunView,
+    health: &GeneratorHealth,
+) -> (&'static str, String) {
+    let (label, reason) = health_label_and_reason(health, run.is_simulated());
+    if health.limits.is_empty() && find_browser_limit(run).is_some() {
         return (label, "Requests were delayed on the computer that sent them.".into());
     }
     (label, reason)
@@ -298,13 +330,13 @@ pub fn describe_trial(count: usize, failed: usize, not_found: usize) -> String {
 /// and by too little to matter for the median.
 pub(crate) fn describe_timing_problem(run: &RunView) -> Option<String> {
     const MIN_DELAY_SHARE: f64 = 0.05;
-    let health = &run.file.health;
+    let health = health_without_caveats(&run.file.health);
     if !matches!(health.verdict, HealthVerdict::Doubtful | HealthVerdict::ClientLimited)
         || run.file.source.is_some()
     {
         return None;
     }
-    let (_, reason) = run_health_label_and_reason(run);
+    let (_, reason) = run_health_label_and_reason(run, &health);
     let is_only_delayed = health.limits.is_empty() && !health.client_side_warnings.is_empty();
     let medians = [run.total.cluster, run.total.response]
         .map(|latency| latency.percentile_us_if_enough_samples(Percentile::P50));
@@ -333,6 +365,8 @@ pub(crate) fn describe_timing_problem(run: &RunView) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use fwit_analysis::run::sample::sample_run_view;
+
     use super::*;
 
     #[test]
@@ -347,6 +381,29 @@ mod tests {
                 health_label_and_meaning(health, false),
                 health_label_and_meaning(health, true)
             );
+        }
+    }
+
+    #[test]
+    fn a_limit_with_its_own_caveat_is_no_timing_problem() {
+        for (kind, has_caveat) in [
+            (WarningKind::TooFewClients, true),
+            (WarningKind::RequestsWithheld, true),
+            (WarningKind::ConnectionLimit, false),
+        ] {
+            let mut run = sample_run_view("a", 1.0);
+            run.file.environment.insert("client".into(), "native".into());
+            run.file.health.add_warning(WarningLevel::Limit, kind, "Limited.");
+            run.file.health.verdict = HealthVerdict::ClientLimited;
+            assert_eq!(describe_timing_problem(&run).is_none(), has_caveat, "{kind:?}");
+
+            run.file.health.add_warning(
+                WarningLevel::Warning,
+                WarningKind::CachedResponses,
+                "Cached.",
+            );
+            let expected = if has_caveat { "Cached." } else { "Limited." };
+            assert_eq!(describe_timing_problem(&run).unwrap(), expected);
         }
     }
 

@@ -136,7 +136,7 @@ pub(super) fn is_doubtful(verdict: HealthVerdict) -> bool {
 fn health_note(run: &RunView) -> Block {
     let health = &run.file.health;
     let tone = if is_doubtful(health.verdict) { ColorTone::Warn } else { ColorTone::Plain };
-    let (prefix, line) = messages::run_health_label_and_reason(run);
+    let (prefix, line) = messages::run_health_label_and_reason(run, health);
     let rest = |reason: &String| reason.strip_prefix(&line).unwrap_or(reason).trim().to_owned();
     let warnings = health.limits.iter().chain(&health.timing_warnings);
     let mut reasons: Vec<Block> = warnings.map(rest).map(text_block).collect();
