@@ -85,7 +85,11 @@ impl GeneratorHealth {
     pub fn add_warning(&mut self, level: WarningLevel, kind: WarningKind, text: impl Into<String>) {
         let text = text.into();
         match level {
-            WarningLevel::Limit => self.limits.push(text.clone()),
+            WarningLevel::Limit => {
+                self.limits.push(text.clone());
+                // A limit may be found after the verdict. `NotJudged` is the maximum, so it stays.
+                self.verdict = self.verdict.max(self.verdict_from_warnings());
+            }
             WarningLevel::Warning => self.timing_warnings.push(text.clone()),
             WarningLevel::Hint => self.hints.push(text.clone()),
         }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use fwit_analysis::run::select::{RunSelection, build_selection_view};
 use fwit_analysis::run::summary::build_run_view;
+use fwit_run_file::health::HealthVerdict;
 use fwit_run_file::warning::WarningKind;
 use fwit_test_support::rest_api::ApiRequest;
 
@@ -132,6 +133,16 @@ fn sessions_order_and_counts_match_the_servers_log() {
                     < 1_000_000
             );
         }
+    }
+}
+
+#[test]
+fn a_lack_of_clients_makes_a_run_client_limited() {
+    // The mock's timing gives one warning, which alone is only doubtful.
+    for (clients, verdict) in [(24, HealthVerdict::ClientLimited), (40, HealthVerdict::Doubtful)] {
+        let load = format!("clients: {clients}, rate: 2");
+        let health = scenario(Jars::FromSetup, &load).run(&start_site()).unwrap().health;
+        assert_eq!((health.verdict, health.timing_warnings.len()), (verdict, 1), "{load}");
     }
 }
 
