@@ -2,6 +2,7 @@
 //! that tests and editors don't wait for it. `FWIT_PAGE` names a page built by `cargo xtask dist`
 //! to embed instead.
 
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -82,8 +83,7 @@ fn build_page(root: &Path, out: &Path) -> Result<PathBuf> {
     for source in PAGE_SOURCES {
         println!("cargo:rerun-if-changed={}", root.join(source).display());
     }
-    // OUT_DIR is target/PROFILE/build/PACKAGE/out; `cargo xtask dist` compiles in target/page, too.
-    let target = out.ancestors().nth(4).context("OUT_DIR is too short")?.join("page");
+    let target = page_target_folder(root, out)?;
     let hosted = out.join("hosted");
     // Otherwise it would keep files of the last build.
     let _ = fs::remove_dir_all(&hosted);
@@ -97,6 +97,21 @@ fn build_page(root: &Path, out: &Path) -> Result<PathBuf> {
     let status = command.status().context("cannot run cargo")?;
     ensure!(status.success(), "the page does not build: {status}");
     Ok(hosted)
+}
+
+/// A target folder outside the checkout may serve several checkouts, so each gets its own folder
+/// in it. Cargo would otherwise reuse the page of another commit after `cargo install --git`,
+/// because it assumes that the files below its own home never change.
+fn page_target_folder(root: &Path, out: &Path) -> Result<PathBuf> {
+    // OUT_DIR is target/PROFILE/build/PACKAGE/out; `cargo xtask dist` compiles in target/page, too.
+    let target = out.ancestors().nth(4).context("OUT_DIR is too short")?;
+    let checkout = root.canonicalize()?;
+    if target.canonicalize()?.starts_with(&checkout) {
+        return Ok(target.join("page"));
+    }
+    let mut hasher = DefaultHasher::new();
+    checkout.hash(&mut hasher);
+    Ok(target.join(format!("page-{:x}", hasher.finish())))
 }
 
 /// Reads the files below a folder, except the runs that were published with the page.
