@@ -73,10 +73,6 @@ pub enum WarningKind {
 }
 
 impl WarningKind {
-    pub fn concerns_existing_records(self) -> bool {
-        matches!(self, Self::RequestsWithheld | Self::UnprovenRecord)
-    }
-
     /// Whether the cause is in the load generator or its machine, and can't be the cluster.
     pub(crate) fn is_client_side(self) -> bool {
         matches!(

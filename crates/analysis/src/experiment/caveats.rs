@@ -122,13 +122,7 @@ fn periods_of(file: &ExperimentFile, variant: usize) -> impl Iterator<Item = &Pe
 /// warnings with other counts.
 fn describe_existing_records(file: &ExperimentFile) -> Option<String> {
     let describe = |period: &PeriodRecord| {
-        let warnings = period
-            .run
-            .health
-            .warnings
-            .iter()
-            .filter(|warning| warning.kind.concerns_existing_records());
-        join_if_any(warnings.map(|warning| warning.text.clone()), " ")
+        Caveats::from_warnings(&period.run.health.warnings).line(Cause::ExistingRecords).cloned()
     };
     let of_variant = |variant| periods_of(file, variant).find_map(describe);
     let mut lines = Vec::from_iter((0..file.variants.len()).filter_map(of_variant));

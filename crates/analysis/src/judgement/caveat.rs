@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fwit_run_file::warning::{RunWarning, WarningKind};
 use serde::{Deserialize, Serialize};
 
 use super::evidence::Reason;
@@ -10,6 +11,19 @@ use super::evidence::Reason;
 pub struct Caveats(BTreeMap<Cause, String>);
 
 impl Caveats {
+    /// The caveats of the warnings that have their own. A line has all texts of its cause.
+    pub fn from_warnings<'a>(warnings: impl IntoIterator<Item = &'a RunWarning>) -> Self {
+        let mut lines = BTreeMap::new();
+        for RunWarning { kind, text, .. } in warnings {
+            let Some(cause) = Cause::from_warning(*kind) else { continue };
+            lines
+                .entry(cause)
+                .and_modify(|line| *line = format!("{line} {text}"))
+                .or_insert_with(|| text.clone());
+        }
+        Self(lines)
+    }
+
     /// A cause keeps its first line.
     pub fn add(&mut self, cause: Cause, line: impl Into<Option<String>>) {
         if let Some(line) = line.into() {
@@ -117,6 +131,21 @@ pub enum Cause {
 }
 
 impl Cause {
+    /// `None` unless warnings of this kind have a caveat of their own.
+    pub fn from_warning(kind: WarningKind) -> Option<Cause> {
+        match kind {
+            WarningKind::RequestsWithheld | WarningKind::UnprovenRecord => {
+                Some(Cause::ExistingRecords)
+            }
+            WarningKind::ConnectTime => Some(Cause::ConnectTime),
+            WarningKind::TooFewClients => Some(Cause::TooFewClients),
+            WarningKind::PlanMistake => Some(Cause::PlanMistake),
+            WarningKind::UnclearNumber => Some(Cause::TextAmongNumbers),
+            WarningKind::RowsRepeated => Some(Cause::ReusedRows),
+            _ => None,
+        }
+    }
+
     pub fn title(self) -> &'static str {
         match self {
             Cause::OtherProblems => "further problems",

@@ -138,7 +138,7 @@ fn sessions_order_and_counts_match_the_servers_log() {
 
 #[test]
 fn a_lack_of_clients_makes_a_run_client_limited() {
-    // The mock's timing gives one warning, which alone is only doubtful.
+    // The mock causes one timing warning, which alone does not make a run client-limited.
     for (clients, verdict) in [(24, HealthVerdict::ClientLimited), (40, HealthVerdict::Doubtful)] {
         let load = format!("clients: {clients}, rate: 2");
         let health = scenario(Jars::FromSetup, &load).run(&start_site()).unwrap().health;

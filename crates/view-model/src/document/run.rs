@@ -336,8 +336,7 @@ fn describe_failed_check(run: &RunView) -> Option<Headline> {
 
 /// Lists the caveats that qualify a run's figures.
 pub(super) fn list_caveats(run: &RunView) -> Caveats {
-    let health = &run.file.health;
-    let mut caveats = Caveats::default();
+    let mut caveats = Caveats::from_warnings(&run.file.health.warnings);
     caveats.add(Cause::Browser, describe_browser_limit(&[run]));
     caveats.add(Cause::Timing, messages::describe_timing_problem(run));
     let import_warnings = run.file.source.iter().flat_map(|source| &source.warnings);
@@ -348,16 +347,6 @@ pub(super) fn list_caveats(run: &RunView) -> Caveats {
     caveats.add(Cause::Events, describe_delivery_problem(run));
     caveats.add(Cause::Stickiness, stickiness_note(run));
     caveats.add(Cause::LateResponses, late_responses_note(run));
-    for (kind, cause) in messages::WARNING_CAUSES {
-        let of_kind = health.warnings.iter().filter(|warning| warning.kind == kind);
-        caveats.add(cause, join_sentences(of_kind.map(|warning| warning.text.clone())));
-    }
-    let of_records =
-        health.warnings.iter().filter(|warning| warning.kind.concerns_existing_records());
-    caveats.add(
-        Cause::ExistingRecords,
-        join_sentences(of_records.map(|warning| warning.text.clone())),
-    );
     if !run.file.left_out.is_empty() {
         caveats.add(Cause::Link, omitted_data_message(&run.file.left_out));
     }

@@ -19,30 +19,22 @@ use crate::number_format::{format_bytes, format_count_with_noun};
 
 pub use fwit_quantities::units::format_planned_duration;
 
-/// The warnings that a result shows as a caveat of their own, besides those about existing records.
-pub(crate) const WARNING_CAUSES: [(WarningKind, Cause); 5] = [
-    (WarningKind::ConnectTime, Cause::ConnectTime),
-    (WarningKind::TooFewClients, Cause::TooFewClients),
-    (WarningKind::PlanMistake, Cause::PlanMistake),
-    (WarningKind::UnclearNumber, Cause::TextAmongNumbers),
-    (WarningKind::RowsRepeated, Cause::ReusedRows),
-];
+/// The limits of the load that have a caveat of their own.
+fn limits_with_caveat(health: &GeneratorHealth) -> impl Iterator<Item = &RunWarning> {
+    health.warnings.iter().filter(|warning| {
+        warning.level == WarningLevel::Limit && Cause::from_warning(warning.kind).is_some()
+    })
+}
 
 /// The health without the limits that have a caveat of their own, so that none is shown twice or
 /// as a problem of the timing.
 pub(crate) fn health_without_caveats(health: &GeneratorHealth) -> GeneratorHealth {
-    let has_caveat = |warning: &&RunWarning| {
-        let is_listed = WARNING_CAUSES.iter().any(|(kind, _)| *kind == warning.kind);
-        warning.level == WarningLevel::Limit
-            && (is_listed || warning.kind.concerns_existing_records())
-    };
+    let removed = Vec::from_iter(limits_with_caveat(health));
     let mut rest = health.clone();
-    for warning in health.warnings.iter().filter(has_caveat) {
-        rest.limits.retain(|text| *text != warning.text);
-        rest.warnings.retain(|other| other != warning);
-        if rest.verdict == HealthVerdict::ClientLimited {
-            rest.verdict = rest.verdict_from_warnings();
-        }
+    rest.limits.retain(|text| removed.iter().all(|limit| limit.text != *text));
+    rest.warnings.retain(|warning| !removed.contains(&warning));
+    if !removed.is_empty() && rest.verdict == HealthVerdict::ClientLimited {
+        rest.verdict = rest.verdict_from_warnings();
     }
     rest
 }
