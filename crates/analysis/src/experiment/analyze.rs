@@ -350,6 +350,19 @@ mod tests {
     }
 
     #[test]
+    fn a_lack_of_clients_is_named_with_its_variant() {
+        use fwit_run_file::warning::{WarningKind, WarningLevel};
+        let mut file = experiment_with_slowdown(1.2);
+        for period in file.periods.iter_mut().filter(|period| period.variant == 1) {
+            let text = format!("Pair {} lacked clients.", period.pair);
+            period.run.health.add_warning(WarningLevel::Limit, WarningKind::TooFewClients, text);
+        }
+        let note = format!("With {}: Pair 0 lacked clients.", file.variants[1].name);
+        let notes = analyze_experiment(&file).unwrap().notes;
+        assert!(notes.contains(&note), "{notes:?}");
+    }
+
+    #[test]
     fn the_view_has_every_period_and_the_reasons_for_excluded_ones() {
         let mut file = experiment_with_slowdown(1.2);
         file.periods[4].invalid = Some("the leader changed from n1 to n2".into());

@@ -41,7 +41,9 @@ pub(super) fn list_caveats(file: &ExperimentFile, compared: &VariantComparisons)
     }
     caveats.add(Cause::Outliers, outlier_period_note(file, compared));
     caveats.add(Cause::Carryover, carryover_effect_note(file, compared));
-    caveats.add(Cause::ExistingRecords, describe_existing_records(file));
+    for cause in [Cause::ExistingRecords, Cause::TooFewClients] {
+        caveats.add(cause, describe_warnings(file, cause));
+    }
     caveats.add(Cause::Errors, describe_errors(file));
     caveats.add(Cause::LeaderChanges, describe_leader_changes(file));
     caveats.add(Cause::Events, event_delivery_note(file));
@@ -118,16 +120,21 @@ fn periods_of(file: &ExperimentFile, variant: usize) -> impl Iterator<Item = &Pe
     file.periods.iter().filter(move |period| period.variant as usize == variant)
 }
 
-/// The requests that were withheld, or sent without a proof. Later periods only repeat these
-/// warnings with other counts.
-fn describe_existing_records(file: &ExperimentFile) -> Option<String> {
+/// The first warning of each variant, because later periods only repeat it with other counts.
+fn describe_warnings(file: &ExperimentFile, cause: Cause) -> Option<String> {
     let describe = |period: &PeriodRecord| {
-        Caveats::from_warnings(&period.run.health.warnings).line(Cause::ExistingRecords).cloned()
+        Caveats::from_warnings(&period.run.health.warnings).line(cause).cloned()
     };
     let of_variant = |variant| periods_of(file, variant).find_map(describe);
-    let mut lines = Vec::from_iter((0..file.variants.len()).filter_map(of_variant));
-    lines.dedup();
-    join_if_any(lines.into_iter(), " ")
+    let lines = Vec::from_iter((0..file.variants.len()).map(of_variant));
+    if lines.windows(2).all(|pair| pair[0] == pair[1]) {
+        return lines.into_iter().next().flatten();
+    }
+    let named = file.variants.iter().zip(lines);
+    join_if_any(
+        named.filter_map(|(variant, line)| Some(format!("With {}: {}", variant.name, line?))),
+        " ",
+    )
 }
 
 fn describe_errors(file: &ExperimentFile) -> Option<String> {

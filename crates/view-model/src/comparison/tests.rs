@@ -8,6 +8,7 @@ use fwit_analysis::run::view::{
     LatencySummary, Measure, OperationKind, Percentile, RunFile, RunView, StatsRow,
 };
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::warning::{WarningKind, WarningLevel};
 use fwit_stats::random::RandomStream;
 
 use super::caveats::list_caveats;
@@ -443,6 +444,34 @@ fn each_difference_of_the_setup_is_one_caveat() {
         causes(|file| file.plan.cluster.protocol = "sim".into()),
         [Cause::ClientDelay, Cause::SimulatedAndReal]
     );
+}
+
+#[test]
+fn a_limit_of_the_load_is_named_once_with_its_runs() {
+    for (kind, cause) in [
+        (WarningKind::TooFewClients, Cause::TooFewClients),
+        (WarningKind::RequestsWithheld, Cause::ExistingRecords),
+    ] {
+        for has_timing_warning in [false, true] {
+            let mut runs = [("a", 1.0), ("b", 2.0)].map(|(name, ms)| {
+                let mut view = run(8, [ms, 40.0, 1e3]);
+                view.file.name = name.into();
+                view
+            });
+            let health = &mut runs[1].file.health;
+            if has_timing_warning {
+                health.add_warning(WarningLevel::Warning, WarningKind::CachedResponses, "Cached.");
+            }
+            health.add_warning(WarningLevel::Limit, kind, "Second.");
+            assert_eq!(caveat(&runs, cause), "In “b”: Second.");
+            let timing = caveat(&runs, Cause::Timing);
+            assert_eq!(timing.contains("Cached."), has_timing_warning, "{timing}");
+            assert!(!timing.contains("Second."), "{timing}");
+
+            runs[0].file.health.add_warning(WarningLevel::Limit, kind, "First.");
+            assert_eq!(caveat(&runs, cause), "The load was limited in “a”, “b”. In “a”: First.");
+        }
+    }
 }
 
 #[test]

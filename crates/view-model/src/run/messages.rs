@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use fwit_analysis::judgement::caveat::Cause;
+use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
     LiveRunPhase, LiveSnapshot, Percentile, RunEndReason, RunView,
@@ -24,6 +24,11 @@ fn limits_with_caveat(health: &GeneratorHealth) -> impl Iterator<Item = &RunWarn
     health.warnings.iter().filter(|warning| {
         warning.level == WarningLevel::Limit && Cause::from_warning(warning.kind).is_some()
     })
+}
+
+/// The caveats of what [`health_without_caveats`] leaves out.
+pub(crate) fn caveats_of_limits(run: &RunView) -> Caveats {
+    Caveats::from_warnings(limits_with_caveat(&run.file.health))
 }
 
 /// The health without the limits that have a caveat of their own, so that none is shown twice or
