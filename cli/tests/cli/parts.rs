@@ -127,6 +127,20 @@ fn parts_have_their_own_clients_rows_and_records_and_add_up_to_the_servers_log()
 }
 
 #[test]
+fn a_joined_run_says_that_its_parts_reused_rows() {
+    let api = RestApi::default();
+    let step = json!({ "post": "/items", "body": { "code": "${codes.code}" } });
+    let folder = folder_with_plan(&json!({ "url": api.serve(), "steps": [step] }));
+    fs::write(folder.path().join("codes.csv"), "code\na\nb\nc\nd").unwrap();
+    for part in run_parts(&folder, 2, "-c 2 -n 20 --data codes=codes.csv") {
+        assert!(part.code == 0 && part.text.contains("more than once"), "{part:?}");
+    }
+    align_starts(&folder, 2);
+    let shown = run_line(folder.path(), "show out");
+    assert!(shown.text.contains("more than once"), "{shown:?}");
+}
+
+#[test]
 fn each_part_loads_all_urls_of_a_list() {
     let api = RestApi::default();
     let folder = TempDir::new().unwrap();

@@ -156,7 +156,6 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         {
             file.health.add_warning(WarningLevel::Limit, WarningKind::TooFewClients, &text);
         }
-        // Joined parts and the lists of caveats keep one text of each kind.
         for (kind, texts) in [
             (WarningKind::UnclearNumber, shared.session.input_warnings()),
             (WarningKind::PlanMistake, list_protocol_hints(&shared.protocol)),

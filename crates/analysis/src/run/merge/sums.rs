@@ -23,13 +23,14 @@ use fwit_run_file::measurements::Measurements;
 use fwit_run_file::slowest::SlowestRequestOfSecond;
 use fwit_run_file::subscribers::SubscriberStats;
 use fwit_run_file::traffic::TrafficCounts;
-use fwit_run_file::warning::{WarningKind, WarningLevel};
+use fwit_run_file::warning::{RunWarning, WarningKind, WarningLevel};
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, LoginResult};
 use fwit_stats::histogram::{canonical_histogram, new_latency_histogram};
 use hdrhistogram::Histogram;
 
 use super::findings::MergedErrorsAndViolations;
 use super::{Arrangement, ClientRange, time_weighted_mean, to_thousandths};
+use crate::judgement::caveat::Cause;
 use crate::run::summary::summarize_histogram;
 use crate::run::view::RunEndReason;
 
@@ -528,7 +529,7 @@ const MAX_UNREPORTED_SKEW_S: f64 = 0.5;
 /// Combines the browsers' warnings into one health verdict.
 pub(super) fn merge_browser_health(browsers: &[BrowserResult], kind: PartKind) -> GeneratorHealth {
     let mut health = GeneratorHealth::default();
-    for level in [WarningLevel::Limit, WarningLevel::Warning] {
+    for level in [WarningLevel::Limit, WarningLevel::Warning, WarningLevel::Hint] {
         merge_warnings(browsers, kind.noun(), level, &mut health);
     }
     let has_requests = browsers.iter().any(|b| b.issued + b.completed > 0);
@@ -579,24 +580,32 @@ pub(super) fn add_sync_and_verification_hints(
     }
 }
 
-/// Adds one warning for each kind that the browsers have at this level, with their number.
+/// Adds one warning for each kind that the browsers have at this level, with their number. Hints
+/// without a caveat concern only their own browser, and are left out.
 fn merge_warnings(
     browsers: &[BrowserResult],
     noun: &str,
     level: WarningLevel,
     health: &mut GeneratorHealth,
 ) {
-    let mut kinds: BTreeMap<WarningKind, Vec<(&BrowserResult, &String)>> = BTreeMap::new();
+    let is_merged = |warning: &&RunWarning| {
+        warning.level == level
+            && (level != WarningLevel::Hint || Cause::from_warning(warning.kind).is_some())
+    };
+    let mut kinds: BTreeMap<WarningKind, Vec<(&BrowserResult, String)>> = BTreeMap::new();
     for browser in browsers {
-        for warning in browser.health.warnings.iter().filter(|warning| warning.level == level) {
-            kinds.entry(warning.kind).or_default().push((browser, &warning.text));
+        let mut texts: BTreeMap<WarningKind, Vec<&str>> = BTreeMap::new();
+        for warning in browser.health.warnings.iter().filter(is_merged) {
+            texts.entry(warning.kind).or_default().push(&warning.text);
+        }
+        for (kind, texts) in texts {
+            kinds.entry(kind).or_default().push((browser, texts.join(" ")));
         }
     }
     let all = browsers.iter().map(|b| b.issued as f64).sum::<f64>();
     let mut list: Vec<_> = kinds.into_iter().collect();
     list.sort_by_key(|(_, reports)| std::cmp::Reverse(reports.len()));
-    for (kind, mut reports) in list {
-        reports.dedup_by(|(a, _), (b, _)| std::ptr::eq(*a, *b));
+    for (kind, reports) in list {
         let share = reports.iter().map(|(b, _)| b.issued as f64).sum::<f64>() / all.max(1.0);
         let Some((browser, text)) = reports.first() else { continue };
         let text = match reports.len() {
@@ -663,6 +672,19 @@ mod tests {
             health.timing_warnings,
             ["2 of 3 browsers, browser 2 first: Timers were late: p99 12.3 ms, at most 4.10 s."]
         );
+    }
+
+    #[test]
+    fn keeps_all_hints_that_have_a_caveat() {
+        let mut part = browser_with_warnings("part 2", 10, &[]);
+        part.health.add_hint(WarningKind::TooShort, "Too short.");
+        for text in ["DELETE /a was not sent.", "DELETE /b was not sent."] {
+            part.health.add_hint(WarningKind::RequestsWithheld, text);
+        }
+        let parts = [browser_with_warnings("part 1", 10, &[]), part];
+        let health = merge_browser_health(&parts, PartKind::Native);
+        assert_eq!(health.verdict, HealthVerdict::Healthy);
+        assert_eq!(health.hints, ["part 2: DELETE /a was not sent. DELETE /b was not sent."]);
     }
 
     #[test]
