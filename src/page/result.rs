@@ -17,6 +17,7 @@ use fwit_view_model::library::test_runs::runs_of_same_test;
 use fwit_view_model::library::{LibraryCard, LibraryCardKind};
 use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::route::{PlanPrefill, Route};
+use fwit_view_model::run::browser::adjustable_plan;
 use fwit_view_model::run::import_source::{has_start_time, reimport_button_label};
 use fwit_view_model::run::slowest_requests::describe_slowest_in_second;
 use fwit_view_model::run::stickiness::opposite_stickiness;
@@ -263,18 +264,6 @@ fn render_save_contradiction_button(run: &RunView, contradiction_index: usize) -
 /// Number of connections that a browser opens to a node without extra addresses.
 const CONNECTIONS_PER_ORIGIN: u32 =
     fwit_engine::environment::ConcurrencyLimits::BROWSER.per_address;
-
-/// Above this fraction of failed requests, no advice about the browser is offered.
-const MAX_ERROR_SHARE_FOR_ADVICE: f64 = 0.2;
-
-/// The run's plan, if one browser has run it and more connections or fewer clients could help.
-fn adjustable_plan(run: &RunView) -> Option<Plan> {
-    // Fewer clients don't help if the nodes fail.
-    let is_limited =
-        !run.file.health.limits.is_empty() && run.total.error_share() <= MAX_ERROR_SHARE_FOR_ADVICE;
-    let is_from_one_browser = run.is_browser_run() && run.file.browsers.is_empty();
-    validate_plan(&run.file.plan).ok().filter(|_| is_limited && is_from_one_browser)
-}
 
 /// Offers to repeat a run that the browser's limits have distorted.
 fn render_warning_remedies(run: &RunView) -> AnyView {

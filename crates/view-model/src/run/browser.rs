@@ -10,6 +10,7 @@ use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::warning::WarningKind;
 
+use super::messages::health_without_caveats;
 use super::table_cells::StatColumn;
 use crate::latency_format::{FormattedValue, percentile_cell};
 use crate::number_format::format_integer;
@@ -189,11 +190,12 @@ impl<'a> BrowserStatus<'a> {
 
     /// The run's warnings have the details.
     fn short_text(self, browser: &BrowserResult) -> &'static str {
-        match (self, browser.health.verdict) {
+        match (self, health_without_caveats(&browser.health).verdict) {
             (BrowserStatus::NoResult, _) => "no result",
             (BrowserStatus::Unfinished, _) => "unfinished",
             (BrowserStatus::Finished { .. }, HealthVerdict::ClientLimited) => "overloaded",
             (BrowserStatus::Finished { .. }, HealthVerdict::Doubtful) => "timing warning",
+            (BrowserStatus::Finished { first_warning: Some(_) }, _) => "limited",
             (BrowserStatus::Finished { .. }, verdict) => verdict.name(),
         }
     }
@@ -288,6 +290,14 @@ pub(super) fn find_browser_limit(run: &RunView) -> Option<BrowserLimit> {
     } else {
         health.warning(WarningKind::ConnectionLimit).map(|_| BrowserLimit::Connections)
     }
+}
+
+/// The run's plan, if one browser has run it and more connections or fewer clients could help.
+pub fn adjustable_plan(run: &RunView) -> Option<Plan> {
+    let is_limited = !health_without_caveats(&run.file.health).limits.is_empty()
+        && run.total.error_share() <= MAX_ERROR_SHARE;
+    let is_from_one_browser = run.is_browser_run() && run.file.browsers.is_empty();
+    validate_plan(&run.file.plan).ok().filter(|_| is_limited && is_from_one_browser)
 }
 
 /// `None` unless the browser limited one of these runs.
@@ -481,6 +491,23 @@ mod tests {
         run.file.health.add_warning(WarningLevel::Warning, kind, "Late.");
         run.total.rate_per_s = rate_per_s;
         run
+    }
+
+    #[test]
+    fn a_lack_of_clients_is_not_treated_as_an_overload() {
+        for (kind, is_overload) in
+            [(WarningKind::ConnectionLimit, true), (WarningKind::TooFewClients, false)]
+        {
+            let mut run = sample_run_view("a", 1.0);
+            run.file.plan = to_plan_file(&preset_plan("quick").unwrap());
+            run.file.health.add_warning(WarningLevel::Limit, kind, "Limited.");
+            assert_eq!(adjustable_plan(&run).is_some(), is_overload, "{kind:?}");
+
+            let mut part = sample_browser(1, Some(RunEndReason::Completed));
+            part.health = run.file.health;
+            let expected = if is_overload { "overloaded" } else { "limited" };
+            assert_eq!(browser_row(&part, PartKind::Native).status, expected);
+        }
     }
 
     fn highest_rate(plan: &Plan) -> f64 {
