@@ -346,7 +346,8 @@ mod tests {
         for period in &mut file.periods {
             period.run.health.add_hint(fwit_run_file::warning::WarningKind::RequestsWithheld, text);
         }
-        assert!(analyze_experiment(&file).unwrap().notes.contains(&text.into()));
+        let note = format!("In each period: {text}");
+        assert!(analyze_experiment(&file).unwrap().notes.contains(&note));
     }
 
     #[test]
@@ -354,10 +355,11 @@ mod tests {
         use fwit_run_file::warning::{WarningKind, WarningLevel};
         let mut file = experiment_with_slowdown(1.2);
         for period in file.periods.iter_mut().filter(|period| period.variant == 1) {
-            let text = format!("Pair {} lacked clients.", period.pair);
+            let text = format!("{} passes waited.", period.pair + 7);
             period.run.health.add_warning(WarningLevel::Limit, WarningKind::TooFewClients, text);
         }
-        let note = format!("With {}: Pair 0 lacked clients.", file.variants[1].name);
+        let note =
+            format!("With {}, for example in pair 1: 7 passes waited.", file.variants[1].name);
         let notes = analyze_experiment(&file).unwrap().notes;
         assert!(notes.contains(&note), "{notes:?}");
     }

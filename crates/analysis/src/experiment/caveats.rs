@@ -1,5 +1,7 @@
 //! The caveats that concern all variants of an experiment.
 
+use std::collections::BTreeSet;
+
 use fwit_run_file::format::OutcomeCounts;
 use fwit_run_file::text_format::{format_count_with_noun, format_integer, format_percent};
 use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
@@ -41,7 +43,10 @@ pub(super) fn list_caveats(file: &ExperimentFile, compared: &VariantComparisons)
     }
     caveats.add(Cause::Outliers, outlier_period_note(file, compared));
     caveats.add(Cause::Carryover, carryover_effect_note(file, compared));
-    for cause in [Cause::ExistingRecords, Cause::TooFewClients] {
+    let warnings = file.periods.iter().flat_map(|period| &period.run.health.warnings);
+    for cause in
+        BTreeSet::from_iter(warnings.filter_map(|warning| Cause::from_warning(warning.kind)))
+    {
         caveats.add(cause, describe_warnings(file, cause));
     }
     caveats.add(Cause::Errors, describe_errors(file));
@@ -120,21 +125,20 @@ fn periods_of(file: &ExperimentFile, variant: usize) -> impl Iterator<Item = &Pe
     file.periods.iter().filter(move |period| period.variant as usize == variant)
 }
 
-/// The first warning of each variant, because later periods only repeat it with other counts.
+/// A warning's counts are those of its period, so the first of each variant serves as an example.
 fn describe_warnings(file: &ExperimentFile, cause: Cause) -> Option<String> {
-    let describe = |period: &PeriodRecord| {
+    let line_of = |period: &PeriodRecord| {
         Caveats::from_warnings(&period.run.health.warnings).line(cause).cloned()
     };
-    let of_variant = |variant| periods_of(file, variant).find_map(describe);
-    let lines = Vec::from_iter((0..file.variants.len()).map(of_variant));
-    if lines.windows(2).all(|pair| pair[0] == pair[1]) {
-        return lines.into_iter().next().flatten();
+    if file.periods.windows(2).all(|pair| line_of(&pair[0]) == line_of(&pair[1])) {
+        return Some(format!("In each period: {}", line_of(file.periods.first()?)?));
     }
-    let named = file.variants.iter().zip(lines);
-    join_if_any(
-        named.filter_map(|(variant, line)| Some(format!("With {}: {}", variant.name, line?))),
-        " ",
-    )
+    let examples = file.variants.iter().enumerate().filter_map(|(index, variant)| {
+        let (pair, line) =
+            periods_of(file, index).find_map(|period| Some((period.pair, line_of(period)?)))?;
+        Some(format!("With {}, for example in pair {}: {line}", variant.name, pair + 1))
+    });
+    join_if_any(examples, " ")
 }
 
 fn describe_errors(file: &ExperimentFile) -> Option<String> {

@@ -28,7 +28,7 @@ use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::share_link_messages::omitted_data_message;
 use crate::run::browser::describe_browser_limit;
 use crate::run::facts::late_responses_note;
-use crate::run::messages::{caveats_of_limits, describe_timing_problem};
+use crate::run::messages::describe_timing_problem;
 use crate::run::read_routing::{StaleReads, describe_stale_reads};
 use crate::run::stickiness::stickiness_note;
 use crate::run::verdict::describe_added_delay;
@@ -39,7 +39,7 @@ pub(super) const NOTABLE_ERROR_SHARE: f64 = 0.01;
 pub(crate) fn list_caveats(input: HeadlineInput) -> Caveats {
     let mut caveats = Caveats::default();
     add_problems_of_runs(&mut caveats, input);
-    add_limits_of_load(&mut caveats, input);
+    add_warnings_of_runs(&mut caveats, input);
     add_differences_of_setup(&mut caveats, input);
     add_differences_of_work(&mut caveats, input);
     add_limits_of_table(&mut caveats, input);
@@ -96,19 +96,20 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
     caveats.add(Cause::UnsentLoad, sentence("The load fell behind its rate in", has_fallen_behind));
 }
 
-/// Names all runs that a limit affects, and quotes the warning of the first.
-fn add_limits_of_load(caveats: &mut Caveats, input: HeadlineInput) {
-    for (name, run) in input.names.iter().zip(input.whole_runs) {
-        for (cause, warning) in caveats_of_limits(run).iter() {
+/// Quotes the first warning of each cause, and names all runs that have one.
+fn add_warnings_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
+    let warnings_of = |run: &RunView| Caveats::from_warnings(&run.file.health.warnings);
+    for run in input.whole_runs {
+        for (cause, first) in warnings_of(run).iter() {
             if caveats.line(cause).is_some() {
                 continue;
             }
-            let has_limit = |run: &RunView| caveats_of_limits(run).line(cause).is_some();
-            let affects_several = input.whole_runs.iter().filter(|run| has_limit(run)).count() > 1;
-            let start = names_where(input, has_limit)
-                .filter(|_| affects_several)
-                .map(|names| format!("The load was limited in {names}. "));
-            caveats.add(cause, format!("{}In “{name}”: {warning}", start.unwrap_or_default()));
+            let line_of = |run: &RunView| warnings_of(run).line(cause).cloned();
+            let same = names_where(input, |run| line_of(run).is_some_and(|line| line == *first));
+            let others = names_where(input, |run| line_of(run).is_some_and(|line| line != *first));
+            let rest = others.map(|names| format!(" A similar warning applies to {names}."));
+            let line = same.map(|names| format!("In {names}: {first}{}", rest.unwrap_or_default()));
+            caveats.add(cause, line);
         }
     }
 }

@@ -447,10 +447,11 @@ fn each_difference_of_the_setup_is_one_caveat() {
 }
 
 #[test]
-fn a_limit_of_the_load_is_named_once_with_its_runs() {
-    for (kind, cause) in [
-        (WarningKind::TooFewClients, Cause::TooFewClients),
-        (WarningKind::RequestsWithheld, Cause::ExistingRecords),
+fn a_warning_about_the_load_is_named_once_with_its_runs() {
+    for (level, kind, cause) in [
+        (WarningLevel::Limit, WarningKind::TooFewClients, Cause::TooFewClients),
+        (WarningLevel::Limit, WarningKind::RequestsWithheld, Cause::ExistingRecords),
+        (WarningLevel::Hint, WarningKind::RowsRepeated, Cause::ReusedRows),
     ] {
         for has_timing_warning in [false, true] {
             let mut runs = [("a", 1.0), ("b", 2.0)].map(|(name, ms)| {
@@ -461,15 +462,19 @@ fn a_limit_of_the_load_is_named_once_with_its_runs() {
             let health = &mut runs[1].file.health;
             if has_timing_warning {
                 health.add_warning(WarningLevel::Warning, WarningKind::CachedResponses, "Cached.");
+                health.verdict = health.verdict_from_warnings();
             }
-            health.add_warning(WarningLevel::Limit, kind, "Second.");
+            health.add_warning(level, kind, "Second.");
             assert_eq!(caveat(&runs, cause), "In “b”: Second.");
             let timing = caveat(&runs, Cause::Timing);
             assert_eq!(timing.contains("Cached."), has_timing_warning, "{timing}");
             assert!(!timing.contains("Second."), "{timing}");
 
-            runs[0].file.health.add_warning(WarningLevel::Limit, kind, "First.");
-            assert_eq!(caveat(&runs, cause), "The load was limited in “a”, “b”. In “a”: First.");
+            let mut alike = runs.clone();
+            alike[0].file.health.add_warning(level, kind, "Second.");
+            assert_eq!(caveat(&alike, cause), "In “a”, “b”: Second.");
+            runs[0].file.health.add_warning(level, kind, "First.");
+            assert_eq!(caveat(&runs, cause), "In “a”: First. A similar warning applies to “b”.");
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use fwit_analysis::judgement::caveat::{Cause, Caveats};
+use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
     LiveRunPhase, LiveSnapshot, Percentile, RunEndReason, RunView,
@@ -19,22 +19,13 @@ use crate::number_format::{format_bytes, format_count_with_noun};
 
 pub use fwit_quantities::units::format_planned_duration;
 
-/// The limits of the load that have a caveat of their own.
-fn limits_with_caveat(health: &GeneratorHealth) -> impl Iterator<Item = &RunWarning> {
-    health.warnings.iter().filter(|warning| {
-        warning.level == WarningLevel::Limit && Cause::from_warning(warning.kind).is_some()
-    })
-}
-
-/// The caveats of what [`health_without_caveats`] leaves out.
-pub(crate) fn caveats_of_limits(run: &RunView) -> Caveats {
-    Caveats::from_warnings(limits_with_caveat(&run.file.health))
-}
-
 /// The health without the limits that have a caveat of their own, so that none is shown twice or
 /// as a problem of the timing.
 pub(crate) fn health_without_caveats(health: &GeneratorHealth) -> GeneratorHealth {
-    let removed = Vec::from_iter(limits_with_caveat(health));
+    let has_caveat = |warning: &&RunWarning| {
+        warning.level == WarningLevel::Limit && Cause::from_warning(warning.kind).is_some()
+    };
+    let removed = Vec::from_iter(health.warnings.iter().filter(has_caveat));
     let mut rest = health.clone();
     rest.limits.retain(|text| removed.iter().all(|limit| limit.text != *text));
     rest.warnings.retain(|warning| !removed.contains(&warning));
