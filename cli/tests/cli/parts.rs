@@ -141,6 +141,20 @@ fn a_joined_run_says_that_its_parts_reused_rows() {
 }
 
 #[test]
+fn the_needed_clients_are_stated_for_each_part() {
+    let api = RestApi::default();
+    api.respond_instead(|_, _| Some((200, json!({ "cookies": ["session=1"] }))));
+    let steps = json!([{ "get": "/items", "think": "500ms" }, { "get": "/items?page=2" }]);
+    let plan = json!({ "url": api.serve(), "cookies": true, "client_setup": [{ "get": "/items" }], "steps": steps });
+    let folder = folder_with_plan(&plan);
+    run_parts(&folder, 2, "-c 2 --rate 20 -z 2s");
+    align_starts(&folder, 2);
+    let shown = run_line(folder.path(), "show out").text;
+    let shown = Vec::from_iter(shown.split_whitespace()).join(" ");
+    assert!(shown.contains("but has 1. Give the plan that many for each part."), "{shown}");
+}
+
+#[test]
 fn each_part_loads_all_urls_of_a_list() {
     let api = RestApi::default();
     let folder = TempDir::new().unwrap();

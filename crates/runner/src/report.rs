@@ -151,8 +151,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         for text in ResultLabels::new(shared).describe_withheld_requests() {
             file.health.add_warning(WarningLevel::Limit, WarningKind::RequestsWithheld, &text);
         }
+        let demand = shared.workload.client_demand.borrow();
         if let Some(text) =
-            shared.workload.client_demand.borrow().describe_shortage(shared.plan.load.clients)
+            demand.describe_shortage(shared.plan.load.clients, shared.session.is_of_part())
         {
             file.health.add_warning(WarningLevel::Limit, WarningKind::TooFewClients, &text);
         }

@@ -41,10 +41,15 @@ impl ClientDemand {
         self.delayed_passes > 0
     }
 
-    /// `None` if no pass had to wait.
-    pub fn describe_shortage(&self, clients: u32) -> Option<String> {
+    /// `None` if no pass had to wait. A part has only its share of the plan's clients.
+    pub fn describe_shortage(&self, clients: u32, is_part: bool) -> Option<String> {
         let ClientDemand { delayed_passes, needed_clients, .. } = *self;
         let extent = if self.ended_passes == 0 { "at least" } else { "about" };
-        self.has_delayed_passes().then(|| format!("This load needs {extent} {needed_clients} clients, but has {clients}. A client's session serves one pass at a time, so fwit delayed {delayed_passes} of the passes."))
+        let (load, advice) = if is_part {
+            ("part", " Give the plan that many for each part.")
+        } else {
+            ("load", "")
+        };
+        self.has_delayed_passes().then(|| format!("This {load} needs {extent} {needed_clients} clients, but has {clients}.{advice} A client's session serves one pass at a time, so fwit delayed {delayed_passes} of the passes."))
     }
 }
