@@ -325,7 +325,9 @@ pub(crate) fn describe_timing_problem(run: &RunView) -> Option<String> {
         return None;
     }
     let (_, reason) = run_health_label_and_reason(run, &health);
-    let is_only_delayed = health.limits.is_empty() && !health.client_side_warnings.is_empty();
+    // With any limit, response times may include the wait for a connection or a free client.
+    let is_only_delayed =
+        run.file.health.limits.is_empty() && !health.client_side_warnings.is_empty();
     let medians = [run.total.cluster, run.total.response]
         .map(|latency| latency.percentile_us_if_enough_samples(Percentile::P50));
     let (true, [Some(cluster_us), Some(response_us)]) = (is_only_delayed, medians) else {
@@ -393,6 +395,19 @@ mod tests {
             let expected = if has_caveat { "Cached." } else { "Limited." };
             assert_eq!(describe_timing_problem(&run).unwrap(), expected);
         }
+    }
+
+    #[test]
+    fn the_wait_for_a_client_is_not_blamed_on_the_computer() {
+        let mut run = sample_run_view("a", 1.0);
+        run.file.environment.insert("client".into(), "native".into());
+        run.total.response = sample_run_view("b", 100.0).total.response;
+        run.file.health.add_warning(WarningLevel::Warning, WarningKind::CpuPressure, "Busy.");
+        run.file.health.verdict = HealthVerdict::Doubtful;
+        assert!(describe_timing_problem(&run).unwrap().starts_with("The client added"));
+
+        run.file.health.add_warning(WarningLevel::Limit, WarningKind::TooFewClients, "Limited.");
+        assert!(describe_timing_problem(&run).unwrap().starts_with("The computer that sent"));
     }
 
     #[test]
