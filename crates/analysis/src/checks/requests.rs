@@ -8,6 +8,7 @@ use fwit_run_file::format::{ErrorGroup, NodeRecord, OutcomeCounts, RunFile};
 use fwit_run_file::parts::JoinedParts;
 use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 use fwit_run_file::timeline::{RunEndReason, TimelineEventKind};
+use fwit_run_file::warning::{WarningKind, WarningLevel};
 use fwit_run_file::workload::LoginResult;
 
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
@@ -309,8 +310,20 @@ pub(super) fn evaluate_load_completed(file: &RunFile) -> StatusAndDetail {
         RunEndReason::Stopped => (Inconclusive, "it was stopped early".into()),
         RunEndReason::Completed => match file.describe_unsent_load() {
             Some(unsent) => (Inconclusive, format!("{unsent}: {}", file.traffic.unsent_cause)),
-            None => (Passed, "it ran as planned".into()),
+            None => (Passed, describe_complete_load(file).into()),
         },
+    }
+}
+
+fn describe_complete_load(file: &RunFile) -> &'static str {
+    let limits = file.health.warnings.iter().filter(|warning| warning.level == WarningLevel::Limit);
+    let has_limit = |kind| limits.clone().any(|limit| limit.kind == kind);
+    if has_limit(WarningKind::RequestsWithheld) {
+        "it ran to its end, but fwit withheld requests that might change existing records"
+    } else if has_limit(WarningKind::TooFewClients) {
+        "it ran to its end, but passes waited for a free client"
+    } else {
+        "it ran as planned"
     }
 }
 
@@ -357,6 +370,27 @@ pub(super) fn evaluate_login(login: &LoginResult) -> StatusAndDetail {
         LoginResult { retried: 0, .. } => (Passed, logins),
         LoginResult { retried, .. } => {
             (Passed, format!("{logins}; {retried} more failed temporarily"))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_run_file::fixtures::sample_run_with_slowdown;
+
+    use super::*;
+
+    #[test]
+    fn a_limited_load_has_not_run_as_planned() {
+        for (level, kind, end) in [
+            (WarningLevel::Hint, WarningKind::RequestsWithheld, "as planned"),
+            (WarningLevel::Limit, WarningKind::RequestsWithheld, "existing records"),
+            (WarningLevel::Limit, WarningKind::TooFewClients, "a free client"),
+        ] {
+            let mut file = sample_run_with_slowdown("a", 1.0);
+            file.health.add_warning(level, kind, "Limited.");
+            let (status, detail) = evaluate_load_completed(&file);
+            assert!(status == Passed && detail.ends_with(end), "{status:?}: {detail}");
         }
     }
 }
