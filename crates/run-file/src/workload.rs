@@ -104,7 +104,6 @@ impl CleanupResult {
         self.teardown_requests = self.teardown_requests.saturating_add(other.teardown_requests);
         other.remaining.into_iter().for_each(|remaining| self.add_remaining(remaining));
         self.errors.extend(other.errors);
-        self.errors.dedup();
         self.skipped = self.skipped.or(other.skipped);
     }
 }

@@ -1,5 +1,7 @@
 //! The checks of what the system did with the run's data: reads, events, revoked keys and cleanup.
 
+use std::collections::BTreeSet;
+
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::protocol::{OperationKind, RequestEffect};
 use fwit_quantities::units::Micros;
@@ -302,8 +304,20 @@ fn describe_cleanup(cleanup: &CleanupResult) -> String {
         let more = cleanup.remaining.len() - MAX_LISTED;
         parts.push(format!("data of {more} more operations remains"));
     }
-    parts.extend(cleanup.errors.iter().take(MAX_LISTED).cloned());
+    parts.extend(describe_cleanup_errors(&cleanup.errors));
     if parts.is_empty() { "there was nothing to delete".into() } else { parts.join("; ") }
+}
+
+/// Each part of a joined run may report the same error, with its own count.
+fn describe_cleanup_errors(errors: &[String]) -> impl Iterator<Item = String> {
+    let mut seen = BTreeSet::new();
+    let distinct = errors.iter().filter(move |error| seen.insert(*error));
+    distinct.take(MAX_LISTED).map(|error| {
+        match errors.iter().filter(|other| *other == error).count() {
+            1 => error.clone(),
+            count => format!("{error} (reported {count} times)"),
+        }
+    })
 }
 
 fn describe_remaining(remaining: &RemainingData) -> String {
@@ -442,4 +456,21 @@ pub(super) fn evaluate_revocations(file: &RunFile) -> Option<StatusAndDetail> {
             format_count_with_noun(refusals, "request")
         ),
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_error_of_several_parts_is_listed_once_with_their_number() {
+        let mut joined = CleanupResult::default();
+        for error in ["1 delete failed", "1 delete failed", "2 deletes failed"] {
+            joined.merge(CleanupResult { errors: vec![error.into()], ..CleanupResult::default() });
+        }
+        assert_eq!(
+            describe_cleanup(&joined),
+            "1 delete failed (reported 2 times); 2 deletes failed"
+        );
+    }
 }
