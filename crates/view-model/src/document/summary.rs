@@ -21,6 +21,7 @@ use crate::run::checks::{self, SeriousFailure};
 use crate::run::errors::{UnlimitedFailures, advice_for_run};
 use crate::run::facts::run_setup_facts;
 use crate::run::flows::has_only_flows;
+use crate::run::health::health_without_caveats;
 use crate::run::table_cells::StatColumn;
 use crate::run::verdict::{problems_beside_verdict, run_verdict};
 use crate::run::verification::RemainingData;
@@ -146,7 +147,7 @@ fn list_warnings(run: &RunView, caveats: &Caveats) -> Vec<String> {
             warnings.push(line.clone());
         }
     }
-    let health = messages::health_without_caveats(&run.file.health);
+    let health = health_without_caveats(&run.file.health);
     if health.verdict != HealthVerdict::Healthy || run.is_simulated() {
         let (label, reason) = messages::run_health_label_and_reason(run, &health);
         warnings.push(format!("{label} {reason}"));

@@ -10,7 +10,7 @@ use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::warning::WarningKind;
 
-use super::messages::health_without_caveats;
+use super::health::health_without_caveats;
 use super::table_cells::StatColumn;
 use crate::latency_format::{FormattedValue, percentile_cell};
 use crate::number_format::format_integer;

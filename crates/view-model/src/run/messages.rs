@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
     LiveRunPhase, LiveSnapshot, Percentile, RunEndReason, RunView,
@@ -12,28 +11,13 @@ use fwit_plan::plan::Plan;
 use fwit_plan::protocol::Operation;
 use fwit_quantities::units::{Micros, capitalize, format_three_significant_digits};
 use fwit_run_file::format::WindowDurations;
-use fwit_run_file::warning::{RunWarning, WarningKind, WarningLevel};
+use fwit_run_file::warning::WarningKind;
 
 use super::browser::find_browser_limit;
+use super::health::health_without_caveats;
 use crate::number_format::{format_bytes, format_count_with_noun};
 
 pub use fwit_quantities::units::format_planned_duration;
-
-/// The health without the limits that have a caveat of their own, so that none is shown twice or
-/// as a problem of the timing.
-pub(crate) fn health_without_caveats(health: &GeneratorHealth) -> GeneratorHealth {
-    let has_caveat = |warning: &&RunWarning| {
-        warning.level == WarningLevel::Limit && Cause::from_warning(warning.kind).is_some()
-    };
-    let removed = Vec::from_iter(health.warnings.iter().filter(has_caveat));
-    let mut rest = health.clone();
-    rest.limits.retain(|text| removed.iter().all(|limit| limit.text != *text));
-    rest.warnings.retain(|warning| !removed.contains(&warning));
-    if !removed.is_empty() && rest.verdict == HealthVerdict::ClientLimited {
-        rest.verdict = rest.verdict_from_warnings();
-    }
-    rest
-}
 
 /// A simulation has no measurement to evaluate, but its model may have reached a limit.
 fn health_label_and_meaning(
@@ -356,6 +340,7 @@ pub(crate) fn describe_timing_problem(run: &RunView) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::sample::sample_run_view;
+    use fwit_run_file::warning::WarningLevel;
 
     use super::*;
 
