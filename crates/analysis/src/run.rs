@@ -33,6 +33,7 @@ pub mod second_state;
 pub mod select;
 mod selection;
 mod shared_scope;
+pub mod silent_nodes;
 pub mod struggling_clients;
 pub mod summary;
 pub mod threshold;

@@ -6,6 +6,7 @@ mod snapshot;
 use std::collections::BTreeMap;
 
 use fwit_analysis::checks;
+use fwit_analysis::run::silent_nodes::SilentNodes;
 use fwit_analysis::run::threshold::{self, ThresholdInput};
 use fwit_analysis::run::view::{
     GeneratorHealth, LiveRunPhase, Percentile, RunEndReason, RunView, StatsRow, SubscriberResults,
@@ -254,10 +255,12 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             ..RunFile::new(plan)
         };
         let nodes = run.nodes.iter();
-        let by_node = nodes.map(|node| row(&[Measure::Cluster], None, Some(&node.name))).collect();
+        let by_node =
+            Vec::from_iter(nodes.map(|node| row(&[Measure::Cluster], None, Some(&node.name))));
+        let silent_nodes = SilentNodes::from_rows(&run, &by_node);
         let flows = fwit_analysis::run::flows::build_flow_rows(&run);
         let flow_steps = fwit_analysis::run::flows::build_step_rows(&run, &by_op);
-        RunView { total, by_op, by_node, flows, flow_steps, ..RunView::new(run) }
+        RunView { total, by_op, by_node, flows, flow_steps, silent_nodes, ..RunView::new(run) }
     }
 
     /// The latency at the cluster, and those that a threshold needs.

@@ -14,6 +14,7 @@ use fwit_run_file::workload::LoginResult;
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use super::{Check, CheckKind, StatusAndDetail};
 use crate::judgement::failures::{MOSTLY_FAILED_SHARE, are_most_requests};
+use crate::run::silent_nodes::is_unresponsive;
 use crate::run::useless_responses::describe_useless_operation;
 
 /// With fewer requests, an operation's failures may be due to chance.
@@ -243,9 +244,7 @@ fn find_problem<'a>(file: &'a RunFile, node: &NodeRecord) -> Option<NodeProblem<
         return None;
     }
     // Its clients may have moved to other nodes during the warm-up.
-    let has_never_responded = node.status_requests > 0
-        && node.rtt_us.is_none()
-        && file.nodes.iter().any(|other| other.rtt_us.is_some());
+    let has_never_responded = is_unresponsive(file, node);
     if errors == 0 {
         return has_never_responded.then_some(NodeProblem::NeverResponded);
     }

@@ -351,6 +351,23 @@ mod tests {
     }
 
     #[test]
+    fn a_node_that_never_responded_is_named() {
+        use fwit_run_file::format::NodeRecord;
+        let node = |name: &str, rtt_us| NodeRecord {
+            name: name.into(),
+            rtt_us,
+            status_requests: 3,
+            ..NodeRecord::default()
+        };
+        let mut file = experiment_with_slowdown(1.2);
+        for period in &mut file.periods {
+            period.run.nodes = vec![node("n1", Some(400)), node("n9", None)];
+        }
+        let notes = analyze_experiment(&file).unwrap().notes;
+        assert!(notes.contains(&"In each period: n9 did not respond.".into()), "{notes:?}");
+    }
+
+    #[test]
     fn a_lack_of_clients_is_named_with_its_variant() {
         use fwit_run_file::warning::{WarningKind, WarningLevel};
         let mut file = experiment_with_slowdown(1.2);

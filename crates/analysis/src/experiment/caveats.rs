@@ -12,6 +12,7 @@ use super::metrics::{OperationGroup, PeriodMetricSelector, count_outcomes, prima
 use super::model::min_pairs_for_significance;
 use super::outlier_detection::{carryover_effect_note, outlier_period_note};
 use crate::judgement::caveat::{Cause, Caveats};
+use crate::run::silent_nodes::SilentNodes;
 
 pub(super) fn list_caveats(file: &ExperimentFile, compared: &VariantComparisons) -> Caveats {
     let mut caveats = Caveats::default();
@@ -43,10 +44,11 @@ pub(super) fn list_caveats(file: &ExperimentFile, compared: &VariantComparisons)
     }
     caveats.add(Cause::Outliers, outlier_period_note(file, compared));
     caveats.add(Cause::Carryover, carryover_effect_note(file, compared));
-    let warnings = file.periods.iter().flat_map(|period| &period.run.health.warnings);
-    for cause in
-        BTreeSet::from_iter(warnings.filter_map(|warning| Cause::from_warning(warning.kind)))
-    {
+    let mut causes = BTreeSet::new();
+    for period in &file.periods {
+        causes.extend(caveats_of_period(period).causes());
+    }
+    for cause in causes {
         caveats.add(cause, describe_warnings(file, cause));
     }
     caveats.add(Cause::Errors, describe_errors(file));
@@ -125,11 +127,13 @@ fn periods_of(file: &ExperimentFile, variant: usize) -> impl Iterator<Item = &Pe
     file.periods.iter().filter(move |period| period.variant as usize == variant)
 }
 
+fn caveats_of_period(period: &PeriodRecord) -> Caveats {
+    Caveats::from_compared_run(&period.run, &SilentNodes::find(&period.run))
+}
+
 /// A warning's counts are those of its period, so the first of each variant serves as an example.
 fn describe_warnings(file: &ExperimentFile, cause: Cause) -> Option<String> {
-    let line_of = |period: &PeriodRecord| {
-        Caveats::from_warnings(&period.run.health.warnings).line(cause).cloned()
-    };
+    let line_of = |period: &PeriodRecord| caveats_of_period(period).line(cause).cloned();
     if file.periods.windows(2).all(|pair| line_of(&pair[0]) == line_of(&pair[1])) {
         return Some(format!("In each period: {}", line_of(file.periods.first()?)?));
     }

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use fwit_run_file::format::RunFile;
 use fwit_run_file::warning::{RunWarning, WarningKind};
 use serde::{Deserialize, Serialize};
 
 use super::evidence::Reason;
+use crate::run::silent_nodes::SilentNodes;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Caveats(BTreeMap<Cause, String>);
@@ -22,6 +24,14 @@ impl Caveats {
                 .or_insert_with(|| text.clone());
         }
         Self(lines)
+    }
+
+    /// What a comparison repeats from each run or period, because it does not show their results.
+    pub fn from_compared_run(file: &RunFile, nodes: &SilentNodes) -> Self {
+        let mut caveats = Self::from_warnings(&file.health.warnings);
+        let silent = nodes.describe_unresponsive().into_iter().chain(nodes.describe_lost());
+        caveats.add(Cause::SilentNodes, silent.reduce(|line, next| format!("{line} {next}")));
+        caveats
     }
 
     /// A cause keeps its first line.
@@ -80,6 +90,7 @@ pub enum Cause {
     RunsLeftOut,
     EndedEarly,
     UnsentLoad,
+    SilentNodes,
     ExistingRecords,
     Redirects,
     Browser,
@@ -163,6 +174,7 @@ impl Cause {
             Cause::RunsLeftOut => "runs are left out",
             Cause::EndedEarly => "ended early",
             Cause::UnsentLoad => "load was not sent",
+            Cause::SilentNodes => "not all nodes served the load",
             Cause::ExistingRecords => "records may have existed before",
             Cause::Redirects => "requests were redirected",
             Cause::Browser => "the browser was the limit",

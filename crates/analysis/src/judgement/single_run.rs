@@ -117,23 +117,16 @@ fn find_latency_cause(parts: &LatencyBreakdown) -> Option<LatencyCause> {
 const MIN_ERRORS_TO_NAME_NODE: u64 = 3;
 
 #[derive(Clone, Debug)]
-pub enum FailingNodes<'a> {
-    Unresponsive(Vec<&'a NodeRecord>),
-    /// The requests that ended at the node with most of the errors.
-    MostErrors {
-        node: String,
-        errors: u64,
-        requests: u64,
-    },
+pub struct FailingNode {
+    pub node: String,
+    /// Both count the requests that ended at it.
+    pub errors: u64,
+    pub requests: u64,
 }
 
-impl FailingNodes<'_> {
-    pub fn find(run: &RunView) -> Option<FailingNodes<'_>> {
-        let silent =
-            Vec::from_iter(run.file.nodes.iter().filter(|node| is_unresponsive(run, node)));
-        if !silent.is_empty() {
-            return Some(FailingNodes::Unresponsive(silent));
-        }
+impl FailingNode {
+    /// The node with most of the errors, if another one does better.
+    pub fn find(run: &RunView) -> Option<FailingNode> {
         let rows = Vec::from_iter(run.by_node.iter().map(StatsRow::at_last_hop));
         let worst = rows.iter().max_by_key(|row| row.errors())?;
         let all_errors = run.total.errors();
@@ -150,21 +143,12 @@ impl FailingNodes<'_> {
         if !stands_out {
             return None;
         }
-        Some(FailingNodes::MostErrors {
+        Some(FailingNode {
             node: worst.node.clone()?,
             errors: worst.errors(),
             requests: worst.issued,
         })
     }
-}
-
-/// Whether a node did not respond to status requests while another node did.
-pub fn is_unresponsive(run: &RunView, node: &NodeRecord) -> bool {
-    let row = run.by_node.iter().find(|row| row.node.as_ref() == Some(&node.name));
-    node.status_requests > 0
-        && node.rtt_us.is_none()
-        && run.file.nodes.iter().any(|other| other.rtt_us.is_some())
-        && row.is_none_or(|row| row.successes() == 0)
 }
 
 // What the headline of a single run may report, as types. `fwit-view-model` words them.

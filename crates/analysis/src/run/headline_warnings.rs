@@ -150,7 +150,7 @@ fn longest_exact_outage(file: &RunFile, seconds: &[SecondActivity]) -> Option<Ou
 }
 
 /// A gap without successful requests is reported if it lasts at least this many seconds.
-const MIN_GAP_S: usize = 3;
+pub(super) const MIN_GAP_S: usize = 3;
 
 /// Finds the longest time without a successful request.
 #[derive(Clone, Copy)]

@@ -4,8 +4,8 @@
 use fwit_plan::plan::{preset_plan, serialization};
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::{
-    ConcurrencyStats, NodeRecord, NodeSecondStats, OperationRecord, PerSecondRecord, RunFile,
-    WindowDurations,
+    ConcurrencyStats, ErrorGroup, NodeRecord, NodeSecondStats, OperationRecord, PerSecondRecord,
+    RunFile, WindowDurations,
 };
 use fwit_run_file::import_source::{ImportSource, LatencyDetail, OmissionCorrection};
 use fwit_run_file::measurements::{Measurements, RunPhase};
@@ -79,6 +79,25 @@ pub fn sample_import_source() -> ImportSource {
         missing_failures: None,
         readings: Vec::new(),
     }
+}
+
+/// A run of 12 s in all. The connection to n1 fails at 5.1 s, and n1 is not used until `back_s`.
+pub fn sample_run_with_lost_node(back_s: u32) -> RunFile {
+    let is_down = |t_s, op: &str| op == "get" && (5..back_s).contains(&t_s);
+    let mut file =
+        sample_run_file("a", 10, |t_s, op| vec![2; if is_down(t_s, op) { 0 } else { 50 }]);
+    file.errors = vec![ErrorGroup {
+        outcome: RequestOutcome::Network,
+        op: "get".into(),
+        node: "n1".into(),
+        last_node: None,
+        text: "connection refused".into(),
+        count: 1,
+        first_us: 5_100_000,
+        last_us: 5_100_000,
+        samples: Vec::new(),
+    }];
+    file
 }
 
 /// A run with two seconds of warm-up, whose `get` goes to n1 and whose `set` goes to n2.

@@ -125,6 +125,7 @@ fn build_overview(
             BucketGrid::for_run(file, &RunSelection::default()),
         ),
         outages: super::outages::find_outages(file),
+        silent_nodes: super::silent_nodes::SilentNodes::find(file),
         faults: super::fault_phases::list_fault_phases(file, &RunSelection::default()),
         seconds,
         headlines,

@@ -14,6 +14,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use super::fault_phases::FaultPhases;
 use super::intervals::view::RunIntervalEstimates;
+use super::silent_nodes::SilentNodes;
 
 pub use super::client_groups::ClientGroups;
 use super::client_groups::has_steady_conditions;
@@ -85,6 +86,8 @@ pub struct RunView {
     pub buckets: TimeBuckets,
     #[serde(default)]
     pub outages: Vec<Outage>,
+    #[serde(default)]
+    pub silent_nodes: SilentNodes,
     #[serde(default)]
     pub faults: Vec<FaultPhases>,
     pub op_seconds: Vec<OpSeries>,

@@ -98,7 +98,7 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
 
 /// Quotes the first warning of each cause, and names all runs that have one.
 fn add_warnings_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
-    let warnings_of = |run: &RunView| Caveats::from_warnings(&run.file.health.warnings);
+    let warnings_of = |run: &RunView| Caveats::from_compared_run(&run.file, &run.silent_nodes);
     for run in input.whole_runs {
         for (cause, first) in warnings_of(run).iter() {
             if caveats.line(cause).is_some() {

@@ -4,8 +4,10 @@ use fwit_analysis::grouping::{Grouping, GroupingChoice};
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::sentence::Headline;
+use fwit_analysis::run::sample::sample_run_with_lost_node;
+use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{
-    LatencySummary, Measure, OperationKind, Percentile, RunFile, RunView, StatsRow,
+    LatencySummary, Measure, NodeRecord, OperationKind, Percentile, RunFile, RunView, StatsRow,
 };
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::warning::{WarningKind, WarningLevel};
@@ -477,6 +479,29 @@ fn a_warning_about_the_load_is_named_once_with_its_runs() {
             assert_eq!(caveat(&runs, cause), "In “a”: First. A similar warning applies to “b”.");
         }
     }
+}
+
+#[test]
+fn nodes_that_did_not_respond_are_named_with_their_runs() {
+    let mut files = [("a", 7), ("b", u32::MAX)].map(|(name, back_s)| RunFile {
+        name: name.into(),
+        id: name.into(),
+        ..sample_run_with_lost_node(back_s)
+    });
+    let line = caveat(&files.each_ref().map(build_run_view), Cause::SilentNodes);
+    assert!(line.starts_with("In “b”: n1 failed to respond") && !line.contains("“a”"), "{line}");
+
+    for file in &mut files {
+        file.errors.clear();
+        file.nodes[0].rtt_us = Some(400);
+        file.nodes.push(NodeRecord {
+            name: "n3".into(),
+            status_requests: 3,
+            ..NodeRecord::default()
+        });
+    }
+    let line = caveat(&files.each_ref().map(build_run_view), Cause::SilentNodes);
+    assert_eq!(line, "In “a”, “b”: n3 did not respond.");
 }
 
 #[test]

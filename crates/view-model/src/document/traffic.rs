@@ -1,6 +1,5 @@
 //! The blocks about a run's traffic: which nodes got the requests, who sent them, and their bytes.
 
-use fwit_analysis::judgement::single_run::is_unresponsive;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{
     LiveSnapshot, NodeRecord, OperationKind, Percentile, RunView, StatsRow,
@@ -46,7 +45,7 @@ fn role_of(run: &RunView, node: &NodeRecord) -> &'static str {
 }
 
 fn describe_problem(run: &RunView, node: &NodeRecord) -> Option<String> {
-    if is_unresponsive(run, node) {
+    if run.silent_nodes.has_never_responded(node) {
         return Some("no response".into());
     }
     let error_share = contacted_row(run, node).at_last_hop().error_share();

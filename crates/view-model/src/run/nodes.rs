@@ -1,6 +1,5 @@
 //! Describes a run's nodes: their status, traffic, speed and leadership.
 
-use fwit_analysis::judgement::single_run::is_unresponsive;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{
     LeaderElection, LeadershipHistory, NodeRecord, OperationKind, Percentile, RunView, StatsRow,
@@ -12,7 +11,7 @@ use super::duration_format::{format_duration, format_gap_length};
 use super::stickiness::nothing_redirects;
 use super::table_cells::format_error_outcomes;
 use crate::number_format::{
-    format_count_with_noun, format_elapsed, format_integer, format_percent, join_some_with_and,
+    format_count_with_noun, format_elapsed, format_integer, format_percent,
 };
 use crate::tone::ColorTone;
 
@@ -153,7 +152,7 @@ impl<'a> NodeCondition<'a> {
         let reachability = match node.round_trip_us() {
             Some(us) => Reachability::RoundTrip(Micros(us)),
             None if may_still_respond => Reachability::Pending,
-            None if is_unresponsive(run, node) => Reachability::Unresponsive,
+            None if run.silent_nodes.has_never_responded(node) => Reachability::Unresponsive,
             None => Reachability::Unknown,
         };
         let seems_healthy = match reachability {
@@ -392,13 +391,6 @@ fn describe_election(e: &LeaderElection) -> String {
     format!("At {} {to}{term}{cost}.", format_elapsed(at_s))
 }
 
-const MAX_NAMED_NODES: usize = 3;
-
-/// `n1`, `n1 and n2`, `n1, n2 and 3 more`.
-pub fn format_node_names(nodes: &[&NodeRecord]) -> String {
-    join_some_with_and(&Vec::from_iter(nodes.iter().map(|node| &node.name)), MAX_NAMED_NODES)
-}
-
 /// Long names of nodes usually differ at their end.
 pub(crate) fn shorten_name(name: &str) -> String {
     const MAX_CHARS: usize = 14;
@@ -413,6 +405,7 @@ pub(crate) fn shorten_name(name: &str) -> String {
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::sample::sample_run_view;
+    use fwit_analysis::run::silent_nodes::SilentNodes;
     use fwit_analysis::run::view::{LeaderSpan, NodeRecord};
 
     use super::*;
@@ -426,6 +419,7 @@ mod tests {
         let mut run = sample_run_view("a", 1.0);
         run.file.nodes = (0..20).map(|i| node_with_rtt(format!("n{i}"), Some(1_000))).collect();
         run.file.nodes[19].rtt_us = None;
+        run.silent_nodes = SilentNodes::find(&run.file);
         let NodeStatusList { rows, omitted: more } = list_node_statuses(&run, false);
         assert_eq!((rows.len(), more), (8, 12));
         assert!(
@@ -444,6 +438,7 @@ mod tests {
     fn older_files_show_no_rtt() {
         let mut run = sample_run_view("a", 1.0);
         run.file.nodes = vec![node_with_rtt("n1".into(), None), node_with_rtt("n2".into(), None)];
+        run.silent_nodes = SilentNodes::find(&run.file);
         let rows = list_node_statuses(&run, false).rows;
         assert!(rows.iter().all(|line| line.state.is_empty() && line.tone == ColorTone::Plain));
     }

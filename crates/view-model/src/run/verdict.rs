@@ -3,10 +3,11 @@
 use fwit_analysis::judgement::failures;
 use fwit_analysis::judgement::generator_error::LoadGenerator;
 use fwit_analysis::judgement::single_run::{
-    self, DistantLeader, FailingNodes, LatencyCause, LatencyExplanation, LatencyShift, Medians,
+    self, DistantLeader, FailingNode, LatencyCause, LatencyExplanation, LatencyShift, Medians,
     RoundTripShare,
 };
 use fwit_analysis::run::client_groups::{Requests, format_medians_ms};
+use fwit_analysis::run::silent_nodes::format_node_names;
 use fwit_analysis::run::view::{NodeRecord, OperationKind, Percentile, RunView};
 use fwit_quantities::units::{Micros, capitalize};
 
@@ -15,7 +16,7 @@ use super::faults::{self, describe_faults};
 use super::flows::{
     describe_completed_passes, describe_failed_passes, describe_slowest_step, has_only_flows,
 };
-use super::nodes::{Slowness, describe_election_outcome, find_slowness, format_node_names};
+use super::nodes::{Slowness, describe_election_outcome, find_slowness};
 use super::stickiness::{describe_cause, describe_client_groups};
 use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
 
@@ -61,14 +62,13 @@ fn unusual_findings(run: &RunView) -> Option<Vec<String>> {
     {
         let has_other_errors =
             !has_only_flows(run) && failures::are_notable(run.total.error_share());
-        let errors = FailingNodes::find(run)
-            .map(describe_failing_nodes)
+        let errors = describe_failing_nodes(run)
             .or_else(|| has_other_errors.then(|| describe_error_share(run)));
         return Some(passes.into_iter().chain(errors).collect());
     }
     if failures::has_mostly_failed(run) {
         // The latency of the few successful requests is not representative.
-        let nodes = FailingNodes::find(run).map(describe_failing_nodes);
+        let nodes = describe_failing_nodes(run);
         return Some([describe_error_share(run)].into_iter().chain(nodes).collect());
     }
     if let Some(redirects) = &run.common_page {
@@ -92,14 +92,18 @@ fn verdict_on_speed(run: &RunView) -> RunVerdict {
     let delay = single_run::large_client_delay(run)
         .map(|(generator, delay_us)| describe_added_delay(generator, delay_us));
     let speed = describe_speed(run, shift, delay.as_deref());
-    let failing_nodes = FailingNodes::find(run).map(describe_failing_nodes);
+    let failing_nodes = describe_failing_nodes(run);
+    let lost_nodes = run.silent_nodes.describe_lost();
     if let Some(faults) = describe_faults(run) {
         // A new leader explains why the medians before and after differ.
         let sentences = faults.into_iter().chain(describe_last_election(run));
-        return RunVerdict::from_sentences(sentences.chain(failing_nodes).chain([speed]));
+        return RunVerdict::from_sentences(
+            sentences.chain(failing_nodes.or(lost_nodes)).chain([speed]),
+        );
     }
     let has_notable_errors = failures::are_notable(run.total.error_share());
     let errors = failing_nodes.or_else(|| has_notable_errors.then(|| describe_error_share(run)));
+    let problems = Vec::from_iter(errors.into_iter().chain(lost_nodes));
     let mut followers = run.file.nodes.iter().filter(|node| node.leads != Some(true));
     let slow_node = followers.find_map(|node| describe_slow_node(run, node));
     // The final leader does not explain the latency before an event.
@@ -109,9 +113,9 @@ fn verdict_on_speed(run: &RunView) -> RunVerdict {
         .or_else(|| describe_slowest_step(run))
         .or_else(|| Some(describe_explanation(run, explanation.as_ref()?)));
     let states_only_medians =
-        shift.is_none() && errors.is_none() && delay.is_none() && !has_only_flows(run);
+        shift.is_none() && problems.is_empty() && delay.is_none() && !has_only_flows(run);
 
-    if let Some(groups) = describe_client_groups(run).filter(|_| errors.is_none()) {
+    if let Some(groups) = describe_client_groups(run).filter(|_| problems.is_empty()) {
         let sentences = [speed, groups + "."].into_iter().chain(describe_cause(run).or(cause));
 
         return RunVerdict { states_only_medians, ..RunVerdict::from_sentences(sentences) };
@@ -121,7 +125,7 @@ fn verdict_on_speed(run: &RunView) -> RunVerdict {
             && run.is_sticky()
             && !run.file.plan.routes_reads_separately(),
         states_only_medians,
-        ..RunVerdict::from_sentences(errors.into_iter().chain([speed]).chain(cause))
+        ..RunVerdict::from_sentences(problems.into_iter().chain([speed]).chain(cause))
     }
 }
 
@@ -195,17 +199,16 @@ fn describe_successes(run: &RunView) -> String {
     format!("{} succeeded.", format_count_with_noun(run.total.successes(), "request"))
 }
 
-fn describe_failing_nodes(failing: FailingNodes) -> String {
-    match failing {
-        FailingNodes::Unresponsive(nodes) => {
-            format!("{} did not respond.", format_node_names(&nodes))
-        }
-        FailingNodes::MostErrors { node, errors, requests } => format!(
-            "Most errors are at {node}: {} of its {} requests failed.",
-            format_integer(errors),
-            format_integer(requests)
-        ),
+fn describe_failing_nodes(run: &RunView) -> Option<String> {
+    if let Some(sentence) = run.silent_nodes.describe_unresponsive() {
+        return Some(sentence);
     }
+    let FailingNode { node, errors, requests } = FailingNode::find(run)?;
+    Some(format!(
+        "Most errors are at {node}: {} of its {} requests failed.",
+        format_integer(errors),
+        format_integer(requests)
+    ))
 }
 
 fn describe_medians(medians: Medians) -> String {
@@ -261,7 +264,8 @@ fn describe_nearer_nodes(nodes: &[&NodeRecord]) -> Option<String> {
     let (shortest_us, longest_us) = rtts_us().min().zip(rtts_us().max())?;
     let verb = if nodes.len() == 1 { "has" } else { "have" };
     let bound = if longest_us > shortest_us { "up to " } else { "" };
-    Some(format!("; {} {verb} an RTT of {bound}{}", format_node_names(nodes), Micros(longest_us)))
+    let names = format_node_names(&Vec::from_iter(nodes.iter().map(|node| &node.name)));
+    Some(format!("; {names} {verb} an RTT of {bound}{}", Micros(longest_us)))
 }
 
 /// A warning if a node that received requests has a much higher RTT or latency than another.
@@ -288,7 +292,9 @@ pub(crate) fn problems_beside_verdict(run: &RunView) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use fwit_analysis::run::sample::sample_run_view;
+    use fwit_analysis::run::sample::{sample_run_view, sample_run_with_lost_node};
+    use fwit_analysis::run::silent_nodes::SilentNodes;
+    use fwit_analysis::run::summary::build_run_view;
     use fwit_analysis::run::view::{
         LatencyBreakdown, LatencySummary, NodeRecord, OperationKind, StatsRow,
     };
@@ -360,12 +366,22 @@ mod tests {
     }
 
     #[test]
+    fn headline_names_a_node_that_was_lost_with_few_errors() {
+        let headline =
+            |back_s| run_verdict(&build_run_view(&sample_run_with_lost_node(back_s))).headline;
+        assert!(headline(u32::MAX).starts_with("n1 failed to respond"), "{}", headline(u32::MAX));
+        assert!(!headline(7).contains("n1"), "{}", headline(7));
+    }
+
+    #[test]
     fn headline_starts_with_failing_node() {
         let mut run = run_with_distant_leader();
         run.file.nodes[2] = node_with_rtt("n3", None, false);
+        run.silent_nodes = SilentNodes::find(&run.file);
         assert_eq!(run_verdict(&run).headline, "n3 did not respond.");
         assert!(run_verdict(&run).cause.unwrap().starts_with("Reads take"));
         run.file.nodes[2] = node_with_rtt("n3", Some(4_000), false);
+        run.silent_nodes = SilentNodes::find(&run.file);
         let mut outcomes = [0; RequestOutcome::COUNT];
         outcomes[RequestOutcome::Unavailable.index()] = 90;
         run.total.outcomes[RequestOutcome::Unavailable.index()] = 90;
