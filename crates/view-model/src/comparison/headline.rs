@@ -53,16 +53,22 @@ pub struct ComparisonAnswer {
 
 /// A caveat that explains why there is no verdict becomes the second line.
 pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer {
+    let all_caveats = caveats.clone();
     let mut answer = step_answer(input)
         .or_else(|| own_figures_answer(input.table))
         .or_else(|| trade_off_answer(input))
         .unwrap_or_else(|| table_answer(input, caveats));
+    let problem = describe_worst_problem(input, &answer.findings);
+    if problem.is_some() {
+        // The problem displaces the second line.
+        *caveats = all_caveats;
+    }
     if answer.is_of_step {
         // The runs of each level are its repeats.
         caveats.remove(Cause::Unrepeated);
         caveats.remove(Cause::SingleRuns);
     }
-    answer.headline = answer.headline.below(describe_worst_problem(input, &answer.findings));
+    answer.headline = answer.headline.below(problem);
     answer
 }
 
