@@ -243,6 +243,15 @@ fn thresholds_are_decided_for_the_joined_run_and_comparisons_join_each_folder() 
     );
     let shown = run_line(folder.path(), "show before after");
     assert_eq!(shown.text.matches("2 parts shared the load").count(), 2, "{shown:?}");
+
+    assert!(!compared.text.contains("did not finish"), "{compared:?}");
+    let path = folder.path().join("after/2.json");
+    let mut part = read_json(&path);
+    part["ended"] = json!("recovered");
+    fs::write(path, part.to_string()).unwrap();
+    let compared = run_line(folder.path(), "compare before after");
+    let warning = "In “after”: This is not the planned load: part 2 did not finish.";
+    assert!(compared.text.contains(warning), "{compared:?}");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Finds out whether a run has left too much of its load unsent.
 
+use crate::browsers::incomplete_browsers_warning;
 use crate::format::RunFile;
 use crate::text_format::format_integer;
 use crate::traffic::TrafficCounts;
@@ -15,6 +16,12 @@ impl RunFile {
             let sent = format_integer(scheduled.saturating_sub(unsent));
             format!("only {sent} of {} scheduled requests were sent", format_integer(scheduled))
         })
+    }
+
+    /// A warning if the parts or browsers of a joined run do not add up to its planned load.
+    pub fn describe_incomplete_parts(&self) -> Option<String> {
+        let Some(joined) = &self.joined else { return incomplete_browsers_warning(&self.browsers) };
+        Some(format!("This is not the planned load: {}.", joined.describe_problems()?))
     }
 
     fn has_too_much_unsent_load(&self) -> bool {

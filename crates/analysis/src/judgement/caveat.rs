@@ -29,6 +29,7 @@ impl Caveats {
     /// What a comparison repeats from each run or period, because it does not show their results.
     pub fn from_compared_run(file: &RunFile, nodes: &SilentNodes) -> Self {
         let mut caveats = Self::from_warnings(&file.health.warnings);
+        caveats.add(Cause::UnsentLoad, file.describe_incomplete_parts());
         let silent = nodes.describe_unresponsive().into_iter().chain(nodes.describe_lost());
         caveats.add(Cause::SilentNodes, silent.reduce(|line, next| format!("{line} {next}")));
         caveats

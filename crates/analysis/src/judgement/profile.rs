@@ -126,7 +126,8 @@ impl RunProfile {
             || fwit_plan::json::to_compact_string(&(load.rate_per_s, &load.stages));
         RunProfile {
             capacity_limit: file.capacity.as_ref().map(|search| search.limit.clone()),
-            has_unsent_load: file.describe_unsent_load().is_some(),
+            has_unsent_load: file.describe_unsent_load().is_some()
+                || file.describe_incomplete_parts().is_some(),
             requested_rate: load.is_open().then(requested_rate),
             latency_step_us: latency_step_us(file),
             ..RunProfile::default()

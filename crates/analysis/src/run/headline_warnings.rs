@@ -35,12 +35,7 @@ pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<Str
     headlines.extend(NotFound::in_some_operations(file, total).as_ref().map(NotFound::to_warning));
     headlines.extend(SeveralLeaders::find(file).as_ref().map(SeveralLeaders::to_warning));
     headlines.extend(protocol_version_hints(file));
-    headlines.extend(match &file.joined {
-        Some(joined) => joined
-            .describe_problems()
-            .map(|problems| format!("This is not the planned load: {problems}.")),
-        None => fwit_run_file::browsers::incomplete_browsers_warning(&file.browsers),
-    });
+    headlines.extend(file.describe_incomplete_parts());
     if is_nothing_measured(total) {
         headlines.extend(WarmupFailures::find(file).map(WarmupFailures::to_warning));
     }

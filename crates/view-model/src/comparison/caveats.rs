@@ -38,8 +38,8 @@ pub(super) const NOTABLE_ERROR_SHARE: f64 = 0.01;
 
 pub(crate) fn list_caveats(input: HeadlineInput) -> Caveats {
     let mut caveats = Caveats::default();
-    add_problems_of_runs(&mut caveats, input);
     add_warnings_of_runs(&mut caveats, input);
+    add_problems_of_runs(&mut caveats, input);
     add_differences_of_setup(&mut caveats, input);
     add_differences_of_work(&mut caveats, input);
     add_limits_of_table(&mut caveats, input);

@@ -10,6 +10,7 @@ use fwit_analysis::run::view::{
     LatencySummary, Measure, NodeRecord, OperationKind, Percentile, RunFile, RunView, StatsRow,
 };
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::parts::JoinedParts;
 use fwit_run_file::warning::{WarningKind, WarningLevel};
 use fwit_stats::random::RandomStream;
 
@@ -502,6 +503,21 @@ fn nodes_that_did_not_respond_are_named_with_their_runs() {
     }
     let line = caveat(&files.each_ref().map(build_run_view), Cause::SilentNodes);
     assert_eq!(line, "In “a”, “b”: n3 did not respond.");
+}
+
+#[test]
+fn a_run_that_lacks_a_part_is_not_called_faster() {
+    for (problems, is_faster) in [(vec![], true), (vec!["part 2 of 2 is missing".into()], false)] {
+        let mut runs = [("a", 20.0), ("b", 10.0)].map(|(name, ms)| {
+            let mut view = run(8, [ms, 2.0 * ms, 1e3]);
+            view.file.name = name.into();
+            view
+        });
+        runs[1].file.joined =
+            Some(JoinedParts { run_id: "b".into(), start_at: String::new(), problems });
+        let (headline, _) = answer(&group(&runs), &Vec::from_iter(&runs));
+        assert_eq!(headline.text.contains("faster"), is_faster, "{headline:?}");
+    }
 }
 
 #[test]
