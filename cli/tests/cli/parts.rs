@@ -252,6 +252,8 @@ fn thresholds_are_decided_for_the_joined_run_and_comparisons_join_each_folder() 
     let compared = run_line(folder.path(), "compare before after");
     let warning = "In “after”: This is not the planned load: part 2 did not finish.";
     assert!(compared.text.contains(warning), "{compared:?}");
+    let checked = run_line(folder.path(), "check after");
+    assert!(checked.text.contains(" unfinished "), "{checked:?}");
 }
 
 #[test]

@@ -334,7 +334,7 @@ fn load_generator_blocks(run: &RunView, title: &str) -> Vec<Block> {
         text_column(run.file.part_kind().noun()),
         number_column("successful/s"),
         number_column("errors"),
-        number_column("in flight"),
+        number_column("in flight").with_hide_priority(1),
     ];
     heads.extend(["service p50", "p99"].map(|name| number_column(name).with_unit("ms")));
     heads.extend([number_column("began").with_unit("s"), text_column("notes")]);
