@@ -257,7 +257,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let nodes = run.nodes.iter();
         let by_node =
             Vec::from_iter(nodes.map(|node| row(&[Measure::Cluster], None, Some(&node.name))));
-        let silent_nodes = SilentNodes::from_rows(&run, &by_node);
+        let silent_nodes = SilentNodes::find_in_live_run(&run, |name| {
+            by_node.iter().any(|row| row.node.as_ref() == Some(name) && row.successes() > 0)
+        });
         let flows = fwit_analysis::run::flows::build_flow_rows(&run);
         let flow_steps = fwit_analysis::run::flows::build_step_rows(&run, &by_op);
         RunView { total, by_op, by_node, flows, flow_steps, silent_nodes, ..RunView::new(run) }

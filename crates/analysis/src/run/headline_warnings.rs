@@ -13,7 +13,7 @@ use fwit_run_file::timeline::TimelineEventKind;
 
 use super::measured_seconds::count_successes;
 use super::outages::{Outage, is_explained_by_freeze, write_gaps_of_cluster};
-use super::second_state::{SecondState, find_unserved_ranges, is_unlikely_by_chance};
+use super::second_state::{MIN_GAP_S, SecondState, find_unserved_ranges, is_unlikely_by_chance};
 use super::useless_responses::is_create;
 use super::view::{ErrorGroup, StatsRow};
 use crate::judgement::failures::are_most_requests;
@@ -143,9 +143,6 @@ fn longest_exact_outage(file: &RunFile, seconds: &[SecondActivity]) -> Option<Ou
         gaps.max_by(|a, b| a.length_s().total_cmp(&b.length_s()))?;
     Some(Outage { from_s, until_s, is_writes_only: false, is_exact: !is_lower_bound })
 }
-
-/// A gap without successful requests is reported if it lasts at least this many seconds.
-pub(super) const MIN_GAP_S: usize = 3;
 
 /// Finds the longest time without a successful request.
 #[derive(Clone, Copy)]

@@ -2,6 +2,9 @@
 
 use std::ops::Range;
 
+/// A gap without successful requests is reported if it lasts at least this many seconds.
+pub(super) const MIN_GAP_S: usize = 3;
+
 /// Leaves room for the moments between a client's requests, and for rounding.
 const MIN_MEAN_PENDING: f32 = 0.9;
 

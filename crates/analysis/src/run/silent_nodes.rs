@@ -6,9 +6,8 @@ use fwit_run_file::text_format::join_some_with_and;
 use fwit_run_file::timeline::TimelineEventKind;
 use serde::{Deserialize, Serialize};
 
-use super::headline_warnings::MIN_GAP_S;
 use super::measured_seconds::end_of_complete_seconds;
-use super::view::StatsRow;
+use super::second_state::MIN_GAP_S;
 
 const MAX_NAMED_NODES: usize = 3;
 
@@ -43,11 +42,12 @@ impl SilentNodes {
         }
     }
 
-    /// For the view of a run in progress, whose file has neither counts nor seconds.
-    pub fn from_rows(file: &RunFile, by_node: &[StatsRow]) -> SilentNodes {
-        let has_succeeded = |name: &String| {
-            by_node.iter().any(|row| row.node.as_ref() == Some(name) && row.successes() > 0)
-        };
+    /// For a run in progress, whose file has neither counts nor seconds. `has_succeeded` gets a
+    /// node's name.
+    pub fn find_in_live_run(
+        file: &RunFile,
+        has_succeeded: impl Fn(&String) -> bool,
+    ) -> SilentNodes {
         let mut nodes = SilentNodes::find(file);
         nodes.unresponsive.retain(|name| !has_succeeded(name));
         nodes
