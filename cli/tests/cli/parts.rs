@@ -252,8 +252,18 @@ fn thresholds_are_decided_for_the_joined_run_and_comparisons_join_each_folder() 
     let compared = run_line(folder.path(), "compare before after");
     let warning = "In “after”: This is not the planned load: part 2 did not finish.";
     assert!(compared.text.contains(warning), "{compared:?}");
-    let checked = run_line(folder.path(), "check after");
-    assert!(checked.text.contains(" unfinished "), "{checked:?}");
+}
+
+#[test]
+fn the_note_of_a_part_is_not_cut() {
+    let api = RestApi::default();
+    let folder = folder_with_plan(&read_plan(&api.serve(), "/items", 1));
+    // With fewer requests, the table has no column for p99, and so more room.
+    run_parts(&folder, 2, "--duration 3 --rate 400");
+    align_starts(&folder, 2);
+    edit_part(&folder, 2, |part| part["ended"] = json!("recovered"));
+    let checked = run_line(folder.path(), "check out");
+    assert!(checked.text.contains(" 0.00 unfinished "), "{checked:?}");
 }
 
 #[test]
