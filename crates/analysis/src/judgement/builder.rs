@@ -138,6 +138,7 @@ fn compare_work(sides: Sides<&Side>) -> WorkDifference {
             .any(|run| run.latencies_include_failures),
         is_api: sides.into_iter().flatten().all(|run| run.is_api),
         has_unsent_load: sides.map(has_mostly_unsent),
+        has_incomplete_parts: sides.into_iter().flatten().any(|run| run.has_incomplete_parts),
         rate_differs: rates.transpose().is_some_and(|rates| rates.baseline != rates.candidate),
         ..WorkDifference::between_responses(Sides::new(&baseline, &candidate))
     }

@@ -524,6 +524,9 @@ fn what_distorts(metric: &Metric, work: &WorkDifference) -> Option<Reason> {
     if work.rate_differs && metric.statistic == Statistic::Throughput {
         return Some(Reason::OtherRate);
     }
+    if work.has_incomplete_parts && metric.statistic == Statistic::Throughput {
+        return Some(Reason::UnsentLoad);
+    }
     (work.latencies_include_failures && metric.is_latency()).then_some(Reason::FailuresInLatency)
 }
 

@@ -22,6 +22,8 @@ pub struct RunProfile {
     /// A capacity search overloads the cluster on purpose, so its work is not compared.
     pub(super) capacity_limit: Option<String>,
     pub(super) has_unsent_load: bool,
+    #[serde(default)]
+    pub(super) has_incomplete_parts: bool,
     pub(super) latencies_include_failures: bool,
     #[serde(default)]
     pub(super) is_api: bool,
@@ -124,10 +126,11 @@ impl RunProfile {
         let load = &file.plan.load;
         let requested_rate =
             || fwit_plan::json::to_compact_string(&(load.rate_per_s, &load.stages));
+        let has_incomplete_parts = file.describe_incomplete_parts().is_some();
         RunProfile {
             capacity_limit: file.capacity.as_ref().map(|search| search.limit.clone()),
-            has_unsent_load: file.describe_unsent_load().is_some()
-                || file.describe_incomplete_parts().is_some(),
+            has_unsent_load: file.describe_unsent_load().is_some() || has_incomplete_parts,
+            has_incomplete_parts,
             requested_rate: load.is_open().then(requested_rate),
             latency_step_us: latency_step_us(file),
             ..RunProfile::default()

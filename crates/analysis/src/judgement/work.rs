@@ -36,6 +36,9 @@ pub struct WorkDifference {
     /// Whether a material share of the scheduled requests was never sent.
     #[serde(skip)]
     pub has_unsent_load: Sides<bool>,
+    /// Whether a joined run lacks requests of a part, and so a share of its throughput.
+    #[serde(skip)]
+    pub has_incomplete_parts: bool,
     /// Whether the plans ask for different rates, which then decide the throughput.
     #[serde(skip)]
     pub rate_differs: bool,

@@ -521,6 +521,28 @@ fn a_run_that_lacks_a_part_is_not_called_faster() {
 }
 
 #[test]
+fn the_throughput_of_a_run_that_lacks_a_part_is_not_judged() {
+    for joined in 0..2 {
+        for (problems, is_judged) in
+            [(vec![], true), (vec!["part 2 of 2 is missing".into()], false)]
+        {
+            let mut runs = ["a", "b"].map(|name| {
+                let mut view = run(8, [10.0, 20.0, 1e3]);
+                view.file.name = name.into();
+                view
+            });
+            runs[joined].total.rate_per_s = 500.0;
+            runs[joined].file.joined =
+                Some(JoinedParts { run_id: "b".into(), start_at: String::new(), problems });
+            let (headline, _) = answer(&group(&runs), &Vec::from_iter(&runs));
+            let has_verdict =
+                ["lower", "higher", "twice", "×"].iter().any(|word| headline.text.contains(word));
+            assert_eq!(has_verdict, is_judged, "{headline:?}");
+        }
+    }
+}
+
+#[test]
 fn a_sweep_names_one_operation_as_its_cost_only_if_no_other_pays() {
     let headline_with = |other_ms: f64| {
         let mut runs = Vec::new();
