@@ -78,9 +78,6 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
         Cause::UselessResponses,
         sentence("Nearly all responses to an operation were useless in", has_useless_responses),
     );
-    let size = input.whole_runs.iter().find_map(|run| describe_timing_problem(run));
-    let delayed = sentence("The load generator was delayed in", was_delayed).zip(size);
-    caveats.add(Cause::Timing, delayed.map(|(runs, size)| format!("{runs} {size}")));
     caveats.add(
         Cause::FailuresInLatency,
         sentence("Latencies include failed requests in", RunView::latencies_include_failures),
@@ -98,7 +95,6 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
 
 /// Quotes the first warning of each cause, and names all runs that have one.
 fn add_warnings_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
-    let warnings_of = |run: &RunView| Caveats::from_compared_run(&run.file, &run.silent_nodes);
     for run in input.whole_runs {
         for (cause, first) in warnings_of(run).iter() {
             if caveats.line(cause).is_some() {
@@ -107,11 +103,23 @@ fn add_warnings_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
             let line_of = |run: &RunView| warnings_of(run).line(cause).cloned();
             let same = names_where(input, |run| line_of(run).is_some_and(|line| line == *first));
             let others = names_where(input, |run| line_of(run).is_some_and(|line| line != *first));
-            let rest = others.map(|names| format!(" A similar warning applies to {names}."));
+            // Timing warnings have unrelated reasons, such as a cache and a busy computer.
+            let start = if cause == Cause::Timing {
+                "Timing may also be inaccurate in"
+            } else {
+                "A similar warning applies to"
+            };
+            let rest = others.map(|names| format!(" {start} {names}."));
             let line = same.map(|names| format!("In {names}: {first}{}", rest.unwrap_or_default()));
             caveats.add(cause, line);
         }
     }
+}
+
+fn warnings_of(run: &RunView) -> Caveats {
+    let mut warnings = Caveats::from_compared_run(&run.file, &run.silent_nodes);
+    warnings.add(Cause::Timing, describe_timing_problem(run).filter(|_| !run.is_simulated()));
+    warnings
 }
 
 fn has_ended_early(run: &RunView) -> bool {
@@ -120,10 +128,6 @@ fn has_ended_early(run: &RunView) -> bool {
 
 fn has_useless_responses(run: &RunView) -> bool {
     run.inconclusive_reason.is_some()
-}
-
-fn was_delayed(run: &RunView) -> bool {
-    !run.is_simulated() && describe_timing_problem(run).is_some()
 }
 
 fn has_fallen_behind(RunView { file, total, .. }: &RunView) -> bool {

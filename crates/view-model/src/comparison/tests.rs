@@ -483,6 +483,21 @@ fn a_warning_about_the_load_is_named_once_with_its_runs() {
 }
 
 #[test]
+fn a_timing_warning_is_quoted_only_for_the_run_that_has_it() {
+    let runs = [("a", "Cached."), ("b", "Reconnected.")].map(|(name, text)| {
+        let mut view = run(8, [10.0, 40.0, 1e3]);
+        view.file.name = name.into();
+        view.file.health.add_warning(WarningLevel::Warning, WarningKind::CachedResponses, text);
+        view.file.health.verdict = view.file.health.verdict_from_warnings();
+        view
+    });
+    assert_eq!(
+        caveat(&runs, Cause::Timing),
+        "In “a”: Cached. Timing may also be inaccurate in “b”."
+    );
+}
+
+#[test]
 fn nodes_that_did_not_respond_are_named_with_their_runs() {
     let mut files = [("a", 7), ("b", u32::MAX)].map(|(name, back_s)| RunFile {
         name: name.into(),
