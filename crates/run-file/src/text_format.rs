@@ -28,6 +28,11 @@ pub fn format_percent(share: f64) -> String {
     }
 }
 
+/// Separates the sentences by spaces. `None` if there are none.
+pub fn join_sentences(sentences: impl IntoIterator<Item = String>) -> Option<String> {
+    sentences.into_iter().reduce(|line, next| line + " " + &next)
+}
+
 /// `a, b and c`
 pub fn join_with_and(items: &[impl AsRef<str>]) -> String {
     let mut items = Vec::from_iter(items.iter().map(AsRef::as_ref));

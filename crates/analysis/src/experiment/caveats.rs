@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use fwit_run_file::format::OutcomeCounts;
-use fwit_run_file::text_format::{format_count_with_noun, format_integer, format_percent};
+use fwit_run_file::text_format::{
+    format_count_with_noun, format_integer, format_percent, join_sentences,
+};
 use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
 
 use super::compare::VariantComparisons;
@@ -116,11 +118,7 @@ fn describe_missing_metrics(
             format!("Because of abandoned requests, {names} may be higher than shown.")
         }),
     ];
-    join_if_any(lines.into_iter().flatten(), " ")
-}
-
-fn join_if_any(parts: impl Iterator<Item = String>, separator: &str) -> Option<String> {
-    Some(Vec::from_iter(parts).join(separator)).filter(|text| !text.is_empty())
+    join_sentences(lines.into_iter().flatten())
 }
 
 fn periods_of(file: &ExperimentFile, variant: usize) -> impl Iterator<Item = &PeriodRecord> {
@@ -142,7 +140,7 @@ fn describe_warnings(file: &ExperimentFile, cause: Cause) -> Option<String> {
             periods_of(file, index).find_map(|period| Some((period.pair, line_of(period)?)))?;
         Some(format!("With {}, for example in pair {}: {line}", variant.name, pair + 1))
     });
-    join_if_any(examples, " ")
+    join_sentences(examples)
 }
 
 fn describe_errors(file: &ExperimentFile) -> Option<String> {
@@ -166,10 +164,8 @@ fn describe_leader_changes(file: &ExperimentFile) -> Option<String> {
         (count > 0)
             .then(|| format!("{} of {}", format_count_with_noun(count, "period"), variant.name))
     });
-    Some(format!(
-        "The results include that the leader changed in {}.",
-        join_if_any(counts, " and ")?
-    ))
+    let periods = counts.reduce(|list, next| list + " and " + &next)?;
+    Some(format!("The results include that the leader changed in {periods}."))
 }
 
 /// A note on the delivered and lost events of each variant, if any was lost.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use fwit_run_file::format::RunFile;
+use fwit_run_file::text_format::join_sentences;
 use fwit_run_file::warning::{RunWarning, WarningKind};
 use serde::{Deserialize, Serialize};
 
@@ -31,7 +32,7 @@ impl Caveats {
         let mut caveats = Self::from_warnings(&file.health.warnings);
         caveats.add(Cause::UnsentLoad, file.describe_incomplete_parts());
         let silent = nodes.describe_unresponsive().into_iter().chain(nodes.describe_lost());
-        caveats.add(Cause::SilentNodes, silent.reduce(|line, next| format!("{line} {next}")));
+        caveats.add(Cause::SilentNodes, join_sentences(silent));
         caveats
     }
 

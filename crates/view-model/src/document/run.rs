@@ -15,6 +15,7 @@ use fwit_analysis::run::view::{
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::color::ColorName;
 use fwit_quantities::units::capitalize;
+use fwit_run_file::text_format::join_sentences;
 
 use self::faults::{describe_lasting_change, shown_fault};
 use self::tabs::{
@@ -117,7 +118,7 @@ pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     let reason = labels.apply_to(&sentences.next().unwrap_or_default());
     let mut caveats = list_caveats(run);
     let other_problems = sentences.filter(|sentence| run.headlines.contains(sentence));
-    caveats.add(Cause::OtherProblems, other_problems.reduce(|line, next| line + " " + &next));
+    caveats.add(Cause::OtherProblems, join_sentences(other_problems));
     let has_groups = shown.selected.client_groups.is_known() && shown.measure == Measure::Cluster;
     if run.client_groups.has_groups() && !has_groups && shown.selection.nodes.len() != 1 {
         caveats.add(Cause::BlendedGroups, BLENDED_GROUPS_NOTE.to_owned());
@@ -282,7 +283,7 @@ fn answer_sentences(shown: &ShownRun) -> Vec<String> {
     sentences.extend(problems_beside_verdict(whole));
 
     let causes = verdict.cause.into_iter().chain(describe_lasting_change(shown));
-    sentences.push(Vec::from_iter(causes).join(" "));
+    sentences.extend(join_sentences(causes));
     sentences.retain(|sentence| !sentence.is_empty());
     sentences
 }
@@ -351,10 +352,6 @@ pub(super) fn list_caveats(run: &RunView) -> Caveats {
         caveats.add(Cause::Link, omitted_data_message(&run.file.left_out));
     }
     caveats
-}
-
-fn join_sentences(sentences: impl Iterator<Item = String>) -> Option<String> {
-    sentences.reduce(|line, next| line + " " + &next)
 }
 
 fn describe_undecided_checks(run: &RunView) -> Option<String> {

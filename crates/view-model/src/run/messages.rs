@@ -11,6 +11,7 @@ use fwit_plan::plan::Plan;
 use fwit_plan::protocol::Operation;
 use fwit_quantities::units::{Micros, capitalize, format_three_significant_digits};
 use fwit_run_file::format::WindowDurations;
+use fwit_run_file::text_format::join_sentences;
 use fwit_run_file::warning::WarningKind;
 
 use super::browser::find_browser_limit;
@@ -140,7 +141,7 @@ pub fn existing_records_warning(plans: &[&Plan]) -> Option<String> {
             state.reason()?.replace(char::is_control, " ")
         ))
     }));
-    by_requests.into_iter().chain(allowed).reduce(|all, sentence| all + " " + &sentence)
+    join_sentences(by_requests.into_iter().chain(allowed))
 }
 
 /// `None` if the plan's flows send all their steps.

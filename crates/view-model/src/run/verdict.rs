@@ -10,6 +10,7 @@ use fwit_analysis::run::client_groups::{Requests, format_medians_ms};
 use fwit_analysis::run::silent_nodes::format_node_names;
 use fwit_analysis::run::view::{NodeRecord, OperationKind, Percentile, RunView};
 use fwit_quantities::units::{Micros, capitalize};
+use fwit_run_file::text_format::join_sentences;
 
 use super::capacity;
 use super::faults::{self, describe_faults};
@@ -41,7 +42,7 @@ impl RunVerdict {
         let mut sentences = sentences.into_iter();
         RunVerdict {
             headline: sentences.next().unwrap_or_default(),
-            cause: sentences.take(MAX_SENTENCES_OF_CAUSE).reduce(|line, next| line + " " + &next),
+            cause: join_sentences(sentences.take(MAX_SENTENCES_OF_CAUSE)),
             ..RunVerdict::default()
         }
     }
