@@ -31,8 +31,7 @@ impl Caveats {
     pub fn from_compared_run(file: &RunFile, nodes: &SilentNodes) -> Self {
         let mut caveats = Self::from_warnings(&file.health.warnings);
         caveats.add(Cause::UnsentLoad, file.describe_incomplete_parts());
-        let silent = nodes.describe_unresponsive().into_iter().chain(nodes.describe_lost());
-        caveats.add(Cause::SilentNodes, join_sentences(silent));
+        caveats.add(Cause::SilentNodes, join_sentences(nodes.sentences()));
         caveats
     }
 

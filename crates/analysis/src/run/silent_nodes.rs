@@ -57,6 +57,10 @@ impl SilentNodes {
         self.unresponsive.contains(&node.name)
     }
 
+    pub fn sentences(&self) -> impl Iterator<Item = String> {
+        self.describe_unresponsive().into_iter().chain(self.describe_lost())
+    }
+
     pub fn describe_unresponsive(&self) -> Option<String> {
         (!self.unresponsive.is_empty())
             .then(|| format!("{} did not respond.", format_node_names(&self.unresponsive)))

@@ -114,9 +114,9 @@ pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     let shown = ShownRun::new(run, filters);
     let mut sentences = answer_sentences(&shown).into_iter();
     let labels = EndpointLabels::new(&[run]);
-    let text = labels.apply_to(&sentences.next().unwrap_or_default());
-    let reason = labels.apply_to(&sentences.next().unwrap_or_default());
-    let mut caveats = list_caveats(run);
+    let text = sentences.next().unwrap_or_default();
+    let reason = sentences.next().unwrap_or_default();
+    let mut caveats = caveats_beside_findings(run, &[&text, &reason]);
     let other_problems = sentences.filter(|sentence| run.headlines.contains(sentence));
     caveats.add(Cause::OtherProblems, join_sentences(other_problems));
     let has_groups = shown.selected.client_groups.is_known() && shown.measure == Measure::Cluster;
@@ -128,7 +128,7 @@ pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     }
     Document {
         keys: vec![shown.style.clone()],
-        headline: Headline { text, reason },
+        headline: Headline { text: labels.apply_to(&text), reason: labels.apply_to(&reason) },
         caveats,
         board: board::run_board(&shown),
         faults: FaultChoice { names: faults::list_choices(&shown), shown: shown.fault },
@@ -333,6 +333,16 @@ fn describe_failed_check(run: &RunView) -> Option<Headline> {
         _ => capitalize(&failed.detail) + ".",
     };
     Some(Headline { text, reason })
+}
+
+/// The caveats of a finished run. They name the silent nodes that the lines of `findings` have no
+/// room for.
+pub(super) fn caveats_beside_findings(run: &RunView, findings: &[&str]) -> Caveats {
+    let is_missing = |sentence: &String| !findings.iter().any(|line| line.contains(sentence));
+    let mut caveats = list_caveats(run);
+    caveats
+        .add(Cause::SilentNodes, join_sentences(run.silent_nodes.sentences().filter(is_missing)));
+    caveats
 }
 
 /// Lists the caveats that qualify a run's figures.
@@ -590,11 +600,36 @@ fn error_bars(groups: &[&ErrorGroup], names_nodes: bool) -> Block {
 #[cfg(test)]
 mod tests {
     use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
-    use fwit_analysis::run::sample::sample_run_view;
+    use fwit_analysis::run::sample::{sample_run_view, sample_run_with_lost_node};
     use fwit_analysis::run::select::SelectionView;
+    use fwit_analysis::run::summary::build_run_view;
+    use fwit_quantities::sample::RequestOutcome;
     use fwit_run_file::warning::WarningKind;
 
     use super::*;
+    use crate::document::summary::run_summary;
+
+    #[test]
+    fn a_lost_node_is_named_once_whatever_else_the_run_found() {
+        let changes: [fn(&mut RunView); 5] = [
+            |_| {},
+            |run| run.total.outcomes[RequestOutcome::Network.index()] = 9 * run.total.successes(),
+            |run| run.common_page = Some("requests ended at /login".into()),
+            |run| run.inconclusive_reason = Some("all reads were empty".into()),
+            |run| {
+                let check = Check::new(CheckKind::Threshold, "p99 < 1ms");
+                run.file.checks.push(check.with_result(CheckStatus::Failed, "90 ms"));
+            },
+        ];
+        for change in changes {
+            let mut run = build_run_view(&sample_run_with_lost_node(u32::MAX));
+            change(&mut run);
+            let page = first_screen_document(&run, RunFilters::default());
+            for text in [format!("{page:?}"), format!("{:?}", run_summary(&run))] {
+                assert_eq!(text.matches("n1 failed to respond").count(), 1, "{:?}", page.headline);
+            }
+        }
+    }
 
     #[test]
     fn the_facts_name_a_filter_that_the_headline_ignores() {

@@ -13,7 +13,7 @@ use super::errors::{describe_status_counts, error_messages_table};
 use super::flow_table::flow_blocks;
 use super::rough_legend::add_rough_value_legend;
 use super::run::board::node_status_blocks;
-use super::run::list_caveats;
+use super::run::caveats_beside_findings;
 use super::stats_table::{column_header, latency_table_with_columns};
 use super::{Block, ColumnHeader, Document, TextStyle, hint_block, text_block};
 use super::{Cause, Caveats};
@@ -23,7 +23,7 @@ use crate::run::facts::run_setup_facts;
 use crate::run::flows::has_only_flows;
 use crate::run::health::health_without_caveats;
 use crate::run::table_cells::StatColumn;
-use crate::run::verdict::{problems_beside_verdict, run_verdict};
+use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict};
 use crate::run::verification::RemainingData;
 use crate::run::{messages, subscribers};
 use crate::tone::ColorTone;
@@ -40,10 +40,12 @@ pub struct RunSummary {
 
 pub fn run_summary(run: &RunView) -> RunSummary {
     let facts = run_setup_facts(run).into_iter().map(|fact| fact.text).collect();
-    let caveats = list_caveats(run);
+    let verdict = run_verdict(run);
+    let cause = verdict.cause.as_deref().unwrap_or_default();
+    let caveats = caveats_beside_findings(run, &[&verdict.headline, cause]);
     RunSummary {
         head: Document {
-            notes: finding_blocks(run, &caveats),
+            notes: finding_blocks(run, verdict, &caveats),
             ..Document::new(&run.file.name, facts, &run.file.started_at)
         },
         figures: figure_blocks(run),
@@ -52,12 +54,11 @@ pub fn run_summary(run: &RunView) -> RunSummary {
     }
 }
 
-fn finding_blocks(run: &RunView, caveats: &Caveats) -> Vec<Block> {
+fn finding_blocks(run: &RunView, verdict: RunVerdict, caveats: &Caveats) -> Vec<Block> {
     let mut blocks = Vec::new();
     if let Some(limit) = caveats.line(Cause::Browser).cloned() {
         blocks.push(note_block(ColorTone::Warn, limit, Vec::new()));
     }
-    let verdict = run_verdict(run);
     if !verdict.states_only_medians {
         blocks.push(text_block(verdict.headline));
     }
