@@ -46,12 +46,9 @@ pub(super) fn list_caveats(file: &ExperimentFile, compared: &VariantComparisons)
     }
     caveats.add(Cause::Outliers, outlier_period_note(file, compared));
     caveats.add(Cause::Carryover, carryover_effect_note(file, compared));
-    let mut causes = BTreeSet::new();
-    for period in &file.periods {
-        causes.extend(caveats_of_period(period).causes());
-    }
-    for cause in causes {
-        caveats.add(cause, describe_warnings(file, cause));
+    let by_period = Vec::from_iter(file.periods.iter().map(caveats_of_period));
+    for cause in BTreeSet::from_iter(by_period.iter().flat_map(Caveats::causes)) {
+        caveats.add(cause, describe_warnings(file, &by_period, cause));
     }
     caveats.add(Cause::Errors, describe_errors(file));
     caveats.add(Cause::LeaderChanges, describe_leader_changes(file));
@@ -130,14 +127,15 @@ fn caveats_of_period(period: &PeriodRecord) -> Caveats {
 }
 
 /// A warning's counts are those of its period, so the first of each variant serves as an example.
-fn describe_warnings(file: &ExperimentFile, cause: Cause) -> Option<String> {
-    let line_of = |period: &PeriodRecord| caveats_of_period(period).line(cause).cloned();
-    if file.periods.windows(2).all(|pair| line_of(&pair[0]) == line_of(&pair[1])) {
-        return Some(format!("In each period: {}", line_of(file.periods.first()?)?));
+fn describe_warnings(file: &ExperimentFile, by_period: &[Caveats], cause: Cause) -> Option<String> {
+    if by_period.windows(2).all(|pair| pair[0].line(cause) == pair[1].line(cause)) {
+        return Some(format!("In each period: {}", by_period.first()?.line(cause)?));
     }
     let examples = file.variants.iter().enumerate().filter_map(|(index, variant)| {
-        let (pair, line) =
-            periods_of(file, index).find_map(|period| Some((period.pair, line_of(period)?)))?;
+        let periods = file.periods.iter().zip(by_period);
+        let (pair, line) = periods
+            .filter(|(period, _)| period.variant as usize == index)
+            .find_map(|(period, caveats)| Some((period.pair, caveats.line(cause)?)))?;
         Some(format!("With {}, for example in pair {}: {line}", variant.name, pair + 1))
     });
     join_sentences(examples)

@@ -95,24 +95,23 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
 
 /// Quotes the first warning of each cause, and names all runs that have one.
 fn add_warnings_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
-    for run in input.whole_runs {
-        for (cause, first) in warnings_of(run).iter() {
-            if caveats.line(cause).is_some() {
-                continue;
-            }
-            let line_of = |run: &RunView| warnings_of(run).line(cause).cloned();
-            let same = names_where(input, |run| line_of(run).is_some_and(|line| line == *first));
-            let others = names_where(input, |run| line_of(run).is_some_and(|line| line != *first));
-            // Timing warnings have unrelated reasons, such as a cache and a busy computer.
-            let start = if cause == Cause::Timing {
-                "Timing may also be inaccurate in"
-            } else {
-                "A similar warning applies to"
-            };
-            let rest = others.map(|names| format!(" {start} {names}."));
-            let line = same.map(|names| format!("In {names}: {first}{}", rest.unwrap_or_default()));
-            caveats.add(cause, line);
+    let by_run = Vec::from_iter(input.whole_runs.iter().map(|run| warnings_of(run)));
+    for (cause, first) in by_run.iter().flat_map(Caveats::iter) {
+        if caveats.line(cause).is_some() {
+            continue;
         }
+        let lines = || by_run.iter().map(|warnings| warnings.line(cause));
+        let same = list_names(input, lines().map(|line| line == Some(first)));
+        let others = list_names(input, lines().map(|line| line.is_some_and(|line| line != first)));
+        // Timing warnings have unrelated reasons, such as a cache and a busy computer.
+        let start = if cause == Cause::Timing {
+            "Timing may also be inaccurate in"
+        } else {
+            "A similar warning applies to"
+        };
+        let rest = others.map(|names| format!(" {start} {names}."));
+        let line = same.map(|names| format!("In {names}: {first}{}", rest.unwrap_or_default()));
+        caveats.add(cause, line);
     }
 }
 
@@ -185,10 +184,14 @@ fn describe_unread_data(name: &str, run: &RunView) -> Option<String> {
     Some(format!("In “{name}”: {loss}"))
 }
 
-/// The quoted names of the whole runs that match, or their number if that is shorter. `None` if
-/// there are none.
 fn names_where(input: HeadlineInput, matches: impl Fn(&RunView) -> bool) -> Option<String> {
-    let matching = input.whole_runs.iter().zip(input.names).filter(|(run, _)| matches(run));
+    list_names(input, input.whole_runs.iter().map(|run| matches(run)))
+}
+
+/// The quoted names of the runs whose flag is set, or their number if that is shorter. `None` if
+/// there are none.
+fn list_names(input: HeadlineInput, flags: impl Iterator<Item = bool>) -> Option<String> {
+    let matching = flags.zip(input.names).filter(|(is_set, _)| *is_set);
     let names = Vec::from_iter(matching.map(|(_, name)| format!("“{name}”")));
     match names.len() {
         0 => None,
