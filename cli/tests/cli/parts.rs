@@ -37,11 +37,14 @@ fn read_json(path: &Path) -> Value {
     serde_json::from_slice(&fs::read(path).unwrap()).unwrap()
 }
 
+fn edit_json(path: &Path, edit: impl FnOnce(&mut Value)) {
+    let mut value = read_json(path);
+    edit(&mut value);
+    fs::write(path, value.to_string()).unwrap();
+}
+
 fn edit_part(folder: &TempDir, number: u32, edit: impl FnOnce(&mut Value)) {
-    let path = folder.path().join(format!("out/{number}.json"));
-    let mut part = read_json(&path);
-    edit(&mut part);
-    fs::write(path, part.to_string()).unwrap();
+    edit_json(&folder.path().join(format!("out/{number}.json")), edit);
 }
 
 /// A busy machine starts the processes far apart.
@@ -245,10 +248,7 @@ fn thresholds_are_decided_for_the_joined_run_and_comparisons_join_each_folder() 
     assert_eq!(shown.text.matches("2 parts shared the load").count(), 2, "{shown:?}");
 
     assert!(!compared.text.contains("did not finish"), "{compared:?}");
-    let path = folder.path().join("after/2.json");
-    let mut part = read_json(&path);
-    part["ended"] = json!("recovered");
-    fs::write(path, part.to_string()).unwrap();
+    edit_json(&folder.path().join("after/2.json"), |part| part["ended"] = json!("recovered"));
     let compared = run_line(folder.path(), "compare before after");
     let warning = "In “after”: This is not the planned load: part 2 did not finish.";
     assert!(compared.text.contains(warning), "{compared:?}");
