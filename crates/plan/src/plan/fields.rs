@@ -131,7 +131,8 @@ static FIELDS: [PlanField; 29] = [
         .with_description("Requests without a response within this time count as failed."),
     PlanField::new("load.failover", "Failover", Switch).with_default("true").with_description(
         "When true, clients pause after a failed connection, for up to a second. If the \
-             protocol has no leader, they use another node until their own responds again.",
+             protocol has status requests and no leader, they use another node until their own \
+             responds again.",
     ),
     PlanField::new("keys.space", "Keys", Integer)
         .in_section(SECTION_KEYS)
