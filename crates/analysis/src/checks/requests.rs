@@ -14,7 +14,7 @@ use fwit_run_file::workload::LoginResult;
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use super::{Check, CheckKind, StatusAndDetail};
 use crate::judgement::failures::{MOSTLY_FAILED_SHARE, are_most_requests};
-use crate::run::silent_nodes::is_unresponsive;
+use crate::run::silent_nodes::{SilentNodes, is_unresponsive};
 use crate::run::useless_responses::describe_useless_operation;
 
 /// With fewer requests, an operation's failures may be due to chance.
@@ -184,9 +184,12 @@ pub(super) fn evaluate_failing_nodes(file: &RunFile) -> StatusAndDetail {
     );
     if problems.is_empty() {
         let succeeded = file.nodes.iter().filter(|node| has_succeeded(file, node)).count();
+        let nodes = format_count_with_noun(succeeded as u64, "node");
+        let lost = SilentNodes::find(file).describe_lost();
+        let exception = lost.map(|sentence| format!(", but {}", sentence.trim_end_matches('.')));
         return (
             Passed,
-            format!("{} had successful requests", format_count_with_noun(succeeded as u64, "node")),
+            format!("{nodes} had successful requests{}", exception.unwrap_or_default()),
         );
     }
     let more = problems.len().saturating_sub(MAX_LISTED_NODES);
@@ -378,6 +381,15 @@ mod tests {
     use fwit_run_file::fixtures::sample_run_with_slowdown;
 
     use super::*;
+    use crate::run::sample::sample_run_with_lost_node;
+
+    #[test]
+    fn the_check_of_the_nodes_passes_but_names_a_lost_one() {
+        let evaluate = |back_s| evaluate_failing_nodes(&sample_run_with_lost_node(back_s));
+        let (status, detail) = evaluate(u32::MAX);
+        assert!(status == Passed && detail.contains(", but n1 failed to respond"), "{detail}");
+        assert_eq!(evaluate(7), (Passed, "2 nodes had successful requests".into()));
+    }
 
     #[test]
     fn a_limited_load_has_not_run_as_planned() {
