@@ -231,7 +231,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let identity = shared.identities.of_client(self.number);
         let (loan, waited) = self.borrow_jar().await;
         let pass = Pass::new(shared.protocol.keeps_cookies().then(|| loan.jar.clone()));
-        let mut pending = PendingPass { shared, sample: PassSample::new(flow) };
+        let is_too_late = shared.routing.permits.is_closed_to_new_requests();
+        let mut pending = PendingPass { shared, sample: PassSample::new(flow), is_too_late };
         let mut think = None;
         for (index, step) in steps.iter().enumerate() {
             if index > 0 {
@@ -598,10 +599,15 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
 struct PendingPass<'a, T: Transport, C: Clock> {
     shared: &'a SharedRunState<T, C>,
     sample: PassSample,
+    /// It began after the end of the load, so it sends nothing and is not recorded.
+    is_too_late: bool,
 }
 
 impl<T: Transport, C: Clock> Drop for PendingPass<'_, T, C> {
     fn drop(&mut self) {
+        if self.is_too_late {
+            return;
+        }
         self.shared
             .recording
             .recorder

@@ -155,6 +155,19 @@ fn order_values_and_counts_equal_the_log_of_the_server() {
 }
 
 #[test]
+fn a_pause_that_ends_after_the_load_starts_no_pass() {
+    let api = start_shop(None);
+    let mut scenario = shop_scenario();
+    scenario.protocol()["flows"]["buy"] = json!([{ "do": "browse", "set": { "pass": "${uuid}" } }]);
+    // Some clients wake up while the last requests of others are still in flight.
+    scenario.plan["load"] =
+        json!({ "entities": 20, "think_ms": 3, "warmup_s": 0.1, "duration_s": 1 });
+    let file = scenario.run(&api).unwrap();
+    assert!(file.flows[0].completed > 0);
+    assert_eq!(file.flows[0].cut_off, 0);
+}
+
+#[test]
 fn an_arrival_starts_a_pass() {
     let api = start_shop(None);
     let mut scenario = shop_scenario();
