@@ -1,6 +1,7 @@
 //! Runs the example of docs/flows.md over HTTP, and reads its flow in every output.
 
 use std::fs;
+use std::net::TcpListener;
 
 use fwit_test_support::rest_api::RestApi;
 use serde_json::{Value, json};
@@ -104,6 +105,24 @@ fn every_output_has_the_passes_that_the_server_saw() {
         let compared = run_line(folder.path(), &format!("compare a.json b.json {flags}"));
         assert!(compared.text.contains(row), "{compared:?}");
     }
+}
+
+#[test]
+fn a_private_value_is_not_masked_within_the_address_of_a_node() {
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
+    let closed = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let plan = json!({
+        "url": [api.serve(), format!("http://{closed}")],
+        "steps": [{ "get": "/items?n=${rows.n}" }],
+    });
+    fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
+    fs::write(folder.path().join("rows.csv"), "n\n1\n").unwrap();
+    let line = "run plan.json --native -c 2 -z 1s --data rows=rows.csv -o run.json";
+    let printed = run_line(folder.path(), line);
+    let saved = fs::read_to_string(folder.path().join("run.json")).unwrap();
+    assert!(saved.contains(&format!("can't connect to http://{closed}")), "{printed:?}");
+    assert!(!saved.contains("127.0.0.…"), "{printed:?}");
 }
 
 #[test]

@@ -355,7 +355,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         request: &OperationRequest<'_>,
         exchange: &Exchange,
     ) -> String {
-        let redactor = self.redactor_for(request);
+        let mut redactor = self.redactor_for(request);
+        // A short ID may equal a part of the address.
+        if let Some(origin) = self.planned_origin(exchange.node) {
+            redactor = redactor.with_public_text(origin);
+        }
         match (&exchange.problem, exchange.reply()) {
             (Some(problem), _) => problem.clone(),
             _ if let Some(page) = exchange.other_page() => {
@@ -387,6 +391,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             _ => failure_message(&exchange.response, &redactor),
         }
+    }
+
+    /// `None` for a discovered node, whose address is text from a server.
+    fn planned_origin(&self, node: u16) -> Option<String> {
+        let topology = self.routing.topology.borrow();
+        let node = topology.nodes.get(usize::from(node))?;
+        (!node.discovered).then(|| node.url.origin())
     }
 
     /// The rule by which a request has failed, unless its status already shows an error.

@@ -14,6 +14,7 @@ const MAX_EXCERPT_BYTES: usize = 4 * 1024;
 #[derive(Clone, Debug, Default)]
 pub struct Redactor {
     masks: Vec<Arc<SecretMask>>,
+    public_text: Option<String>,
 }
 
 impl Redactor {
@@ -38,6 +39,13 @@ impl Redactor {
         self.with_secrets(&find_quoted_secrets(beginning(whole)))
     }
 
+    /// A secret is not replaced within this text, which results show anyway. Replacing it there
+    /// would garble the text and reveal the secret.
+    #[must_use]
+    pub fn with_public_text(self, text: String) -> Redactor {
+        Redactor { public_text: Some(text), ..self }
+    }
+
     pub fn redact(&self, text: &ForeignText) -> String {
         self.replace_secrets(text.unmasked())
     }
@@ -54,6 +62,10 @@ impl Redactor {
         let detected = SecretMask::new(find_quoted_secrets(text).iter().map(String::as_str));
         let masks = self.masks.iter().map(Arc::as_ref).chain([&detected]);
         let mut ranges = Vec::from_iter(masks.flat_map(|mask| mask.find_in(text.as_bytes())));
+        for (start, public) in self.public_text.iter().flat_map(|public| text.match_indices(public))
+        {
+            ranges.retain(|range| range.start < start || range.end > start + public.len());
+        }
         ranges.sort_unstable_by_key(|range| range.start);
 
         let mut masked = String::new();
@@ -105,6 +117,15 @@ mod tests {
         ] {
             assert_eq!(Redactor::default().redact(&text.into()), text);
         }
+    }
+
+    #[test]
+    fn only_secrets_that_lie_wholly_within_the_public_text_are_kept() {
+        let secrets = ["1".into(), "http://10.0.0.1/reset/abc".into()];
+        let redactor =
+            Redactor::default().with_secrets(&secrets).with_public_text("http://10.0.0.1".into());
+        let text = "http://10.0.0.1: item 1 or http://10.0.0.1/reset/abc";
+        assert_eq!(redactor.redact(&text.into()), "http://10.0.0.1: item … or …");
     }
 
     #[test]
