@@ -236,8 +236,8 @@ pub(super) fn describe_finding(finding: Finding<'_>) -> String {
                 "or a proxy"
             };
             format!(
-                "{new} of {timed} requests opened a new connection: something closes them \
-                 (keep-alive off or short, {others}). Each one costs a round trip or more."
+                "{new} of {timed} successful requests opened a new connection: something closes \
+                 them (keep-alive off or short, {others}). Each one costs a round trip or more."
             )
         }
         Finding::CachedResponses(cached) => format!(
