@@ -126,6 +126,23 @@ fn a_private_value_is_not_masked_within_the_address_of_a_node() {
 }
 
 #[test]
+fn a_private_value_is_not_masked_within_a_redirect_to_a_node() {
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
+    let url = api.serve();
+    let redirect = json!({ "location": format!("{url}/loop") });
+    api.respond_instead(move |_, _| Some((302, redirect.clone())));
+    let plan = json!({ "url": url, "steps": [{ "get": "/loop?n=${rows.n}" }] });
+    fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
+    fs::write(folder.path().join("rows.csv"), "n\n1\n").unwrap();
+    for load in ["--trial", "-c 1 -n 3 --no-save"] {
+        let line = format!("run plan.json --native --data rows=rows.csv {load}");
+        let printed = run_line(folder.path(), &line);
+        assert!(printed.text.contains(&format!("HTTP 302 to {url}/loop")), "{printed:?}");
+    }
+}
+
+#[test]
 fn the_summary_names_a_point_that_may_separate_thousands() {
     let folder = TempDir::new().unwrap();
     start_shop(&folder, u32::MAX);

@@ -355,11 +355,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         request: &OperationRequest<'_>,
         exchange: &Exchange,
     ) -> String {
-        let mut redactor = self.redactor_for(request);
-        // A short ID may equal a part of the address.
-        if let Some(origin) = self.planned_origin(exchange.node) {
-            redactor = redactor.with_public_text(origin);
-        }
+        let redactor = self.redactor_for(request);
         match (&exchange.problem, exchange.reply()) {
             (Some(problem), _) => problem.clone(),
             _ if let Some(page) = exchange.other_page() => {
@@ -393,13 +389,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// `None` for a discovered node, whose address is text from a server.
-    fn planned_origin(&self, node: u16) -> Option<String> {
-        let topology = self.routing.topology.borrow();
-        let node = topology.nodes.get(usize::from(node))?;
-        (!node.discovered).then(|| node.url.origin())
-    }
-
     /// The rule by which a request has failed, unless its status already shows an error.
     pub(crate) fn failing_rule<'a>(
         &self,
@@ -412,7 +401,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// It has the session's secrets and the request's own data.
     pub(crate) fn redactor_for(&self, request: &OperationRequest<'_>) -> Redactor {
-        request.values.as_ref().map_or_else(|| self.session.redactor(), |values| values.redactor())
+        let values = request.values.as_ref();
+        let redactor = values.map_or_else(|| self.session.redactor(), |values| values.redactor());
+        redactor.with_public_texts(self.planned_origins())
+    }
+
+    /// They are never masked, although a short ID may equal a part of one. The origins of
+    /// discovered nodes are text from a server, and so are not among them.
+    pub(crate) fn planned_origins(&self) -> Vec<String> {
+        self.plan.cluster.nodes.iter().map(|node| node.url.origin()).collect()
     }
 
     /// Passes each request of the load to the transport's log, if it has one.

@@ -14,7 +14,7 @@ const MAX_EXCERPT_BYTES: usize = 4 * 1024;
 #[derive(Clone, Debug, Default)]
 pub struct Redactor {
     masks: Vec<Arc<SecretMask>>,
-    public_text: Option<String>,
+    public_texts: Vec<String>,
 }
 
 impl Redactor {
@@ -39,11 +39,11 @@ impl Redactor {
         self.with_secrets(&find_quoted_secrets(beginning(whole)))
     }
 
-    /// A secret is not replaced within this text, which results show anyway. Replacing it there
-    /// would garble the text and reveal the secret.
+    /// A secret is not replaced within these texts, which results show anyway. Replacing it there
+    /// would garble them and reveal the secret.
     #[must_use]
-    pub fn with_public_text(self, text: String) -> Redactor {
-        Redactor { public_text: Some(text), ..self }
+    pub fn with_public_texts(self, public_texts: Vec<String>) -> Redactor {
+        Redactor { public_texts, ..self }
     }
 
     pub fn redact(&self, text: &ForeignText) -> String {
@@ -62,7 +62,8 @@ impl Redactor {
         let detected = SecretMask::new(find_quoted_secrets(text).iter().map(String::as_str));
         let masks = self.masks.iter().map(Arc::as_ref).chain([&detected]);
         let mut ranges = Vec::from_iter(masks.flat_map(|mask| mask.find_in(text.as_bytes())));
-        for (start, public) in self.public_text.iter().flat_map(|public| text.match_indices(public))
+        for (start, public) in
+            self.public_texts.iter().flat_map(|public| text.match_indices(public))
         {
             ranges.retain(|range| range.start < start || range.end > start + public.len());
         }
@@ -122,8 +123,9 @@ mod tests {
     #[test]
     fn only_secrets_that_lie_wholly_within_the_public_text_are_kept() {
         let secrets = ["1".into(), "http://10.0.0.1/reset/abc".into()];
-        let redactor =
-            Redactor::default().with_secrets(&secrets).with_public_text("http://10.0.0.1".into());
+        let redactor = Redactor::default()
+            .with_secrets(&secrets)
+            .with_public_texts(vec!["http://10.0.0.1".into()]);
         let text = "http://10.0.0.1: item 1 or http://10.0.0.1/reset/abc";
         assert_eq!(redactor.redact(&text.into()), "http://10.0.0.1: item … or …");
     }

@@ -229,7 +229,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     }
 
     pub(super) fn redactor(&self) -> Redactor {
-        self.shared.session.redactor().with_mask(self.private_texts.clone())
+        let redactor = self.shared.session.redactor().with_mask(self.private_texts.clone());
+        redactor.with_public_texts(self.shared.planned_origins())
     }
 
     fn remember_private_texts(&mut self, sent: &OperationRequest<'_>, result: &Exchange) {
