@@ -150,7 +150,7 @@ fn list_warnings(run: &RunView, caveats: &Caveats) -> Vec<String> {
     }
     let health = health_without_caveats(&run.file.health);
     if health.verdict != HealthVerdict::Healthy || run.is_simulated() {
-        let (label, reason) = messages::run_health_label_and_reason(run, &health);
+        let (label, reason) = messages::summarize_health(run, &health);
         warnings.push(format!("{label} {reason}"));
     }
     warnings

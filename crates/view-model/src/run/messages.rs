@@ -95,6 +95,33 @@ pub(crate) fn run_health_label_and_reason(
     (label, reason)
 }
 
+/// Like [`run_health_label_and_reason`], for a summary that does not list the warnings. It names
+/// the other problems too.
+pub(crate) fn summarize_health(run: &RunView, health: &GeneratorHealth) -> (&'static str, String) {
+    let (label, reason) = run_health_label_and_reason(run, health);
+    let others = problems_beside_delays(health).filter(|problem| *problem != reason);
+    (label, join_problems([reason.as_str()].into_iter().chain(others)).unwrap_or_default())
+}
+
+/// A sentence for each warning that is not about the load generator's own delays.
+fn problems_beside_delays(health: &GeneratorHealth) -> impl Iterator<Item = &str> {
+    let warnings = health.limits.iter().chain(&health.timing_warnings);
+    warnings
+        .filter(|warning| !health.client_side_warnings.contains(warning))
+        .map(|warning| first_sentence(warning))
+}
+
+fn join_problems<'a>(mut problems: impl Iterator<Item = &'a str>) -> Option<String> {
+    const MAX_QUOTED_PROBLEMS: usize = 3;
+    let mut sentences =
+        Vec::from_iter(problems.by_ref().take(MAX_QUOTED_PROBLEMS).map(String::from));
+    if let more @ 1.. = problems.count() {
+        let warnings = format_count_with_noun(more as u64, "more warning");
+        sentences.push(format!("The details have {warnings}."));
+    }
+    join_sentences(sentences)
+}
+
 /// With its full stop. A file stores a warning as one text, whose first sentence names the problem.
 fn first_sentence(text: &str) -> &str {
     text.find(". ").map_or(text, |end| &text[..=end])
@@ -309,7 +336,7 @@ pub(crate) fn describe_timing_problem(run: &RunView) -> Option<String> {
     {
         return None;
     }
-    let (_, reason) = run_health_label_and_reason(run, &health);
+    let (_, reason) = summarize_health(run, &health);
     // With any limit, response times may include the wait for a connection or a free client.
     let is_only_delayed =
         run.file.health.limits.is_empty() && !health.client_side_warnings.is_empty();
@@ -331,11 +358,7 @@ pub(crate) fn describe_timing_problem(run: &RunView) -> Option<String> {
     if share >= MIN_DELAY_SHARE {
         return Some(format!("It concerns up to {:.0} % of the run. {reason}", 100.0 * share));
     }
-    health
-        .timing_warnings
-        .iter()
-        .find(|warning| !health.client_side_warnings.contains(warning))
-        .map(|warning| first_sentence(warning).into())
+    join_problems(problems_beside_delays(&health))
 }
 
 #[cfg(test)]
@@ -344,6 +367,44 @@ mod tests {
     use fwit_run_file::warning::WarningLevel;
 
     use super::*;
+    use crate::document::summary::run_summary;
+
+    #[test]
+    fn one_timing_problem_does_not_hide_another() {
+        let problems = [
+            (WarningKind::NewConnections, "Reconnected."),
+            (WarningKind::CachedResponses, "Cached."),
+            (WarningKind::RateNotSustained, "Slow."),
+            (WarningKind::Unknown, "New."),
+        ];
+        // The last case is a delay that is too small to mention.
+        for (is_busy, slowdown) in [(false, 1.0), (true, 100.0), (true, 0.5)] {
+            let mut run = sample_run_view("a", 1.0);
+            run.file.environment.insert("client".into(), "native".into());
+            run.total.response = sample_run_view("b", slowdown).total.response;
+            if is_busy {
+                let health = &mut run.file.health;
+                health.add_warning(WarningLevel::Warning, WarningKind::CpuPressure, "Busy.");
+            }
+            let mut add = |problems: &[(WarningKind, &str)]| {
+                for (kind, text) in problems {
+                    let text = format!("{text} Advice.");
+                    run.file.health.add_warning(WarningLevel::Warning, *kind, text);
+                }
+                run.file.health.verdict = run.file.health.verdict_from_warnings();
+                [describe_timing_problem(&run).unwrap(), run_summary(&run).warnings.concat()]
+            };
+            for line in add(&problems[..2]) {
+                assert!(line.ends_with("Reconnected. Cached."), "{line}");
+                assert_eq!(line.matches("Reconnected.").count(), 1, "{line}");
+            }
+            for line in add(&problems[2..]) {
+                let is_busy = line.contains("was busy");
+                let end = if is_busy { "2 more warnings." } else { "1 more warning." };
+                assert!(line.ends_with(end), "{line}");
+            }
+        }
+    }
 
     #[test]
     fn simulated_health_makes_no_claims_about_real_runs() {
@@ -378,7 +439,7 @@ mod tests {
                 WarningKind::CachedResponses,
                 "Cached.",
             );
-            let expected = if has_caveat { "Cached." } else { "Limited." };
+            let expected = if has_caveat { "Cached." } else { "Limited. Cached." };
             assert_eq!(describe_timing_problem(&run).unwrap(), expected);
         }
     }
