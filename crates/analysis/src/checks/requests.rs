@@ -182,11 +182,12 @@ pub(super) fn evaluate_failing_nodes(file: &RunFile) -> StatusAndDetail {
             .iter()
             .filter_map(|node| Some(describe_problem(&node.name, &find_problem(file, node)?))),
     );
+    let lost = SilentNodes::find(file).describe_lost();
+    let lost = lost.map(|sentence| sentence.trim_end_matches('.').to_owned());
     if problems.is_empty() {
         let succeeded = file.nodes.iter().filter(|node| has_succeeded(file, node)).count();
         let nodes = format_count_with_noun(succeeded as u64, "node");
-        let lost = SilentNodes::find(file).describe_lost();
-        let exception = lost.map(|sentence| format!(", but {}", sentence.trim_end_matches('.')));
+        let exception = lost.map(|clause| format!(", but {clause}"));
         return (
             Passed,
             format!("{nodes} had successful requests{}", exception.unwrap_or_default()),
@@ -195,6 +196,7 @@ pub(super) fn evaluate_failing_nodes(file: &RunFile) -> StatusAndDetail {
     let more = problems.len().saturating_sub(MAX_LISTED_NODES);
     let mut listed = Vec::from_iter(problems.into_iter().take(MAX_LISTED_NODES));
     listed.extend((more > 0).then(|| format!("and {more} more")));
+    listed.extend(lost);
     (Inconclusive, listed.join("; "))
 }
 
@@ -389,6 +391,17 @@ mod tests {
         let (status, detail) = evaluate(u32::MAX);
         assert!(status == Passed && detail.contains(", but n1 failed to respond"), "{detail}");
         assert_eq!(evaluate(7), (Passed, "2 nodes had successful requests".into()));
+    }
+
+    #[test]
+    fn a_node_that_never_responded_does_not_hide_a_lost_one() {
+        let mut file = sample_run_with_lost_node(u32::MAX);
+        file.nodes[0].rtt_us = Some(1_000);
+        let silent = NodeRecord { name: "n9".into(), status_requests: 3, ..NodeRecord::default() };
+        file.nodes.push(silent);
+        let (status, detail) = evaluate_failing_nodes(&file);
+        assert_eq!(status, Inconclusive);
+        assert!(detail.starts_with("n9 never responded; n1 failed to respond"), "{detail}");
     }
 
     #[test]
