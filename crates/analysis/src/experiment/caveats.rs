@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use fwit_run_file::format::OutcomeCounts;
 use fwit_run_file::text_format::{
-    format_count_with_noun, format_integer, format_percent, join_sentences,
+    format_count_with_noun, format_integer, format_percent, join_sentences, join_with_and,
 };
 use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
 
@@ -162,8 +162,10 @@ fn describe_leader_changes(file: &ExperimentFile) -> Option<String> {
         (count > 0)
             .then(|| format!("{} of {}", format_count_with_noun(count, "period"), variant.name))
     });
-    let periods = counts.reduce(|list, next| list + " and " + &next)?;
-    Some(format!("The results include that the leader changed in {periods}."))
+    let counts = Vec::from_iter(counts);
+    (!counts.is_empty()).then(|| {
+        format!("The results include that the leader changed in {}.", join_with_and(&counts))
+    })
 }
 
 /// A note on the delivered and lost events of each variant, if any was lost.

@@ -8,7 +8,7 @@ use fwit_plan::protocol::file::{OperationSpec, ProtocolFile};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 use fwit_run_file::leadership::WriteGap;
-use fwit_run_file::text_format::format_integer;
+use fwit_run_file::text_format::{format_integer, join_with_and};
 use fwit_run_file::timeline::TimelineEventKind;
 
 use super::measured_seconds::count_successes;
@@ -241,7 +241,8 @@ impl NotFound {
                 format_integer(*count)
             ),
             NotFound::WholeOperations(names) => {
-                let names = Vec::from_iter(names.iter().map(|op| format!("“{op}”"))).join(" and ");
+                let names =
+                    join_with_and(&Vec::from_iter(names.iter().map(|op| format!("“{op}”"))));
                 format!("Every response to {names} was “not found”: is the path right?")
             }
         }
@@ -262,7 +263,7 @@ impl<'a> SeveralLeaders<'a> {
     }
 
     fn to_warning(&self) -> String {
-        let names = self.0.join(" and ");
+        let names = join_with_and(&self.0);
         format!("{names} each report that they lead. Check that they belong to one cluster.")
     }
 }
