@@ -120,6 +120,7 @@ pub enum Cause {
     TextAmongNumbers,
     // From here on, they are remarks instead of warnings.
     FewPairs,
+    InconclusiveChecks,
     AddedPairs,
     LeaderChanges,
     OtherLeaders,
@@ -162,6 +163,7 @@ impl Cause {
         match self {
             Cause::OtherProblems => "further problems",
             Cause::UndecidedChecks => "not everything was checked",
+            Cause::InconclusiveChecks => "inconclusive checks",
             Cause::StaleReads => "some reads were stale",
             Cause::OtherLeaders => "different leaders",
             Cause::Stickiness => "stickiness",

@@ -27,6 +27,7 @@ use super::input::HeadlineInput;
 use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::share_link_messages::omitted_data_message;
 use crate::run::browser::describe_browser_limit;
+use crate::run::checks::{describe_inconclusive, describe_unchecked};
 use crate::run::facts::late_responses_note;
 use crate::run::messages::describe_timing_problem;
 use crate::run::read_routing::{StaleReads, describe_stale_reads};
@@ -118,6 +119,10 @@ fn add_warnings_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
 fn warnings_of(run: &RunView) -> Caveats {
     let mut warnings = Caveats::from_compared_run(&run.file, &run.silent_nodes);
     warnings.add(Cause::Timing, describe_timing_problem(run).filter(|_| !run.is_simulated()));
+    // A comparison has its own caveats for what the default checks find.
+    let planned = || run.file.checks.iter().filter(|check| !check.kind.applies_to_every_run());
+    warnings.add(Cause::UndecidedChecks, describe_unchecked(planned()));
+    warnings.add(Cause::InconclusiveChecks, describe_inconclusive(planned()));
     warnings
 }
 

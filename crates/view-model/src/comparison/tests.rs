@@ -483,6 +483,31 @@ fn a_warning_about_the_load_is_named_once_with_its_runs() {
 }
 
 #[test]
+fn a_comparison_names_the_planned_checks_without_a_result() {
+    use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+    let cases = [
+        (CheckStatus::NotChecked, Cause::UndecidedChecks, "In “b”: fresh: no reads."),
+        (
+            CheckStatus::Inconclusive,
+            Cause::InconclusiveChecks,
+            "In “b”: The check “fresh” is inconclusive: no reads.",
+        ),
+    ];
+    for (status, cause, expected) in cases {
+        let runs = [("a", CheckStatus::Passed), ("b", status)].map(|(name, of_reads)| {
+            let mut view = run(8, [10.0, 40.0, 1e3]);
+            view.file.name = name.into();
+            view.file.checks = vec![
+                Check::new(CheckKind::LoadCompleted, "load").with_result(status, "stopped"),
+                Check::new(CheckKind::ReadsAreFresh, "fresh").with_result(of_reads, "no reads"),
+            ];
+            view
+        });
+        assert_eq!(caveat(&runs, cause), expected);
+    }
+}
+
+#[test]
 fn a_timing_warning_is_quoted_only_for_the_run_that_has_it() {
     let runs = [("a", "Cached."), ("b", "Reconnected.")].map(|(name, text)| {
         let mut view = run(8, [10.0, 40.0, 1e3]);

@@ -365,10 +365,8 @@ pub(super) fn list_caveats(run: &RunView) -> Caveats {
 }
 
 fn describe_undecided_checks(run: &RunView) -> Option<String> {
-    let unchecked = run.file.checks.iter().filter(|check| check.status == CheckStatus::NotChecked);
-    let unchecked =
-        unchecked.take(MAX_EXPANDED_CHECKS).map(|check| checks::describe_check(check) + ".");
-    join_sentences(unchecked.chain(describe_skipped_checks(run)))
+    let unchecked = checks::describe_unchecked(run.file.checks.iter());
+    join_sentences(unchecked.into_iter().chain(describe_skipped_checks(run)))
 }
 
 fn describe_skipped_checks(run: &RunView) -> Option<String> {

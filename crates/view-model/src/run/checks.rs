@@ -2,6 +2,7 @@
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_quantities::units::capitalize;
+use fwit_run_file::text_format::join_sentences;
 
 use crate::number_format::{format_count_with_noun, format_integer};
 
@@ -38,6 +39,24 @@ pub fn describe_check(check: &Check) -> String {
     let name = display_name(check);
     let variant = check.variant.as_ref().map(|variant| format!("{variant}: ")).unwrap_or_default();
     format!("{variant}{name}: {}{waiver}", check.detail)
+}
+
+/// Maximum number of checks that a caveat names.
+const MAX_CHECKS_IN_CAVEAT: usize = 3;
+
+/// The first of these checks that were not checked, each with the reason.
+pub(crate) fn describe_unchecked<'a>(checks: impl Iterator<Item = &'a Check>) -> Option<String> {
+    let unchecked = checks.filter(|check| check.status == CheckStatus::NotChecked);
+    join_sentences(unchecked.take(MAX_CHECKS_IN_CAVEAT).map(|check| describe_check(check) + "."))
+}
+
+/// The first of these checks that are inconclusive, each with the reason.
+pub(crate) fn describe_inconclusive<'a>(checks: impl Iterator<Item = &'a Check>) -> Option<String> {
+    let inconclusive = checks.filter(|check| check.status == CheckStatus::Inconclusive);
+    join_sentences(inconclusive.take(MAX_CHECKS_IN_CAVEAT).map(|check| {
+        let detail = check.detail.trim_end_matches('.');
+        format!("The check “{}” is inconclusive: {detail}.", display_name(check))
+    }))
 }
 
 /// What each failed check says about the cluster, the most serious first.
