@@ -48,6 +48,7 @@ use crate::run::browser::describe_browser_limit;
 use crate::run::capacity::{format_failed_rate, format_sustained_rate, step_near_capacity};
 use crate::run::checks::{self, SeriousFailure, check_headline};
 use crate::run::endpoints::EndpointLabels;
+use crate::run::errors::{error_groups_in_selection, quote_error};
 use crate::run::facts::{late_responses_note, relevant_health_facts};
 use crate::run::faults::describe_rolling_fault;
 use crate::run::flows::{FIRST_ERROR_STATUS, has_only_flows};
@@ -92,9 +93,12 @@ impl<'a> ShownRun<'a> {
 
 pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
     let shown = ShownRun::new(run, filters);
-    let brief =
-        if filters.tabs == super::BuiltTabs::All { brief_blocks(&shown) } else { Vec::new() };
-    let document = Document { brief, ..first_screen_document(run, filters) };
+    let mut document = first_screen_document(run, filters);
+    if filters.tabs == super::BuiltTabs::All {
+        document.brief = brief_blocks(&shown);
+        let error = describe_main_error(&shown, &document);
+        document.brief.extend(error.map(text_block));
+    }
     let tabs = [
         Some(ResultTab::Summary),
         has_distribution(run).then_some(ResultTab::Distribution),
@@ -167,6 +171,29 @@ fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
         blocks.push(text_block(checks::summarize_checks(all)));
     }
     blocks
+}
+
+/// For Markdown and the terminal, which lack the page's bars of errors. `None` if `document` already
+/// quotes that error.
+fn describe_main_error(shown: &ShownRun, document: &Document) -> Option<String> {
+    let errors = counted_errors(shown).into_iter();
+    let group = errors.max_by_key(|group| group.count).filter(|group| !group.is_unexplained())?;
+    let quote = quote_error(group);
+    let is_quoted = document.text_lead().iter().any(|block| match block {
+        Block::Text(_, line) | Block::Check(_, line) => {
+            line.contains(quote.trim_end_matches(['.', '…']))
+        }
+        _ => false,
+    });
+    (!is_quoted).then(|| format!("The most frequent error: {quote}"))
+}
+
+/// The errors of the selection. They are counted for the whole run, so a time range has none.
+fn counted_errors<'a>(shown: &ShownRun<'a>) -> Vec<&'a ErrorGroup> {
+    if shown.selected.total.errors() == 0 || shown.selection.seconds.is_some() {
+        return Vec::new();
+    }
+    error_groups_in_selection(&shown.whole.file, &shown.selection)
 }
 
 // The board and the table of a capacity search. Its totals would mix all rates, so both show its
@@ -626,6 +653,34 @@ mod tests {
             for text in [format!("{page:?}"), format!("{:?}", run_summary(&run))] {
                 assert_eq!(text.matches("n1 failed to respond").count(), 1, "{:?}", page.headline);
             }
+        }
+    }
+
+    #[test]
+    fn the_text_quotes_the_most_frequent_error_once() {
+        let changes: [fn(&mut RunView); 3] = [
+            |_| {},
+            |run| {
+                let check = Check::new(CheckKind::Threshold, "errors < 0.1%");
+                run.file.checks.push(check.with_result(CheckStatus::Failed, "2%"));
+            },
+            |run| {
+                let detail = "most often “connection refused”";
+                let check = Check::new(CheckKind::Requests, "requests");
+                run.file.checks = vec![check.with_result(CheckStatus::Failed, detail)];
+            },
+        ];
+        let filters = RunFilters { tabs: super::super::BuiltTabs::All, ..RunFilters::default() };
+        let quotes = |run: &RunView| {
+            let text = format!("{:?}", run_document(run, filters).text_lead());
+            text.matches("connection refused").count()
+        };
+        let mut run = build_run_view(&sample_run_with_lost_node(u32::MAX));
+        assert_eq!(quotes(&run), 0, "no measured request failed");
+        run.total.outcomes[RequestOutcome::Network.index()] = 1;
+        for change in changes {
+            change(&mut run);
+            assert_eq!(quotes(&run), 1);
         }
     }
 

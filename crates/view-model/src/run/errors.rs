@@ -165,6 +165,15 @@ pub fn error_groups_in_selection<'a>(
     all.filter(|g| overlaps(g)).collect()
 }
 
+/// The start of the message, as the end of a sentence.
+pub(crate) fn quote_error(group: &ErrorGroup) -> String {
+    const MAX_QUOTED_CHARS: usize = 160;
+    match group.text.char_indices().nth(MAX_QUOTED_CHARS) {
+        Some((end, _)) => format!("{}…", &group.text[..end]),
+        None => format!("{}.", group.text.trim_end_matches('.')),
+    }
+}
+
 /// Whether the file has the times of these failures. Files of other tools may lack them.
 pub fn has_timestamps(group: &ErrorGroup) -> bool {
     group.last_us > 0 || !group.samples.is_empty()

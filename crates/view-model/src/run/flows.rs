@@ -6,12 +6,11 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::flows::FlowStepResult;
 
 use super::endpoints::EndpointLabels;
+use super::errors::quote_error;
 use crate::number_format::{format_count_with_noun, format_integer, format_percent};
 
 /// A lower HTTP status does not explain a failure.
 pub(crate) const FIRST_ERROR_STATUS: u16 = 400;
-
-const MAX_QUOTED_CHARS: usize = 160;
 
 /// Whether all its requests are steps of flows.
 pub(crate) fn has_only_flows(run: &RunView) -> bool {
@@ -71,10 +70,7 @@ pub(super) fn describe_failed_passes(run: &RunView) -> Option<Vec<String>> {
     let most_frequent =
         run.file.errors.iter().filter(|group| group.op == step.op).max_by_key(|group| group.count);
     let of_message =
-        most_frequent.map(|group| match group.text.char_indices().nth(MAX_QUOTED_CHARS) {
-            Some((end, _)) => format!("Its most frequent error: {}…", &group.text[..end]),
-            None => format!("Its most frequent error: {}.", group.text.trim_end_matches('.')),
-        });
+        most_frequent.map(|group| format!("Its most frequent error: {}", quote_error(group)));
     Some([headline].into_iter().chain(of_status.or(of_message)).collect())
 }
 

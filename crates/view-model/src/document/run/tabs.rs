@@ -10,7 +10,9 @@ use fwit_quantities::ratio::format_ratio_short;
 use fwit_quantities::units::format_three_significant_digits;
 
 use super::board::node_status_blocks;
-use super::{ShownRun, checks_table, error_bars, faults, origin_sections, steps_table};
+use super::{
+    ShownRun, checks_table, counted_errors, error_bars, faults, origin_sections, steps_table,
+};
 use crate::charts::concurrency::concurrency_chart;
 use crate::charts::distributions::{
     CurveGrouping, distribution_kinds, latency_heatmap, latency_histogram, run_percentile_chart,
@@ -39,7 +41,6 @@ use crate::name_parts::is_part_of_name;
 use crate::number_format::{format_integer, format_percent};
 use crate::page::filter_options::MAIN_PERCENTILES;
 use crate::run::endpoints::EndpointLabels;
-use crate::run::errors::error_groups_in_selection;
 use crate::run::facts::{Fact, FactKind, run_setup_facts};
 use crate::run::faults::describe_marked_disturbances;
 use crate::run::flows::has_only_flows;
@@ -316,9 +317,8 @@ fn special_table(ShownRun { whole, selection, .. }: &ShownRun) -> Option<Block> 
 /// Bars of the errors, or else of the parts of the latency, or of the nodes' shares.
 fn aside_section(shown: &ShownRun) -> Section {
     let ShownRun { whole, selected, selection, style, .. } = shown;
-    // Errors are counted for the whole run, so a time range has no bars of them.
-    let errors = error_groups_in_selection(&whole.file, selection);
-    if selected.total.errors() > 0 && selection.seconds.is_none() && !errors.is_empty() {
+    let errors = counted_errors(shown);
+    if !errors.is_empty() {
         let bars = error_bars(&errors, whole.file.nodes.len() > 1);
         return new_section(SectionLayout::Aside, "error-bars", "Errors", vec![bars]);
     }
