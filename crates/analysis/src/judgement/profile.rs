@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use fwit_plan::protocol::SIMULATED_PROTOCOL;
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use serde::{Deserialize, Serialize};
 
@@ -93,7 +92,7 @@ impl RunProfile {
 
     /// Only its experiment knows whether a period was sent natively.
     pub(crate) fn from_period(run: &RunFile, rate_per_s: f64, is_native: bool) -> RunProfile {
-        let is_simulated = run.plan.cluster.protocol == SIMULATED_PROTOCOL;
+        let is_simulated = run.plan.is_simulated();
         let kind =
             if is_native || is_simulated { LoadGenerator::Native } else { LoadGenerator::Browser };
         let counts = run.counts.iter().map(|record| RedirectCounts {

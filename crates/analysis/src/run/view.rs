@@ -5,7 +5,6 @@
 
 use std::fmt;
 
-use fwit_plan::protocol::SIMULATED_PROTOCOL;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
@@ -164,7 +163,7 @@ impl RunView {
 
     /// Whether it ran on a simulated cluster, without sending requests.
     pub fn is_simulated(&self) -> bool {
-        self.file.plan.cluster.protocol == SIMULATED_PROTOCOL
+        self.file.plan.is_simulated()
     }
 
     /// Whether its latencies include those of failed requests, as in files of most other tools.

@@ -9,7 +9,7 @@ use super::read_routing::ReadRouting;
 use super::sim::SimCluster;
 use super::threshold::{ThresholdMetric, parse_threshold};
 use crate::protocol::file::{BASE_PROTOCOL_VERSION, ProtocolFile};
-use crate::protocol::{FLOWS_VERSION, LEADERLESS_PROTOCOLS};
+use crate::protocol::{FLOWS_VERSION, LEADERLESS_PROTOCOLS, SIMULATED_PROTOCOL};
 
 /// The newest version of the plan file format.
 pub const PLAN_FORMAT_VERSION: u32 = 6;
@@ -108,6 +108,10 @@ impl PlanSwitches {
 }
 
 impl PlanFile {
+    pub fn is_simulated(&self) -> bool {
+        self.cluster.protocol == SIMULATED_PROTOCOL
+    }
+
     pub(super) fn from_switches(switches: PlanSwitches) -> PlanFile {
         let PlanSwitches { disable_leader_stickiness, send_to_leader, read_from, verify, cleanup } =
             switches;

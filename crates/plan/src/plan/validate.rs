@@ -32,7 +32,7 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
         protocol = protocol.map(|protocol| add_key_per_client(protocol, &mut problems));
     }
     let (nodes, sim) = resolve_nodes(file, &mut problems);
-    let is_simulated = file.cluster.protocol == SIMULATED_PROTOCOL;
+    let is_simulated = file.is_simulated();
     let trusted_origins = validate_trusted_origins(&file.cluster, is_simulated, &mut problems);
 
     let load = validate_load(&file.load, &mut problems);
@@ -136,7 +136,7 @@ fn resolve_nodes(
     file: &PlanFile,
     problems: &mut ProblemCollector,
 ) -> (Vec<NodeConfig>, Option<SimCluster>) {
-    if file.cluster.protocol == SIMULATED_PROTOCOL {
+    if file.is_simulated() {
         return resolve_simulated_cluster(file, problems);
     }
     let nodes = validate_nodes(&file.cluster.nodes, problems);
