@@ -16,6 +16,7 @@ mod evidence;
 pub mod failures;
 pub mod generator_error;
 pub mod groups;
+pub mod health;
 mod judge;
 mod metric;
 pub(crate) mod metric_choice;

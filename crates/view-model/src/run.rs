@@ -9,7 +9,6 @@ pub(crate) mod errors;
 pub(crate) mod facts;
 pub(crate) mod faults;
 pub(crate) mod flows;
-pub(crate) mod health;
 pub mod import_source;
 pub mod latency_breakdown;
 pub(crate) mod latency_choice;

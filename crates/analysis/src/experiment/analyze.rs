@@ -382,6 +382,23 @@ mod tests {
     }
 
     #[test]
+    fn a_timing_problem_is_named_with_its_variant_unless_it_is_a_delay() {
+        use fwit_run_file::warning::{WarningKind, WarningLevel};
+        let mut file = experiment_with_slowdown(1.2);
+        for period in &mut file.periods {
+            let health = &mut period.run.health;
+            health.add_warning(WarningLevel::Warning, WarningKind::CpuPressure, "Busy.");
+            if period.variant == 1 {
+                let kind = WarningKind::CachedResponses;
+                health.add_warning(WarningLevel::Warning, kind, "Cached. Advice.");
+            }
+        }
+        let view = analyze_experiment(&file).unwrap();
+        let line = format!("With {}, for example in pair 1: Cached.", file.variants[1].name);
+        assert_eq!(view.caveats.line(crate::judgement::caveat::Cause::Timing), Some(&line));
+    }
+
+    #[test]
     fn the_view_has_every_period_and_the_reasons_for_excluded_ones() {
         let mut file = experiment_with_slowdown(1.2);
         file.periods[4].invalid = Some("the leader changed from n1 to n2".into());

@@ -14,6 +14,7 @@ use super::metrics::{OperationGroup, PeriodMetricSelector, count_outcomes, prima
 use super::model::min_pairs_for_significance;
 use super::outlier_detection::{carryover_effect_note, outlier_period_note};
 use crate::judgement::caveat::{Cause, Caveats};
+use crate::judgement::health::{describe_problems_beside_delays, health_without_caveats};
 use crate::run::silent_nodes::SilentNodes;
 
 pub(super) fn list_caveats(file: &ExperimentFile, compared: &VariantComparisons) -> Caveats {
@@ -123,7 +124,12 @@ fn periods_of(file: &ExperimentFile, variant: usize) -> impl Iterator<Item = &Pe
 }
 
 fn caveats_of_period(period: &PeriodRecord) -> Caveats {
-    Caveats::from_compared_run(&period.run, &SilentNodes::find(&period.run))
+    let run = &period.run;
+    let mut caveats = Caveats::from_compared_run(run, &SilentNodes::find(run));
+    // The verdicts already allow for the load generator's delays.
+    let problems = describe_problems_beside_delays(&health_without_caveats(&run.health));
+    caveats.add(Cause::Timing, problems.filter(|_| !run.plan.is_simulated()));
+    caveats
 }
 
 /// A warning's counts are those of its period, so the first of each variant serves as an example.

@@ -1,6 +1,7 @@
 //! A run's result for one screen of a terminal. Each figure appears once, and the verdict is last.
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, overall_status};
+use fwit_analysis::judgement::health::health_without_caveats;
 use fwit_analysis::run::view::{
     HealthVerdict, Measure, Percentile, PercentileVisibility, RunView, StatsRow,
     percentile_visibility,
@@ -21,7 +22,6 @@ use crate::run::checks::{self, SeriousFailure};
 use crate::run::errors::{UnlimitedFailures, advice_for_run};
 use crate::run::facts::run_setup_facts;
 use crate::run::flows::has_only_flows;
-use crate::run::health::health_without_caveats;
 use crate::run::table_cells::StatColumn;
 use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict};
 use crate::run::verification::RemainingData;

@@ -1,5 +1,6 @@
 //! Describes the browsers that sent a run, and how they limited it.
 
+use fwit_analysis::judgement::health::health_without_caveats;
 use fwit_analysis::run::view::{
     BrowserCalibration, BrowserResult, HealthVerdict, Measure, Percentile, PercentileVisibility,
     RunView, StatsRow, percentile_visibility,
@@ -10,7 +11,6 @@ use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::warning::WarningKind;
 
-use super::health::health_without_caveats;
 use super::table_cells::StatColumn;
 use crate::latency_format::{FormattedValue, percentile_cell};
 use crate::number_format::format_integer;

@@ -2,6 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use fwit_analysis::judgement::health::{
+    describe_problems_beside_delays, first_sentence, health_without_caveats, with_other_problems,
+};
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
     LiveRunPhase, LiveSnapshot, Percentile, RunEndReason, RunView,
@@ -15,7 +18,6 @@ use fwit_run_file::text_format::join_sentences;
 use fwit_run_file::warning::WarningKind;
 
 use super::browser::find_browser_limit;
-use super::health::health_without_caveats;
 use crate::number_format::{format_bytes, format_count_with_noun};
 
 pub use fwit_quantities::units::format_planned_duration;
@@ -99,32 +101,7 @@ pub(crate) fn run_health_label_and_reason(
 /// the other problems too.
 pub(crate) fn summarize_health(run: &RunView, health: &GeneratorHealth) -> (&'static str, String) {
     let (label, reason) = run_health_label_and_reason(run, health);
-    let others = problems_beside_delays(health).filter(|problem| *problem != reason);
-    (label, join_problems([reason.as_str()].into_iter().chain(others)).unwrap_or_default())
-}
-
-/// A sentence for each warning that is not about the load generator's own delays.
-fn problems_beside_delays(health: &GeneratorHealth) -> impl Iterator<Item = &str> {
-    let warnings = health.limits.iter().chain(&health.timing_warnings);
-    warnings
-        .filter(|warning| !health.client_side_warnings.contains(warning))
-        .map(|warning| first_sentence(warning))
-}
-
-fn join_problems<'a>(mut problems: impl Iterator<Item = &'a str>) -> Option<String> {
-    const MAX_QUOTED_PROBLEMS: usize = 3;
-    let mut sentences =
-        Vec::from_iter(problems.by_ref().take(MAX_QUOTED_PROBLEMS).map(String::from));
-    if let more @ 1.. = problems.count() {
-        let warnings = format_count_with_noun(more as u64, "more warning");
-        sentences.push(format!("The details have {warnings}."));
-    }
-    join_sentences(sentences)
-}
-
-/// With its full stop. A file stores a warning as one text, whose first sentence names the problem.
-fn first_sentence(text: &str) -> &str {
-    text.find(". ").map_or(text, |end| &text[..=end])
+    (label, with_other_problems(&reason, health))
 }
 
 /// Asks whether to send the API key to these origins, where the nodes report a leader. Returns the
@@ -358,7 +335,7 @@ pub(crate) fn describe_timing_problem(run: &RunView) -> Option<String> {
     if share >= MIN_DELAY_SHARE {
         return Some(format!("It concerns up to {:.0} % of the run. {reason}", 100.0 * share));
     }
-    join_problems(problems_beside_delays(&health))
+    describe_problems_beside_delays(&health)
 }
 
 #[cfg(test)]
