@@ -456,6 +456,20 @@ pub struct ErrorGroup {
 }
 
 impl ErrorGroup {
+    /// The largest group of the most frequent message. A message has a group for each operation
+    /// and node, so the largest group of all may have a rarer one.
+    pub fn most_frequent<'a>(
+        groups: impl IntoIterator<Item = &'a ErrorGroup>,
+    ) -> Option<&'a ErrorGroup> {
+        let groups = Vec::from_iter(groups);
+        let mut counts_by_text = BTreeMap::<&str, u64>::new();
+        for group in &groups {
+            let count = counts_by_text.entry(&group.text).or_default();
+            *count = count.saturating_add(group.count);
+        }
+        groups.into_iter().max_by_key(|group| (counts_by_text[group.text.as_str()], group.count))
+    }
+
     /// The label of its outcome. Failures for which another tool gives no reason are stored as
     /// network errors, but may be anything.
     pub fn kind_label(&self) -> &'static str {
@@ -508,19 +522,31 @@ pub struct ConcurrencyStats {
 mod tests {
     use super::*;
 
-    #[test]
-    fn an_unknown_node_is_not_named() {
-        let at = |node: &str| ErrorGroup {
+    fn errors(text: &str, node: &str, count: u64) -> ErrorGroup {
+        ErrorGroup {
             outcome: RequestOutcome::Timeout,
             op: "get".into(),
             node: node.into(),
             last_node: None,
-            text: "late".into(),
-            count: 1,
+            text: text.into(),
+            count,
             first_us: 0,
             last_us: 0,
             samples: Vec::new(),
-        };
+        }
+    }
+
+    #[test]
+    fn the_most_frequent_message_is_counted_across_nodes() {
+        let groups = [errors("busy", "n1", 15), errors("late", "n2", 11), errors("late", "n3", 10)];
+        let most_frequent = |groups| ErrorGroup::most_frequent(groups).unwrap().text_and_node();
+        assert_eq!(most_frequent(&groups[..]), "“late” at n2");
+        assert_eq!(most_frequent(&groups[..2]), "“busy” at n1");
+    }
+
+    #[test]
+    fn an_unknown_node_is_not_named() {
+        let at = |node| errors("late", node, 1);
         assert_eq!(at("n1").text_and_node(), "“late” at n1");
         assert_eq!(at("unknown").text_and_node(), "“late”");
     }

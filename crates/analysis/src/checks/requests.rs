@@ -162,7 +162,7 @@ fn describe_failing_operations(file: &RunFile, failing: &[(&String, &OutcomeCoun
 /// `, most often “HTTP 500” at n1`, for the errors of these operations.
 fn describe_most_frequent_error(file: &RunFile, is_included: impl Fn(&str) -> bool) -> String {
     let groups = file.errors.iter().filter(|group| is_included(&group.op));
-    let most_frequent = groups.max_by_key(|group| group.count);
+    let most_frequent = ErrorGroup::most_frequent(groups);
     let Some(group) = most_frequent.filter(|group| !group.is_unexplained()) else {
         return String::new();
     };
@@ -261,7 +261,7 @@ fn find_problem<'a>(file: &'a RunFile, node: &NodeRecord) -> Option<NodeProblem<
     if follows_fault && !has_never_responded {
         return None;
     }
-    Some(NodeProblem::FailedAll { errors, most_frequent: groups().max_by_key(|group| group.count) })
+    Some(NodeProblem::FailedAll { errors, most_frequent: ErrorGroup::most_frequent(groups()) })
 }
 
 pub(super) fn flow_check(flow: &str) -> Check {

@@ -351,7 +351,7 @@ struct MostlyFailed<'a> {
 
 impl<'a> MostlyFailed<'a> {
     fn find(total: &StatsRow, errors: &'a [ErrorGroup]) -> Option<MostlyFailed<'a>> {
-        let most_frequent = errors.iter().max_by_key(|error| error.count)?;
+        let most_frequent = ErrorGroup::most_frequent(errors)?;
         let share = total.error_share();
         let has_successes = total.successes() > 0;
         are_most_requests(share).then_some(MostlyFailed { share, has_successes, most_frequent })

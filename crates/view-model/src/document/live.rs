@@ -5,8 +5,8 @@ use fwit_analysis::judgement::Scope;
 use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::client_groups::format_medians_ms;
 use fwit_analysis::run::view::{
-    LiveRunPhase, LiveSnapshot, Measure, OperationKind, PerSecondView, Percentile, RunEndReason,
-    RunFile, RunView,
+    ErrorGroup, LiveRunPhase, LiveSnapshot, Measure, OperationKind, PerSecondView, Percentile,
+    RunEndReason, RunFile, RunView,
 };
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
@@ -135,7 +135,9 @@ fn live_reason(input: LiveInput) -> String {
     if !run.headlines.is_empty() {
         return run.headlines.join(" ");
     }
-    if let Some(error) = run.file.errors.first().filter(|_| run.total.errors() > 0) {
+    if let Some(error) =
+        ErrorGroup::most_frequent(&run.file.errors).filter(|_| run.total.errors() > 0)
+    {
         return format!(
             "{} failed so far, most often with {}.",
             format_count_with_noun(run.total.errors(), "request"),

@@ -176,8 +176,8 @@ fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
 /// For Markdown and the terminal, which lack the page's bars of errors. `None` if `document` already
 /// quotes that error.
 fn describe_main_error(shown: &ShownRun, document: &Document) -> Option<String> {
-    let errors = counted_errors(shown).into_iter();
-    let group = errors.max_by_key(|group| group.count).filter(|group| !group.is_unexplained())?;
+    let group =
+        ErrorGroup::most_frequent(counted_errors(shown)).filter(|group| !group.is_unexplained())?;
     let quote = quote_error(group);
     let is_quoted = document.text_lead().iter().any(|block| match block {
         Block::Text(_, line) | Block::Check(_, line) => {

@@ -1,7 +1,7 @@
 //! Says how the passes of a run's flow went.
 
 use fwit_analysis::run::flows::leading_flow;
-use fwit_analysis::run::view::{Percentile, RunView};
+use fwit_analysis::run::view::{ErrorGroup, Percentile, RunView};
 use fwit_quantities::units::Micros;
 use fwit_run_file::flows::FlowStepResult;
 
@@ -68,7 +68,7 @@ pub(super) fn describe_failed_passes(run: &RunView) -> Option<Vec<String>> {
         (count, false) => format!("There, {} got {status}.", format_integer(count)),
     });
     let most_frequent =
-        run.file.errors.iter().filter(|group| group.op == step.op).max_by_key(|group| group.count);
+        ErrorGroup::most_frequent(run.file.errors.iter().filter(|group| group.op == step.op));
     let of_message =
         most_frequent.map(|group| format!("Its most frequent error: {}", quote_error(group)));
     Some([headline].into_iter().chain(of_status.or(of_message)).collect())
