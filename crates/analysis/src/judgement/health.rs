@@ -22,6 +22,14 @@ pub fn health_without_caveats(health: &GeneratorHealth) -> GeneratorHealth {
     rest
 }
 
+/// Files also give several warnings the verdict of a limit, although none of them limits the load.
+pub fn displayed_verdict(health: &GeneratorHealth) -> HealthVerdict {
+    match health.verdict {
+        HealthVerdict::ClientLimited if health.limits.is_empty() => HealthVerdict::Doubtful,
+        other => other,
+    }
+}
+
 /// The problems other than the load generator's own delays, which are judged by their size.
 pub fn describe_problems_beside_delays(health: &GeneratorHealth) -> Option<String> {
     join_problems(problems_beside_delays(health))

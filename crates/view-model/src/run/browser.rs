@@ -1,6 +1,6 @@
 //! Describes the browsers that sent a run, and how they limited it.
 
-use fwit_analysis::judgement::health::health_without_caveats;
+use fwit_analysis::judgement::health::{displayed_verdict, health_without_caveats};
 use fwit_analysis::run::view::{
     BrowserCalibration, BrowserResult, HealthVerdict, Measure, Percentile, PercentileVisibility,
     RunView, StatsRow, percentile_visibility,
@@ -190,7 +190,7 @@ impl<'a> BrowserStatus<'a> {
 
     /// The run's warnings have the details.
     fn short_text(self, browser: &BrowserResult) -> &'static str {
-        match (self, health_without_caveats(&browser.health).verdict) {
+        match (self, displayed_verdict(&health_without_caveats(&browser.health))) {
             (BrowserStatus::NoResult, _) => "no result",
             (BrowserStatus::Unfinished, _) => "unfinished",
             (BrowserStatus::Finished { .. }, HealthVerdict::ClientLimited) => "overloaded",
@@ -508,6 +508,16 @@ mod tests {
             let expected = if is_overload { "overloaded" } else { "limited" };
             assert_eq!(browser_row(&part, PartKind::Native).status, expected);
         }
+    }
+
+    #[test]
+    fn several_timing_warnings_do_not_make_a_part_overloaded() {
+        let mut part = sample_browser(1, Some(RunEndReason::Completed));
+        for kind in [WarningKind::NewConnections, WarningKind::CachedResponses] {
+            part.health.add_warning(WarningLevel::Warning, kind, "Warned.");
+        }
+        part.health.verdict = part.health.verdict_from_warnings();
+        assert_eq!(browser_row(&part, PartKind::Native).status, "timing warning");
     }
 
     fn highest_rate(plan: &Plan) -> f64 {

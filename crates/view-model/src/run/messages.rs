@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use fwit_analysis::judgement::health::{
-    describe_problems_beside_delays, first_sentence, health_without_caveats, with_other_problems,
+    describe_problems_beside_delays, displayed_verdict, first_sentence, health_without_caveats,
+    with_other_problems,
 };
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
@@ -51,13 +52,7 @@ fn health_label_and_reason(health: &GeneratorHealth, simulated: bool) -> (&'stat
     if let (HealthVerdict::Healthy, Some(hint)) = (health.verdict, short) {
         return ("Too short.", hint.text.clone());
     }
-    let (label, meaning) = match health.verdict {
-        // Several warnings give this verdict too, although none of them limits the load.
-        HealthVerdict::ClientLimited if health.limits.is_empty() => {
-            health_label_and_meaning(HealthVerdict::Doubtful, simulated)
-        }
-        other => health_label_and_meaning(other, simulated),
-    };
+    let (label, meaning) = health_label_and_meaning(displayed_verdict(health), simulated);
     if let Some(cause) =
         describe_client_side_cause(health).filter(|_| health.limits.is_empty() && !simulated)
     {
