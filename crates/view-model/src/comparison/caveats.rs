@@ -563,6 +563,7 @@ fn describe_client_delay(
     let delay = capitalize(&describe_added_delay(generator, delay_us));
     let advice = match generator {
         LoadGenerator::Browser => " “fwit serve --native” measures more precisely.",
+        LoadGenerator::Native => " Close other programs, or lower the load.",
         _ => "",
     };
     Some(format!("{delay} to a typical request.{advice}"))

@@ -35,7 +35,7 @@ fn health_label_and_meaning(
         _ if simulated => {
             ("Simulated.", "Nothing was sent: these are the model's numbers. To keep in mind:")
         }
-        HealthVerdict::Healthy => ("Healthy.", "The load generator did not distort these results."),
+        HealthVerdict::Healthy => ("Healthy.", "The load generator reported no problem."),
         HealthVerdict::Doubtful => {
             ("Timing may be inaccurate.", "One thing may have distorted these results:")
         }
@@ -320,7 +320,7 @@ pub(crate) fn describe_timing_problem(run: &RunView) -> Option<String> {
     let delay = Micros(response_us.saturating_sub(cluster_us));
     if delay.0 as f64 >= MIN_DELAY_SHARE * cluster_us as f64 {
         return Some(format!(
-            "The client added {delay} to a median of {}. {reason}",
+            "The client added {delay} on top of a median of {}. {reason}",
             Micros(cluster_us)
         ));
     }
