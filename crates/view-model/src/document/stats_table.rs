@@ -257,10 +257,12 @@ pub(super) fn by_operation_blocks(whole_run: &RunView, filters: RunFilters) -> V
     blocks.extend(
         describe_status_counts(run).filter(|_| filters.selection.is_none()).map(text_block),
     );
-    blocks.push(hint_block(
-        "Latencies in ms. ≈ is a rough value, – means too few samples or no value. Counts are of \
-         requests sent in the measured time, and rates of responses that arrived in it.",
-    ));
+    let latencies =
+        if by_fwit { capitalize(measure.label()) + " latencies" } else { "Latencies".into() };
+    blocks.push(hint_block(format!(
+        "{latencies} in ms. ≈ is a rough value, – means too few samples or no value. Counts are of \
+         requests sent in the measured time, and rates of responses that arrived in it."
+    )));
     blocks.extend(overhead_mark_legend(run, &run.by_op, measure));
     blocks
         .extend(browser::describe_browser_overhead(whole_run).filter(|_| by_fwit).map(hint_block));
