@@ -94,7 +94,7 @@ fn correctness_tiles(results: &VerificationResult) -> Block {
         tile("Keys with a lost write", lost, results.present + lost, "key"),
         tile("Keys whose value was rolled back", rolled_back, keys, "key"),
         tile(
-            "Stale reads, where not allowed",
+            "Stale reads that break a guarantee",
             sum(|reads| reads.broken),
             sum(|reads| reads.checked),
             "read",
