@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use anyhow::{Result, bail};
-use fwit_view_model::document::part_blocks;
 use fwit_view_model::document::run::checks_summary_note;
-use fwit_view_model::document::summary::verdict_blocks;
+use fwit_view_model::document::summary::{health_warning, verdict_blocks};
+use fwit_view_model::document::{Block, TextStyle, part_blocks};
 
 use crate::ci_reports::{CiReports, ReportedResult};
 use crate::exit::ExitOutcome;
@@ -24,6 +24,9 @@ pub fn evaluate_saved_run_checks(flags: &CheckFlags, reports: &CiReports) -> Res
     let fields = gate::run_json_fields(&run.view, flags.run.first().map(PathBuf::as_path));
     reports.set_result(ReportedResult::from_run(&run, fields)?);
     let mut blocks = part_blocks(&run.view);
+    // The table of the parts marks them without a reason.
+    let reason = health_warning(&run.view).filter(|_| run.file.joined.is_some());
+    blocks.extend(reason.map(|line| Block::Text(TextStyle::Warning, line)));
     match checks_summary_note(&run.view.file.checks) {
         Some(list) => blocks.push(list),
         // That all parts are there is a result in itself.

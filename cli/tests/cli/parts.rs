@@ -267,6 +267,21 @@ fn the_note_of_a_part_is_not_cut() {
 }
 
 #[test]
+fn a_check_gives_the_reason_for_the_timing_warning_of_a_part() {
+    let api = RestApi::default();
+    let folder = folder_with_plan(&read_plan(&api.serve(), "/items", 1));
+    run_parts(&folder, 2, "--threshold 'errors = 0'");
+    align_starts(&folder, 2);
+    edit_part(&folder, 2, |part| {
+        let text = "A cache responded.";
+        part["health"]["warnings"] =
+            json!([{ "kind": "cached_responses", "level": "warning", "text": text }]);
+    });
+    let checked = run_line(folder.path(), "check out");
+    assert!(checked.code == 0 && checked.text.contains("A cache responded."), "{checked:?}");
+}
+
+#[test]
 fn a_split_that_can_not_work_is_refused_before_any_request() {
     let api = RestApi::default();
     let mut plan = read_plan(&api.serve(), "/items/${key}", 1);

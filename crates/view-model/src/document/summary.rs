@@ -148,12 +148,18 @@ fn list_warnings(run: &RunView, caveats: &Caveats) -> Vec<String> {
             warnings.push(line.clone());
         }
     }
-    let health = health_without_caveats(&run.file.health);
-    if health.verdict != HealthVerdict::Healthy || run.is_simulated() {
-        let (label, reason) = messages::summarize_health(run, &health);
-        warnings.push(format!("{label} {reason}"));
-    }
+    warnings.extend(health_warning(run));
     warnings
+}
+
+/// `None` for a real run whose load generator was healthy.
+pub fn health_warning(run: &RunView) -> Option<String> {
+    let health = health_without_caveats(&run.file.health);
+    if health.verdict == HealthVerdict::Healthy && !run.is_simulated() {
+        return None;
+    }
+    let (label, reason) = messages::summarize_health(run, &health);
+    Some(format!("{label} {reason}"))
 }
 
 fn list_notes(run: &RunView, caveats: &Caveats) -> Vec<String> {
