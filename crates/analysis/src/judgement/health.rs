@@ -22,7 +22,8 @@ pub fn health_without_caveats(health: &GeneratorHealth) -> GeneratorHealth {
     rest
 }
 
-/// Files also give several warnings the verdict of a limit, although none of them limits the load.
+/// A file stores `ClientLimited` for two or more timing warnings too. Users see that verdict only
+/// if the load was limited.
 pub fn displayed_verdict(health: &GeneratorHealth) -> HealthVerdict {
     match health.verdict {
         HealthVerdict::ClientLimited if health.limits.is_empty() => HealthVerdict::Doubtful,
@@ -30,7 +31,7 @@ pub fn displayed_verdict(health: &GeneratorHealth) -> HealthVerdict {
     }
 }
 
-/// The problems other than the load generator's own delays, which are judged by their size.
+/// Leaves out the load generator's own delays, because those matter only above a certain size.
 pub fn describe_problems_beside_delays(health: &GeneratorHealth) -> Option<String> {
     join_problems(problems_beside_delays(health))
 }
