@@ -182,6 +182,11 @@ impl Recorder {
         self.phase_at(at) == RunPhase::Measured
     }
 
+    /// A request or a pass that completes at such a time is no part of a rate.
+    fn is_after_measured_window(&self, at: Micros) -> bool {
+        at >= self.measured_to
+    }
+
     fn counts_mut(&mut self, window: RunPhase, node: u16, op: u8) -> &mut RequestCounts {
         self.measurements.stats_mut(op.into(), node.into()).counts_mut(window)
     }
@@ -257,7 +262,7 @@ impl Recorder {
         let last_node = last_hop_node.or(sample.responding_node).unwrap_or(sample.first_node);
         self.counts_mut(window, last_node, sample.op).last_hop_outcomes[outcome] += 1;
 
-        if sample.outcome.is_success() && sample.done < self.measured_to {
+        if sample.outcome.is_success() && !self.is_after_measured_window(sample.done) {
             let counts = self.counts_mut(self.phase_at(sample.done), sample.first_node, sample.op);
             counts.completed += 1;
             counts.bytes.merge(sample.bytes);

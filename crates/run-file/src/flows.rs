@@ -6,12 +6,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::latencies::EncodedHistogram;
 
-/// The passes through a flow that ended in the measured window.
+/// The passes through a flow that ended after the warm-up.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FlowResult {
     pub name: String,
     pub steps: Vec<FlowStepResult>,
     pub completed: u64,
+    /// The completed passes whose last response arrived after the measured window. Older files
+    /// don't count them separately.
+    #[serde(default)]
+    pub completed_late: u64,
     /// They have neither failed nor sent all their steps, usually because the load ended.
     pub cut_off: u64,
     /// Of the completed passes: the sums of their response times.
@@ -44,6 +48,11 @@ pub struct StepTimes {
 }
 
 impl FlowResult {
+    /// The passes from which the rate is computed.
+    pub fn completed_in_measured_time(&self) -> u64 {
+        self.completed.saturating_sub(self.completed_late)
+    }
+
     /// Completed or failed.
     pub fn ended(&self) -> u64 {
         self.completed.saturating_add(self.failed())
@@ -75,6 +84,7 @@ pub fn merge_flow_results(sums: &mut Vec<FlowResult>, more: Vec<FlowResult>) {
             continue;
         };
         sum.completed = sum.completed.saturating_add(flow.completed);
+        sum.completed_late = sum.completed_late.saturating_add(flow.completed_late);
         sum.cut_off = sum.cut_off.saturating_add(flow.cut_off);
         sum.durations = add(&sum.durations, &flow.durations);
         sum.timed_out = add(&sum.timed_out, &flow.timed_out);

@@ -21,6 +21,7 @@ fn build_flow_row(flow: &FlowResult, measured_s: f64) -> StatsRow {
     let duration =
         summarize_with_censored(&flow.durations.to_histogram(), &flow.timed_out.to_histogram());
     let timeouts = flow.timed_out.count().min(flow.failed());
+    let completed = flow.completed_in_measured_time();
     let mut outcomes = [0; RequestOutcome::COUNT];
     outcomes[RequestOutcome::Ok.index()] = flow.completed;
     outcomes[RequestOutcome::Timeout.index()] = timeouts;
@@ -30,8 +31,8 @@ fn build_flow_row(flow: &FlowResult, measured_s: f64) -> StatsRow {
         op: Some(flow.name.clone()),
         issued: outcomes.into_iter().fold(0, u64::saturating_add),
         outcomes,
-        completed: flow.completed,
-        rate_per_s: rate_per_second(flow.completed, measured_s),
+        completed,
+        rate_per_s: rate_per_second(completed, measured_s),
         cluster: duration,
         response: duration,
         ..StatsRow::default()

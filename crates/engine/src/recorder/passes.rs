@@ -77,6 +77,7 @@ pub(super) struct FlowTally {
     durations: Durations,
     /// Up to the last one that a pass has reached.
     steps: Vec<StepTally>,
+    completed_late: u64,
     cut_off: u64,
 }
 
@@ -116,11 +117,12 @@ impl Recorder {
         if !self.is_in_measured_window(now) {
             return;
         }
+        let is_late = self.is_after_measured_window(now);
         let tally = entry_at(&mut self.flows, pass.flow);
         tally.durations.record(pass.outcome, pass.duration);
         (0..pass.steps).for_each(|step| entry_at(&mut tally.steps, step).reached += 1);
         match pass.outcome {
-            RequestOutcome::Ok => {}
+            RequestOutcome::Ok => tally.completed_late += u64::from(is_late),
             RequestOutcome::Aborted => tally.cut_off += 1,
             _ => *tally.steps[pass.steps - 1].failed_by_status.entry(pass.status).or_default() += 1,
         }
@@ -171,6 +173,7 @@ impl Recorder {
             name: flow.name.clone(),
             steps: steps.collect(),
             completed: completed.len(),
+            completed_late: tally.completed_late,
             cut_off: tally.cut_off,
             durations: EncodedHistogram::from_histogram(completed),
             timed_out: EncodedHistogram::from_histogram(timed_out),

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_analysis::run::summary::build_run_view;
 use fwit_request_import::{ImportOptions, RequestOrder, import_requests};
+use fwit_run_file::flows::merge_flow_results;
 use fwit_test_support::rest_api::ApiRequest;
 
 use super::*;
@@ -165,6 +166,29 @@ fn a_pause_that_ends_after_the_load_starts_no_pass() {
     let file = scenario.run(&api).unwrap();
     assert!(file.flows[0].completed > 0);
     assert_eq!(file.flows[0].cut_off, 0);
+}
+
+#[test]
+fn the_rate_leaves_out_passes_that_end_after_the_measured_time() {
+    const CLIENTS: u64 = 4;
+    let mut scenario = shop_scenario();
+    scenario.protocol()["flows"]["buy"] = json!([{ "do": "browse", "set": { "pass": "${uuid}" } }]);
+    scenario.plan["mix"] = json!({ "buy": 1 });
+    scenario.plan["load"] = json!({
+        "entities": CLIENTS, "think_ms": 0, "think_jitter_ms": 0, "warmup_s": 0.101, "duration_s": 1,
+    });
+    let file = scenario.run(&start_shop(None)).unwrap();
+
+    let possible_per_s = CLIENTS * 1_000_000 / RESPONSE_US;
+    let view = build_run_view(&file);
+    assert_eq!(view.flows[0].rate_per_s.round() as u64, possible_per_s);
+    assert_eq!(view.total.rate_per_s.round() as u64, possible_per_s);
+    // Each client's last pass still has its duration recorded.
+    assert_eq!(file.flows[0].durations.count(), possible_per_s + CLIENTS);
+
+    let mut sum = file.flows.clone();
+    merge_flow_results(&mut sum, file.flows);
+    assert_eq!(sum[0].completed_in_measured_time(), 2 * possible_per_s);
 }
 
 #[test]

@@ -77,12 +77,12 @@ pub(super) fn describe_failed_passes(run: &RunView) -> Option<Vec<String>> {
 /// `None` unless the run consists of flows, and has a completed pass.
 pub(super) fn describe_completed_passes(run: &RunView) -> Option<String> {
     let index = leading_flow(&run.file).filter(|_| has_only_flows(run))?;
-    let passes = run.flows.get(index).filter(|passes| passes.completed > 0)?;
+    let passes = run.flows.get(index).filter(|passes| passes.successes() > 0)?;
     let median = passes.response.percentile_us_if_enough_samples(Percentile::P50);
     let time = median.map(|us| format!(", in {} each (median)", Micros(us))).unwrap_or_default();
     Some(format!(
         "{}{} completed{time}.",
-        format_count_with_noun(passes.completed, "pass"),
+        format_count_with_noun(passes.successes(), "pass"),
         through_flow(run, index)
     ))
 }
