@@ -62,6 +62,9 @@ pub struct SharedRunState<T, C> {
     pub run_id: String,
     pub session: Rc<WorkloadSession>,
     pub(crate) identities: Identities,
+    /// They are never masked, although a short ID may equal a part of one. The origins of
+    /// discovered nodes are text from a server, and so are not among them.
+    pub(crate) planned_origins: Arc<[String]>,
     pub routing: RoutingState,
     pub workload: WorkloadState,
     pub recording: RecordingState,
@@ -96,6 +99,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             recording: RecordingState::new(&plan, transport.may_resend_writes()),
             faults: FaultState::new(&plan),
             identities: session.provide_identities(&plan),
+            planned_origins: plan.cluster.nodes.iter().map(|node| node.url.origin()).collect(),
             protocol,
             transport,
             clock,

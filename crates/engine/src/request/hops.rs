@@ -403,13 +403,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) fn redactor_for(&self, request: &OperationRequest<'_>) -> Redactor {
         let values = request.values.as_ref();
         let redactor = values.map_or_else(|| self.session.redactor(), |values| values.redactor());
-        redactor.with_public_texts(self.planned_origins())
-    }
-
-    /// They are never masked, although a short ID may equal a part of one. The origins of
-    /// discovered nodes are text from a server, and so are not among them.
-    pub(crate) fn planned_origins(&self) -> Vec<String> {
-        self.plan.cluster.nodes.iter().map(|node| node.url.origin()).collect()
+        redactor.with_public_texts(self.planned_origins.clone())
     }
 
     /// Passes each request of the load to the transport's log, if it has one.

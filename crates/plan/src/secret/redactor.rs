@@ -14,7 +14,7 @@ const MAX_EXCERPT_BYTES: usize = 4 * 1024;
 #[derive(Clone, Debug, Default)]
 pub struct Redactor {
     masks: Vec<Arc<SecretMask>>,
-    public_texts: Vec<String>,
+    public_texts: Arc<[String]>,
 }
 
 impl Redactor {
@@ -42,7 +42,7 @@ impl Redactor {
     /// A secret is not replaced within these texts, which results show anyway. Replacing it there
     /// would garble them and reveal the secret.
     #[must_use]
-    pub fn with_public_texts(self, public_texts: Vec<String>) -> Redactor {
+    pub fn with_public_texts(self, public_texts: Arc<[String]>) -> Redactor {
         Redactor { public_texts, ..self }
     }
 
@@ -125,7 +125,7 @@ mod tests {
         let secrets = ["1".into(), "http://10.0.0.1/reset/abc".into()];
         let redactor = Redactor::default()
             .with_secrets(&secrets)
-            .with_public_texts(vec!["http://10.0.0.1".into()]);
+            .with_public_texts(Arc::new(["http://10.0.0.1".into()]));
         let text = "http://10.0.0.1: item 1 or http://10.0.0.1/reset/abc";
         assert_eq!(redactor.redact(&text.into()), "http://10.0.0.1: item … or …");
     }

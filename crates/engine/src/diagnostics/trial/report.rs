@@ -230,7 +230,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
 
     pub(super) fn redactor(&self) -> Redactor {
         let redactor = self.shared.session.redactor().with_mask(self.private_texts.clone());
-        redactor.with_public_texts(self.shared.planned_origins())
+        redactor.with_public_texts(self.shared.planned_origins.clone())
     }
 
     fn remember_private_texts(&mut self, sent: &OperationRequest<'_>, result: &Exchange) {
