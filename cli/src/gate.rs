@@ -251,6 +251,7 @@ fn flow_json(flow: &FlowResult, row: &StatsRow) -> Value {
         .map(|step| json!({ "op": step.op, "failed": step.failed, "reached": step.reached }));
     json!({
         "completed": flow.completed,
+        "completed_late": flow.completed_late,
         "failed": flow.failed(),
         "cut_off": flow.cut_off,
         "passes_per_s": row.rate_per_s,

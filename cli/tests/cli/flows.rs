@@ -84,6 +84,8 @@ fn every_output_has_the_passes_that_the_server_saw() {
         (&json!(completed), &json!(failed))
     );
     assert_eq!(shown["requests"]["issued"], 3_000);
+    // The measured time of `-n` lasts until the last response.
+    assert_eq!(flow["completed_late"], 0);
     for (file, expected) in [
         (
             "a.openmetrics.txt",

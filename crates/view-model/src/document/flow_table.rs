@@ -11,6 +11,7 @@ use super::table::{
 use super::{Block, hint_block};
 use crate::number_format::{format_count_with_noun, format_integer, format_percent};
 use crate::run::endpoints::EndpointLabels;
+use crate::run::facts::late_passes_note;
 use crate::run::flows::{common_error_status, has_only_flows};
 use crate::run::table_cells::StatColumn;
 use crate::tone::ColorTone;
@@ -62,6 +63,7 @@ fn describe_counting(run: &RunView) -> String {
             format_count_with_noun(cut_off, "pass")
         ));
     }
+    sentences.extend(late_passes_note(run));
     if run.file.plan.load.is_open() {
         sentences
             .push("The plan's rate counts arrivals: each starts a pass, or a lone request.".into());

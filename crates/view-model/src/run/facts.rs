@@ -130,14 +130,17 @@ fn concurrency_fact(run: &RunView) -> Option<(String, String)> {
     (c.effective > 0.0).then(|| ("requests in flight, mean".to_string(), text))
 }
 
-// Explains a rate that leaves out many responses, because they arrived after the run's end.
+/// Whether a rate leaves out so many of the `total` that this needs an explanation.
+fn are_many_late(late: u64, total: u64) -> bool {
+    const MIN_LATE_SHARE: f64 = 0.1;
+    late as f64 > MIN_LATE_SHARE * total as f64
+}
 
 /// Why the rate is lower than the number of successes suggests, if that is by much.
 pub fn late_responses_note(run: &RunView) -> Option<String> {
-    const MIN_LATE_SHARE: f64 = 0.1;
     let successes = run.total.successes();
     let late = successes.saturating_sub(run.total.completed);
-    (run.file.source.is_none() && late as f64 > MIN_LATE_SHARE * successes as f64).then(|| {
+    (run.file.source.is_none() && are_many_late(late, successes)).then(|| {
         format!(
             "The rate leaves out {} of {}, which arrived after the measured {}. For a true \
              rate, run much longer than a request takes.",
@@ -146,6 +149,23 @@ pub fn late_responses_note(run: &RunView) -> Option<String> {
             format_planned_duration(Micros::from_secs(run.file.window.measured_s))
         )
     })
+}
+
+/// Why the rates of flows are lower than their numbers of passes suggest, if that is by much.
+pub(crate) fn late_passes_note(run: &RunView) -> Option<String> {
+    let flows = &run.file.flows;
+    if !flows.iter().any(|flow| are_many_late(flow.completed_late, flow.completed)) {
+        return None;
+    }
+    let late = flows.iter().map(|flow| flow.completed_late).fold(0, u64::saturating_add);
+    let mut note = format!(
+        "The rate leaves out {} that ended after the measured time.",
+        format_count_with_noun(late, "pass")
+    );
+    if run.file.window.warmup_s > 0.0 {
+        note += " Passes that began in the warm-up count, but requests that began in it don't.";
+    }
+    Some(note)
 }
 
 /// One sentence for each node whose memory grew steadily.
@@ -165,6 +185,7 @@ pub fn describe_memory_growth(metrics: &ServerMetrics) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::view::NodeMetricSeries;
+    use fwit_run_file::flows::FlowResult;
 
     use super::*;
 
@@ -178,6 +199,21 @@ mod tests {
         assert_eq!(relevant_health_facts(&run).len(), 3);
         run.file.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
         assert_eq!(relevant_health_facts(&run), [("redirects".to_string(), "1".to_string())]);
+    }
+
+    #[test]
+    fn many_late_passes_are_explained() {
+        let note = |completed_late, warmup_s| {
+            let mut run = fwit_analysis::run::sample::sample_run_view("a", 1.0);
+            run.file.flows =
+                vec![FlowResult { completed: 24, completed_late, ..Default::default() }];
+            run.file.window.warmup_s = warmup_s;
+            late_passes_note(&run)
+        };
+        let late = "The rate leaves out 4 passes that ended after the measured time.";
+        assert_eq!(note(2, 1.0), None);
+        assert_eq!(note(4, 0.0).as_deref(), Some(late));
+        assert!(note(4, 1.0).is_some_and(|note| note.contains(late) && note.contains("warm-up")));
     }
 
     #[test]
