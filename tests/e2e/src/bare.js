@@ -4,7 +4,6 @@
 // the browser's part (issue to request start) and the page's (last byte to the code after `await`).
 onmessage = async ({ data: { bases, concurrency, think_ms, think_jitter_ms, warmup_ms, measured_ms, wire, body, post_share } }) => {
   const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
-  const started = performance.now();
   const times = [];
   const parts = { browser: [], page: [] };
   const open = new Map();
@@ -59,5 +58,5 @@ onmessage = async ({ data: { bases, concurrency, think_ms, think_jitter_ms, warm
       parts.page.push(ended - end);
     }
   }
-  postMessage({ times, ...parts, requests, warmup_ms: from - started, measured_ms: to - from });
+  postMessage({ times, ...parts, requests });
 };

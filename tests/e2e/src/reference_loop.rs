@@ -42,10 +42,6 @@ pub struct ReferenceLoopResults {
     pub page_processing_ms: Vec<f64>,
     /// Number of all requests, including those outside the window.
     pub requests: u64,
-    /// Actual length of the warm-up.
-    pub warmup: Duration,
-    /// Actual length of the window.
-    pub measured: Duration,
 }
 
 /// Runs the loop in a worker of the open page.
@@ -53,7 +49,6 @@ pub fn run_loop(browser: &Browser, config: &ReferenceLoopConfig) -> Result<Refer
     let results = run_in_worker(browser, LOOP_SCRIPT, config.to_json())?;
     let number =
         |name: &str| results[name].as_f64().with_context(|| format!("the loop told no {name}"));
-    let time = |name: &str| Ok::<_, anyhow::Error>(Duration::from_secs_f64(number(name)? / 1e3));
     let list = |name: &str| -> Vec<f64> {
         results[name].as_array().into_iter().flatten().filter_map(Value::as_f64).collect()
     };
@@ -63,8 +58,6 @@ pub fn run_loop(browser: &Browser, config: &ReferenceLoopConfig) -> Result<Refer
         browser_queue_ms: list("browser"),
         page_processing_ms: list("page"),
         requests: number("requests")? as u64,
-        warmup: time("warmup_ms")?,
-        measured: time("measured_ms")?,
     })
 }
 

@@ -93,7 +93,7 @@ fn await_recorded_run(browser: &Browser, server: &MockServer) -> RunWithServerRe
     let all = server.request_records();
     let seconds = |s: f64| Duration::from_secs_f64(s);
     let records =
-        all.completed_in_window(seconds(file.window.warmup_s), seconds(file.window.measured_s));
+        all.arrived_in_window(seconds(file.window.warmup_s), seconds(file.window.measured_s));
     RunWithServerRecords { file, view, window_records: records, all_records: all }
 }
 
@@ -126,7 +126,10 @@ struct ServiceTimeSamples {
 }
 
 impl ServiceTimeSamples {
-    fn add_round(&mut self, client_ms: Vec<f64>, records: &RequestRecords) {
+    /// A client measures all its requests after the warm-up. They are selected by their number,
+    /// because a time window can differ by one slow request, which moves a high percentile.
+    fn add_round(&mut self, client_ms: Vec<f64>, all_records: &RequestRecords) {
+        let records = all_records.last_arrivals(client_ms.len());
         assert!(
             client_ms.len() > 20 && records.0.len() > 20,
             "{} and {}",
@@ -237,7 +240,7 @@ fn compare_with_reference_loop(
         for is_engine in [rounds.len().is_multiple_of(2), rounds.len() % 2 == 1] {
             if is_engine {
                 let recorded = run_and_record(browser, &server, &plan);
-                round[0].add_round(recorded.service_times_ms(), &recorded.window_records);
+                round[0].add_round(recorded.service_times_ms(), &recorded.all_records);
                 let latency_parts = recorded.view.total.parts.unwrap_or_default();
                 parts[0].push([latency_parts.browser_us / 1e3, latency_parts.page_us / 1e3]);
                 last = Some(recorded);
@@ -247,10 +250,7 @@ fn compare_with_reference_loop(
                 parts[1].push(
                     [&results.browser_queue_ms, &results.page_processing_ms].map(|list| mean(list)),
                 );
-                round[1].add_round(
-                    results.times_ms,
-                    &server.request_records().completed_in_window(results.warmup, results.measured),
-                );
+                round[1].add_round(results.times_ms, &server.request_records());
             }
         }
         for (all, round) in [&mut engine, &mut bare].into_iter().zip(&round) {

@@ -22,7 +22,8 @@ impl RequestRecord {
 pub struct RequestRecords(pub Vec<RequestRecord>);
 
 impl RequestRecords {
-    /// Requests that arrived within `length`, beginning `skip` after the first request.
+    /// Requests that arrived within `length`, beginning `skip` after the first request. As in the
+    /// engine, they count even if their response comes later: those are often the slowest.
     pub fn arrived_in_window(&self, skip: Duration, length: Duration) -> Self {
         let Some(first) = self.0.iter().map(|r| r.arrived).min() else { return Self::default() };
         let from = first + skip;
@@ -35,14 +36,11 @@ impl RequestRecords {
         )
     }
 
-    /// Requests that arrived at least `skip` after the first one, and got their response within
-    /// `length` from then. A client counts the same requests if it counts only those that were
-    /// issued and completed in its window.
-    pub fn completed_in_window(&self, skip: Duration, length: Duration) -> Self {
-        let Some(first) = self.0.iter().map(|r| r.arrived).min() else { return Self::default() };
-        let from = first + skip;
-        let inside = |r: &&RequestRecord| r.arrived >= from && r.responded <= from + length;
-        Self(self.0.iter().filter(inside).copied().collect())
+    /// The `count` requests that arrived last.
+    pub fn last_arrivals(&self, count: usize) -> Self {
+        let mut records = self.0.clone();
+        records.sort_by_key(|r| r.arrived);
+        Self(records.split_off(records.len().saturating_sub(count)))
     }
 
     /// A percentile (0 to 1) of the server's response time by the nearest-rank method, in
@@ -105,8 +103,7 @@ mod tests {
         let window =
             records.arrived_in_window(Duration::from_millis(10), Duration::from_millis(30));
         assert_eq!(window.0, [record(110, 30)]);
-        let within = records.completed_in_window(Duration::ZERO, Duration::from_millis(30));
-        assert_eq!(within.0, [record(100, 10), record(100, 20)]);
+        assert_eq!(records.last_arrivals(2).0, [record(110, 30), record(140, 60)]);
         assert!(RequestRecords::default().percentile_ms(0.5).abs() < 1e-9);
     }
 }
