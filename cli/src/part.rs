@@ -1,6 +1,7 @@
 //! `fwit run --part`: turns a run into one of several parts that start at the same time.
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use fwit_plan::data::SharedDraw;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::plan::split::{PartIndex, PartKind, plan_for_part, validate_native_split};
@@ -49,6 +50,8 @@ impl ScheduledPart {
         task.inputs
             .restrict_to_part(&whole, self.share, &self.shared_files)
             .map_err(|message| anyhow!("--part: {message}"))?;
+        let id = format!("{} {}", self.run_id, self.start_at);
+        task.inputs.shared_draw = Some(SharedDraw { id, period: 0 });
         task.plan = plan_for_part(&whole, PartKind::Native, self.share);
         task.start.begin_at_ms = Some(self.start_at.as_millisecond() as f64);
         Ok(PartOfRun {

@@ -9,7 +9,7 @@ use fwit_analysis::run::view::BrowserCalibration;
 use fwit_engine::cluster::addresses;
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_engine::load::controls::RunControl;
-use fwit_plan::data::SuppliedFile;
+use fwit_plan::data::{SharedDraw, SuppliedFile};
 use fwit_plan::plan::{Plan, PlanDraft, ValidationProblem, preset_plan, serialization};
 use fwit_view_model::page::route::Route;
 use js_sys::{Array, Error, Function, JSON, Object, Promise, Reflect};
@@ -153,6 +153,7 @@ fn start_run(actions: PageActions, plan: &JsValue, options: &JsValue) -> Result<
             api_key: script.api_key.clone(),
             engine: RunStartOptions {
                 begin_at_ms: script.begin_at_ms,
+                shared_draw: script.shared_draw.clone(),
                 ..RunStartOptions::default()
             },
             on_end: Some(on_end),
@@ -250,6 +251,8 @@ struct ScriptOptions {
     allows_other_tabs: bool,
     /// When the load starts, in milliseconds since the Unix epoch.
     begin_at_ms: Option<f64>,
+    /// From the CLI, if it divides a run among browsers.
+    shared_draw: Option<SharedDraw>,
 }
 
 impl ScriptOptions {
@@ -263,9 +266,15 @@ impl ScriptOptions {
             trusted_origins,
             allows_other_tabs: get("beside").is_truthy(),
             begin_at_ms: get("beginAt").as_f64(),
+            shared_draw: parse_shared_draw(&get("draw")),
             api_key: get("apiKey").as_string(),
         })
     }
+}
+
+fn parse_shared_draw(draw: &JsValue) -> Option<SharedDraw> {
+    let get = |name: &str| Reflect::get(draw, &name.into()).ok();
+    Some(SharedDraw { id: get("id")?.as_string()?, period: get("period")?.as_f64()? as u32 })
 }
 
 /// A missing list is empty. `None` for anything else that is not a list of strings.

@@ -36,6 +36,7 @@ use crate::load::arrivals::ArrivalCount;
 use crate::load::client_demand::ClientDemand;
 use crate::load::parking::ClientParking;
 use crate::load::permits::PermitPool;
+use crate::load::request_generator::RequestGenerator;
 use crate::load::request_limit::RequestLimit;
 use crate::load::route::UnreachableNodes;
 use crate::monitoring::disturbance_monitor::DisturbanceMonitor;
@@ -47,6 +48,7 @@ use crate::request::exchange::OperationRequest;
 use crate::run_windows::RunWindows;
 use crate::workload::key_owners::KeyOwners;
 use crate::workload::session::WorkloadSession;
+use crate::workload::value_seeds::ValueSeeds;
 
 /// Concurrent requests per address with HTTP/2 or HTTP/3. Browsers assume a limit of 100 streams
 /// until the server sends another one.
@@ -82,7 +84,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         run_id: String,
         session: Rc<WorkloadSession>,
     ) -> SharedRunState<T, C> {
-        session.salt_uuids_for_load(&plan, || clock.unix_time_ms());
+        session.salt_uuids_for_load(clock.unix_time_ms());
+        let seeds = session.value_seeds(&plan);
         let protocol = plan.cluster.protocol.clone();
         session.add_literal_secrets(&protocol.literal_secrets());
         let restricts_origins = session.has_credentials(&protocol)
@@ -95,7 +98,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 transport.concurrency_limits(),
                 restricts_origins,
             ),
-            workload: WorkloadState::new(&plan, &run_id),
+            workload: WorkloadState::new(&plan, &run_id, seeds),
             recording: RecordingState::new(&plan, transport.may_resend_writes()),
             faults: FaultState::new(&plan),
             identities: session.provide_identities(&plan),
@@ -192,7 +195,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     pub(crate) fn key_owners(&self) -> KeyOwners {
-        KeyOwners::new(&self.plan.keys, self.identities.owner_count())
+        let value_seed = self.workload.seeds.value_seed;
+        KeyOwners::new(&self.plan.keys, value_seed, self.identities.owner_count())
+    }
+
+    pub(crate) fn request_generator(&self, client: u32) -> RequestGenerator {
+        let load_seed = self.workload.seeds.load_seed;
+        RequestGenerator::new(&self.plan, client, &self.run_id, load_seed, self.key_owners())
+            .with_session_id(&self.session.id)
     }
 
     /// The identity that owns an item, or else a generated key.
@@ -252,6 +262,7 @@ impl RoutingState {
 pub struct WorkloadState {
     /// The topic that this run publishes to.
     pub topic: String,
+    pub seeds: ValueSeeds,
     /// For the generated values of requests outside the load.
     pub(crate) unmeasured_rng: RefCell<RandomStream>,
     /// The keys of named pools that were written, for the verification.
@@ -269,10 +280,11 @@ pub struct WorkloadState {
 }
 
 impl WorkloadState {
-    fn new(plan: &Plan, run_id: &str) -> WorkloadState {
+    fn new(plan: &Plan, run_id: &str, seeds: ValueSeeds) -> WorkloadState {
         WorkloadState {
             topic: format!("fwit-{run_id}"),
-            unmeasured_rng: RefCell::new(RandomStream::new(plan.seed, "unmeasured", 0)),
+            seeds,
+            unmeasured_rng: RefCell::new(RandomStream::new(seeds.load_seed, "unmeasured", 0)),
             written_items: RefCell::default(),
             parking: ClientParking::default(),
             request_limit: RequestLimit::new(plan.load.requests),

@@ -15,3 +15,4 @@ pub mod setup_records;
 pub(crate) mod steps;
 pub(crate) mod tracking;
 pub(crate) mod upsert_check;
+pub mod value_seeds;

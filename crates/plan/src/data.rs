@@ -31,6 +31,16 @@ pub struct RunInputs {
     pub secret_headers: SecretHeaders,
     /// In a part of a run: the number that its first client has in the whole run.
     first_client: Option<u32>,
+    pub shared_draw: Option<SharedDraw>,
+}
+
+/// Lets loads that several browsers or processes send draw their keys and values as one run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SharedDraw {
+    /// Loads with the same ID have the same keys. No earlier run has it.
+    pub id: String,
+    /// The periods of an experiment's pair have different numbers, and so different values.
+    pub period: u32,
 }
 
 impl RunInputs {
@@ -142,6 +152,7 @@ impl RunInputs {
             secret_headers: supplied.secret_headers,
             files,
             first_client: None,
+            shared_draw: supplied.shared_draw,
             confirmed_origins: origins.map(|url| url.without_path()).collect(),
         })
     }
@@ -215,6 +226,7 @@ pub struct SuppliedInputs {
     pub secret_templates: SecretHeaders,
     /// From the page. Only the native engine sends them.
     pub cookies: Option<SuppliedCookies>,
+    pub shared_draw: Option<SharedDraw>,
 }
 
 pub const COOKIE: &str = "Cookie";

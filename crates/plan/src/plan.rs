@@ -74,8 +74,10 @@ pub const MIN_UNIQUE_VALUE_BYTES: u32 = 8;
 pub struct Plan {
     /// Its name, shown wherever the run is shown.
     pub name: String,
-    /// The seed of all random numbers in the run.
+    /// Decides homes, operations and pauses, and everything in a simulation.
     pub seed: u64,
+    /// Repeats the keys and generated values of an earlier run. `None` draws new ones.
+    pub value_seed: Option<u32>,
     /// The nodes and how to talk to them.
     pub cluster: ClusterConfig,
     /// How much load, for how long.

@@ -71,6 +71,10 @@ pub struct RunFile {
     #[serde(default, skip_serializing_if = "UserLabels::is_empty")]
     pub labels: UserLabels,
     pub plan: PlanFile,
+    /// What the run drew for its keys and generated values, or took from its plan. Absent for
+    /// simulations and imports, and in older files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub value_seed: Option<u32>,
     /// RFC 3339, UTC.
     pub started_at: String,
     /// RFC 3339, UTC.
@@ -201,6 +205,7 @@ impl RunFile {
             name: plan.name.clone(),
             labels: UserLabels::default(),
             plan,
+            value_seed: None,
             started_at: String::new(),
             finished_at: String::new(),
             ended: RunEndReason::Completed,
@@ -290,6 +295,7 @@ impl RunFile {
             id: self.id.clone(),
             name: self.name.clone(),
             labels: self.labels.clone(),
+            value_seed: self.value_seed,
             started_at: self.started_at.clone(),
             finished_at: self.finished_at.clone(),
             ended: self.ended,

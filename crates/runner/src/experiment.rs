@@ -208,9 +208,7 @@ fn create_sessions<T, C>(
 }
 
 fn new_session<T, C>(env: &ExperimentEnvironment<'_, T, C>) -> Rc<WorkloadSession> {
-    let session = WorkloadSession::new(&env.id, env.api_key.clone(), env.inputs.clone());
-    session.expect_periods();
-    session
+    WorkloadSession::new(&env.id, env.api_key.clone(), env.inputs.clone())
 }
 
 /// Cleans up each session once. `None` if no variant has anything to clean up.

@@ -61,6 +61,7 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
     let started_s = environment.since_start.as_secs();
     let PeriodId { pair, attempt, variant } = period_id;
     let run_id = format!("{}-p{}-{attempt}-{}", environment.id, pair + 1, variant + 1);
+    environment.session.begin_period(period_id.number_in_pair());
     let run = LiveRun::in_session(
         environment.session,
         plan,

@@ -222,6 +222,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let plan = serialization::to_plan_file(&shared.plan);
         let run = RunFile {
             id: shared.run_id.clone(),
+            value_seed: shared.workload.seeds.value_seed,
             window: self.window_durations(recorder.window_bounds(), to),
             time_sources: measured.time_sources,
             operations: operations

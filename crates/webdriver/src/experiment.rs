@@ -9,6 +9,7 @@ use fwit_analysis::experiment::{
 };
 use fwit_analysis::run::remote_progress::{PeriodProgress, RemoteProgressSnapshot};
 use fwit_analysis::run::view::RunEndReason;
+use fwit_plan::data::SharedDraw;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::split::split_plan;
 use fwit_quantities::units::Micros;
@@ -22,7 +23,7 @@ use crate::job_request::JobRequest;
 use crate::outcome::{
     BrowserCompletion, BrowserExperimentOutcome, BrowserRunOutcome, BrowserSessionResult,
 };
-use crate::plan::{common_start_delay_s, run_split_plan};
+use crate::plan::{common_start_delay_s, new_shared_draw, run_split_plan};
 use crate::settings::BrowserSettings;
 use crate::states::{BrowserProgressTracker, await_with_progress, to_period_progress};
 use crate::stop::BrowserStopHandle;
@@ -98,12 +99,14 @@ async fn run_in_several_browsers(
         is_stopped: &|| stop.is_stop_requested(),
     };
     let observer = PeriodObserver::new(on_progress);
+    let first_draw = new_shared_draw();
     let run_period = async |id: PeriodId, since_start: Micros| {
         let Some(plan) = experiment.period_plan(id.variant, id.pair) else { return Ok(None) };
         let parts = split_plan(&plan, settings.browsers)?;
+        let draw = SharedDraw { period: id.number_in_pair(), ..first_draw.clone() };
         let mut report = |progress: &RemoteProgressSnapshot| observer.report_progress(progress);
         let BrowserRunOutcome { file: run, browsers } =
-            run_split_plan(&plan, &parts, fleet, settings, stop, &mut report).await?;
+            run_split_plan(&plan, &parts, &draw, fleet, settings, stop, &mut report).await?;
         let lost_browser = first_lost_browser_error(&browsers);
         observer.record_browsers(browsers);
         if run.ended == RunEndReason::Stopped {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use fwit_analysis::experiment::Experiment;
-use fwit_plan::data::SuppliedFile;
+use fwit_plan::data::{SharedDraw, SuppliedFile};
 use fwit_plan::plan::{Plan, serialization};
 use serde_json::{Value, json};
 
@@ -43,11 +43,15 @@ impl<'a> JobRequest<'a> {
         plan: &Plan,
         settings: &'a BrowserSettings,
         begin_ms: Option<f64>,
+        draw: &SharedDraw,
     ) -> JobRequest<'a> {
+        let mut options = page_options(settings);
+        options["beginAt"] = json!(begin_ms);
+        options["draw"] = json!(draw);
         JobRequest {
             kind: JobKind::Run,
             file_json: serialization::plan_to_json(plan),
-            options: page_options(settings, begin_ms),
+            options,
             data_files: &settings.data_files,
             cleanup_time: cleanup_allowance(plan),
             timeout: Duration::from_micros(plan.load.total_duration().0 + plan.load.timeout.0)
@@ -63,7 +67,7 @@ impl<'a> JobRequest<'a> {
         JobRequest {
             kind: JobKind::Experiment,
             file_json: fwit_plan::json::to_compact_string(&experiment.file),
-            options: page_options(settings, None),
+            options: page_options(settings),
             data_files: &settings.data_files,
             cleanup_time: plans.map(cleanup_allowance).sum(),
             // Each pair may have to be repeated.
@@ -83,12 +87,11 @@ fn cleanup_allowance(plan: &Plan) -> Duration {
 }
 
 /// The options that a page gets with the plan.
-pub(crate) fn page_options(settings: &BrowserSettings, begin_ms: Option<f64>) -> Value {
+pub(crate) fn page_options(settings: &BrowserSettings) -> Value {
     json!({
         "apiKey": settings.api_key,
         "trustedOrigins": settings.trusted_origins,
         // The browser was just started, so no other load can be running in it.
         "beside": true,
-        "beginAt": begin_ms,
     })
 }

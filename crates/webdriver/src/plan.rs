@@ -1,9 +1,12 @@
 //! Runs a plan that is split between the browsers, so that they start together.
 
+use std::hash::{BuildHasher as _, RandomState};
+
 use futures_util::future::try_join_all;
 use fwit_analysis::run::merge::{MergeError, RunMerger, RunPart};
 use fwit_analysis::run::recovery::recover_run;
 use fwit_analysis::run::remote_progress::RemoteProgressSnapshot;
+use fwit_plan::data::SharedDraw;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::split::PlanSplit;
 use fwit_quantities::units::Micros;
@@ -30,10 +33,16 @@ pub(crate) fn common_start_delay_s(plan: &Plan) -> f64 {
         + if plan.subscribers > 0 || plan.switches.verify { EXTRA_START_DELAY_S } else { 0.0 }
 }
 
+/// Its ID is random.
+pub(crate) fn new_shared_draw() -> SharedDraw {
+    SharedDraw { id: RandomState::new().hash_one(()).to_string(), period: 0 }
+}
+
 /// Runs the parts, and merges them into one run.
 pub(crate) async fn run_split_plan(
     plan: &Plan,
     split: &PlanSplit,
+    draw: &SharedDraw,
     fleet: &BrowserFleet,
     settings: &BrowserSettings,
     stop: &BrowserStopHandle,
@@ -46,7 +55,7 @@ pub(crate) async fn run_split_plan(
         // By the browser's own clock.
         let begin =
             (split.parts.len() > 1).then_some(begin_ms + browser.clock_offset.ahead_s * 1e3);
-        JobRequest::for_plan(part, settings, begin)
+        JobRequest::for_plan(part, settings, begin, draw)
     };
     let requests = Vec::from_iter(split.parts.iter().zip(&fleet.browsers).map(request));
     let jobs = fleet.browsers.iter().zip(&requests).enumerate();

@@ -16,7 +16,7 @@ use fwit_analysis::experiment::view::{ExperimentProgress, ExperimentView};
 use fwit_analysis::run::view::{LiveSnapshot, PerSecondView};
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::load::controls::RunControl;
-use fwit_plan::data::{SuppliedFile, SuppliedInputs};
+use fwit_plan::data::{SharedDraw, SuppliedFile, SuppliedInputs};
 use fwit_plan::plan::{DataFileEntry, Plan, PlanDraft, serialization};
 use fwit_view_model::page::snapshot_buffer::{SnapshotBuffer, extend_history};
 use fwit_worker_protocol::native::{NativeLoad, NativeStatus, QueuedRun};
@@ -48,6 +48,7 @@ const FOLLOWED_RUN_KEY: &str = "native-run";
 pub struct RunStartOptions {
     /// The earliest start of the load, in milliseconds since the Unix epoch.
     pub begin_at_ms: Option<f64>,
+    pub shared_draw: Option<SharedDraw>,
     /// Search for the capacity, instead of running the plan as it is.
     pub capacity: Option<CapacityOptions>,
     pub native: NativeStart,
@@ -210,12 +211,13 @@ impl EngineClient {
         on_checkpoint: CheckpointCallback,
         on_end: RunFinishedCallback,
     ) -> Result<(), String> {
-        let RunStartOptions { begin_at_ms, capacity, native } = options;
-        let start = StartRequest {
+        let RunStartOptions { begin_at_ms, shared_draw, capacity, native } = options;
+        let mut start = StartRequest {
             begin_at_ms,
             capacity,
             ..self.new_start_request(serialization::plan_to_json(&plan), &[&plan], api_key)
         };
+        start.inputs.shared_draw = shared_draw;
         self.start_in_engine(start, native, plan, None, on_end)?;
         self.inner.update_value(|inner| inner.on_checkpoint = Some(on_checkpoint));
         Ok(())

@@ -17,6 +17,13 @@ pub struct PeriodId {
     pub variant: usize,
 }
 
+impl PeriodId {
+    /// Distinguishes it from the other periods of its pair, which have the same seed.
+    pub fn number_in_pair(self) -> u32 {
+        self.attempt << 16 | self.variant as u32
+    }
+}
+
 /// Creates a period from its run. `started_s` is relative to the start of the experiment. `leader`
 /// contains the leader at the start and at the end of the period.
 pub fn period_from_run(

@@ -1,7 +1,7 @@
 //! Sends one request of each operation, to check whether a protocol fits a system. Shows the
 //! request, the response, and how the protocol interprets it.
 //!
-//! This writes to the cluster like a run, with the same keys.
+//! This writes to the cluster like a run.
 
 mod operations;
 mod report;
@@ -58,7 +58,7 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
 ) -> Result<TrialReport, RunStartError> {
     plan.switches.verify = false;
     plan.keys.preload = false;
-    // With the plan's seed, a later run would generate the same values again.
+    // A later run with the plan's `value_seed` would generate the same values again.
     plan.seed ^= hash_value(&session.id);
     if plan.has_identity_per_client() {
         plan.load.clients = 1;

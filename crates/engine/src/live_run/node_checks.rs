@@ -13,7 +13,7 @@ use super::{RunStartError, StopHandle};
 use crate::environment::{Clock, ConcurrencyLimits, Transport, TransportRequest, with_timeout};
 use crate::identity::authenticator::Authenticator;
 use crate::identity::state::Identities;
-use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
+use crate::load::request_generator::GeneratedRequest;
 use crate::request::error_message::body_excerpt;
 use crate::run_state::{RecordingState, RoutingState, SharedRunState, WorkloadState};
 use crate::workload::session::WorkloadSession;
@@ -32,7 +32,6 @@ pub(super) struct NodeCheck<'a, T, C> {
     protocol: &'a Protocol,
     transport: &'a T,
     clock: &'a C,
-    run_id: &'a str,
     session: &'a WorkloadSession,
     identities: &'a Identities,
     routing: &'a RoutingState,
@@ -49,7 +48,6 @@ impl<'a, T: Transport, C: Clock> NodeCheck<'a, T, C> {
             protocol: &run.protocol,
             transport: &run.transport,
             clock: &run.clock,
-            run_id: &run.run_id,
             session: &run.session,
             identities: &run.identities,
             routing: &run.routing,
@@ -151,7 +149,7 @@ impl<'a, T: Transport, C: Clock> NodeCheck<'a, T, C> {
         let node = self.routing.leader_cache.cached_leader().unwrap_or(0);
         let mut chosen = GeneratedRequest::default();
         chosen.op = op;
-        let mut generator = RequestGenerator::new(self.plan, 0, self.run_id);
+        let mut generator = self.sender.request_generator(0);
         generator.fill_key_and_value(
             operations,
             &self.workload.topic,

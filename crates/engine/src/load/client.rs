@@ -102,15 +102,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 "pause",
                 u64::from(number),
             )),
-            generator: RefCell::new(
-                RequestGenerator::new(&shared.plan, number, &shared.run_id)
-                    .with_session_id(&shared.session.id)
-                    .with_owners(shared.key_owners()),
-            ),
+            generator: RefCell::new(shared.request_generator(number)),
             keys: shared
                 .protocol
                 .is_dynamic()
-                .then(|| Box::new(ClientKeys::new(shared.plan.seed, number))),
+                .then(|| Box::new(ClientKeys::new(shared.workload.seeds.load_seed, number))),
             reusable_request: RefCell::default(),
             addresses: RefCell::new(Vec::new()),
             shared,

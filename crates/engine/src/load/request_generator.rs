@@ -1,5 +1,5 @@
-//! Chooses a client's next operation, key and value. The same plan and seed give the same
-//! operations and keys. Each purpose has its own random stream, so that the cluster's responses
+//! Chooses a client's next operation, key and value. The plan's seed decides the operations,
+//! and the load's own seed the keys and values. Each purpose has its own random stream, so that the cluster's responses
 //! don't change the other choices.
 
 use std::collections::HashMap;
@@ -10,9 +10,7 @@ use fwit_quantities::units::{Micros, append_integer};
 use fwit_stats::random::RandomStream;
 
 use crate::consistency::register::hash_value;
-use crate::workload::key_owners::{
-    BLOB_KEY_PREFIX, COUNTER_KEY_PREFIX, KeyOwners, VALUE_KEY_PREFIX,
-};
+use crate::workload::key_owners::{BLOB_KEY_PREFIX, KeyOwners};
 
 /// The version that a request sends if that of its key is not known.
 pub(crate) const UNKNOWN_VERSION: &str = "0";
@@ -79,8 +77,10 @@ impl GeneratedRequest {
 
 impl RequestGenerator {
     /// Creates the generator for one client of a run.
-    pub fn new(plan: &Plan, client: u32, run: &str) -> RequestGenerator {
-        let stream = |label| RandomStream::new(plan.seed, label, u64::from(client));
+    pub fn new(plan: &Plan, client: u32, run: &str, load_seed: u64, owners: KeyOwners) -> RequestGenerator {
+        let stream = |seed, label| RandomStream::new(seed, label, u64::from(client));
+        // A value that an earlier run has left would hide the loss of an equal write.
+        let salt = if plan.switches.verify { hash_value(run) } else { 0 };
         let (think, jitter) = match plan.load.model {
             LoadModel::Closed { think, jitter } => (think, jitter),
             LoadModel::Open { .. } => (Micros::ZERO, Micros::ZERO),
@@ -93,15 +93,14 @@ impl RequestGenerator {
             client,
             run_id: run.to_string(),
             keys: plan.keys,
-            owners: KeyOwners::new(&plan.keys, 1),
+            owners,
             preloaded_pool: plan.preloaded_pool(),
             session_id: String::new(),
             cumulative_weights: sums.collect(),
-            operation_rng: stream("operation"),
-            key_rng: stream("key"),
-            // Each run writes its own values, so that they differ from those of earlier runs.
-            value_rng: RandomStream::new(plan.seed ^ hash_value(run), "value", u64::from(client)),
-            think_time_rng: stream("think"),
+            operation_rng: stream(plan.seed, "operation"),
+            key_rng: stream(load_seed, "key"),
+            value_rng: stream(load_seed ^ salt, "value"),
+            think_time_rng: stream(plan.seed, "think"),
             think,
             jitter,
             value_keys: RememberedKeys::default(),
@@ -117,20 +116,14 @@ impl RequestGenerator {
         RequestGenerator { session_id: id.into(), ..self }
     }
 
-    /// Limits the client to its own keys.
-    #[must_use]
-    pub fn with_owners(self, owners: KeyOwners) -> RequestGenerator {
-        RequestGenerator { owners, ..self }
-    }
-
     /// The write that preloads the key with this number.
     pub fn preload_request(&mut self, op: usize, number: u32) -> GeneratedRequest {
         let mut request =
             GeneratedRequest { op, version: UNKNOWN_VERSION.into(), ..GeneratedRequest::default() };
-        request.key = match self.preloaded_pool {
-            Some(KeyPool::Blobs) => self.shared_blob_key(number),
-            _ => format!("{VALUE_KEY_PREFIX}{}", u64::from(self.keys.first) + u64::from(number)),
-        };
+        match self.preloaded_pool {
+            Some(KeyPool::Blobs) => request.key = self.shared_blob_key(number),
+            _ => self.owners.append_value_key(&mut request.key, number),
+        }
         self.append_random_value(&mut request.value);
         request
     }
@@ -285,16 +278,14 @@ impl RequestGenerator {
     /// Writes the name of `out.key_number` to `out.key`. This runs for each request, so it reuses
     /// the buffer and avoids `format!`.
     fn write_key_name(&self, selection: KeySelection, topic: &str, out: &mut GeneratedRequest) {
-        let number = u64::from(out.key_number);
-        let first = u64::from(self.keys.first);
+        let number = out.key_number;
         match selection {
             _ if out.is_shared_blob => out.key = self.shared_blob_key(out.key_number),
             // For a named pool, the caller replaces it with a key of that pool.
             KeySelection::Any(_)
             | KeySelection::Known(KeyPool::Values | KeyPool::None | KeyPool::Named(_))
             | KeySelection::Forget(KeyPool::Values | KeyPool::None | KeyPool::Named(_)) => {
-                out.key.push_str(VALUE_KEY_PREFIX);
-                append_integer(&mut out.key, first + number);
+                self.owners.append_value_key(&mut out.key, number);
             }
             KeySelection::Fresh(_)
             | KeySelection::Known(KeyPool::Blobs)
@@ -304,12 +295,9 @@ impl RequestGenerator {
                 out.key.push('-');
                 append_integer(&mut out.key, u64::from(self.client));
                 out.key.push('-');
-                append_integer(&mut out.key, number);
+                append_integer(&mut out.key, number.into());
             }
-            KeySelection::Counter => {
-                out.key.push_str(COUNTER_KEY_PREFIX);
-                append_integer(&mut out.key, first + number);
-            }
+            KeySelection::Counter => self.owners.append_counter_key(&mut out.key, number),
             KeySelection::Topic => out.key.push_str(topic),
         }
     }
@@ -433,7 +421,7 @@ mod tests {
     fn quick_plan_generator(seed: u64, client: u32) -> RequestGenerator {
         let mut plan = preset_plan("quick").unwrap();
         plan.seed = seed;
-        RequestGenerator::new(&plan, client, "run1")
+        RequestGenerator::new(&plan, client, "run1", seed, KeyOwners::new(&plan.keys, None, 1))
     }
 
     fn generate_requests(mut c: RequestGenerator, succeeds: bool) -> Vec<(usize, String)> {

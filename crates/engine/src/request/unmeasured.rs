@@ -10,7 +10,7 @@ use super::write_effect::may_have_taken_effect;
 use crate::cluster::leader_search::LeaderSearch;
 use crate::environment::{Clock, Transport, TransportError};
 use crate::identity::state::Identity;
-use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
+use crate::load::request_generator::GeneratedRequest;
 use crate::records::SharedPoolItem;
 use crate::run_state::SharedRunState;
 use crate::workload::request_values::RequestValues;
@@ -173,8 +173,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) fn generate_for_client(&self, op: usize, client: u32) -> GeneratedRequest {
         let mut chosen = GeneratedRequest::default();
         chosen.op = op;
-        RequestGenerator::new(&self.plan, client, &self.run_id)
-            .with_owners(self.key_owners())
+        self.request_generator(client)
             .fill_key_and_value(
                 self.protocol.operations(),
                 &self.workload.topic,

@@ -213,7 +213,7 @@ impl DynamicValues for RequestValues<'_> {
             && text.len() <= MAX_MASKED_VALUE_BYTES
         {
             unique_values.push(text.clone());
-            if salt != 0 {
+            if value.is_new_in_each_run() {
                 self.uuids.borrow_mut().push(text.clone());
             }
         }

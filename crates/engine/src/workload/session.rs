@@ -16,6 +16,7 @@ use fwit_run_file::workload::LoginResult;
 use fwit_stats::random::RandomStream;
 
 use super::captured_values::CapturedValues;
+use super::value_seeds::ValueSeeds;
 use crate::identity::login_pages::LoginPages;
 use crate::identity::secrets::SessionSecrets;
 use crate::identity::state::{AuthorizedHeaderCache, Identities, Identity};
@@ -25,9 +26,6 @@ use crate::records::ledger::Ledger;
 use crate::records::receipt::SetupReceipts;
 use crate::request::rate_limit::RateLimitBackoff;
 use crate::request::redirect_rules::{FollowedOperations, RecentPages};
-
-/// From this version of a protocol on, even a single load has other UUIDs than its seed gives.
-const FIRST_VERSION_WITH_SALTED_UUIDS: u32 = 3;
 
 /// The parts that other modules can reach keep their own invariants. Plain values change only
 /// through the methods of the session.
@@ -46,9 +44,9 @@ pub struct WorkloadSession {
     sent_requests: Cell<u64>,
     pub(crate) setup: SetupState,
     pub(crate) data_usage: DataFileUsage,
-    /// Whether it has several loads, which may have the same seed.
-    has_periods: Cell<bool>,
-    /// Makes the UUIDs of the current load differ from those of others with its seed. 0 keeps them.
+    /// The number of an experiment's current period in its pair.
+    period: Cell<u32>,
+    /// Makes the UUIDs of the current load differ from those of others with its seeds.
     salt: Cell<u64>,
     pub(crate) followed_in_browser: FollowedOperations,
     /// A write that ends on one of them was not taken to its result.
@@ -85,7 +83,7 @@ impl WorkloadSession {
             sent_requests: Cell::default(),
             setup: SetupState::default(),
             data_usage: DataFileUsage::default(),
-            has_periods: Cell::default(),
+            period: Cell::default(),
             salt: Cell::default(),
             followed_in_browser: FollowedOperations::default(),
             pages_of_reads: RefCell::default(),
@@ -175,9 +173,17 @@ impl WorkloadSession {
         self.secrets.borrow().redactor()
     }
 
-    /// Announces that the session has several loads, which may have the same seed.
-    pub fn expect_periods(&self) {
-        self.has_periods.set(true);
+    /// Gives the next load the values of the period with this number.
+    pub fn begin_period(&self, number: u32) {
+        self.period.set(number);
+    }
+
+    /// For the next load.
+    pub(crate) fn value_seeds(&self, plan: &Plan) -> ValueSeeds {
+        match &self.inputs.shared_draw {
+            Some(draw) => ValueSeeds::new(plan, &draw.id, draw.period),
+            None => ValueSeeds::new(plan, &self.id, self.period.get()),
+        }
     }
 
     /// Announces a load with this many clients. Call it for all loads before the first one.
@@ -185,14 +191,11 @@ impl WorkloadSession {
         self.max_clients.update(|most| most.max(count));
     }
 
-    /// Gives the next load UUIDs of its own, if it needs them. The time distinguishes sessions with
-    /// the same ID, as in an experiment that is continued.
-    pub(crate) fn salt_uuids_for_load(&self, plan: &Plan, unix_time_ms: impl FnOnce() -> i64) {
-        let version = plan.cluster.protocol.source_file().version;
-        if self.has_periods.get() || version >= FIRST_VERSION_WITH_SALTED_UUIDS {
-            let time = unix_time_ms().unsigned_abs();
-            self.salt.update(|salt| RandomStream::new(salt, &self.id, time).next_u64());
-        }
+    /// Gives the next load UUIDs of its own. The time distinguishes sessions with the same ID, as in
+    /// an experiment that is continued.
+    pub(crate) fn salt_uuids_for_load(&self, unix_time_ms: i64) {
+        let time = unix_time_ms.unsigned_abs();
+        self.salt.update(|salt| RandomStream::new(salt, &self.id, time).next_u64());
     }
 
     pub(super) fn uuid_salt(&self) -> u64 {

@@ -12,7 +12,7 @@ use super::steps::StepSender;
 use super::tracking::WriteTracker;
 use crate::cluster::leader_search::LeaderSearch;
 use crate::environment::{Clock, Transport};
-use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
+use crate::load::request_generator::GeneratedRequest;
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 
@@ -21,7 +21,6 @@ pub(crate) struct RunSetup<'a, T, C> {
     sender: &'a SharedRunState<T, C>,
     plan: &'a Plan,
     protocol: &'a Protocol,
-    run_id: &'a str,
     session: &'a WorkloadSession,
     leader_search: LeaderSearch<'a, T, C>,
     steps: StepSender<'a, T, C>,
@@ -34,7 +33,6 @@ impl<'a, T: Transport, C: Clock> RunSetup<'a, T, C> {
             sender: run,
             plan: &run.plan,
             protocol: &run.protocol,
-            run_id: &run.run_id,
             session: &run.session,
             leader_search: LeaderSearch::new(run),
             steps: StepSender::new(run),
@@ -85,9 +83,7 @@ impl<'a, T: Transport, C: Clock> RunSetup<'a, T, C> {
             return Ok(());
         }
         let node = self.leader_search.find_node_for_writes().await;
-        let mut generator = RequestGenerator::new(self.plan, u32::MAX, self.run_id)
-            .with_session_id(&self.session.id)
-            .with_owners(self.sender.key_owners());
+        let mut generator = self.sender.request_generator(u32::MAX);
         let writes = stream::iter(0..space)
             .map(|number| self.preload_key(generator.preload_request(op, number), pool, node));
         let mut writes = pin!(writes.buffer_unordered(self.sender.unmeasured_concurrency()));

@@ -16,7 +16,7 @@ const ENCODERS = {
 const ALPHANUMERIC = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 const UNIT_MS = { ms: 1, s: 1e3, m: 6e4, h: 3.6e6, d: 8.64e7 };
 const between = (min, max) => Number(min) + Math.floor(user.values() * (max - min + 1));
-const uuidDigit = () => (PROTOCOL.version >= 3 ? Math.floor(Math.random() * 16) : between(0, 15));
+const uuidDigit = () => Math.floor(Math.random() * 16);
 const timeMs = (offset = "0s") => Date.now() + Math.trunc(parseFloat(offset) * UNIT_MS[/[a-z]+$/.exec(offset)[0]]);
 
 /** The placeholders other than key, value and version, by name. They take their arguments as text. */

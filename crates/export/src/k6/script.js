@@ -69,14 +69,14 @@ export function setup() {
   exec.vu.metrics.metadata.plan = JSON.stringify(PLAN);
   runs.add(1);
   delete exec.vu.metrics.metadata.plan;
-  return { run, started: Date.now() };
+  return { run, valueSeed: PLAN.value_seed || 1 + Math.floor(Math.random() * 4294967295), started: Date.now() };
 }
 
 // ---- A virtual user: one of the plan's entities. ----
 
 let user = null;
 
-function newUser({ run }) {
+function newUser({ run, valueSeed }) {
   const number = exec.vu.idInTest - 1;
   // Each point of --out json says whose it is.
   exec.vu.metrics.metadata.vu = `${number + 1}`;
@@ -84,6 +84,7 @@ function newUser({ run }) {
   return {
     number,
     run,
+    valueSeed,
     start: exec.scenario.startTime,
     nodes,
     home: nodes[Math.floor(dice(number, "home")() * nodes.length)],
@@ -95,8 +96,8 @@ function newUser({ run }) {
     published: 0,
     pools: { values: newPool(), blobs: newPool() },
     ops: dice(number, "operation"),
-    keys: dice(number, "key"),
-    values: dice(number, "value"),
+    keys: dice(number, `key/${valueSeed}`),
+    values: dice(number, `value/${valueSeed}`),
     thinks: dice(number, "think"),
   };
 }
@@ -443,10 +444,10 @@ function choose({ key, pool: poolName = "values", request }, now) {
   }
   const blob = key === "fresh" || (key !== "any" && poolName === "blobs");
   const { first = 0 } = PLAN.keys;
-  const name = blob ? `stress-blob-${user.run}-${user.number}-${number}` : `stress-key-${first + number}`;
+  const name = blob ? `stress-blob-${user.run}-${user.number}-${number}` : `stress-key-${user.valueSeed}-${first + number}`;
   return {
     number,
-    key: key === "counter" ? `stress-counter-${first + (number % 100)}` : name,
+    key: key === "counter" ? `stress-counter-${user.valueSeed}-${first + (number % 100)}` : name,
     value: request.takesValue ? newValue(PLAN.keys.value_bytes) : "",
     version: version || "0",
   };

@@ -26,7 +26,7 @@ pub const OPEN_MODEL: &str = "open";
 pub const NO_CHOICE: &str = "none";
 
 /// The fields in the form's order. For the weights of operations, see [`mix_weight_field`].
-static FIELDS: [PlanField; 29] = [
+static FIELDS: [PlanField; 30] = [
     PlanField::new("load.entities", "Clients", Integer)
         .in_section(SECTION_LOAD)
         .with_default("50")
@@ -187,7 +187,15 @@ static FIELDS: [PlanField; 29] = [
         .in_section(SECTION_KEYS)
         .with_default("1")
         .with_range(0.0, u64::MAX as f64)
-        .with_description("The same seed gives the same operations, keys and think times."),
+        .with_description("The same seed gives the same home nodes, operations and think times."),
+    PlanField::new("value_seed", "Value seed", Integer)
+        .in_section(SECTION_KEYS)
+        .with_default("0")
+        .with_range(0.0, u32::MAX as f64)
+        .with_description(
+            "With 0, each run has new keys and generated values. To repeat those of an earlier \
+             run, enter the value seed of its result.",
+        ),
     PlanField::new("verify", "Check correctness", Switch)
         .in_section(SECTION_LOAD)
         .with_default("false")

@@ -35,6 +35,9 @@ pub struct PlanFile {
     pub name: String,
     #[serde(default = "default_seed")]
     pub seed: u64,
+    /// 0 draws a new one for each run.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub value_seed: u32,
     pub cluster: ClusterSection,
     #[serde(default)]
     pub load: LoadSection,
@@ -228,6 +231,7 @@ impl Default for PlanFile {
             version: default_version(),
             name: String::new(),
             seed: default_seed(),
+            value_seed: 0,
             cluster: ClusterSection::default(),
             load: LoadSection::default(),
             mix: BTreeMap::new(),
@@ -387,7 +391,7 @@ impl Default for LoadSection {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct KeyValueConfig {
-    /// Number of distinct keys: `stress-key-0` and up.
+    /// Number of distinct keys.
     pub space: u32,
     /// Number of the first key. It is not 0 if several browsers share a plan that checks its
     /// writes: each has its own keys and counters.

@@ -173,6 +173,7 @@ fn base_plan(preset: PlanPreset, cluster: ClusterConfig) -> Plan {
     Plan {
         name: PRESET_PLAN_NAME.into(),
         seed: 1,
+        value_seed: None,
         cluster,
         load: LoadConfig {
             model: LoadModel::Closed { think: Micros(10_000), jitter: Micros(10_000) },

@@ -79,6 +79,7 @@ pub fn to_plan_file(plan: &Plan) -> PlanFile {
         version: PLAN_FORMAT_VERSION,
         name: plan.name.clone(),
         seed: plan.seed,
+        value_seed: plan.value_seed.unwrap_or(0),
         cluster: to_cluster_section(&plan.cluster),
         load: to_load_section(&plan.load),
         mix: BTreeMap::from_iter(plan.mix.iter().cloned()),

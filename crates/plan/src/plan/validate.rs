@@ -54,6 +54,7 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     require_consent_for_listed_records(Plan {
         name: file.name.trim().to_string(),
         seed: file.seed,
+        value_seed: Some(file.value_seed).filter(|seed| *seed > 0),
         cluster: ClusterConfig { protocol, nodes, trusted_origins, traceparent, sim },
         load,
         mix,

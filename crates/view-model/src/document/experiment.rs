@@ -566,6 +566,8 @@ fn setup_blocks(view: &ExperimentView) -> Vec<Block> {
     });
     let settle = ("not measured".into(), format!("the first {} s of each period", view.settle_s));
     let facts = variants.chain([("id".into(), view.id.clone()), settle]);
+    let value_seed = view.variants.iter().find_map(|variant| variant.run.as_ref()?.file.value_seed);
+    let facts = facts.chain(value_seed.map(|seed| ("value seed".into(), seed.to_string())));
     let facts = facts.chain(view.calibration.iter().chain(&view.environment).cloned());
     vec![Block::Facts(facts.collect()), plan_json_block(&view.plan)]
 }

@@ -551,6 +551,7 @@ fn environment_block(run: &RunView) -> Block {
         import_source::has_start_time(&file.started_at)
             .then(|| ("started".into(), file.started_at.clone())),
     );
+    facts.extend(file.value_seed.map(|seed| ("value seed".into(), seed.to_string())));
     let is_of_browser = file.source.is_none() && !run.is_simulated() && !run.is_native();
     facts.extend(is_of_browser.then(|| {
         let text = "A browser sends GETs with “Cache-Control: no-cache”, which may bypass a server's cache.";

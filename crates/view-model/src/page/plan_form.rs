@@ -17,7 +17,7 @@ pub const DISABLE_STICKINESS_FIELD: &str = "disable_leader_stickiness";
 
 /// Sorts problems in the order of the form's fields.
 pub fn sort_problems_in_form_order(problems: &mut [ValidationProblem]) {
-    const FIELD_ORDER: [&str; 16] = [
+    const FIELD_ORDER: [&str; 17] = [
         "",
         "cluster.dialect",
         "cluster.custom",
@@ -34,6 +34,7 @@ pub fn sort_problems_in_form_order(problems: &mut [ValidationProblem]) {
         "keys.",
         "subscribers",
         "seed",
+        "value_seed",
     ];
     let rank = |problem: &ValidationProblem| {
         let field = control_path_for_field(&problem.field);

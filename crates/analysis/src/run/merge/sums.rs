@@ -46,6 +46,8 @@ pub(crate) struct PartDetails {
 #[derive(Debug)]
 pub(crate) struct RunSums {
     arrangement: Arrangement,
+    /// All parts and periods have the same.
+    value_seed: Option<u32>,
     window: WindowDurations,
     measurements: Measurements,
     homes: Vec<HomeRecord>,
@@ -70,6 +72,7 @@ impl RunSums {
     pub(crate) fn new(plan: &PlanFile, arrangement: Arrangement) -> RunSums {
         RunSums {
             arrangement,
+            value_seed: None,
             window: WindowDurations::default(),
             measurements: Measurements::default(),
             homes: Vec::new(),
@@ -97,6 +100,7 @@ impl RunSums {
         self.findings.add_part(number, start_us, &mut run);
         // Every field is named, so that a new one does not compile until it is merged.
         let RunFile {
+            value_seed,
             window,
             statuses,
             traffic,
@@ -155,6 +159,7 @@ impl RunSums {
             shared_view: _,
             opened_from: _,
         } = run;
+        self.value_seed = self.value_seed.or(value_seed);
         self.window = WindowDurations {
             warmup_s: self.arrangement.combine_durations(self.window.warmup_s, window.warmup_s),
             measured_s: self
@@ -207,6 +212,7 @@ impl RunSums {
         client_ranges: &[ClientRange],
     ) {
         let measured_s = self.window.measured_s;
+        merged.value_seed = self.value_seed;
         merged.window = self.window;
         self.measurements.to_canonical().write_to_run(merged);
         merged.nodes = self.nodes.into_node_records(measured_s);

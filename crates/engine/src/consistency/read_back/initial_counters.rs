@@ -13,7 +13,6 @@ use crate::consistency::key_reader::{KeyReadResult, KeyReader};
 use crate::consistency::register::ObservedValue;
 use crate::environment::{Clock, Transport};
 use crate::run_state::{RecordingState, RoutingState, SharedRunState};
-use crate::workload::key_owners::counter_key;
 use crate::workload::session::WorkloadSession;
 
 /// With fewer, reading the counters at a distant leader delays a small load by many seconds.
@@ -65,8 +64,7 @@ impl<'a, T: Transport, C: Clock> InitialCounters<'a, T, C> {
             return;
         }
 
-        let numbers = 0..self.sender.key_owners().counter_count();
-        let mut keys: Vec<_> = numbers.map(|n| counter_key(self.plan.keys.first + n)).collect();
+        let mut keys = self.sender.key_owners().counter_keys();
         if !is_verified {
             keys.retain(|key| self.session.created.borrow().counter_existed(key).is_none());
         }

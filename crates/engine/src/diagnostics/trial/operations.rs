@@ -47,8 +47,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             .collect();
         order.sort_by_key(|op| stage_of(&operations[*op]));
 
-        let keys = ClientKeys::new(shared.plan.seed, 0);
-        let mut generator = RequestGenerator::new(&shared.plan, 0, &shared.run_id);
+        let keys = ClientKeys::new(shared.workload.seeds.load_seed, 0);
+        let mut generator = shared.request_generator(0);
         let is_stopped = self.is_stopped;
         for &op in order.iter().take_while(|_| !is_stopped()) {
             self.obtain_item_and_send(op, &keys, &mut generator).await;
