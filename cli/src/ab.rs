@@ -64,7 +64,7 @@ pub use self::builds::run_guard;
 /// When a build fails to compile or start, or the result can't be saved.
 pub fn run_ab(flags: &AbFlags, reports: &CiReports) -> Result<ExitOutcome> {
     // Validate the arguments before building, which may take an hour.
-    let mut plan = read_ab_plan(flags.plan.as_deref(), &flags.load)?;
+    let mut plan = read_ab_plan(flags.plan.as_deref(), &flags.load, flags.one_at_a_time)?;
     if let Some(plan) = &mut plan {
         *plan = apply_settings(plan, &flags.set).map_err(|problem| anyhow!("--set {problem}"))?;
     }
@@ -112,11 +112,19 @@ const SUPPORTED_FAULTS_HINT: &str =
     "`fwit ab` pauses and kills nodes by itself, on Linux: “pause leader for 2s”, “kill any”";
 
 /// Reads a plan, and checks that it can be run against builds.
-fn read_ab_plan(path: Option<&Path>, load: &BenchmarkFlags) -> Result<Option<Plan>> {
+fn read_ab_plan(
+    path: Option<&Path>,
+    load: &BenchmarkFlags,
+    restarts_builds: bool,
+) -> Result<Option<Plan>> {
     // Wrong flags are reported before anything is built.
     BenchmarkOutputParser::new(&load.number, &load.better)?;
     let Some(path) = path else { return Ok(None) };
-    let plan = crate::targets::load_plan_or_preset(path)?;
+    let mut plan = crate::targets::load_plan_or_preset(path)?;
+    if restarts_builds {
+        // The builds are not running after the last period.
+        plan.switches.cleanup.get_or_insert(false);
+    }
     ensure!(plan.cluster.sim.is_none(), "a simulated cluster has no builds to compare");
     ensure!(
         plan.cluster.nodes.len() <= usize::from(PORTS_PER_BUILD),
@@ -135,7 +143,8 @@ fn read_ab_plan(path: Option<&Path>, load: &BenchmarkFlags) -> Result<Option<Pla
 
 /// Whether the plan relies on data that must stay on the nodes from one period to the next.
 fn keeps_state_on_nodes(plan: &Plan) -> bool {
-    plan.has_cleanup_or_teardown()
+    plan.switches.cleanup == Some(true)
+        || plan.cluster.protocol.source_file().has_teardown()
         || plan.keys.preload
         || !plan.cluster.protocol.setup_requests().is_empty()
 }

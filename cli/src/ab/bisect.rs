@@ -50,7 +50,7 @@ struct Bisection<'a> {
 
 /// Runs `fwit bisect`.
 pub fn run_bisect(flags: &BisectFlags, reports: &CiReports) -> Result<ExitOutcome> {
-    let mut plan = read_ab_plan(flags.plan.as_deref(), &flags.load)?;
+    let mut plan = read_ab_plan(flags.plan.as_deref(), &flags.load, flags.one_at_a_time)?;
     let commits = commits_between(&flags.good, &flags.bad)?;
 
     let progress = ProgressReporter::new();

@@ -173,7 +173,7 @@ pub struct TargetFlags {
     /// Check for lost writes, stale reads and diverged replicas
     #[arg(long)]
     pub verify: bool,
-    /// Afterwards, delete what the run created
+    /// Afterwards, delete all that the run created, and not only fwit's own keys
     #[arg(long)]
     pub cleanup: bool,
     /// Fail unless this is met: 'p95 < 200ms', 'errors < 1%'. May be repeated

@@ -6,6 +6,7 @@
 //! cli/tests/cli/checks.rs tests every command against every kind of broken server.
 
 mod capacity;
+mod cleanup;
 mod correctness;
 mod faults;
 mod planned;
@@ -21,6 +22,7 @@ use fwit_run_file::import_source::MissingFailures;
 use self::faults::evaluate_fault_injection;
 use self::requests::evaluate_load_completed;
 
+pub use self::cleanup::describe_removal_of_own_keys;
 pub use self::planned::{check_with_default_name, planned_checks};
 pub(crate) use self::redirects::describe_common_page;
 pub use fwit_run_file::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
@@ -56,7 +58,7 @@ fn checks_with_results(file: &RunFile) -> Vec<Check> {
     if correctness::evaluate_revocations(file).is_some() {
         kinds.push(CheckKind::Revocation);
     }
-    if file.cleanup.is_some() {
+    if file.cleanup.is_some() && file.plan.has_checked_cleanup() {
         kinds.push(CheckKind::Cleanup);
     }
     if redirects::evaluate_redirects(file).is_some() {
@@ -81,7 +83,7 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
         CheckKind::Login => file.login.as_ref().map(requests::evaluate_login),
         CheckKind::Revocation => correctness::evaluate_revocations(file),
         CheckKind::Cleanup => {
-            file.cleanup.as_ref().map(|cleanup| correctness::evaluate_cleanup(cleanup, &file.plan))
+            file.cleanup.as_ref().and_then(|result| cleanup::evaluate_cleanup(result, &file.plan))
         }
         CheckKind::Requests => Some(requests::evaluate_error_share(file)),
         CheckKind::Operations => Some(requests::evaluate_failing_operations(file)),
@@ -116,13 +118,13 @@ fn needs_missing_failures(kind: CheckKind, file: &RunFile) -> bool {
     }
 }
 
-/// The check of an experiment's cleanup.
+/// The check of an experiment's cleanup. `None` if the plan asks for none.
 pub(crate) fn cleanup_check(
-    cleanup: &fwit_run_file::workload::CleanupResult,
+    result: &fwit_run_file::workload::CleanupResult,
     plan: &PlanFile,
-) -> Check {
-    let (status, detail) = correctness::evaluate_cleanup(cleanup, plan);
-    check_with_default_name(CheckKind::Cleanup).with_result(status, detail)
+) -> Option<Check> {
+    let (status, detail) = cleanup::evaluate_cleanup(result, plan)?;
+    Some(check_with_default_name(CheckKind::Cleanup).with_result(status, detail))
 }
 
 /// The check of a threshold, also for a run in progress.

@@ -394,7 +394,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 select(pin!(drained), pin!(self.stop.wait_for_stop_request())).await;
             };
             select(load, pin!(drained_or_stopped)).await;
-        } else if shared.plan.switches.cleanup {
+        } else if shared.plan.has_cleanup() {
             shared.routing.permits.close_to_new_requests();
             select(load, pin!(self.wait_until(STOP_DRAIN_TIMEOUT, is_drained))).await;
         }

@@ -132,7 +132,7 @@ fn omitted_features(plan: &Plan) -> Vec<String> {
     if plan.switches.verify {
         list.push("Verification: no key is read back, and no history is checked.".into());
     }
-    if plan.switches.cleanup {
+    if plan.has_cleanup() {
         list.push("Cleanup: the keys that k6 writes remain.".into());
     }
     if plan.cluster.protocol.has_optional_login() {

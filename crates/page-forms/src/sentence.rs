@@ -130,7 +130,7 @@ impl CreatedRecords {
 /// The index of the operation with which the plan's cleanup deletes what `writer` creates.
 fn deleting_operation(plan: &Plan, writer: &Operation) -> Option<usize> {
     match writer.cleanup {
-        CleanupRule::DeleteWith(index) if plan.switches.cleanup => Some(index),
+        CleanupRule::DeleteWith(index) if plan.cleans_up_after(writer) => Some(index),
         _ => None,
     }
 }

@@ -107,10 +107,7 @@ impl Plan {
 
     /// Whether requests follow the load and its verification.
     pub fn has_cleanup_or_teardown(&self) -> bool {
-        let protocol = &self.cluster.protocol;
-        self.switches.cleanup
-            || !protocol.teardown_requests().is_empty()
-            || !protocol.client_steps().teardown.is_empty()
+        self.has_cleanup() || self.cluster.protocol.source_file().has_teardown()
     }
 
     /// Whether each client has its own key, login, cookies or row of a data file.

@@ -15,8 +15,11 @@ pub struct CleanupResult {
     pub remaining: Vec<RemainingData>,
     /// Teardown requests that succeeded.
     pub teardown_requests: u32,
-    /// The errors of teardown requests, and the last error of a delete.
+    /// The errors of teardown requests, and the last error of a delete that the plan asks for.
     pub errors: Vec<String>,
+    /// The last error of a delete that the plan does not ask for. No check counts it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub own_key_errors: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub skipped: Option<CleanupSkipReason>,
 }
@@ -104,6 +107,7 @@ impl CleanupResult {
         self.teardown_requests = self.teardown_requests.saturating_add(other.teardown_requests);
         other.remaining.into_iter().for_each(|remaining| self.add_remaining(remaining));
         self.errors.extend(other.errors);
+        self.own_key_errors.extend(other.own_key_errors);
         self.skipped = self.skipped.or(other.skipped);
     }
 }

@@ -142,7 +142,7 @@ fn plans_and_protocols_with_workload_features_open() {
             plan.data["users"].rows,
             serialization::to_plan_file(&plan).version
         ),
-        (true, 40, 3)
+        (Some(true), 40, 3)
     );
     let protocol =
         fwit_plan::protocol::parse_protocol("custom", as_utf8(fixture!("dialect-2.json"))).unwrap();

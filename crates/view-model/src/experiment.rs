@@ -364,6 +364,7 @@ mod tests {
         };
         let variant = |name: &str| VariantView { name: name.into(), changes: vec![], run: None };
         ExperimentView {
+            own_keys: None,
             checks: Vec::new(),
             id: "x".into(),
             name: "x".into(),

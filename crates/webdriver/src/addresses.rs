@@ -27,7 +27,8 @@ pub(crate) async fn with_discovered_extra_addresses(
 ) -> Plan {
     let missing = plan.cluster.nodes.iter().any(|node| node.extra_addresses.is_empty());
     let Some(browser) = fleet.browsers.first().filter(|_| missing) else { return plan };
-    let args = json!({ "plan": serialization::plan_to_json(&plan), "options": page_options(settings) });
+    let args =
+        json!({ "plan": serialization::plan_to_json(&plan), "options": page_options(settings) });
     let response =
         browser.session.execute_script(FIND_ADDRESSES_SCRIPT, args, ADDRESS_SEARCH_TIMEOUT).await;
     // The plan works without extra addresses, so a failed search is no error.

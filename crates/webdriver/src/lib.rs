@@ -88,9 +88,9 @@ pub async fn run_plan_in_browsers(
     let plan = addresses::with_discovered_extra_addresses(plan, &fleet, settings).await;
     let outcome = match split_plan(&plan, settings.browsers) {
         Ok(split) => {
-let draw = plan::new_shared_draw();
-plan::run_split_plan(&plan, &split, &draw, &fleet, settings, stop, on_progress).await
-}
+            let draw = plan::new_shared_draw();
+            plan::run_split_plan(&plan, &split, &draw, &fleet, settings, stop, on_progress).await
+        }
         Err(error) => Err(error.into()),
     };
     fleet.close().await;

@@ -814,10 +814,7 @@ fn default_draft() -> PlanDraft {
     if prefill.has_demo_mix {
         demonstrate_stickiness(&mut plan);
     }
-    let mut draft = PlanDraft::from_plan(&Plan {
-        switches: PlanSwitches { cleanup: true, ..plan.switches },
-        ..plan
-    });
+    let mut draft = PlanDraft::from_plan(&plan);
     draft.send_sticky_clients_to_leader();
     // Visitors of a hosted page have no local cluster.
     let is_hosted = !location::has_loopback_host() || document::published_index_url().is_some();

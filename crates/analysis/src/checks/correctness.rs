@@ -1,9 +1,6 @@
 //! The checks of what the system did with the run's data: reads, events, revoked keys and cleanup.
 
-use std::collections::BTreeSet;
-
-use fwit_plan::plan::serialization::PlanFile;
-use fwit_plan::protocol::{OperationKind, RequestEffect};
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::subscribers::{SubscriberResults, SubscriberStats};
@@ -11,7 +8,6 @@ use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 use fwit_run_file::verification::{
     ReadVerification, ReplicaComparison, UncheckedCount, VerificationResult, ViolationKind,
 };
-use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
 
 use super::CheckStatus::{self, Failed, Inconclusive, NotChecked, Passed};
 use super::requests::counts_for_operation_kind;
@@ -246,120 +242,6 @@ fn evaluate_read_back_coverage(
     }
 }
 
-/// Maximum number of errors, and of kinds of remaining data, in a check's detail.
-const MAX_LISTED: usize = 5;
-
-/// Data that is left behind says nothing about the cluster, so this check never fails.
-pub(super) fn evaluate_cleanup(cleanup: &CleanupResult, plan: &PlanFile) -> StatusAndDetail {
-    (cleanup_status(cleanup, plan), describe_cleanup(cleanup))
-}
-
-fn cleanup_status(cleanup: &CleanupResult, plan: &PlanFile) -> CheckStatus {
-    // The load itself may have deleted all that it created.
-    let mut operations = plan.cluster.custom.iter().flat_map(|protocol| &protocol.operations);
-    let has_other_deletes = cleanup.teardown_requests > 0
-        || operations.any(|spec| RequestEffect::from_spec(spec) == RequestEffect::Delete);
-    let has = |reason| cleanup.remaining.iter().any(|remaining| remaining.reason == reason);
-    let has_found_nothing = cleanup.deleted == 0
-        && (cleanup.not_found > 0 || !has_other_deletes && has(RemainingReason::UnknownKeys));
-    let is_uncertain = has(RemainingReason::NoResponse)
-        || has(RemainingReason::KeyLimit)
-        || has(RemainingReason::NotProvenNew)
-        || has(RemainingReason::OldVersions)
-        || has(RemainingReason::NotFound)
-        || has(RemainingReason::DeleteUnconfirmed)
-        || has_found_nothing;
-    match cleanup.skipped {
-        Some(CleanupSkipReason::VerificationFailed) => Inconclusive,
-        Some(CleanupSkipReason::Interrupted) => NotChecked,
-        None if has(RemainingReason::NotDeleted) || !cleanup.errors.is_empty() => NotChecked,
-        None if is_uncertain => Inconclusive,
-        None => Passed,
-    }
-}
-
-fn describe_cleanup(cleanup: &CleanupResult) -> String {
-    let mut parts: Vec<String> = Vec::new();
-    match cleanup.skipped {
-        Some(CleanupSkipReason::VerificationFailed) => {
-            parts.push("skipped to keep the evidence of the failed verification".into());
-        }
-        Some(CleanupSkipReason::Interrupted) => {
-            parts.push("the run was interrupted, so the data that it created remains".into());
-        }
-        None => {}
-    }
-    if cleanup.deleted > 0 {
-        parts.push(format!("{} deleted", format_count_with_noun(cleanup.deleted, "key")));
-    }
-    if cleanup.not_found > 0 {
-        parts.push(format!("{} not found", format_integer(cleanup.not_found)));
-    }
-    if cleanup.teardown_requests > 0 {
-        let requests = format_count_with_noun(cleanup.teardown_requests.into(), "teardown request");
-        parts.push(format!("{requests} succeeded"));
-    }
-    parts.extend(cleanup.remaining.iter().take(MAX_LISTED).map(describe_remaining));
-    if cleanup.remaining.len() > MAX_LISTED {
-        let more = cleanup.remaining.len() - MAX_LISTED;
-        parts.push(format!("data of {more} more operations remains"));
-    }
-    parts.extend(describe_cleanup_errors(&cleanup.errors));
-    if parts.is_empty() { "there was nothing to delete".into() } else { parts.join("; ") }
-}
-
-/// Each part of a joined run may report the same error, with its own count.
-fn describe_cleanup_errors(errors: &[String]) -> impl Iterator<Item = String> {
-    let mut seen = BTreeSet::new();
-    let distinct = errors.iter().filter(move |error| seen.insert(*error));
-    distinct.take(MAX_LISTED).map(|error| {
-        match errors.iter().filter(|other| *other == error).count() {
-            1 => error.clone(),
-            count => format!("{error} (reported {count} times)"),
-        }
-    })
-}
-
-fn describe_remaining(remaining: &RemainingData) -> String {
-    let RemainingData { op, count, examples, .. } = remaining;
-    let writes = format!("the data of {} of “{op}”", format_count_with_noun(*count, "write"));
-    let examples = if examples.is_empty() {
-        String::new()
-    } else {
-        format!(", such as {}", examples.join(", "))
-    };
-    let keys = format!("{} of “{op}”{examples}", format_count_with_noun(*count, "key"));
-    match remaining.reason {
-        RemainingReason::NotFound => format!("may remain: {keys}, which the delete did not find"),
-        RemainingReason::DeleteUnconfirmed => {
-            format!("may remain: {keys}, whose delete had no clear response")
-        }
-        RemainingReason::Revoked => format!("may remain: {keys}, whose client was revoked"),
-        RemainingReason::NotDeleted => format!("not deleted: {keys}"),
-        RemainingReason::NotProvenNew => {
-            format!("kept: {keys}, which may have existed before (if not, set “always_creates”)")
-        }
-        RemainingReason::ExistedBefore => format!("kept: {keys}, which existed before"),
-        RemainingReason::OldVersions => {
-            format!("remaining: the old versions of {keys}, which the store keeps after a delete")
-        }
-        RemainingReason::MayBeRealRecord if !examples.is_empty() => {
-            format!("kept: {keys}, which the request named and may be real records")
-        }
-        RemainingReason::NoResponse => format!("may remain: {writes}, for which no ID arrived"),
-        RemainingReason::KeyLimit => {
-            format!("remaining: {writes}, beyond the limit of a million keys")
-        }
-        RemainingReason::MayBeRealRecord => {
-            format!("remaining: {writes}, whose keys may be real records")
-        }
-        RemainingReason::UnknownKeys => format!("may remain: {writes}, which no delete addresses"),
-        RemainingReason::NoDeleteOperation => {
-            format!("remaining: {writes}, for which the protocol has no delete")
-        }
-    }
-}
-
 /// The check that subscribers received the published events.
 pub(super) fn evaluate_event_delivery(events: &SubscriberResults) -> StatusAndDetail {
     let delivered = events.total_delivered();
@@ -456,21 +338,4 @@ pub(super) fn evaluate_revocations(file: &RunFile) -> Option<StatusAndDetail> {
             format_count_with_noun(refusals, "request")
         ),
     ))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_error_of_several_parts_is_listed_once_with_their_number() {
-        let mut joined = CleanupResult::default();
-        for error in ["1 delete failed", "1 delete failed", "2 deletes failed"] {
-            joined.merge(CleanupResult { errors: vec![error.into()], ..CleanupResult::default() });
-        }
-        assert_eq!(
-            describe_cleanup(&joined),
-            "1 delete failed (reported 2 times); 2 deletes failed"
-        );
-    }
 }

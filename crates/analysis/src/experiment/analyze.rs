@@ -75,6 +75,10 @@ pub(super) fn analyze_among_others(
         environment: Vec::from_iter(file.environment.clone()),
         calibration: Vec::from_iter(file.calibration.clone()),
         plan: file.base.clone(),
+        own_keys: file
+            .cleanup
+            .as_ref()
+            .and_then(|cleanup| crate::checks::describe_removal_of_own_keys(cleanup, &file.base)),
         comparisons: compared.comparisons,
         variants,
         curves,

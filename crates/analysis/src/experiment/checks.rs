@@ -21,9 +21,10 @@ pub(super) fn evaluate_experiment_checks(
         return Vec::new();
     }
     let mut checks = vec![load_completed_check(file, view)];
-    checks.extend(
-        file.cleanup.iter().map(|cleanup| crate::checks::cleanup_check(cleanup, &file.base)),
-    );
+    if let Some(cleanup) = &file.cleanup {
+        let mut plans = file.variants.iter().filter_map(|variant| file.variant_plan(variant));
+        checks.extend(plans.find_map(|plan| crate::checks::cleanup_check(cleanup, &plan)));
+    }
     for (index, variant) in file.variants.iter().enumerate() {
         checks.extend(evaluate_variant_checks(file, index, variant));
     }

@@ -135,6 +135,8 @@ pub struct ExperimentView {
     pub environment: Vec<(String, String)>,
     /// Results of a calibration before the start.
     pub calibration: Vec<(String, String)>,
+    /// A sentence on the keys that fwit has removed without being asked to.
+    pub own_keys: Option<String>,
     /// The base plan, as JSON text.
     #[serde(with = "fwit_plan::json::as_json_string")]
     pub plan: PlanFile,

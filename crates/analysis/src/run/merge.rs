@@ -122,7 +122,7 @@ impl RunMerger {
     ) -> Result<(), MergeError> {
         let index = self.parts.pending_index(part_number)?;
         let clients = self.share(index).share_of(self.plan.load.clients);
-        if self.plan.switches.cleanup {
+        if self.plan.has_cleanup() {
             self.sums.mark_cleanup_interrupted();
         }
         let result = BrowserResult {

@@ -77,7 +77,13 @@ impl GeneratedRequest {
 
 impl RequestGenerator {
     /// Creates the generator for one client of a run.
-    pub fn new(plan: &Plan, client: u32, run: &str, load_seed: u64, owners: KeyOwners) -> RequestGenerator {
+    pub fn new(
+        plan: &Plan,
+        client: u32,
+        run: &str,
+        load_seed: u64,
+        owners: KeyOwners,
+    ) -> RequestGenerator {
         let stream = |seed, label| RandomStream::new(seed, label, u64::from(client));
         // A value that an earlier run has left would hide the loss of an equal write.
         let salt = if plan.switches.verify { hash_value(run) } else { 0 };

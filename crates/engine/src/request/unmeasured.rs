@@ -173,13 +173,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) fn generate_for_client(&self, op: usize, client: u32) -> GeneratedRequest {
         let mut chosen = GeneratedRequest::default();
         chosen.op = op;
-        self.request_generator(client)
-            .fill_key_and_value(
-                self.protocol.operations(),
-                &self.workload.topic,
-                || self.clock.now(),
-                &mut chosen,
-            );
+        self.request_generator(client).fill_key_and_value(
+            self.protocol.operations(),
+            &self.workload.topic,
+            || self.clock.now(),
+            &mut chosen,
+        );
         chosen
     }
 }

@@ -4,7 +4,7 @@ use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
 use fwit_plan::plan::{MIN_UNIQUE_VALUE_BYTES, Plan};
-use fwit_plan::protocol::{CleanupRule, KeySelection, Operation, OperationArgs, Protocol};
+use fwit_plan::protocol::{CleanupRule, Operation, OperationArgs, Protocol};
 use fwit_plan::secret::ForeignText;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
@@ -128,7 +128,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
     }
 
     pub(crate) async fn delete_created_keys(&self) -> CleanupResult {
-        if self.plan.switches.cleanup && !self.session.keeps_evidence() {
+        if self.plan.switches.cleanup == Some(true) && !self.session.keeps_evidence() {
             Box::pin(self.upserts.decide_about_created_items()).await;
         }
         let mut result = CleanupResult::default();
@@ -146,6 +146,9 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
             self.add_remaining_key(&mut result, key, RemainingReason::NotDeleted);
         }
         result.remaining.sort_by_key(|remaining| remaining.reason);
+        if self.plan.switches.cleanup.is_none() {
+            result.own_key_errors = std::mem::take(&mut result.errors);
+        }
         result
     }
 
@@ -172,9 +175,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         let mut written = self.session.created.take();
         let mut keys = written.take_keys();
         let items = self.session.ledger.borrow_mut().take_items();
-        if self.plan.switches.cleanup {
-            keys.extend(items.filter_map(|item| self.key_of_item(item)));
-        }
+        keys.extend(items.filter_map(|item| self.key_of_item(item)));
         keys.sort_unstable_by(|a, b| (a.delete, &a.key).cmp(&(b.delete, &b.key)));
 
         let is_revoked = |key: &mut KeyToDelete| {
@@ -198,10 +199,13 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         deletable
     }
 
-    /// `None` if no operation deletes it.
+    /// `None` if the cleanup does not delete it.
     fn key_of_item(&self, item: CreatedItem) -> Option<KeyToDelete> {
         let CreatedItem { item, op, node, deletion } = item;
-        let CleanupRule::DeleteWith(delete) = self.protocol.operations()[op].cleanup else {
+        let create = &self.protocol.operations()[op];
+        let (CleanupRule::DeleteWith(delete), true) =
+            (create.cleanup, self.plan.cleans_up_after(create))
+        else {
             return None;
         };
         let key = item.borrow().key.unmasked().to_owned();
@@ -217,10 +221,13 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         written: &CreatedKeys,
     ) -> Result<Authorization, RemainingReason> {
         let item = created.item.as_ref().map(|item| item.borrow());
-        let is_counter = self.protocol.operations()[created.op].key == KeySelection::Counter;
+        let may_be_old_counter =
+            self.plan.may_find_old_counter(&self.protocol.operations()[created.op]);
         let change = match &item {
             Some(item) => Change::CleanupItem { item, must_exist: created.must_exist },
-            None if is_counter => Change::CleanupCounter { existed: written.counter_existed(key) },
+            None if may_be_old_counter => {
+                Change::CleanupCounter { existed: written.counter_existed(key) }
+            }
             None => Change::CleanupKey,
         };
         self.session.ledger.borrow().authorize(change).map_err(|refusal| match refusal {

@@ -65,7 +65,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
                 self.session.ledger.borrow_mut().record_delete_start(&item.borrow().id);
             }
         }
-        if self.plan.switches.cleanup {
+        if self.plan.cleans_up_after(operation) {
             self.session.created.borrow_mut().record_write_start(
                 chosen.op,
                 operation,
@@ -101,7 +101,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             Some(_) => self.record_items(chosen, request, write, exchange),
             None => Vec::new(),
         };
-        if self.plan.switches.cleanup {
+        if self.plan.cleans_up_after(operation) {
             let mut created = self.session.created.borrow_mut();
             created.record_write_end(chosen.op, operation, &chosen.key, exchange.write_outcome());
             if exchange.proven_outcome() == RequestOutcome::Ok {
@@ -141,7 +141,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             );
             if own.is_empty()
                 && !items.is_empty()
-                && self.plan.switches.cleanup
+                && self.plan.cleans_up_after(operation)
                 && matches!(operation.cleanup, CleanupRule::DeleteWith(_))
             {
                 self.session
@@ -150,7 +150,9 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
                     .count_write(chosen.op, RemainingReason::NotProvenNew);
             }
             for item in own.iter().filter(|_| self.plan.changes_items_of(operation)) {
-                if !created.try_insert(chosen.op, exchange.node, item) {
+                if !created.try_insert(chosen.op, exchange.node, item)
+                    && self.plan.cleans_up_after(operation)
+                {
                     self.session
                         .created
                         .borrow_mut()

@@ -213,13 +213,6 @@ impl PlanDraft {
             .is_some_and(|protocol| crate::protocol::with_key_per_client(&protocol).is_some())
     }
 
-    /// Turns cleanup on for built-in protocols, whose deletes are known to be safe, and otherwise
-    /// off.
-    pub fn reset_cleanup_to_default(&mut self) {
-        let is_built_in = self.protocol != CUSTOM_PROTOCOL && !self.is_simulated();
-        self.set_field_text("cleanup", is_built_in.to_string());
-    }
-
     /// Parses and validates the form's contents.
     pub fn to_plan(&self) -> Result<Plan, Vec<ValidationProblem>> {
         let mut problems = Vec::new();

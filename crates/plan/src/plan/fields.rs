@@ -204,10 +204,21 @@ static FIELDS: [PlanField; 30] = [
              counter is read back after the load. Finds lost writes, stale reads and wrong \
              counters.",
         ),
-    PlanField::new("cleanup", "Clean up", Switch)
-        .in_section(SECTION_LOAD)
-        .with_default("false")
-        .with_description("Afterwards, fwit deletes the keys and items that this run created."),
+    PlanField::new(
+        "cleanup",
+        "Clean up",
+        Choice(&[
+            (NO_CHOICE, "fwit's own keys"),
+            ("true", "all that the run created"),
+            ("false", "nothing"),
+        ]),
+    )
+    .in_section(SECTION_LOAD)
+    .with_default(NO_CHOICE)
+    .with_description(
+        "After the load, fwit deletes the keys that it has named. When true, it also deletes the \
+         other records that the run created, and checks the result. When false, it deletes nothing.",
+    ),
     PlanField::new("key_per_client", "An API key per client", Switch)
         .in_section(SECTION_KEYS)
         .with_default("false")

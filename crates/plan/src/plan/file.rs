@@ -56,8 +56,8 @@ pub struct PlanFile {
     pub subscribers: u32,
     #[serde(default)]
     pub verify: bool,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub cleanup: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cleanup: Option<bool>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub key_per_client: bool,
     /// The data files, by their names in the protocol.
@@ -85,8 +85,9 @@ pub struct PlanSwitches {
     pub read_from: Option<ReadRouting>,
     /// After the load, read back every key whose write was acknowledged.
     pub verify: bool,
-    /// After the load and its verification, delete what the run created.
-    pub cleanup: bool,
+    /// After the load and its verification, delete what the run created. `None` deletes only the
+    /// keys that fwit has named.
+    pub cleanup: Option<bool>,
 }
 
 impl PlanSwitches {
@@ -102,7 +103,7 @@ impl PlanSwitches {
         } = self;
         if read_from.is_some() {
             6
-        } else if cleanup {
+        } else if cleanup.is_some() {
             3
         } else {
             1
@@ -146,6 +147,13 @@ impl PlanFile {
             .filter(|(name, _)| is_in_mix(name));
         let steps = flows.flat_map(|(_, steps)| steps).filter(|step| step.operation() == operation);
         !is_in_mix(operation) && steps.count() == 1
+    }
+
+    /// Whether it asks for a cleanup or has a teardown, whose result is then a check.
+    pub fn has_checked_cleanup(&self) -> bool {
+        self.cleanup == Some(true)
+            || self.key_per_client
+            || self.cluster.custom.as_ref().is_some_and(ProtocolFile::has_teardown)
     }
 
     /// Whether reads may go to other nodes than writes do.
@@ -241,7 +249,7 @@ impl Default for PlanFile {
             read_from: None,
             subscribers: 0,
             verify: false,
-            cleanup: false,
+            cleanup: None,
             key_per_client: false,
             data: BTreeMap::new(),
             chaos: None,

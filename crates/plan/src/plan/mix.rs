@@ -3,7 +3,8 @@
 use super::Plan;
 use crate::protocol::file::FlowStepSpec;
 use crate::protocol::{
-    CleanupRule, ExistingRecords, Flow, FlowStep, KeyPool, Operation, OperationKind, StepState,
+    CleanupRule, ExistingRecords, Flow, FlowStep, KeyPool, KeySelection, Operation, OperationKind,
+    StepState,
 };
 
 impl Plan {
@@ -85,11 +86,38 @@ impl Plan {
         crate::protocol::existing_records_from_setup(file, spec)
     }
 
+    /// Whether the cleanup deletes what an operation writes, or else reports it. Unless the plan
+    /// says otherwise, that holds for the keys that fwit generates for a real cluster.
+    pub fn cleans_up_after(&self, write: &Operation) -> bool {
+        self.switches.cleanup.unwrap_or(write.has_generated_key && self.cluster.sim.is_none())
+    }
+
+    /// Whether an operation writes a counter that an earlier run may have left. The cleanup keeps
+    /// such a counter, so it must be read before the load.
+    pub fn may_find_old_counter(&self, operation: &Operation) -> bool {
+        operation.kind == OperationKind::Write
+            && operation.key == KeySelection::Counter
+            && self.value_seed.is_some()
+            && self.cleans_up_after(operation)
+    }
+
+    /// Whether there is a cleanup, for any operation.
+    pub fn has_cleanup(&self) -> bool {
+        let protocol = &self.cluster.protocol;
+        let preload = protocol.preload_operation().filter(|_| self.keys.preload);
+        let preload = preload.map(|(op, _)| &protocol.operations()[op]);
+        let is_cleaned_up = |write: &Operation| {
+            write.cleanup != CleanupRule::CreatesNothing && self.cleans_up_after(write)
+        };
+        self.switches.cleanup == Some(true)
+            || self.operations_in_mix().chain(preload).any(is_cleaned_up)
+    }
+
     /// Whether the load or the cleanup needs a proof that the items of an operation are new.
     pub fn changes_items_of(&self, create: &Operation) -> bool {
         let operations = self.cluster.protocol.operations();
         let is_cleaned_up =
-            self.switches.cleanup && matches!(create.cleanup, CleanupRule::DeleteWith(_));
+            self.cleans_up_after(create) && matches!(create.cleanup, CleanupRule::DeleteWith(_));
         let changes_in_pool = |(op, other): (usize, &Operation)| {
             other.access.needs_evidence()
                 && !other.fills_pool

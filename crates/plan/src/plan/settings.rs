@@ -89,6 +89,9 @@ impl Setting {
             Some(field) if field.kind == PlanFieldKind::Switch => {
                 parse_switch(text).map(Value::from)
             }
+            Some(field) if field.path == "cleanup" => {
+                parse_switch(text).map(Value::from).or_else(|_| field.parse_value(text))
+            }
             Some(field) => field.parse_value(text),
             None => Ok(json::parse_json(text.as_bytes()).unwrap_or_else(|_| text.into())),
         }

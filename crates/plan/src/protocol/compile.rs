@@ -8,7 +8,7 @@ pub(super) mod request;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use self::cleanup::{NamedPools, assign_create_traits};
+use self::cleanup::{NamedPools, assign_create_traits, mark_generated_keys};
 use self::flow::assign_login_stages;
 use super::Protocol;
 use super::capture::{CaptureFormat, ValueExtractor};
@@ -235,6 +235,7 @@ impl ProtocolCompiler {
         let cleanup_requests = self.compile_cleanup_requests(specs, &mut operations, &shared);
         assign_create_traits(specs, &mut operations);
         let mut flows = self.compile_flows(&file, &flow_records, &mut operations);
+        mark_generated_keys(&mut operations);
 
         let client_teardown =
             self.compile_client_steps("client_teardown", &file.client_teardown, &shared);
@@ -574,6 +575,7 @@ impl ProtocolCompiler {
             has_version: version.is_some() || uses(TemplateVariable::Version),
             sends_version: uses(TemplateVariable::Version),
             linearizable: spec.linearizable,
+            has_generated_key: false,
             fills_pool: spec.fills_named_pool(),
             cleanup: CleanupRule::CreatesNothing,
             create: CreateTraits::default(),

@@ -522,6 +522,11 @@ impl ProtocolFile {
         self.cookies || !self.client_setup.is_empty() || !self.client_teardown.is_empty()
     }
 
+    /// Of the run, or of its clients.
+    pub fn has_teardown(&self) -> bool {
+        !self.teardown.is_empty() || !self.client_teardown.is_empty()
+    }
+
     /// Whether nodes report the leader.
     pub fn has_leader(&self) -> bool {
         let names_leader = |spec: &LeaderDiscoverySpec| {

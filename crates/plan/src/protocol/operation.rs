@@ -56,6 +56,8 @@ pub struct Operation {
     pub linearizable: bool,
     /// Whether it adds keys to a named pool.
     pub fills_pool: bool,
+    /// Whether it addresses a record by a key that fwit generates, and not by an ID from a response.
+    pub has_generated_key: bool,
     /// What cleanup can do about the keys that it writes.
     pub cleanup: CleanupRule,
     pub create: CreateTraits,

@@ -358,7 +358,7 @@ fn trials_keep_existing_records_and_secrets() {
     for case in (0..160).chain(320..480).map(Case::from_seed) {
         let api = start_server(case);
         let (mut plan, session) = scenario(case).prepare();
-        plan.switches.cleanup = case.has_login;
+        plan.switches.cleanup = Some(case.has_login);
         let steps = api.clock.block_on(send_trial_requests(
             plan,
             session,

@@ -405,18 +405,20 @@ fn add_differences_of_work(caveats: &mut Caveats, input: HeadlineInput) {
     }
 }
 
-/// Whether a run has written to the nodes of a later one, and has not deleted its keys.
+/// Whether a run has written the keys of a later one, and has not deleted them.
 fn leave_keys_to_each_other(runs: &[&RunView]) -> bool {
     let urls = |run: &RunView| {
         Vec::from_iter(run.file.plan.cluster.nodes.iter().map(|node| node.url.clone()))
     };
     runs.iter().any(|earlier| {
         let is_later = |run: &&RunView| {
-            run.file.started_at > earlier.file.started_at && urls(run) == urls(earlier)
+            run.file.started_at > earlier.file.started_at
+                && urls(run) == urls(earlier)
+                && run.file.value_seed == earlier.file.value_seed
         };
         earlier.file.source.is_none()
             && !earlier.is_simulated()
-            && !earlier.file.plan.cleanup
+            && earlier.file.cleanup.is_none()
             && earlier.ops.iter().any(|(_, kind)| *kind == OperationKind::Write)
             && runs.iter().any(is_later)
     })

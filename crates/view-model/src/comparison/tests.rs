@@ -414,7 +414,7 @@ fn leftover_keys_explain_more_conflicts() {
     assert!(
         headline.reason.ends_with("Use --cleanup.") && caveats.line(Cause::LeftoverKeys).is_none()
     );
-    runs.iter_mut().for_each(|run| run.file.plan.cleanup = true);
+    runs.iter_mut().for_each(|run| run.file.cleanup = Some(Default::default()));
     assert_eq!(answer(&group(&runs), &Vec::from_iter(&runs)).0.reason, "");
 }
 

@@ -602,6 +602,7 @@ fn summary_blocks(view: &ExperimentView) -> Vec<Block> {
         kind => !kind.applies_to_every_run() || check.status != CheckStatus::Passed,
     };
     blocks.extend(checks_summary_note(&checks).filter(|_| checks.iter().any(is_notable)));
+    blocks.extend(view.own_keys.clone().map(hint_block));
     blocks
 }
 

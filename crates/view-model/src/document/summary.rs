@@ -1,6 +1,8 @@
 //! A run's result for one screen of a terminal. Each figure appears once, and the verdict is last.
 
-use fwit_analysis::checks::{Check, CheckKind, CheckStatus, overall_status};
+use fwit_analysis::checks::{
+    Check, CheckKind, CheckStatus, describe_removal_of_own_keys, overall_status,
+};
 use fwit_analysis::judgement::health::health_without_caveats;
 use fwit_analysis::run::view::{
     HealthVerdict, Measure, Percentile, PercentileVisibility, RunView, StatsRow,
@@ -173,6 +175,10 @@ fn list_notes(run: &RunView, caveats: &Caveats) -> Vec<String> {
         subscribers::event_delivery_summary(run).map(|delivery| delivery.line),
         passed(CheckKind::Revocation).map(|check| format!("Revocation: {}.", check.detail)),
         passed(CheckKind::Cleanup).map(|check| format!("Cleanup: {}.", check.detail)),
+        run.file
+            .cleanup
+            .as_ref()
+            .and_then(|cleanup| describe_removal_of_own_keys(cleanup, &run.file.plan)),
         RemainingData::find(run).map(|data| data.describe()),
     ];
     of_caveats.into_iter().chain(notes).flatten().collect()

@@ -1,6 +1,6 @@
 //! The logic of the plan form, which works on drafts that need not be valid plans yet.
 
-use fwit_plan::plan::fields::field_label;
+use fwit_plan::plan::fields::{NO_CHOICE, field_label};
 use fwit_plan::plan::name::{self, GeneratedNameParts};
 use fwit_plan::plan::{
     NodeConfig, NodeDraft, PlanDraft, PlanFieldKind, READ_FROM_FIELD, ReadRouting, SIM_PRESETS,
@@ -161,7 +161,7 @@ pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
         if draft.sends_sticky_clients_to_leader() {
             new.send_sticky_clients_to_leader();
         }
-        new.set_field_text("cleanup", draft.is_switch_on("cleanup").to_string());
+        new.set_field_text("cleanup", draft.field_text("cleanup").unwrap_or_default());
         if preset.keys.preload {
             apply_preset_mix(&mut new, preset_name)?;
         }
@@ -187,7 +187,8 @@ pub fn matches_preset(draft: &PlanDraft, preset_name: &str) -> bool {
 pub fn select_protocol(draft: &mut PlanDraft, protocol: &str) {
     draft.protocol = protocol.into();
     draft.adapt_to_new_protocol();
-    draft.reset_cleanup_to_default();
+    // The deletes of another protocol may not be as safe.
+    draft.set_field_text("cleanup", NO_CHOICE);
     if let Some(preset_name) = ycsb_preset_name(draft) {
         // If the protocol can't run the workload, the adapted mix stays.
         apply_preset_mix(draft, &preset_name);

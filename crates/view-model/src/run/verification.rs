@@ -13,7 +13,7 @@ use fwit_chart::number::{AxisQuantity, format_run_time};
 use fwit_chart::readout::LegendEntry;
 use fwit_chart::spans::{SpanChartBar, TimelineChart};
 use fwit_plan::plan::validate_plan;
-use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, OperationKind};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, Operation, OperationKind};
 use fwit_quantities::units::Micros;
 use fwit_run_file::leadership::LeaderElection;
 use fwit_run_file::verification::{
@@ -410,16 +410,20 @@ impl RemainingData {
         let protocol = &plan.cluster.protocol;
         let has_teardown =
             !protocol.teardown_requests().is_empty() || protocol.has_key_per_client();
-        if plan.switches.cleanup || has_teardown || plan.cluster.sim.is_some() {
+        if plan.switches.cleanup == Some(true) || has_teardown || plan.cluster.sim.is_some() {
             return None;
         }
 
+        let is_reported = |op: &Operation| run.file.cleanup.is_some() && plan.cleans_up_after(op);
         let writes = Vec::from_iter(
-            protocol.operations().iter().filter(|op| op.kind == OperationKind::Write),
+            protocol
+                .operations()
+                .iter()
+                .filter(|op| op.kind == OperationKind::Write && !is_reported(op)),
         );
         let is_write = |row: &StatsRow| writes.iter().any(|op| Some(&op.name) == row.op.as_ref());
         let has_written = run.by_op.iter().any(|row| row.issued > 0 && is_write(row));
-        (has_written || plan.keys.preload).then_some(RemainingData {
+        (has_written || plan.keys.preload && run.file.cleanup.is_none()).then_some(RemainingData {
             is_of_custom_protocol: protocol.name() == CUSTOM_PROTOCOL,
             can_clean_up: writes.iter().any(|op| matches!(op.cleanup, CleanupRule::DeleteWith(_))),
         })

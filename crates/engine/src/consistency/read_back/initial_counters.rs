@@ -51,7 +51,8 @@ impl<'a, T: Transport, C: Clock> InitialCounters<'a, T, C> {
         let mut mix = self.plan.operations_in_mix();
         let has_increments =
             mix.any(|op| op.kind == OperationKind::Write && op.key == KeySelection::Counter);
-        if !has_increments || !(self.plan.switches.verify || self.plan.switches.cleanup) {
+        let may_be_old = self.plan.operations_in_mix().any(|op| self.plan.may_find_old_counter(op));
+        if !has_increments || !(self.plan.switches.verify || may_be_old) {
             return;
         }
 
@@ -60,7 +61,7 @@ impl<'a, T: Transport, C: Clock> InitialCounters<'a, T, C> {
         let is_verified = node.is_some() && self.plan.switches.verify;
         let is_cluster_silent = self.protocol.supports_leader_discovery()
             && !self.routing.status_responses.has_any_node_responded();
-        if is_cluster_silent || !(is_verified || self.plan.switches.cleanup) {
+        if is_cluster_silent || !(is_verified || may_be_old) {
             return;
         }
 

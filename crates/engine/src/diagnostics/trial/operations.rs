@@ -253,7 +253,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             || shared.clock.now(),
             &mut chosen,
         );
-        if shared.plan.switches.cleanup && operations[op].key == KeySelection::Counter {
+        if shared.plan.may_find_old_counter(&operations[op]) {
             // If the read fails, cleanup keeps the counter.
             let _ = InitialCounters::new(shared).read_initial_counter(self.node, &chosen.key).await;
         }

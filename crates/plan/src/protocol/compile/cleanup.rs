@@ -284,6 +284,20 @@ pub(super) fn assign_create_traits(specs: &[OperationSpec], operations: &mut [Op
     }
 }
 
+/// The keys of a named pool are fwit's own only if no operation takes one from a response.
+pub(super) fn mark_generated_keys(operations: &mut [Operation]) {
+    let returns_ids = |create: &&Operation| {
+        create.fills_pool
+            && (create.key_source().is_some() || !create.create.id_captures.is_empty())
+    };
+    let pools_of_ids =
+        Vec::from_iter(operations.iter().filter(returns_ids).map(Operation::named_pool));
+    for operation in operations {
+        operation.has_generated_key =
+            operation.sends_key() && !pools_of_ids.contains(&operation.named_pool());
+    }
+}
+
 /// The captures of `create` by which an operation deletes an item, if it does so without the key.
 fn captures_deleted_by(operation: &Operation, create: &OperationSpec) -> Vec<String> {
     if !operation.is_delete() || operation.sends_key() {
