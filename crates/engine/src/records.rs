@@ -1,5 +1,6 @@
 //! The records that a run knows. Its [`ledger`] decides which of them it may change.
 
+pub(crate) mod deleted;
 pub(crate) mod keys;
 pub(crate) mod ledger;
 pub(crate) mod receipt;

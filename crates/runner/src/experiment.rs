@@ -200,7 +200,11 @@ fn create_sessions<T, C>(
             is_same(&other.plan.cluster)
                 && other.plan.has_identity_per_client() == variant.plan.has_identity_per_client()
         });
-        let session = shared.map_or_else(|| new_session(env), |(_, session)| session.clone());
+        let session = match (shared, sessions.first()) {
+            (Some((_, session)), _) => session.clone(),
+            (None, Some(first)) => first.new_sibling(),
+            (None, None) => new_session(env),
+        };
         session.expect_clients(variant.plan.load.clients);
         sessions.push(session);
     }

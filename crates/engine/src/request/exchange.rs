@@ -223,6 +223,12 @@ impl Exchange {
         self.captured = Ok(CapturedValues::default());
     }
 
+    /// Turns “not found” or “conflict” into an error. It stays true of the record.
+    pub fn reject_miss(&mut self) {
+        self.record_outcome = Some(self.outcome);
+        self.outcome = RequestOutcome::Rejected;
+    }
+
     /// Turns a success into an error, because its response lacks something.
     pub fn reject_response(&mut self, problem: String) {
         self.outcome = RequestOutcome::WrongAnswer;

@@ -38,6 +38,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             operation.sends_password || request.login_stage() == LoginStage::BeforeLogin;
         let mut exchange = Exchange::new(hop.node, issued);
         let mut moved: Option<Box<MovedRequest>> = None;
+        let deleted = &self.session.deleted;
+        let delete = deleted.borrow_mut().begin_request(operation, &request.http, request.item());
         for redirects in 0.. {
             let address = hop.permit.address_index();
             let base = self.base_url_for_hop(operation, exchange.node, address);
@@ -140,7 +142,26 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let has_changed_method =
             moved.is_some_and(|moved| moved.http.method != request.http.method);
         self.interpret_last_response(request, has_changed_method, &mut exchange);
+        if let Some(delete) = &delete {
+            deleted.borrow_mut().end_delete(delete, exchange.proven_outcome());
+        }
         Some(exchange)
+    }
+
+    /// Whether a response is “not found” or “conflict” without a reason that makes it no error: a
+    /// rule of the plan, a key that fwit has generated, or a record that the run has deleted.
+    pub(crate) fn is_unexpected_miss(
+        &self,
+        request: &OperationRequest<'_>,
+        exchange: &Exchange,
+    ) -> bool {
+        let operation = request.operation;
+        matches!(exchange.outcome, RequestOutcome::NotFound | RequestOutcome::Conflict)
+            && !operation.has_generated_key
+            && !exchange
+                .reply()
+                .is_some_and(|reply| operation.has_rule_for(&reply.as_protocol_response()))
+            && !self.session.deleted.borrow().contains(&request.http.path, request.item())
     }
 
     /// An expected redirect is a success even if it can't be followed.

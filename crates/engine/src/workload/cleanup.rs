@@ -369,13 +369,6 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
             (Some(of_read), _) if of_read == page => Err(redirected("like a read of the record")),
             (Some(_), _) | (None, RequestOutcome::NotFound) => Ok(DeleteResult::Deleted),
             (None, RequestOutcome::Ok) => Err(redirected("and the record still exists")),
-            // For the step of a flow, a 404 is an error.
-            (None, _)
-                if of_pool.is_none()
-                    && exchange.reply().is_some_and(|reply| reply.status == 404) =>
-            {
-                Ok(DeleteResult::Deleted)
-            }
             (None, _) => Ok(DeleteResult::Unconfirmed),
         }
     }

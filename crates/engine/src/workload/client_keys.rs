@@ -133,9 +133,10 @@ impl ClientKeys {
         let outcome = exchange.outcome;
         let Some(pool) = operation.named_pool() else { return };
         if let Some(item) = &reserved.item {
-            let has_succeeded = outcome.is_success() && outcome != RequestOutcome::Conflict;
+            let of_record = exchange.proven_outcome();
+            let is_gone = matches!(of_record, RequestOutcome::Ok | RequestOutcome::NotFound);
             let may_be_gone = matches!(operation.key, KeySelection::Forget(_))
-                && (has_succeeded || may_have_taken_effect(outcome));
+                && (is_gone || may_have_taken_effect(of_record));
             if !may_be_gone {
                 self.pools.add_item(pool, item.clone(), shared.plan.keys.known);
             }

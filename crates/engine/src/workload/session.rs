@@ -21,6 +21,7 @@ use crate::identity::login_pages::LoginPages;
 use crate::identity::secrets::SessionSecrets;
 use crate::identity::state::{AuthorizedHeaderCache, Identities, Identity};
 use crate::records::WithheldCounts;
+use crate::records::deleted::DeletedRecords;
 use crate::records::keys::CreatedKeys;
 use crate::records::ledger::Ledger;
 use crate::records::receipt::SetupReceipts;
@@ -57,6 +58,8 @@ pub struct WorkloadSession {
     pub(crate) preloaded: PreloadedKeys,
     pub(crate) created: RefCell<CreatedKeys>,
     pub(crate) ledger: RefCell<Ledger>,
+    /// The sessions of an experiment share them, because they may be on one server.
+    pub(crate) deleted: Rc<RefCell<DeletedRecords>>,
     pub(crate) withheld: WithheldCounts,
     keeps_evidence: Cell<bool>,
     pub(crate) progress: TaskProgress,
@@ -71,6 +74,21 @@ impl fmt::Debug for WorkloadSession {
 
 impl WorkloadSession {
     pub fn new(id: &str, api_key: Option<String>, inputs: Arc<RunInputs>) -> Rc<WorkloadSession> {
+        WorkloadSession::with_deleted_records(id, api_key, inputs, Rc::default())
+    }
+
+    /// A session for another variant of the same experiment.
+    pub fn new_sibling(&self) -> Rc<WorkloadSession> {
+        let WorkloadSession { id, api_key, inputs, deleted, .. } = self;
+        WorkloadSession::with_deleted_records(id, api_key.clone(), inputs.clone(), deleted.clone())
+    }
+
+    fn with_deleted_records(
+        id: &str,
+        api_key: Option<String>,
+        inputs: Arc<RunInputs>,
+        deleted: Rc<RefCell<DeletedRecords>>,
+    ) -> Rc<WorkloadSession> {
         Rc::new(WorkloadSession {
             id: id.into(),
             secrets: RefCell::new(SessionSecrets::new(api_key.as_deref(), &inputs.secret_headers)),
@@ -92,6 +110,7 @@ impl WorkloadSession {
             preloaded: PreloadedKeys::default(),
             created: RefCell::default(),
             ledger: RefCell::default(),
+            deleted,
             withheld: WithheldCounts::default(),
             keeps_evidence: Cell::default(),
             progress: TaskProgress::default(),

@@ -136,6 +136,13 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
             && values.rows.borrow().iter().any(|(file, _)| !records.has_fixed_row(file))
     }
 
+    /// Whether “not found” is a success. A delete in the run's setup only makes room for a create.
+    fn may_find_nothing(&self, request: &OperationRequest<'_>, result: &Exchange) -> bool {
+        request.operation.is_among(self.protocol.setup_requests())
+            || result.has_pending_attempt
+            || !self.sender.is_unexpected_miss(request, result)
+    }
+
     /// Returns why the step has failed.
     fn store_step_result(
         &self,
@@ -155,13 +162,9 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
                 Ok(())
             }
             (_, Err(error)) => Err(error.clone()),
+            (RequestOutcome::NotFound, _) if self.may_find_nothing(request, result) => Ok(()),
             (RequestOutcome::NotFound, _) if self.may_have_other_row(request) => {
                 Err(format!("{}. {OTHER_ROW_ADVICE}", self.sender.error_message(request, result)))
-            }
-            // What should be deleted does not exist. But a client's setup has just created it, so
-            // the path may be wrong.
-            (RequestOutcome::NotFound, _) if !step.is_client_step || result.has_pending_attempt => {
-                Ok(())
             }
             _ if result.status() == UNAUTHORIZED && self.lacks_api_key() => {
                 Err(format!("{}. {MISSING_KEY_ADVICE}", self.sender.error_message(request, result)))

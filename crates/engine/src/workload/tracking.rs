@@ -84,8 +84,8 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         }
     }
 
-    /// Returns the items that the response adds to a pool. If it lacks a value to capture, the
-    /// request has failed.
+    /// Returns the items that the response adds to a pool. If it lacks a value to capture, or is an
+    /// unexpected miss, the request has failed.
     pub fn record_operation_end(
         &self,
         chosen: &GeneratedRequest,
@@ -95,6 +95,8 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
     ) -> Vec<SharedPoolItem> {
         if let Err(problem) = &exchange.captured {
             exchange.reject_response(problem.clone());
+        } else if self.sender.is_unexpected_miss(request, exchange) {
+            exchange.reject_miss();
         }
         let operation = request.operation;
         let items = match operation.named_pool() {

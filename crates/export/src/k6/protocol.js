@@ -69,7 +69,7 @@ function requestOf({ method, path, body, type, headers }) {
 }
 
 /** How a request ended: by the first rule that fits, else by what the status means in plain HTTP. */
-function judge({ rules, value, kind, key, deletes, selectsRecord }, answer) {
+function judge({ rules, value, kind, key, deletes, hasKey }, answer) {
   const { status, error_code: code } = answer;
   if (!status) return code === 1050 ? "timeout" : "network";
   const hasRule = !PROTOCOL.leader && rules.some((rule) => rule.statuses(status) && !rule.statuses(999));
@@ -81,8 +81,9 @@ function judge({ rules, value, kind, key, deletes, selectsRecord }, answer) {
   if (rule) return rule.class;
   // A write that creates needs nothing that exists: its path does not.
   const creates = kind !== "read" && !deletes && key !== "known" && key !== "forget";
-  const plain = { 404: creates || !(deletes || selectsRecord) ? "rejected" : "not_found", 409: "conflict", 412: "conflict", 421: "not_leader", 429: "rate_limited" };
-  return plain[status] || (status >= 500 ? "unavailable" : status >= 400 ? "rejected" : "not_leader");
+  const plain = { 421: "not_leader", 429: "rate_limited" };
+  const forKeys = hasKey ? { 404: creates ? "rejected" : "not_found", 409: "conflict", 412: "conflict" } : {};
+  return plain[status] || forKeys[status] || (status >= 500 ? "unavailable" : status >= 400 ? "rejected" : "not_leader");
 }
 
 function ruleOf({ status, when, class: outcome }) {

@@ -45,7 +45,7 @@ const operations = PROTOCOL.operations.map((operation) => ({
   ...operation,
   weight: PLAN.mix[operation.name] || 0,
   deletes: operation.request.method === "DELETE",
-  selectsRecord: /\$\{(key|uuid|int|float|choice|text)\b/.test(JSON.stringify(operation.request)),
+  hasKey: /\$\{key\b/.test(JSON.stringify(operation.request)),
   request: requestOf(operation.request),
   rules: (operation.answers || []).concat(PROTOCOL.answers || []).map(ruleOf),
 }));

@@ -23,7 +23,8 @@ impl Protocol {
     }
 
     /// Classifies a response: by the operation's rules, then by the protocol's, then by the
-    /// standard meaning of the HTTP status.
+    /// standard meaning of the HTTP status. “Not found” and “conflict” are statements about the
+    /// record. The engine decides whether they are errors.
     pub fn classify_response(
         &self,
         operation: Option<&Operation>,
@@ -33,9 +34,7 @@ impl Protocol {
         let rules = operation.map(|o| o.rules.as_slice()).unwrap_or_default();
         let plain = || match outcome_for_http_status(response.status) {
             // The operation needs no existing key, so it is the path that does not exist.
-            RequestOutcome::NotFound
-                if operation.is_some_and(|op| op.is_404_an_error || op.may_create_key()) =>
-            {
+            RequestOutcome::NotFound if operation.is_some_and(Operation::may_create_key) => {
                 RequestOutcome::Rejected
             }
             outcome => outcome,

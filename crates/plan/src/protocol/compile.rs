@@ -21,7 +21,6 @@ use super::file::{
     ResponseRuleSpec, StepAddress, StepSpec, protocol_format_name,
 };
 use super::headers::header_problems;
-use super::http_method::HttpMethod;
 use super::json_lookup::JsonPointer;
 use super::login_requests::{list_passwords, only_logs_in};
 use super::login_stage::{LoginStage, SessionTracker};
@@ -39,7 +38,7 @@ use super::response_rules::{BodyCondition, HttpStatusSet, ResponseRule};
 use super::setup_values::SetupValues;
 use super::step_state::list_unneeded_values;
 use super::teardown::{TeardownOwner, TeardownStep};
-use super::template_text::{mentions_exactly, mentions_key};
+use super::template_text::mentions_exactly;
 use super::update_target::may_find_record;
 
 /// An operation's index must fit into a byte.
@@ -460,15 +459,7 @@ impl ProtocolCompiler {
         }
         self.check_operation_captures(field_path, spec);
         let key = self.compile_key_selection(field_path, spec);
-        let mut operation = self.compile_request_and_rules(field_path, spec, key, shared_rules)?;
-
-        // In version 1, `${key}` in a header is no placeholder, but a 404 to it is “not found”.
-        let mut headers =
-            spec.request.headers.values().chain(self.context().shared_headers.values());
-        let selects_record = operation.selects_record() || headers.any(|text| mentions_key(text));
-        let may_miss_record = selects_record || spec.request.method == HttpMethod::Delete;
-        operation.is_404_an_error = operation.may_create_key() || !may_miss_record;
-        Some(operation)
+        self.compile_request_and_rules(field_path, spec, key, shared_rules)
     }
 
     fn compile_key_selection(&mut self, field_path: &str, spec: &OperationSpec) -> KeySelection {
@@ -581,7 +572,6 @@ impl ProtocolCompiler {
             create: CreateTraits::default(),
             access: RecordAccess::default(),
             provides_ids: false,
-            is_404_an_error: false,
             is_client_step: false,
             is_sent_to_admin: false,
             pass_names: Vec::new(),

@@ -6,11 +6,10 @@ use super::capture::{CaptureFormat, CaptureSource, CapturedValues, ValueExtracto
 use super::encoding::{PlaceholderEncoding, is_unsafe_path_segment};
 use super::expectation::Expectation;
 use super::file::CaptureSpec;
-use super::generated::GeneratedValue;
 use super::http_method::HttpMethod;
 use super::login_stage::LoginStage;
 use super::operation_kind::OperationKind;
-use super::placeholder::{DynamicValues, Placeholder, RUN_PLACEHOLDER, TemplateVariable};
+use super::placeholder::{DynamicValues, Placeholder, TemplateVariable};
 use super::record_access::RecordAccess;
 use super::request::{ProtocolRequest, ProtocolResponse, RequestTemplate};
 use super::response_rules::{HttpStatusSet, ResponseBody, ResponseRule};
@@ -64,8 +63,6 @@ pub struct Operation {
     pub access: RecordAccess,
     /// Whether a later step of a flow changes a record by one of its captures.
     pub provides_ids: bool,
-    /// Whether a 404 that matches no rule means that the path is wrong.
-    pub is_404_an_error: bool,
     /// Whether it belongs to a client's setup or teardown.
     pub is_client_step: bool,
     /// Whether it goes to a node's admin address.
@@ -158,27 +155,6 @@ impl Operation {
         self.kind != OperationKind::Read
             && self.request.method != HttpMethod::Delete
             && !matches!(self.key, KeySelection::Known(_) | KeySelection::Forget(_))
-    }
-
-    /// Whether a variable of its request may name a record that does not exist.
-    pub(super) fn selects_record(&self) -> bool {
-        let is_key_or_cell = |found: &Placeholder| match found {
-            Placeholder::Variable(TemplateVariable::Key) | Placeholder::Column { .. } => true,
-            Placeholder::Named(name) => {
-                name != RUN_PLACEHOLDER && self.named_pool().is_some() && !self.fills_pool
-            }
-            _ => false,
-        };
-        let is_random = |found: &Placeholder| match found {
-            Placeholder::Generated(value) => !matches!(value, GeneratedValue::Now { .. }),
-            _ => false,
-        };
-        // A generated value in a header identifies the request.
-        let mut outside_headers = [&self.request.path, &self.request.body]
-            .into_iter()
-            .flat_map(|template| template.placeholders());
-        self.request.placeholders().any(|(found, _)| is_key_or_cell(found))
-            || outside_headers.any(|(found, _)| is_random(found))
     }
 
     /// `dynamic` is needed if the protocol [is dynamic](super::Protocol::is_dynamic).
