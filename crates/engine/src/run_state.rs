@@ -179,6 +179,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             rng,
             identity,
             cookies: &identity.cookies,
+            keeps_cookies: protocol.keeps_cookies(),
             is_client_step: false,
         }
     }
@@ -190,6 +191,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         Authenticator {
             is_client_step: request.operation.is_client_step,
             cookies: request.cookies(),
+            keeps_cookies: request.keeps_cookies(&self.protocol),
             ..self.auth_for(request.identity)
         }
     }

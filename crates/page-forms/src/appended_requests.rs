@@ -30,7 +30,7 @@ pub(crate) fn append_requests(
             own.append(more);
         }
     }
-    list.file.cookies |= added.file.cookies;
+    list.file.cookies = list.file.cookies.max(added.file.cookies);
     for spec in &added.file.operations {
         list.weights.insert(spec.name.clone(), added.weight_of(&spec.name).into());
         list.file.operations.push(spec.clone());

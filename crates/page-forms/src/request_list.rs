@@ -121,9 +121,6 @@ impl RequestList {
     }
 
     fn put_in_order(&mut self) {
-        if self.file.flows.is_empty() {
-            self.file = self.file.clone().with_flow_defaults();
-        }
         let flow = self.file.flows.keys().next().cloned().unwrap_or(FLOW_NAME.into());
         for spec in self.file.operations.clone() {
             if !self.file.is_in_flow(&spec.name) {

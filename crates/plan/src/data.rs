@@ -254,8 +254,7 @@ impl SuppliedCookies {
     /// Not if the cluster's requests can reach another origin, or its clients keep their own cookies.
     pub fn are_for(&self, cluster: &ClusterConfig) -> bool {
         let is_known = |url: &BaseUrl| self.origins.contains(&url.origin());
-        !cluster.protocol.source_file().cookies
-            && cluster.allowed_api_key_origins().iter().all(is_known)
+        !cluster.protocol.keeps_cookies() && cluster.allowed_api_key_origins().iter().all(is_known)
     }
 }
 

@@ -258,7 +258,7 @@ impl Protocol {
     }
 
     pub fn keeps_cookies(&self) -> bool {
-        self.file.cookies
+        self.file.keeps_cookies()
     }
 
     /// Whether it is a built-in protocol [with a key for each client](with_key_per_client).

@@ -148,7 +148,7 @@ pub(crate) fn cookies_beside_key(
     notes: &mut Notes,
 ) -> Option<ImportedCredentials> {
     let key_header = &file.auth.as_ref()?.header;
-    if cookies.is_none() || file.cookies || key_header.eq_ignore_ascii_case(COOKIE) {
+    if cookies.is_none() || file.keeps_cookies() || key_header.eq_ignore_ascii_case(COOKIE) {
         return None;
     }
     notes.push(format!(

@@ -81,10 +81,10 @@ pub(crate) fn build_flow(
     }
 
     let pass_s = draft.recorded_length_s();
-    let mut file = draft.into_protocol(title, &mut notes).with_flow_defaults();
+    let mut file = draft.into_protocol(title, &mut notes);
     share_common_headers(&mut file);
     file.auth = keys.into_most_common(&mut notes);
-    file.cookies = has_jar;
+    file.cookies = has_jar.then_some(true);
     let nodes = distinct_origins(&requests);
     let credentials = match &foreign_login {
         Some(raw @ ImportedRequest { token: Some(token), .. }) => {

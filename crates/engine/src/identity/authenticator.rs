@@ -1,6 +1,6 @@
 //! Adds an identity's credentials to its requests. No transport knows an API key.
 
-use std::cell::RefCell;
+use std::cell::{LazyCell, RefCell};
 use std::rc::Rc;
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -72,6 +72,8 @@ pub(crate) struct Authenticator<'a, T, C> {
     pub(crate) rng: &'a RefCell<RandomStream>,
     pub(crate) identity: &'a Identity,
     pub(crate) cookies: &'a SharedJar,
+    /// Otherwise the jar stays empty.
+    pub(crate) keeps_cookies: bool,
     /// Whether the requests belong to a client's setup or teardown, which the run's key authorizes.
     pub(crate) is_client_step: bool,
 }
@@ -125,6 +127,7 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
     ) -> impl Future<Output = Result<TransportResponse, TransportError>> + 'a {
         self.session.count_sent_request();
         let adds_headers = self.session.has_credentials(self.protocol)
+            || self.keeps_cookies
             || !call.request.headers.paths_on_node.is_empty();
         // Redirects that the transport follows may lead anywhere.
         match adds_headers && !call.follows_any_redirect() {
@@ -326,11 +329,14 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         let request =
             call.request.with_headers(page_headers.as_ref().unwrap_or(&call.request.headers));
         let call = &TransportRequest { request: &request, ..*call };
-        if !self.protocol.keeps_cookies() {
+        if !self.keeps_cookies {
             return self.transport.send(call).await;
         }
-        let url = self.cookie_url(call.base, &call.request.path, &call.request.headers);
-        let headers = self.with_cookies(&url, &call.request.headers);
+        // Most flows get no cookies, and so need no URL.
+        let url =
+            LazyCell::new(|| self.cookie_url(call.base, &call.request.path, &call.request.headers));
+        let has_cookies = !self.cookies.borrow().is_empty();
+        let headers = has_cookies.then(|| self.with_cookies(&url, &call.request.headers)).flatten();
         let request = call.request.with_headers(headers.as_ref().unwrap_or(&call.request.headers));
         let reply = self.transport.send(&TransportRequest { request: &request, ..*call }).await?;
         // A logout clears the cookie, but the check needs to know whether the old one still works.
@@ -367,9 +373,19 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         format!("{site}{}{path}", prefix.trim_end_matches('/'))
     }
 
-    /// The jar's cookies follow those that the request has already.
+    /// The jar's cookies follow those that the request has already. Unless the plan asks for a jar,
+    /// they don't compete with a written cookie of the same name.
     fn with_cookies(&self, url: &str, headers: &RequestHeaders) -> Option<RequestHeaders> {
-        let cookies = self.cookies.borrow().header_for(url)?;
+        let supplied = self.session.inputs.secret_headers.0.iter();
+        let written = headers
+            .list
+            .iter()
+            .chain(supplied)
+            .filter(|(name, _)| name.eq_ignore_ascii_case(COOKIE));
+        let pairs = written.flat_map(|(_, value)| value.split(';'));
+        let written_names = pairs.filter_map(|pair| Some(pair.split_once('=')?.0.trim()));
+        let left_out = Vec::from_iter(written_names.filter(|_| !self.protocol.keeps_cookies()));
+        let cookies = self.cookies.borrow().header_for(url, &left_out)?;
         let all = headers
             .get(COOKIE)
             .map_or_else(|| cookies.clone(), |fixed| format!("{fixed}; {cookies}"));

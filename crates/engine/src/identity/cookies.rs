@@ -38,10 +38,15 @@ mod native {
     pub(crate) struct CookieJar(CookieStore);
 
     impl CookieJar {
-        /// The value of the header `Cookie` in a request to this URL.
-        pub fn header_for(&self, url: &str) -> Option<String> {
+        pub fn is_empty(&self) -> bool {
+            self.0.iter_any().next().is_none()
+        }
+
+        /// The value of the header `Cookie` in a request to this URL, without the names in `left_out`.
+        pub fn header_for(&self, url: &str, left_out: &[&str]) -> Option<String> {
             let url = Url::parse(url).ok()?;
             let mut cookies = self.0.matches(&url);
+            cookies.retain(|cookie| !left_out.contains(&cookie.name()));
             // Servers use the first of two cookies with the same name.
             cookies.sort_by_key(|cookie| (std::cmp::Reverse(cookie.path.len()), cookie.name()));
             let pairs =
@@ -109,9 +114,9 @@ mod native {
             ] {
                 jar.store("http://shop.test/admin/login", header);
             }
-            assert_eq!(jar.header_for("http://shop.test/admin/x").unwrap(), "a=2; b=3; a=1");
-            assert_eq!(jar.header_for("http://shop.test/administrator").unwrap(), "a=1");
-            assert_eq!(jar.header_for("http://other.test/"), None);
+            assert_eq!(jar.header_for("http://shop.test/admin/x", &[]).unwrap(), "a=2; b=3; a=1");
+            assert_eq!(jar.header_for("http://shop.test/administrator", &[]).unwrap(), "a=1");
+            assert_eq!(jar.header_for("http://other.test/", &[]), None);
             for number in 0..1_000 {
                 jar.store("http://shop.test/", &format!("n{number}=1"));
             }
@@ -122,14 +127,18 @@ mod native {
     }
 }
 
-/// A page refuses plans with cookies before they start.
+/// A page can't read cookies, and refuses plans with `cookies: true` before they start.
 #[cfg(target_arch = "wasm32")]
 mod page {
     #[derive(Default)]
     pub(crate) struct CookieJar {}
 
     impl CookieJar {
-        pub fn header_for(&self, _url: &str) -> Option<String> {
+        pub fn is_empty(&self) -> bool {
+            true
+        }
+
+        pub fn header_for(&self, _url: &str, _left_out: &[&str]) -> Option<String> {
             None
         }
 

@@ -27,11 +27,8 @@ pub(crate) struct Identity {
     pub cookies: SharedJar,
     /// Whether its setup or its login has set cookies. Then no other jar can serve its passes.
     has_session_cookies: Cell<bool>,
-    is_jar_lent: Cell<bool>,
     /// Resolves when the last pass that has asked for the only jar returns it.
     last_turn: Cell<Option<oneshot::Receiver<()>>>,
-    /// The further jars of passes that have overlapped, unless each pass gets a new one.
-    spare_jars: RefCell<Vec<SharedJar>>,
     /// What its setup has captured.
     values: RefCell<CapturedValues>,
     pub setup: SetupProgress,
@@ -81,24 +78,17 @@ impl Identity {
         self.has_session_cookies.get()
     }
 
-    /// A jar for one pass. If there can be only one, passes get it in the order in which they ask.
-    pub async fn lend_jar(&self, is_new_per_pass: bool) -> JarLoan<'_> {
-        if self.has_session_cookies() {
-            let (turn, end_of_turn) = oneshot::channel();
-            if let Some(earlier) = self.last_turn.replace(Some(end_of_turn)) {
-                let _ = earlier.await;
-            }
-            return JarLoan { jar: self.cookies.clone(), lender: None, _turn: Some(turn) };
+    /// A jar for one pass: a new one, unless the identity has a session. Passes get the jar of that
+    /// session in the order in which they ask.
+    pub async fn lend_jar(&self) -> JarLoan {
+        if !self.has_session_cookies() {
+            return JarLoan { jar: SharedJar::default(), _turn: None };
         }
-        if is_new_per_pass {
-            return JarLoan { jar: SharedJar::default(), lender: None, _turn: None };
+        let (turn, end_of_turn) = oneshot::channel();
+        if let Some(earlier) = self.last_turn.replace(Some(end_of_turn)) {
+            let _ = earlier.await;
         }
-        let jar = if self.is_jar_lent.replace(true) {
-            self.spare_jars.borrow_mut().pop().unwrap_or_default()
-        } else {
-            self.cookies.clone()
-        };
-        JarLoan { jar, lender: Some(self), _turn: None }
+        JarLoan { jar: self.cookies.clone(), _turn: Some(turn) }
     }
 
     /// It counts as revoked from now on, because the server may refuse it before the teardown ends.
@@ -147,23 +137,10 @@ impl Identity {
 }
 
 /// Returns the jar when it is dropped.
-pub(crate) struct JarLoan<'a> {
+pub(crate) struct JarLoan {
     pub jar: SharedJar,
-    /// Present if the jar is one of several that later passes reuse.
-    lender: Option<&'a Identity>,
     /// Dropping it wakes the next pass that waits for the only jar.
     _turn: Option<oneshot::Sender<()>>,
-}
-
-impl Drop for JarLoan<'_> {
-    fn drop(&mut self) {
-        let Some(lender) = self.lender else { return };
-        if Rc::ptr_eq(&self.jar, &lender.cookies) {
-            lender.is_jar_lent.set(false);
-        } else {
-            lender.spare_jars.borrow_mut().push(self.jar.clone());
-        }
-    }
 }
 
 /// How far a client's setup has come, which determines what its teardown must undo.

@@ -201,10 +201,10 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
 
     /// A client that the user has added during the load shares its identity, and may have to wait.
     /// Also returns for how long it did.
-    async fn borrow_jar(&self) -> (JarLoan<'_>, Micros) {
+    async fn borrow_jar(&self) -> (JarLoan, Micros) {
         let shared = &*self.shared;
         let identity = shared.identities.of_client(self.number);
-        let mut lending = pin!(identity.lend_jar(shared.protocol.source_file().cookies_per_pass));
+        let mut lending = pin!(identity.lend_jar());
         if let Some(loan) = lending.as_mut().now_or_never() {
             return (loan, Micros::ZERO);
         }
@@ -226,7 +226,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let steps = &shared.protocol.flows().get(flow)?.steps;
         let identity = shared.identities.of_client(self.number);
         let (loan, waited) = self.borrow_jar().await;
-        let pass = Pass::new(shared.protocol.keeps_cookies().then(|| loan.jar.clone()));
+        let pass = Pass::new(&shared.protocol, &loan);
         let is_too_late = shared.routing.permits.is_closed_to_new_requests();
         let mut pending = PendingPass { shared, sample: PassSample::new(flow), is_too_late };
         let mut think = None;

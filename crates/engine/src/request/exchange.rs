@@ -1,7 +1,8 @@
 //! An operation's request, and the result of its way through the nodes.
 
 use fwit_plan::protocol::{
-    CapturedValues, DynamicValues as _, LoginStage, Operation, OperationArgs, ProtocolRequest,
+    CapturedValues, DynamicValues as _, LoginStage, Operation, OperationArgs, Protocol,
+    ProtocolRequest,
 };
 use fwit_plan::secret::{ForeignHeaders, ForeignText};
 use fwit_plan::url_parts::split_origin_and_path;
@@ -267,6 +268,12 @@ impl<'a> OperationRequest<'a> {
             .as_ref()
             .and_then(|values| values.cookies.as_ref())
             .unwrap_or(&self.identity.cookies)
+    }
+
+    /// Whether it is sent with a jar: that of its pass, its item or its client.
+    pub fn keeps_cookies(&self, protocol: &Protocol) -> bool {
+        protocol.keeps_cookies()
+            || self.values.as_ref().is_some_and(|values| values.cookies.is_some())
     }
 
     pub fn data_lines(&self) -> Vec<DataLine> {

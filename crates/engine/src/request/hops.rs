@@ -92,7 +92,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             );
             drop(hop.permit);
             let next = exchange.reply().filter(|_| redirects < MAX_REDIRECTS).and_then(|reply| {
-                self.redirects().moved_request(operation, exchange.node, base, http, reply)
+                self.redirects().moved_request(request, exchange.node, base, http, reply)
             });
             let can_follow = next.is_some()
                 || (!is_followed && self.redirects().try_following_in_browser(request, &exchange));

@@ -177,19 +177,20 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
     /// to another trusted origin.
     pub fn moved_request(
         &self,
-        operation: &Operation,
+        first: &OperationRequest<'_>,
         node: u16,
         base: &str,
         request: &ProtocolRequest<'_>,
         reply: &TransportResponse,
     ) -> Option<Box<MovedRequest>> {
+        let operation = first.operation;
         let location = reply.location.as_ref()?.unmasked();
         let method = method_after_redirect(
             base,
             request,
             reply.status,
             location,
-            self.protocol.keeps_cookies(),
+            first.keeps_cookies(self.protocol),
         )?;
         let (origin, path) = split_origin_and_path(location)?;
         let keeps_body = method == request.method;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use fwit_plan::plan::{Plan, RowOrder};
 use fwit_plan::protocol::{
-    CLIENT_PLACEHOLDER, DataCell, DynamicValues, GeneratedValue, LoginStage, Operation,
+    CLIENT_PLACEHOLDER, DataCell, DynamicValues, GeneratedValue, LoginStage, Operation, Protocol,
     RUN_PLACEHOLDER, ValueText,
 };
 use fwit_plan::secret::Redactor;
@@ -17,7 +17,7 @@ use fwit_stats::random::RandomStream;
 use super::session::WorkloadSession;
 use crate::consistency::register::hash_value;
 use crate::identity::cookies::SharedJar;
-use crate::identity::state::Identity;
+use crate::identity::state::{Identity, JarLoan};
 use crate::records::receipt::Receipt;
 use crate::records::{ColumnSet, SharedPoolItem};
 
@@ -303,7 +303,8 @@ struct PassItem {
 }
 
 impl Pass {
-    pub fn new(cookies: Option<SharedJar>) -> Pass {
+    pub fn new(protocol: &Protocol, loan: &JarLoan) -> Pass {
+        let cookies = protocol.source_file().keeps_cookies_in_passes().then(|| loan.jar.clone());
         Pass { cookies, ..Pass::default() }
     }
 

@@ -22,9 +22,10 @@ const PROTOCOL_PATH: &str = "cluster.custom";
 pub(super) struct ShortForm {
     /// The base URL of the server, or a list with one for each node.
     url: Value,
-    /// Keep the cookies that the server sets. This needs the native engine.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    cookies: bool,
+    /// If true, each client keeps the cookies of its login or setup, which needs the native engine.
+    /// If false, no cookies are kept. By default, each native pass keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cookies: Option<bool>,
     /// By default, the API key is a bearer token.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     auth: Option<AuthSpec>,
@@ -90,7 +91,7 @@ impl ShortForm {
             cookies: self.cookies,
             client_setup: self.client_setup.iter().map(|step| step.0.clone()).collect(),
             no_status_requests: true,
-            ..ProtocolFile::new("HTTP", Vec::new()).with_flow_defaults()
+            ..ProtocolFile::new("HTTP", Vec::new())
         };
         let mut taken = BTreeSet::from_iter(self.steps.iter().filter_map(|step| step.name.clone()));
         taken.insert(FLOW_NAME.into());

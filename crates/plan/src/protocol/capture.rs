@@ -34,13 +34,6 @@ pub struct CapturedValues {
     pub values: Vec<(String, ValueText)>,
 }
 
-/// The protocol's `typed_captures` and `decode_html`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct CaptureFormat {
-    pub keeps_types: bool,
-    pub decodes_html: bool,
-}
-
 /// Replaces character references, such as `&amp;` and `&#43;`.
 pub fn decode_html(text: &str) -> String {
     html_escape::decode_html_entities(text).into()
@@ -52,17 +45,11 @@ pub(super) struct CaptureSource<'a> {
     headers: &'a [(String, String)],
     /// Of several values at a place, the one with this index is taken, modulo their number.
     pub choice: u64,
-    pub format: CaptureFormat,
 }
 
 impl<'a> CaptureSource<'a> {
     pub fn new(text: Option<&'a str>, headers: &'a [(String, String)]) -> CaptureSource<'a> {
-        CaptureSource {
-            body: ResponseBody::new(0, text),
-            headers,
-            choice: 0,
-            format: CaptureFormat::default(),
-        }
+        CaptureSource { body: ResponseBody::new(0, text), headers, choice: 0 }
     }
 
     /// The text at a place, which must not be empty. `purpose` names it in the error: `token`.
@@ -155,8 +142,7 @@ impl<'a> CaptureSource<'a> {
             // As scripts read it, for example for the header `X-XSRF-TOKEN`.
             CaptureSpec::Cookie(name) => percent_decode(find_cookie(self.headers, name)?),
             CaptureSpec::Pointer(pointer) if pointer.is_empty() => {
-                let is_json = self.format.keeps_types
-                    && self.body.json().is_some_and(|json| !json.is_string());
+                let is_json = self.body.json().is_some_and(|json| !json.is_string());
                 return Some(vec![ValueText {
                     text: self.body.text()?.trim().trim_matches('"').into(),
                     is_json,
@@ -174,7 +160,7 @@ impl<'a> CaptureSource<'a> {
     fn decode_if_html(&self, text: &str) -> String {
         let is_html = self.header("Content-Type").is_some_and(|kind| kind.contains("html"))
             || self.body.text().is_some_and(|body| body.trim_start().starts_with('<'));
-        if self.format.decodes_html && is_html { decode_html(text) } else { text.into() }
+        if is_html { decode_html(text) } else { text.into() }
     }
 
     fn find_in_json(&mut self, pointer: &str) -> Option<Vec<ValueText>> {
@@ -189,9 +175,12 @@ impl<'a> CaptureSource<'a> {
         if let Some(exact) = &exact {
             values = steps.find_all(exact);
         }
-        let found = Vec::from_iter(values.into_iter().map(text_of_value).map(|(text, is_json)| {
-            ValueText { text: text.into(), is_json: is_json && self.format.keeps_types }
-        }));
+        let found = Vec::from_iter(
+            values
+                .into_iter()
+                .map(text_of_value)
+                .map(|(text, is_json)| ValueText { text: text.into(), is_json }),
+        );
         let list = pointer.split_once("/*").and_then(|(list, _)| json.pointer(list)?.as_array());
         (!found.is_empty() || list.is_some_and(Vec::is_empty)).then_some(found)
     }

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use self::cleanup::{NamedPools, assign_create_traits, mark_generated_keys};
 use self::flow::assign_login_stages;
 use super::Protocol;
-use super::capture::{CaptureFormat, ValueExtractor};
+use super::capture::ValueExtractor;
 use super::client_steps::ClientSteps;
 use super::expectation::Expectation;
 use super::features::{DYNAMIC_VALUES_VERSION, required_version, uses_node_placeholder};
@@ -94,6 +94,8 @@ struct RequestContext {
     escapes_text_bodies: bool,
     /// Those of the protocol's headers that the request gets.
     shared_headers: BTreeMap<String, String>,
+    /// Whether it may be sent with a cookie jar.
+    keeps_cookies: bool,
 }
 
 /// The state of compiling one protocol. The child modules add the methods for its parts.
@@ -102,8 +104,6 @@ pub(super) struct ProtocolCompiler {
     problems: Vec<(String, String)>,
     browser_problems: Vec<(String, String)>,
     version: u32,
-    keeps_cookies: bool,
-    capture_format: CaptureFormat,
     id_names: BTreeSet<String>,
     has_node_placeholder: bool,
     /// It differs from that of a status request only during [`ProtocolCompiler::with_context`].
@@ -123,15 +123,11 @@ impl ProtocolCompiler {
             problems: Vec::new(),
             browser_problems: Vec::new(),
             version,
-            keeps_cookies: file.cookies,
-            capture_format: CaptureFormat {
-                keeps_types: file.typed_captures,
-                decodes_html: file.decode_html,
-            },
             id_names: list_id_names(file),
             has_node_placeholder: uses_node_placeholder(file),
             context: RequestContext {
                 shared_headers: file.headers.clone(),
+                keeps_cookies: file.keeps_cookies(),
                 ..RequestContext::default()
             },
             header_sets: HeaderSets::default(),
@@ -143,10 +139,6 @@ impl ProtocolCompiler {
 
     fn version(&self) -> u32 {
         self.version
-    }
-
-    fn keeps_cookies(&self) -> bool {
-        self.keeps_cookies
     }
 
     fn context(&self) -> &RequestContext {
@@ -298,7 +290,7 @@ impl ProtocolCompiler {
 
     /// Checks what applies to all requests.
     fn check_shared_settings(&mut self, file: &ProtocolFile) {
-        if file.cookies {
+        if file.keeps_cookies() {
             self.add_cookie_problem("cookies");
         }
 
@@ -408,8 +400,12 @@ impl ProtocolCompiler {
         self.named_pools = NamedPools::of_operations(specs);
         self.reject_unfilled_pools();
 
-        let context =
-            RequestContext { pass_names: pass_value_names(file), ..self.context().clone() };
+        let context = RequestContext {
+            pass_names: pass_value_names(file),
+            keeps_cookies: file.keeps_cookies()
+                || !file.flows.is_empty() && file.keeps_cookies_in_passes(),
+            ..self.context().clone()
+        };
         self.with_context(context, |compiler| compiler.compile_each_operation(specs, shared_rules))
     }
 
@@ -581,7 +577,6 @@ impl ProtocolCompiler {
             only_logs_in: only_logs_in(spec),
             may_find_record: may_find_record(spec),
             login_stage: LoginStage::default(),
-            capture_format: self.capture_format,
             id_names: spec
                 .capture
                 .keys()

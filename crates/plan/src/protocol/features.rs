@@ -64,7 +64,7 @@ impl Protocol {
                 ProtocolFeature::ClientSteps,
                 !self.file.client_setup.is_empty() || !self.file.client_teardown.is_empty(),
             ),
-            (ProtocolFeature::Cookies, self.file.cookies),
+            (ProtocolFeature::Cookies, self.file.keeps_cookies()),
             (ProtocolFeature::Expectations, has_expectations(&self.file)),
             (ProtocolFeature::ShortUniqueValues, has_short_unique_value(&self.file)),
             (ProtocolFeature::Flows, has_flows(&self.file)),

@@ -69,18 +69,20 @@ pub struct ProtocolFile {
     /// Requests that are sent once after the load.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub teardown: Vec<StepSpec>,
-    /// Each client has a cookie jar of its own.
-    #[serde(default, skip_serializing_if = "is_false")]
-    pub cookies: bool,
-    /// Each pass of a flow starts without cookies, unless a login or a setup has set some.
-    #[serde(default, skip_serializing_if = "is_false")]
-    pub cookies_per_pass: bool,
-    /// A captured JSON value keeps its type where it is a whole value of a JSON body.
-    #[serde(default, skip_serializing_if = "is_false")]
-    pub typed_captures: bool,
-    /// Character references in values that a regex captures from HTML are decoded.
-    #[serde(default, skip_serializing_if = "is_false")]
-    pub decode_html: bool,
+    /// If true, each client has a cookie jar of its own. If false, no cookies are kept. By default,
+    /// each pass of a flow has its own jar, except in a browser.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cookies: Option<bool>,
+    // Earlier versions had these three switches, which are now always on.
+    #[serde(default, skip_serializing)]
+    #[cfg_attr(test, schemars(skip))]
+    pub(crate) cookies_per_pass: bool,
+    #[serde(default, skip_serializing)]
+    #[cfg_attr(test, schemars(skip))]
+    pub(crate) typed_captures: bool,
+    #[serde(default, skip_serializing)]
+    #[cfg_attr(test, schemars(skip))]
+    pub(crate) decode_html: bool,
     /// Requests that each client sends once before the load.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub client_setup: Vec<StepSpec>,
@@ -455,7 +457,7 @@ impl ProtocolFile {
             login: None,
             setup: Vec::new(),
             teardown: Vec::new(),
-            cookies: false,
+            cookies: None,
             cookies_per_pass: false,
             typed_captures: false,
             decode_html: false,
@@ -475,11 +477,14 @@ impl ProtocolFile {
         }
     }
 
-    /// Switches on what the short form and imported flows have. No version implies it, so that editing
-    /// a plan does not change what it sends.
-    #[must_use]
-    pub fn with_flow_defaults(self) -> ProtocolFile {
-        ProtocolFile { cookies_per_pass: true, typed_captures: true, decode_html: true, ..self }
+    /// Whether each client has a cookie jar of its own.
+    pub fn keeps_cookies(&self) -> bool {
+        self.cookies == Some(true)
+    }
+
+    /// Whether the passes of its flows keep cookies. A page can't read them.
+    pub fn keeps_cookies_in_passes(&self) -> bool {
+        self.cookies.unwrap_or(cfg!(not(target_arch = "wasm32")))
     }
 
     pub fn find_operation(&self, name: &str) -> Option<&OperationSpec> {
@@ -519,7 +524,7 @@ impl ProtocolFile {
 
     /// Whether each client has cookies or requests of its own.
     pub fn has_client_state(&self) -> bool {
-        self.cookies || !self.client_setup.is_empty() || !self.client_teardown.is_empty()
+        self.keeps_cookies() || !self.client_setup.is_empty() || !self.client_teardown.is_empty()
     }
 
     /// Of the run, or of its clients.

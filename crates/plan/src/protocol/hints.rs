@@ -3,7 +3,6 @@
 use serde_json::Value;
 
 use super::file::{FORM_CONTENT_TYPE, ProtocolFile, RequestSpec};
-use super::login_stage::LoginStage;
 use super::response_rules::{find_needless_acceptance, find_unreachable_rule};
 use super::{CUSTOM_PROTOCOL, Protocol};
 
@@ -12,11 +11,8 @@ pub fn list_protocol_hints(protocol: &Protocol) -> Vec<String> {
     if protocol.name() != CUSTOM_PROTOCOL {
         return Vec::new();
     }
-    let hints = [
-        describe_useless_rule(protocol),
-        describe_json_sent_as_form(protocol.source_file()),
-        describe_inherited_cookies(protocol),
-    ];
+    let hints =
+        [describe_useless_rule(protocol), describe_json_sent_as_form(protocol.source_file())];
     hints.into_iter().flatten().collect()
 }
 
@@ -55,21 +51,6 @@ fn describe_json_sent_as_form(file: &ProtocolFile) -> Option<String> {
     ))
 }
 
-fn describe_inherited_cookies(protocol: &Protocol) -> Option<String> {
-    let file = protocol.source_file();
-    if !file.cookies || file.cookies_per_pass {
-        return None;
-    }
-    let flow = protocol
-        .flows()
-        .iter()
-        .find(|flow| flow.steps.iter().any(|step| step.login_stage == LoginStage::Login))?;
-    Some(format!(
-        "The flow “{}” logs in with the cookies of an earlier pass, so the server may skip the login. To start each pass as a new visitor, set “cookies_per_pass: true”.",
-        flow.name
-    ))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -82,7 +63,6 @@ mod tests {
             ("", "{status: '404', class: ok}", ""),
             ("", "{status: 4xx, class: ok}, {status: '404', class: rejected}", "has no effect"),
             ("type: application/x-www-form-urlencoded, body: {a: 1}", "", "write “form”"),
-            ("form: {password: '${users.password}'}", "", "cookies of an earlier pass"),
         ] {
             let yaml = format!(
                 "title: A\ncookies: true\nflows: {{main: [a]}}\noperations: [{{name: a, kind: write, answers: [{rules}], request: {{method: POST, path: /, {request}}}}}]"

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::capture::{CaptureFormat, CaptureSource, CapturedValues, ValueExtractor};
+use super::capture::{CaptureSource, CapturedValues, ValueExtractor};
 use super::encoding::{PlaceholderEncoding, is_unsafe_path_segment};
 use super::expectation::Expectation;
 use super::file::CaptureSpec;
@@ -81,7 +81,6 @@ pub struct Operation {
     pub may_find_record: bool,
     /// A step of a flow has its own.
     pub login_stage: LoginStage,
-    pub(super) capture_format: CaptureFormat,
     /// The captures that select a record. If one is empty, a request may reach all records.
     pub(super) id_names: Vec<String>,
     pub(super) request: RequestTemplate,
@@ -244,7 +243,6 @@ impl Operation {
         uuid_in: impl Fn(&str) -> Option<String>,
     ) -> Result<CapturedValues, String> {
         let mut response = CaptureSource::new(text, headers);
-        response.format = self.capture_format;
         // One number for all captures, so that they are of the same item.
         response.choice = if self.picks_at_random { random() } else { 0 };
         let keys = self

@@ -43,7 +43,7 @@ impl Protocol {
     fn client_step_on_shared_record(&self) -> Option<&Operation> {
         let ClientSteps { setup, teardown, .. } = &self.client_steps;
         let has_own_key = setup.iter().any(|step| step.captures.contains_key(CLIENT_KEY_NAME));
-        if has_own_key || self.login.is_some() || self.file.cookies {
+        if has_own_key || self.login.is_some() || self.file.keeps_cookies() {
             return None;
         }
         let replacing = setup.iter().filter(|step| step.request.method != HttpMethod::Post);

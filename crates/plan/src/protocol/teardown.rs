@@ -73,7 +73,7 @@ impl TeardownStep {
         let is_of_client = matches!(owner, TeardownOwner::Client { .. });
         let mut accounts = AccountLogins::new(file, setup_specs, steps_before_login);
         // The teardown sends the cookies that the load has received.
-        if is_of_client && file.cookies {
+        if is_of_client && file.keeps_cookies() {
             file.operations.iter().for_each(|spec| accounts.add_request(spec, setup.len()));
         }
 

@@ -131,7 +131,11 @@ fn a_recording_of_forms_becomes_a_login_and_steps() {
     assert!(
         !compile_protocol("custom", imported.file.clone()).unwrap().operations()[0].has_captures()
     );
-    assert!(imported.file.cookies && imported.needs_users() && imported.file.operations.len() == 8);
+    assert!(
+        imported.file.keeps_cookies()
+            && imported.needs_users()
+            && imported.file.operations.len() == 8
+    );
     assert_eq!(json!(imported.file.operations[2].find_by), json!({ "group_id_2": "name" }));
     assert_eq!(
         json!(imported.file.flows)["main"][2]["set"],
@@ -201,7 +205,7 @@ fn a_token_and_ids_of_an_api_become_captures() {
     assert!(imported.notes.concat().contains("by chance: coupon_id = 11"));
     assert!(reasons(&imported).ends_with("it may change the existing record coupon_id = 11."));
     assert!(
-        !imported.file.cookies
+        !imported.file.keeps_cookies()
             && imported.file.auth.is_none()
             && !format!("{imported:?}").contains("SECRET")
     );

@@ -135,12 +135,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         generator: &mut RequestGenerator,
     ) {
         let shared = self.shared;
-        let loan = shared
-            .identities
-            .of_client(0)
-            .lend_jar(shared.protocol.source_file().cookies_per_pass)
-            .await;
-        let pass = Pass::new(Some(loan.jar.clone()));
+        let loan = shared.identities.of_client(0).lend_jar().await;
+        let pass = Pass::new(&shared.protocol, &loan);
         let operations = shared.protocol.operations();
         for (index, step) in flow.steps.iter().enumerate() {
             let name =

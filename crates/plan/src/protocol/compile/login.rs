@@ -40,11 +40,11 @@ impl ProtocolCompiler {
 
     /// Checks where the token comes from, and that later requests can send it.
     fn check_login_token(&mut self, spec: &LoginSpec, file: &ProtocolFile) {
-        if spec.token.is_none() && !file.cookies {
+        if spec.token.is_none() && !file.keeps_cookies() {
             self.add_problem("login.token", r#"is missing: write where the response has it, such as {"pointer": "/token"}, or set "cookies": true"#);
         }
         let is_cookie_enough =
-            file.cookies && matches!(spec.token, None | Some(CaptureSpec::Cookie(_)));
+            file.keeps_cookies() && matches!(spec.token, None | Some(CaptureSpec::Cookie(_)));
         if file.auth.as_ref().is_none_or(|auth| auth.basic) && !is_cookie_enough {
             self.add_problem("auth", r#"a login needs the token's header: write {"header": "Authorization", "prefix": "Bearer "}"#);
         }

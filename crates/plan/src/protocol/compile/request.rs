@@ -176,13 +176,13 @@ impl ProtocolCompiler {
                 CaptureSpec::Header(name) => names.push(name.clone()),
                 CaptureSpec::Location(_) => names.push(LOCATION.into()),
                 CaptureSpec::Cookie(_) => names.push(SET_COOKIE.into()),
-                CaptureSpec::Regex(_) if self.capture_format.decodes_html => {
-                    names.push("Content-Type".into());
-                }
-                CaptureSpec::Pointer(_) | CaptureSpec::Regex(_) => {}
+                CaptureSpec::Regex(_) => names.push("Content-Type".into()),
+                CaptureSpec::Pointer(_) => {}
             }
         }
-        if self.keeps_cookies() && !names.iter().any(|name| name.eq_ignore_ascii_case(SET_COOKIE)) {
+        if self.context().keeps_cookies
+            && !names.iter().any(|name| name.eq_ignore_ascii_case(SET_COOKIE))
+        {
             names.push(SET_COOKIE.into());
         }
         names
