@@ -37,6 +37,7 @@ use crate::load::arrivals::ArrivalSchedule;
 use crate::load::client::{MixEntry, VirtualClient};
 use crate::load::client_queue::{Arrival, ClientQueue};
 use crate::load::controls::UserActions;
+use crate::load::unfinished_passes::{FINISH_TIMEOUT, UnfinishedPass};
 use crate::monitoring::disturbance_monitor::HEARTBEAT_INTERVAL;
 use crate::monitoring::metrics_scraper::MetricsScraper;
 use crate::run_state::SharedRunState;
@@ -312,7 +313,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         // In its own list, so that steps of the load don't poll it.
         let mut end: FuturesUnordered<_> =
             std::iter::once(self.wait_for_load_end(windows)).collect();
-        let ended = {
+        let (ended, ended_at) = {
             // Requests in flight when this is dropped are aborted, and counted as aborted.
             let mut load = pin!(self.run_load_and_faults());
             let ended = match select(load.as_mut(), pin!(end.next())).await {
@@ -320,9 +321,13 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 _ => RunEndReason::Completed,
             };
             self.end_measurement();
+            let ended_at = shared.clock.now();
             self.drain_requests(load, ended).await;
-            ended
+            (ended, ended_at)
         };
+        if ended == RunEndReason::Completed && shared.workload.request_limit.allows_more() {
+            self.finish_passes(ended_at + FINISH_TIMEOUT).await?;
+        }
 
         // Undo the faults that are still active, because the run was stopped or an earlier attempt
         // failed.
@@ -398,6 +403,18 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             shared.routing.permits.close_to_new_requests();
             select(load, pin!(self.wait_until(STOP_DRAIN_TIMEOUT, is_drained))).await;
         }
+    }
+
+    /// Finishes the passes that the end of the duration has cut off.
+    async fn finish_passes(&self, deadline: Micros) -> Result<(), RunStartError> {
+        let shared = &self.shared;
+        let finish = |pass: UnfinishedPass| self.clients[pass.client as usize].finish_pass(pass);
+        let finishing = async {
+            let passes = Box::pin(shared.workload.unfinished_passes.finish_all(finish));
+            select(passes, pin!(shared.clock.sleep_until(deadline))).await;
+            Ok(())
+        };
+        self.unless_stopped(Micros::ZERO, finishing).await
     }
 
     /// The load, the plan's faults and the user's actions. Never returns.

@@ -14,3 +14,4 @@ pub mod request_generator;
 pub mod request_limit;
 pub mod request_log;
 pub mod route;
+pub mod unfinished_passes;

@@ -39,6 +39,7 @@ use crate::load::permits::PermitPool;
 use crate::load::request_generator::RequestGenerator;
 use crate::load::request_limit::RequestLimit;
 use crate::load::route::UnreachableNodes;
+use crate::load::unfinished_passes::UnfinishedPasses;
 use crate::monitoring::disturbance_monitor::DisturbanceMonitor;
 use crate::monitoring::server_metrics::ServerMetricsLog;
 use crate::monitoring::timeline::RunTimeline;
@@ -273,6 +274,7 @@ pub struct WorkloadState {
     pub parking: ClientParking,
     pub request_limit: RequestLimit,
     pub client_demand: RefCell<ClientDemand>,
+    pub unfinished_passes: UnfinishedPasses,
     /// The number of clients, or the rate, that the user has set.
     pub load_override: Cell<Option<f64>>,
     /// The requests of an open load that were due.
@@ -291,6 +293,7 @@ impl WorkloadState {
             parking: ClientParking::default(),
             request_limit: RequestLimit::new(plan.load.requests),
             client_demand: RefCell::default(),
+            unfinished_passes: UnfinishedPasses::default(),
             load_override: Cell::default(),
             due: ArrivalCount::default(),
             dropped: ArrivalCount::default(),

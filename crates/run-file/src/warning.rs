@@ -64,6 +64,8 @@ pub enum WarningKind {
     RowsRepeated,
     /// Passes have waited for a client whose session was free.
     TooFewClients,
+    /// Passes that the end of the load cut off were not finished.
+    UnfinishedPasses,
     /// The plan probably does not do what its author means.
     #[serde(rename = "doubtful_plan")]
     PlanMistake,

@@ -152,6 +152,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         for text in ResultLabels::new(shared).describe_withheld_requests() {
             file.health.add_warning(WarningLevel::Limit, WarningKind::RequestsWithheld, &text);
         }
+        if let Some(text) = shared.workload.unfinished_passes.describe_remaining() {
+            file.health.add_hint(WarningKind::UnfinishedPasses, text);
+        }
         let demand = shared.workload.client_demand.borrow();
         if let Some(text) =
             demand.describe_shortage(shared.plan.load.clients, shared.session.is_of_part())

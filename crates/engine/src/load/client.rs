@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use futures_util::FutureExt;
 use fwit_plan::plan::LoadModel;
-use fwit_plan::protocol::{Operation, OperationKind, ThinkTime};
+use fwit_plan::protocol::{FlowStep, Operation, OperationKind, ThinkTime};
 use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
@@ -15,6 +15,7 @@ use super::backoff::{ClientPauseReason, ClientPauseTracker, backoff_duration};
 use super::pending_request::{ActiveClientGuard, CompletedRequest, PendingRequest};
 use super::request_generator::{GeneratedRequest, RequestGenerator};
 use super::route::{ClusterView, HopEnd, LeaderLoss, Route};
+use super::unfinished_passes::UnfinishedPass;
 use crate::cluster::leader_search::LeaderSearch;
 use crate::consistency::history_recording::HistoryRecorder;
 use crate::consistency::linearizability::TimedOperation;
@@ -24,6 +25,7 @@ use crate::identity::state::JarLoan;
 use crate::recorder::{PassSample, StepSample};
 use crate::records::SharedPoolItem;
 use crate::request::exchange::{Exchange, Hop, OperationRequest};
+use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 use crate::run_state::observer::RunObserver;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
@@ -228,20 +230,34 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let (loan, waited) = self.borrow_jar().await;
         let pass = Pass::new(&shared.protocol, &loan);
         let is_too_late = shared.routing.permits.is_closed_to_new_requests();
-        let mut pending = PendingPass { shared, sample: PassSample::new(flow), is_too_late };
+        let sample = PassSample::new(flow);
+        let client = self.number;
+        let mut pending =
+            PendingPass { shared, sample, is_too_late, client, flow, pass, next_step: None };
+        let PendingPass { pass, next_step, sample: pass_sample, .. } = &mut pending;
         let mut think = None;
         for (index, step) in steps.iter().enumerate() {
             if index > 0 {
                 self.pause_between_steps(think).await;
             }
             pass.begin_step(shared, step, &keys.values(shared, identity, None));
-            let reserved = pass.reserve(shared, step).await?;
+            let Some(reserved) = pass.reserve(shared, step).await else {
+                *next_step = None;
+                return None;
+            };
             let (due, queued) = if index == 0 {
                 (due, queued + waited)
             } else {
                 (self.begin_later_step()?, Micros::ZERO)
             };
-            let end = self.execute_request(&reserved, Some(&pass), due, shared.clock.now()).await?;
+            // A step in flight is never sent again.
+            let unsent = next_step.take();
+            let Some(end) =
+                self.execute_request(&reserved, Some(pass), due, shared.clock.now()).await
+            else {
+                *next_step = unsent;
+                return None;
+            };
             think = step.think;
             let sample = StepSample {
                 due,
@@ -250,13 +266,66 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 time: end.response_time.since(queued),
                 is_last: index + 1 == steps.len(),
             };
-            shared.recording.recorder.borrow_mut().record_step(&mut pending.sample, sample);
+            shared.recording.recorder.borrow_mut().record_step(pass_sample, sample);
             if end.outcome != RequestOutcome::Ok {
                 break;
             }
+            *next_step = Some(index + 1).filter(|next| *next < steps.len());
             pass.delete_additional_items(shared, step, end.node).await;
         }
         think
+    }
+
+    /// Sends the remaining steps of a pass after the load. Returns whether all have succeeded.
+    pub(crate) async fn finish_pass(&self, unfinished: UnfinishedPass) -> bool {
+        let shared = &*self.shared;
+        let UnfinishedPass { flow, next_step, pass, .. } = unfinished;
+        for step in &shared.protocol.flows()[flow].steps[next_step..] {
+            let Some(node) = self.send_unmeasured_step(&pass, step).await else { return false };
+            pass.delete_additional_items(shared, step, node).await;
+        }
+        true
+    }
+
+    /// Returns the node at which the step has succeeded.
+    async fn send_unmeasured_step(&self, pass: &Pass, step: &FlowStep) -> Option<u16> {
+        let shared = &*self.shared;
+        let keys = self.keys.as_deref()?;
+        let identity = shared.identities.of_client(self.number);
+        pass.begin_step(shared, step, &keys.values(shared, identity, None));
+        let reserved = pass.reserve(shared, step).await?;
+        let mut chosen = self.generate_request(step.op);
+        let values = keys.prepare(shared, identity, &reserved, &mut chosen).in_pass(Some(pass));
+        let operation = &shared.protocol.operations()[step.op];
+        let request = OperationRequest::new(
+            operation,
+            identity,
+            &chosen.as_operation_args(),
+            Some(Box::new(values)),
+        );
+        let (node, issued) = (self.route().target(), shared.clock.now());
+        self.record_published_event(&chosen);
+        let (mut exchange, items) = WriteTracker::new(shared)
+            .send_unmeasured_operation(&chosen, &request, node, RetryPolicy::AtMostOnce)
+            .await;
+        pass.complete_step(shared, step.op, &request, &mut exchange, &items);
+        self.update_keys_and_events(issued, &chosen, &exchange);
+
+        let upserts = UpsertCheck::new(shared);
+        if let Some(item) = items.first().filter(|item| upserts.must_repeat_create(step.op, item)) {
+            let repeated = upserts.repeat_create(&mut chosen, request, item, exchange.node).await;
+            pass.add_additional_items(step.op, repeated);
+        }
+        (exchange.outcome == RequestOutcome::Ok).then_some(exchange.node)
+    }
+
+    fn record_published_event(&self, chosen: &GeneratedRequest) {
+        let shared = &*self.shared;
+        // Subscribers listen to the first identity.
+        let has_subscribers = || shared.identities.of_client(self.number).index() == 0;
+        if let Some(seq) = chosen.event.filter(|_| has_subscribers()) {
+            shared.recording.ledger.borrow_mut().record_published(self.number, seq);
+        }
     }
 
     /// Records that the first request of a pass was due, but never sent.
@@ -353,10 +422,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let write = TimedOperation::write(op as u8, pending.sample.first_node, self.number, issued);
         let history_entry =
             WriteTracker::new(shared).record_operation_start(&chosen, &request, write);
-        // Subscribers listen to the first identity.
-        if let Some(seq) = chosen.event.filter(|_| identity.index() == 0) {
-            shared.recording.ledger.borrow_mut().record_published(self.number, seq);
-        }
+        self.record_published_event(&chosen);
 
         let hop = Hop { node, permit, sent: issued };
         let mut exchange = shared.exchange(&request, hop, &mut pending).await?;
@@ -463,13 +529,13 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         RunObserver::new(shared)
             .observe_request_end(request.operation.kind != OperationKind::Read, sample);
         CompletedRequest { shared, sample, key: &chosen.key, request, exchange, new_item }.record();
-        self.update_keys_and_events(sample, chosen, exchange);
+        self.update_keys_and_events(sample.issued, chosen, exchange);
         self.update_routing(sample, request.operation, exchange);
     }
 
     fn update_keys_and_events(
         &self,
-        sample: &RequestSample,
+        issued: Micros,
         chosen: &GeneratedRequest,
         exchange: &Exchange,
     ) {
@@ -491,7 +557,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         self.generator.borrow_mut().remember_key_after_success(operations, chosen, version);
         if let Some(seq) = chosen.event {
             let mut ledger = shared.recording.ledger.borrow_mut();
-            ledger.record_acknowledged(self.number, seq, sample.issued);
+            ledger.record_acknowledged(self.number, seq, issued);
         }
     }
 
@@ -597,6 +663,12 @@ struct PendingPass<'a, T: Transport, C: Clock> {
     sample: PassSample,
     /// It began after the end of the load, so it sends nothing and is not recorded.
     is_too_late: bool,
+    client: u32,
+    flow: usize,
+    pass: Pass,
+    /// Where it continues if the load ends now. `None` before its first step has succeeded, while a
+    /// step is in flight, and after its end.
+    next_step: Option<usize>,
 }
 
 impl<T: Transport, C: Clock> Drop for PendingPass<'_, T, C> {
@@ -609,5 +681,14 @@ impl<T: Transport, C: Clock> Drop for PendingPass<'_, T, C> {
             .recorder
             .borrow_mut()
             .record_pass(&self.sample, self.shared.clock.now());
+        if let Some(next_step) = self.next_step {
+            let (client, flow, pass) = (self.client, self.flow, std::mem::take(&mut self.pass));
+            self.shared.workload.unfinished_passes.add(UnfinishedPass {
+                client,
+                flow,
+                next_step,
+                pass,
+            });
+        }
     }
 }

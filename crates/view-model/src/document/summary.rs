@@ -172,6 +172,7 @@ fn list_notes(run: &RunView, caveats: &Caveats) -> Vec<String> {
     let of_caveats = CAUSES_OF_NOTES.map(|cause| caveats.line(cause).cloned());
     let notes = [
         run.file.health.warning(WarningKind::ClientsPaused).map(|hint| hint.text.clone()),
+        run.file.health.warning(WarningKind::UnfinishedPasses).map(|hint| hint.text.clone()),
         subscribers::event_delivery_summary(run).map(|delivery| delivery.line),
         passed(CheckKind::Revocation).map(|check| format!("Revocation: {}.", check.detail)),
         passed(CheckKind::Cleanup).map(|check| format!("Cleanup: {}.", check.detail)),
