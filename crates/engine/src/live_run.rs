@@ -263,7 +263,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let run = async {
             let ended = self.run_phases(on_snapshot).await;
             Cleanup::new(shared).keep_evidence_of_violations();
-            if self.cleans_up() && (ended.is_ok() || shared.session.setup.is_complete()) {
+            if self.cleans_up() && (ended.is_ok() || shared.session.setup.has_begun()) {
                 self.cleanup.replace(Box::pin(Cleanup::new(shared).clean_up()).await);
             }
             ended.map_err(|error| self.add_cleanup_errors(error))

@@ -125,7 +125,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         .unwrap_or_default();
         for step in shared.protocol.setup_requests() {
             if (self.is_stopped)() || !self.send_step(SETUP, step, shared.run_identity()).await {
-                return;
+                return self.tear_down_run().await;
             }
         }
         shared.session.setup.mark_complete();
@@ -144,6 +144,12 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         for step in ClientLifecycle::new(shared).due_teardown_steps(client) {
             self.send_step("client teardown", step.operation, client).await;
         }
+        self.tear_down_run().await;
+    }
+
+    async fn tear_down_run(&mut self) {
+        let shared = self.shared;
+        let records = SetupRecords::new(shared);
         for step in records.due_steps(shared.protocol.teardown_requests(), shared.run_identity()) {
             self.send_step("teardown", step.operation, shared.run_identity()).await;
         }

@@ -8,6 +8,7 @@ use fwit_plan::protocol::{CleanupRule, Operation, OperationArgs, Protocol};
 use fwit_plan::secret::ForeignText;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
+use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
 
 use super::session::{UnmeasuredTask, WorkloadSession};
@@ -89,7 +90,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
 
     /// Cleans up after the periods of an experiment. `None` if the plan has nothing to clean up.
     pub async fn clean_up_session(&self) -> Option<CleanupResult> {
-        if !self.plan.has_cleanup_or_teardown() || !self.session.setup.is_complete() {
+        if !self.plan.has_cleanup_or_teardown() || !self.session.setup.has_begun() {
             return None;
         }
         self.renewal.while_logged_in(self.clean_up(), || ()).await
@@ -106,16 +107,22 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         if steps.is_empty() || result.skipped.is_some() {
             return Some(result);
         }
-        if !self.session.setup.is_complete() {
-            result
-                .errors
-                .push("no teardown request was sent, because the setup did not finish".into());
+        let identity = self.sender.run_identity();
+        let due_steps = self.setup_records.due_steps(steps, identity);
+        if self.session.setup.is_complete() {
+            result.errors.extend(self.setup_records.describe_remains_of_run());
+        } else if due_steps.len() < steps.len() {
+            let unsent =
+                format_count_with_noun((steps.len() - due_steps.len()) as u64, "teardown request");
+            result.errors.push(format!(
+                "fwit left out {unsent}, because the setup did not finish. What the setup created may remain"
+            ));
+        }
+        if due_steps.is_empty() {
             return Some(result);
         }
         let node = self.leader_search.find_node_for_writes().await;
-        let identity = self.sender.run_identity();
-        result.errors.extend(self.setup_records.describe_remains_of_run());
-        for due in self.setup_records.due_steps(steps, identity) {
+        for due in due_steps {
             let step = due.operation;
             match self.steps.send_step(step, identity, node).await.error {
                 Some(error) => result

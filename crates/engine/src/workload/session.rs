@@ -270,7 +270,12 @@ impl SetupState {
         self.is_complete.set(true);
     }
 
-    /// Whether all its requests have succeeded. Only then may the teardown be sent.
+    /// Whether it is complete, or at least one of its requests has succeeded.
+    pub fn has_begun(&self) -> bool {
+        self.is_complete() || self.receipts.borrow().count() > 0
+    }
+
+    /// Whether all its requests have succeeded.
     pub fn is_complete(&self) -> bool {
         self.is_complete.get()
     }

@@ -43,8 +43,7 @@ impl<'a, T: Transport, C: Clock> RunSetup<'a, T, C> {
     /// Sends the setup requests in order, unless an earlier period has.
     ///
     /// # Errors
-    /// A request failed. The teardown must not follow then: the setup may have failed because real
-    /// data has the same name.
+    /// A request failed.
     pub async fn run_setup(&self) -> Result<(), String> {
         let steps = self.protocol.setup_requests();
         if !self.session.setup.is_complete() && !steps.is_empty() {
@@ -55,7 +54,7 @@ impl<'a, T: Transport, C: Clock> RunSetup<'a, T, C> {
                 else {
                     continue;
                 };
-                let earlier = if index == 0 {
+                let earlier = if index == 0 || !self.protocol.teardown_requests().is_empty() {
                     ""
                 } else {
                     " What the earlier setup requests created remains."

@@ -211,11 +211,22 @@ impl<'a> SetupRecords<'a> {
         let is_reached = if step.operation.is_client_step {
             identity.setup.has_reached(step)
         } else {
-            self.session.setup.is_complete()
+            self.session.setup.is_complete() || self.undoes_record_of_run(step, identity)
         };
         let ledger = self.session.ledger.borrow();
         is_reached.then(|| {
             self.with_setups(identity, |setups| ledger.authorize(Change::Teardown { step, setups }))
+        })
+    }
+
+    /// Whether a request of the run's teardown is safe after an incomplete setup, which may have failed
+    /// because real data has the same name.
+    fn undoes_record_of_run(&self, step: &TeardownStep, identity: &Identity) -> bool {
+        self.with_setups(identity, |setups| {
+            let ids = &step.operation.access.setup_ids;
+            let has_new_ids = !ids.is_empty() && ids.iter().all(|id| setups.has_created(id));
+            step.required_steps.max(1) <= setups.run.count()
+                && (step.has_name_of_run || has_new_ids)
         })
     }
 

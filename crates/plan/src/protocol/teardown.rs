@@ -48,6 +48,8 @@ pub struct TeardownStep {
     /// The read of the setup that has its path, if no write is related to it.
     pub read_by_path: Option<usize>,
     pub is_logout: bool,
+    /// Whether its path has `${run}` before the query, so that no existing record has this name.
+    pub has_name_of_run: bool,
     /// For each record or account of a data file that it may change, the setup's writes of which one
     /// must have had status 201.
     pub required_creates: Vec<Vec<ProvingWrite>>,
@@ -170,6 +172,7 @@ impl TeardownStep {
             read_by_path: find_read_by_path(setup, &operation).filter(|_| related_steps.is_empty()),
             has_id_from_read: operation.access.setup_ids.iter().any(is_from_read),
             is_logout,
+            has_name_of_run: mentions_exactly(strip_query(&spec.request.path), RUN_PLACEHOLDER),
             operation,
             required_steps,
             related_steps,
