@@ -48,6 +48,8 @@ mod request_fields;
 mod request_verbs;
 mod resource;
 mod response_rules;
+#[cfg(test)]
+mod sent_requests;
 mod server_metrics;
 mod setup_values;
 mod shared_records;

@@ -354,9 +354,8 @@ mod tests {
     #[test]
     fn a_waiting_pass_gets_the_only_jar_before_a_later_one() {
         let identity = Identity { has_session_cookies: Cell::new(true), ..Identity::default() };
-        let first = identity.lend_jar(true).now_or_never().unwrap();
-        let (mut second, mut third) =
-            (pin!(identity.lend_jar(true)), pin!(identity.lend_jar(true)));
+        let first = identity.lend_jar().now_or_never().unwrap();
+        let (mut second, mut third) = (pin!(identity.lend_jar()), pin!(identity.lend_jar()));
         assert!(second.as_mut().now_or_never().is_none());
         drop(first);
         assert!(third.as_mut().now_or_never().is_none());

@@ -1,7 +1,7 @@
 //! Finds the next node for a request that was redirected, or rejected by a follower.
 
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{HttpMethod, Operation, Protocol, ProtocolRequest};
+use fwit_plan::protocol::{HttpMethod, Protocol, ProtocolRequest};
 use fwit_plan::secret::{ForeignHeaders, ForeignText};
 use fwit_plan::url_parts::{split_origin_and_path, without_query};
 use fwit_quantities::units::Micros;

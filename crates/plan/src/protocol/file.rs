@@ -76,13 +76,13 @@ pub struct ProtocolFile {
     // Earlier versions had these three switches, which are now always on.
     #[serde(default, skip_serializing)]
     #[cfg_attr(test, schemars(skip))]
-    pub(crate) cookies_per_pass: bool,
+    pub cookies_per_pass: bool,
     #[serde(default, skip_serializing)]
     #[cfg_attr(test, schemars(skip))]
-    pub(crate) typed_captures: bool,
+    pub typed_captures: bool,
     #[serde(default, skip_serializing)]
     #[cfg_attr(test, schemars(skip))]
-    pub(crate) decode_html: bool,
+    pub decode_html: bool,
     /// Requests that each client sends once before the load.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub client_setup: Vec<StepSpec>,
