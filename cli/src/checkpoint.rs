@@ -121,7 +121,10 @@ impl RunCheckpointWriter {
         let write = move || {
             append_seconds(&mut seconds, run.series.seconds);
             run.series.seconds = seconds;
-            let run = mark_as_recovered(run.with_part_of(file.part_of.clone()), INTERRUPTION_CAUSE);
+            let run = mark_as_recovered(
+                RunFile { part_of: file.part_of.clone(), ..run },
+                INTERRUPTION_CAUSE,
+            );
             file.write(&run.id, &json::to_compact_string(&run));
             let interval = INTERVAL.max(MIN_INTERVAL_FACTOR * start.elapsed());
             WrittenCheckpoint { seconds: run.series.seconds, next_due: Some(start + interval) }

@@ -116,7 +116,7 @@ pub fn run_plan_natively(
         TerminalFrontend { config, interrupt, progress, handle, has_warned: Cell::default() }
             .into_host(part_of.clone());
     let file = block_on_local(task.execute(&host, handle))?.map_err(start_error_with_trust_hint)?;
-    Ok(file.with_part_of(part_of))
+    Ok(RunFile { part_of, ..file })
 }
 
 /// `before_period` is called before each period with its variant's index.

@@ -594,13 +594,12 @@ fn add_header(protocol: &mut ProtocolFile, inputs: &mut SuppliedInputs, name: &s
     let is_key_header =
         protocol.auth.as_ref().is_some_and(|auth| auth.header.eq_ignore_ascii_case(name));
     let is_secret = is_secret_header(name) || is_key_header;
-    let escaped = escape_unknown_placeholders(value);
-    if is_secret && !has_placeholder(&escaped) {
+    let template = escape_unknown_placeholders(value);
+    if is_secret && !has_placeholder(&template) {
         inputs.secret_headers.0.push((name.into(), value.into()));
         return;
     }
 
-    let template: String = if protocol.version > 1 { escaped } else { value.into() };
     if is_secret && redact_header(name, &template) != template {
         inputs.secret_templates.0.push((name.into(), template.clone()));
     }

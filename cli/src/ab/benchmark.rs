@@ -152,7 +152,6 @@ fn finish_experiment(
     file.benchmark = Some(benchmark);
     file.finished_at = run_metadata::now_rfc3339();
     file.environment = run_metadata::environment_facts().into_iter().collect();
-    file.set_required_version();
 
     let view = analyze_experiment(&file)?;
     file.comparisons.clone_from(&view.comparisons);

@@ -259,10 +259,6 @@ fn convert_threshold(
 }
 
 const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
-/// From this version of the protocol format on, a text body is escaped for its content type.
-const TEXT_ESCAPING_VERSION: u32 = 2;
-/// From this version on, a text body that looks like JSON is treated as JSON.
-const JSON_DETECTION_VERSION: u32 = 3;
 
 /// The parts of the protocol's file that the script uses, with all defaults written out.
 fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
@@ -277,19 +273,21 @@ fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
         operation.deleted_by = None;
         operation.cleanup = None;
         operation.local = false;
-        if file.version >= JSON_DETECTION_VERSION {
-            if operation.request.has_untyped_json(&file.headers) {
-                operation.request.content_type = Some("application/json".into());
-            }
+        if operation.request.has_untyped_json(&file.headers) {
+            operation.request.content_type = Some("application/json".into());
+        }
+        let escapes_text = operation.kind != OperationKind::Publish;
+        if escapes_text {
             add_json_encoders(&mut operation.request);
         }
-        let escapes_text =
-            file.version >= TEXT_ESCAPING_VERSION && operation.kind != OperationKind::Publish;
         normalize_request(&mut operation.request, escapes_text);
     }
     if let Some(leader) = &mut file.leader {
         leader.redirected = None;
         leader.faults_when = None;
+        if leader.request.has_untyped_json(&file.headers) {
+            leader.request.content_type = Some("application/json".into());
+        }
         normalize_request(&mut leader.request, false);
     }
     file

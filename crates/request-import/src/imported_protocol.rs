@@ -4,9 +4,7 @@ use std::collections::BTreeSet;
 
 use fwit_plan::protocol::edit::{is_read, strip_query};
 use fwit_plan::protocol::file::{OperationSpec, ProtocolFile, RequestSpec};
-use fwit_plan::protocol::{
-    CUSTOM_PROTOCOL, OperationKind, StepState, required_version, switch_steps,
-};
+use fwit_plan::protocol::{OperationKind, StepState, switch_steps};
 
 use crate::credentials::ImportedCredentials;
 use crate::notes::{NoteKind, Notes};
@@ -33,12 +31,11 @@ pub struct ImportedProtocol {
 
 impl ImportedProtocol {
     pub(crate) fn new(
-        mut file: ProtocolFile,
+        file: ProtocolFile,
         nodes: Vec<String>,
         mut notes: Notes,
         credentials: Option<ImportedCredentials>,
     ) -> ImportedProtocol {
-        file.version = required_version(CUSTOM_PROTOCOL, &file);
         let all_notes = notes.texts();
         notes.withdraw(NoteKind::AsksForCredentials);
         notes.withdraw(NoteKind::AboutOperation);

@@ -8,7 +8,7 @@ mod totals;
 
 use std::collections::BTreeMap;
 
-use fwit_plan::plan::serialization::{IDENTITIES_PLAN_VERSION, PlanFile};
+use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::plan::split::PartKind;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{RequestOutcome, TimeSourceCounts};
@@ -47,12 +47,8 @@ pub use self::totals::{
 
 /// The `format` field of a run file.
 pub(crate) const RUN_FORMAT_NAME: &str = "fwit-run";
-/// The newest version of the file format.
-pub const RUN_FORMAT_VERSION: u32 = 4;
-/// The first version with plans of version 5, and without `bytes.received`.
-const IDENTITIES_RUN_VERSION: u32 = 3;
-/// The version of runs that need no later one, so that earlier releases can read them.
-pub const BASE_RUN_VERSION: u32 = 2;
+/// The current version of the file format.
+pub const RUN_FORMAT_VERSION: u32 = 5;
 
 /// The maximum number of buckets for all seconds together: about 130 MB of memory, and at most 110
 /// MB of a run file. A day with 400 requests per second needs fewer.
@@ -200,7 +196,7 @@ impl RunFile {
         RunFile {
             opened_from: None,
             format: RUN_FORMAT_NAME.into(),
-            version: BASE_RUN_VERSION,
+            version: RUN_FORMAT_VERSION,
             id: String::new(),
             name: plan.name.clone(),
             labels: UserLabels::default(),
@@ -262,31 +258,6 @@ impl RunFile {
     /// `None` if it counts all failures, as every run of fwit does.
     pub fn missing_failures(&self) -> Option<MissingFailures> {
         self.source.as_ref()?.missing_failures()
-    }
-
-    /// The plan of the whole run may need a higher version than that of the part.
-    #[must_use]
-    pub fn with_part_of(mut self, part_of: Option<Box<PartOfRun>>) -> RunFile {
-        self.part_of = part_of;
-        self.set_required_version();
-        self
-    }
-
-    /// In version 3, `bytes.received` may be absent, and the plan may have version 5.
-    pub fn set_required_version(&mut self) {
-        let lacks_received = self
-            .counts
-            .iter()
-            .filter_map(|entry| entry.bytes)
-            .any(|bytes| bytes.received.is_none());
-        let whole_plan = self.part_of.as_ref().map_or(&self.plan, |part| &part.plan);
-        self.version = if self.plan.version.max(whole_plan.version) > IDENTITIES_PLAN_VERSION {
-            RUN_FORMAT_VERSION
-        } else if lacks_received || self.plan.version == IDENTITIES_PLAN_VERSION {
-            IDENTITIES_RUN_VERSION
-        } else {
-            BASE_RUN_VERSION
-        };
     }
 
     /// The run without its counts, latencies, seconds and clients, which are most of its size.

@@ -283,7 +283,6 @@ impl Measurements {
                 run.parts.extend(group.breakdown_record());
             }
         }
-        run.set_required_version();
     }
 
     /// If not, the counts by last hop equal those by first hop, and a file leaves them out.

@@ -3,7 +3,7 @@
 use fwit_quantities::sample::Measure;
 
 use crate::faults::FaultResult;
-use crate::format::{LatencyRecord, RunFile};
+use crate::format::{LatencyRecord, RUN_FORMAT_VERSION, RunFile};
 use crate::health::GeneratorHealth;
 use crate::timeline::TimelineEventKind;
 use crate::verification::{UncheckedReason, VerificationResult};
@@ -14,7 +14,7 @@ pub fn upgrade_run(file: &mut RunFile) {
     if file.version == 1 {
         upgrade_from_v1(file);
     }
-    file.set_required_version();
+    file.version = RUN_FORMAT_VERSION;
     if file.checks.is_empty() && file.source.is_none() {
         upgrade_text_only_results(file);
     }

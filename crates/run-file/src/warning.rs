@@ -56,7 +56,7 @@ pub enum WarningKind {
     NotReadBack,
     /// Updates or deletes were not sent, because their records may have existed before.
     RequestsWithheld,
-    /// A request changes what a setup has returned without status 201, as older protocols allow.
+    /// Only in older files: a request changed what a setup had returned without status 201.
     UnprovenRecord,
     /// A cell of a data file was sent as a string, although its placeholder has `typed`.
     UnclearNumber,

@@ -143,9 +143,6 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             ..run
         };
         let records = SetupRecords::new(shared);
-        for text in records.describe_unproven_changes() {
-            file.health.add_hint(WarningKind::UnprovenRecord, text);
-        }
         for text in records.describe_withheld_teardown() {
             file.health.add_hint(WarningKind::RequestsWithheld, text);
         }

@@ -258,7 +258,6 @@ pub fn assemble_experiment_result(
     file.problem = outcome.error;
     file.periods = outcome.periods;
     file.cleanup = outcome.cleanup;
-    file.set_required_version();
     let view = analyze_experiment(&file)?;
     file.comparisons.clone_from(&view.comparisons);
     Ok((file, view))

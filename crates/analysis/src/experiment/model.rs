@@ -270,7 +270,7 @@ pub fn default_experiment_file(
     name: &str,
     variants: Vec<VariantSpec>,
 ) -> ExperimentFile {
-    let mut file = ExperimentFile {
+    ExperimentFile {
         cleanup: None,
         format: FORMAT_NAME.into(),
         version: super::format::EXPERIMENT_FORMAT_VERSION,
@@ -292,9 +292,7 @@ pub fn default_experiment_file(
         comparisons: Vec::new(),
         periods: Vec::new(),
         benchmark: None,
-    };
-    file.set_required_version();
-    file
+    }
 }
 
 /// The design of a template experiment, which takes about three minutes. Files without a design

@@ -33,9 +33,8 @@ fn parse_and_validate(
     let bytes = decompress_and_decode(bytes)?;
     let mut written = WrittenFile::new(&bytes);
     let mut file = parse_experiment_json(&bytes, &mut written)?;
-    // Version 3 adds fields. Their defaults are right for older files: orders are balanced, and no
-    // pairs were added.
-    file.set_required_version();
+    // Each version has only added fields, whose defaults are right for older files.
+    file.version = EXPERIMENT_FORMAT_VERSION;
     fwit_run_file::timestamp::convert_to_utc(&mut file.started_at);
     fwit_run_file::timestamp::convert_to_utc(&mut file.finished_at);
     let experiment = build_experiment(&file)
@@ -235,11 +234,18 @@ fn is_about_nodes(problem: &ValidationProblem) -> bool {
 }
 
 /// Viewing sends nothing, so results open even if their plan would now need consent. `None` unless
-/// the file has results and a protocol of its own.
+/// the file has results.
 fn with_consent(file: &ExperimentFile) -> Option<ExperimentFile> {
     let mut file = (!file.periods.is_empty()).then(|| file.clone())?;
-    for operation in &mut file.base.cluster.custom.as_mut()?.operations {
+    for operation in file.base.cluster.custom.iter_mut().flat_map(|custom| &mut custom.operations) {
         operation.changes_listed_records = true;
+    }
+    for (path, value) in file.variants.iter_mut().flat_map(|variant| &mut variant.changes) {
+        let Some(rest) = "cluster.custom.operations".strip_prefix(path.as_str()) else { continue };
+        let operations = value.pointer_mut(&rest.replace('.', "/")).and_then(Value::as_array_mut);
+        for operation in operations.into_iter().flatten().filter_map(Value::as_object_mut) {
+            operation.insert("changes_listed_records".into(), true.into());
+        }
     }
     Some(file)
 }

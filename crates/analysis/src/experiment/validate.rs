@@ -94,7 +94,6 @@ fn setup_with_order(file: &ExperimentFile, order: &[Vec<usize>]) -> ExperimentFi
     setup.comparisons = Vec::new();
     setup.problem = None;
     setup.ended = None;
-    setup.set_required_version();
     setup.name = setup.name.trim().to_string();
     setup.design.order =
         order.iter().map(|pair| pair.iter().map(|variant| *variant as u32).collect()).collect();

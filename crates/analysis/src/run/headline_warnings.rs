@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use fwit_plan::protocol::OperationKind;
-use fwit_plan::protocol::file::{OperationSpec, ProtocolFile};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 use fwit_run_file::leadership::WriteGap;
@@ -14,7 +13,6 @@ use fwit_run_file::timeline::TimelineEventKind;
 use super::measured_seconds::count_successes;
 use super::outages::{Outage, is_explained_by_freeze, write_gaps_of_cluster};
 use super::second_state::{MIN_GAP_S, SecondState, find_unserved_ranges, is_unlikely_by_chance};
-use super::useless_responses::is_create;
 use super::view::{ErrorGroup, StatsRow};
 use crate::judgement::failures::are_most_requests;
 
@@ -34,7 +32,6 @@ pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<Str
     headlines.extend(outage.as_ref().map(Outage::to_warning));
     headlines.extend(NotFound::in_some_operations(file, total).as_ref().map(NotFound::to_warning));
     headlines.extend(SeveralLeaders::find(file).as_ref().map(SeveralLeaders::to_warning));
-    headlines.extend(protocol_version_hints(file));
     headlines.extend(file.describe_incomplete_parts());
     if is_nothing_measured(total) {
         headlines.extend(WarmupFailures::find(file).map(WarmupFailures::to_warning));
@@ -266,47 +263,6 @@ impl<'a> SeveralLeaders<'a> {
         let names = join_with_and(&self.0);
         format!("{names} each report that they lead. Check that they belong to one cluster.")
     }
-}
-
-const UNSUPPORTED_MEDIA_TYPE: u16 = 415;
-
-/// Warns of problems that a newer version of the protocol format would avoid.
-fn protocol_version_hints(file: &RunFile) -> Vec<String> {
-    let Some(protocol) = file.plan.cluster.custom.as_ref().filter(|protocol| protocol.version < 3)
-    else {
-        return Vec::new();
-    };
-    let hint = |spec: &OperationSpec, problem: &str| {
-        format!(r#"“{}” {problem}. Write "version": 3 in the protocol to change that."#, spec.name)
-    };
-    let mut hints = Vec::new();
-    if let Some(spec) = find_conflicting_uuid(file, protocol) {
-        hints.push(hint(spec, "had conflicts, and its ${uuid} repeats in every run"));
-    }
-    if let Some(spec) = find_refused_json(file, protocol) {
-        hints.push(hint(spec, "got status 415, and its JSON was sent as text/plain"));
-    }
-    hints
-}
-
-fn find_conflicting_uuid<'a>(
-    file: &RunFile,
-    protocol: &'a ProtocolFile,
-) -> Option<&'a OperationSpec> {
-    protocol.operations.iter().find(|spec| {
-        is_create(spec)
-            && spec.request.mentions("uuid")
-            && file.totals.get(&spec.name).is_some_and(|counts| counts.conflict > 0)
-    })
-}
-
-fn find_refused_json<'a>(file: &RunFile, protocol: &'a ProtocolFile) -> Option<&'a OperationSpec> {
-    protocol.operations.iter().find(|spec| {
-        let errors = file.errors.iter().filter(|group| group.op == spec.name);
-        let mut samples = errors.flat_map(|group| &group.samples);
-        spec.request.has_untyped_json(&protocol.headers)
-            && samples.any(|sample| sample.status == UNSUPPORTED_MEDIA_TYPE)
-    })
 }
 
 /// The error with which most requests before the measured time ended.

@@ -31,14 +31,6 @@ enum Ground {
     Evidence,
     /// The plan has `always_creates` or consent, or names the record itself.
     Plan,
-    /// A released protocol relies on a setup's write that had no status 201.
-    SetupWithout201,
-}
-
-impl Authorization {
-    pub fn needs_warning(self) -> bool {
-        self.0 == Ground::SetupWithout201
-    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -144,7 +136,6 @@ impl Ledger {
             ItemOrigin::Listed | ItemOrigin::Foreign if access.consent.is_explicit => {
                 Ok(Ground::Plan)
             }
-            ItemOrigin::Listed if access.consent.covers_listed_keys => Ok(Ground::Plan),
             // Such operations are named before the load.
             ItemOrigin::Returned { is_supplied: true, .. } => Ok(Ground::Plan),
             ItemOrigin::Returned { .. } if !access.needs_evidence() => Ok(Ground::Plan),
@@ -373,7 +364,6 @@ fn ground_for_setup_id(
         (IdSource::ItemWithUniqueValue, _) if !receipt.may_be_existing => Ok(Ground::UniqueValue),
         (IdSource::OnlyItem, _) => Err(Refusal::Foreign),
         _ if receipt.has_unique_value && !receipt.may_be_existing => Ok(Ground::UniqueValue),
-        _ if consent.covers_setup_writes => Ok(Ground::SetupWithout201),
         _ if receipt.may_be_existing => Err(Refusal::NamedByUser),
         _ => Err(Refusal::NotProvenNew),
     }
@@ -395,7 +385,7 @@ fn ground_for_teardown(step: &TeardownStep, setups: Setups<'_>) -> Result<Ground
             continue;
         }
         ground = ground.max(ground_for_setup_id(access, id, setups)?);
-        // Unlike the load, a teardown keeps such a record in every version.
+        // Unlike the load, a teardown keeps such a record even if it is only used.
         if receipt.is_some_and(|receipt| receipt.may_be_existing) && !setups.has_created(id) {
             return Err(Refusal::NamedByUser);
         }

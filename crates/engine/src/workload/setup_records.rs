@@ -1,8 +1,6 @@
 //! Asks the ledger about the requests that change what a setup has created or found: those of both
 //! teardowns, and the operations that have a setup's ID.
 
-use std::collections::BTreeSet;
-
 use fwit_plan::plan::{Plan, RowOrder};
 use fwit_plan::protocol::{CapturedId, Operation, Protocol, TeardownStep};
 use fwit_run_file::text_format::format_count_with_noun;
@@ -151,26 +149,6 @@ impl<'a> SetupRecords<'a> {
             ))
         });
         warnings.collect()
-    }
-
-    /// A warning for each request that only the version of its protocol allows.
-    pub fn describe_unproven_changes(&self) -> Vec<String> {
-        let mut decisions = self.decide_operations();
-        for step in self.protocol.all_teardown_steps() {
-            let of_step =
-                self.senders_of(step).filter_map(|identity| self.decide_teardown(step, identity));
-            decisions.extend(of_step.map(|decision| (&step.operation, decision)));
-        }
-        let unproven = decisions
-            .iter()
-            .filter(|(_, decision)| decision.is_ok_and(Authorization::needs_warning));
-        let names = BTreeSet::from_iter(unproven.map(|(operation, _)| &operation.name));
-        let describe = |name| {
-            format!(
-                "“{name}” changes a record that a setup request returned without status 201, so it may have existed before. Put ${{run}} into the name that the setup sends."
-            )
-        };
-        names.into_iter().map(describe).collect()
     }
 
     /// One decision for each setup's ID in the load, and each identity that is set up.

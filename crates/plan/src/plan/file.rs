@@ -2,22 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
 use super::read_routing::ReadRouting;
 use super::sim::SimCluster;
-use super::threshold::{ThresholdMetric, parse_threshold};
-use crate::protocol::file::{BASE_PROTOCOL_VERSION, ProtocolFile};
-use crate::protocol::{FLOWS_VERSION, LEADERLESS_PROTOCOLS, SIMULATED_PROTOCOL};
+use crate::protocol::file::ProtocolFile;
+use crate::protocol::{LEADERLESS_PROTOCOLS, SIMULATED_PROTOCOL};
 
-/// The newest version of the plan file format.
-pub const PLAN_FORMAT_VERSION: u32 = 6;
-/// The first version in which clients have their own identities.
-pub const IDENTITIES_PLAN_VERSION: u32 = 5;
+/// The current version of the plan file format. Each version has only added fields.
+pub const PLAN_FORMAT_VERSION: u32 = 7;
 
-/// The highest rate of one browser or process, in requests per second. Before version 6, it was that of
-/// a plan.
+/// The highest rate of one browser or process, in requests per second.
 pub const MAX_RATE_PER_PART: f64 = 100_000.0;
 
 /// A plan as stored in a file, not yet validated. See docs/reference/plan.md.
@@ -28,8 +24,8 @@ pub struct PlanFile {
     /// Always `fwit-plan`.
     #[serde(default = "plan_format_name")]
     pub format: String,
-    /// Version of the format.
-    #[serde(default = "default_version")]
+    /// Version of the format. By default, the current one.
+    #[serde(default = "default_version", deserialize_with = "migrate_version")]
     pub version: u32,
     #[serde(default)]
     pub name: String,
@@ -90,27 +86,6 @@ pub struct PlanSwitches {
     pub cleanup: Option<bool>,
 }
 
-impl PlanSwitches {
-    /// The first version of the format that has all switches that are on.
-    fn min_format_version(self) -> u32 {
-        // A new switch does not compile until it has its version here.
-        let PlanSwitches {
-            disable_leader_stickiness: _,
-            send_to_leader: _,
-            read_from,
-            verify: _,
-            cleanup,
-        } = self;
-        if read_from.is_some() {
-            6
-        } else if cleanup.is_some() {
-            3
-        } else {
-            1
-        }
-    }
-}
-
 impl PlanFile {
     pub fn is_simulated(&self) -> bool {
         self.cluster.protocol == SIMULATED_PROTOCOL
@@ -167,67 +142,6 @@ impl PlanFile {
             Some(custom) => custom.has_leader(),
             None => !LEADERLESS_PROTOCOLS.contains(&self.cluster.protocol.as_str()),
         }
-    }
-
-    /// The lowest version of the format that has everything in this plan, so that older releases
-    /// read it.
-    ///
-    /// Version 2 adds the
-    /// threshold `events.lost`; version 3 cleanup, data files, skewed keys, preloading, rolling
-    /// faults, the threshold `outage`, and protocols of version 2; version 4 a number of requests;
-    /// version 5 keys and rows per client, admin addresses, and protocols of version 4;
-    /// version 6 later protocols, and rates for several parts.
-    pub fn min_format_version(&self) -> u32 {
-        let mut rates = self
-            .load
-            .stages
-            .iter()
-            .filter_map(|stage| stage.rate_per_s)
-            .chain(self.load.rate_per_s);
-        let without_switches = if rates.any(|rate| rate > MAX_RATE_PER_PART)
-            || self.has_protocol_newer_than(FLOWS_VERSION)
-            || self.threshold_metrics().any(|metric| metric == ThresholdMetric::Spread)
-        {
-            6
-        } else if self.needs_identities_version() {
-            IDENTITIES_PLAN_VERSION
-        } else if self.load.requests > 0 {
-            4
-        } else if self.needs_version_3() {
-            3
-        } else if self.threshold_metrics().any(ThresholdMetric::is_event_metric) {
-            2
-        } else {
-            1
-        };
-        without_switches.max(self.switches().min_format_version())
-    }
-
-    fn needs_identities_version(&self) -> bool {
-        self.key_per_client
-            || self.data.values().any(|entry| entry.order == RowOrder::PerClient)
-            || self.cluster.nodes.iter().any(|node| node.admin.is_some())
-            || self.has_protocol_newer_than(BASE_PROTOCOL_VERSION)
-    }
-
-    fn needs_version_3(&self) -> bool {
-        self.keys.preload
-            || self.keys.distribution != KeyDistribution::Uniform
-            || self.threshold_metrics().any(|metric| metric == ThresholdMetric::Outage)
-            || self.chaos.iter().flatten().any(|line| is_rolling_rule(line))
-            || self.has_protocol_newer_than(1)
-    }
-
-    fn has_protocol_newer_than(&self, version: u32) -> bool {
-        self.cluster.custom.as_ref().is_some_and(|protocol| protocol.version > version)
-    }
-
-    /// The metrics of the valid thresholds, whichever operation they name.
-    fn threshold_metrics(&self) -> impl Iterator<Item = ThresholdMetric> {
-        self.thresholds.iter().filter_map(|text| {
-            let operation = text.trim().split('.').next()?;
-            Some(parse_threshold(text, &[operation]).ok()?.metric)
-        })
     }
 }
 
@@ -498,16 +412,14 @@ fn default_ramp() -> String {
     "linear".into()
 }
 fn default_version() -> u32 {
-    1
+    PLAN_FORMAT_VERSION
+}
+fn migrate_version<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
+    u32::deserialize(deserializer).map(|version| version.max(PLAN_FORMAT_VERSION))
 }
 fn is_zero(n: &u32) -> bool {
     *n == 0
 }
 fn default_seed() -> u64 {
     1
-}
-
-/// A plan file has its rules as text, and parsing them would need its compiled protocol.
-fn is_rolling_rule(line: &str) -> bool {
-    line.split_once(':').is_some_and(|(_, action)| action.trim().starts_with("rolling "))
 }

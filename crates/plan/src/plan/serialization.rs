@@ -74,7 +74,7 @@ struct FormatHeader {
 }
 
 pub fn to_plan_file(plan: &Plan) -> PlanFile {
-    let file = PlanFile {
+    PlanFile {
         format: plan_format_name(),
         version: PLAN_FORMAT_VERSION,
         name: plan.name.clone(),
@@ -91,8 +91,7 @@ pub fn to_plan_file(plan: &Plan) -> PlanFile {
             .then(|| plan.chaos.iter().map(|c| c.text.clone()).collect()),
         thresholds: plan.thresholds.iter().map(|t| t.text.clone()).collect(),
         ..PlanFile::from_switches(plan.switches)
-    };
-    PlanFile { version: file.min_format_version(), ..file }
+    }
 }
 
 fn to_cluster_section(cluster: &ClusterConfig) -> ClusterSection {

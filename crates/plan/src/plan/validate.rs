@@ -16,9 +16,9 @@ use super::{
     LoadConfig, LoadModel, NodeConfig, Plan, SimCluster, Threshold, chaos, stages,
 };
 use crate::protocol::{
-    BUILT_IN_PROTOCOLS, CONSENT_PROTOCOL_VERSION, CUSTOM_PROTOCOL, ExistingRecords, FLOWS_VERSION,
-    MAX_RENDERED_MIB, Operation, Protocol, SIMULATED_PROTOCOL, built_in_protocol,
-    changes_pool_item, compile_protocol, with_key_per_client,
+    BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, ExistingRecords, MAX_RENDERED_MIB, Operation, Protocol,
+    SIMULATED_PROTOCOL, built_in_protocol, changes_pool_item, compile_protocol,
+    with_key_per_client,
 };
 
 /// # Errors
@@ -508,19 +508,14 @@ fn check_routing(file: &PlanFile, has_leader: bool, problems: &mut ProblemCollec
 /// A protocol must state that an operation may change records from a list.
 fn require_consent_for_listed_records(plan: Plan) -> Result<Plan, Vec<ValidationProblem>> {
     let protocol = plan.cluster.protocol.source_file();
-    if protocol.version < CONSENT_PROTOCOL_VERSION {
-        return Ok(plan);
-    }
-
     let changing = plan.operations_changing_existing_records();
     let mut problems = ProblemCollector::default();
     for (index, spec) in protocol.operations.iter().enumerate() {
         let has_listed_value = plan
             .steps_in_mix()
             .any(|step| step.op == index && step.records.existing == Some(ExistingRecords::Listed));
-        // Released protocols may do this, so they only get the warning.
-        let has_setup_value = protocol.version >= FLOWS_VERSION
-            && plan.existing_records_from_setup(index) == Some(ExistingRecords::Listed);
+        let has_setup_value =
+            plan.existing_records_from_setup(index) == Some(ExistingRecords::Listed);
         let needs_consent = changing.contains(&(&spec.name, ExistingRecords::Listed))
             && (changes_pool_item(spec) || has_listed_value || has_setup_value);
         if needs_consent && !spec.changes_listed_records {

@@ -14,7 +14,7 @@ use super::Protocol;
 use super::capture::ValueExtractor;
 use super::client_steps::ClientSteps;
 use super::expectation::Expectation;
-use super::features::{DYNAMIC_VALUES_VERSION, required_version, uses_node_placeholder};
+use super::features::uses_node_placeholder;
 use super::file::{
     BLOBS_POOL, BodyConditionSpec, CaptureSpec, ExpectationSpec, FlowStepSpec, KeySelectionSpec,
     MAX_TITLE_CHARS, NO_POOL, OperationSpec, PROTOCOL_FORMAT_VERSION, ProtocolFile,
@@ -75,10 +75,9 @@ pub fn compile_protocol(name: &str, file: ProtocolFile) -> Result<Protocol, Vec<
             format!("{count} values in “capture” and “set” are too many: up to {MAX_NAMED_VALUES}");
         return Err(vec![("operations".into(), message)]);
     }
-    let version = required_version(name, &file);
-    let mut compiler = ProtocolCompiler::new(&file, version);
+    let mut compiler = ProtocolCompiler::new(&file);
     compiler.check_format_and_title(&file);
-    let protocol = compiler.compile_protocol_file(name, ProtocolFile { version, ..file });
+    let protocol = compiler.compile_protocol_file(name, file);
     compiler.finish(protocol)
 }
 
@@ -103,7 +102,6 @@ pub(super) struct ProtocolCompiler {
     /// Field paths and messages, in the order in which they are reported.
     problems: Vec<(String, String)>,
     browser_problems: Vec<(String, String)>,
-    version: u32,
     id_names: BTreeSet<String>,
     has_node_placeholder: bool,
     /// It differs from that of a status request only during [`ProtocolCompiler::with_context`].
@@ -117,12 +115,10 @@ pub(super) struct ProtocolCompiler {
 }
 
 impl ProtocolCompiler {
-    /// `version` is the one that the file needs, which may be above the one that it states.
-    fn new(file: &ProtocolFile, version: u32) -> ProtocolCompiler {
+    fn new(file: &ProtocolFile) -> ProtocolCompiler {
         ProtocolCompiler {
             problems: Vec::new(),
             browser_problems: Vec::new(),
-            version,
             id_names: list_id_names(file),
             has_node_placeholder: uses_node_placeholder(file),
             context: RequestContext {
@@ -135,10 +131,6 @@ impl ProtocolCompiler {
             unneeded_values: list_unneeded_values(file),
             named_pools: NamedPools::default(),
         }
-    }
-
-    fn version(&self) -> u32 {
-        self.version
     }
 
     fn context(&self) -> &RequestContext {
@@ -276,7 +268,7 @@ impl ProtocolCompiler {
             let text = format!("“{}” is not the protocol format: write fwit-dialect", file.format);
             self.add_problem("format", text);
         }
-        if file.version == 0 || file.version > PROTOCOL_FORMAT_VERSION {
+        if file.version != PROTOCOL_FORMAT_VERSION {
             let text = format!(
                 "{} is not known: this fwit reads up to {PROTOCOL_FORMAT_VERSION}",
                 file.version
@@ -494,15 +486,14 @@ impl ProtocolCompiler {
         let of_setup = self.setup_values.available().iter();
         let names =
             of_setup.chain(self.named_pools.captures_for(spec)).chain(&self.context().pass_names);
-        let has_dynamic_values = self.version() >= DYNAMIC_VALUES_VERSION;
         RequestContext {
             placeholders: PlaceholderScope {
                 is_dynamic: true,
-                has_repetitions: has_dynamic_values,
+                has_repetitions: true,
                 names: names.cloned().chain([RUN_PLACEHOLDER.into()]).collect(),
             },
             // The value of an event is JSON, which must not be escaped.
-            escapes_text_bodies: has_dynamic_values && spec.kind != OperationKind::Publish,
+            escapes_text_bodies: spec.kind != OperationKind::Publish,
             ..self.context().clone()
         }
     }

@@ -49,24 +49,32 @@ pub enum PlaceholderEncoding {
     Typed,
 }
 
+const ENCODER_NAMES: [(&str, PlaceholderEncoding); 10] = [
+    ("raw", PlaceholderEncoding::Raw),
+    ("url", PlaceholderEncoding::Url),
+    ("url_strict", PlaceholderEncoding::UrlStrict),
+    ("form", PlaceholderEncoding::Form),
+    ("json", PlaceholderEncoding::Json),
+    ("base64", PlaceholderEncoding::Base64),
+    ("sql", PlaceholderEncoding::Sql),
+    ("xml", PlaceholderEncoding::Xml),
+    ("typed", PlaceholderEncoding::Typed),
+    ("number", PlaceholderEncoding::Number),
+];
+
+impl PlaceholderEncoding {
+    pub(super) fn name(self) -> &'static str {
+        ENCODER_NAMES.iter().find(|(_, known)| *known == self).map_or("raw", |(name, _)| name)
+    }
+}
+
 pub(super) fn parse_encoding(name: &str) -> Result<PlaceholderEncoding, String> {
-    Ok(match name {
-        "raw" => PlaceholderEncoding::Raw,
-        "url" => PlaceholderEncoding::Url,
-        "url_strict" => PlaceholderEncoding::UrlStrict,
-        "form" => PlaceholderEncoding::Form,
-        "json" => PlaceholderEncoding::Json,
-        "base64" => PlaceholderEncoding::Base64,
-        "sql" => PlaceholderEncoding::Sql,
-        "number" => PlaceholderEncoding::Number,
-        "xml" => PlaceholderEncoding::Xml,
-        "typed" => PlaceholderEncoding::Typed,
-        _ => {
-            return Err(format!(
-                "“{name}” is not an encoder: choose raw, url, url_strict, form, json, base64, sql, \
-                 xml, typed or number"
-            ));
-        }
+    let found = ENCODER_NAMES.iter().find(|(known, _)| *known == name);
+    found.map(|(_, encoding)| *encoding).ok_or_else(|| {
+        format!(
+            "“{name}” is not an encoder: choose raw, url, url_strict, form, json, base64, sql, \
+             xml, typed or number"
+        )
     })
 }
 

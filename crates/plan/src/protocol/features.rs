@@ -2,16 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
-
+use super::Protocol;
 use super::encoding::PlaceholderEncoding;
-use super::file::{CaptureSpec, FlowStepSpec, ProtocolFile, RequestSpec};
+use super::file::{FlowStepSpec, ProtocolFile};
 use super::headers::path_on_node;
-use super::http_method::HttpMethod;
-use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
-use super::template::parse_repetition;
+use super::placeholder::Placeholder;
 use super::template_text::placeholder_names;
-use super::{CUSTOM_PROTOCOL, Protocol};
 
 /// A feature that not every way of running a plan supports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -115,8 +111,7 @@ impl Protocol {
                         file,
                         column,
                         is_in_path,
-                        is_typed: encoder == PlaceholderEncoding::Typed
-                            && self.file.version >= DECIMAL_COMMA_VERSION,
+                        is_typed: encoder == PlaceholderEncoding::Typed,
                         place: format!("{part} of “{name}”"),
                     });
                 }
@@ -132,12 +127,12 @@ impl Protocol {
 }
 
 /// A capture outside a named pool is for the later steps of a flow, so it counts too.
-fn has_flows(file: &ProtocolFile) -> bool {
+pub(super) fn has_flows(file: &ProtocolFile) -> bool {
     !file.flows.is_empty()
         || file.operations.iter().any(|spec| !spec.has_named_pool() && !spec.capture.is_empty())
 }
 
-fn tests_header_or_size(file: &ProtocolFile) -> bool {
+pub(super) fn tests_header_or_size(file: &ProtocolFile) -> bool {
     let of_operations = file.operations.iter().flat_map(|spec| &spec.response_rules);
     let rules = file
         .steps()
@@ -158,111 +153,18 @@ pub struct DataFileUse<'a> {
     pub column: Option<&'a str>,
     /// Whether the cell is in the path, before the query.
     pub is_in_path: bool,
-    /// Whether it has the encoder `typed`, in a protocol that reads decimal commas.
+    /// Whether it has the encoder `typed`.
     pub is_typed: bool,
     /// For messages: `the body of “create”`.
     pub place: String,
 }
 
-/// The first version with generated values, data files, logins and placeholders in headers.
-pub(super) const DYNAMIC_VALUES_VERSION: u32 = 2;
-/// The first version that adds the content type and the encoders of a JSON body by itself.
-pub(super) const INFERRED_JSON_VERSION: u32 = 3;
-/// The first version in which `typed` reads decimal commas.
-const DECIMAL_COMMA_VERSION: u32 = 3;
-/// The first version with flows, and with state for each client.
-pub(crate) const FLOWS_VERSION: u32 = 4;
-
-/// The first version with `changes_listed_records` in a teardown, `enabled` and `find_by`.
-pub(crate) const RECORD_SAFETY_VERSION: u32 = 5;
-/// The first version with `expect`, and with what the short form of a plan needs.
-const EXPECTATIONS_VERSION: u32 = 6;
-/// Version 1 allows this many operations.
-const MAX_VERSION_1_OPERATIONS: usize = 64;
-
-/// The file's version, raised to the one that its features need.
-pub fn required_version(name: &str, file: &ProtocolFile) -> u32 {
-    if needs_version_6(file) {
-        return file.version.max(EXPECTATIONS_VERSION);
-    }
-    if needs_version_5(file) {
-        return file.version.max(RECORD_SAFETY_VERSION);
-    }
-    // No plan contains a built-in protocol, and another version would change its requests.
-    if needs_version_4(file) && name == CUSTOM_PROTOCOL {
-        file.version.max(FLOWS_VERSION)
-    } else if needs_version_2(file) {
-        file.version.max(DYNAMIC_VALUES_VERSION)
-    } else {
-        file.version
-    }
-}
-
-/// Whether a protocol has anything that version 1 lacks. Only version 2 has placeholders in
-/// headers, so `${key}` in a header of version 1 stays text.
-fn needs_version_2(file: &ProtocolFile) -> bool {
-    let has_key_in_stream_header = file
-        .events
-        .as_ref()
-        .is_some_and(|events| events.accepts_key_header || events.http_with_key);
-    file.login.is_some()
-        || file.auth.as_ref().is_some_and(|auth| auth.sigv4)
-        || has_key_in_stream_header
-        || !file.setup.is_empty()
-        || !file.teardown.is_empty()
-        || file.operations.len() > MAX_VERSION_1_OPERATIONS
-        || file.operations.iter().any(|spec| spec.has_named_pool() || spec.deleted_by.is_some())
-        || file.headers.values().any(|text| has_dynamic_placeholder(text))
-        || file.requests().any(request_needs_version_2)
-}
-
-fn request_needs_version_2(request: &RequestSpec) -> bool {
-    let mut head = request.headers.values().chain([&request.path]);
-    request.method == HttpMethod::Options
-        || !request.multipart.is_empty()
-        || head.any(|text| has_dynamic_placeholder(text))
-        || request.body.as_ref().is_some_and(is_dynamic_body)
-}
-
-/// Whether a protocol has anything that version 3 lacks.
-fn needs_version_4(file: &ProtocolFile) -> bool {
-    let of_operations =
-        file.operations.iter().flat_map(|spec| spec.key_from.iter().chain(spec.capture.values()));
-    let of_steps = file.steps().flat_map(|step| step.capture.values());
-    let mut captures =
-        of_operations.chain(of_steps).chain(file.login.iter().flat_map(|login| &login.token));
-    file.has_client_state()
-        || has_flows(file)
-        || tests_header_or_size(file)
-        || file.steps().any(|step| step.at.is_some())
-        || file.login.as_ref().is_some_and(|login| !login.response_rules.is_empty())
-        || captures.any(|place| !matches!(place, CaptureSpec::Pointer(_) | CaptureSpec::Header(_)))
-}
-
-fn needs_version_5(file: &ProtocolFile) -> bool {
-    file.steps().any(|step| step.changes_listed_records)
-        || file.operations.iter().any(|spec| !spec.find_by.is_empty())
-        || file.flows.values().flatten().any(|step| !step.is_enabled() || step.reason().is_some())
-}
-
-fn needs_version_6(file: &ProtocolFile) -> bool {
-    let mut think_times =
-        file.flows.values().flatten().filter_map(|step| step.options()?.think.as_ref()?.as_str());
-    file.cookies_per_pass
-        || file.typed_captures
-        || file.decode_html
-        || has_expectations(file)
-        || has_short_unique_value(file)
-        || uses_node_placeholder(file)
-        || think_times.any(|text| text.contains(".."))
-}
-
-fn has_expectations(file: &ProtocolFile) -> bool {
+pub(super) fn has_expectations(file: &ProtocolFile) -> bool {
     file.operations.iter().any(|spec| spec.expect.is_some())
         || file.steps().any(|step| step.expect.is_some())
 }
 
-fn has_short_unique_value(file: &ProtocolFile) -> bool {
+pub(super) fn has_short_unique_value(file: &ProtocolFile) -> bool {
     placeholder_names(&crate::json::to_compact_string(file)).any(|name| name.starts_with("unique("))
 }
 
@@ -278,24 +180,6 @@ pub(super) fn uses_node_placeholder(file: &ProtocolFile) -> bool {
             .flatten()
             .flat_map(FlowStepSpec::fixed_values)
             .any(|(name, _)| name == "node")
-}
-
-fn is_dynamic_body(body: &Value) -> bool {
-    match body {
-        Value::String(text) => has_dynamic_placeholder(text),
-        Value::Array(items) => items.iter().any(is_dynamic_body),
-        Value::Object(members) => {
-            parse_repetition(members).is_some()
-                || members
-                    .iter()
-                    .any(|(name, value)| has_dynamic_placeholder(name) || is_dynamic_body(value))
-        }
-        _ => false,
-    }
-}
-
-fn has_dynamic_placeholder(text: &str) -> bool {
-    placeholder_names(text).any(|name| name == RUN_PLACEHOLDER || parse_dynamic(name).is_some())
 }
 
 #[cfg(test)]

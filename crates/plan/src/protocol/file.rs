@@ -26,10 +26,8 @@ pub use self::responses::{
 pub(crate) use self::written_request::{FORM_CONTENT_TYPE, WrittenRequest, decode_form};
 pub use super::capture_pattern::CapturePattern;
 
-/// The newest version of the format.
-pub(super) const PROTOCOL_FORMAT_VERSION: u32 = 6;
-/// The version of new protocols. They need a later one only if they use its fields.
-pub(crate) const BASE_PROTOCOL_VERSION: u32 = 3;
+/// The current version of the format.
+pub(super) const PROTOCOL_FORMAT_VERSION: u32 = 7;
 pub(super) const MAX_TITLE_CHARS: usize = 60;
 /// The names of the pools that every protocol has.
 pub const VALUES_POOL: &str = "values";
@@ -38,13 +36,14 @@ pub const NO_POOL: &str = "none";
 
 /// A protocol as stored in a file, not yet compiled.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "ProtocolFile"))]
+// `migration.rs` implements the traits with the derived functions.
+#[serde(deny_unknown_fields, remote = "Self")]
 pub struct ProtocolFile {
     /// Always `fwit-dialect`.
     #[serde(default = "protocol_format_name")]
     pub format: String,
-    /// Version of the format. Compiling raises it if the protocol needs that.
+    /// Version of the format. By default, the current one.
     #[serde(default = "default_version")]
     pub version: u32,
     /// Its name, as shown to users.
@@ -73,7 +72,7 @@ pub struct ProtocolFile {
     /// each pass of a flow has its own jar, except in a browser.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cookies: Option<bool>,
-    // Earlier versions had these three switches, which are now always on.
+    // Earlier versions had these three switches. Only the migration reads them.
     #[serde(default, skip_serializing)]
     #[cfg_attr(test, schemars(skip))]
     pub cookies_per_pass: bool,
@@ -189,7 +188,7 @@ pub struct OperationSpec {
     /// The user's statement that it never returns the ID of an existing record.
     #[serde(default, skip_serializing_if = "is_false")]
     pub always_creates: bool,
-    /// Allows it to update or delete the records that a read has listed. Version 3 requires that.
+    /// Allows it to update or delete the records that a read has listed.
     #[serde(default, skip_serializing_if = "is_false")]
     pub changes_listed_records: bool,
     /// Values of the response, by the names of their placeholders. They stay with the key of a pool,
@@ -433,6 +432,16 @@ impl RequestSpec {
                 .any(|name| name.eq_ignore_ascii_case("content-type"))
     }
 
+    /// Its `type`, or else that of its own headers or of the protocol's. Empty if there is none.
+    pub(super) fn content_type_among<'a>(
+        &'a self,
+        common_headers: &'a BTreeMap<String, String>,
+    ) -> &'a str {
+        let mut headers = self.headers.iter().chain(common_headers);
+        let header = headers.find(|(name, _)| name.eq_ignore_ascii_case("content-type"));
+        self.content_type.as_ref().or(header.map(|(_, value)| value)).map_or("", String::as_str)
+    }
+
     /// Whether its path, headers or body contain this text.
     pub fn contains(&self, text: &str) -> bool {
         crate::json::to_compact_string(self).contains(text)
@@ -448,7 +457,7 @@ impl ProtocolFile {
     pub fn new(title: &str, operations: Vec<OperationSpec>) -> ProtocolFile {
         ProtocolFile {
             format: protocol_format_name(),
-            version: BASE_PROTOCOL_VERSION,
+            version: PROTOCOL_FORMAT_VERSION,
             title: title.chars().take(MAX_TITLE_CHARS).collect(),
             tested: String::new(),
             notes: String::new(),
@@ -545,7 +554,7 @@ pub(super) fn protocol_format_name() -> String {
     "fwit-dialect".into()
 }
 fn default_version() -> u32 {
-    1
+    PROTOCOL_FORMAT_VERSION
 }
 fn default_auth_header() -> String {
     "Authorization".into()

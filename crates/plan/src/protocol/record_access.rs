@@ -3,14 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::features::{FLOWS_VERSION, RECORD_SAFETY_VERSION};
 use super::file::{CaptureSpec, OperationSpec, ProtocolFile, StepSpec};
 use super::record_target::RecordTarget;
 use super::request_verbs::RequestEffect;
 use super::update_target::{UpdateTarget, find_earlier_put};
-
-/// From this version on, changing the records of a listed pool needs consent.
-pub(crate) const CONSENT_PROTOCOL_VERSION: u32 = 3;
 
 /// An ID that a request of a setup captures.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,12 +27,8 @@ pub struct SetupId {
 pub struct Consent {
     /// It has `changes_listed_records`.
     pub is_explicit: bool,
-    /// Versions 1 and 2 allow the keys that a read adds to a pool.
-    pub covers_listed_keys: bool,
-    /// Versions 1 to 3 allow operations the IDs that a setup has read.
+    /// It may use an ID that a setup has read.
     pub covers_setup_reads: bool,
-    /// Versions 1 to 4 allow the one ID that a setup's write has returned without status 201.
-    pub covers_setup_writes: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -52,8 +44,7 @@ impl RecordAccess {
     pub(super) fn for_operation(spec: &OperationSpec, file: &ProtocolFile) -> RecordAccess {
         let mut access = RecordAccess::new(spec, file, &file.client_setup);
         // An action on an ID that was read is refused with the plan, unless it only relates records.
-        access.consent.covers_setup_reads =
-            file.version < FLOWS_VERSION || access.effect == RequestEffect::Action;
+        access.consent.covers_setup_reads = access.effect == RequestEffect::Action;
         access
     }
 
@@ -72,12 +63,8 @@ impl RecordAccess {
         let effect = RequestEffect::from_spec(spec);
         let target = RecordTarget::new(spec, file, &known);
         let ids = target.changed_ids(effect).into_iter().filter_map(|name| captures.get(name));
-        let consent = Consent {
-            is_explicit: spec.changes_listed_records,
-            covers_listed_keys: file.version < CONSENT_PROTOCOL_VERSION,
-            covers_setup_reads: false,
-            covers_setup_writes: file.version < RECORD_SAFETY_VERSION,
-        };
+        let consent =
+            Consent { is_explicit: spec.changes_listed_records, covers_setup_reads: false };
         RecordAccess { effect, consent, setup_ids: ids.map(|(_, id)| id.clone()).collect() }
     }
 

@@ -38,12 +38,8 @@ fn not_found_is_an_error_unless_a_variable_selects_the_record() {
 fn built_in_operations_keep_their_not_found() {
     for name in fwit_plan::protocol::BUILT_IN_PROTOCOLS {
         let protocol = fwit_plan::protocol::built_in_protocol(name).unwrap();
-        let reads = protocol.operations().iter().filter(|op| op.read_key_pool().is_some());
-        assert_eq!(
-            Vec::from_iter(reads.filter(|op| op.is_404_an_error).map(|op| &op.name)),
-            [""; 0],
-            "{name}"
-        );
+        let others = protocol.operations().iter().filter(|op| !op.has_generated_key);
+        assert_eq!(Vec::from_iter(others.map(|op| &op.name)), [""; 0], "{name}");
     }
 }
 

@@ -21,7 +21,7 @@ use crate::run::capacity::step_near_capacity;
 use crate::run::flows::has_only_flows;
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
-pub const CARD_VERSION: u32 = 14;
+pub const CARD_VERSION: u32 = 15;
 
 /// The [`LibraryCard::setting`] that matches no other, such as that of an experiment.
 pub(super) const UNKNOWN_SETTINGS: u64 = 0;

@@ -134,7 +134,6 @@ impl PartialRun {
         if let Some(hint) = describe_delays(&self.delays_s) {
             file.health.add_hint(WarningKind::BrowserStartSkew, hint);
         }
-        file.set_required_version();
         Ok(file)
     }
 }

@@ -270,11 +270,10 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let mut notes = describe_writes(&self.shared.session.finish_journal(), shown);
         let records = SetupRecords::new(self.shared);
         notes.extend(records.describe_withheld_teardown());
-        notes.extend(records.describe_unproven_changes());
         let remains = records.describe_remains_of_clients();
         notes.extend(remains.iter().map(|text| format!("Client teardown: {text}.")));
         if self.has_skipped_teardown() {
-            notes.push("No teardown request was sent, because the setup did not finish. What its requests created remains.".into());
+            notes.push("Not all teardown requests were sent, because the setup did not finish. What its requests created may remain.".into());
         }
         if let [SuccessfulOperation { other_page: Some(page), .. }] = &self.successes[..] {
             notes.push(format!(
@@ -293,9 +292,9 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
 
     fn has_skipped_teardown(&self) -> bool {
         let has_begun_setup = self.results.iter().any(|step| step.op == SETUP && !step.is_error);
-        has_begun_setup
-            && !self.shared.session.setup.is_complete()
-            && !self.shared.protocol.teardown_requests().is_empty()
+        let steps = self.shared.protocol.teardown_requests();
+        let due = SetupRecords::new(self.shared).due_steps(steps, self.shared.run_identity());
+        has_begun_setup && !self.shared.session.setup.is_complete() && due.len() < steps.len()
     }
 
     fn count_shown_requests(&self, op: &str) -> u64 {

@@ -4,7 +4,6 @@ use fwit_quantities::sample::RequestOutcome;
 use serde_json::Value;
 
 use super::{ProtocolCompiler, RequestContext};
-use crate::protocol::features::DYNAMIC_VALUES_VERSION;
 use crate::protocol::file::{CaptureSpec, LoginSpec, ProtocolFile, RequestSpec, ResponseRuleSpec};
 use crate::protocol::login::Login;
 use crate::protocol::login_headers::is_shared_with_login;
@@ -63,9 +62,8 @@ impl ProtocolCompiler {
                 .map(String::from)
                 .to_vec();
         names.extend_from_slice(self.setup_values.of_clients());
-        let has_repetitions = self.version() >= DYNAMIC_VALUES_VERSION;
         let mut context = RequestContext {
-            placeholders: PlaceholderScope { is_dynamic: true, has_repetitions, names },
+            placeholders: PlaceholderScope { is_dynamic: true, has_repetitions: true, names },
             special_variable: Some(TemplateVariable::ApiKey),
             escapes_text_bodies: true,
             ..self.context().clone()

@@ -7,7 +7,6 @@ use serde_json::Value;
 use super::ProtocolCompiler;
 use crate::protocol::capture::{LOCATION, SET_COOKIE};
 use crate::protocol::encoding::{PlaceholderEncoding, encode_query_value, is_url_safe_char};
-use crate::protocol::features::{DYNAMIC_VALUES_VERSION, INFERRED_JSON_VERSION};
 use crate::protocol::file::{CaptureSpec, FORM_CONTENT_TYPE, MultipartSpec, RequestSpec};
 use crate::protocol::headers::{header_problems, is_forbidden_header, path_on_node};
 use crate::protocol::json_lookup::with_json_encoders;
@@ -17,6 +16,7 @@ use crate::protocol::request::{
 };
 use crate::protocol::template::TextTemplate;
 use crate::protocol::template_text::{is_whole_file, mentions_any_placeholder};
+use crate::protocol::text_body::TextBodyEncoding;
 
 /// Separates the parts of a `multipart` body. Data files must not contain it.
 pub const MULTIPART_BOUNDARY: &str = "fwit-part-Zq8VnK3xWb7TfR1m";
@@ -43,7 +43,7 @@ impl ProtocolCompiler {
         let path = self.compile_path(&format!("{field_path}.path"), &spec.path);
         let mut headers = self.merge_headers(field_path, spec);
         let body = if spec.multipart.is_empty() {
-            self.compile_single_body(&format!("{field_path}.body"), spec, &headers)
+            self.compile_single_body(&format!("{field_path}.body"), spec)
         } else {
             headers.retain(|name, _| !name.eq_ignore_ascii_case("content-type"));
             let content_type = format!("multipart/form-data; boundary={MULTIPART_BOUNDARY}");
@@ -61,7 +61,7 @@ impl ProtocolCompiler {
         let paths_on_node = self.compile_header_templates(field_path, paths.collect());
         headers.retain(|name, value| self.path_on_node(name, value).is_none());
         let (templates, fixed): (Vec<_>, Vec<_>) =
-            headers.into_iter().partition(|(_, value)| self.is_header_template(value));
+            headers.into_iter().partition(|(_, value)| mentions_any_placeholder(value));
         let header_templates = self.compile_header_templates(field_path, templates);
         let captured = self.captured_header_names(captures);
         let headers = self.header_sets.intern(fixed, captured);
@@ -113,16 +113,12 @@ impl ProtocolCompiler {
     /// The headers that all requests share, without those that have placeholders.
     pub(super) fn common_headers(&mut self) -> RequestHeaders {
         let mut headers = self.context().shared_headers.clone();
-        headers.retain(|_, value| !self.is_header_template(value));
+        headers.retain(|_, value| !mentions_any_placeholder(value));
         self.header_sets.intern(headers.into_iter().collect(), Vec::new())
     }
 
     fn path_on_node<'a>(&self, name: &str, value: &'a str) -> Option<&'a str> {
         path_on_node(name, value).filter(|_| self.has_node_placeholder)
-    }
-
-    fn is_header_template(&self, value: &str) -> bool {
-        self.version() >= DYNAMIC_VALUES_VERSION && mentions_any_placeholder(value)
     }
 
     /// The shared headers, the request's own, and its content type. Later ones take precedence.
@@ -137,9 +133,7 @@ impl ProtocolCompiler {
             }
             headers.insert("Content-Type".into(), content_type.clone());
         }
-        if self.version() >= INFERRED_JSON_VERSION
-            && spec.has_untyped_json(&self.context().shared_headers)
-        {
+        if spec.has_untyped_json(&self.context().shared_headers) {
             headers.insert("Content-Type".into(), "application/json".into());
         }
         headers
@@ -261,41 +255,18 @@ impl ProtocolCompiler {
         &mut self,
         field_path: &str,
         spec: &RequestSpec,
-        headers: &BTreeMap<String, String>,
     ) -> Option<TextTemplate> {
-        let encoder = self.text_body_encoder(spec, headers);
-        // curl sends JSON as a form, unless it is told otherwise.
-        let may_be_json = self.version() >= INFERRED_JSON_VERSION
-            && self.context().escapes_text_bodies
-            && matches!(encoder, PlaceholderEncoding::Json | PlaceholderEncoding::Form);
+        let content_type = spec.content_type_among(&self.context().shared_headers);
+        let encoding = TextBodyEncoding::for_content_type(content_type);
         match &spec.body {
-            Some(Value::String(text))
-                if may_be_json && text.trim_start().starts_with(['{', '[']) =>
-            {
-                let body = Value::String(with_json_encoders(text));
-                self.compile_body(field_path, Some(&body), encoder)
+            Some(Value::String(text)) if self.context().escapes_text_bodies => {
+                let body = Value::from(encoding.apply_json_encoders(text));
+                self.compile_body(field_path, Some(&body), encoding.default)
             }
-            body => self.compile_body(field_path, body.as_ref(), encoder),
-        }
-    }
-
-    /// The default encoder of a text body, by its content type. Version 1 knows only forms.
-    fn text_body_encoder(
-        &self,
-        spec: &RequestSpec,
-        headers: &BTreeMap<String, String>,
-    ) -> PlaceholderEncoding {
-        let content_type =
-            headers.iter().find(|(name, _)| name.eq_ignore_ascii_case("content-type"));
-        match content_type.map_or("", |(_, value)| value) {
-            _ if spec.content_type.as_deref() == Some(FORM_CONTENT_TYPE) => {
-                PlaceholderEncoding::Form
+            body if spec.content_type.as_deref() == Some(FORM_CONTENT_TYPE) => {
+                self.compile_body(field_path, body.as_ref(), PlaceholderEncoding::Form)
             }
-            _ if !self.context().escapes_text_bodies => PlaceholderEncoding::Raw,
-            kind if kind.starts_with(FORM_CONTENT_TYPE) => PlaceholderEncoding::Form,
-            kind if kind.contains("json") => PlaceholderEncoding::Json,
-            kind if kind.contains("xml") => PlaceholderEncoding::Xml,
-            _ => PlaceholderEncoding::Raw,
+            body => self.compile_body(field_path, body.as_ref(), PlaceholderEncoding::Raw),
         }
     }
 
