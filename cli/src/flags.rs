@@ -442,7 +442,7 @@ pub struct RunGateFlags {
 #[derive(Clone, Debug, Default, Args)]
 #[command(next_help_heading = "For CI")]
 pub struct ExperimentGateFlags {
-    /// Fail if a variant is worse than the first one in a metric, or fails a check of the plan
+    /// Also fail if a variant is worse than the first one in a metric
     #[arg(long)]
     pub fail_if_worse: bool,
     #[command(flatten)]

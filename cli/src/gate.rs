@@ -58,18 +58,12 @@ impl RunGateFlags {
 }
 
 impl ExperimentGateFlags {
-    /// Applies the command line's waivers to the experiment's checks. Without `--fail-if-worse`,
-    /// only the checks of the comparison's own validity count.
+    /// Applies the command line's waivers to the experiment's checks. The comparison of the
+    /// variants counts only with `--fail-if-worse`.
     pub fn apply_gate_to_experiment(&self, view: &mut ExperimentView) -> ExitOutcome {
         self.policy.apply_waivers(&mut view.checks);
-        let is_about_validity = |kind| {
-            matches!(
-                kind,
-                CheckKind::Fault | CheckKind::LoadCompleted | CheckKind::BenchmarkNumbers
-            )
-        };
-        let checks = view.checks.iter();
-        self.policy.exit_outcome(checks.filter(|c| self.fail_if_worse || is_about_validity(c.kind)))
+        let counts = |check: &&Check| self.fail_if_worse || check.kind != CheckKind::Comparison;
+        self.policy.exit_outcome(view.checks.iter().filter(counts))
     }
 }
 

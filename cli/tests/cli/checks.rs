@@ -86,7 +86,7 @@ const IN_PROCESS_COMMANDS: &[(&str, PlanChecksRunner)] = &[
 /// Command lines, in which `HEALTHY` and `BROKEN` are URLs. `check` reads the result of `run`.
 const CLI_COMMANDS: &[&[&str]] = &[
     &["run plan.json --native -o run.json", "check run.json"],
-    &["experiment experiment.json --native --no-save --fail-if-worse"],
+    &["experiment experiment.json --native --no-save"],
     &[
         "ab plan.json --a-nodes HEALTHY --b-nodes BROKEN --pairs 2 --period 2 --no-save --fail-if-worse",
     ],

@@ -85,7 +85,7 @@ fn an_expired_login_fails_the_run_and_the_trial() {
 fn a_login_that_expires_during_the_run_is_no_pass_and_no_accusation() {
     let mut requests = 0..;
     let (_, url) = start_application(move |_| requests.next() > Some(70));
-    let printed = run_application(&url, "--verify --cleanup --strict");
+    let printed = run_application(&url, "--verify --cleanup");
     assert!(
         printed.code == 4 && printed.text.contains("were redirected to /login, reads included"),
         "{printed:?}"
@@ -154,6 +154,9 @@ fn a_single_url_names_the_page_that_it_has_measured() {
     let api = RestApi::default();
     api.respond_instead(|request, _| match request.path.as_str() {
         "/private" => Some((302, json!({ "location": "/login" }))),
+        "/single-sign-on" => Some((302, json!({ "location": "/auth?back=/single-sign-on" }))),
+        "/order" => Some((303, json!({ "location": "/login" }))),
+        "/moved" => Some((302, json!({ "location": "/home" }))),
         "/docs" => Some((301, json!({ "location": "/docs/" }))),
         "/form" => Some((303, json!({ "location": "/thanks" }))),
         _ => Some((200, json!("A page"))),
@@ -161,14 +164,17 @@ fn a_single_url_names_the_page_that_it_has_measured() {
     let url = api.serve();
     let folder = TempDir::new().unwrap();
     for (path, flags, code, page) in [
-        ("/private", "", 0, Some("/login")),
+        ("/private", "", 4, Some("/login")),
+        ("/private", "--body x", 0, Some("/login")),
+        ("/single-sign-on", "", 4, Some("/auth")),
+        ("/order", "-H 'Cookie: a=b1234' --body x", 4, Some("/login")),
+        ("/moved", "-H 'Cookie: a=b1234'", 0, Some("/home")),
         ("/private", "-H 'Cookie: a=b1234'", 4, Some("/login")),
         ("/private", "-H 'Cookie: a=b1234' --body x", 4, Some("/login")),
         ("/docs", "-H 'Cookie: a=b1234'", 0, None),
         ("/form", "-H 'Cookie: a=b1234' --body x", 0, Some("/thanks")),
     ] {
-        let printed =
-            run_line(folder.path(), &format!("run {url}{path} -n 5 --strict --no-save {flags}"));
+        let printed = run_line(folder.path(), &format!("run {url}{path} -n 5 --no-save {flags}"));
         let named = printed
             .text
             .split_once("were redirected to ")

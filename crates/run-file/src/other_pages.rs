@@ -25,6 +25,9 @@ pub struct OtherPageCount {
     /// Whether the status of the redirect was 303, which names the result of a request.
     #[serde(rename = "see_other")]
     pub is_see_other: bool,
+    /// Whether the page asks for a login, so that the request was not carried out.
+    #[serde(rename = "login_page", default)]
+    pub is_login_page: bool,
     pub count: u64,
 }
 
@@ -41,6 +44,7 @@ impl OtherPages {
         if let Some(known) = self.counts.iter_mut().find(is_same) {
             known.count = known.count.saturating_add(added.count);
             known.is_see_other &= added.is_see_other;
+            known.is_login_page |= added.is_login_page;
             return;
         }
         let of_operation = self.counts.iter().enumerate().filter(|(_, known)| known.op == added.op);

@@ -148,6 +148,7 @@ mod tests {
             traffic.other_pages.add(OtherPageCount {
                 op: "order".into(),
                 page,
+                is_login_page: false,
                 is_see_other: false,
                 count: 1,
             });

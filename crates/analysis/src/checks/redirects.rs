@@ -6,7 +6,7 @@ use fwit_run_file::format::RunFile;
 use fwit_run_file::other_pages::OtherPageCount;
 use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 
-use super::CheckStatus::{Failed, Inconclusive};
+use super::CheckStatus::{Failed, Inconclusive, NotChecked};
 use super::StatusAndDetail;
 use crate::judgement::failures::MOSTLY_FAILED_SHARE;
 
@@ -39,15 +39,22 @@ pub(super) fn evaluate_redirects(file: &RunFile) -> Option<StatusAndDetail> {
     let found = find_common_page(file)?;
     let has_credentials = file.traffic.other_pages.has_credentials;
     let advice = if has_credentials { ". The credentials may have expired" } else { "" };
-    let status = if found.is_usual { Failed } else { Inconclusive };
+    // Another page may be the right one, but a login page means that something else was measured.
+    let doubt = if found.is_login_page { NotChecked } else { Inconclusive };
+    let status = if found.is_usual { Failed } else { doubt };
     if count_successes(file).len() > 1 {
         return Some((status, format!("{}, reads included{advice}", found.describe())));
     }
     if found.has_read && has_list_of_urls(file) {
         return Some((status, format!("{}{advice}", found.describe())));
     }
-    (has_credentials && !found.is_result)
-        .then(|| (Inconclusive, format!("{}{advice}", found.describe())))
+    // Without credentials, a write such as a registration may rightly lead to the login page.
+    let is_suspect = if found.is_login_page {
+        has_credentials || found.has_read
+    } else {
+        has_credentials && !found.is_result
+    };
+    is_suspect.then(|| (doubt, format!("{}{advice}", found.describe())))
 }
 
 /// A page with a smaller share of the successful requests is only listed with the status codes.
@@ -66,6 +73,7 @@ struct CommonPage<'a> {
     has_read: bool,
     /// Whether it is the stated result of a write.
     is_result: bool,
+    is_login_page: bool,
 }
 
 /// The operations that had successes, with their numbers.
@@ -115,6 +123,7 @@ fn summarize_page<'a>(
         is_usual: successes.iter().all(mostly_ends_here),
         has_read,
         is_result: !has_read && candidate.is_see_other,
+        is_login_page: entries.iter().any(|entry| entry.is_login_page),
     })
 }
 

@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 
-use fwit_plan::protocol::ProtocolRequest;
+use fwit_plan::protocol::{OperationKind, ProtocolRequest};
 use fwit_plan::secret::ForeignText;
 use fwit_quantities::sample::{BodyByteCounts, RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
@@ -313,10 +313,20 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
                 op: self.request.operation.name.clone(),
                 page: chain.target.clone(),
                 is_see_other: chain.first_status == SEE_OTHER,
+                is_login_page: self.has_ended_at_login_page(chain.first_status),
                 count: 1,
             });
         }
         traffic.add_redirect_chain(chain);
+    }
+
+    /// A write's result may be told where to return to, as a login page is, but a read's can't.
+    fn has_ended_at_login_page(&self, first_status: u16) -> bool {
+        let operation = self.request.operation;
+        let is_read = operation.kind == OperationKind::Read;
+        !operation.expects_status(first_status)
+            && (self.exchange.has_reached_login_path(&self.request.http.path)
+                || is_read && self.exchange.has_reached_interstitial())
     }
 
     /// A redirect's target without secrets, and with a placeholder for the record's key.

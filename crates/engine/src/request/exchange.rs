@@ -2,7 +2,7 @@
 
 use fwit_plan::protocol::{
     CapturedValues, DynamicValues as _, LoginStage, Operation, OperationArgs, Protocol,
-    ProtocolRequest,
+    ProtocolRequest, is_login_path,
 };
 use fwit_plan::secret::{ForeignHeaders, ForeignText};
 use fwit_plan::url_parts::split_origin_and_path;
@@ -164,6 +164,11 @@ impl Exchange {
     /// Whether it was sent to a page that comes before the requested one, such as a login form.
     pub fn has_reached_interstitial(&self) -> bool {
         self.followed.as_ref().is_some_and(|followed| followed.page == ReachedPage::Interstitial)
+    }
+
+    /// Whether a request for `path` has ended on another page whose path names a login.
+    pub fn has_reached_login_path(&self, path: &str) -> bool {
+        self.other_page().is_some_and(|page| is_login_path(page.unmasked())) && !is_login_path(path)
     }
 
     /// The outcome for the requested record, for the verification and the cleanup.

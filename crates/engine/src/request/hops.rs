@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::rc::Rc;
 
 use futures_util::future::{Either, select};
-use fwit_plan::protocol::{LoginStage, Operation, OperationKind, is_login_path};
+use fwit_plan::protocol::{LoginStage, Operation, OperationKind};
 use fwit_plan::secret::{ForeignText, Redactor};
 use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::{NetworkTiming, RequestOutcome, RequestSample};
@@ -482,8 +482,7 @@ fn capture_values(request: &OperationRequest<'_>, exchange: &mut Exchange) {
 fn credential_reaction(request: &OperationRequest<'_>, exchange: &Exchange) -> CredentialReaction {
     // A web application redirects to its login page.
     let is_sent_away = matches!(exchange.status(), 301..=303) && exchange.outcome.is_error()
-        || exchange.other_page().is_some_and(|page| is_login_path(page.unmasked()))
-            && !is_login_path(&request.http.path);
+        || exchange.has_reached_login_path(&request.http.path);
     let is_unauthorized = matches!(exchange.status(), 401 | 403) || exchange.is_token_rejected;
     if is_unauthorized || is_sent_away || exchange.is_unproven {
         CredentialReaction::Refused

@@ -9,6 +9,7 @@ use fwit_engine::environment::Clock;
 use fwit_engine::live_run::StopHandle;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
+use fwit_plan::plan::serialization::{LoadSection, StageEntry};
 use fwit_plan::plan::{
     FollowerReadMode, FollowerWriteMode, LoadModel, Plan, SimCluster, SimOutage, SimRateLimit,
     preset_plan, preset_sim_cluster,
@@ -391,6 +392,21 @@ fn a_large_regression_is_found_although_the_runs_drift() {
         regression::unusable_as_baseline_reason(RunWithView { file: &before.0, view: &before.1 });
     assert!(unfit.unwrap().contains("it drifted too slowly"));
     assert_eq!((side(&again), side(&slower)), (CheckStatus::Passed, CheckStatus::Failed));
+
+    let changes: [fn(&mut LoadSection); 4] = [
+        |load| load.clients += 1,
+        |load| load.think_ms = Some(123.0),
+        |load| *load = LoadSection { clients: load.clients, ..LoadSection::for_urls(true) },
+        |load| {
+            let (clients, ramp) = (Some(1.0), "step".into());
+            load.stages = vec![StageEntry { duration_s: 64.0, clients, rate_per_s: None, ramp }];
+        },
+    ];
+    for change in changes {
+        let mut other_load = again.clone();
+        change(&mut other_load.0.plan.load);
+        assert_eq!(side(&other_load), CheckStatus::NotChecked, "{:?}", other_load.0.plan.load);
+    }
 }
 
 #[test]

@@ -17,6 +17,7 @@ use fwit_stats::sections::{
     section_percentiles_or_rates,
 };
 
+use super::other_load::describe_other_load;
 use super::{PerSecondLatencies, missing_interval_message, relative_bucket_width};
 use crate::checks::{Check, CheckKind, CheckStatus};
 use crate::judgement::{
@@ -159,6 +160,9 @@ fn change_from_baseline(
     run: RunWithView<'_>,
     confidence_level: f64,
 ) -> Result<BaselineChange, String> {
+    if let Some(reason) = describe_other_load(baseline.file, run.file) {
+        return Err(reason);
+    }
     let measure = per_second_measure(rule, Sides::new(baseline.view, run.view))?;
     let first = MetricPerSection::new(rule, measure, baseline, "The baseline")?;
     let second = MetricPerSection::new(rule, measure, run, "The run")?;
