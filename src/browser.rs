@@ -14,6 +14,7 @@ pub mod fetch;
 pub mod files;
 pub mod focus;
 pub mod frame_scheduler;
+pub mod gateway_tokens;
 pub mod listener;
 pub mod location;
 pub mod locks;

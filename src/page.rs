@@ -46,6 +46,7 @@ mod result;
 mod result_code;
 mod result_views;
 mod row_id;
+mod secrets_dialog;
 mod select_menu;
 mod share;
 mod stage;

@@ -42,7 +42,6 @@ pub fn run_capacity_search(mut flags: CapacityFlags, reports: &CiReports) -> Res
         flags.sim_and_save.sim.as_deref(),
         flags.sent.key_env.as_deref(),
     )?;
-    flags.sim_and_save.save.secret_templates = inputs.secret_templates.clone();
     flags.sent.data.from_target = inputs;
     let options = CapacityOptions {
         limit: flags.limit.clone(),

@@ -8,7 +8,6 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use fwit_analysis::run::recovery::{CHECKPOINT_OVERLAP_S, append_seconds, mark_as_recovered};
-use fwit_plan::data::SecretHeaders;
 use fwit_plan::json;
 use fwit_run_file::format::{PerSecondRecord, RunFile};
 use fwit_run_file::parts::PartOfRun;
@@ -25,7 +24,6 @@ pub struct CheckpointFile {
     prefix: Option<PathBuf>,
     path: Arc<OnceLock<PathBuf>>,
     has_failed: Arc<AtomicBool>,
-    secret_templates: SecretHeaders,
     /// Lets a part that was killed join the others.
     part_of: Option<Box<PartOfRun>>,
 }
@@ -35,11 +33,7 @@ impl CheckpointFile {
         let is_file = |path: &&Path| !files::is_stream(path) && !path.is_dir();
         let prefix =
             flags.output.as_deref().filter(is_file).unwrap_or(Path::new("fwit")).with_extension("");
-        CheckpointFile {
-            prefix: (!flags.no_save).then_some(prefix),
-            secret_templates: flags.secret_templates.clone(),
-            ..CheckpointFile::default()
-        }
+        CheckpointFile { prefix: (!flags.no_save).then_some(prefix), ..CheckpointFile::default() }
     }
 
     pub fn for_part(self, part_of: Option<Box<PartOfRun>>) -> CheckpointFile {
@@ -55,7 +49,8 @@ impl CheckpointFile {
         let Some(prefix) = &self.prefix else { return };
         let path =
             self.path.get_or_init(|| prefix.with_added_extension(format!("{id}.checkpoint.json")));
-        if let Err(error) = files::write_output(path, &self.secret_templates.redact_in(text))
+        if let Err(error) =
+            files::write_output(path, &fwit_plan::secret::without_gateway_tokens(text))
             && !self.has_failed.swap(true, Ordering::Relaxed)
         {
             terminal::print_stderr_line(&format!("A checkpoint was not saved: {error:#}"));

@@ -5,6 +5,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result, bail};
 use fwit_export::{ExportFormat, ExportSelection, RunExportFile, export_run};
 use fwit_plan::json;
+use fwit_plan::secret::redact_secrets_in_json_text;
 use fwit_quantities::sample::Measure;
 use fwit_view_model::library::run_file_name;
 
@@ -78,7 +79,7 @@ pub fn convert_run_to_format(
         return Ok(RunExportFile {
             name,
             mime: "application/json",
-            text: json::to_compact_string(&run.file),
+            text: redact_secrets_in_json_text(&json::to_compact_string(&run.file)).into(),
         });
     };
     export_run(export_format, &run.file, &run.view, choice).with_context(|| {

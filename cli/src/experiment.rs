@@ -45,7 +45,6 @@ impl FinishedExperiment {
 
 pub fn run_experiment(mut flags: ExperimentFlags, reports: &CiReports) -> Result<ExitOutcome> {
     let (mut file, inputs) = load_experiment(&flags)?;
-    flags.sim_and_save.save.secret_templates = inputs.secret_templates.clone();
     flags.browsers.data.from_target = inputs;
     apply_design_flags(&mut file, &flags)?;
 

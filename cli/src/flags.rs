@@ -13,7 +13,6 @@ use std::path::{Path, PathBuf};
 use clap::error::ErrorKind;
 use clap::{Arg, Args, Command, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use clap_complete::Shell;
-use fwit_plan::data::SecretHeaders;
 use fwit_plan::plan::duration::parse_duration_to_seconds;
 
 use self::help::{find_hint, with_examples, with_hints, with_output_hint, with_short_help};
@@ -477,9 +476,6 @@ pub struct SaveFlags {
     /// Don't save the result
     #[arg(long, conflicts_with = "output")]
     pub no_save: bool,
-    /// The headers of `--header` whose credentials the result has, but no file may have.
-    #[arg(skip)]
-    pub secret_templates: SecretHeaders,
 }
 
 impl SaveFlags {

@@ -115,16 +115,17 @@ impl NativeClientConfig {
     pub fn prepare(&self, plan: &mut Plan, progress: &ProgressReporter) -> Result<RunInputs> {
         add_trusted_origins(&mut plan.cluster, &self.trusted_origins)?;
         let inputs = inputs::load_plan_inputs(plan, self.inputs.clone())?;
-        self.announce(&[plan], progress);
+        self.announce(&[plan], progress)?;
         Ok(inputs)
     }
 
     /// `plans` has one plan, or the variants of an experiment.
-    pub fn announce(&self, plans: &[&Plan], progress: &ProgressReporter) {
-        progress::announce_plans(plans, &self.inputs, progress);
+    pub fn announce(&self, plans: &[&Plan], progress: &ProgressReporter) -> Result<()> {
+        progress::announce_plans(plans, progress)?;
         for warning in unused_resolve_warnings(&self.network.options, plans) {
             progress.print_line(&warning);
         }
+        Ok(())
     }
 
     /// # Errors

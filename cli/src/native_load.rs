@@ -135,7 +135,7 @@ pub fn run_experiment_natively(
     for variant in &mut task.experiment.variants {
         add_trusted_origins(&mut variant.plan.cluster, &config.trusted_origins)?;
     }
-    config.announce(&task.experiment.plans(), progress);
+    config.announce(&task.experiment.plans(), progress)?;
     let observer =
         PeriodObserver::new(config.checkpoint.clone(), before_period, interrupt, progress);
     let handle = &observer.handle;

@@ -3,7 +3,7 @@
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_plan::data::SharedDraw;
 use fwit_plan::plan::Plan;
-use fwit_plan::plan::serialization::to_plan_file;
+use fwit_plan::plan::serialization::to_result_plan_file;
 use fwit_plan::plan::split::{PartIndex, PartKind, plan_for_part, validate_native_split};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::parts::PartOfRun;
@@ -59,7 +59,7 @@ impl ScheduledPart {
             start_at: format!("{:.3}", self.start_at),
             number: self.share.index + 1,
             count: self.share.count,
-            plan: to_plan_file(&whole),
+            plan: to_result_plan_file(&whole),
         })
     }
 

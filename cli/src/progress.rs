@@ -4,7 +4,6 @@ use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Percentile};
-use fwit_plan::data::SuppliedInputs;
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::list_protocol_hints;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
@@ -203,14 +202,18 @@ fn current_rate_per_s(live: &LiveSnapshot) -> f64 {
 
 /// Lists the login, the setup and the teardown before the start, and warns of risks. `plans` has
 /// one plan, or the variants of an experiment.
-pub fn announce_plans(plans: &[&Plan], supplied: &SuppliedInputs, progress: &ProgressReporter) {
-    let Some(first) = plans.first() else { return };
-    let unsaved_headers = Vec::from_iter(supplied.secret_templates.names());
-    let warnings = [
-        messages::describe_steps_that_are_off(first),
-        messages::existing_records_warning(plans),
-        messages::literal_secrets_warning(plans, &unsaved_headers),
-    ];
+///
+/// # Errors
+/// If a plan lacks a secret.
+pub fn announce_plans(plans: &[&Plan], progress: &ProgressReporter) -> anyhow::Result<()> {
+    let Some(first) = plans.first() else { return Ok(()) };
+    if let Some(message) =
+        plans.iter().find_map(|plan| plan.cluster.protocol.describe_missing_secrets())
+    {
+        anyhow::bail!(message);
+    }
+    let warnings =
+        [messages::describe_steps_that_are_off(first), messages::existing_records_warning(plans)];
     for line in messages::describe_unmeasured_requests(first)
         .into_iter()
         .chain(warnings.into_iter().flatten())
@@ -218,6 +221,7 @@ pub fn announce_plans(plans: &[&Plan], supplied: &SuppliedInputs, progress: &Pro
     {
         progress.print_line(&line);
     }
+    Ok(())
 }
 
 /// For commands that write a plan, which people commit. `unsaved_headers` are not written.

@@ -37,7 +37,6 @@ pub fn run_plan(mut flags: RunFlags, reports: &CiReports) -> Result<ExitOutcome>
         flags.sim_and_save.sim.as_deref(),
         flags.browsers.key_env.as_deref(),
     )?;
-    flags.sim_and_save.save.secret_templates = inputs.secret_templates.clone();
     flags.browsers.data.from_target = inputs;
     let flags = &flags;
 

@@ -21,7 +21,7 @@ pub fn save_result(
         return Ok(None);
     }
     let path = save_flags.output.clone().unwrap_or_else(|| PathBuf::from(name));
-    let text = &save_flags.secret_templates.redact_in(text);
+    let text = &fwit_plan::secret::without_gateway_tokens(text);
     if let Err(error) = files::write_result(&path, text) {
         let fallback_path = std::env::temp_dir().join(name);
         files::write_output(&fallback_path, text).context("the result is not saved")?;

@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use std::collections::BTreeMap;
+
 use anyhow::{Result, anyhow};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
@@ -11,7 +13,10 @@ use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_analysis::sweep::{SweepProgress, SweepRun, in_typed_order, plan_sweep};
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
+use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::plan::settings::describe_settings;
+use fwit_plan::protocol::file::ProtocolFile;
+use fwit_plan::secret::without_secrets;
 use fwit_view_model::document::{Block, Document, text_block};
 use fwit_view_model::run::checks::describe_check;
 use fwit_view_model::run::messages::describe_sweep;
@@ -103,6 +108,14 @@ impl<'a> Sweep<'a> {
         }
     }
 
+    /// The protocols are masked together, so that combinations with different secrets stay distinct.
+    fn masked_protocol(&self, combination: usize) -> Option<ProtocolFile> {
+        let protocols = self.planned.iter().map(|run| (run.combination, &run.plan));
+        let protocols = BTreeMap::from_iter(protocols).into_values();
+        let protocols = Vec::from_iter(protocols.map(|plan| to_plan_file(plan).cluster.custom));
+        without_secrets(protocols).into_iter().nth(combination)?
+    }
+
     fn execute_run(&self, index: usize, baselines: &BaselineRules) -> Result<SavedRun> {
         let SweepRun { plan, settings, combination } = &self.planned[index];
         let mut title = format!("Run {} of {}", index + 1, self.planned.len());
@@ -112,7 +125,8 @@ impl<'a> Sweep<'a> {
         self.runner.progress.start_part(&title);
 
         let checkpoint = self.folder.checkpoint();
-        let (file, _) = self.runner.run(plan.clone(), &checkpoint)?;
+        let (mut file, _) = self.runner.run(plan.clone(), &checkpoint)?;
+        file.plan.cluster.custom = self.masked_protocol(*combination);
         let text = json::to_compact_string(&file);
         let path = self.folder.save(&checkpoint, *combination, &file.name, &file.id, &text)?;
 

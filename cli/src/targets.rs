@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use std::collections::BTreeMap;
+
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -23,7 +25,9 @@ use fwit_plan::protocol::{
     BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, HttpMethod, Protocol, SIMULATED_PROTOCOL,
     built_in_protocol, header_problems, is_request_placeholder,
 };
-use fwit_plan::secret::{has_placeholder, is_secret_header, redact_header};
+use fwit_plan::secret::{
+    find_missing_secrets, has_placeholder, is_secret_header, redact_header, with_secrets,
+};
 use fwit_request_import::{
     TypedUrl, UNENCODED_PASSWORD_ADVICE, auth_spec_from_header, escape_unknown_placeholders,
     has_unencoded_password, protocol_for_paths,
@@ -551,7 +555,15 @@ fn add_headers(
             "--header: {name} is given twice. Join its values in one header"
         );
         seen.push(lower);
-        add_header(&mut protocol, inputs, name, value);
+        let missing = find_missing_secrets(&protocol);
+        let secrets = missing.into_iter().filter(|secret| secret.is_header(name));
+        let secrets = BTreeMap::from_iter(secrets.map(|secret| (secret, value.to_string())));
+        if secrets.is_empty() || has_placeholder(&escape_unknown_placeholders(value)) {
+            add_header(&mut protocol, inputs, name, value);
+        } else {
+            // Only the requests that had the header get it, so the run repeats the saved one.
+            protocol = with_secrets(&protocol, &secrets).map_err(anyhow::Error::msg)?;
+        }
     }
 
     if let Some(auth) = protocol.auth.as_ref().filter(|_| has_api_key) {

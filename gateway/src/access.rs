@@ -4,7 +4,8 @@
 //! A request's host must be a name of this machine. Otherwise another site could point its own name
 //! here (DNS rebinding). The request must also come from an allowed page: browsers send the page's
 //! origin with every request whose response a script can read, and with every POST. A request
-//! without an origin needs the token, and must not come from a page.
+//! without an origin needs the token, and must not come from a page. A local program can forge an
+//! origin, so a gateway with a key or a certificate always has a token.
 
 use std::net::IpAddr;
 
@@ -12,6 +13,8 @@ use axum::http::header::{self, HeaderMap, HeaderName, HeaderValue};
 use axum::http::request::Parts;
 use axum::http::uri::PathAndQuery;
 use axum::http::{Method, StatusCode};
+
+use fwit_plan::secret::GATEWAY_TOKEN_PREFIX;
 
 use crate::url_host::{http_origin, ip_as_url_host, strip_port};
 
@@ -76,7 +79,8 @@ impl AccessPolicy {
         };
         let Some(path) = token.strip_from(&path) else {
             return Err(forbidden_denial(
-                "the token at the beginning of the path is missing or wrong",
+                "the token at the beginning of the path is missing or wrong; use the link or the \
+                 addresses that the gateway has printed",
             ));
         };
         let site = headers.get(FETCH_SITE).map(HeaderValue::as_bytes);
@@ -143,7 +147,7 @@ fn forbidden_denial(text: impl Into<String>) -> AccessDenial {
     AccessDenial { status: StatusCode::FORBIDDEN, message: text.into() }
 }
 
-/// `/` and the token. Every path must begin with it.
+/// A path segment with the token. Every path must begin with it.
 #[derive(Debug, Clone)]
 pub(crate) struct PathToken(String);
 
@@ -153,7 +157,11 @@ impl PathToken {
         let mut bytes = [0; 16];
         getrandom::fill(&mut bytes)
             .map_err(|error| anyhow::anyhow!("no random numbers: {error}"))?;
-        Ok(Self(bytes.iter().fold("/".to_owned(), |text, byte| format!("{text}{byte:02x}"))))
+        Ok(Self(
+            bytes
+                .iter()
+                .fold(GATEWAY_TOKEN_PREFIX.to_owned(), |text, byte| format!("{text}{byte:02x}")),
+        ))
     }
 
     pub fn as_path_prefix(&self) -> &str {

@@ -80,7 +80,7 @@ pub struct GatewayFlags {
     #[arg(long, value_name = "ORIGIN")]
     pub allow_origin: Vec<String>,
     /// Require a token at the beginning of every path. It is new at each start. Programs such as
-    /// curl can then use the gateway too.
+    /// curl can then use the gateway too. With a key or a client certificate, it is always required.
     #[arg(long)]
     pub token: bool,
     /// Listen on all IPv4 addresses of this machine instead of loopback only; needs --token.

@@ -19,7 +19,7 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Blob, ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
 
 use super::listener::EventListener;
-use super::{native_socket, worker_module};
+use super::{gateway_tokens, native_socket, worker_module};
 
 /// The worker's loader, in the folder of the page's glue code.
 const LOADER_FILE: &str = "worker_loader.js";
@@ -312,10 +312,20 @@ impl Channel {
         Channel::Worker(worker.clone())
     }
 
-    /// Only a worker gets the file.
-    fn post(&self, message: ToWorker, file: Option<&Blob>) -> Result<(), WorkerLinkError> {
+    /// Only a worker gets the file and the tokens of gateways.
+    fn post(&self, mut message: ToWorker, file: Option<&Blob>) -> Result<(), WorkerLinkError> {
         match self {
-            Channel::Worker(worker) => post_to_worker(worker, &message, file),
+            Channel::Worker(worker) => {
+                // The plan of a script or a file has not been in the form, which takes them out.
+                if let ToWorker::Start(start) | ToWorker::Experiment(start) = &mut message {
+                    gateway_tokens::take_from(&mut start.plan_json);
+                }
+                let tokens = gateway_tokens::load();
+                if !tokens.is_empty() {
+                    post_to_worker(worker, &ToWorker::GatewayTokens(tokens), None)?;
+                }
+                post_to_worker(worker, &message, file)
+            }
             Channel::Socket(sender) => message.into_chunks().into_iter().try_for_each(|part| {
                 let bytes = fwit_worker_protocol::encode_message(&part)?;
                 if bytes.len() > MAX_MESSAGE_BYTES {

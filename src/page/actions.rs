@@ -4,6 +4,7 @@
 
 mod import;
 mod run;
+mod secrets;
 
 use std::sync::Arc;
 
@@ -15,6 +16,7 @@ use fwit_export::ExportFormat;
 use fwit_import::MAX_RESULT_FILES;
 use fwit_import::zip_export::{ZipExportError, ZipPacker};
 use fwit_plan::plan::{Plan, PlanDraft, ValidationProblem, encode_plan_link};
+use fwit_plan::secret::redact_secrets_in_json_text;
 use fwit_run_file::labels::UserLabels;
 use fwit_view_model::comparison::compared_runs::RunSource;
 use fwit_view_model::document::Document;
@@ -41,6 +43,7 @@ use crate::browser::run_store::RunStoreError;
 use crate::browser::{clipboard, focus, location, locks, prefs};
 
 pub use self::run::{Rerun, RunEndCallback, RunOptions};
+pub use self::secrets::SecretsRequest;
 
 /// The session storage key of the experiment that is being set up.
 const EXPERIMENT_KEY: &str = "experiment";
@@ -75,6 +78,8 @@ pub struct PageActions {
     pub pending_baseline: RwSignal<Option<Vec<Arc<OpenedRun>>>>,
     /// The one that waits for the user to confirm it.
     pub rerun: RwSignal<Option<Arc<Rerun>>>,
+    /// The load that waits for the secrets that its plans lack.
+    pub secrets_request: RwSignal<Option<Arc<SecretsRequest>>>,
     pub sweep: RwSignal<Option<RunningSweep>>,
     /// Whether to download the run in progress when its next full checkpoint arrives.
     download_requested: StoredValue<bool>,
@@ -99,6 +104,7 @@ impl PageActions {
             imports: expect_context(),
             pending_baseline: RwSignal::new(None),
             rerun: RwSignal::new(None),
+            secrets_request: RwSignal::new(None),
             sweep: RwSignal::new(None),
             download_requested: StoredValue::new(false),
             export_count: StoredValue::new(0),
@@ -175,7 +181,7 @@ impl PageActions {
             if !should_continue() {
                 break;
             }
-            match self.library.load_json_preferring_store(&card.id).await {
+            match self.library.load_json_for_export(&card.id).await {
                 Ok(json) => {
                     let packed = packer.add_file_and_take_output(
                         &run_file_name(&card.name, &card.id),
@@ -511,8 +517,9 @@ impl PageActions {
     pub fn download_item_json(self, name: &str, item: LibraryItem) {
         let file_name = run_file_name(name, item.id());
         leptos::task::spawn_local(async move {
-            let stored = self.library.load_json_preferring_store(item.id()).await;
-            let json = stored.unwrap_or_else(|_| item.file_json().to_string());
+            let stored = self.library.load_json_for_export(item.id()).await;
+            let json =
+                stored.unwrap_or_else(|_| redact_secrets_in_json_text(item.file_json()).into());
             self.notices.ok_or_show_error(download_text_file(
                 &file_name,
                 "application/json",

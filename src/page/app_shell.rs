@@ -15,6 +15,7 @@ use super::printing::watch_printing;
 use super::published::PublishedList;
 use super::rerun_dialog::RerunDialog;
 use super::result_code::{ResultCode, ResultCodeLoader};
+use super::secrets_dialog::SecretsDialog;
 use super::state::{
     CurrentRoute, EngineClient, EngineStatus, ImportQueue, LibraryListState, NoticeQueue,
     PlanFormState, RunLibrary, Theme, ThemeSetting, navigate_to,
@@ -94,6 +95,7 @@ fn App(loader: ResultCodeLoader, code: Option<Result<ResultCode, String>>) -> im
         </main>
         <HelpDialog />
         <RerunDialog />
+        <SecretsDialog />
         <DropZone />
         <ImportProgressBar />
         <NoticeList />

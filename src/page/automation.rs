@@ -293,7 +293,7 @@ fn load_saved_run(library: RunLibrary, id: JsValue) -> Promise {
         };
         library.ensure_cards_loaded().await;
         let item = library.open_item(&id).await.map_err(js_error)?;
-        JSON::parse(item.file_json())
+        JSON::parse(&fwit_plan::secret::redact_secrets_in_json_text(item.file_json()))
     })
 }
 

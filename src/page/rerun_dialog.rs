@@ -1,4 +1,4 @@
-//! Says what a rerun will send, and asks for the secrets and the data files that it lacks.
+//! Says what a rerun will send, and asks for the API key and the data files that it lacks.
 
 use std::sync::Arc;
 

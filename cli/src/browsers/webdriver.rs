@@ -53,7 +53,7 @@ pub fn run_plan_in_browsers(
         let supplied = inputs::read_supplied_inputs(flags)?;
         check_browsers_can_send(&[&plan], &supplied)?;
         inputs::load_plan_inputs(&mut plan, supplied.clone())?;
-        progress::announce_plans(&[&plan], &flags.data.from_target, progress);
+        progress::announce_plans(&[&plan], progress)?;
         let (settings, watch) =
             serve_page_for_browsers(flags, supplied, &plan.name, progress).await?;
         let mut on_progress =
@@ -75,7 +75,7 @@ pub fn run_experiment_in_browsers(
         let supplied = inputs::read_supplied_inputs(flags)?;
         if let Ok(experiment) = fwit_analysis::experiment::Experiment::from_file(file) {
             check_browsers_can_send(&experiment.plans(), &supplied)?;
-            progress::announce_plans(&experiment.plans(), &flags.data.from_target, progress);
+            progress::announce_plans(&experiment.plans(), progress)?;
         }
         let (settings, watch) =
             serve_page_for_browsers(flags, supplied, &file.name, progress).await?;

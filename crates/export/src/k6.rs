@@ -60,6 +60,9 @@ pub enum K6ExportError {
         "The k6 script can't reproduce a plan with {0}. For a higher load, use `fwit run --native`, or `fwit run --part` on several machines."
     )]
     Unsupported(String),
+    /// The script would send the masks of a plan that is from a result or a link.
+    #[error("{0}")]
+    MissingSecrets(String),
 }
 
 /// Generates the k6 script for a plan.
@@ -75,6 +78,9 @@ pub fn export_k6_script(plan: &Plan) -> Result<K6Script, K6ExportError> {
         .collect();
     if !unsupported.is_empty() {
         return Err(K6ExportError::Unsupported(unsupported.join(", ")));
+    }
+    if let Some(message) = plan.cluster.protocol.describe_missing_secrets() {
+        return Err(K6ExportError::MissingSecrets(message));
     }
     let limitations = describe_limitations(plan);
     let mut file = serialization::to_plan_file(plan);

@@ -176,7 +176,10 @@ impl NodeProbe {
         } else if !facts.readable && facts.waited_us.is_some() {
             Some(NodeProblem::TimedOut)
         } else if facts.reachable && !facts.readable && !facts.hidden_redirect {
-            Some(NodeProblem::BlockedByCors { with_key: self.with_key })
+            Some(NodeProblem::BlockedByCors {
+                with_key: self.with_key,
+                page_origin: facts.page_origin.clone(),
+            })
         } else {
             let mut findings = facts.findings().into_iter();
             let worst = findings.find(|finding| finding.grade == FindingSeverity::Bad)?;
@@ -195,6 +198,7 @@ enum NodeProblem {
     TimedOut,
     BlockedByCors {
         with_key: bool,
+        page_origin: String,
     },
     /// The advice of the connection check.
     Other(String),
@@ -218,9 +222,9 @@ impl NodeProblem {
                 "No response in time. Check that it runs, and that no firewall drops the request."
                     .into()
             }
-            NodeProblem::BlockedByCors { with_key } => format!(
+            NodeProblem::BlockedByCors { with_key, page_origin } => format!(
                 "The browser blocks the responses. Add the CORS header \
-                 “Access-Control-Allow-Origin: *”{}, or use “fwit serve --native”.",
+                 “Access-Control-Allow-Origin: {page_origin}”{}, or use “fwit serve --native”.",
                 if with_key { " and allow the key's header" } else { "" }
             ),
             NodeProblem::Other(advice) => advice,

@@ -187,7 +187,7 @@ impl SecretHeaders {
         self.0.iter().map(|(name, _)| name.as_str())
     }
 
-    /// The JSON of a plan or a result, without the credentials of these headers.
+    /// The JSON of a plan, without the credentials of these headers.
     pub fn redact_in<'a>(&self, json: &'a str) -> Cow<'a, str> {
         self.0.iter().fold(json.into(), |json, (name, value)| {
             let redacted = to_compact_string(&redact_header(name, value));
@@ -222,7 +222,7 @@ pub struct SuppliedInputs {
     /// A native run sends them wherever it sends the API key.
     pub secret_headers: SecretHeaders,
     /// Those that also have placeholders. The running plan contains them, because the engine fills
-    /// the placeholders, so files must be [redacted](SecretHeaders::redact_in).
+    /// the placeholders, so a printed plan must be [redacted](SecretHeaders::redact_in).
     pub secret_templates: SecretHeaders,
     /// From the page. Only the native engine sends them.
     pub cookies: Option<SuppliedCookies>,

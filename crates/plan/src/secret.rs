@@ -3,19 +3,25 @@
 
 mod api_key;
 mod foreign;
+mod gateway_tokens;
 pub(crate) mod literals;
 mod mask;
+mod missing;
 mod names;
 mod quoted;
 mod redactor;
 
 pub use self::api_key::invalid_api_key_message;
 pub use self::foreign::{Foreign, ForeignHeaders, ForeignText};
+pub use self::gateway_tokens::{GATEWAY_TOKEN_PREFIX, GatewayTokens, without_gateway_tokens};
 pub use self::literals::{
     LiteralSecret, redact_header, redact_path, redact_plan_secrets, redact_secrets_in_json_text,
-    redact_setting,
+    redact_setting, without_secrets,
 };
 pub use self::mask::{SecretMask, quotable_parts};
+pub use self::missing::{
+    MissingSecret, describe_missing_secrets, find_missing_secrets, with_secrets,
+};
 pub use self::names::{
     auth_scheme, has_placeholder, is_credential_header, is_credential_name, is_csrf_name,
     is_form_token_name, is_literal_secret, is_secret_header, is_secret_name, is_secret_parameter,

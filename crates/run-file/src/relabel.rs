@@ -47,6 +47,8 @@ pub fn set_opened_from_in_json(json: &str, path: &str) -> Option<String> {
 /// them, and so is the file name of another tool's run.
 pub fn is_same_run_ignoring_labels(json_a: &str, json_b: &str) -> bool {
     let bare = |json: &str| {
+        // An exported copy lacks the secrets that an earlier release has stored.
+        let json = &*fwit_plan::secret::redact_secrets_in_json_text(json);
         replace_name_in_json(
             remove_member(&remove_member(json, LABELS_KEY)?, OPENED_FROM_KEY)?.trim_end(),
             "",

@@ -219,7 +219,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
 
         let health = self.current_health(&recorder, to, &total);
         let outage = RunObserver::new(shared).longest_outage().filter(|_| self.reports_outage());
-        let plan = serialization::to_plan_file(&shared.plan);
+        let plan = serialization::to_result_plan_file(&shared.plan);
         let run = RunFile {
             id: shared.run_id.clone(),
             value_seed: shared.workload.seeds.value_seed,

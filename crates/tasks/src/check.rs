@@ -96,6 +96,9 @@ async fn probe_all_nodes(
     if plan.cluster.sim.is_some() {
         return Err("A simulated cluster is always there: nothing to check.".into());
     }
+    if let Some(message) = plan.cluster.protocol.describe_missing_secrets() {
+        return Err(message);
+    }
     let options = options(&plan);
     let transport = host.connect_plan(&mut plan, &mut api_key)?;
     let clock = host.clock();
@@ -143,6 +146,7 @@ impl<H: TaskHost> Prober<'_, H> {
             url: url.to_string(),
             path: protocol.status_request().path.into_owned(),
             traceparent: self.plan.cluster.traceparent,
+            page_origin: page.clone(),
             has_login: protocol.login().is_some(),
             is_native: self.host.page_origin().is_none(),
             page_is_secure: page.starts_with("https:"),

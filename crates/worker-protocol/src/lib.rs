@@ -57,6 +57,8 @@ pub enum ToWorker {
     /// Send the messages of this run of the native engine to this page, beginning with its present
     /// state or its result.
     Follow { run_id: String },
+    /// The tokens for the requests to gateways. They replace the earlier ones.
+    GatewayTokens(fwit_plan::secret::GatewayTokens),
     /// A part of a data file, which the next message with inputs lists without its content.
     FileChunk { name: String, bytes: Vec<u8> },
     /// Import the file that comes with the message. It may be from any tool, and compressed or

@@ -100,6 +100,7 @@ fn handle_page_message(
                 run.disturbances.push(change);
             }
         }
+        ToWorker::GatewayTokens(tokens) => crate::browser::transport::set_gateway_tokens(tokens),
         // Only the native engine gets these.
         ToWorker::Follow { .. } | ToWorker::FileChunk { .. } => {}
         // Handled by the listener, which has the file.

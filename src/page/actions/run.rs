@@ -10,7 +10,7 @@ use fwit_analysis::sweep::{SweepProgress, SweepRun, in_typed_order};
 use fwit_page_forms::load::PlannedLoad;
 use fwit_plan::plan::serialization::{parse_plan, plan_to_json};
 use fwit_plan::plan::{Plan, PlanDraft};
-use fwit_plan::secret::invalid_api_key_message;
+use fwit_plan::secret::{invalid_api_key_message, with_secrets};
 use fwit_view_model::comparison::compared_runs::ComparedRuns;
 use fwit_view_model::library::groups::{RunGroup, add_group};
 use fwit_view_model::library::run_file_name;
@@ -20,6 +20,7 @@ use fwit_worker_protocol::native::QueuedRun;
 use fwit_worker_protocol::{OpenedRun, RunFailure, SerializedRunCheckpoint};
 use leptos::prelude::*;
 
+use super::secrets::{INVALID_SECRET, plan_with_secrets};
 use super::{PageActions, RetryWithTrustedOrigins, StartGuard};
 use crate::browser::files;
 use crate::browser::run_id::new_run_id;
@@ -50,6 +51,16 @@ impl PageActions {
         self.engine.ensure_idle()?;
         validate_api_key(api_key.as_deref())?;
         let plan = plan.with_generated_name_if_unnamed();
+        let (masked, key, settings) = (plan.clone(), api_key.clone(), engine.clone());
+        let start = move |secrets: &_| {
+            let options =
+                RunOptions { engine: settings.clone(), ..RunOptions::with_key(key.clone()) };
+            self.start_run(plan_with_secrets(&masked, secrets)?, options)
+        };
+        // A script is not asked. The engine refuses its plan.
+        if on_end.is_none() && self.ask_for_missing_secrets(&[&plan], start) {
+            return Ok(());
+        }
         // A script's run ends on its own result.
         if on_end.is_some() {
             self.pending_baseline.set(None);
@@ -173,6 +184,16 @@ impl PageActions {
         let RunOptions { api_key, on_end, allows_other_tabs, .. } = options;
         self.engine.ensure_idle()?;
         validate_api_key(api_key.as_deref())?;
+        let (masked, periods, key) = (experiment.file.clone(), done.clone(), api_key.clone());
+        let start = move |secrets: &_| {
+            let mut file = masked.clone();
+            (file.base, file.variants) = with_secrets(&(file.base, file.variants), secrets)?;
+            let experiment = Experiment::from_file(&file).map_err(|_| INVALID_SECRET)?;
+            self.resume_experiment(experiment, periods.clone(), RunOptions::with_key(key.clone()))
+        };
+        if on_end.is_none() && self.ask_for_missing_secrets(&experiment.plans(), start) {
+            return Ok(());
+        }
         let is_simulated = experiment.plans().iter().any(|plan| plan.cluster.sim.is_some());
         let guard = StartGuard {
             allows_other_tabs: allows_other_tabs || is_simulated,
@@ -324,6 +345,18 @@ impl PageActions {
     ) -> Result<(), String> {
         self.engine.ensure_idle()?;
         validate_api_key(api_key.as_deref())?;
+        let (masked, key) = (planned.clone(), api_key.clone());
+        let start = move |secrets: &_| {
+            let mut planned = masked.clone();
+            for run in &mut planned {
+                run.plan = plan_with_secrets(&run.plan, secrets)?;
+            }
+            self.start_sweep(planned, key.clone())
+        };
+        if self.ask_for_missing_secrets(&Vec::from_iter(planned.iter().map(|run| &run.plan)), start)
+        {
+            return Ok(());
+        }
         let guard = StartGuard {
             allows_other_tabs: planned.iter().all(|run| run.plan.cluster.sim.is_some()),
             warning: planned.first().and_then(|run| existing_records_warning(&[&run.plan])),

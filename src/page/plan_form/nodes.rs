@@ -522,7 +522,9 @@ fn probe_nodes(
     let mut completions = Vec::new();
     let api_key = form.credentials.read_untracked().key_for(std::slice::from_ref(draft));
     let plan = draft.to_plan().ok().filter(|plan| {
-        plan.cluster.sim.is_none() && !engine.status.with_untracked(EngineStatus::is_busy)
+        plan.cluster.sim.is_none()
+            && plan.cluster.protocol.describe_missing_secrets().is_none()
+            && !engine.status.with_untracked(EngineStatus::is_busy)
     });
     let Some(mut plan) = plan else { return join_all(completions) };
     // Each probe's plan has one node, but the faults may name the others.

@@ -762,15 +762,17 @@ impl RunLibrary {
     }
 
     /// Returns the text of an item's file, with the latest changes of other tabs.
-    pub async fn load_json_preferring_store(self, id: &str) -> Result<String, String> {
+    pub async fn load_json_for_export(self, id: &str) -> Result<String, String> {
         let stored = match self.get_or_open_store().await {
             Ok(store) => store.load_run_text(id).await.map_err(|error| error.to_string())?,
             Err(_) => None,
         };
-        match stored {
-            Some(json) => Ok(json),
-            None => self.load_json_preferring_memory(id).await,
-        }
+        let json = match stored {
+            Some(json) => json,
+            None => self.load_json_preferring_memory(id).await?,
+        };
+        // An earlier release may have stored secrets.
+        Ok(fwit_plan::secret::redact_secrets_in_json_text(&json).into())
     }
 
     async fn load_json_preferring_memory(self, id: &str) -> Result<String, String> {

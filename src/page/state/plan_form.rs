@@ -275,6 +275,10 @@ impl PlanFormState {
         let draft = RwSignal::new(first);
         Effect::new(move |_| draft.write().native = native_faults());
         Effect::new(move |_| {
+            draft.track();
+            draft.maybe_update(move_gateway_tokens_to_session);
+        });
+        Effect::new(move |_| {
             prefs::set_session_value(DRAFT_KEY, &draft.with(json::to_compact_string));
             prefs::set_session_value(LOAD_KEY, &load.with(json::to_compact_string));
             prefs::set_session_value(BOX_KEY, &target.to_stored_json());
@@ -825,4 +829,16 @@ fn default_draft() -> PlanDraft {
         }
     });
     draft
+}
+
+/// Returns whether the draft has changed.
+fn move_gateway_tokens_to_session(draft: &mut PlanDraft) -> bool {
+    let mut has_changed = false;
+    for node in &mut draft.nodes {
+        for address in [&mut node.url, &mut node.extra_addresses].into_iter().chain(&mut node.admin)
+        {
+            has_changed |= crate::browser::gateway_tokens::take_from(address);
+        }
+    }
+    has_changed
 }

@@ -80,9 +80,12 @@ fn assert_cors_and_timing_headers(first_port: u16) {
         for (body, status) in [(r#"{"key":"YQ=="}"#, 200), ("{}", 400)] {
             let response = post(body);
             assert_eq!(response.status().as_u16(), status);
-            for name in ["access-control-allow-origin", "timing-allow-origin"] {
+            for (name, origin) in [
+                ("access-control-allow-origin", "http://127.0.0.1:8080"),
+                ("timing-allow-origin", "*"),
+            ] {
                 let all: Vec<_> = response.headers().get_all(name).iter().collect();
-                assert_eq!(all, ["*"], "{name} of {status} at {port}");
+                assert_eq!(all, [origin], "{name} of {status} at {port}");
             }
         }
     }

@@ -249,6 +249,7 @@ pub fn assemble_experiment_result(
     metadata: ExperimentMetadata,
 ) -> Result<(ExperimentFile, ExperimentView), RunFileError> {
     let mut file = experiment.file.clone();
+    (file.base, file.variants) = fwit_plan::secret::without_secrets((file.base, file.variants));
     file.id = metadata.id;
     file.started_at = metadata.started_at;
     file.finished_at = metadata.finished_at;

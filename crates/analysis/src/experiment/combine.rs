@@ -19,9 +19,11 @@ fn normalized_variant_plans(file: &ExperimentFile) -> Vec<(&str, Option<PlanFile
         let mut plan = file.variant_plan(variant)?.with_defaults();
         plan.load.warmup_s = 0.0;
         plan.load.duration_s = 0.0;
-        Some(PlanFile { name: String::new(), seed: 0, ..plan })
+        Some(PlanFile { name: String::new(), seed: 0, cleanup: None, ..plan })
     };
-    file.variants.iter().map(|variant| (variant.name.as_str(), plan(variant))).collect()
+    // They are masked together, so that variants with different secrets stay distinct.
+    let plans = fwit_plan::secret::without_secrets(Vec::from_iter(file.variants.iter().map(plan)));
+    file.variants.iter().map(|variant| variant.name.as_str()).zip(plans).collect()
 }
 
 /// Combines several experiments with the same plan into one, in the order of their starts. Verdicts

@@ -311,17 +311,17 @@ pub(crate) fn diff_run_plans(runs: &[&RunView]) -> Vec<PlanDifference> {
     }
     let plans: Vec<String> = runs
         .iter()
-        .map(|run| fwit_plan::json::to_compact_string(&run.file.plan.with_defaults()))
+        .map(|run| fwit_plan::json::to_compact_string(&run.file.plan.comparable_settings()))
         .collect();
     diff_plan_json(&plans.iter().map(String::as_str).collect::<Vec<_>>())
 }
 
-/// The settings in which plans (as JSON) differ, except for their names.
+/// The settings in which plans (as JSON) differ, except for their names and cleanups.
 pub fn diff_plan_json(plans: &[&str]) -> Vec<PlanDifference> {
     let plans = Vec::from_iter(plans.iter().map(|plan| fields_without_secrets(plan)));
     let mut paths = Vec::new();
     for path in plans.iter().flat_map(|plan| plan.paths()) {
-        if path != "name" && !paths.contains(&path) {
+        if !["name", "cleanup"].contains(&path) && !paths.contains(&path) {
             paths.push(path);
         }
     }

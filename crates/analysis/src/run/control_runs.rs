@@ -4,10 +4,10 @@ use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::import_source::IMPORTED_PROTOCOL;
 use serde_json::Value;
 
-/// The plan with its defaults filled in, and without its name, seed and format version. `None` for
+/// The comparable settings, without the name, seed and format version. `None` for
 /// another tool's run, whose plan is not known.
 fn normalized_settings(plan: &PlanFile) -> Option<Value> {
-    let Ok(Value::Object(mut setting)) = serde_json::to_value(plan.with_defaults()) else {
+    let Ok(Value::Object(mut setting)) = serde_json::to_value(plan.comparable_settings()) else {
         return None;
     };
     setting.retain(|field, _| !["name", "seed", "version"].contains(&field.as_str()));

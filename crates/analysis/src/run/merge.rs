@@ -25,7 +25,7 @@ mod write_gaps;
 use std::collections::BTreeMap;
 
 use fwit_plan::plan::Plan;
-use fwit_plan::plan::serialization::to_plan_file;
+use fwit_plan::plan::serialization::to_result_plan_file;
 use fwit_plan::plan::split::{
     PartIndex, PartKind, PlanSplitError, plan_for_part, split_plan, validate_native_split,
 };
@@ -85,7 +85,7 @@ impl RunMerger {
         RunMerger {
             parts: PartSlots::new(count),
             common: None,
-            sums: RunSums::new(&to_plan_file(&plan), Arrangement::Concurrent),
+            sums: RunSums::new(&to_result_plan_file(&plan), Arrangement::Concurrent),
             ended_us: i64::MIN,
             seconds: sums::MergedSeconds::default(),
             clients: MergedClients::default(),
@@ -142,7 +142,7 @@ impl RunMerger {
     /// then: the part can be added again, or reported as lost.
     pub fn add_part(&mut self, part: RunPart) -> Result<(), MergeError> {
         let index = self.parts.pending_index(part.number)?;
-        let planned = to_plan_file(&self.plan_of_part(index));
+        let planned = to_result_plan_file(&self.plan_of_part(index));
         let common = validate::validate_part(&part, &planned, self.common.as_ref())?;
         let damaged = |error| MergeError::Damaged { browser: part.name.clone(), error };
         let broken = |location: &str, reason: &str| {
@@ -240,7 +240,7 @@ impl RunMerger {
             vitals: self.events.server_metrics.take_server_metrics(run_start_us),
             browsers,
             joined,
-            ..RunFile::new(to_plan_file(&self.plan))
+            ..RunFile::new(to_result_plan_file(&self.plan))
         };
         self.sums.write_to_run(&mut file, run_start_us, &ranges);
         evaluate_merged_run(&self.plan, &mut file);

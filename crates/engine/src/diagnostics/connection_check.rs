@@ -20,6 +20,8 @@ pub struct AddressProbeResult {
     pub has_login: bool,
     /// The native engine sent the requests, so the rules of browsers do not apply.
     pub is_native: bool,
+    /// The origin that the node must allow.
+    pub page_origin: String,
     /// The page was loaded over https.
     pub page_is_secure: bool,
     /// The page was loaded from this machine.
@@ -230,10 +232,11 @@ impl AddressProbeResult {
                 "no CORS",
                 format!(
                     "It responds, but the browser blocks this page from reading the response. Let \
-                     the node send “Access-Control-Allow-Origin: *” on every response (errors and \
+                     the node send “Access-Control-Allow-Origin: {}” on every response (errors and \
                      redirects too) and respond to OPTIONS with 204, or put a proxy that adds \
                      these headers in front of it. If it sends them, it redirects to a place that \
-                     does not: {curl_command} shows both.{}",
+                     does not allow the origin “null”: {curl_command} shows both.{}",
+                    self.page_origin,
                     if self.traceparent {
                         " This plan sends the header traceparent: the response to OPTIONS must \
                          name it in “Access-Control-Allow-Headers”."

@@ -195,7 +195,8 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
     /// Checks that the user has supplied the data files, the credentials, and the consent to send
     /// them to the login's origin.
     pub(crate) fn check_inputs(&self) -> Result<(), RunStartError> {
-        if let Some(message) = self.session.inputs.missing_file_message(self.protocol) {
+        let missing_file = self.session.inputs.missing_file_message(self.protocol);
+        if let Some(message) = missing_file.or_else(|| self.protocol.describe_missing_secrets()) {
             return Err(RunStartError::Preparation(message));
         }
         let key = self.session.api_key.as_deref();

@@ -158,7 +158,18 @@ pub fn plan_to_json(plan: &Plan) -> String {
     crate::json::to_pretty_string(&to_plan_file(plan))
 }
 
+/// The plan as a result contains it.
+pub fn to_result_plan_file(plan: &Plan) -> PlanFile {
+    crate::secret::without_secrets(to_plan_file(plan))
+}
+
 impl PlanFile {
+    /// What two runs must have in common to be repeats of one test, with their names and seeds. Runs
+    /// of earlier releases may have secrets, and what is deleted after a run does not change it.
+    pub fn comparable_settings(&self) -> PlanFile {
+        crate::secret::without_secrets(PlanFile { cleanup: None, ..self.with_defaults() })
+    }
+
     /// The same plan with every omitted field set to its default, so that equal plans compare
     /// equal. A plan that this release can't run is returned as it is.
     pub fn with_defaults(&self) -> PlanFile {

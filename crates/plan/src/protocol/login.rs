@@ -17,7 +17,7 @@ use super::request::{ProtocolRequest, ProtocolResponse, RequestTemplate};
 use super::response_rules::{ResponseBody, ResponseRule, find_failing_rule};
 use super::template::{TemplateValues, TextTemplate};
 use super::{CUSTOM_PROTOCOL, Operation, Protocol};
-use crate::secret::{LiteralSecret, redact_plan_secrets};
+use crate::secret::{LiteralSecret, describe_missing_secrets, redact_plan_secrets};
 
 /// Where OAuth 2, Vault and Nacos have a token's lifetime in seconds.
 const LIFETIME_POINTERS: [&str; 4] =
@@ -251,6 +251,11 @@ impl Protocol {
         }
         let text = crate::json::to_compact_string(&self.file);
         redact_plan_secrets(&mut crate::json::parse_json(text.as_bytes()).unwrap_or_default())
+    }
+
+    /// Why no request may be sent: the protocol is from a result or a link, and has masks.
+    pub fn describe_missing_secrets(&self) -> Option<String> {
+        (self.name == CUSTOM_PROTOCOL).then(|| describe_missing_secrets(&self.file))?
     }
 
     /// Whether a delete only hides the newest version of its key, as in Vault's KV 2.

@@ -1,12 +1,16 @@
-//! Finds the credentials that are written into a plan's own protocol, and removes them from reports
-//! and links.
+//! Finds the credentials that are written into a plan's own protocol, and removes them from
+//! results, reports and links.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use super::gateway_tokens::{GATEWAY_TOKEN_PREFIX, without_gateway_tokens};
+use super::missing::{MaskStyle, is_mask};
 use super::names::{
     choice_options, field_literals, has_placeholder, header_literals, is_credential_name,
     is_json_web_token, is_literal, is_secret_header, is_secret_parameter,
@@ -14,10 +18,6 @@ use super::names::{
 use crate::protocol::{
     encode_form_template, encode_query_value, percent_decode, placeholder_names,
 };
-
-const REDACTED_HEADER_VALUE: &str = "left out";
-/// It is valid in a URL and in any body, so the plan stays valid.
-const REDACTED_FIELD_VALUE: &str = "left-out";
 
 /// Bounds the nesting that the path of a variant's change causes.
 const MAX_PATH_SEGMENTS: usize = 16;
@@ -29,59 +29,64 @@ pub struct LiteralSecret {
     pub value: String,
 }
 
-#[derive(Default)]
-struct LiteralRemover {
-    found: Vec<LiteralSecret>,
+/// Gets a secret, or the mask in its place, with the name of its header or field. It may return
+/// another text for that place.
+pub(super) type SecretEditor<'a> = &'a mut dyn FnMut(&str, &str, MaskStyle) -> Option<String>;
+
+/// Walks through the requests of a plan, run or experiment, and edits each of their secrets.
+pub(super) struct SecretVisitor<'a> {
+    edit: SecretEditor<'a>,
     /// The headers that the protocols send their API key in, whatever they are called.
     key_headers: Vec<String>,
     /// The placeholders that are sent as credentials.
     secret_variables: BTreeSet<String>,
 }
 
-impl LiteralRemover {
-    fn replace(&mut self, name: &str, value: &mut String, range: Range<usize>, replacement: &str) {
-        let secret = &value[range.clone()];
-        if secret != replacement {
-            self.found
-                .push(LiteralSecret { name: name.into(), value: secret.replace("${$}", "$") });
-            value.replace_range(range, replacement);
+impl SecretVisitor<'_> {
+    pub(super) fn new(edit: SecretEditor<'_>) -> SecretVisitor<'_> {
+        SecretVisitor { edit, key_headers: Vec::new(), secret_variables: BTreeSet::new() }
+    }
+
+    fn replace(&mut self, name: &str, value: &mut String, range: Range<usize>, style: MaskStyle) {
+        if let Some(replacement) = (self.edit)(name, &value[range.clone()], style) {
+            value.replace_range(range, &replacement);
         }
     }
 
-    /// Redacts a secret header. Its placeholders stay.
-    fn redact_header(&mut self, name: &str, value: &mut String) {
+    /// Edits a secret header. Its placeholders stay.
+    fn visit_header(&mut self, name: &str, value: &mut String) {
         if is_literal(value) {
-            self.replace(name, value, 0..value.len(), REDACTED_HEADER_VALUE);
+            self.replace(name, value, 0..value.len(), MaskStyle::Header);
         } else if has_placeholder(value) {
-            self.redact_placeholders(name, value);
+            self.visit_placeholders(name, value);
             for range in header_literals(name, value).into_iter().rev() {
-                self.replace(name, value, range, REDACTED_FIELD_VALUE);
+                self.replace(name, value, range, MaskStyle::Field);
             }
         }
     }
 
-    /// Redacts a secret field. Its placeholders stay.
-    fn redact_field(&mut self, name: &str, value: &mut String) {
+    /// Edits a secret field. Its placeholders stay.
+    fn visit_field(&mut self, name: &str, value: &mut String) {
         if is_literal(value) {
-            self.replace(name, value, 0..value.len(), REDACTED_FIELD_VALUE);
+            self.replace(name, value, 0..value.len(), MaskStyle::Field);
         } else if has_placeholder(value) {
-            self.redact_placeholders(name, value);
+            self.visit_placeholders(name, value);
             for range in field_literals(value).into_iter().rev() {
-                self.replace(name, value, range, REDACTED_FIELD_VALUE);
+                self.replace(name, value, range, MaskStyle::Field);
             }
         }
     }
 
-    /// Redacts the options of `choice` in a secret value, and remembers its variables.
-    fn redact_placeholders(&mut self, name: &str, value: &mut String) {
+    /// Edits the options of `choice` in a secret value, and remembers its variables.
+    fn visit_placeholders(&mut self, name: &str, value: &mut String) {
         self.secret_variables.extend(placeholder_names(value).map(String::from));
         for range in choice_options(value).into_iter().rev() {
-            self.replace(name, value, range, REDACTED_FIELD_VALUE);
+            self.replace(name, value, range, MaskStyle::Field);
         }
     }
 
-    /// Redacts the values of a protocol's flows that reach a credential. Its requests were visited.
-    fn redact_fixed_values(&mut self, flows: &mut Value) {
+    /// Edits the values of a protocol's flows that reach a credential. Its requests were visited.
+    fn visit_fixed_values(&mut self, flows: &mut Value) {
         let flows = flows.as_object_mut().into_iter().flat_map(|flows| flows.values_mut());
         let steps = flows.filter_map(Value::as_array_mut).flatten();
         for (name, value) in steps.filter_map(|step| step.get_mut("set")?.as_object_mut()).flatten()
@@ -89,13 +94,13 @@ impl LiteralRemover {
             if let Value::String(value) = value
                 && self.secret_variables.contains(name)
             {
-                self.redact_field(name, value);
+                self.visit_field(name, value);
             }
         }
     }
 
     /// `parent` is the name of the member that has this value.
-    fn visit(&mut self, parent: &str, json: &mut Value) {
+    pub(super) fn visit(&mut self, parent: &str, json: &mut Value) {
         let key_header = json.pointer("/auth/header").and_then(Value::as_str);
         self.key_headers.extend(key_header.map(String::from));
         let members = match json {
@@ -115,15 +120,17 @@ impl LiteralRemover {
                         let is_key_header = |key: &String| key.eq_ignore_ascii_case(name);
                         if let Value::String(value) = value
                             && (is_secret_header(name)
+                                || is_json_web_token(value)
+                                || is_mask(value)
                                 || self.key_headers.iter().any(is_key_header))
                         {
-                            self.redact_header(name, value);
+                            self.visit_header(name, value);
                         }
                     }
                 }
-                ("path" | "path_with_key", Value::String(path)) => self.redact_query(path),
+                ("path" | "path_with_key", Value::String(path)) => self.visit_query(path),
                 ("body" | "form" | "send" | "multipart", body) if is_request => {
-                    self.redact_body(body);
+                    self.visit_body(body);
                 }
                 (path, value) if path.starts_with("cluster.custom") => {
                     self.visit_change(path, value);
@@ -132,23 +139,24 @@ impl LiteralRemover {
             }
         }
         if let Some(flows) = members.get_mut("flows") {
-            self.redact_fixed_values(flows);
+            self.visit_fixed_values(flows);
         }
     }
 
-    fn redact_body(&mut self, body: &mut Value) {
+    fn visit_body(&mut self, body: &mut Value) {
         edit_body_fields(body, &mut |name, value| {
-            if is_credential_name(name) || is_json_web_token(value) {
-                self.redact_field(name, value);
+            if is_credential_name(name) || is_json_web_token(value) || is_mask(value) {
+                self.visit_field(name, value);
             }
         });
     }
 
-    fn redact_query(&mut self, path: &mut String) {
+    fn visit_query(&mut self, path: &mut String) {
         let Some((resource, query)) = path.split_once('?') else { return };
         let edited = edit_query_fields(query, &mut |name, value| {
-            if is_credential_name(name) || is_secret_parameter(query, name, value) {
-                self.redact_field(name, value);
+            if is_credential_name(name) || is_secret_parameter(query, name, value) || is_mask(value)
+            {
+                self.visit_field(name, value);
             }
         });
         *path = format!("{resource}?{edited}");
@@ -166,18 +174,61 @@ impl LiteralRemover {
     }
 }
 
+/// Masks the secrets that `visit` finds, and returns them. Different secrets of one name get
+/// different masks, so that the variants of an experiment stay distinct.
+fn mask_secrets(visit: impl FnOnce(&mut SecretVisitor<'_>)) -> Vec<LiteralSecret> {
+    let mut found = Vec::new();
+    let mut numbers_by_name = BTreeMap::<String, BTreeMap<String, usize>>::new();
+    visit(&mut SecretVisitor::new(&mut |name, secret, style| {
+        if is_mask(secret) {
+            return None;
+        }
+        found.push(LiteralSecret { name: name.into(), value: secret.replace("${$}", "$") });
+        let numbers = numbers_by_name.entry(name.into()).or_default();
+        let next = numbers.len() + 1;
+        Some(style.mask(*numbers.entry(secret.into()).or_insert(next)))
+    }));
+    found
+}
+
 /// Removes the literal secrets from the requests in the JSON of a plan, run or experiment, and
 /// returns them.
 pub fn redact_plan_secrets(json: &mut Value) -> Vec<LiteralSecret> {
-    let mut remover = LiteralRemover::default();
-    remover.visit("", json);
-    remover.found
+    let mut found = mask_secrets(|visitor| visitor.visit("", json));
+    remove_gateway_tokens(json, &mut found);
+    found
+}
+
+/// A token needs no mask, because it is of no use once its gateway has ended.
+fn remove_gateway_tokens(json: &mut Value, found: &mut Vec<LiteralSecret>) {
+    match json {
+        Value::Object(members) => {
+            members.values_mut().for_each(|v| remove_gateway_tokens(v, found))
+        }
+        Value::Array(items) => items.iter_mut().for_each(|v| remove_gateway_tokens(v, found)),
+        Value::String(text) if text.contains(GATEWAY_TOKEN_PREFIX) => {
+            let without_token = without_gateway_tokens(text);
+            let value = std::mem::replace(text, without_token);
+            found.extend((value != *text).then(|| LiteralSecret { name: "token".into(), value }));
+        }
+        _ => {}
+    }
+}
+
+/// Plans, or the settings of an experiment, as a result may contain them.
+pub fn without_secrets<T: Serialize + DeserializeOwned + Default>(settings: T) -> T {
+    let mut json = serde_json::to_value(&settings).unwrap_or_default();
+    match redact_plan_secrets(&mut json).is_empty() {
+        true => settings,
+        // Only texts have changed, so the JSON is valid.
+        false => crate::json::from_value(&json).unwrap_or_default(),
+    }
 }
 
 /// The value of a secret header, without its literal secrets.
 pub fn redact_header(name: &str, value: &str) -> String {
     let mut value = value.to_string();
-    LiteralRemover::default().redact_header(name, &mut value);
+    mask_secrets(|visitor| visitor.visit_header(name, &mut value));
     value
 }
 
@@ -185,16 +236,15 @@ pub fn redact_header(name: &str, value: &str) -> String {
 pub fn redact_setting(path: &str, text: &str) -> String {
     // An address with a password is invalid, but its error names the setting.
     if path.contains("nodes") && text.contains('@') {
-        return REDACTED_FIELD_VALUE.into();
+        return MaskStyle::Field.mask(1);
     }
     let json = crate::json::parse_json::<Value>(text.as_bytes()).ok();
     let json = json.filter(|json| json.is_object() || json.is_array() || json.is_string());
     let is_json = json.is_some();
-    let mut remover = LiteralRemover::default();
     let mut value = json.unwrap_or_else(|| text.into());
-    remover.visit_change(path, &mut value);
+    let found = mask_secrets(|visitor| visitor.visit_change(path, &mut value));
     match value {
-        _ if remover.found.is_empty() => text.into(),
+        _ if found.is_empty() => text.into(),
         Value::String(text) if !is_json => text,
         json => crate::json::to_compact_string(&json),
     }
@@ -218,14 +268,15 @@ pub fn redact_secrets_in_json_text(text: &str) -> Cow<'_, str> {
     let mut json = crate::json::parse_json(text.as_bytes()).unwrap_or_default();
     match redact_plan_secrets(&mut json).is_empty() {
         true => Cow::Borrowed(text),
-        false => Cow::Owned(crate::json::to_pretty_string(&json)),
+        false if text.trim_end().contains('\n') => Cow::Owned(crate::json::to_pretty_string(&json)),
+        false => Cow::Owned(crate::json::to_compact_string(&json)),
     }
 }
 
 /// A path without the literal secrets in its query.
 pub fn redact_path(path: &str) -> String {
     let mut path = path.to_string();
-    LiteralRemover::default().redact_query(&mut path);
+    mask_secrets(|visitor| visitor.visit_query(&mut path));
     path
 }
 

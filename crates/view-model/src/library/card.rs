@@ -223,7 +223,7 @@ impl LibraryCard {
             }),
             is_capacity_search: view.file.capacity.is_some(),
             setting: settings_hash(&view.file.plan),
-            plan: fwit_plan::json::to_compact_string(&view.file.plan.with_defaults()),
+            plan: fwit_plan::json::to_compact_string(&view.file.plan.comparable_settings()),
             expires_at: String::new(),
             labels: view.file.labels.clone(),
             search_text: plan_search_text(&view.file.plan),

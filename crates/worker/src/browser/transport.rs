@@ -13,6 +13,7 @@ use fwit_engine::environment::{
 };
 use fwit_plan::plan::{BaseUrl, ClusterConfig};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription, HttpMethod, RequestHeaders};
+use fwit_plan::secret::{GatewayTokens, without_gateway_tokens};
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::{Micros, parse_decimal};
 use wasm_bindgen::{JsCast, JsValue};
@@ -21,6 +22,15 @@ use web_sys::{Headers, Performance};
 use super::event_stream::{BrowserEventStream, HttpBodyEventStream, WebSocketEventStream};
 use super::fetch_bridge::{FetchBridge, FetchRequest, FetchResponse};
 use super::resource_timing::{ResourceTimingCollector, TrackedRequest};
+
+thread_local! {
+    static GATEWAY_TOKENS: RefCell<GatewayTokens> = RefCell::default();
+}
+
+/// They apply to the transports that are created afterwards.
+pub fn set_gateway_tokens(tokens: GatewayTokens) {
+    GATEWAY_TOKENS.set(tokens);
+}
 
 /// The browser's network. Clones share its requests and timings.
 #[derive(Clone, Debug)]
@@ -37,7 +47,8 @@ struct FetchTransportState {
     spare_parameter: Option<String>,
     /// The protocol's sets of headers, each created once.
     headers: RefCell<HashMap<u16, Headers>>,
-    /// Base URLs in the browser's notation.
+    gateway_tokens: GatewayTokens,
+    /// Base URLs in the browser's notation, with their tokens.
     bases: RefCell<HashMap<String, String>>,
     preflights: RefCell<PreflightModel>,
     /// Whether each request starts a trace. The header for that makes a preflight necessary.
@@ -66,6 +77,7 @@ impl FetchTransport {
                 timings,
                 spare_parameter: parameter,
                 headers,
+                gateway_tokens: GATEWAY_TOKENS.with_borrow(Clone::clone),
                 bases,
                 preflights,
                 traces: cluster.traceparent,
@@ -82,7 +94,10 @@ impl FetchTransportState {
         if !bases.contains_key(base) {
             let normalized =
                 web_sys::Url::new(base).map_or_else(|_| base.to_string(), |u| u.href());
-            bases.insert(base.to_string(), normalized.trim_end_matches('/').to_string());
+            bases.insert(
+                base.to_string(),
+                self.gateway_tokens.add_to(normalized.trim_end_matches('/')),
+            );
         }
         let normalized = bases.get(base).map_or(base, String::as_str);
         let mut url = String::with_capacity(normalized.len() + path.len() + 4);
@@ -182,7 +197,7 @@ impl Transport for FetchTransport {
         let inner = &self.inner;
         let performance = inner.performance.clone();
         if stream.kind == EventStreamKind::Websocket {
-            let url = format!("{}{}", base.to_websocket_url(), stream.path);
+            let url = inner.gateway_tokens.add_to(&base.to_websocket_url()) + &stream.path;
             let socket = WebSocketEventStream::open(&url, &stream.send, performance);
             return BrowserEventStream::Socket(socket);
         }
@@ -260,11 +275,11 @@ fn to_transport_response(
         header_names.zip(response.captured_headers).filter(|(_, value)| !value.is_empty());
     TransportResponse {
         status: redirect_status.and_then(|status| status.parse().ok()).unwrap_or(response.status),
-        location: location.map(Into::into),
+        location: location.map(|url| without_gateway_tokens(url).into()),
         bytes: response.text.as_ref().map_or(response.bytes, |text| text.len() as u64),
         text: response.text.filter(|_| (call.wants_text)(response.status)).map(Into::into),
         too_long: response.too_long,
-        leader: response.leader.map(Into::into),
+        leader: response.leader.map(|url| without_gateway_tokens(&url).into()),
         leader_hint: response.leader_hint.map(Into::into),
         id: response.id.map(Into::into),
         headers: Vec::from_iter(headers).into(),

@@ -2,6 +2,7 @@
 //! add up.
 
 use fwit_plan::plan::serialization::PlanFile;
+use fwit_plan::secret::without_secrets;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 use fwit_run_file::{RunFileError, validation};
 
@@ -28,7 +29,7 @@ pub(super) fn validate_part(
     let mismatch = |reason| MergeError::Mismatch { browser: part.name.clone(), reason };
     let run = &part.run;
     if let Some(PlanMismatch { field, found, expected }) = find_plan_mismatch(
-        &without_browser_specific_fields(&run.plan),
+        &without_browser_specific_fields(&without_secrets(run.plan.clone())),
         &without_browser_specific_fields(plan),
     ) {
         return Err(mismatch(format!("its plan has {found} as {field}, not {expected}")));
