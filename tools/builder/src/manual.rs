@@ -25,20 +25,6 @@ const EXTRA_PAGES: [(&str, &str); 8] = [
     ("docs/dev/statistics.md", "derivations.html"),
     ("gateway/README.md", "gateway.html"),
 ];
-/// Former pages, which released versions of the page link to, and their content's new place.
-const MOVED_PAGES: [(&str, &str); 11] = [
-    ("capacity-search.html", "capacity.html#what-is-sent"),
-    ("cli.html", "install.html"),
-    ("cors.html", "browser-access.html"),
-    ("dialects.html", "protocols.html"),
-    ("glossary.html", "concepts.html"),
-    ("metrics.html", "export.html#live-metrics-for-prometheus"),
-    ("proxies.html", "browser-access.html#proxies"),
-    ("reliability.html", "results.html#recover-an-interrupted-run"),
-    ("request-log.html", "export.html#the-request-log"),
-    ("static-hosts.html", "hosting.html#static-hosts"),
-    ("warnings.html", "troubleshooting.html#warnings-about-a-run"),
-];
 const MANUAL_CSS: &str = include_str!("../files/manual.css");
 
 /// Returns the manual's pages, images and stylesheet, by their path in the built page.
@@ -60,14 +46,6 @@ pub fn render_manual(root: &Path) -> Result<FileMap> {
             let name = picture.file_name().unwrap_or_default().to_string_lossy().into_owned();
             files.insert(name, read(&picture)?);
         }
-    }
-    for (name, target) in MOVED_PAGES {
-        let html = format!(
-            "<!DOCTYPE html><html lang=\"en\"><meta charset=\"utf-8\" /><title>Moved</title>\
-             <meta http-equiv=\"refresh\" content=\"0; url={target}\" />\
-             <a href=\"{target}\">This page has moved.</a></html>\n"
-        );
-        files.insert(name.into(), html.into_bytes());
     }
     Ok(files.into_iter().map(|(name, bytes)| (format!("{MANUAL_DIR}/{name}"), bytes)).collect())
 }
@@ -255,22 +233,8 @@ mod tests {
                 links += 1;
             }
         }
-        assert!(text("docs/cors.html").unwrap().contains("url=browser-access.html"));
         assert!(text("docs/versions.html").unwrap().contains("href=\"changelog.html\""));
         assert!(links > 100, "{links}");
-    }
-
-    #[test]
-    fn released_addresses_still_lead_to_a_page() {
-        let files = render_manual(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")).unwrap();
-        let released = "ab automation browser-access capacity checks ci cli cluster compared concepts correctness \
-            cors dialects experiments export faults flags format gateway glossary hosting import index install \
-            latency metrics native performance plan protocols proxies reliability results scale security \
-            simulation statistics sweeps troubleshooting tutorial urls warnings your-api your-cluster \
-            capacity-search compare fault-commands flows identities page request-log requests static-hosts versions";
-        for name in released.split(' ') {
-            assert!(files.contains_key(&format!("docs/{name}.html")), "{name}");
-        }
     }
 
     fn render_test_page(text: &str) -> (String, Vec<PathBuf>) {

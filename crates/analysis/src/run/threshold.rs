@@ -72,8 +72,7 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
 
     let value = reading.value();
     let reservation = find_reservation(threshold, row, reading, &input);
-    let is_unknown = would_fail_if_higher(threshold, value)
-        && reservation.is_some_and(Reservation::understates_value);
+    let is_unknown = would_fail_if_higher(threshold, value) && reservation.is_some();
     let is_time = matches!(metric, ThresholdMetric::Latency(..) | ThresholdMetric::Outage);
     ThresholdResult {
         text: threshold.text.clone(),
@@ -242,7 +241,7 @@ fn deciding_bound_us(row: &StatsRow, threshold: &Threshold) -> Option<Reading> {
     (high < threshold.limit && !has_timeouts).then_some(Reading::AtMost(high))
 }
 
-/// Why a value may not be the whole truth.
+/// Why the true value may be higher than the measured one.
 #[derive(Clone, Copy, Debug)]
 enum Reservation {
     AmongTimeouts,
@@ -250,19 +249,9 @@ enum Reservation {
     UnsentLoad,
     /// The outage passes only without fwit's own pauses.
     OwnPauses,
-    /// The service time passes, but this cluster latency would not. Earlier versions called that
-    /// latency “service”.
-    FailsWithRedirects {
-        cluster_us: f64,
-    },
 }
 
 impl Reservation {
-    /// Whether the true value may be higher than the measured one.
-    fn understates_value(self) -> bool {
-        !matches!(self, Reservation::FailsWithRedirects { .. })
-    }
-
     /// It follows the value.
     fn describe(self) -> String {
         match self {
@@ -272,10 +261,6 @@ impl Reservation {
             Reservation::OwnPauses => {
                 ", but only after subtracting the time in which fwit itself did not run".into()
             }
-            Reservation::FailsWithRedirects { cluster_us } => format!(
-                " without redirects; “cluster” includes them: {}, which fails",
-                Micros(cluster_us.round() as u64)
-            ),
         }
     }
 }
@@ -295,11 +280,6 @@ fn find_reservation(
             if could_fail && input.has_unsent_load =>
         {
             Some(Reservation::UnsentLoad)
-        }
-        ThresholdMetric::Latency(Measure::Service, stat) if passes(threshold, reading.value()) => {
-            let cluster_us = latency_stat_us(row, Measure::Cluster, stat)?;
-            (!passes(threshold, cluster_us))
-                .then_some(Reservation::FailsWithRedirects { cluster_us })
         }
         ThresholdMetric::Errors => row.missing_failures.map(|_| Reservation::MissingFailures),
         ThresholdMetric::Outage if could_fail => {
@@ -379,38 +359,6 @@ mod tests {
         assert_eq!(checked("service.p99.9 < 1ms").2, None);
         assert_eq!(checked("get.service.p50 < 1ms").2, None);
         assert_eq!(checked("set.errors < 1%").2, None);
-    }
-
-    #[test]
-    fn warns_if_service_threshold_passes_only_without_redirects() {
-        let summary =
-            |us| LatencySummary { count: 1_000, at_us: [us; 5], ..LatencySummary::default() };
-        let row =
-            StatsRow { service: summary(47_000), cluster: summary(90_000), ..StatsRow::default() };
-        let description = |text: &str| {
-            let t = parse_threshold(text, &[]).unwrap();
-            let found = evaluate_threshold(
-                &t,
-                ThresholdInput {
-                    homes: &[],
-                    has_unsent_load: false,
-                    is_final: false,
-                    longest_outage: None,
-                    longest_outage_with_pauses: None,
-                    total: &row,
-                    by_op: &[],
-                    flows: &[],
-                    events: &SubscriberResults::default(),
-                    health: HealthVerdict::Healthy,
-                    measured_s: 20.0,
-                },
-            );
-            assert_eq!(found.pass, Some(true));
-            found.value_text
-        };
-        let expected = "47.0 ms without redirects; “cluster” includes them: 90.0 ms, which fails";
-        assert_eq!(description("service.p95 < 50ms"), expected);
-        assert_eq!(description("service.p95 < 100ms"), "47.0 ms");
     }
 
     #[test]

@@ -3,13 +3,10 @@
 //! These types are plain data that is sent between worker and page; `run::summary` computes and
 //! tests them. Every latency is in microseconds. The HDR histograms stay in the run file.
 
-use std::fmt;
-
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
-use serde::de::{SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
 use super::fault_phases::FaultPhases;
 use super::intervals::view::RunIntervalEstimates;
@@ -193,7 +190,6 @@ pub struct StatsRow {
     /// Requests issued in the measured window.
     pub issued: u64,
     /// How they ended, in the order of [`RequestOutcome::ALL`].
-    #[serde(deserialize_with = "deserialize_outcome_counts")]
     pub outcomes: [u64; RequestOutcome::COUNT],
     /// How the requests whose last hop was to its nodes ended, if that differs from `outcomes`.
     #[serde(default)]
@@ -509,28 +505,4 @@ pub struct LiveSnapshot {
     /// What was known to go wrong before the load began. It is also the first headline.
     #[serde(default)]
     pub start_warning: Option<String>,
-}
-
-/// Reads counts in the order of [`RequestOutcome::ALL`]. Lists from an older fwit are shorter.
-fn deserialize_outcome_counts<'de, D: Deserializer<'de>>(
-    deserializer: D,
-) -> Result<[u64; RequestOutcome::COUNT], D::Error> {
-    struct OutcomeCountsVisitor;
-    impl<'de> Visitor<'de> for OutcomeCountsVisitor {
-        type Value = [u64; RequestOutcome::COUNT];
-
-        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            write!(f, "up to {} counts", RequestOutcome::COUNT)
-        }
-
-        fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Self::Value, A::Error> {
-            let mut counts = [0; RequestOutcome::COUNT];
-            for count in &mut counts {
-                let Some(next) = list.next_element()? else { break };
-                *count = next;
-            }
-            Ok(counts)
-        }
-    }
-    deserializer.deserialize_tuple(RequestOutcome::COUNT, OutcomeCountsVisitor)
 }

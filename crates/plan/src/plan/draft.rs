@@ -31,7 +31,6 @@ pub type NativeFaults = BTreeMap<String, bool>;
 
 /// The form's fields as typed. Problems refer to fields by their paths in the plan file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "StoredDraft")]
 pub struct PlanDraft {
     pub name: String,
     #[serde(rename = "dialect")]
@@ -57,6 +56,7 @@ pub struct PlanDraft {
     #[serde(skip)]
     pub native: Option<NativeFaults>,
     /// The other fields, which have a single value, by their paths.
+    #[serde(deserialize_with = "deserialize_texts")]
     texts: BTreeMap<String, String>,
 }
 
@@ -372,73 +372,16 @@ pub fn sim_cluster_to_json(sim: &SimCluster) -> String {
     to_pretty_string(sim)
 }
 
-/// A draft from a tab's session storage, possibly written by an earlier version.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct StoredDraft {
-    name: String,
-    dialect: String,
-    nodes: Vec<NodeDraft>,
-    trusted_origins: String,
-    sim: String,
-    custom: String,
-    mix: Vec<(String, String)>,
-    stages: String,
-    thresholds: String,
-    chaos: String,
-    data: BTreeMap<String, DataFileEntry>,
-    texts: BTreeMap<String, String>,
-    /// Fields that earlier versions stored under individual names.
-    #[serde(flatten)]
-    legacy_fields: BTreeMap<String, Value>,
-}
-
-impl StoredDraft {
-    fn field_text(&self, field: &PlanField) -> String {
-        let stored = self.texts.get(&*field.path).cloned();
-        stored.or_else(|| self.legacy_text(&field.path)).unwrap_or_else(|| field.default.into())
-    }
-
-    fn legacy_text(&self, path: &str) -> Option<String> {
-        let name = match path {
-            "load.model" => {
-                let is_open = self.legacy_fields.get("open")? == &Value::Bool(true);
-                return Some(if is_open { OPEN_MODEL } else { CLOSED_MODEL }.to_string());
-            }
-            "load.failover" => {
-                let has_failover = self.legacy_fields.get("no_failover")? == &Value::Bool(false);
-                return Some(has_failover.to_string());
-            }
-            "keys.space" => "key_space",
-            "keys.known" => "known_keys",
-            "keys.first" => "first_key",
-            path => path.rsplit('.').next()?,
-        };
-        self.legacy_fields.get(name).map(value_to_form_text)
-    }
-}
-
-impl From<StoredDraft> for PlanDraft {
-    fn from(stored: StoredDraft) -> PlanDraft {
-        let texts = scalar_fields_except_name()
-            .map(|field| (field.path.to_string(), stored.field_text(field)))
-            .collect();
-        PlanDraft {
-            texts,
-            name: stored.name,
-            protocol: stored.dialect,
-            nodes: stored.nodes,
-            trusted_origins: stored.trusted_origins,
-            sim: stored.sim,
-            custom: stored.custom,
-            mix: stored.mix,
-            stages: stored.stages,
-            thresholds: stored.thresholds,
-            chaos: stored.chaos,
-            data: stored.data,
-            native: None,
-        }
-    }
+/// A draft from a tab's session storage has the defaults for the fields that it lacks.
+fn deserialize_texts<'de, D: serde::Deserializer<'de>>(
+    deserializer: D,
+) -> Result<BTreeMap<String, String>, D::Error> {
+    let mut stored = BTreeMap::<String, String>::deserialize(deserializer)?;
+    let text_of = |field: &PlanField| {
+        let text = stored.remove(&*field.path).unwrap_or_else(|| field.default.into());
+        (field.path.to_string(), text)
+    };
+    Ok(scalar_fields_except_name().map(text_of).collect())
 }
 
 impl NodeDraft {
@@ -549,27 +492,10 @@ mod tests {
     }
 
     #[test]
-    fn legacy_draft_keeps_its_values() {
-        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
-        draft.set_field_text("load.model", OPEN_MODEL);
-        for (path, text) in [
-            ("load.entities", "7"),
-            ("load.rate_per_s", "33"),
-            ("keys.space", "9"),
-            ("verify", "true"),
-            ("load.failover", "false"),
-        ] {
-            draft.set_field_text(path, text);
-        }
+    fn a_stored_draft_gets_the_default_of_a_field_that_it_lacks() {
+        let draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
         let mut stored = serde_json::to_value(&draft).unwrap();
-        let earlier = serde_json::json!({
-            "open": true, "entities": "7", "rate_per_s": "33", "key_space": "9", "verify": true,
-            "no_failover": true, "seed": draft.field_text("seed"), "subscribers": draft.field_text("subscribers"),
-            "duration_s": draft.field_text("load.duration_s"), "warmup_s": draft.field_text("load.warmup_s"),
-        });
-        let fields = stored.as_object_mut().unwrap();
-        fields.remove("texts");
-        fields.extend(earlier.as_object().unwrap().clone());
+        stored["texts"].as_object_mut().unwrap().remove("value_seed").unwrap();
         assert_eq!(crate::json::parse_json::<PlanDraft>(stored.to_string().as_bytes()), Ok(draft));
     }
 
