@@ -58,14 +58,14 @@ async fn serve_until_shutdown(
     redact: &impl Fn(&str) -> String,
 ) -> anyhow::Result<()> {
     let nodes = flags.validate_and_parse_nodes()?;
-    let certificate = flags.certificate.load()?;
-    let needs_token = flags.token || key.is_some() || certificate.is_some();
+    let needs_token = flags.token || key.is_some() || flags.certificate.client_cert.is_some();
     let mut policy = AccessPolicy {
         origins: flags.allowed_origins()?,
         page_port: None,
         hosts: flags.allow_host.clone(),
         token: needs_token.then(PathToken::generate).transpose()?,
     };
+    let certificate = flags.certificate.load()?;
     let secure = nodes.iter().any(|node| node.url.scheme() == "https");
     // If all nodes use plain HTTP, no certificate is needed.
     let tls = tls::build_client_config(&flags.ca, flags.insecure || !secure, certificate.clone())?;

@@ -208,7 +208,7 @@ pub struct BrowserFlags {
     pub browsers: Option<u32>,
     /// Use the browsers of this WebDriver server or Selenium Grid, such as http://grid:4444
     /// [default: start a chromedriver or geckodriver on this machine]
-    #[arg(long, visible_alias = "grid", value_name = "URL", conflicts_with_all = ["driver", "browser"])]
+    #[arg(long, value_name = "URL", conflicts_with_all = ["driver", "browser"])]
     pub webdriver: Option<String>,
     /// The driver's executable, if it is not on PATH
     #[arg(long, value_name = "PROGRAM")]

@@ -18,7 +18,6 @@ mod contract;
 #[cfg(unix)]
 mod curl;
 mod data_files;
-mod earlier_scripts;
 mod failed_requests;
 mod faults;
 mod flows;

@@ -12,6 +12,7 @@ use fwit_import::{ImportedItem, import_file};
 use fwit_quantities::sample::Measure;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::histogram_codec;
+use fwit_run_file::warning::{WarningKind, WarningLevel};
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use proptest::prelude::*;
@@ -80,7 +81,7 @@ fn run_with_names_replaced(name: &str) -> (RunFile, RunView) {
     file.errors.iter_mut().for_each(|e| e.text = name.into());
     file.clients.iter_mut().for_each(|e| e.name = name.into());
     file.environment.insert(name.into(), name.into());
-    file.health.timing_warnings.push(name.into());
+    file.health.add_warning(WarningLevel::Warning, WarningKind::Unknown, name);
     file.timeline.push(fwit_analysis::run::view::TimelineEvent {
         description: name.into(),
         ..serde_json::from_value(

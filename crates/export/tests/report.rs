@@ -95,7 +95,7 @@ fn verdicts_come_before_numbers() {
     view.file.plan.cluster.protocol = "insi".into();
     view.file.environment.clear();
     view.file.health.verdict = HealthVerdict::ClientLimited;
-    view.file.health.limits = vec!["Timers were late.".into()];
+    view.file.health.add_warning(WarningLevel::Limit, WarningKind::Unknown, "Timers were late.");
     view.file.thresholds = vec![ThresholdResult {
         text: "p99 < 5 ms".into(),
         value: Some(9.0),

@@ -54,6 +54,7 @@ pub struct BrowserResult {
     pub environment: BTreeMap<String, String>,
     /// Warnings about this browser as a load generator. Their times are in the run's own
     /// annotations.
+    #[serde(deserialize_with = "crate::upgrade::deserialize_health")]
     pub health: GeneratorHealth,
 }
 

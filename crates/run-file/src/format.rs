@@ -6,7 +6,7 @@ mod homes;
 mod series;
 mod totals;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::plan::split::PartKind;
@@ -123,6 +123,7 @@ pub struct RunFile {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub slowest: Vec<SlowRequest>,
     pub concurrency: ConcurrencyStats,
+    #[serde(deserialize_with = "crate::upgrade::deserialize_health")]
     pub health: GeneratorHealth,
     /// The checks that were planned before the load. Their results are computed again whenever the
     /// file is opened. Absent in older files.
@@ -176,12 +177,36 @@ pub struct RunFile {
     /// Parts of the run that are missing because it was opened from a link.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<String>,
+    /// What the file did not have when it was read.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub estimated: BTreeSet<EstimatedValues>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shared_view: Option<SharedView>,
     /// Only in the link or report of a comparison: the file that the sender opened, which may
     /// decide the run's group.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub opened_from: Option<String>,
+}
+
+/// Values that were not recorded, and are estimated from others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum EstimatedValues {
+    Homes,
+    LastHops,
+    OutcomesPerSecond,
+    PausesInGaps,
+}
+
+impl EstimatedValues {
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Homes => "latencies by home node",
+            Self::LastHops => "where redirected requests ended",
+            Self::OutcomesPerSecond => "outcomes per second",
+            Self::PausesInGaps => "fwit's own pauses in outages",
+        }
+    }
 }
 
 impl Default for RunFile {
@@ -246,6 +271,7 @@ impl RunFile {
             part_of: None,
             joined: None,
             left_out: Vec::new(),
+            estimated: BTreeSet::new(),
             shared_view: None,
         }
     }
@@ -257,7 +283,7 @@ impl RunFile {
 
     /// `None` if it counts all failures, as every run of fwit does.
     pub fn missing_failures(&self) -> Option<MissingFailures> {
-        self.source.as_ref()?.missing_failures()
+        self.source.as_ref()?.missing_failures
     }
 
     /// The run without its counts, latencies, seconds and clients, which are most of its size.

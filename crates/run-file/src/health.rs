@@ -15,6 +15,9 @@ pub const BROWSER_STALL_FACT: &str = "stall in the browser";
 pub const HEARTBEAT_LAG_FACT: &str = "lateness of the engine's heartbeat";
 pub const CALIBRATION_FACT: &str = "this browser against a server that does nothing";
 
+/// One late timer lasts at most this long. A longer span consists of several short delays.
+pub(crate) const MAX_SINGLE_DELAY_S: f64 = 1.0;
+
 /// Whether the numbers describe the cluster, or the load generator limited them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -48,18 +51,6 @@ impl HealthVerdict {
 pub struct GeneratorHealth {
     #[serde(default)]
     pub verdict: HealthVerdict,
-    /// Warnings that the timing may be inaccurate, one sentence each. Empty for a healthy run.
-    #[serde(rename = "signs")]
-    pub timing_warnings: Vec<String>,
-    /// The `timing_warnings` that the cluster can't cause: a suspended page, late timers, CPU
-    /// pressure.
-    #[serde(default)]
-    #[serde(rename = "instrument")]
-    pub client_side_warnings: Vec<String>,
-    /// Ways in which the load fell short of the plan, one sentence each. The latencies are still
-    /// accurate.
-    #[serde(default)]
-    pub limits: Vec<String>,
     /// Client-side delay, µs: mean and p99 of how late fwit's timers fired, without the constant
     /// part. Absent in older files.
     #[serde(default)]
@@ -69,34 +60,68 @@ pub struct GeneratorHealth {
     /// Disturbances, with their times.
     #[serde(default)]
     pub annotations: Vec<DisturbanceSpan>,
-    /// Suggestions for the next run. They do not affect the verdict.
-    #[serde(default)]
-    pub hints: Vec<String>,
     /// How fast this browser is, if that was measured.
     #[serde(default)]
     pub calibration: Option<BrowserCalibration>,
-    /// All of `limits`, `timing_warnings` and `hints`, with their kinds.
     #[serde(default)]
     pub warnings: Vec<RunWarning>,
 }
 
 impl GeneratorHealth {
-    /// Adds a warning, and adds its text to the list that earlier releases and scripts read.
     pub fn add_warning(&mut self, level: WarningLevel, kind: WarningKind, text: impl Into<String>) {
-        let text = text.into();
-        match level {
-            WarningLevel::Limit => {
-                self.limits.push(text.clone());
-                // A limit may be found after the verdict. `NotJudged` is the maximum, so it stays.
-                self.verdict = self.verdict.max(self.verdict_from_warnings());
-            }
-            WarningLevel::Warning => self.timing_warnings.push(text.clone()),
-            WarningLevel::Hint => self.hints.push(text.clone()),
+        self.warnings.push(RunWarning { kind, level, text: text.into() });
+        if level == WarningLevel::Limit {
+            // A limit may be found after the verdict. `NotJudged` is the maximum, so it stays.
+            self.verdict = self.verdict.max(self.verdict_from_warnings());
         }
-        if level == WarningLevel::Warning && kind.is_client_side() {
-            self.client_side_warnings.push(text.clone());
-        }
-        self.warnings.push(RunWarning { kind, level, text });
+    }
+
+    /// Ways in which the load fell short of the plan. The latencies are still accurate.
+    pub fn limits(&self) -> Vec<&str> {
+        self.texts(|warning| warning.level == WarningLevel::Limit)
+    }
+
+    /// Why the timing may be inaccurate. Empty for a healthy run.
+    pub fn timing_warnings(&self) -> Vec<&str> {
+        self.texts(|warning| warning.level == WarningLevel::Warning)
+    }
+
+    /// The timing warnings that the cluster can't cause: a suspended page, late timers, CPU pressure.
+    pub fn client_side_warnings(&self) -> Vec<&str> {
+        self.texts(|warning| {
+            warning.level == WarningLevel::Warning && warning.kind.is_client_side()
+        })
+    }
+
+    /// The limits, followed by the timing warnings.
+    pub fn problems(&self) -> Vec<&str> {
+        [self.limits(), self.timing_warnings()].concat()
+    }
+
+    /// Suggestions for the next run. They do not affect the verdict.
+    pub fn hints(&self) -> Vec<&str> {
+        self.texts(|warning| warning.level == WarningLevel::Hint)
+    }
+
+    fn texts(&self, is_selected: fn(&&RunWarning) -> bool) -> Vec<&str> {
+        self.warnings.iter().filter(is_selected).map(|warning| warning.text.as_str()).collect()
+    }
+
+    /// The times in which fwit itself did not run: freezes, and single late timers.
+    pub fn pauses_between(
+        &self,
+        from_s: f64,
+        until_s: f64,
+    ) -> impl Iterator<Item = &DisturbanceSpan> {
+        self.annotations.iter().filter(move |span| {
+            span.at_s < until_s
+                && from_s < span.until_s
+                && match span.kind {
+                    DisturbanceKind::Frozen | DisturbanceKind::StoodStill => true,
+                    DisturbanceKind::Late => span.until_s - span.at_s <= MAX_SINGLE_DELAY_S,
+                    _ => false,
+                }
+        })
     }
 
     pub fn add_hint(&mut self, kind: WarningKind, text: impl Into<String>) {
@@ -115,8 +140,8 @@ impl GeneratorHealth {
 
     /// The verdict that follows from the warnings, for a run in which something was measured.
     pub fn verdict_from_warnings(&self) -> HealthVerdict {
-        match self.timing_warnings.len() {
-            _ if !self.limits.is_empty() => HealthVerdict::ClientLimited,
+        match self.timing_warnings().len() {
+            _ if !self.limits().is_empty() => HealthVerdict::ClientLimited,
             0 => HealthVerdict::Healthy,
             1 => HealthVerdict::Doubtful,
             _ => HealthVerdict::ClientLimited,

@@ -44,17 +44,8 @@ pub struct ImportSource {
     /// Alternative interpretations of what the file does not specify, by name: `us`, `day-first` …
     #[serde(default)]
     pub readings: Vec<String>,
-    /// Read it with [`ImportSource::missing_failures()`], which also knows older files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing_failures: Option<MissingFailures>,
-}
-
-impl ImportSource {
-    pub fn missing_failures(&self) -> Option<MissingFailures> {
-        let mut earlier = WARNINGS_OF_EARLIER_RELEASES.into_iter();
-        let has_warning = |text: &str| self.warnings.iter().any(|warning| warning.contains(text));
-        self.missing_failures.or_else(|| Some(earlier.find(|(text, _)| has_warning(text))?.1))
-    }
 }
 
 /// The failures that a file does not count.
@@ -77,14 +68,6 @@ impl MissingFailures {
         }
     }
 }
-
-/// Runs that earlier releases imported have only these texts, so they must not be reworded here.
-const WARNINGS_OF_EARLIER_RELEASES: [(&str, MissingFailures); 4] = [
-    ("does not say which requests failed", MissingFailures::All),
-    ("does not say how many requests failed", MissingFailures::All),
-    ("does not say how requests ended", MissingFailures::All),
-    ("does not list requests that failed", MissingFailures::WithoutResponse),
-];
 
 /// How detailed the latencies in a file are. Each level allows everything that the levels after it
 /// allow.

@@ -1,10 +1,15 @@
 //! Upgrades run files from older versions.
 
-use fwit_quantities::sample::Measure;
+mod estimates;
 
+use fwit_quantities::sample::Measure;
+use serde::{Deserialize, Deserializer};
+
+use crate::checks::CheckKind;
 use crate::faults::FaultResult;
 use crate::format::{LatencyRecord, RUN_FORMAT_VERSION, RunFile};
 use crate::health::GeneratorHealth;
+use crate::import_source::{ImportSource, MissingFailures};
 use crate::timeline::TimelineEventKind;
 use crate::verification::{UncheckedReason, VerificationResult};
 use crate::warning::{RunWarning, WarningKind, WarningLevel};
@@ -14,10 +19,41 @@ pub fn upgrade_run(file: &mut RunFile) {
     if file.version == 1 {
         upgrade_from_v1(file);
     }
-    file.version = RUN_FORMAT_VERSION;
     if file.checks.is_empty() && file.source.is_none() {
         upgrade_text_only_results(file);
     }
+    if file.version < 5 {
+        rename_checks(file);
+        file.source.iter_mut().for_each(upgrade_text_only_source);
+        estimates::estimate_pauses_in_gaps(file);
+        estimates::estimate_last_hops(file);
+        estimates::estimate_outcomes_per_second(file);
+    }
+    // A link of any version may have left them out.
+    estimates::estimate_homes(file);
+    file.version = RUN_FORMAT_VERSION;
+}
+
+fn rename_checks(file: &mut RunFile) {
+    for check in &mut file.checks {
+        match check.kind {
+            CheckKind::Requests => check.name = "requests succeed".into(),
+            CheckKind::WritesKept => check.name = "no acknowledged write is lost".into(),
+            _ => {}
+        }
+    }
+}
+
+fn upgrade_text_only_source(source: &mut ImportSource) {
+    let warnings = [
+        ("does not say which requests failed", MissingFailures::All),
+        ("does not say how many requests failed", MissingFailures::All),
+        ("does not say how requests ended", MissingFailures::All),
+        ("does not list requests that failed", MissingFailures::WithoutResponse),
+    ];
+    let has = |text: &str| source.warnings.iter().any(|warning| warning.contains(text));
+    let stated = warnings.into_iter().find(|(text, _)| has(text)).map(|(_, missing)| missing);
+    source.missing_failures = source.missing_failures.or(stated);
 }
 
 /// In version 1, `service` was the whole latency at the cluster, redirects included. For redirected
@@ -35,8 +71,6 @@ fn upgrade_from_v1(file: &mut RunFile) {
 /// Files without `checks` have some evidence only as text. The texts of those releases are fixed,
 /// so they are converted here, and no other code has to read them.
 fn upgrade_text_only_results(file: &mut RunFile) {
-    upgrade_text_only_warnings(&mut file.health);
-    file.browsers.iter_mut().for_each(|browser| upgrade_text_only_warnings(&mut browser.health));
     file.verification.iter_mut().for_each(upgrade_text_only_verification);
     let faults = || file.timeline.iter().filter(|event| event.kind == TimelineEventKind::Fault);
     if file.faults.is_empty() {
@@ -51,21 +85,49 @@ fn upgrade_text_only_results(file: &mut RunFile) {
     }
 }
 
-fn upgrade_text_only_warnings(health: &mut GeneratorHealth) {
-    if !health.warnings.is_empty() {
-        return;
+/// Up to version 4, the texts of the warnings were also in a list for each level. The oldest files
+/// have only those lists.
+#[derive(Deserialize)]
+struct StoredHealth {
+    #[serde(default)]
+    limits: Vec<String>,
+    #[serde(default)]
+    signs: Vec<String>,
+    /// The `signs` that come from the browser or the machine.
+    #[serde(default)]
+    instrument: Vec<String>,
+    #[serde(default)]
+    hints: Vec<String>,
+    #[serde(flatten)]
+    health: GeneratorHealth,
+}
+
+pub(crate) fn deserialize_health<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<GeneratorHealth, D::Error> {
+    let StoredHealth { limits, signs, instrument, hints, mut health } =
+        StoredHealth::deserialize(deserializer)?;
+    if health.warnings.is_empty() {
+        let lists = [
+            (WarningLevel::Limit, limits),
+            (WarningLevel::Warning, signs),
+            (WarningLevel::Hint, hints),
+        ];
+        for (level, texts) in lists {
+            health.warnings.extend(texts.into_iter().map(|text| {
+                let is_short = text.starts_with("Less than 3 s were measured");
+                let kind = if is_short { WarningKind::TooShort } else { WarningKind::Unknown };
+                RunWarning { kind, level, text }
+            }));
+        }
     }
-    for (level, texts) in [
-        (WarningLevel::Limit, &health.limits),
-        (WarningLevel::Warning, &health.timing_warnings),
-        (WarningLevel::Hint, &health.hints),
-    ] {
-        health.warnings.extend(texts.iter().map(|text| {
-            let is_short = text.starts_with("Less than 3 s were measured");
-            let kind = if is_short { WarningKind::TooShort } else { WarningKind::Unknown };
-            RunWarning { kind, level, text: text.clone() }
-        }));
+    let instrument = std::collections::BTreeSet::from_iter(instrument);
+    for warning in &mut health.warnings {
+        if warning.kind == WarningKind::Unknown && instrument.contains(&warning.text) {
+            warning.kind = WarningKind::ClientSide;
+        }
     }
+    Ok(health)
 }
 
 fn upgrade_text_only_verification(verification: &mut VerificationResult) {

@@ -69,6 +69,8 @@ pub enum WarningKind {
     /// The plan probably does not do what its author means.
     #[serde(rename = "doubtful_plan")]
     PlanMistake,
+    /// Only in older files: a warning about the browser or the machine, which has only its text.
+    ClientSide,
     /// A warning of an older file, which has only its text, or a kind of a newer release.
     #[serde(other)]
     Unknown,
@@ -84,6 +86,7 @@ impl WarningKind {
                 | Self::SendDelay
                 | Self::LittlesLaw
                 | Self::CpuPressure
+                | Self::ClientSide
         )
     }
 }

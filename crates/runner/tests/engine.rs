@@ -131,7 +131,7 @@ fn sticky_clients_stay_on_leader_after_first_redirect() {
     // The leader has one address, and thus six connections, for which the plan's fifty clients
     // wait.
     assert!((5.9..6.01).contains(&view.file.concurrency.effective), "{:?}", view.file.concurrency);
-    assert!(view.file.concurrency.waiting > 25.0 && !view.file.health.limits.is_empty());
+    assert!(view.file.concurrency.waiting > 25.0 && !view.file.health.limits().is_empty());
     assert_eq!(cluster.state.max_in_flight.get(), 6);
     // The service time is the cluster's 5 ms, independent of the queue. The response time includes
     // the wait.
@@ -285,7 +285,7 @@ fn slow_responses_time_out_and_late_timings_are_matched() {
         (view.file.time_sources.wire, view.file.time_sources.label().as_str()),
         (0, "page clock")
     );
-    assert!(view.file.health.timing_warnings.iter().any(|s| s.contains("JavaScript timing")));
+    assert!(view.file.health.timing_warnings().iter().any(|s| s.contains("JavaScript timing")));
 }
 
 #[test]

@@ -112,7 +112,7 @@ fn endless_response_bodies_count_as_aborted() {
     let aborted = view.total.outcome_count(RequestOutcome::Aborted);
     assert!(aborted > 0 && aborted == view.total.issued, "{:?}", file.errors);
     assert!(
-        file.health.limits.iter().any(|text| text.contains("at most 16 MiB")),
+        file.health.limits().iter().any(|text| text.contains("at most 16 MiB")),
         "{:?}",
         file.health
     );
@@ -139,8 +139,8 @@ fn arrivals_at_a_full_queue_are_dropped_counted_and_reported() {
     // connection that was busy with a status request is not included, hence the tolerance.
     assert!((500..=520).contains(&(due - dropped - issued)), "{}", due - dropped - issued);
     assert!(
-        view.file.health.timing_warnings.iter().any(|s| s.contains("were dropped")),
+        view.file.health.timing_warnings().iter().any(|s| s.contains("were dropped")),
         "{:?}",
-        view.file.health.timing_warnings
+        view.file.health.timing_warnings()
     );
 }

@@ -51,7 +51,7 @@ fn fault_scenarios() -> Vec<FaultScenario> {
         FaultScenario { runs_by_default: true, ..fault("none", 0, "") },
         FaultScenario {
             store: FaultyStore::with_faults(30, 0, Duration::ZERO),
-            ..fault("one acknowledged write in 30 is lost", 99, "acknowledged writes are kept")
+            ..fault("one acknowledged write in 30 is lost", 99, "no acknowledged write is lost")
         },
         FaultScenario {
             store: FaultyStore::with_faults(0, 0, Duration::from_millis(200)),
@@ -67,26 +67,26 @@ fn fault_scenarios() -> Vec<FaultScenario> {
                 "a login page answers, with status 200",
                 |_| Some(("200 OK", LOGIN_PAGE.into())),
                 99,
-                "requests are answered",
+                "requests succeed",
             )
         },
         responding(
             "answers are cut off",
             |_| Some(("200 OK", "{\"data".into())),
             99,
-            "requests are answered",
+            "requests succeed",
         ),
         responding(
             "every request fails",
             |_| Some(("500 Internal Server Error", "disk full".into())),
             99,
-            "requests are answered",
+            "requests succeed",
         ),
         responding(
             "two of three requests are refused",
             |n| (n % 3 > 0).then(|| ("429 Too Many Requests", String::new())),
             99,
-            "requests are answered",
+            "requests succeed",
         ),
         FaultScenario {
             runs_by_default: true,
@@ -94,7 +94,7 @@ fn fault_scenarios() -> Vec<FaultScenario> {
                 "the rate limit asks for a pause of ten minutes",
                 |_| Some((RETRY_LATER_HEAD, String::new())),
                 4,
-                "requests are answered",
+                "requests succeed",
             )
         },
     ]

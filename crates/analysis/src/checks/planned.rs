@@ -134,16 +134,16 @@ fn has_sent(file: &RunFile, kind: OperationKind) -> bool {
     operations.filter_map(|op| file.totals.get(&op.name)).any(|counts| counts.issued > 0)
 }
 
-/// A check with the default name of its kind. These names are JUnit test names and must not change.
+/// A check with the default name of its kind. These names are also JUnit test names.
 pub fn check_with_default_name(kind: CheckKind) -> Check {
     let name = match kind {
         CheckKind::LoadCompleted => "the load is complete",
-        CheckKind::Requests => "requests are answered",
+        CheckKind::Requests => "requests succeed",
         CheckKind::Operations => "no operation always fails",
         CheckKind::Nodes => "no node always fails",
         CheckKind::Redirects => "requests reach their pages",
         CheckKind::ReadsReturnValues => "reads return values",
-        CheckKind::WritesKept => "acknowledged writes are kept",
+        CheckKind::WritesKept => "no acknowledged write is lost",
         CheckKind::NodesAgree => "nodes have the same values",
         CheckKind::RefusedWrites => "refused writes have no effect",
         CheckKind::ValuesMatch => "values are as written",

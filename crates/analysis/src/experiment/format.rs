@@ -267,9 +267,6 @@ pub struct MetricComparison {
     /// Standard deviation of the pairs' log ratios, with drift removed.
     #[serde(default)]
     pub sd: f64,
-    /// Only in files of earlier versions: the ratio of B to A over all periods, excluded ones too.
-    #[serde(default)]
-    pub all_periods: Option<f64>,
     /// Whether B is better, according to `ratio`.
     pub improves: bool,
     /// Whether it is a latency, so that lower is better.

@@ -9,7 +9,7 @@ use fwit_run_file::health::GeneratorHealth;
 use fwit_run_file::warning::WarningLevel;
 
 use super::format::PeriodRecord;
-use crate::run::client_groups::{average_homes, read_homes};
+use crate::run::client_groups::{average_homes, recorded_homes};
 use crate::run::merge::{Arrangement, RunSums};
 
 /// The periods as one run; `None` if there are no periods. It has no seconds, and the leaders and
@@ -36,9 +36,8 @@ pub(super) fn merge_periods(periods: &[&PeriodRecord], name: &str) -> Option<Run
         }
     }
     sums.write_to_run(&mut merged, 0, &[]);
-    let homes =
-        Vec::from_iter(periods.iter().map(|period| read_homes(&period.run).unwrap_or_default()));
-    merged.homes = average_homes(&Vec::from_iter(homes.iter().map(Vec::as_slice)));
+    let homes = Vec::from_iter(periods.iter().map(|period| recorded_homes(&period.run)));
+    merged.homes = average_homes(&homes);
     Some(merged)
 }
 

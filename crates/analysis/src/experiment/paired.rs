@@ -157,7 +157,7 @@ impl PairTests<'_> {
             pairs: comparison.log_ratios.len() as u32,
             // The spread of a single pair is undefined.
             sd: if comparison.sd.is_finite() { comparison.sd } else { 0.0 },
-            all_periods: None,
+
             improves: estimate.looks_better(),
             latency: !paired.metric.is_higher_better(),
         }

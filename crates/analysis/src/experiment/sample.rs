@@ -32,7 +32,7 @@ pub fn sample_latency_metric(name: &str, ratio: f64, verdict: ReportedVerdict) -
         text: String::new(),
         pairs: 10,
         sd: 0.02,
-        all_periods: None,
+
         improves: ratio < 1.0,
         latency: true,
     }

@@ -14,7 +14,6 @@ pub fn health_without_caveats(health: &GeneratorHealth) -> GeneratorHealth {
     };
     let removed = Vec::from_iter(health.warnings.iter().filter(has_caveat));
     let mut rest = health.clone();
-    rest.limits.retain(|text| removed.iter().all(|limit| limit.text != *text));
     rest.warnings.retain(|warning| !removed.contains(&warning));
     if !removed.is_empty() && rest.verdict == HealthVerdict::ClientLimited {
         rest.verdict = rest.verdict_from_warnings();
@@ -26,7 +25,7 @@ pub fn health_without_caveats(health: &GeneratorHealth) -> GeneratorHealth {
 /// if the load was limited.
 pub fn displayed_verdict(health: &GeneratorHealth) -> HealthVerdict {
     match health.verdict {
-        HealthVerdict::ClientLimited if health.limits.is_empty() => HealthVerdict::Doubtful,
+        HealthVerdict::ClientLimited if health.limits().is_empty() => HealthVerdict::Doubtful,
         other => other,
     }
 }
@@ -43,10 +42,12 @@ pub fn with_other_problems(reason: &str, health: &GeneratorHealth) -> String {
 }
 
 fn problems_beside_delays(health: &GeneratorHealth) -> impl Iterator<Item = &str> {
-    let warnings = health.limits.iter().chain(&health.timing_warnings);
-    warnings
-        .filter(|warning| !health.client_side_warnings.contains(warning))
-        .map(|warning| first_sentence(warning))
+    let delays = health.client_side_warnings();
+    health
+        .problems()
+        .into_iter()
+        .filter(move |warning| !delays.contains(warning))
+        .map(first_sentence)
 }
 
 fn join_problems<'a>(mut problems: impl Iterator<Item = &'a str>) -> Option<String> {

@@ -9,11 +9,11 @@ use std::collections::BTreeSet;
 use fwit_plan::plan::ReadRouting;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::format_three_significant_digits;
-use fwit_run_file::format::{HomeRecord, OutcomeCounts, RunFile};
+use fwit_run_file::format::{EstimatedValues, HomeRecord, OutcomeCounts, RunFile};
 use fwit_run_file::text_format::join_with_and;
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::recorded::{average_homes, read_homes};
+pub(crate) use self::recorded::{average_homes, recorded_homes};
 pub use self::sample::{LatencySample, Median, MissingSpread, Requests, Spread};
 
 /// What a link says if only the medians of its home nodes are exact.
@@ -51,11 +51,10 @@ pub struct ClientGroups {
 
 impl ClientGroups {
     pub fn from_run(file: &RunFile, is_steady: bool) -> ClientGroups {
-        let own = read_homes(file);
         let leader = file.nodes.iter().find(|node| node.leads == Some(true));
         let ungrouped = ClientGroups {
-            is_assumed: own.is_none(),
-            homes: own.unwrap_or_else(|| recorded::assume_equal_homes(file)),
+            is_assumed: file.estimated.contains(&EstimatedValues::Homes),
+            homes: file.homes.clone(),
             leader: leader.map(|node| node.name.clone()),
             is_steady,
             has_coarse_tails: file.left_out.iter().any(|label| label == OMITTED_TAILS_LABEL),

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::{
-    LatencyBreakdownRecord, OperationSecondStats, OutcomeCounts, PerSecondRecord, RunFile,
+    LatencyBreakdownRecord, OperationSecondStats, PerSecondRecord, RunFile,
 };
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::import_source::ReportedSummary;
@@ -15,7 +15,7 @@ use fwit_run_file::measurements::{ALL_NODES, Measurements, RunPhase};
 use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize};
 
-use super::client_groups::{ClientGroups, read_homes};
+use super::client_groups::ClientGroups;
 use super::flows::select_passes;
 use super::measured_seconds::{end_of_series_s, first_measured_second};
 use super::operation_aliases::{OperationAliases, applicable_aliases, rename_operations};
@@ -106,7 +106,7 @@ pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
     }
     // Latencies by home node are split neither by time nor by the first hop.
     let has_homes = selection.seconds.is_none() && selection.nodes.is_empty();
-    part.homes = has_homes.then(|| read_homes(file)).flatten().unwrap_or_default();
+    part.homes = if has_homes { file.homes.clone() } else { Vec::new() };
     for home in &mut part.homes {
         home.latency.retain(|latency| selection.includes_operation(&latency.op, latency.kind));
     }
@@ -174,8 +174,6 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
     let length_s = time_range_length_s(part, from, to);
     let mut seconds = std::mem::take(&mut part.series.seconds);
     seconds.retain(|second| (from..to).contains(&second.t_s));
-    // The totals of the run say nothing about its warm-up.
-    let is_measured = from >= first_measured_second(part);
 
     let mut measured = Measurements::default();
     measured.time_sources = part.time_sources;
@@ -183,7 +181,7 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
         // Older files lack the kinds of failures, and links have them only for merged seconds.
         let known = StatsRow { outcomes: sums.outcomes, ..StatsRow::default() }.errors();
         sums.outcomes[RequestOutcome::Unavailable.index()] += sums.errors.saturating_sub(known);
-        split_successes(&mut sums.outcomes, part.totals.get(op).filter(|_| is_measured));
+        split_successes(&mut sums.outcomes);
         record_operation(&mut measured, part, op, &sums);
     }
     measured.write_to_run(part);
@@ -295,18 +293,11 @@ fn add_outcome_counts(outcomes: &mut [u64; RequestOutcome::COUNT], second: &Oper
     second.kinds.iter().for_each(|(kind, n)| add(*kind, *n));
 }
 
-/// Subtracts “not found” and conflicts from the successes. Older files have them only in `totals`,
-/// which decide if all responses were alike.
-fn split_successes(outcomes: &mut [u64; RequestOutcome::COUNT], totals: Option<&OutcomeCounts>) {
+/// Subtracts “not found” and conflicts from the successes.
+fn split_successes(outcomes: &mut [u64; RequestOutcome::COUNT]) {
     let ok = RequestOutcome::Ok.index();
     for class in [RequestOutcome::NotFound, RequestOutcome::Conflict].map(RequestOutcome::index) {
-        let is_only_class = totals
-            .is_some_and(|totals| totals.counts_by_outcome()[class] == totals.successes().max(1));
-        outcomes[class] = if is_only_class && outcomes[class] == 0 {
-            outcomes[ok]
-        } else {
-            outcomes[class].min(outcomes[ok])
-        };
+        outcomes[class] = outcomes[class].min(outcomes[ok]);
         outcomes[ok] -= outcomes[class];
     }
 }

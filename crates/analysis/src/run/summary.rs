@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use fwit_plan::protocol::OperationKind;
-use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile};
 use fwit_run_file::histogram_codec::{self, round_to_three_decimals};
 use fwit_run_file::import_source::ReportedSummary;
@@ -115,10 +114,7 @@ fn build_overview(
         flow_steps: super::flows::build_step_rows(file, &by_op),
         by_op,
         flows: super::flows::build_flow_rows(file),
-        by_node: with_last_hops_of_older_file(
-            file,
-            nodes.iter().map(|node| row(None, Some(node))).collect(),
-        ),
+        by_node: nodes.iter().map(|node| row(None, Some(node))).collect(),
         buckets: build_time_buckets(
             file,
             &RunSelection::default(),
@@ -444,30 +440,6 @@ fn curve_from_reported_summary(reported: &ReportedSummary) -> LatencyPercentileC
     // A curve needs at least three points.
     let count = if points.len() < 3 { 0 } else { reported.count };
     LatencyPercentileCurve { op: reported.op.clone(), node: reported.node.clone(), count, points }
-}
-
-/// Older files have only the hops of each node. Those that it did not redirect ended there. This is
-/// used if it explains all requests, apart from those that were in flight at the start.
-fn with_last_hops_of_older_file(file: &RunFile, mut rows: Vec<StatsRow>) -> Vec<StatsRow> {
-    let hops = file.nodes.iter().map(|node| node.hops).fold(0, u64::saturating_add);
-    let explained =
-        rows.iter().flat_map(|row| [row.issued, row.redirected]).fold(0, u64::saturating_add);
-    let is_older =
-        file.source.is_none() && file.counts.iter().all(|entry| entry.last_hop.is_none());
-    if is_older
-        && rows.iter().any(|row| row.redirected > 0)
-        && hops.abs_diff(explained) <= file.concurrency.clients.into()
-    {
-        for (row, node) in rows.iter_mut().zip(&file.nodes) {
-            let mut outcomes = RequestOutcome::ALL
-                .map(|outcome| if outcome.is_success() { 0 } else { row.outcome_count(outcome) });
-            outcomes[RequestOutcome::Ok.index()] = outcomes
-                .into_iter()
-                .fold(node.hops.saturating_sub(row.redirected), u64::saturating_sub);
-            row.last_hop_outcomes = Some(outcomes);
-        }
-    }
-    rows
 }
 
 /// One sentence for each contradiction in the totals.

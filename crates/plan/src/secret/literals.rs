@@ -541,7 +541,7 @@ mod tests {
                 redact_plan_secrets(&mut json).iter().all(|found| found.value == "S3"),
                 "{body}"
             );
-            assert_eq!(json, request(REDACTED_FIELD_VALUE));
+            assert_eq!(json, request("left-out"));
         }
     }
 

@@ -22,16 +22,16 @@ fn five_client_plan() -> Plan {
 fn reports_healthy_run_and_connection_limited_run() {
     let (_, view) = run_on_fake_cluster(five_client_plan(), &FakeCluster::new(20.0), None);
     assert_eq!(
-        (view.file.health.verdict, view.file.health.timing_warnings.len()),
+        (view.file.health.verdict, view.file.health.timing_warnings().len()),
         (HealthVerdict::Healthy, 0),
         "{:?}",
         view.file.health
     );
-    assert!(view.file.health.annotations.is_empty() && view.file.health.hints.is_empty());
+    assert!(view.file.health.annotations.is_empty() && view.file.health.hints().is_empty());
     let (_, view) = run_on_fake_cluster(quick_plan(), &FakeCluster::new(20.0), None);
     assert_eq!(view.file.health.verdict, HealthVerdict::ClientLimited);
     assert_eq!(
-        (view.file.health.limits.len(), view.file.health.timing_warnings.len()),
+        (view.file.health.limits().len(), view.file.health.timing_warnings().len()),
         (1, 0),
         "{:?}",
         view.file.health
@@ -46,11 +46,11 @@ fn warns_about_late_timers_but_not_one_late_heartbeat() {
     assert!(
         view.file
             .health
-            .timing_warnings
+            .timing_warnings()
             .iter()
             .any(|s| s.contains("load generator was overloaded")),
         "{:?}",
-        view.file.health.timing_warnings
+        view.file.health.timing_warnings()
     );
     let (_, view) = run_with_coarse_clock(
         five_client_plan(),
@@ -58,7 +58,7 @@ fn warns_about_late_timers_but_not_one_late_heartbeat() {
         1_000,
         (9_000_000, 9_150_000),
     );
-    assert_eq!(view.file.health.timing_warnings, Vec::<String>::new());
+    assert_eq!(view.file.health.timing_warnings(), Vec::<String>::new());
     let late = &view.file.health.annotations;
     assert!(
         late.len() == 1
@@ -108,12 +108,12 @@ fn hidden_tab_is_annotated_and_clock_step_is_a_warning() {
     assert!((hidden.at_s - 5.0).abs() < 0.3 && (hidden.until_s - 12.0).abs() < 0.3, "{hidden:?}");
     // The clock step is the only warning.
     assert_eq!(
-        (health.verdict, health.timing_warnings.len()),
+        (health.verdict, health.timing_warnings().len()),
         (HealthVerdict::Doubtful, 1),
         "{:?}",
-        health.timing_warnings
+        health.timing_warnings()
     );
-    assert!(health.timing_warnings[0].contains("clock"));
+    assert!(health.timing_warnings()[0].contains("clock"));
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn warns_when_near_calibrated_browser_limit() {
             ..BrowserCalibration::default()
         }));
         let ended = cluster.clock.block_on(run.execute(|_| {})).unwrap().unwrap();
-        run.to_run_file(ended, &RunMetadata::default()).health.timing_warnings
+        run.to_run_file(ended, &RunMetadata::default()).health.timing_warnings()
     };
     // Five clients with 20 ms latency and 15 ms think time send about 143 requests per second.
     assert_eq!(warnings(400.0, 500), Vec::<String>::new());
@@ -151,7 +151,7 @@ fn hints_that_warm_up_was_too_short() {
     // For the first ten seconds, all requests wait for the end of the stall.
     cluster.state.stall_window.set((Micros(500_000), Micros(10_000_000)));
     let (_, view) = run_on_fake_cluster(long, &cluster, None);
-    let hint = &view.file.health.hints[0];
+    let hint = view.file.health.hints()[0];
     let first =
         hint.strip_prefix("The first ").and_then(|h| h.split(' ').next()?.parse::<u32>().ok());
     assert!(first.is_some_and(|s| (10..=25).contains(&s)), "{hint}");

@@ -109,7 +109,7 @@ fn stages_add_and_remove_clients_between_requests() {
     );
     assert!(view.seconds.iter().skip(6).all(|s| (s.littles_law_ratio.unwrap() - 1.0).abs() < 0.1));
     assert_eq!((file.window.warmup_s, file.window.measured_s), (4.0, 26.0));
-    assert!(view.file.health.hints.is_empty(), "a load that changes is no warm-up");
+    assert!(view.file.health.hints().is_empty(), "a load that changes is no warm-up");
 }
 
 #[test]
@@ -124,7 +124,7 @@ fn an_open_ramp_keeps_its_schedule() {
         view.file.health.verdict,
         HealthVerdict::Healthy,
         "{:?}",
-        view.file.health.timing_warnings
+        view.file.health.timing_warnings()
     );
 }
 
@@ -181,7 +181,11 @@ fn high_open_rate_keeps_schedule_with_4_ms_timers() {
     // than 4.
     let wait = view.total.wait;
     assert!(wait.max_us <= 4_010 && (wait.mean_us - 2_000.0).abs() < 200.0, "{wait:?}");
-    assert!(view.file.health.timing_warnings.is_empty(), "{:?}", view.file.health.timing_warnings);
+    assert!(
+        view.file.health.timing_warnings().is_empty(),
+        "{:?}",
+        view.file.health.timing_warnings()
+    );
 }
 
 #[test]
@@ -189,7 +193,7 @@ fn warns_when_offered_rate_is_not_reached() {
     let mut plan = open_model_plan(500.0);
     plan.cluster.nodes.iter_mut().for_each(|n| n.extra_addresses.clear());
     let (_, view) = run_on_fake_cluster(plan, &FakeCluster::new(50.0), None);
-    let warning = &view.file.health.timing_warnings[0];
+    let warning = view.file.health.timing_warnings()[0];
     assert!(warning.starts_with("Offered 49") || warning.starts_with("Offered 50"), "{warning}");
     assert!(
         warning.contains("reached 1") && warning.contains("browser's connection limit"),
@@ -214,7 +218,7 @@ fn arrivals_at_full_queue_are_dropped_and_counted() {
     assert!(view.file.concurrency.waiting < 41.0, "{:?}", view.file.concurrency);
     // With six at a time and 50 ms each, a queue of 40 takes a third of a second.
     assert!(view.total.wait.max_us < 450_000, "{:?}", view.total.wait);
-    let warning = &view.file.health.timing_warnings[0];
+    let warning = view.file.health.timing_warnings()[0];
     assert!(
         warning.contains("were dropped when they were due: 40 were already waiting"),
         "{warning}"
@@ -247,8 +251,8 @@ fn open_load_catches_up_after_engine_stall() {
         "{stalls:?}"
     );
     assert!(
-        view.file.health.timing_warnings.iter().any(|s| s.contains("was frozen")),
+        view.file.health.timing_warnings().iter().any(|s| s.contains("was frozen")),
         "{:?}",
-        view.file.health.timing_warnings
+        view.file.health.timing_warnings()
     );
 }

@@ -69,7 +69,7 @@ fn recovered_run_keeps_measurements_and_aborts_in_flight_requests() {
         in_seconds.map(|o| u64::from(o.successes + o.errors + o.aborted)).sum::<u64>()
     );
     assert!((file.window.measured_s + file.window.warmup_s - n as f64).abs() <= 1.0);
-    assert!(file.health.hints.iter().any(|h| h.starts_with("It was cut off after")));
+    assert!(file.health.hints().iter().any(|h| h.starts_with("It was cut off after")));
 }
 
 #[test]

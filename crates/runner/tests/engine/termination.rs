@@ -62,7 +62,11 @@ fn final_hang_appears_in_headline_and_percentiles() {
                 && summary.censored.unwrap().successes_at_us[Percentile::P999] < 200_000
         );
     }
-    assert_eq!(view.file.health.timing_warnings, Vec::<String>::new(), "the instrument is healthy");
+    assert_eq!(
+        view.file.health.timing_warnings(),
+        Vec::<String>::new(),
+        "the instrument is healthy"
+    );
     assert!((view.file.concurrency.littles_law_ratio.unwrap() - 1.0).abs() < 0.01);
 }
 
@@ -98,7 +102,7 @@ fn a_tab_that_is_suspended_breaks_littles_law() {
     assert!(
         view.file
             .health
-            .timing_warnings
+            .timing_warnings()
             .iter()
             .any(|s| s.contains("request time was not recorded"))
     );

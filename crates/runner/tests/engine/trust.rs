@@ -75,7 +75,7 @@ fn untrusted_leader_elected_mid_run_fails_requests_and_warns() {
             .collect();
         assert!(other.is_empty(), "sticky {sticky}, mute {omits_leader}: {other:?}");
         assert!(file.nodes.iter().all(|n| !n.discovered));
-        let warnings = &view.file.health.timing_warnings;
+        let warnings = view.file.health.timing_warnings();
         let expected_warning = format!(
             "Nodes name a leader at {EXTERNAL_ORIGIN}, which the plan does not name: the API key was \
              not sent there ({failed} requests failed as not leader)."
@@ -95,7 +95,7 @@ fn trusted_external_leader_receives_load() {
         assert!(cluster.state.bases.borrow()[EXTERNAL_LEADER_URL] > 500, "with its base path");
         let last = file.nodes.last().unwrap();
         assert_eq!((last.url.as_str(), last.discovered), (EXTERNAL_LEADER_URL, true));
-        assert!(!view.file.health.timing_warnings.iter().any(|s| s.contains("does not name")));
+        assert!(!view.file.health.timing_warnings().iter().any(|s| s.contains("does not name")));
     }
 }
 

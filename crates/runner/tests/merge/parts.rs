@@ -122,7 +122,11 @@ fn a_merged_run_is_an_ordinary_one_in_any_order() {
     assert!(view.file.subscribers.delivery.count > 0);
     assert_eq!(file.plan.load.clients, 24);
     assert_eq!(file.started_at, "2026-11-21T10:00:00.250Z");
-    assert!(file.health.hints.iter().any(|h| h.contains("1.2 s apart")), "{:?}", file.health.hints);
+    assert!(
+        file.health.hints().iter().any(|h| h.contains("1.2 s apart")),
+        "{:?}",
+        file.health.hints()
+    );
     let checks = file.verification.unwrap();
     assert!(checks.present > 20 && lost_write_count(&checks) == 0, "{checks:?}");
     // Thresholds are checked against the merged run.
@@ -158,7 +162,7 @@ fn crashed_browser_is_reported_and_its_data_merged() {
         ["2 of 3 browsers disconnected or returned no result: browser 2 and 1 more. Rates are \
              lower by what is missing."]
     );
-    let hints = &file.health.hints;
+    let hints = file.health.hints();
     assert!(hints.iter().any(|h| h.contains("What browser 2 and 1 more wrote was not read back")));
     assert_eq!((view.file.browsers[2].ended, view.file.browsers[2].issued), (None, 0));
 }

@@ -142,7 +142,7 @@ fn a_lack_of_clients_makes_a_run_client_limited() {
     for (clients, verdict) in [(24, HealthVerdict::ClientLimited), (40, HealthVerdict::Doubtful)] {
         let load = format!("clients: {clients}, rate: 2");
         let health = scenario(Jars::FromSetup, &load).run(&start_site()).unwrap().health;
-        assert_eq!((health.verdict, health.timing_warnings.len()), (verdict, 1), "{load}");
+        assert_eq!((health.verdict, health.timing_warnings().len()), (verdict, 1), "{load}");
     }
 }
 

@@ -16,7 +16,6 @@ struct ComparisonJson<'a> {
     #[serde(flatten)]
     comparison: &'a RunComparison,
     notes: Vec<String>,
-    findings: Vec<&'a String>,
     groups: &'a GroupTable<'a>,
 }
 
@@ -37,17 +36,11 @@ pub fn comparison_json(
     let input = HeadlineInput { table, runs, whole_runs: runs, names, measure };
     let mut caveats =
         if grouping.list.is_some() { caveats_of_list(grouping, runs) } else { list_caveats(input) };
-    let notes = caveats.lines();
+    let mut notes = caveats.lines();
+    notes.extend_from_slice(&comparison.interval_problems);
     let answer = &match grouping.list {
         Some(_) => list_headline(grouping, runs).text,
         None => comparison_answer(input, &mut caveats).headline.text,
     };
-    let findings = [answer].into_iter().chain(&comparison.interval_problems).collect();
-    fwit_plan::json::to_compact_string(&ComparisonJson {
-        answer,
-        comparison,
-        notes,
-        findings,
-        groups,
-    })
+    fwit_plan::json::to_compact_string(&ComparisonJson { answer, comparison, notes, groups })
 }

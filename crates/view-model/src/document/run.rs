@@ -502,7 +502,7 @@ fn check_row(check: &Check, kind: RowKind) -> Vec<TableCell> {
         CheckStatus::Failed => TableCell::passed_if(false),
         other => other.label().into(),
     };
-    table_row![TableCell::heading(checks::display_name(check), kind), &check.detail, result]
+    table_row![TableCell::heading(&check.name, kind), &check.detail, result]
 }
 
 /// The first acknowledged writes that were not found after the load. Findings of clients are from
@@ -551,6 +551,10 @@ fn environment_block(run: &RunView) -> Block {
         import_source::has_start_time(&file.started_at)
             .then(|| ("started".into(), file.started_at.clone())),
     );
+    if !file.estimated.is_empty() {
+        let labels = Vec::from_iter(file.estimated.iter().map(|values| values.label()));
+        facts.push(("estimated, not recorded".into(), labels.join("; ").into()));
+    }
     facts.extend(file.value_seed.map(|seed| ("value seed".into(), seed.to_string())));
     let is_of_browser = file.source.is_none() && !run.is_simulated() && !run.is_native();
     facts.extend(is_of_browser.then(|| {

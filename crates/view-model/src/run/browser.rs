@@ -180,7 +180,7 @@ impl<'a> BrowserStatus<'a> {
         if !browser.is_complete() {
             return BrowserStatus::Unfinished;
         }
-        let mut warnings = browser.health.limits.iter().chain(&browser.health.timing_warnings);
+        let mut warnings = browser.health.problems().into_iter();
         BrowserStatus::Finished { first_warning: warnings.next().map(String::as_str) }
     }
 
@@ -294,7 +294,7 @@ pub(super) fn find_browser_limit(run: &RunView) -> Option<BrowserLimit> {
 
 /// The run's plan, if one browser has run it and more connections or fewer clients could help.
 pub fn adjustable_plan(run: &RunView) -> Option<Plan> {
-    let is_limited = !health_without_caveats(&run.file.health).limits.is_empty()
+    let is_limited = !health_without_caveats(&run.file.health).limits().is_empty()
         && run.total.error_share() <= MAX_ERROR_SHARE;
     let is_from_one_browser = run.is_browser_run() && run.file.browsers.is_empty();
     validate_plan(&run.file.plan).ok().filter(|_| is_limited && is_from_one_browser)
@@ -444,10 +444,7 @@ mod tests {
         let mut view = sample_run_view("a", 1.0);
         assert!(browser_table_notes(&view).is_empty() && browser_rows(&view).is_empty());
         let mut late = sample_browser(3, Some(RunEndReason::Completed));
-        late.health = GeneratorHealth {
-            timing_warnings: vec!["Timers were late.".into()],
-            ..GeneratorHealth::default()
-        };
+        late.health.add_warning(WarningLevel::Warning, WarningKind::Unknown, "Timers were late.");
         let mut dead = sample_browser(4, Some(RunEndReason::Recovered));
         dead.problem = Some("it was killed".into());
         view.file.browsers = vec![

@@ -23,20 +23,11 @@ pub fn summarize_checks(checks: &[Check]) -> String {
     format!("{} of {all} {}{rest}.", format_integer(number(worst)), worst.label())
 }
 
-/// JSON and JUnit keep the released names.
-pub(crate) fn display_name(check: &Check) -> &str {
-    match check.kind {
-        CheckKind::Requests => "requests succeed",
-        CheckKind::WritesKept => "no acknowledged write is lost",
-        _ => &check.name,
-    }
-}
-
 /// A check's name and evidence, and why it does not count if it is waived.
 pub fn describe_check(check: &Check) -> String {
     let waiver = check.waiver.filter(|_| check.status != CheckStatus::Passed);
     let waiver = waiver.map(|waiver| format!(" ({})", waiver.label())).unwrap_or_default();
-    let name = display_name(check);
+    let name = &check.name;
     let variant = check.variant.as_ref().map(|variant| format!("{variant}: ")).unwrap_or_default();
     format!("{variant}{name}: {}{waiver}", check.detail)
 }
@@ -55,7 +46,7 @@ pub(crate) fn describe_inconclusive<'a>(checks: impl Iterator<Item = &'a Check>)
     let inconclusive = checks.filter(|check| check.status == CheckStatus::Inconclusive);
     join_sentences(inconclusive.take(MAX_CHECKS_IN_CAVEAT).map(|check| {
         let detail = check.detail.trim_end_matches('.');
-        format!("The check “{}” is inconclusive: {detail}.", display_name(check))
+        format!("The check “{}” is inconclusive: {detail}.", check.name)
     }))
 }
 
@@ -140,7 +131,7 @@ pub(crate) fn check_headline(checks: &[Check]) -> Option<String> {
         _ => String::new(),
     };
     let status = capitalize(worst.status.label());
-    Some(format!("{status}: the check “{}”{times}{place}.", display_name(worst)))
+    Some(format!("{status}: the check “{}”{times}{place}.", worst.name))
 }
 
 #[cfg(test)]

@@ -54,12 +54,12 @@ fn health_label_and_reason(health: &GeneratorHealth, simulated: bool) -> (&'stat
     }
     let (label, meaning) = health_label_and_meaning(displayed_verdict(health), simulated);
     if let Some(cause) =
-        describe_client_side_cause(health).filter(|_| health.limits.is_empty() && !simulated)
+        describe_client_side_cause(health).filter(|_| health.limits().is_empty() && !simulated)
     {
         return (label, cause.into());
     }
-    let first = health.limits.iter().chain(&health.timing_warnings).next();
-    (label, first.map_or(meaning, |warning| first_sentence(warning)).to_string())
+    let first = health.problems().into_iter().next();
+    (label, first.map_or(meaning, first_sentence).to_string())
 }
 
 /// One cause and one action for all warnings about the load generator's own delays, which a busy
@@ -68,7 +68,7 @@ fn describe_client_side_cause(health: &GeneratorHealth) -> Option<&'static str> 
     let is_hidden = |span: &DisturbanceSpan| {
         matches!(span.kind, DisturbanceKind::Hidden | DisturbanceKind::Frozen)
     };
-    if health.client_side_warnings.is_empty() {
+    if health.client_side_warnings().is_empty() {
         None
     } else if health.annotations.iter().any(is_hidden) {
         Some("The tab was hidden during the run. Keep it visible and run again.")
@@ -86,7 +86,7 @@ pub(crate) fn run_health_label_and_reason(
     health: &GeneratorHealth,
 ) -> (&'static str, String) {
     let (label, reason) = health_label_and_reason(health, run.is_simulated());
-    if health.limits.is_empty() && find_browser_limit(run).is_some() {
+    if health.limits().is_empty() && find_browser_limit(run).is_some() {
         return (label, "Requests were delayed on the computer that sent them.".into());
     }
     (label, reason)
@@ -311,7 +311,7 @@ pub(crate) fn describe_timing_problem(run: &RunView) -> Option<String> {
     let (_, reason) = summarize_health(run, &health);
     // With any limit, response times may include the wait for a connection or a free client.
     let is_only_delayed =
-        run.file.health.limits.is_empty() && !health.client_side_warnings.is_empty();
+        run.file.health.limits().is_empty() && !health.client_side_warnings().is_empty();
     let medians = [run.total.cluster, run.total.response]
         .map(|latency| latency.percentile_us_if_enough_samples(Percentile::P50));
     let (true, [Some(cluster_us), Some(response_us)]) = (is_only_delayed, medians) else {

@@ -228,33 +228,15 @@ impl NodeTraffic {
 
 /// In the order of the run's nodes. `None` if the file does not show where redirects went.
 pub(crate) fn traffic_by_node(run: &RunView) -> Option<Vec<NodeTraffic>> {
-    let rows = Vec::from_iter(run.file.nodes.iter().map(|node| contacted_row(run, node)));
     let has_redirects_to_leader = run.total.redirected > 0 && run.file.plan.has_leader();
-    if !has_redirects_to_leader || knows_last_hops(run) {
-        return Some(rows.iter().map(NodeTraffic::from_row).collect());
-    }
-
-    // Older files have only the number of redirects. All went to the leader if it never changed.
-    let leader = stable_leader(run).filter(|_| run.total.errors() == 0)?;
-    let mut traffic = Vec::from_iter(rows.iter().map(|row| NodeTraffic {
-        contacted: row.successes() as f64,
-        served: row.successes().saturating_sub(row.redirected) as f64,
-    }));
-    traffic[leader].served += run.total.redirected as f64;
-    Some(traffic)
+    let traffic =
+        run.file.nodes.iter().map(|node| NodeTraffic::from_row(&contacted_row(run, node)));
+    (!has_redirects_to_leader || knows_last_hops(run)).then(|| traffic.collect())
 }
 
 /// Whether followers accepted writes. Clients can't see what those pass on to the leader.
 pub(crate) fn may_forward(run: &RunView) -> bool {
     nothing_redirects(run) && run.by_kind.iter().any(|(kind, _)| *kind == OperationKind::Write)
-}
-
-fn stable_leader(run: &RunView) -> Option<usize> {
-    run.file
-        .nodes
-        .iter()
-        .position(|node| node.leads == Some(true))
-        .filter(|_| run.file.leadership.iter().all(|history| history.elections().is_empty()))
 }
 
 /// Files have the last hops of requests only for whole runs, by operation.

@@ -174,7 +174,7 @@ fn run_with_untrusted_leader_elected(is_url_in_status: bool) -> (KeyLeakFixture,
     assert!(view.total.successes() > 0 && failed > 5, "{:?}", view.file.errors);
     let texts = view.file.errors.iter().filter(|e| e.outcome == RequestOutcome::NotLeader);
     texts.for_each(|e| fixture.assert_untrusted_leader_message(&e.text));
-    let warning = &view.file.health.timing_warnings[0];
+    let warning = view.file.health.timing_warnings()[0];
     let expected = format!("at {}, which the plan does not name", fixture.untrusted_origin());
     assert!(warning.contains(&expected), "{warning}");
     assert!(warning.contains(&format!("({failed} requests failed as not leader)")), "{warning}");

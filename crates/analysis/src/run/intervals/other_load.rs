@@ -40,7 +40,7 @@ fn other_pacing(baseline: &PlanFile, run: &PlanFile) -> Option<&'static str> {
 
 fn pauses_of_steps(plan: &PlanFile) -> impl Iterator<Item = &Value> {
     let flows = plan.cluster.custom.iter().flat_map(|custom| &custom.flows);
-    flows.flat_map(|flow| &flow.steps).filter_map(|step| match step {
+    flows.flat_map(|(_, steps)| steps).filter_map(|step| match step {
         FlowStepSpec::WithOptions(options) if options.enabled => options.think.as_ref(),
         _ => None,
     })

@@ -12,8 +12,8 @@ use fwit_run_file::browsers::BrowserResult;
 use fwit_run_file::faults::{FaultResult, merge_fault_results};
 use fwit_run_file::flows::{FlowResult, merge_flow_results};
 use fwit_run_file::format::{
-    ClientRecord, ConcurrencyStats, FlowSecondStats, HomeRecord, NodeRecord, NodeSecondStats,
-    OperationSecondStats, PerSecondRecord, RunFile, WindowDurations,
+    ClientRecord, ConcurrencyStats, EstimatedValues, FlowSecondStats, HomeRecord, NodeRecord,
+    NodeSecondStats, OperationSecondStats, PerSecondRecord, RunFile, WindowDurations,
 };
 use fwit_run_file::health::{GeneratorHealth, HealthVerdict};
 use fwit_run_file::histogram_codec::round_to_three_decimals;
@@ -48,6 +48,7 @@ pub(crate) struct RunSums {
     arrangement: Arrangement,
     /// All parts and periods have the same.
     value_seed: Option<u32>,
+    estimated: std::collections::BTreeSet<EstimatedValues>,
     window: WindowDurations,
     measurements: Measurements,
     homes: Vec<HomeRecord>,
@@ -73,6 +74,7 @@ impl RunSums {
         RunSums {
             arrangement,
             value_seed: None,
+            estimated: std::collections::BTreeSet::new(),
             window: WindowDurations::default(),
             measurements: Measurements::default(),
             homes: Vec::new(),
@@ -101,6 +103,7 @@ impl RunSums {
         // Every field is named, so that a new one does not compile until it is merged.
         let RunFile {
             value_seed,
+            estimated,
             window,
             statuses,
             traffic,
@@ -160,6 +163,9 @@ impl RunSums {
             opened_from: _,
         } = run;
         self.value_seed = self.value_seed.or(value_seed);
+        // Estimated homes are left out of the sums.
+        self.estimated
+            .extend(estimated.into_iter().filter(|values| *values != EstimatedValues::Homes));
         self.window = WindowDurations {
             warmup_s: self.arrangement.combine_durations(self.window.warmup_s, window.warmup_s),
             measured_s: self
@@ -213,6 +219,7 @@ impl RunSums {
     ) {
         let measured_s = self.window.measured_s;
         merged.value_seed = self.value_seed;
+        merged.estimated = self.estimated;
         merged.window = self.window;
         self.measurements.to_canonical().write_to_run(merged);
         merged.nodes = self.nodes.into_node_records(measured_s);
@@ -675,7 +682,7 @@ mod tests {
         );
         assert_eq!(health.verdict, HealthVerdict::Doubtful);
         assert_eq!(
-            health.timing_warnings,
+            health.timing_warnings(),
             ["2 of 3 browsers, browser 2 first: Timers were late: p99 12.3 ms, at most 4.10 s."]
         );
     }
@@ -690,7 +697,7 @@ mod tests {
         let parts = [browser_with_warnings("part 1", 10, &[]), part];
         let health = merge_browser_health(&parts, PartKind::Native);
         assert_eq!(health.verdict, HealthVerdict::Healthy);
-        assert_eq!(health.hints, ["part 2: DELETE /a was not sent. DELETE /b was not sent."]);
+        assert_eq!(health.hints(), ["part 2: DELETE /a was not sent. DELETE /b was not sent."]);
     }
 
     #[test]
@@ -699,8 +706,8 @@ mod tests {
         browsers
             .extend((2..=1_000).map(|n| browser_with_warnings(&format!("browser {n}"), 5, &[])));
         let health = merge_browser_health(&browsers, PartKind::Browser);
-        assert_eq!((health.verdict, health.timing_warnings.len()), (HealthVerdict::Healthy, 0));
-        assert_eq!(health.hints, ["browser 1: Late.", "browser 1: Cached."]);
+        assert_eq!((health.verdict, health.timing_warnings().len()), (HealthVerdict::Healthy, 0));
+        assert_eq!(health.hints(), ["browser 1: Late.", "browser 1: Cached."]);
         assert_eq!(
             super::merge_browser_health(&[], PartKind::Browser).verdict,
             HealthVerdict::NotJudged

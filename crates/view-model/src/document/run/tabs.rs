@@ -138,12 +138,12 @@ fn health_note(run: &RunView) -> Block {
     let health = &run.file.health;
     let tone = if is_doubtful(health.verdict) { ColorTone::Warn } else { ColorTone::Plain };
     let (prefix, line) = messages::run_health_label_and_reason(run, health);
-    let rest = |reason: &String| reason.strip_prefix(&line).unwrap_or(reason).trim().to_owned();
-    let warnings = health.limits.iter().chain(&health.timing_warnings);
+    let rest = |reason: &str| reason.strip_prefix(&line).unwrap_or(reason).trim().to_owned();
+    let warnings = health.problems().into_iter();
     let mut reasons: Vec<Block> = warnings.map(rest).map(text_block).collect();
     let hints = health
-        .hints
-        .iter()
+        .hints()
+        .into_iter()
         .map(rest)
         .chain(describe_marked_disturbances(&health.annotations, time_origin_s(&[run])));
     reasons.extend(hints.map(hint_block));

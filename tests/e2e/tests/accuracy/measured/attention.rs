@@ -126,9 +126,9 @@ fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
         hidden[0]
     );
     assert!(
-        !recorded.file.health.timing_warnings.iter().any(|s| s.contains("hidden")),
+        !recorded.file.health.timing_warnings().iter().any(|s| s.contains("hidden")),
         "{:?}",
-        recorded.file.health.timing_warnings
+        recorded.file.health.timing_warnings()
     );
 }
 

@@ -145,7 +145,7 @@ fn cached_responses_cause_a_warning() {
         let (_, _, view) = wait_for_run(&browser);
         view.file
             .health
-            .timing_warnings
+            .timing_warnings()
             .iter()
             .any(|warning| warning.contains("came from the browser's cache"))
     };
