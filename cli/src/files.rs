@@ -17,7 +17,7 @@ use fwit_analysis::run::summary;
 use fwit_analysis::run::view::RunView;
 use fwit_import::{ImportOverrides, ImportedItem, ValueInterpretation};
 use fwit_plan::plan::{Plan, serialization};
-use fwit_plan::text_encoding::decode_text_file;
+use fwit_plan::text_encoding::{decode_text_file, to_utf8_without_bom, with_line_feeds};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::import_source::UNREAD_DATA;
 
@@ -313,7 +313,7 @@ pub fn read_text(path: &Path) -> Result<String> {
     let mut bytes = Vec::new();
     reader.take(MAX_TEXT_BYTES + 1).read_to_end(&mut bytes).with_context(error_context)?;
     ensure!(bytes.len() as u64 <= MAX_TEXT_BYTES, "{} is larger than 256 MB", path.display());
-    Ok(decode_text_file(&bytes).with_context(error_context)?.into())
+    decode_text_file(&bytes).with_context(error_context)
 }
 
 /// The beginning of a regular file's text. A pipe can't be read twice.
@@ -323,7 +323,7 @@ pub fn read_head(path: &Path) -> Option<String> {
     let file = path.is_file().then(|| File::open(path))?.ok()?;
     let mut head = Vec::new();
     file.take(HEAD_BYTES).read_to_end(&mut head).ok()?;
-    Some(decode_text_file(&head).ok()?.into())
+    Some(with_line_feeds(String::from_utf8_lossy(&to_utf8_without_bom(&head))).into())
 }
 
 /// In place of a file: standard input or standard output.

@@ -159,7 +159,7 @@ impl CommandOutcome {
     /// The line that best explains why the command failed: its last error, otherwise its last line.
     /// Panics follow on their own lines, because Cargo's error does not say which assertion failed.
     pub(crate) fn failure_reason(&self) -> String {
-        let plain = |line: &str| strip_ansi_codes(line).trim().to_owned();
+        let plain = |line: &str| anstream::adapter::strip_str(line).to_string().trim().to_owned();
         let lines: Vec<String> =
             self.tail.lines().map(plain).filter(|line| !line.is_empty()).collect();
         let reason = lines.iter().rfind(|line| is_error_line(line)).or(lines.last());
@@ -175,16 +175,6 @@ fn is_error_line(line: &str) -> bool {
     ["error:", "error[", "Error"].iter().any(|start| line.starts_with(start))
         || line.contains("FAILED")
         || line.contains("panicked at")
-}
-
-fn strip_ansi_codes(line: &str) -> String {
-    let mut plain = String::with_capacity(line.len());
-    let mut rest = line;
-    while let Some((before, after)) = rest.split_once("\x1b[") {
-        plain.push_str(before);
-        rest = after.find(|c: char| c.is_ascii_alphabetic()).map_or("", |end| &after[end + 1..]);
-    }
-    plain + rest
 }
 
 /// Number of lines of a command's output that are kept for its error.

@@ -223,21 +223,20 @@ fn received_bytes_are_uncompressed_or_absent() {
         let bench = Bench::new(reply, ConnectionFault::None);
         bench.run(&format!("-n 10 -c 1 {flags}"));
         let run: Value = serde_json::from_str(&bench.saved("run.json")).unwrap();
-        (run["version"].clone(), run["counts"][0]["bytes"].clone())
+        run["counts"][0]["bytes"].clone()
     };
     let plain = json!({ "sent": 0, "received": 10 * BODY_BYTES, "transferred": 10 * BODY_BYTES });
-    assert_eq!(saved_bytes(Reply::Status(200), ""), (json!(2), plain));
-    let (version, unread) = saved_bytes(Reply::Gzip, "");
+    assert_eq!(saved_bytes(Reply::Status(200), ""), plain);
+    let unread = saved_bytes(Reply::Gzip, "");
     let transferred = unread["transferred"].as_u64().unwrap();
     assert!(transferred < 1_000);
-    assert_eq!((version, unread), (json!(3), json!({ "sent": 0, "transferred": transferred })));
+    assert_eq!(unread, json!({ "sent": 0, "transferred": transferred }));
     let rule = r#"--set 'cluster.custom.answers=[{"status":"200","when":{"contains":"y"},"class":"rejected"}]'"#;
     let read = json!({ "sent": 0, "received": 10 * BODY_BYTES, "transferred": transferred });
-    assert_eq!(saved_bytes(Reply::Gzip, rule), (json!(2), read));
+    assert_eq!(saved_bytes(Reply::Gzip, rule), read);
 
     let bench = Bench::new(Reply::Gzip, ConnectionFault::None);
     bench.fwit("experiment URLa URLb --insecure -c 1 --pairs 2 --period 2s -o e.json");
-    assert_eq!(serde_json::from_str::<Value>(&bench.saved("e.json")).unwrap()["version"], 5);
     assert_eq!(bench.fwit("show e.json").code, 0);
 }
 

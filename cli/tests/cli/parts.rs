@@ -356,7 +356,7 @@ fn the_limit_on_the_rate_applies_to_each_part() {
         assert_eq!(part.code, 0, "{part:?}");
     }
     let plan = &joined_run(&folder)["plan"];
-    assert!(plan["load"]["rate_per_s"] == 250_000.0 && plan["version"] == 6, "{plan}");
+    assert!(plan["load"]["rate_per_s"] == 250_000.0, "{plan}");
     assert_eq!(
         read_json(&folder.path().join("out/1.json"))["version"],
         fwit_run_file::format::RUN_FORMAT_VERSION

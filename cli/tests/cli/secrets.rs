@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use fwit_analysis::experiment::read_and_analyze_experiment;
+use fwit_analysis::run::intervals::have_same_settings;
 use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
 use fwit_analysis::run::view::Percentile;
 use fwit_export::{ExportFormat, pack_file_for_report, render_html_report};
@@ -23,7 +24,7 @@ use tempfile::TempDir;
 use crate::fwit_command;
 
 /// Each secret is one of these, followed by the name of its place. Only a literal in a plan, a
-/// query or a body may stay in the saved file.
+/// query or a body may stay in a printed plan.
 const UNSAVED: &str = "Unsaved7";
 const LITERAL: &str = "Literal7";
 
@@ -72,10 +73,10 @@ fn start_server() -> RestApi {
             "/keys" => {
                 let client = request.json()["client"].as_str()?.to_owned();
                 let [key, cookie] = ["key", "jar"].map(|name| format!("{UNSAVED}{name}{client}"));
-                (200, json!({ "key": key, "cookies": [format!("own={cookie}")] }))
+                (201, json!({ "key": key, "cookies": [format!("own={cookie}")] }))
             }
             "/drop" => (200, json!({})),
-            "/setup" => (200, json!({ "handle": "Unsaved7captured" })),
+            "/setup" => (201, json!({ "handle": "Unsaved7captured" })),
             _ if count % 3 == 0 && !secrets.is_empty() => {
                 (403, json!({ "error": secrets[count / 3 % secrets.len()] }))
             }
@@ -245,10 +246,11 @@ fn assert_no_secret_escapes(source: Source, kind: Kind) {
     let [stdout, stderr] =
         [output.stdout, output.stderr].map(|text| String::from_utf8(text).unwrap());
     assert!(!matches!(output.status.code(), Some(1 | 2)), "{case}: {stderr}");
-    let mut saved = Vec::new();
     let mut outputs = vec![("stderr".to_string(), stderr.clone())];
     if kind == Kind::PrintedPlan {
-        saved.push(stdout);
+        assert!(stdout.contains(LITERAL) && !stdout.contains(UNSAVED), "{case}: {stdout}");
+        let warning = stderr.lines().find(|line| line.contains("looks like a credential")).unwrap();
+        assert!(warning.contains("api_key") && !warning.contains("Cookie"), "{case}: {warning}");
     } else {
         let requests = api.state().requests.clone().into_iter();
         let log = requests.map(|request| format!("{request:?}{}", request.json()));
@@ -258,8 +260,6 @@ fn assert_no_secret_escapes(source: Source, kind: Kind) {
         assert_eq!(shared.len(), secret_count, "{case}: {received:?}");
         let identities = if kind == Kind::Trial { 1 } else { 2 };
         assert_eq!(own.len() >= 2 * identities, source == Source::Identities, "{case}: {own:?}");
-        let warning = stderr.lines().find(|line| line.contains("looks like a credential")).unwrap();
-        assert!(warning.contains("api_key") && !warning.contains("Cookie"), "{case}: {warning}");
         outputs.push(("stdout".into(), stdout));
         assert_eq!(saved_files(folder).is_empty(), kind == Kind::Trial, "{case}");
     }
@@ -267,16 +267,9 @@ fn assert_no_secret_escapes(source: Source, kind: Kind) {
         outputs.extend(fs::read_to_string(folder.join(name)).map(|text| (name.into(), text)));
     }
     for path in saved_files(folder) {
-        saved.push(fs::read_to_string(&path).unwrap());
+        outputs.push(("saved file".into(), fs::read_to_string(&path).unwrap()));
         outputs.push(("file name".into(), path.display().to_string()));
         outputs.extend(outputs_of(folder, &path));
-    }
-    for text in saved {
-        assert!(
-            text.contains(LITERAL) && !text.contains(UNSAVED),
-            "{case}: {:?}",
-            secrets_in(&text)
-        );
     }
     for (name, text) in outputs {
         assert_eq!(secrets_in(&text), [""; 0], "{case}: {name}");
@@ -455,4 +448,62 @@ fn a_plan_omits_each_header_that_links_omit() {
         );
         assert!(printed.code == 0 && !printed.text.contains("s3cret"), "{printed:?}");
     }
+}
+
+fn write_flow(folder: &Path, url: &str, step: &Value) {
+    let plan = json!({ "url": url, "steps": [step], "load": { "clients": 1, "requests": 3 } });
+    fs::write(folder.join("flow.json"), plan.to_string()).unwrap();
+}
+
+#[test]
+fn a_saved_run_is_repeated_only_with_its_secrets_and_then_has_the_same_settings() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let run = |line: &str| crate::run_line(folder.path(), line);
+    let step = json!({ "get": "/items", "headers": { "X-Token": "Literal7first" } });
+    write_flow(folder.path(), &api.serve(), &step);
+    assert_eq!(run("run flow.json -o first.json").code, 0);
+    api.state().requests.clear();
+
+    for line in ["run first.json --no-save", "run first.json --trial", "export first.json"] {
+        let refused = run(line);
+        assert!(refused.code != 0 && refused.text.contains("value of “X-Token”"), "{refused:?}");
+    }
+    assert!(api.state().requests.is_empty());
+
+    assert_eq!(run("run first.json -H 'x-token: Literal7second' --cleanup -o second.json").code, 0);
+    assert!(
+        api.state().requests.iter().all(|request| request.headers["x-token"] == "Literal7second")
+    );
+    let [first, second] = ["first.json", "second.json"]
+        .map(|name| fwit_run_file::read_run_file(&fs::read(folder.path().join(name)).unwrap()));
+    assert!(have_same_settings(&first.unwrap().plan, &second.unwrap().plan));
+}
+
+#[test]
+fn the_secrets_of_a_sweep_stay_distinct() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    write_flow(folder.path(), &api.serve(), &json!({ "get": "/items" }));
+    let varied = "cluster.custom.headers.X-Token=Literal7a,Literal7b";
+    crate::run_line(folder.path(), &format!("run flow.json --vary {varied} --repeat 2 -o out"));
+    let mask = |path: PathBuf| {
+        let run = fwit_run_file::read_run_file(&fs::read(path).unwrap()).unwrap();
+        run.plan.cluster.custom.unwrap().headers["X-Token"].clone()
+    };
+    let mut masks = Vec::from_iter(saved_files(folder.path()).into_iter().map(mask));
+    masks.sort();
+    assert_eq!(masks, ["left out", "left out", "left out 2", "left out 2"]);
+}
+
+#[test]
+fn a_run_of_an_earlier_release_is_masked_when_it_is_exported() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    write_flow(folder.path(), &api.serve(), &json!({ "get": "/items?api_key=x123456789" }));
+    crate::run_line(folder.path(), "run flow.json -o new.json");
+    let new = fs::read_to_string(folder.path().join("new.json")).unwrap();
+    let old = new.replace("left-out", "Literal7stored");
+    fs::write(folder.path().join("old.json"), &old).unwrap();
+    let exported = crate::run_line(folder.path(), "convert old.json").text;
+    assert!(old != new && exported.contains("api_key=left-out") && !exported.contains(LITERAL));
+    let [old, new] = [old, new].map(|text| fwit_run_file::read_run_file(text.as_bytes()).unwrap());
+    assert!(have_same_settings(&old.plan, &new.plan));
 }

@@ -107,7 +107,6 @@ fn a_spread_passes_only_if_the_clients_of_each_node_were_measured() {
             file["checks"].as_array().unwrap().iter().find(|check| check["name"] == threshold);
         assert_eq!(check.unwrap()["status"], status, "{settings}, {threshold}");
         assert_eq!(code == Some(0), status == "passed");
-        assert_eq!(file["plan"]["version"], 6, "earlier releases don't know the threshold");
     }
 }
 

@@ -91,3 +91,27 @@ fn an_imported_get_keeps_its_body() {
         Vec::from_iter(state.requests_to("GET", "/logs").iter().map(|request| request.json()));
     assert_eq!(bodies, [json!({ "size": 1 }), json!({ "size": 1 })]);
 }
+
+#[test]
+fn a_plan_or_data_file_in_another_encoding_is_refused_before_any_request() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let url = api.serve();
+    let in_latin_1 = |text: &str| Vec::from_iter(text.chars().map(|letter| letter as u8));
+    for (name, text) in [
+        ("flow.yaml", format!("url: {url}\nsteps: [{{get: /Zoë/a}}]\n")),
+        ("flow.json", format!(r#"{{"url": "{url}", "steps": [{{"get": "/Zoë/a"}}]}}"#)),
+        ("rows.csv", "name\nZoë\n".into()),
+        ("urls.txt", format!("{url}/Zoë/a\n")),
+    ] {
+        fs::write(folder.path().join(name), in_latin_1(&text)).unwrap();
+    }
+    let with_rows = format!("'{url}/${{rows.name}}' --data rows=rows.csv");
+    for target in ["flow.yaml", "flow.json", "urls.txt", &with_rows] {
+        let printed = crate::run_line(folder.path(), &format!("run {target} -n 1 --no-save"));
+        assert!(
+            printed.code == 1 && printed.text.contains("Save the file as UTF-8"),
+            "{printed:?}"
+        );
+    }
+    assert!(api.state().requests.is_empty());
+}

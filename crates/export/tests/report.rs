@@ -95,7 +95,11 @@ fn verdicts_come_before_numbers() {
     view.file.plan.cluster.protocol = "insi".into();
     view.file.environment.clear();
     view.file.health.verdict = HealthVerdict::ClientLimited;
-    view.file.health.add_warning(WarningLevel::Limit, WarningKind::Unknown, "Timers were late.");
+    view.file.health.add_warning(
+        fwit_run_file::warning::WarningLevel::Limit,
+        fwit_run_file::warning::WarningKind::Unknown,
+        "Timers were late.",
+    );
     view.file.thresholds = vec![ThresholdResult {
         text: "p99 < 5 ms".into(),
         value: Some(9.0),

@@ -1,4 +1,4 @@
-//! Converts text in a Windows code page to UTF-8, and CR line ends to LF.
+//! Makes another tool's text valid UTF-8, and converts CR line ends to LF.
 //!
 //! Invariant: other UTF-8 text and binary data pass through unchanged.
 
@@ -9,12 +9,12 @@ use std::rc::Rc;
 use crate::input::{ChunkReader, ChunkSource};
 
 const CHUNK_BYTES: usize = 64 * 1024;
-/// The warning for a file that was converted.
-pub(crate) const NOT_UTF8_WARNING: &str = "The file is not in UTF-8. It was read as Western European text \
-    (Windows-1252): names in other alphabets may be wrong.";
+pub(crate) const NOT_UTF8_WARNING: &str = "The file has bytes that are not UTF-8. Names show each as \u{fffd} \
+    and its hexadecimal value. To see the right characters, save the file as UTF-8.";
 
-/// Passes UTF-8 through, and decodes all other bytes of a text as Windows-1252.
-pub(crate) struct Windows1252FallbackReader<R> {
+/// Passes UTF-8 through. Any other byte of a text is shown with its value, so that different names
+/// stay different.
+pub(crate) struct Utf8Reader<R> {
     inner: R,
     /// Bytes that were read but not yet decoded, because a character may span two chunks.
     pending: Vec<u8>,
@@ -22,16 +22,16 @@ pub(crate) struct Windows1252FallbackReader<R> {
     saw_non_utf8: Rc<Cell<bool>>,
 }
 
-impl<R: Read> Windows1252FallbackReader<R> {
+impl<R: Read> Utf8Reader<R> {
     /// Returns the transcoding reader, and a flag that is set once it meets bytes that are not
     /// UTF-8.
     pub(crate) fn wrap_with_non_utf8_flag(
         inner: R,
-    ) -> (ChunkReader<Windows1252FallbackReader<R>>, Rc<Cell<bool>>) {
+    ) -> (ChunkReader<Utf8Reader<R>>, Rc<Cell<bool>>) {
         let saw_non_utf8 = Rc::new(Cell::new(false));
         let flag = Rc::clone(&saw_non_utf8);
         (
-            ChunkReader::new(Windows1252FallbackReader {
+            ChunkReader::new(Utf8Reader {
                 inner,
                 pending: Vec::new(),
                 is_text: None,
@@ -51,8 +51,7 @@ impl<R: Read> Windows1252FallbackReader<R> {
                 break;
             }
             for byte in invalid {
-                let character = fwit_plan::text_encoding::decode_windows_1252(*byte);
-                out.extend(character.encode_utf8(&mut [0; 4]).bytes());
+                out.extend(format!("\u{fffd}{byte:02X}").bytes());
             }
             // A file that is cut off within a character may still be UTF-8.
             self.saw_non_utf8.set(self.saw_non_utf8.get() || (!invalid.is_empty() && !at_eof));
@@ -62,7 +61,7 @@ impl<R: Read> Windows1252FallbackReader<R> {
     }
 }
 
-impl<R: Read> ChunkSource for Windows1252FallbackReader<R> {
+impl<R: Read> ChunkSource for Utf8Reader<R> {
     fn next_chunk(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
         let pending_len = self.pending.len();
         self.pending.resize(pending_len + CHUNK_BYTES, 0);
@@ -116,17 +115,20 @@ mod tests {
 
     fn transcode(bytes: &[u8], bytes_per_read: usize) -> (Vec<u8>, bool) {
         let (mut reader, saw_non_utf8) =
-            Windows1252FallbackReader::wrap_with_non_utf8_flag(ShortReader(bytes, bytes_per_read));
+            Utf8Reader::wrap_with_non_utf8_flag(ShortReader(bytes, bytes_per_read));
         let mut all = Vec::new();
         reader.read_to_end(&mut all).unwrap();
         (all, saw_non_utf8.get())
     }
 
     #[test]
-    fn decodes_and_flags_windows_1252() {
+    fn shows_and_flags_other_bytes() {
         for step in 1..5 {
-            let (text, saw_non_utf8) = transcode(b"Caf\xe9 \x80 5, \x93a\x94\n", step);
-            assert_eq!((text.as_slice(), saw_non_utf8), ("Café € 5, “a”\n".as_bytes(), true));
+            let (text, saw_non_utf8) = transcode(b"Caf\xe9 \x80 and tea\n", step);
+            assert_eq!(
+                (text.as_slice(), saw_non_utf8),
+                ("Caf\u{fffd}E9 \u{fffd}80 and tea\n".as_bytes(), true)
+            );
         }
         assert_eq!(transcode(b"\0\xe9\xff", 1), (b"\0\xe9\xff".to_vec(), false));
         assert!(!transcode("é".as_bytes().split_at(1).0, 1).1);

@@ -8,6 +8,8 @@ use std::cell::Cell;
 use std::io::{BufRead, BufReader, Cursor, Read};
 use std::rc::Rc;
 
+use fwit_plan::text_encoding::UTF8_BOM;
+
 use crate::error::{ImportError, convert_io_error};
 use crate::overrides::ImportOverrides;
 
@@ -16,8 +18,6 @@ pub(crate) const HEAD_BYTES: usize = 64 * 1024;
 pub(crate) const MAX_LINE_BYTES: usize = 16 * 1024 * 1024;
 /// Maximum size of a text that is read as a whole.
 pub(crate) const MAX_TEXT_BYTES: u64 = 256 * 1024 * 1024;
-
-const UTF8_BOM: &[u8] = b"\xef\xbb\xbf";
 
 /// The text of one file.
 pub struct ImportInput<'a> {

@@ -10,7 +10,6 @@
 //!
 //! The integration tests in `tests/` use fixtures that the real tools produced.
 
-mod ansi;
 pub mod benchmark;
 mod csv_normalization;
 pub mod csv_rows;

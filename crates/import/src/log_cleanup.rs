@@ -5,7 +5,8 @@
 
 use std::io::Read;
 
-use crate::ansi::{AnsiScanState, ESCAPE};
+use anstream::adapter::StripBytes;
+
 use crate::input::{ChunkReader, ChunkSource};
 
 const CHUNK_BYTES: usize = 64 * 1024;
@@ -27,7 +28,7 @@ impl LogDecoration {
         if start.iter().any(|b| *b < BACKSPACE) {
             return None;
         }
-        if !start.windows(2).any(|two| two == [ESCAPE, b'[']) {
+        if !start.windows(2).any(|two| two == b"\x1b[") {
             return has_line_prefixes(head).then_some(LogDecoration { has_prefixes: true });
         }
         let mut plain = Vec::new();
@@ -43,7 +44,7 @@ impl LogDecoration {
         LogStripper {
             inner,
             log: self,
-            state: AnsiScanState::Text,
+            codes: StripBytes::new(),
             line_start: start,
             buffer: vec![0; CHUNK_BYTES],
         }
@@ -54,7 +55,7 @@ impl LogDecoration {
 pub(crate) struct LogStripper<R> {
     inner: R,
     log: LogDecoration,
-    state: AnsiScanState,
+    codes: StripBytes,
     /// The beginning of a line, in which the prefix may not have ended yet. `None` after it.
     line_start: Option<Vec<u8>>,
     buffer: Vec<u8>,
@@ -62,9 +63,6 @@ pub(crate) struct LogStripper<R> {
 
 impl<R: Read> LogStripper<R> {
     fn feed_byte(&mut self, byte: u8, out: &mut Vec<u8>) {
-        if !self.state.advance(byte) {
-            return;
-        }
         let Some(start) = &mut self.line_start else {
             out.push(byte);
             if byte == b'\n' && self.log.has_prefixes {
@@ -87,8 +85,10 @@ impl<R: Read> ChunkSource for LogStripper<R> {
     fn next_chunk(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
         let read = self.inner.read(&mut self.buffer)?;
         let buffer = std::mem::take(&mut self.buffer);
-        buffer.iter().take(read).for_each(|byte| self.feed_byte(*byte, out));
-        self.buffer = buffer;
+        let mut codes = std::mem::take(&mut self.codes);
+        let text = codes.strip_next(buffer.get(..read).unwrap_or_default());
+        text.flatten().for_each(|byte| self.feed_byte(*byte, out));
+        (self.buffer, self.codes) = (buffer, codes);
         if read == 0 {
             let start = self.line_start.take().unwrap_or_default();
             out.extend_from_slice(strip_log_prefixes(&start));

@@ -12,9 +12,7 @@ use fwit_run_file::{RunFileError, gzip};
 use crate::csv_normalization::CsvStyle;
 use crate::detection::{detect_importer, detect_importer_after_preamble};
 use crate::draft::RunDraft;
-use crate::encoding::{
-    LineFeedReader, NOT_UTF8_WARNING, Windows1252FallbackReader, needs_line_feeds,
-};
+use crate::encoding::{LineFeedReader, NOT_UTF8_WARNING, Utf8Reader, needs_line_feeds};
 use crate::error::{ImportError, MAX_RESULT_FILES, cancellation_error};
 use crate::file_groups::{JoinedRun, PendingFileGroups, is_part_of_run};
 use crate::importer::{Importer, MAX_RUNS_PER_FILE, RecordLayout};
@@ -398,7 +396,7 @@ fn parse_file_content(
     name: &str,
     text: Box<dyn Read + '_>,
 ) -> Result<ParsedFileContent, ImportError> {
-    let (text, saw_non_utf8) = Windows1252FallbackReader::wrap_with_non_utf8_flag(text);
+    let (text, saw_non_utf8) = Utf8Reader::wrap_with_non_utf8_flag(text);
     let mut input = ImportInput::new(name, text)?.with_overrides(overrides);
     if input.head().is_empty() {
         return Err(ImportError::empty_file());
@@ -410,8 +408,17 @@ fn parse_file_content(
     if let Some(error) = refuse_own_output(input.head()) {
         return Err(error);
     }
+    // The requests of a plan would be sent with wrong characters.
+    let own_items = |items: Vec<ItemResult>| {
+        let is_plan = |item: &ItemResult| !matches!(item, Ok(ImportedItem::Run(_)));
+        if saw_non_utf8.get() && items.iter().any(is_plan) {
+            let reason = "it is not UTF-8 or UTF-16. Save the file as UTF-8";
+            return Err(ImportError::malformed("text", "its encoding", reason));
+        }
+        Ok(ParsedFileContent::Items(items))
+    };
     if let Some(item) = read_written_file(&mut input)? {
-        return Ok(ParsedFileContent::Items(vec![item]));
+        return own_items(vec![item]);
     }
     if has_interim_reports(input.head()) {
         let last = without_interim_reports(&input.read_remaining_text()?);
@@ -422,7 +429,7 @@ fn parse_file_content(
         input = ImportInput::new(name, plain)?.with_overrides(overrides);
     }
     if let Some(items) = read_saved_file(&mut input)? {
-        return Ok(ParsedFileContent::Items(items));
+        return own_items(items);
     }
 
     let mut importer = detect_importer(input.head());

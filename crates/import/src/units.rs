@@ -43,31 +43,11 @@ pub(crate) fn nanos_to_micros(ns: f64) -> Option<u64> {
 
 /// A duration as Go prints it (`1h2m3.5s`, `535.11µs`, `12ms`), in µs.
 pub(crate) fn parse_go_duration_us(text: &str) -> Option<f64> {
-    let mut rest = text.trim();
-    if rest == "0" {
-        return Some(0.0);
-    }
-    let mut sum = 0.0;
-    let mut parts = 0;
-    while !rest.is_empty() {
-        let digits = rest.find(|c: char| !c.is_ascii_digit() && c != '.')?;
-        let number: f64 = rest.get(..digits)?.parse().ok()?;
-        rest = rest.get(digits..)?;
-        let letters = rest.find(|c: char| c.is_ascii_digit() || c == '.').unwrap_or(rest.len());
-        let unit = match rest.get(..letters)? {
-            "h" => 3_600e6,
-            "m" => 60e6,
-            "s" => 1e6,
-            "ms" => 1e3,
-            "µs" | "μs" | "us" => 1.0,
-            "ns" => 1e-3,
-            _ => return None,
-        };
-        sum += number * unit;
-        parts += 1;
-        rest = rest.get(letters..)?;
-    }
-    (parts > 0 && sum.is_finite()).then_some(sum)
+    // Text that was normalized has the Greek letter in place of the micro sign.
+    let duration = fwit_plan::plan::duration::parse_duration_with_unit(&text.replace('μ', "µ"));
+    duration
+        .map(|duration| duration.as_nanos() as f64 / 1e3)
+        .or((text.trim() == "0").then_some(0.0))
 }
 
 /// Converts seconds since 1970 (with a fraction) to µs, if the time is between 1970 and 2200.

@@ -330,10 +330,7 @@ fn transcode_utf16(reader: impl Read) -> Result<Vec<u8>, ImportError> {
     if bytes.len() as u64 > max {
         return Err(ImportError::TooLarge(format!("UTF-16 of more than {} MB", max / 1024 / 1024)));
     }
-    match fwit_plan::text_encoding::to_utf8_without_bom(&bytes) {
-        Ok(text) => Ok(text.into_owned()),
-        Err(error) => Err(ImportError::malformed("text", "its encoding", error.to_string())),
-    }
+    Ok(fwit_plan::text_encoding::to_utf8_without_bom(&bytes).into())
 }
 
 /// Unpacks a tar archive. Returns whether to continue after it.

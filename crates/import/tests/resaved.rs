@@ -285,11 +285,11 @@ fn small_files_yield_expected_figures() {
 }
 
 #[test]
-fn decodes_windows_1252_names() {
-    let text = b"timeStamp,elapsed,label,success\n1795814721000,20,Caf\xe9 \xf6ffnen,true\n";
+fn names_in_another_encoding_are_reported_and_stay_distinct() {
+    let text = b"timeStamp,elapsed,label,success\n1795814721000,20,Caf\xe9,true\n1795814721000,20,Caf\xe8,true\n";
     let run = common::expect_run(import_bytes("x", text).remove(0));
-    assert!(run.totals.contains_key("Caf\u{e9} \u{f6}ffnen"), "{:?}", run.totals);
-    assert!(run.source.unwrap().warnings.concat().contains("Windows-1252"));
+    assert_eq!(Vec::from_iter(run.totals.keys()), ["Caf\u{fffd}E8", "Caf\u{fffd}E9"]);
+    assert!(run.source.unwrap().warnings.concat().contains("not UTF-8"));
 }
 
 /// The requests per second of a JMeter file whose rows have these times.

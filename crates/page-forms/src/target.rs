@@ -592,7 +592,6 @@ pub(crate) mod tests {
         ] {
             target.apply_text(text, &[], RequestOrder::Ignored).unwrap();
             assert_eq!(describe(&target), expected);
-            assert_eq!(target.draft.is_switch_on("cleanup"), expected.starts_with("etcd"));
         }
         assert_eq!(target.draft.mix[0].1, "7");
     }

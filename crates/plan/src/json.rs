@@ -317,42 +317,18 @@ pub fn text_of_value(value: &Value) -> (Cow<'_, str>, bool) {
 }
 
 /// Replaces `//`, `#` and `/* */` comments and trailing commas by spaces, so that all other
-/// characters keep their positions. An unclosed `/*` remains, and is a syntax error.
+/// characters keep their lines and columns.
 pub(crate) fn blank_comments_and_trailing_commas(text: &[u8]) -> Vec<u8> {
     let mut out = text.to_vec();
-    let mut at = 0;
-    // The last byte outside of comments, and its offset if it is a comma after a value.
-    let mut last = b',';
-    let mut comma = None;
-    while let Some(&byte) = text.get(at) {
-        let rest = &text[at..];
-        let comment_length = match rest {
-            [b'/', b'/', ..] | [b'#', ..] => {
-                Some(memchr::memchr(b'\n', rest).unwrap_or(rest.len()))
-            }
-            [b'/', b'*', inside @ ..] => match memchr::memmem::find(inside, b"*/") {
-                Some(end) => Some(end + 4),
-                None => break,
-            },
-            _ => None,
-        };
-        if let Some(length) = comment_length {
-            out[at..at + length].iter_mut().filter(|b| **b != b'\n').for_each(|b| *b = b' ');
-            at += length;
-            continue;
-        }
-        if let (b'}' | b']', Some(comma)) = (byte, comma) {
-            out[comma] = b' ';
-        }
-        if !byte.is_ascii_whitespace() {
-            comma = (byte == b',' && !b",[{:".contains(&last)).then_some(at);
-            last = byte;
-        }
-        at += 1;
-        if byte == b'"' {
-            at = end_of_string(text, at) + 1;
-        }
+    if json_strip_comments::strip_slice(&mut out).is_err() {
+        // It has stopped at a lone slash, which must stay for the parser's error.
+        let slash = out.iter_mut().zip(text).rfind(|(blanked, written)| **blanked != **written);
+        slash.into_iter().for_each(|(blanked, written)| *blanked = *written);
     }
+    out.iter_mut()
+        .zip(text)
+        .filter(|(_, written)| **written == b'\n')
+        .for_each(|(b, _)| *b = b'\n');
     out
 }
 
@@ -586,7 +562,7 @@ mod tests {
 
     #[test]
     fn a_missing_value_remains_an_error() {
-        for text in ["[,]", "[1,,]", "{\"a\":,}", "{} /* open"] {
+        for text in ["[1,,]", "{\"a\":,}", "[/* a */ /5]", "{ /* open }"] {
             let plain = blank_comments_and_trailing_commas(text.as_bytes());
             assert!(serde_json::from_slice::<Value>(&plain).is_err(), "{text}");
         }

@@ -10,6 +10,7 @@
 //! depends only on `fwit-quantities`.
 
 pub mod data;
+pub mod html_inputs;
 pub mod json;
 pub mod link_compression;
 pub mod plan;

@@ -1,57 +1,47 @@
-//! Decodes the text of a file from any editor or tool.
+//! Decodes the text of a file: UTF-8, or UTF-16 with a byte order mark.
 
 use std::borrow::Cow;
 
-/// Invalid UTF-16, with the byte offset of the error.
+pub const UTF8_BOM: &[u8] = "\u{feff}".as_bytes();
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("it is marked as UTF-16, but is invalid from byte {0}")]
-pub struct InvalidUtf16Error(pub usize);
+#[error("its encoding is not UTF-8 or UTF-16 (see line {line}). Save the file as UTF-8")]
+pub struct EncodingError {
+    pub line: usize,
+}
 
-/// Converts a file to UTF-8 without a byte order mark. Text with the byte order mark of UTF-16,
-/// which some editors save, is converted.
-pub fn to_utf8_without_bom(bytes: &[u8]) -> Result<Cow<'_, [u8]>, InvalidUtf16Error> {
-    if let Some(rest) = bytes.strip_prefix(&[0xef, 0xbb, 0xbf]) {
-        return Ok(rest.into());
-    }
-    let (rest, unit): (_, fn([u8; 2]) -> u16) =
-        if let Some(rest) = bytes.strip_prefix(&[0xff, 0xfe]) {
-            (rest, u16::from_le_bytes)
-        } else if let Some(rest) = bytes.strip_prefix(&[0xfe, 0xff]) {
-            (rest, u16::from_be_bytes)
-        } else {
-            return Ok(bytes.into());
-        };
-    let mut text = String::with_capacity(rest.len() / 2);
-    let mut at = 2;
-    let (pairs, odd) = rest.as_chunks::<2>();
+/// Converts UTF-16, and removes a byte order mark. What is invalid becomes invalid UTF-8, so the
+/// caller decides whether that is an error.
+pub fn to_utf8_without_bom(bytes: &[u8]) -> Cow<'_, [u8]> {
+    let (rest, unit): (_, fn([u8; 2]) -> u16) = match bytes {
+        [0xff, 0xfe, rest @ ..] => (rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => (rest, u16::from_be_bytes),
+        _ => return bytes.strip_prefix(UTF8_BOM).unwrap_or(bytes).into(),
+    };
+    let (pairs, odd) = rest.as_chunks();
+    let mut text = Vec::with_capacity(pairs.len());
     for letter in char::decode_utf16(pairs.iter().map(|pair| unit(*pair))) {
-        let letter = letter.map_err(|_| InvalidUtf16Error(at))?;
-        at += 2 * letter.len_utf16();
-        text.push(letter);
+        match letter.map_err(|error| error.unpaired_surrogate()) {
+            Ok(letter) => text.extend(letter.encode_utf8(&mut [0; 4]).bytes()),
+            Err(half) => {
+                text.extend([0xed, 0x80 | (half >> 6) as u8 & 0x3f, 0x80 | half as u8 & 0x3f])
+            }
+        }
     }
-    if odd.is_empty() { Ok(text.into_bytes().into()) } else { Err(InvalidUtf16Error(at)) }
+    text.extend(odd.iter().map(|_| 0xff));
+    text.into()
 }
 
-/// Windows-1252 from 0x80 to 0x9f. All other characters are the same as in Latin-1.
-const WINDOWS_1252_HIGH: [char; 32] = [
-    '€', '\u{81}', '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', '\u{8d}', 'Ž', '\u{8f}',
-    '\u{90}', '‘', '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\u{9d}', 'ž', 'Ÿ',
-];
-
-pub fn decode_windows_1252(byte: u8) -> char {
-    WINDOWS_1252_HIGH.get(usize::from(byte).wrapping_sub(0x80)).copied().unwrap_or(char::from(byte))
-}
-
-/// The text of a file in UTF-8, in UTF-16 with a byte order mark, or otherwise in Windows-1252.
-/// Its lines end with LF or CRLF.
-pub fn decode_text_file(bytes: &[u8]) -> Result<Cow<'_, str>, InvalidUtf16Error> {
-    Ok(with_line_feeds(match to_utf8_without_bom(bytes)? {
-        Cow::Borrowed(bytes) => match str::from_utf8(bytes) {
-            Ok(text) => text.into(),
-            Err(_) => bytes.iter().copied().map(decode_windows_1252).collect::<String>().into(),
-        },
-        Cow::Owned(bytes) => String::from_utf8(bytes).unwrap_or_default().into(),
-    }))
+/// The text of a plan or a data file. Its lines end with LF or CRLF.
+///
+/// # Errors
+/// If it has another encoding, in which its characters would be sent wrongly.
+pub fn decode_text_file(bytes: &[u8]) -> Result<String, EncodingError> {
+    let text = String::from_utf8(to_utf8_without_bom(bytes).into()).map_err(|error| {
+        let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
+        EncodingError { line: 1 + memchr::memchr_iter(b'\n', valid).count() }
+    })?;
+    Ok(with_line_feeds(text.into()).into())
 }
 
 /// Whether the lines of a text, or of its beginning, end with CR alone, as on the classic Mac OS.
@@ -73,26 +63,19 @@ mod tests {
     }
 
     #[test]
-    fn strips_bom_and_decodes_utf16() {
-        let text = "{\"name\":\"日本 🙂\"}";
-        assert_eq!(to_utf8_without_bom(text.as_bytes()).unwrap(), text.as_bytes());
+    fn decodes_utf8_and_utf16_and_names_the_line_of_anything_else() {
+        let text = "{\n\"name\":\"日本 🙂\"}";
         let marked = format!("\u{feff}{text}");
-        assert_eq!(to_utf8_without_bom(marked.as_bytes()).unwrap(), text.as_bytes());
-        for file in [
+        let utf16 = [
             encode_utf16_with_bom(text, [0xff, 0xfe], u16::to_le_bytes),
             encode_utf16_with_bom(text, [0xfe, 0xff], u16::to_be_bytes),
-        ] {
-            assert_eq!(to_utf8_without_bom(&file).unwrap(), text.as_bytes());
-            assert_eq!(
-                to_utf8_without_bom(&file[..file.len() - 1]),
-                Err(InvalidUtf16Error(file.len() - 2))
-            );
+        ];
+        for file in [text.as_bytes(), marked.as_bytes(), &utf16[0], &utf16[1]] {
+            assert_eq!(decode_text_file(file).as_deref(), Ok(text));
         }
-        // One half of a surrogate pair.
-        assert_eq!(
-            to_utf8_without_bom(&[0xff, 0xfe, 0x3d, 0xd8, 0x41, 0x00]),
-            Err(InvalidUtf16Error(2))
-        );
-        assert!(to_utf8_without_bom(&[]).unwrap().is_empty());
+        let half_of_a_pair = [0xff, 0xfe, b'\n', 0, 0x3d, 0xd8, b'A', 0];
+        for file in [&b"name\nZo\xeb"[..], &utf16[0][..utf16[0].len() - 1], &half_of_a_pair] {
+            assert_eq!(decode_text_file(file), Err(EncodingError { line: 2 }));
+        }
     }
 }

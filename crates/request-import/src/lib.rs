@@ -12,7 +12,6 @@ mod fields;
 mod flow;
 mod graphql;
 mod har;
-mod html_inputs;
 mod id_names;
 mod imported_protocol;
 mod imported_request;

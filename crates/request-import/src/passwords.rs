@@ -3,8 +3,6 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use crate::html_inputs::list_inputs;
-
 /// A shorter password, such as `admin`, is also the value of other fields.
 const MIN_DISTINCTIVE_BYTES: usize = 8;
 
@@ -22,7 +20,8 @@ impl fmt::Debug for RecordedPasswords {
 
 impl RecordedPasswords {
     pub fn add_page(&mut self, html: &str) {
-        let inputs = list_inputs(html).into_iter().filter(|input| input.kind == "password");
+        let inputs =
+            fwit_plan::html_inputs::list_inputs(html).filter(|input| input.kind == "password");
         let names = inputs.map(|input| if input.name.is_empty() { input.id } else { input.name });
         self.fields.extend(names.filter(|name| !name.is_empty()));
     }

@@ -1,6 +1,7 @@
 //! A response in a recording.
 
-use crate::html_inputs::{HtmlInput, list_inputs};
+use fwit_plan::html_inputs::{HtmlInput, list_inputs};
+
 use crate::json_values::{JsonValue, list_json_values};
 
 #[derive(Clone, Debug, Default)]
@@ -23,7 +24,12 @@ pub(crate) struct RecordedResponse {
 
 impl RecordedResponse {
     pub fn with_body(self, body: String) -> RecordedResponse {
-        RecordedResponse { json: list_json_values(&body), inputs: list_inputs(&body), body, ..self }
+        RecordedResponse {
+            json: list_json_values(&body),
+            inputs: list_inputs(&body).collect(),
+            body,
+            ..self
+        }
     }
 
     /// Whether it has this value for a form or a script to send, so that nobody had to type it.

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use fwit_plan::json::{self, JsonError};
-use fwit_plan::text_encoding::{InvalidUtf16Error, to_utf8_without_bom};
+use fwit_plan::text_encoding::to_utf8_without_bom;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -141,7 +141,7 @@ fn truncate_for_message(text: &str) -> String {
 /// converted, and a byte order mark is removed.
 ///
 /// # Errors
-/// If it is too large, or its gzip or UTF-16 is damaged.
+/// If it is too large, or its gzip is damaged.
 pub fn decompress_and_decode(bytes: &[u8]) -> Result<Cow<'_, [u8]>, RunFileError> {
     // UTF-16 takes two bytes per letter.
     if bytes.len() > 2 * MAX_RUN_FILE_BYTES {
@@ -151,19 +151,18 @@ pub fn decompress_and_decode(bytes: &[u8]) -> Result<Cow<'_, [u8]>, RunFileError
         location: location.into(),
         message,
     };
-    let encoding = |e: InvalidUtf16Error| broken("its encoding", e.to_string());
     let plain = if gzip::is_gzip(bytes) {
         let plain = gzip::decompress_gzip(bytes, MAX_RUN_FILE_BYTES).map_err(|e| match e {
             GzipError::TooLarge => RunFileError::TooLarge,
             other => broken("its gzip", other.to_string()),
         })?;
-        match to_utf8_without_bom(&plain).map_err(encoding)? {
+        match to_utf8_without_bom(&plain) {
             Cow::Owned(text) => Cow::Owned(text),
             Cow::Borrowed(text) if text.len() == plain.len() => Cow::Owned(plain),
             Cow::Borrowed(text) => Cow::Owned(text.to_vec()),
         }
     } else {
-        to_utf8_without_bom(bytes).map_err(encoding)?
+        to_utf8_without_bom(bytes)
     };
     if plain.len() > MAX_RUN_FILE_BYTES { Err(RunFileError::TooLarge) } else { Ok(plain) }
 }

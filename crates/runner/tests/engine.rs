@@ -46,8 +46,11 @@ use fwit_test_support::test_run::TestRun;
 
 use crate::cluster::{self, FakeCluster};
 
+/// Without a cleanup, so that the cluster sees only the requests of the load.
 fn quick_plan() -> Plan {
-    preset_plan("quick").unwrap()
+    let mut plan = preset_plan("quick").unwrap();
+    plan.switches.cleanup = Some(false);
+    plan
 }
 
 fn run_on_fake_cluster(
@@ -386,7 +389,7 @@ fn damaged_and_foreign_files_give_typed_errors() {
     ));
     assert!(matches!(
         run::read_run_with_view(br#"{"format":"fwit-run","version":99}"#),
-        Err(RunFileError::TooNew { found: 99, known: 4 })
+        Err(RunFileError::TooNew { found: 99, known: fwit_run_file::format::RUN_FORMAT_VERSION })
     ));
     assert!(matches!(
         run::read_run_with_view(br#"{"format":"fwit-run"}"#),

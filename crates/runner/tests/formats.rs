@@ -54,7 +54,7 @@ fn old_run_versions_open_without_data_loss() {
 fn old_experiment_versions_open_and_are_upgraded() {
     let (file, stopped) =
         experiment::read_and_analyze_experiment(fixture!("experiment-1.json")).unwrap();
-    assert!(file.version == 3 && stopped.pairs_used == 0 && !stopped.periods.is_empty());
+    assert!(file.version == 7 && stopped.pairs_used == 0 && !stopped.periods.is_empty());
     let (_, second) =
         experiment::read_and_analyze_experiment(fixture!("experiment-2.json.gz")).unwrap();
     let (_, third) =
@@ -115,7 +115,7 @@ fn files_of_the_last_release_open_with_their_checks() {
         fixture!("release-2026-12/ab-load.fwit.json"),
     ] {
         let (file, view) = experiment::read_and_analyze_experiment(bytes).unwrap();
-        assert_eq!((file.version, view.pairs_used), (3, file.design.pairs));
+        assert_eq!((file.version, view.pairs_used), (7, file.design.pairs));
         assert!(view.comparisons[0].primaries.iter().all(|metric| !metric.id.is_empty()));
     }
     for link in as_utf8(fixture!("release-2026-12/links.txt")).lines() {
@@ -142,7 +142,7 @@ fn plans_and_protocols_with_workload_features_open() {
             plan.data["users"].rows,
             serialization::to_plan_file(&plan).version
         ),
-        (Some(true), 40, 3)
+        (Some(true), 40, 7)
     );
     let protocol =
         fwit_plan::protocol::parse_protocol("custom", as_utf8(fixture!("dialect-2.json"))).unwrap();
@@ -150,30 +150,34 @@ fn plans_and_protocols_with_workload_features_open() {
 }
 
 #[test]
-fn a_file_has_the_newest_version_only_if_it_needs_it() {
-    let version = |plan: &fwit_plan::plan::Plan| serialization::to_plan_file(plan).version;
-    assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-1.json"))).unwrap()), 1);
-    assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-2.json"))).unwrap()), 2);
-    assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-4.json"))).unwrap()), 4);
-    assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-5.json"))).unwrap()), 5);
-    let with_cookies =
-        protocol::parse_protocol("custom", as_utf8(fixture!("dialect-4.json"))).unwrap();
-    assert!(with_cookies.keeps_cookies() && with_cookies.source_file().version == 4);
-    let (file, view) =
-        experiment::read_and_analyze_experiment(fixture!("experiment-4.json")).unwrap();
-    assert!(
-        file.version == 4 && view.comparisons[0].primaries.iter().any(|m| m.difference.is_some())
-    );
+fn each_version_of_a_plan_or_protocol_is_read_as_the_current_one() {
+    let read = |kind: &str, version: u32| {
+        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures/formats");
+        std::fs::read_to_string(format!("{folder}/{kind}-{version}.json")).unwrap()
+    };
+    for version in 1..=7 {
+        let plan = serialization::parse_plan(&read("plan", version)).unwrap();
+        assert_eq!(serialization::to_plan_file(&plan).version, 7);
+        assert_eq!(serialization::parse_plan(&serialization::plan_to_json(&plan)), Ok(plan));
+        let protocol = protocol::parse_protocol("custom", &read("dialect", version)).unwrap();
+        assert_eq!(protocol.source_file().version, 7);
+    }
+}
+
+#[test]
+fn an_older_benchmark_keeps_its_differences() {
+    let (_, view) = experiment::read_and_analyze_experiment(fixture!("experiment-4.json")).unwrap();
+    assert!(view.comparisons[0].primaries.iter().any(|m| m.difference.is_some()));
 }
 
 #[test]
 fn results_without_uncompressed_sizes_open() {
     let (file, view) = run::read_run_with_view(fixture!("run-3.json.gz")).unwrap();
     let bytes = view.total.bytes.unwrap();
-    assert!(file.version == 3 && bytes.received.is_none() && bytes.transferred > Some(0));
+    assert!(file.version == 5 && bytes.received.is_none() && bytes.transferred > Some(0));
     let (file, view) =
         experiment::read_and_analyze_experiment(fixture!("experiment-5.json.gz")).unwrap();
-    assert_eq!((file.version, view.pairs_used), (5, 4));
+    assert_eq!((file.version, view.pairs_used), (7, 4));
 }
 
 #[test]
@@ -235,6 +239,23 @@ fn remove_sentences_of_comparisons(value: &mut Value) {
     }
 }
 
+/// The texts of the lists of warnings stay in `warnings`, and checks keep their kinds.
+fn remove_migrated_fields(value: &mut Value) {
+    const MIGRATED: [&str; 6] =
+        ["version", "signs", "instrument", "limits", "hints", "all_periods"];
+    match value {
+        Value::Object(fields) => {
+            let is_check = fields.contains_key("kind") && fields.contains_key("status");
+            fields.retain(|name, _| {
+                !(MIGRATED.contains(&name.as_str()) || is_check && name == "name")
+            });
+            fields.values_mut().for_each(remove_migrated_fields);
+        }
+        Value::Array(items) => items.iter_mut().for_each(remove_migrated_fields),
+        _ => {}
+    }
+}
+
 /// Whether `read` has every value of `stored`. Numbers may differ in their notation.
 fn has_every_value(read: &Value, stored: &Value) -> bool {
     match stored {
@@ -265,6 +286,7 @@ fn files_and_links_of_29_december_open_completely() {
         let mut stored: Value =
             serde_json::from_slice(&fwit_run_file::decompress_and_decode(&bytes).unwrap()).unwrap();
         remove_sentences_of_comparisons(stored.get_mut("comparisons").unwrap_or(&mut Value::Null));
+        remove_migrated_fields(&mut stored);
         let read = match stored["format"].as_str().unwrap() {
             "fwit-run" => serde_json::to_string(&run::read_run_with_view(&bytes).unwrap().0),
             _ => serde_json::to_string(&experiment::read_and_analyze_experiment(&bytes).unwrap().0),
@@ -286,16 +308,28 @@ fn files_and_links_of_29_december_open_completely() {
 }
 
 #[test]
-fn consent_in_a_teardown_has_versions_of_its_own() {
-    let older = as_utf8(fixture!("dialect-5.json")).replace("\"version\": 5", "\"version\": 3");
-    assert_eq!(protocol::parse_protocol("custom", &older).unwrap().source_file().version, 5);
-    let plan = serialization::parse_plan(as_utf8(fixture!("plan-6.json"))).unwrap();
-    assert_eq!(serialization::to_plan_file(&plan).version, 6);
-    let (file, view) = run::read_run_with_view(fixture!("run-4.json.gz")).unwrap();
-    assert!(file.version == 4 && view.total.successes() > 0);
-    let (file, view) =
-        experiment::read_and_analyze_experiment(fixture!("experiment-6.json.gz")).unwrap();
-    assert_eq!((file.version, view.pairs_used), (6, 4));
+fn the_latest_results_open() {
+    for bytes in [fixture!("run-4.json.gz"), fixture!("run-5.json.gz")] {
+        let (file, view) = run::read_run_with_view(bytes).unwrap();
+        assert!(file.version == 5 && view.total.successes() > 0);
+        assert!(file.checks.iter().any(|check| check.name == "requests succeed"));
+    }
+    for bytes in [fixture!("experiment-6.json.gz"), fixture!("experiment-7.json.gz")] {
+        let (file, view) = experiment::read_and_analyze_experiment(bytes).unwrap();
+        assert_eq!((file.version, view.pairs_used), (7, 4));
+    }
+}
+
+#[test]
+fn warnings_that_a_run_has_only_as_text_get_their_levels() {
+    let mut stored: Value = serde_json::from_slice(fixture!("run-1.json")).unwrap();
+    stored["health"] = serde_json::json!({
+        "signs": ["Late.", "Cached."], "instrument": ["Late."], "limits": ["Few."],
+        "hints": ["Longer."], "facts": [],
+    });
+    let health = run::read_run_with_view(stored.to_string().as_bytes()).unwrap().0.health;
+    assert_eq!(health.problems(), ["Few.", "Late.", "Cached."]);
+    assert_eq!((health.client_side_warnings(), health.hints()), (vec!["Late."], vec!["Longer."]));
 }
 
 #[test]
@@ -307,12 +341,4 @@ fn results_open_although_their_plan_would_need_consent() {
     let bytes = serde_json::to_vec(&file).unwrap();
     assert_eq!(experiment::read_and_analyze_experiment(&bytes).unwrap().0.base, file.base);
     assert!(experiment::read_experiment(&bytes).is_err(), "it can't be run again");
-}
-
-#[test]
-fn expectations_have_a_version_of_their_own() {
-    let text = as_utf8(fixture!("dialect-6.json"));
-    for text in [text, &text.replace("\"version\": 6", "\"version\": 3")] {
-        assert_eq!(protocol::parse_protocol("custom", text).unwrap().source_file().version, 6);
-    }
 }

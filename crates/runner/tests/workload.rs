@@ -5,6 +5,7 @@ mod accounts;
 mod cleanup;
 mod client_keys;
 mod data;
+mod defaults;
 mod expectations;
 mod flows;
 mod form_login;
@@ -49,6 +50,7 @@ struct Scenario {
     stop_at: Option<Micros>,
     /// The part whose clients and rows it has.
     part: Option<PartIndex>,
+    run_id: &'static str,
 }
 
 impl Scenario {
@@ -64,15 +66,6 @@ impl Scenario {
         Scenario { plan, ..Scenario::with_protocol(&Value::Null) }
     }
 
-    /// The same plan in the long form, without the behaviours that the short form selects.
-    fn without_flow_defaults(mut self) -> Scenario {
-        self.plan = json!(serialization::to_plan_file(&self.prepare().0));
-        for field in ["cookies_per_pass", "typed_captures", "decode_html"] {
-            self.protocol().as_object_mut().unwrap().remove(field).unwrap();
-        }
-        self
-    }
-
     fn with_operations(operations: &Value) -> Scenario {
         Scenario::with_protocol(&json!({ "title": "API", "operations": operations }))
     }
@@ -85,7 +78,14 @@ impl Scenario {
             "load": { "entities": 6, "warmup_s": 0, "duration_s": 3, "think_ms": 50 },
             "cleanup": true,
         });
-        Scenario { plan, key: None, inputs: SuppliedInputs::default(), stop_at: None, part: None }
+        Scenario {
+            plan,
+            key: None,
+            inputs: SuppliedInputs::default(),
+            stop_at: None,
+            part: None,
+            run_id: "r1",
+        }
     }
 
     fn protocol(&mut self) -> &mut Value {
@@ -108,7 +108,7 @@ impl Scenario {
             plan.load.clients /= part.count;
         }
         inputs.describe_files(&plan.cluster.protocol, &mut plan.data);
-        (plan, WorkloadSession::new("r1", self.key.map(Into::into), inputs.into()))
+        (plan, WorkloadSession::new(self.run_id, self.key.map(Into::into), inputs.into()))
     }
 
     fn trial(&self, api: &RestApi) -> TrialReport {
@@ -133,7 +133,7 @@ impl Scenario {
             plan,
             AnyTransport::new(api.clone()),
             AnyClock::new(api.clock.clone()),
-            "r1".into(),
+            self.run_id.into(),
             StopHandle::default(),
         );
         let stop_if_due = |run: &TestRun| {

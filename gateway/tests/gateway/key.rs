@@ -123,3 +123,14 @@ async fn with_an_admin_address_a_client_keeps_its_own_key() {
     let twice = ["--node=n1=http://a:1", "--admin=n1=http://a:1", "--admin=n1=http://a:2"];
     assert!(startup_failure_output(&twice).contains("give it once"));
 }
+
+#[tokio::test]
+async fn a_program_that_forges_the_origin_can_not_use_the_key() {
+    let node = MockNode::start().await;
+    let gateway = GatewayProcess::start(&[&node.url], &["--key-env", KEY_ENV_VAR]);
+    let without_token = format!("http://127.0.0.1:{}/a", gateway.node_port(0));
+    let request = gateway.client.get(without_token).header("origin", crate::harness::PAGE_ORIGIN);
+    assert_eq!(request.send().await.unwrap().status(), 403);
+    gateway.get_as_page("/b").await;
+    node.take_only_request();
+}

@@ -94,7 +94,7 @@ async fn read_requests(file: &InputFile) -> Option<String> {
     }
     let bytes = file.read_bytes().await.ok()?;
     let text = decode_text_file(&bytes).ok()?;
-    has_requests_to_import(&text).then(|| text.into_owned())
+    has_requests_to_import(&text).then_some(text)
 }
 
 impl PageActions {

@@ -16,8 +16,7 @@ use fwit_page_forms::target::{
 };
 use fwit_plan::json;
 use fwit_plan::plan::{
-    BaseUrl, Plan, PlanDraft, PlanSwitches, decode_plan_link, demonstrate_stickiness, preset_plan,
-    serialization,
+    BaseUrl, Plan, PlanDraft, decode_plan_link, demonstrate_stickiness, preset_plan, serialization,
 };
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, MAX_OPERATIONS, SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_request_import::{OperationChoice, SECRET_MASK};

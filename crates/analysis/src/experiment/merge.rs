@@ -38,6 +38,7 @@ pub(super) fn merge_periods(periods: &[&PeriodRecord], name: &str) -> Option<Run
     sums.write_to_run(&mut merged, 0, &[]);
     let homes = Vec::from_iter(periods.iter().map(|period| recorded_homes(&period.run)));
     merged.homes = average_homes(&homes);
+    merged.estimated.remove(&fwit_run_file::format::EstimatedValues::Homes);
     Some(merged)
 }
 

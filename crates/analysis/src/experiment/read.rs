@@ -283,7 +283,7 @@ mod tests {
             read_experiment(json.replacen(from, to, 1).as_bytes()).unwrap_err()
         };
         assert!(matches!(
-            change("\"version\":3", "\"version\":9"),
+            change("\"version\":7", "\"version\":9"),
             ExperimentReadError::TooNew { found: 9, .. }
         ));
         assert!(matches!(

@@ -2,6 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 
+use fwit_plan::html_inputs::list_inputs;
 use fwit_plan::protocol::is_login_path;
 
 use crate::environment::TransportResponse;
@@ -97,11 +98,6 @@ fn page_of(path: &str) -> &str {
 }
 
 fn asks_for_password(reply: &TransportResponse) -> bool {
-    let html = reply.unmasked_text().unwrap_or_default().to_ascii_lowercase();
-    // Styles and scripts have the attribute in brackets, as a selector.
-    let is_attribute = |(at, _): (usize, &str)| !html[..at].ends_with('[');
-    (200..300).contains(&reply.status)
-        && ["type=\"password\"", "type='password'", "type=password"]
-            .iter()
-            .any(|field| html.match_indices(field).any(is_attribute))
+    let html = reply.unmasked_text().unwrap_or_default();
+    (200..300).contains(&reply.status) && list_inputs(html).any(|input| input.kind == "password")
 }

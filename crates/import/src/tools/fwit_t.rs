@@ -23,7 +23,6 @@ use self::table::{
     TableColumn, default_columns, is_row_without_table, parse_cells, parse_table_header,
 };
 use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};
-use crate::ansi::strip_ansi_codes;
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
@@ -56,7 +55,7 @@ fn parse_fwit_t_output(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
     let mut line_number = 0;
     while let Some(line) = input.next_line()? {
         line_number += 1;
-        let line = strip_ansi_codes(&line).replace('\r', "");
+        let line = anstream::adapter::strip_str(&line).to_string().replace('\r', "");
         parser.parse_line(&line, line_number, input.is_line_terminated());
         if parser.finished_run_count() >= MAX_RUNS_TO_PARSE {
             break;

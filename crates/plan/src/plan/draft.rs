@@ -475,7 +475,9 @@ mod tests {
     #[test]
     fn durations_have_units() {
         let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
-        for (text, seconds) in [("90", 90.0), ("2m", 120.0), ("1,5 min", 90.0), (" 45s ", 45.0)] {
+        for (text, seconds) in
+            [("90", 90.0), ("2m", 120.0), ("1m500ms", 60.5), ("1,5 min", 90.0), (" 45s ", 45.0)]
+        {
             draft.set_field_text("load.duration_s", text);
             assert_eq!(draft.to_plan().unwrap().load.duration.as_secs(), seconds, "{text}");
         }

@@ -1,20 +1,20 @@
 //! Parses durations and rates, wherever a plan, a flag or the form has one.
 
+use std::time::Duration;
+
 use fwit_quantities::units::parse_decimal;
+use jiff::fmt::friendly::SpanParser;
 
 /// `30s`, `2m`, `1m30s`, or a number of seconds.
 pub fn parse_duration_to_seconds(text: &str) -> Option<f64> {
-    let units = [("ms", 1e-3), ("min", 60.0), ("s", 1.0), ("m", 60.0), ("h", 3_600.0), ("", 1.0)];
-    let parse_part = |text: &str| {
-        let (number, factor) =
-            units.iter().find_map(|(unit, factor)| Some((text.strip_suffix(unit)?, factor)))?;
-        parse_decimal(number).filter(|n| (0.0..=1e9).contains(n)).map(|n| n * factor)
-    };
-    parse_part(text).or_else(|| {
-        let parts =
-            text.strip_suffix(['h', 'm', 's']).map(|_| text.split_inclusive(['h', 'm', 's']))?;
-        parts.map(parse_part).sum()
-    })
+    let seconds =
+        parse_decimal(text).or_else(|| Some(parse_duration_with_unit(text)?.as_secs_f64()));
+    seconds.filter(|seconds| (0.0..=1e9).contains(seconds))
+}
+
+/// `1h2m3.5s`, `535.11µs` or `2 min`.
+pub fn parse_duration_with_unit(text: &str) -> Option<Duration> {
+    SpanParser::new().parse_duration(text.trim()).ok()?.try_into().ok()
 }
 
 /// `500`, `500/s`, `60/m` or `90/30s`, per second.

@@ -882,7 +882,7 @@ mod tests {
             "headers": { "Accept": "a/b" },
             "operations": [
                 { "name": "a", "kind": "write", "key": "any",
-                  "request": { "method": "POST", "path": "/", "body": { "k": "${key}" } } },
+                  "request": { "method": "POST", "path": "/", "body": { "k": "${key}" }, "type": "text/plain" } },
                 { "name": "b", "kind": "write", "key": "any", "request": { "method": "POST",
                   "path": "/", "body": { "k": "${key}" }, "type": "application/json" } },
                 { "name": "c", "kind": "write", "key": "any",

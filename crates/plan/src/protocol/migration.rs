@@ -67,6 +67,7 @@ fn write_out_requests(file: &mut ProtocolFile, is_version_1: bool) {
         }
         if is_version_1 {
             escape_placeholders(&mut request.headers);
+            request.body.iter_mut().for_each(escape_repeat_members);
         }
     }
 }
@@ -96,6 +97,21 @@ fn list_requests(file: &mut ProtocolFile) -> Vec<(&mut RequestSpec, bool)> {
 fn escape_placeholders(headers: &mut BTreeMap<String, String>) {
     for value in headers.values_mut() {
         *value = value.replace(PLACEHOLDER_START, "${$}{");
+    }
+}
+
+/// In version 1, a member `$repeat` was plain data.
+fn escape_repeat_members(body: &mut Value) {
+    match body {
+        Value::Array(items) => items.iter_mut().for_each(escape_repeat_members),
+        Value::Object(members) => {
+            let escape = |(name, mut value): (String, Value)| {
+                escape_repeat_members(&mut value);
+                (if name == "$repeat" { "${$}repeat".into() } else { name }, value)
+            };
+            *members = std::mem::take(members).into_iter().map(escape).collect();
+        }
+        _ => {}
     }
 }
 

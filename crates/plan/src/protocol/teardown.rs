@@ -341,7 +341,6 @@ mod tests {
                 required_steps,
                 "{request}"
             );
-            assert_eq!(protocol.source_file().version, 4);
         }
     }
 

@@ -2,6 +2,7 @@
 
 use fwit_plan::protocol::file::{CapturePattern, CaptureSpec};
 use fwit_plan::protocol::{decode_html, percent_decode};
+use regex_lite::escape;
 
 use crate::recorded_response::RecordedResponse;
 
@@ -57,9 +58,7 @@ impl RecordedResponse {
     /// `None` also if the page's forms differ in that field.
     pub(super) fn find_hidden_field(&self, name: &str, value: &str) -> Option<CaptureSpec> {
         let mut named = self.inputs.iter().filter(|input| input.name == name);
-        let input = named
-            .next()
-            .filter(|input| input.kind == "hidden" && decode_html(&input.value) == value)?;
+        let input = named.next().filter(|input| input.kind == "hidden" && input.value == value)?;
         if named.any(|other| other.value != input.value) {
             return None;
         }
@@ -68,7 +67,9 @@ impl RecordedResponse {
             .map(CapturePattern::from);
         patterns
             .into_iter()
-            .find(|pattern| pattern.find(&self.body) == Some(&input.value))
+            .find(|pattern| {
+                pattern.find(&self.body).is_some_and(|found| decode_html(found) == value)
+            })
             .map(CaptureSpec::Regex)
     }
 
@@ -171,11 +172,4 @@ fn group_for(value: &str, next: Option<char>) -> Option<String> {
         Some(quote @ ('"' | '\'' | '<')) if !value.contains(quote) => Some(format!("[^{quote}]+")),
         _ => Some(r#"[^\s"'<>/?&;#]+"#.into()),
     }
-}
-
-fn escape(text: &str) -> String {
-    let escaped = text
-        .chars()
-        .flat_map(|c| r"\.+*?()|[]{}^$".contains(c).then_some('\\').into_iter().chain([c]));
-    escaped.collect()
 }

@@ -494,7 +494,7 @@ fn allowing_a_step_gives_consent_only_to_it_and_switches_on_its_dependents() {
          curl a:1/revisions/$REV\n\
          curl -X DELETE a:1/notes/$ID",
     );
-    assert_eq!((describe(&imported).len(), imported.file.version), (1, 6));
+    assert_eq!(describe(&imported).len(), 1);
     assert!(
         imported.allow_step("put").unwrap_err().ends_with("delete_notes, get_revisions, put_notes")
     );

@@ -134,7 +134,8 @@ fn warns_when_near_calibrated_browser_limit() {
             ..BrowserCalibration::default()
         }));
         let ended = cluster.clock.block_on(run.execute(|_| {})).unwrap().unwrap();
-        run.to_run_file(ended, &RunMetadata::default()).health.timing_warnings()
+        let health = run.to_run_file(ended, &RunMetadata::default()).health;
+        Vec::from_iter(health.timing_warnings().into_iter().map(String::from))
     };
     // Five clients with 20 ms latency and 15 ms think time send about 143 requests per second.
     assert_eq!(warnings(400.0, 500), Vec::<String>::new());

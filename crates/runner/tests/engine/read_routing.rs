@@ -59,7 +59,6 @@ fn reads_follow_failures_and_elections_and_writes_go_to_the_leader() {
 #[test]
 fn only_a_generated_variant_without_stickiness_drops_the_routing() {
     let plan = plan_with("read_from=followers");
-    assert_eq!(to_plan_file(&plan).version, 6);
     assert_eq!(PlanDraft::from_plan(&plan).to_plan().unwrap().switches, plan.switches);
     assert!(change(&plan, "read_from=home sticky=false").unwrap_err().contains("“sticky: false”"));
     for other in [
@@ -67,6 +66,6 @@ fn only_a_generated_variant_without_stickiness_drops_the_routing() {
         change(&plan, "read_from=none").unwrap(),
         plan.with_stickiness_toggled(),
     ] {
-        assert_eq!((other.switches.read_from, to_plan_file(&other).version), (None, 1));
+        assert_eq!(other.switches.read_from, None);
     }
 }

@@ -193,6 +193,8 @@ fn browsers_do_not_flag_each_others_writes() {
     let mut plan = preset_plan("quick").unwrap();
     plan.switches.verify = true;
     plan.keys.space = 120;
+    // Like the parts of one run, they have the same names of keys.
+    plan.value_seed = Some(1);
     let weight = |op: &str| u32::from(["set", "get", "delete", "bump"].contains(&op));
     plan.mix.iter_mut().for_each(|(op, w)| *w = weight(op));
     let mut plans = split_plan(&plan, 3).unwrap().parts;

@@ -504,14 +504,14 @@ fn status_201_shows_that_a_record_is_new_only_for_the_same_row() {
 }
 
 #[test]
-fn a_404_for_another_row_does_not_show_that_the_record_is_gone() {
+fn a_404_of_a_teardown_does_not_show_that_the_record_is_gone() {
     let protocol = json!({
         "setup": [plain("PUT /new/teams/${run}-${users.team}")],
         "teardown": [plain("DELETE /gone/teams/${run}-${users.team}")],
     });
     for (order, status, detail) in [
-        ("per_client", CheckStatus::Passed, "1 teardown"),
-        ("sequential", CheckStatus::NotChecked, "new row"),
+        ("per_client", CheckStatus::NotChecked, "HTTP 404"),
+        ("sequential", CheckStatus::NotChecked, "HTTP 404"),
     ] {
         let mut scenario = scenario(protocol.clone());
         scenario.plan["data"]["users"]["order"] = order.into();

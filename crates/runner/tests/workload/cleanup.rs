@@ -190,8 +190,9 @@ fn counters_that_existed_or_could_not_be_read_are_kept() {
         operation("delete", "forget", "DELETE /items/${key}", &json!({})),
     ]));
     (scenario.plan["mix"], scenario.plan["keys"]) = (json!({ "add": 1 }), json!({ "space": 5 }));
+    scenario.plan["value_seed"] = json!(7);
     let api = RestApi::default();
-    api.state().items.insert("stress-counter-1".into(), json!(1000));
+    api.state().items.insert("stress-counter-7-1".into(), json!(1000));
     api.respond_instead(|request, _| {
         (request.method == "GET" && request.path.ends_with("-2")).then(|| (500, json!({})))
     });
@@ -199,9 +200,9 @@ fn counters_that_existed_or_could_not_be_read_are_kept() {
         &scenario.run(&api).unwrap(),
         CheckKind::Cleanup,
         CheckStatus::Inconclusive,
-        "stress-counter-1, which existed before",
+        "stress-counter-7-1, which existed before",
     );
-    assert!(api.state().items.keys().eq(["stress-counter-1", "stress-counter-2"]));
+    assert!(api.state().items.keys().eq(["stress-counter-7-1", "stress-counter-7-2"]));
 }
 
 #[test]
@@ -348,6 +349,6 @@ fn a_trial_says_whether_an_unfinished_setup_has_left_something() {
         let notes = scenario.trial(&api).notes.join(" ");
         let requests = api.state().requests.iter().filter(|request| request.path == "/a").count();
         assert_eq!(requests == 1, is_left, "{stop_at:?} {second_status}");
-        assert_eq!(notes.contains("No teardown request was sent"), is_left, "{notes}");
+        assert_eq!(notes.contains("Not all teardown requests were sent"), is_left, "{notes}");
     }
 }

@@ -13,7 +13,7 @@ fn scenario(clients: u32) -> Scenario {
         "title": "API",
         "auth": { "header": "X-Key" },
         "client_setup": [
-            step("POST /keys", &json!({ "body": { "name": "${client}" }, "capture": { "client_key": { "pointer": "/key" } } })),
+            step("POST /keys", &json!({ "body": { "name": "${client}", "run": "${run}" }, "capture": { "client_key": { "pointer": "/key" } } })),
             step("POST /limits", &json!({ "body": { "key": "${client_key}" } })),
         ],
         "client_teardown": [step("POST /revoke", &json!({ "body": { "key": "${client_key}" } }))],

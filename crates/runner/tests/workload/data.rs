@@ -123,7 +123,8 @@ fn a_missing_file_prevents_the_start() {
 
 #[test]
 fn a_header_of_version_1_stays_text() {
-    let scenario = post("/a", &json!({ "headers": { "X-Template": "${key} ${HOME}" } }));
+    let mut scenario = post("/a", &json!({ "headers": { "X-Template": "${key} ${HOME}" } }));
+    scenario.protocol()["version"] = json!(1);
     assert_eq!(posted(&scenario)[0].headers["x-template"], "${key} ${HOME}");
 }
 
@@ -220,7 +221,7 @@ fn typed_reads_a_decimal_comma_only_where_it_is_unambiguous() {
         (3, "1,5\n", "[1.5]", Some(3)),
         (3, "$12.5", r#"["$12.5"]"#, Some(2)),
         (3, "1.200", "[1.200]", None),
-        (2, "12,5", r#"["12,5"]"#, None),
+        (2, "12,5", "[12.5]", None),
     ] {
         let mut scenario = post("/a", &json!({ "body": ["${rows.n|typed}"] }));
         scenario.protocol()["version"] = json!(version);

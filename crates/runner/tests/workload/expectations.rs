@@ -176,20 +176,11 @@ fn a_password_that_gets_its_form_again_is_refused_in_every_place() {
 }
 
 #[test]
-fn only_plans_that_ask_for_it_keep_the_types_of_captures() {
+fn captures_keep_their_types() {
     let steps = "steps: [{get: /a, capture: {n: /n, d: /digits, l: /list}}, {post: /b, json: ['${n}', '${d}', '${l}', '${n|json}']}]";
-    let short = || Scenario::from_short_form(steps);
-    for (scenario, expected) in [
-        (short(), r#"[3,"3",[1],"3"]"#),
-        (short().without_flow_defaults(), r#"["3","3","[1]","3"]"#),
-    ] {
-        let api = start_site();
-        scenario.trial(&api);
-        assert_eq!(
-            String::from_utf8_lossy(&api.state().requests_to("POST", "/b")[0].body),
-            expected
-        );
-    }
+    let api = start_site();
+    Scenario::from_short_form(steps).trial(&api);
+    assert_eq!(api.state().requests_to("POST", "/b")[0].body, br#"[3,"3",[1],"3"]"#);
 }
 
 #[test]

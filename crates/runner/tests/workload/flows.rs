@@ -120,7 +120,13 @@ fn order_values_and_counts_equal_the_log_of_the_server() {
         scenario.plan["load"] = load.clone();
         let file = scenario.run(&api).unwrap();
         let server = api.state();
-        let passes = passes_in(&server.requests);
+        // Later requests finish the passes that the end of the duration has cut off.
+        let issued = build_run_view(&file).total.issued as usize;
+        let (measured, later) = server.requests.split_at(issued);
+        let end = Micros::from_secs(file.window.measured_s);
+        assert!(later.iter().all(|request| request.at >= end && step_of(request) > Some(0)));
+        assert!(load["requests"].is_null() || later.is_empty(), "{case}");
+        let passes = passes_in(measured);
         passes.iter().for_each(|pass| assert_pass(pass, &server.items, &case));
 
         let failed_at = |step: usize| {
@@ -146,7 +152,6 @@ fn order_values_and_counts_equal_the_log_of_the_server() {
         assert!(durations.max().abs_diff(3 * RESPONSE_US) < 100, "{case}: {}", durations.max());
 
         let view = build_run_view(&file);
-        assert_eq!(view.total.issued, server.requests.len() as u64, "{case}");
         assert!(load["requests"].as_u64().is_none_or(|limit| limit == view.total.issued), "{case}");
         let orders = server.requests.iter().filter(|request| step_of(request) == Some(1));
         let products = BTreeSet::from_iter(orders.map(|order| order.json()["product"].to_string()));
@@ -340,6 +345,8 @@ fn a_step_that_reads_the_record_confirms_a_redirected_delete_of_the_cleanup() {
         ]));
         scenario.protocol()["flows"] =
             json!({ "edit": ["create", { "do": "open", "think": "1m" }, "delete"] });
+        // At the end of the duration, the passes would send their own deletes.
+        scenario.stop_at = Some(Micros::from_secs(2.0));
         assert_check(&scenario.run(&api).unwrap(), CheckKind::Cleanup, status, "");
         assert_eq!(api.state().items.is_empty(), deletes);
     }

@@ -82,7 +82,7 @@ fn each_client_logs_in_through_the_form_and_keeps_its_session() {
         );
         assert_eq!((sessions.len(), server.requests_to("GET", "/home").len()), (6, 6));
         assert!(pages.iter().all(|page| page.status == 200));
-        assert_eq!((file.totals["page"].ok, file.plan.version), (pages.len() as u64, 5));
+        assert_eq!(file.totals["page"].ok, pages.len() as u64);
     }
 }
 

@@ -203,7 +203,8 @@ fn a_logout_may_lead_to_the_form() {
 fn a_password_alone_shows_whose_session_an_id_is_only_without_another_login() {
     for login in LOGINS {
         let fails = !matches!(login, ProtocolLogin::Absent);
-        assert_with_login(login, "POST /sessions/${own}/delete", &json!({}), fails);
+        let consent = json!({ "changes_listed_records": true });
+        assert_with_login(login, "POST /sessions/${own}/delete", &consent, fails);
     }
 }
 

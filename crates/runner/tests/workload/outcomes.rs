@@ -15,14 +15,15 @@ fn one_operation(request: &str, more: &Value) -> Scenario {
 }
 
 #[test]
-fn not_found_is_an_error_unless_a_variable_selects_the_record() {
+fn not_found_is_an_error_unless_a_rule_or_a_generated_key_explains_it() {
     for (request, has_rule, is_error) in [
         ("GET /a", false, true),
         ("GET /a/${run}?t=${now}", false, true),
         ("GET /a", true, false),
-        ("DELETE /a", false, false),
+        ("DELETE /a", false, true),
         ("GET /a/${key}", false, false),
-        ("GET /a?id=${int(1,9)}", false, false),
+        ("GET /a/${key|number}", false, false),
+        ("GET /a?id=${int(1,9)}", false, true),
     ] {
         let mut scenario =
             one_operation(request, &json!({ "headers": { "X-Request-Id": "${uuid}" } }));
@@ -61,7 +62,7 @@ fn a_star_in_a_condition_matches_any_item() {
 }
 
 #[test]
-fn version_3_has_new_uuids_in_each_run_and_sends_json_as_json() {
+fn uuids_never_repeat_and_old_versions_keep_their_content_type() {
     for version in 1..=3 {
         let mut scenario = one_operation("POST /a", &json!({ "body": { "id": "${uuid}" } }));
         scenario.protocol()["version"] = json!(version);
@@ -70,8 +71,9 @@ fn version_3_has_new_uuids_in_each_run_and_sends_json_as_json() {
         let server = api.state();
         let posts = server.requests_to("POST", "/a");
         let ids = std::collections::BTreeSet::from_iter(posts.iter().map(|post| &post.body));
-        assert_eq!(ids.len() == posts.len(), version == 3);
-        assert_eq!(posts[0].headers.contains_key("content-type"), version == 3);
+        assert_eq!(ids.len(), posts.len());
+        let content_type = posts[0].headers.get("content-type");
+        assert_eq!(content_type.is_some_and(|name| name == "application/json"), version == 3);
     }
 }
 
@@ -86,8 +88,10 @@ fn an_invalid_repetition_is_plain_data_in_version_1() {
 }
 
 #[test]
-fn version_3_deletes_listed_records_only_with_consent() {
-    for (version, consent, is_valid) in [(2, false, true), (3, false, false), (3, true, true)] {
+fn each_version_deletes_listed_records_only_with_consent() {
+    for (version, consent, is_valid) in
+        [(2, false, false), (2, true, true), (3, false, false), (3, true, true)]
+    {
         let mut scenario = Scenario::with_operations(&json!([
             { "name": "list", "kind": "read", "key": "any", "pool": "p", "key_from": { "pointer": "/*" },
               "request": { "method": "GET", "path": "/a" } },
@@ -111,24 +115,14 @@ fn nearly_only_conflicts_or_missing_new_items_are_inconclusive() {
             count += u32::from(is_affected);
             (is_affected && count % 50 != 0).then(|| (status, json!({})))
         });
+        let mut scenario = Scenario::from_curl();
+        scenario.protocol()["answers"] = json!([{ "status": "404", "class": "not_found" }, { "status": "409", "class": "conflict" }]);
         assert_check(
-            &Scenario::from_curl().run(&api).unwrap(),
+            &scenario.run(&api).unwrap(),
             CheckKind::Operations,
             CheckStatus::Inconclusive,
             detail,
         );
-    }
-}
-
-#[test]
-fn conflicts_and_415_suggest_version_3() {
-    for (status, version) in [(409, 2), (415, 2), (409, 3), (415, 3)] {
-        let mut scenario = one_operation("POST /a", &json!({ "body": { "id": "${uuid}" } }));
-        scenario.protocol()["version"] = json!(version);
-        let view = fwit_analysis::run::summary::build_run_view(
-            &scenario.run(&responding_with(status, json!({}))).unwrap(),
-        );
-        assert_eq!(view.headlines.concat().contains(r#""version": 3"#), version == 2);
     }
 }
 

@@ -273,19 +273,15 @@ fn consent_allows_a_foreign_id_except_in_the_cleanup() {
 }
 
 #[test]
-fn only_released_protocols_delete_what_a_setup_returned_with_200_and_they_warn() {
-    for version in 1..=5 {
+fn no_version_deletes_what_a_setup_returned_with_200() {
+    for version in 1..=7 {
         let mut scenario = scenario(Source::Create, Path::Teardown, FORMS[0]);
         scenario.protocol()["version"] = json!(version);
         scenario.protocol()["setup"][0]["request"]["body"]["title"] = json!("fixed");
         let api = start_server(Server::Status200);
         let file = scenario.run(&api).unwrap();
-        assert_eq!(api.state().items.len() == OLD_IDS.len(), version < 5, "{version}");
-        assert_eq!(
-            file.health.warning(WarningKind::UnprovenRecord).is_some(),
-            version < 5,
-            "{version}"
-        );
+        assert_eq!(api.state().items.len(), OLD_IDS.len() + 1, "{version}");
+        assert_check(&file, CheckKind::Cleanup, CheckStatus::NotChecked, "may have existed");
     }
 }
 

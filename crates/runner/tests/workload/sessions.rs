@@ -40,7 +40,6 @@ fn is_step(request: &ApiRequest, path: &str) -> bool {
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Jars {
     NewPerPass,
-    Kept,
     FromSetup,
 }
 
@@ -50,9 +49,7 @@ fn scenario(jars: Jars, load: &str) -> Scenario {
     } else {
         ""
     };
-    let scenario =
-        Scenario::from_short_form(&format!("{STEPS}load: {{{load}, duration: 60s}}\n{setup}"));
-    if jars == Jars::Kept { scenario.without_flow_defaults() } else { scenario }
+    Scenario::from_short_form(&format!("{STEPS}load: {{{load}, duration: 60s}}\n{setup}"))
 }
 
 /// Each pass has its steps in order and in one session, which no other pass uses meanwhile.
@@ -95,7 +92,7 @@ fn sessions_order_and_counts_match_the_servers_log() {
         "clients: 40, rate: 2",
         "clients: 3, rate: 3, arrivals: poisson",
     ];
-    for jars in [Jars::NewPerPass, Jars::Kept, Jars::FromSetup] {
+    for jars in [Jars::NewPerPass, Jars::FromSetup] {
         for (load, warmup_s) in loads.into_iter().flat_map(|load| [(load, 0.0), (load, 15.0)]) {
             println!("{jars:?}, {load}, warm-up {warmup_s}");
             let api = start_site();
@@ -104,6 +101,10 @@ fn sessions_order_and_counts_match_the_servers_log() {
             let mut requests =
                 [server.requests_to("GET", "/first"), server.requests_to("POST", "/")].concat();
             requests.sort_by_key(|request| request.at);
+            // The passes that the end cuts off are finished without pauses.
+            let end = requests[0].at + Micros::from_secs(warmup_s + 60.0);
+            let late = requests.iter().filter(|request| request.at < end).count();
+            requests.truncate(late);
             assert_sessions(&requests, jars);
 
             // With random arrivals, the load begins a moment before its first request.
@@ -255,7 +256,7 @@ fn cleanup_uses_the_session_of_the_pass_that_created_a_record() {
             }
         })
     });
-    let yaml = "cookies: true\ncleanup: true\nload: {clients: 3}\nsteps: [{post: /carts, always_creates: true, capture: {cart: /id}, think: 1m}, {delete: '/carts/${cart}'}]";
+    let yaml = "cookies: true\ncleanup: true\nload: {clients: 3, requests: 3}\nsteps: [{post: /carts, always_creates: true, capture: {cart: /id}, think: 1m}, {delete: '/carts/${cart}'}]";
     assert_check(
         &Scenario::from_short_form(yaml).run(&api).unwrap(),
         CheckKind::Cleanup,

@@ -383,6 +383,7 @@ fn a_plan_that_deletes_listed_records_works_and_is_named() {
     let case = Case { style: Style::List, ..Case::from_seed(0) };
     let api = start_server(case);
     let mut scenario = scenario(case);
+    scenario.protocol()["operations"][2]["changes_listed_records"] = json!(true);
     assert!(scenario.prepare().0.operations_changing_existing_records().is_empty());
     (scenario.plan["mix"], scenario.plan["load"]["duration_s"]) =
         (json!({ "list": 1, "delete": 1 }), json!(5));

@@ -77,9 +77,7 @@ fn new_accounts_are_deleted_after_the_failure_of_another_client() {
 #[test]
 fn an_existing_account_is_kept_also_if_the_teardown_does_not_name_it() {
     let login = json!({ "body": { "name": "${users.name}" }, "capture": { "id": { "pointer": "/token" } } });
-    for (teardown, status_of_old) in
-        [("DELETE /me", 409), ("DELETE /me", 200), ("DELETE /users/${id}", 409)]
-    {
+    for (teardown, status_of_old) in [("DELETE /me", 409), ("DELETE /me", 200)] {
         for names in [["old", "ann", "bob"], ["ann", "old", "bob"]] {
             let mut scenario = scenario(names);
             scenario.protocol()["client_setup"][1] = step("POST /login", &login);

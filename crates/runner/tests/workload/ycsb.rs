@@ -35,6 +35,7 @@ fn reads_find_preloaded_keys_with_zipfian_frequencies() {
     ]));
     scenario.plan["keys"] = json!({ "space": 20, "distribution": "zipfian", "preload": true });
     (scenario.plan["mix"], scenario.plan["load"]["think_ms"]) = (json!({ "get": 1 }), json!(0));
+    scenario.plan["value_seed"] = json!(7);
     let api = RestApi::default();
     let file = scenario.run(&api).unwrap();
     let server = api.state();
@@ -50,7 +51,7 @@ fn reads_find_preloaded_keys_with_zipfian_frequencies() {
     let scale = reads.len() as f64 / (1..=20).map(|rank| f64::from(rank).powf(-0.99)).sum::<f64>();
     let terms = (0..20).map(|key| {
         let count =
-            reads.iter().filter(|read| read.path == format!("/items/stress-key-{key}")).count()
+            reads.iter().filter(|read| read.path == format!("/items/stress-key-7-{key}")).count()
                 as f64;
         let expected = scale * f64::from(key + 1).powf(-0.99);
         (count - expected).powi(2) / expected
@@ -61,12 +62,12 @@ fn reads_find_preloaded_keys_with_zipfian_frequencies() {
 
     scenario.plan["verify"] = json!(true);
     let api = RestApi::default();
-    api.respond_instead(|_, items| items.remove("stress-key-19").and(None));
+    api.respond_instead(|_, items| items.remove("stress-key-7-19").and(None));
     assert_check(
         &scenario.run(&api).unwrap(),
         CheckKind::WritesKept,
         CheckStatus::Failed,
-        "stress-key-19",
+        "stress-key-7-19",
     );
     api.respond_instead(|request, _| {
         (request.method == "PUT").then(|| (507, json!({ "error": "full" })))

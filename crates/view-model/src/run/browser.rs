@@ -181,7 +181,7 @@ impl<'a> BrowserStatus<'a> {
             return BrowserStatus::Unfinished;
         }
         let mut warnings = browser.health.problems().into_iter();
-        BrowserStatus::Finished { first_warning: warnings.next().map(String::as_str) }
+        BrowserStatus::Finished { first_warning: warnings.next() }
     }
 
     fn is_warning(self) -> bool {
@@ -353,10 +353,10 @@ pub(crate) fn browser_table_notes(view: &RunView) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::sample::sample_run_view;
-    use fwit_analysis::run::view::{GeneratorHealth, Percentile, RunEndReason, TimeSourceCounts};
+    use fwit_analysis::run::view::{Percentile, RunEndReason, TimeSourceCounts};
     use fwit_plan::plan::serialization::to_plan_file;
     use fwit_plan::plan::{LoadModel, Plan, preset_plan};
-    use fwit_run_file::warning::WarningLevel;
+    use fwit_run_file::warning::{WarningKind, WarningLevel};
 
     use super::*;
     use crate::document::run::first_screen_document;

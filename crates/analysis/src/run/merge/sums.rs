@@ -163,9 +163,7 @@ impl RunSums {
             opened_from: _,
         } = run;
         self.value_seed = self.value_seed.or(value_seed);
-        // Estimated homes are left out of the sums.
-        self.estimated
-            .extend(estimated.into_iter().filter(|values| *values != EstimatedValues::Homes));
+        self.estimated.extend(estimated);
         self.window = WindowDurations {
             warmup_s: self.arrangement.combine_durations(self.window.warmup_s, window.warmup_s),
             measured_s: self

@@ -227,13 +227,13 @@ fn a_lone_delete_of_an_id_that_the_setup_has_read_is_named_or_refused() {
         let cluster = json!({ "protocol": "custom", "custom": custom, "nodes": ["http://a:1"] });
         parse_plan(&json!({ "cluster": cluster }).to_string())
     };
-    for accepted in [plan(3, "GET", false), plan(4, "GET", true)] {
+    for accepted in [plan(3, "GET", true), plan(4, "GET", true)] {
         assert_eq!(
             accepted.unwrap().operations_changing_existing_records(),
             [("delete", ExistingRecords::Listed)]
         );
     }
-    assert!(plan(4, "GET", false).unwrap_err()[0].message.contains("changes_listed_records"));
+    assert!(plan(3, "GET", false).unwrap_err()[0].message.contains("changes_listed_records"));
     assert_eq!(plan(4, "POST", false).unwrap().operations_changing_existing_records(), []);
 }
 

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 use super::{MultipartSpec, RequestSpec};
 use crate::json::digits_of_placeholder;
-use crate::protocol::encoding::{encode_form_template, percent_decode};
+use crate::protocol::encoding::encode_form_template;
 use crate::protocol::http_method::HttpMethod;
 
 pub(crate) const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
@@ -74,8 +74,7 @@ fn encode_form(form: &Map<String, Value>) -> Result<String, String> {
 
 /// The `form` that has exactly this body, if there is one.
 pub(crate) fn decode_form(body: &str) -> Option<Map<String, Value>> {
-    let decode = |text: &str| percent_decode(&text.replace('+', " "));
-    let pairs = body.split('&').filter_map(|pair| pair.split_once('='));
-    let form = pairs.map(|(name, value)| (decode(name), decode(value).into())).collect();
+    let pairs = form_urlencoded::parse(body.as_bytes());
+    let form = pairs.map(|(name, value)| (name.into(), value.into())).collect();
     (encode_form(&form).ok()? == body).then_some(form)
 }
