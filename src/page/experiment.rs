@@ -180,8 +180,8 @@ fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
         (!view.is_simulated()).then(|| view! { <ApiKeyField drafts=Signal::stored(drafts) /> });
     let runner = PairRunner::new(view.id.clone());
     let has_pairs = view.pairs_used > 0;
-    let resume = missing_pairs.map(|missing| render_resume_button(runner, missing, has_pairs));
-    let add_fields = is_extendable.then(|| render_add_fields(runner, suggested_pairs));
+    let resume = missing_pairs.map(|missing| render_resume_button(&runner, missing, has_pairs));
+    let add_fields = is_extendable.then(|| render_add_fields(&runner, suggested_pairs));
     let summary = if missing_pairs.is_some() { "Resume" } else { "More pairs" };
     Some(view! {
         <Popover class="more-pairs" summary=summary.into_any()>
@@ -202,7 +202,11 @@ fn drafts_of(view: &ExperimentView) -> Vec<PlanDraft> {
     plans.flat_map(validate_plan).map(|plan| PlanDraft::from_plan(&plan)).collect()
 }
 
-fn render_resume_button(runner: PairRunner, missing_pairs: u32, is_primary: bool) -> impl IntoView {
+fn render_resume_button(
+    &runner: &PairRunner,
+    missing_pairs: u32,
+    is_primary: bool,
+) -> impl IntoView + use<> {
     let class = if is_primary { "button button-main" } else { "button" };
     let label = match missing_pairs {
         1 => "Resume: 1 pair is missing".to_string(),
@@ -216,7 +220,7 @@ fn render_resume_button(runner: PairRunner, missing_pairs: u32, is_primary: bool
     }
 }
 
-fn render_add_fields(runner: PairRunner, suggested_pairs: u64) -> impl IntoView {
+fn render_add_fields(&runner: &PairRunner, suggested_pairs: u64) -> impl IntoView + use<> {
     let pairs = RwSignal::new(suggested_pairs.to_string());
     let add = move |_| runner.add_typed_pairs(&pairs.get_untracked());
     view! {

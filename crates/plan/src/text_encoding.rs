@@ -24,7 +24,7 @@ pub fn to_utf8_without_bom(bytes: &[u8]) -> Cow<'_, [u8]> {
         match letter.map_err(|error| error.unpaired_surrogate()) {
             Ok(letter) => text.extend(letter.encode_utf8(&mut [0; 4]).bytes()),
             Err(half) => {
-                text.extend([0xed, 0x80 | (half >> 6) as u8 & 0x3f, 0x80 | half as u8 & 0x3f])
+                text.extend([0xed, 0x80 | (half >> 6) as u8 & 0x3f, 0x80 | half as u8 & 0x3f]);
             }
         }
     }

@@ -148,12 +148,8 @@ fn the_id_is_picked_in_a_response_and_the_run_logs_in_and_cleans_up() {
     {
         fill_field(&browser, id, text);
     }
-    browser
-        .eval(
-            "for (const id of ['f-verify', 'f-cleanup']) document.getElementById(id).click();",
-            &[],
-        )
-        .unwrap();
+    browser.eval("document.getElementById('f-verify').click();", &[]).unwrap();
+    fill_field(&browser, "f-cleanup", "true");
     api.state().items.clear();
     let text = run_from_form(&browser);
     let (file, _) = fwit_analysis::run::read_run_with_view(text.as_bytes()).unwrap();
@@ -299,7 +295,7 @@ fn commands_in_this_order_run_as_a_flow() {
     {
         fill_field(&browser, id, text);
     }
-    browser.eval("document.getElementById('f-cleanup').click();", &[]).unwrap();
+    fill_field(&browser, "f-cleanup", "true");
     api.state().requests.clear();
     let (file, _) =
         fwit_analysis::run::read_run_with_view(run_from_form(&browser).as_bytes()).unwrap();

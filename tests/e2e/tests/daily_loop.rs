@@ -18,6 +18,8 @@ const TOKEN: &str = "t0ken-of-the-shop-12345";
 struct Shop {
     /// The paths of the requests, without preflights.
     log: Mutex<Vec<String>>,
+    /// Those that are not empty.
+    bodies: Mutex<Vec<String>>,
     orders: AtomicU32,
     pays_slowly: AtomicBool,
 }
@@ -28,6 +30,7 @@ impl Shop {
             return ("204 No Content", String::new());
         }
         self.log.lock().unwrap().push(request.path.clone());
+        self.bodies.lock().unwrap().extend(Some(request.body.clone()).filter(|b| !b.is_empty()));
         let is_slow = request.path.ends_with("/pay") && self.pays_slowly.load(Ordering::Relaxed);
         std::thread::sleep(Duration::from_millis(if is_slow { 700 } else { 60 }));
         let (status, body) = match request.path.as_str() {
@@ -221,4 +224,38 @@ fn pasted_commands_replace_the_nodes_and_added_ones_keep_the_token() {
     wait(&browser, "document.body.textContent.includes('Left out: the credentials')");
     click_button(&browser, "Send one of each");
     wait(&browser, "document.querySelectorAll('.request-result [data-tone=good]').length === 2");
+}
+
+#[test]
+fn a_rerun_asks_for_the_secret_that_the_result_lacks() {
+    let shop = Arc::new(Shop::default());
+    let url = {
+        let shop = shop.clone();
+        plain_server::serve(move |request| shop.respond(request))
+    };
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start().unwrap();
+    browser.open(&page.url("")).unwrap();
+    wait(&browser, "window.fwit");
+    let plan = json!({
+        "url": url, "load": { "clients": 1, "requests": 3 },
+        "steps": [{ "post": "/check", "json": { "password": PASSWORD } }],
+    });
+    let result = browser.eval("return JSON.stringify(await fwit.start(args[0]));", &[plan]);
+    let result = result.unwrap().to_string();
+    assert!(result.contains("left-out") && !result.contains(PASSWORD));
+
+    shop.bodies.lock().unwrap().clear();
+    browser.open(&page.url("?reloaded#/runs")).unwrap();
+    click_button(&browser, "Run again");
+    wait(&browser, "document.querySelector('#rerun[open]')");
+    click_button(&browser, "Start");
+    let dialog = text_of(&browser, "#secrets[open]");
+    assert!(dialog.contains("password") && dialog.contains(&url), "{dialog}");
+    crate::axe::assert_accessible(&browser);
+    assert!(shop.bodies.lock().unwrap().is_empty());
+    fill_field(&browser, "f-secret-0", "another-${passw0rd}");
+    click(&browser, "#secrets .button-main");
+    wait(&browser, "document.querySelector('.compare .answer')");
+    assert_eq!(*shop.bodies.lock().unwrap(), [r#"{"password":"another-${passw0rd}"}"#; 3]);
 }

@@ -3,6 +3,7 @@
 
 use fwit_e2e::gateway::TestGateway;
 use fwit_e2e::{Browser, EtcdCluster, TestCluster};
+use fwit_plan::secret::GATEWAY_TOKEN_PREFIX;
 use serde_json::{Value, json};
 
 use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
@@ -65,11 +66,13 @@ fn the_key_stays_at_the_gateway_and_a_redirect_names_the_leader() {
         "{extra_status_requests} status requests for {} refusals",
         view.total.redirected
     );
-    assert!(!text.contains(API_KEY));
+    assert!(gateway.page_url.contains(GATEWAY_TOKEN_PREFIX));
+    assert!(!text.contains(API_KEY) && !text.contains(GATEWAY_TOKEN_PREFIX));
     let everywhere = browser
         .eval("return document.documentElement.outerHTML + JSON.stringify({...localStorage});", &[])
         .unwrap();
-    assert!(!everywhere.as_str().unwrap().contains(API_KEY));
+    let everywhere = everywhere.as_str().unwrap();
+    assert!(!everywhere.contains(API_KEY) && !everywhere.contains(GATEWAY_TOKEN_PREFIX));
     assert!(file.totals.values().map(|c| c.ok).sum::<u64>() > 0);
 }
 

@@ -227,7 +227,11 @@ fn change_form(
             *token_url = url.into();
         }
         4 => fill_field(browser, BOX, &box_text(browser).replace(other, url)),
-        5 => click("#f-cleanup", 0),
+        5 => fill_field(
+            browser,
+            "f-cleanup",
+            ["none", "true", "false"][random.uniform_below(3) as usize],
+        ),
         6 => {
             fill_field(browser, "f-cluster-dialect", "etcd");
             wait_until_read(browser);

@@ -203,7 +203,7 @@ pub fn redact_plan_secrets(json: &mut Value) -> Vec<LiteralSecret> {
 fn remove_gateway_tokens(json: &mut Value, found: &mut Vec<LiteralSecret>) {
     match json {
         Value::Object(members) => {
-            members.values_mut().for_each(|v| remove_gateway_tokens(v, found))
+            members.values_mut().for_each(|v| remove_gateway_tokens(v, found));
         }
         Value::Array(items) => items.iter_mut().for_each(|v| remove_gateway_tokens(v, found)),
         Value::String(text) if text.contains(GATEWAY_TOKEN_PREFIX) => {

@@ -1,6 +1,6 @@
 //! `read_from` on a simulated cluster of three nodes, of which the first leads.
 
-use fwit_plan::plan::serialization::{parse_plan, to_plan_file};
+use fwit_plan::plan::serialization::parse_plan;
 use fwit_plan::plan::settings::{Setting, apply_settings};
 use fwit_plan::plan::{Plan, PlanDraft};
 use fwit_run_file::format::RunFile;

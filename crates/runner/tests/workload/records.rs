@@ -9,7 +9,7 @@ use fwit_run_file::warning::WarningKind;
 use fwit_test_support::rest_api::{ApiRequest, RestApi};
 use serde_json::{Value, json};
 
-use super::{Scenario, operation, step};
+use super::{CheckKind, CheckStatus, Scenario, assert_check, operation, step};
 
 const OLD_IDS: std::ops::Range<u32> = 101..121;
 

@@ -553,7 +553,7 @@ fn environment_block(run: &RunView) -> Block {
     );
     if !file.estimated.is_empty() {
         let labels = Vec::from_iter(file.estimated.iter().map(|values| values.label()));
-        facts.push(("estimated, not recorded".into(), labels.join("; ").into()));
+        facts.push(("estimated, not recorded".into(), labels.join("; ")));
     }
     facts.extend(file.value_seed.map(|seed| ("value seed".into(), seed.to_string())));
     let is_of_browser = file.source.is_none() && !run.is_simulated() && !run.is_native();
