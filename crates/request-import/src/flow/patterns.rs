@@ -62,8 +62,8 @@ impl RecordedResponse {
         if named.any(|other| other.value != input.value) {
             return None;
         }
-        let (name, value) = (format!(r#"name=["']{}["']"#, escape(name)), r#"value=["']([^"']*)"#);
-        let patterns = [format!(r"{name}[^>]*?\s{value}"), format!(r"{value}[^>]*?\s{name}")]
+        let (name, group) = (format!(r#"name=["']{}["']"#, escape(name)), r#"value=["']([^"']*)"#);
+        let patterns = [format!(r"{name}[^>]*?\s{group}"), format!(r"{group}[^>]*?\s{name}")]
             .map(CapturePattern::from);
         patterns
             .into_iter()
