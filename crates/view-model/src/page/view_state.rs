@@ -135,7 +135,8 @@ impl ResultViewState {
             zoom: first("zoom").and_then(|text| parse_zoom(&text)),
         });
         let names = |name: &str| {
-            query_values(query, name).into_iter().take(MAX_VALUES_PER_PARAMETER).collect()
+            let names = query_values(query, name).into_iter().filter(|name| !name.is_empty());
+            names.take(MAX_VALUES_PER_PARAMETER).collect()
         };
         let mut hidden: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for text in query_values(query, "hide").into_iter().take(MAX_VALUES_PER_PARAMETER) {
