@@ -351,7 +351,9 @@ mod tests {
                         [range.min, range.max].map(Value::from);
                 }
                 PlanFieldKind::Choice(all)
-                    if property.get("type").is_some_and(|kind| kind != "boolean") =>
+                    if property
+                        .get("type")
+                        .is_some_and(|kind| !kind.to_string().contains("boolean")) =>
                 {
                     property["enum"] = all.iter().map(|(value, _)| *value).collect();
                 }

@@ -6,6 +6,7 @@ mod foreign;
 mod gateway_tokens;
 pub(crate) mod literals;
 mod mask;
+mod mask_style;
 mod missing;
 mod names;
 mod quoted;

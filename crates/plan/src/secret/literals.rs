@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::gateway_tokens::{GATEWAY_TOKEN_PREFIX, without_gateway_tokens};
-use super::missing::{MaskStyle, is_mask};
+use super::mask_style::{MaskStyle, is_mask};
 use super::names::{
     choice_options, field_literals, has_placeholder, header_literals, is_credential_name,
     is_json_web_token, is_literal, is_secret_header, is_secret_parameter,
