@@ -264,7 +264,10 @@ fn run_cli_and_collect_mismatches(command_lines: &[&str], case: &DefectCase) -> 
         let json: Value =
             serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
         let checks: Vec<Check> = serde_json::from_value(json["checks"].clone()).unwrap();
-        let code = match overall_status(&checks) {
+        let counts = |check: &&Check| {
+            check.kind != CheckKind::Comparison || line.contains("--fail-if-worse")
+        };
+        let code = match overall_status(checks.iter().filter(counts)) {
             Failed => 99,
             NotChecked => 4,
             _ => 0,

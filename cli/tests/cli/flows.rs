@@ -134,7 +134,8 @@ fn a_private_value_is_not_masked_within_a_redirect_to_a_node() {
     let url = api.serve();
     let redirect = json!({ "location": format!("{url}/loop") });
     api.respond_instead(move |_, _| Some((302, redirect.clone())));
-    let plan = json!({ "url": url, "steps": [{ "get": "/loop?n=${rows.n}" }] });
+    // With cookies, a redirect to the same page would be followed.
+    let plan = json!({ "url": url, "cookies": false, "steps": [{ "get": "/loop?n=${rows.n}" }] });
     fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
     fs::write(folder.path().join("rows.csv"), "n\n1\n").unwrap();
     for load in ["--trial", "-c 1 -n 3 --no-save"] {

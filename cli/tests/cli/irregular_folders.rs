@@ -340,6 +340,7 @@ fn unknown_errors_are_never_shown_as_none() {
 
     let (_, saved, _) = crate::shell::run_fwit(folder.path(), &["convert", "out/calm.json"]);
     let mut earlier: Value = serde_json::from_str(&saved).unwrap();
+    earlier["version"] = json!(4);
     earlier["source"]["missing_failures"].take();
     earlier["source"]["warnings"] =
         json!(["It does not say how many requests failed: none is counted as failed."]);

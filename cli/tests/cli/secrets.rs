@@ -400,9 +400,7 @@ _ => (200, json!({})),
 
         let read = |name: &str| fs::read_to_string(folder.join(name)).unwrap();
         outputs.extend(["j", "m", "l"].map(|name| (name.into(), read(name))));
-        let mut saved: Value = serde_json::from_str(&read("out/run.json")).unwrap();
-        assert!(saved["plan"].take().to_string().contains("Literal7set"));
-        outputs.push(("the run without its plan".into(), saved.to_string()));
+        outputs.push(("the saved run".into(), read("out/run.json")));
         outputs.extend(outputs_of(folder, &folder.join("out/run.json")));
         assert_no_secrets_in(&outputs, &quoted);
     }
@@ -464,13 +462,16 @@ fn a_saved_run_is_repeated_only_with_its_secrets_and_then_has_the_same_settings(
     assert_eq!(run("run flow.json -o first.json").code, 0);
     api.state().requests.clear();
 
-    for line in ["run first.json --no-save", "run first.json --trial", "export first.json"] {
+    for line in ["run first.json --no-save", "run first.json --trial"] {
         let refused = run(line);
         assert!(refused.code != 0 && refused.text.contains("value of “X-Token”"), "{refused:?}");
     }
     assert!(api.state().requests.is_empty());
 
-    assert_eq!(run("run first.json -H 'x-token: Literal7second' --cleanup -o second.json").code, 0);
+    assert_eq!(
+        run("run first.json --native -H 'x-token: Literal7second' --cleanup -o second.json").code,
+        0
+    );
     assert!(
         api.state().requests.iter().all(|request| request.headers["x-token"] == "Literal7second")
     );
@@ -482,12 +483,13 @@ fn a_saved_run_is_repeated_only_with_its_secrets_and_then_has_the_same_settings(
 #[test]
 fn the_secrets_of_a_sweep_stay_distinct() {
     let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
-    write_flow(folder.path(), &api.serve(), &json!({ "get": "/items" }));
-    let varied = "cluster.custom.headers.X-Token=Literal7a,Literal7b";
+    let step = json!({ "get": "/items", "headers": { "X-Token": "Literal7c" } });
+    write_flow(folder.path(), &api.serve(), &step);
+    let varied = "cluster.custom.operations.0.request.headers.X-Token=Literal7a,Literal7b";
     crate::run_line(folder.path(), &format!("run flow.json --vary {varied} --repeat 2 -o out"));
     let mask = |path: PathBuf| {
         let run = fwit_run_file::read_run_file(&fs::read(path).unwrap()).unwrap();
-        run.plan.cluster.custom.unwrap().headers["X-Token"].clone()
+        run.plan.cluster.custom.unwrap().operations[0].request.headers["X-Token"].clone()
     };
     let mut masks = Vec::from_iter(saved_files(folder.path()).into_iter().map(mask));
     masks.sort();

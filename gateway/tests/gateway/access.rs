@@ -57,7 +57,7 @@ async fn rejects_disallowed_origins() {
 #[tokio::test]
 async fn rejects_requests_without_origin() {
     let node = MockNode::start().await;
-    let gateway = GatewayProcess::start(&[&node.url], &["--key-env", KEY_ENV_VAR]);
+    let gateway = GatewayProcess::start(&[&node.url], &[]);
     for site in [None, Some("none"), Some("same-origin"), Some("same-site"), Some("cross-site")] {
         for method in ["GET", "POST"] {
             let mut request = gateway.request_without_origin(method, "/a");
@@ -78,7 +78,7 @@ async fn token_admits_programs_and_is_required_of_pages() {
     let node = MockNode::start().await;
     let gateway = GatewayProcess::start(&[&node.url], &["--token"]);
     let token = gateway.printed_text_after("token: every path begins with ").to_owned();
-    assert_eq!(token.len(), 33);
+    assert_eq!(token.strip_prefix("/fwit-token-").map(str::len), Some(32));
     assert!(gateway.node_url(0).ends_with(&token));
     let response = gateway.request_without_origin("GET", "/a?b=1").send().await.unwrap();
     assert_eq!(response.status(), 200);

@@ -7,6 +7,7 @@
 //
 // k6 does not do all that fwit does:
 // - Subscribers: events are published, but the plan's 2 do not listen, and none is accounted for.
+// - Cleanup: the keys that k6 writes remain.
 // - Failover: if a node can't be reached, k6 neither pauses nor uses another one.
 // - “abort: errors < 5%” ends the run as soon as the figure is past its limit, not only where that is certain.
 // - The threshold “health = healthy”: k6 does not check its own health.
@@ -23,7 +24,7 @@ import { Counter, Rate, Trend } from "k6/metrics";
 // The plan, as fwit's files have it.
 const PLAN = {
   "format": "fwit-plan",
-  "version": 1,
+  "version": 7,
   "name": "ten users */",
   "seed": 1,
   "cluster": {
@@ -99,7 +100,7 @@ const PLAN = {
 // What its nodes speak (docs/reference/protocols.md of fwit).
 const PROTOCOL = {
   "format": "fwit-dialect",
-  "version": 2,
+  "version": 7,
   "title": "fwit's demo cluster, and insi",
   "auth": {
     "header": "Authorization",
@@ -113,7 +114,8 @@ const PROTOCOL = {
       "request": {
         "method": "POST",
         "path": "/db/api/v1/set",
-        "body": "{\"key\":\"${key|json}\",\"value\":\"${value|json}\"}"
+        "body": "{\"key\":\"${key|json}\",\"value\":\"${value|json}\"}",
+        "type": "text/plain;charset=UTF-8"
       }
     },
     {
@@ -144,7 +146,8 @@ const PROTOCOL = {
       "request": {
         "method": "POST",
         "path": "/db/api/v1/delete",
-        "body": "{\"key\":\"${key|json}\"}"
+        "body": "{\"key\":\"${key|json}\"}",
+        "type": "text/plain;charset=UTF-8"
       }
     },
     {
@@ -155,7 +158,8 @@ const PROTOCOL = {
       "request": {
         "method": "POST",
         "path": "/db/api/v1/cache/set",
-        "body": "{\"key\":\"${key|json}\",\"value\":\"${value|json}\"}"
+        "body": "{\"key\":\"${key|json}\",\"value\":\"${value|json}\"}",
+        "type": "text/plain;charset=UTF-8"
       }
     },
     {
@@ -175,7 +179,8 @@ const PROTOCOL = {
       "request": {
         "method": "POST",
         "path": "/db/api/v1/bump",
-        "body": "{\"key\":\"${key|json}\",\"value\":\"1\"}"
+        "body": "{\"key\":\"${key|json}\",\"value\":\"1\"}",
+        "type": "text/plain;charset=UTF-8"
       }
     },
     {
@@ -218,7 +223,8 @@ const PROTOCOL = {
       "request": {
         "method": "POST",
         "path": "/db/api/v1/blob/delete",
-        "body": "{\"key\":\"${key|json}\"}"
+        "body": "{\"key\":\"${key|json}\"}",
+        "type": "text/plain;charset=UTF-8"
       }
     }
   ],
@@ -374,7 +380,7 @@ const operations = PROTOCOL.operations.map((operation) => ({
   ...operation,
   weight: PLAN.mix[operation.name] || 0,
   deletes: operation.request.method === "DELETE",
-  selectsRecord: /\$\{(key|uuid|int|float|choice|text)\b/.test(JSON.stringify(operation.request)),
+  hasKey: /\$\{key\b/.test(JSON.stringify(operation.request)),
   request: requestOf(operation.request),
   rules: (operation.answers || []).concat(PROTOCOL.answers || []).map(ruleOf),
 }));
@@ -398,14 +404,14 @@ export function setup() {
   exec.vu.metrics.metadata.plan = JSON.stringify(PLAN);
   runs.add(1);
   delete exec.vu.metrics.metadata.plan;
-  return { run, started: Date.now() };
+  return { run, valueSeed: PLAN.value_seed || 1 + Math.floor(Math.random() * 4294967295), started: Date.now() };
 }
 
 // ---- A virtual user: one of the plan's entities. ----
 
 let user = null;
 
-function newUser({ run }) {
+function newUser({ run, valueSeed }) {
   const number = exec.vu.idInTest - 1;
   // Each point of --out json says whose it is.
   exec.vu.metrics.metadata.vu = `${number + 1}`;
@@ -413,6 +419,7 @@ function newUser({ run }) {
   return {
     number,
     run,
+    valueSeed,
     start: exec.scenario.startTime,
     nodes,
     home: nodes[Math.floor(dice(number, "home")() * nodes.length)],
@@ -424,8 +431,8 @@ function newUser({ run }) {
     published: 0,
     pools: { values: newPool(), blobs: newPool() },
     ops: dice(number, "operation"),
-    keys: dice(number, "key"),
-    values: dice(number, "value"),
+    keys: dice(number, `key/${valueSeed}`),
+    values: dice(number, `value/${valueSeed}`),
     thinks: dice(number, "think"),
   };
 }
@@ -772,10 +779,10 @@ function choose({ key, pool: poolName = "values", request }, now) {
   }
   const blob = key === "fresh" || (key !== "any" && poolName === "blobs");
   const { first = 0 } = PLAN.keys;
-  const name = blob ? `stress-blob-${user.run}-${user.number}-${number}` : `stress-key-${first + number}`;
+  const name = blob ? `stress-blob-${user.run}-${user.number}-${number}` : `stress-key-${user.valueSeed}-${first + number}`;
   return {
     number,
-    key: key === "counter" ? `stress-counter-${first + (number % 100)}` : name,
+    key: key === "counter" ? `stress-counter-${user.valueSeed}-${first + (number % 100)}` : name,
     value: request.takesValue ? newValue(PLAN.keys.value_bytes) : "",
     version: version || "0",
   };
@@ -915,7 +922,7 @@ const ENCODERS = {
 const ALPHANUMERIC = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 const UNIT_MS = { ms: 1, s: 1e3, m: 6e4, h: 3.6e6, d: 8.64e7 };
 const between = (min, max) => Number(min) + Math.floor(user.values() * (max - min + 1));
-const uuidDigit = () => (PROTOCOL.version >= 3 ? Math.floor(Math.random() * 16) : between(0, 15));
+const uuidDigit = () => Math.floor(Math.random() * 16);
 const timeMs = (offset = "0s") => Date.now() + Math.trunc(parseFloat(offset) * UNIT_MS[/[a-z]+$/.exec(offset)[0]]);
 
 /** The placeholders other than key, value and version, by name. They take their arguments as text. */
@@ -968,7 +975,7 @@ function requestOf({ method, path, body, type, headers }) {
 }
 
 /** How a request ended: by the first rule that fits, else by what the status means in plain HTTP. */
-function judge({ rules, value, kind, key, deletes, selectsRecord }, answer) {
+function judge({ rules, value, kind, key, deletes, hasKey }, answer) {
   const { status, error_code: code } = answer;
   if (!status) return code === 1050 ? "timeout" : "network";
   const hasRule = !PROTOCOL.leader && rules.some((rule) => rule.statuses(status) && !rule.statuses(999));
@@ -980,8 +987,9 @@ function judge({ rules, value, kind, key, deletes, selectsRecord }, answer) {
   if (rule) return rule.class;
   // A write that creates needs nothing that exists: its path does not.
   const creates = kind !== "read" && !deletes && key !== "known" && key !== "forget";
-  const plain = { 404: creates || !(deletes || selectsRecord) ? "rejected" : "not_found", 409: "conflict", 412: "conflict", 421: "not_leader", 429: "rate_limited" };
-  return plain[status] || (status >= 500 ? "unavailable" : status >= 400 ? "rejected" : "not_leader");
+  const plain = { 421: "not_leader", 429: "rate_limited" };
+  const forKeys = hasKey ? { 404: creates ? "rejected" : "not_found", 409: "conflict", 412: "conflict" } : {};
+  return plain[status] || forKeys[status] || (status >= 500 ? "unavailable" : status >= 400 ? "rejected" : "not_leader");
 }
 
 function ruleOf({ status, when, class: outcome }) {

@@ -204,6 +204,10 @@ fn a_lone_near_follower_pays_also_in_links_and_in_older_files() {
             headline
         );
     }
-    let older = headline_of(&|file| RunFile { homes: Vec::new(), ..file.clone() });
+    let older = headline_of(&|file| {
+        let mut file = RunFile { version: 4, homes: Vec::new(), ..file.clone() };
+        fwit_run_file::upgrade_run(&mut file);
+        file
+    });
     assert!(older.contains('≈') && older.contains(&price), "{older}");
 }

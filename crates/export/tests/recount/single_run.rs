@@ -296,6 +296,8 @@ fn a_freeze_of_fwit_is_not_an_outage() {
         kind: DisturbanceKind::StoodStill,
         description: String::new(),
     });
+    file.version = 4;
+    fwit_run_file::upgrade_run(&mut file);
     let run = build_run_view(&file);
     assert_eq!((run.outages, run.headlines), (vec![], vec![]));
 }

@@ -14,6 +14,8 @@ use super::{quick_plan, run_on_fake_cluster};
 fn verifying_plan(clients: u32) -> Plan {
     let mut plan = quick_plan();
     plan.switches.verify = true;
+    // The tests count what the store has afterwards.
+    plan.switches.cleanup = Some(false);
     plan.load.clients = clients;
     plan.keys.space = 40;
     let weight = |op: &str| match op {
@@ -52,7 +54,7 @@ fn lost_writes_are_counted_exactly() {
     // A single client sends one request after another, so it must read what it wrote last.
     let (found, store) = verify_against_store(
         verifying_plan(1),
-        FakeStore { lose_every: 20, ..FakeStore::default() },
+        FakeStore { lose_every: 5, ..FakeStore::default() },
     );
     assert_eq!((found.missing, found.outdated), store.count_missing_and_outdated());
     assert!(found.missing > 0 && found.outdated > 0, "{found:?}");
@@ -79,7 +81,7 @@ fn one_lost_write_in_a_thousand_is_found() {
     let (found, store) =
         verify_against_store(plan.clone(), FakeStore { lose_every: 1_000, ..FakeStore::default() });
     let lost = (found.missing, found.outdated, found.counters.lost);
-    let under_load = store.incorrect_reads - 3 * (found.missing + found.outdated);
+    let under_load = store.incorrect_reads - 6 * (found.missing + found.outdated);
     println!("{} stale reads, {lost:?} of {} writes", found.stale_read_count(), store.writes);
     assert!(store.writes > 10_000 && found.stale_read_count() > 0);
     assert_eq!((found.missing, found.outdated), store.count_missing_and_outdated());

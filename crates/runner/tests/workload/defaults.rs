@@ -18,12 +18,13 @@ fn key_value_scenario(key: &str) -> Scenario {
     scenario
 }
 
-/// The methods of all requests, and the paths and bodies of the writes.
+/// The methods of the load's requests, and the paths and bodies of the writes.
 fn sent_by(scenario: &Scenario) -> (RunFile, Vec<String>, BTreeSet<String>) {
     let api = RestApi::default();
     let file = scenario.run(&api).unwrap();
     let server = api.state();
-    let methods = server.requests.iter().map(|request| request.method.clone()).collect();
+    let methods = server.requests.iter().map(|request| request.method.clone());
+    let methods = methods.filter(|method| method != "DELETE").collect();
     let writes = server.requests_to("PUT", "/items/");
     let texts = writes.iter().flat_map(|put| [put.path.clone(), put.json().to_string()]).collect();
     (file, methods, texts)
@@ -101,8 +102,9 @@ fn the_end_of_the_duration_finishes_the_passes_but_a_stop_or_a_count_does_not() 
     let steps = "steps: [{post: /items, json: {a: '${uuid}'}, capture: {id: /id}, think: 1m}, {delete: '/items/${id}'}]";
     for (load, stop_at, remaining) in [
         ("duration: 2s", None, 0),
-        ("duration: 2s", Some(Micros::from_secs(1.0)), 40),
-        ("requests: 40", None, 40),
+        // One create is repeated, to see whether it returns a new record.
+        ("duration: 2s", Some(Micros::from_secs(1.0)), 41),
+        ("requests: 40", None, 41),
     ] {
         let mut scenario =
             Scenario::from_short_form(&format!("load: {{clients: 40, {load}}}\n{steps}"));

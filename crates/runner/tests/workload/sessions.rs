@@ -102,9 +102,16 @@ fn sessions_order_and_counts_match_the_servers_log() {
                 [server.requests_to("GET", "/first"), server.requests_to("POST", "/")].concat();
             requests.sort_by_key(|request| request.at);
             // The passes that the end cuts off are finished without pauses.
-            let end = requests[0].at + Micros::from_secs(warmup_s + 60.0);
-            let late = requests.iter().filter(|request| request.at < end).count();
-            requests.truncate(late);
+            let is_hurried = |request: &&ApiRequest| {
+                let pass = request.path.split_once('?').unwrap().1;
+                let of_pass = requests.iter().filter(|other| other.path.ends_with(pass));
+                let pause_s = if is_step(request, "/third") { 7.0 } else { 4.0 };
+                let previous = of_pass.take_while(|other| other.path != request.path).last();
+                previous.is_some_and(|previous| request.at.since(previous.at).as_secs() < pause_s)
+            };
+            let end = requests.iter().position(is_hurried).unwrap();
+            assert!(requests[end].at.since(requests[0].at).as_secs() > warmup_s + 57.0);
+            requests.truncate(end);
             assert_sessions(&requests, jars);
 
             // With random arrivals, the load begins a moment before its first request.
