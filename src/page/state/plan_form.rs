@@ -794,7 +794,8 @@ impl TargetBox {
 
     /// Tracks it.
     fn to_stored_json(self) -> String {
-        json::to_compact_string::<StoredBox>(&(self.masked_text.get(), self.choice.get()))
+        let text = fwit_plan::secret::without_gateway_tokens(&self.masked_text.read());
+        json::to_compact_string::<StoredBox>(&(text, self.choice.get()))
     }
 
     fn is_reading(self, source: &Source) -> bool {

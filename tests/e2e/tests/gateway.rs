@@ -72,7 +72,10 @@ fn the_key_stays_at_the_gateway_and_a_redirect_names_the_leader() {
         .eval("return document.documentElement.outerHTML + JSON.stringify({...localStorage});", &[])
         .unwrap();
     let everywhere = everywhere.as_str().unwrap();
-    assert!(!everywhere.contains(API_KEY) && !everywhere.contains(GATEWAY_TOKEN_PREFIX));
+    for secret in [API_KEY, GATEWAY_TOKEN_PREFIX] {
+        let before = everywhere.split_once(secret).map(|(before, _)| before.rsplit('<').next());
+        assert_eq!(before, None, "{secret}");
+    }
     assert!(file.totals.values().map(|c| c.ok).sum::<u64>() > 0);
 }
 
