@@ -108,7 +108,9 @@ fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
                 .map(|(_, c)| f(c))
                 .sum()
         };
-        let successes = own(|c| c.ok + c.not_found);
+        let cleanup = file.cleanup.iter().filter(|_| method == "DELETE");
+        let successes = own(|c| c.ok + c.not_found)
+            + cleanup.map(|cleanup| cleanup.deleted + cleanup.not_found).sum::<u64>();
         let aborted = own(|c| c.aborted);
         assert!(successes > 0, "{op}");
         assert!((successes..=successes + aborted).contains(&server_counts[method]), "{op}");

@@ -47,7 +47,7 @@ fn counts_match_etcd_metrics() {
     let methods = ["Put", "Range", "DeleteRange", "Txn"];
     let handled = || methods.map(|method| etcd.successful_grpc_calls(method).unwrap());
     let before = handled();
-    let changes = json!({ "subscribers": 2, "load": { "duration_s": 10 } });
+    let changes = json!({ "subscribers": 2, "cleanup": false, "load": { "duration_s": 10 } });
     start_run(&browser, &plan_with_changes("etcd", "etcd", &etcd.plan_nodes_json(), changes));
     let (_, file, view) = wait_for_run(&browser);
     let after = handled();
@@ -89,8 +89,9 @@ fn etcd_without_its_leader_loses_no_acknowledged_write() {
     let page = PageServer::serve().unwrap();
     let browser = open_library(&page);
     let mix = json!({ "put": 2, "get": 1, "publish": 1 });
-    let changes =
-        json!({ "mix": mix, "verify": true, "keys": { "space": 100_000 }, "subscribers": 3 });
+    let changes = json!({
+        "mix": mix, "verify": true, "cleanup": false, "keys": { "space": 100_000 }, "subscribers": 3,
+    });
     start_run(
         &browser,
         &plan_with_changes("etcd, leader killed", "etcd", &etcd.plan_nodes_json(), changes),

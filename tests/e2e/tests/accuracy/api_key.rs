@@ -160,6 +160,8 @@ fn run_with_untrusted_leader_elected(is_url_in_status: bool) -> (KeyLeakFixture,
     open_page(&browser, &page);
     let mut plan = fixture.plan_json();
     plan["load"]["duration_s"] = json!(60);
+    // Its deletes would be refused too, and the test counts only those of the load.
+    plan["cleanup"] = json!(false);
     start_run_with_options(&browser, &plan, &json!({ "apiKey": API_KEY }));
     KeyLeakFixture::wait_for_requests_with_key(&fixture.node, 100);
     fixture.elect_untrusted_server(is_url_in_status);
