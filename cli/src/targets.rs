@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use base64::Engine as _;
@@ -26,7 +26,8 @@ use fwit_plan::protocol::{
     built_in_protocol, header_problems, is_request_placeholder,
 };
 use fwit_plan::secret::{
-    find_missing_secrets, has_placeholder, is_secret_header, redact_header, with_secrets,
+    HEADER_MASK, find_missing_secrets, has_placeholder, is_secret_header, redact_header,
+    with_secrets,
 };
 use fwit_request_import::{
     TypedUrl, UNENCODED_PASSWORD_ADVICE, auth_spec_from_header, escape_unknown_placeholders,
@@ -71,10 +72,13 @@ impl Target {
                 Target { plan, inputs }.with_flags(flags, sim, key_env)
             }
             [name] => {
-                let plan = plan_from_file_or_preset(name, flags.protocol.as_deref())
-                    .or_else(|error| complete_with_flags(error, flags))?;
+                let (plan, secret_headers) =
+                    plan_from_file_or_preset(name, flags.protocol.as_deref()).or_else(|error| {
+                        anyhow::Ok((complete_with_flags(error, flags)?, BTreeSet::new()))
+                    })?;
                 let was_closed = matches!(plan.load.model, LoadModel::Closed { .. });
                 let mut target = Target::from_plan(name, plan, flags, sim, key_env)?;
+                target.mask_missing_headers(secret_headers, key_env.is_some())?;
                 // As for a URL, `--rate` has equal gaps.
                 if let LoadModel::Open { arrivals, .. } = &mut target.plan.load.model
                     && was_closed
@@ -97,6 +101,23 @@ impl Target {
                 bail!("“{other}” is not a URL. {advice}")
             }
         }
+    }
+
+    /// Gives the plan a mask for each secret header of a saved run that was not supplied again, so
+    /// that it is not repeated without them.
+    fn mask_missing_headers(&mut self, mut names: BTreeSet<String>, has_key: bool) -> Result<()> {
+        let mut file = to_plan_file(&self.plan);
+        let Some(protocol) = &mut file.cluster.custom else { return Ok(()) };
+        let key_header =
+            protocol.auth.as_ref().filter(|_| has_key).map(|auth| auth.header.as_str());
+        let supplied = Vec::from_iter(self.inputs.secret_headers.names().chain(key_header));
+        names.retain(|name| !supplied.iter().any(|other| other.eq_ignore_ascii_case(name)));
+        if !names.is_empty() {
+            protocol.headers.extend(names.into_iter().map(|name| (name, HEADER_MASK.into())));
+            self.plan =
+                validate_plan(&file).map_err(|problems| validation_error("the plan", &problems))?;
+        }
+        Ok(())
     }
 
     /// `name` is that of the plan's file.
@@ -297,11 +318,14 @@ fn find_protocol(name: &str) -> Result<std::sync::Arc<Protocol>> {
 }
 
 /// A preset is written for the protocol with this name.
-fn plan_from_file_or_preset(name: &str, protocol_name: Option<&str>) -> Result<Plan> {
-    let mut plan = load_plan_or_preset(Path::new(name))?;
+fn plan_from_file_or_preset(
+    name: &str,
+    protocol_name: Option<&str>,
+) -> Result<(Plan, BTreeSet<String>)> {
+    let (mut plan, secret_headers) = load_with_secret_headers(Path::new(name))?;
     let Some(protocol_name) = protocol_name.filter(|_| name != STDIO_PATH && !names_file(name))
     else {
-        return Ok(plan);
+        return Ok((plan, secret_headers));
     };
     let protocol = find_protocol(protocol_name)?;
     plan.mix = preset_mix_for_protocol(name, &protocol).with_context(|| {
@@ -312,15 +336,20 @@ fn plan_from_file_or_preset(name: &str, protocol_name: Option<&str>) -> Result<P
     }
     let key_per_client = plan.cluster.protocol.has_key_per_client();
     plan.cluster.protocol = protocol;
-    validate_plan(&PlanFile { key_per_client, ..to_plan_file(&plan) })
-        .map_err(|problems| validation_error("the plan", &problems))
+    let plan = validate_plan(&PlanFile { key_per_client, ..to_plan_file(&plan) });
+    Ok((plan.map_err(|problems| validation_error("the plan", &problems))?, secret_headers))
 }
 
 /// Reads the plan in a file. If no such file exists, `path` may be the name of a preset.
 pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
+    Ok(load_with_secret_headers(path)?.0)
+}
+
+/// For a saved run, also returns the names of the headers that were supplied beside its plan.
+fn load_with_secret_headers(path: &Path) -> Result<(Plan, BTreeSet<String>)> {
     let name = path.to_string_lossy();
     if !names_file(&name) && name != STDIO_PATH {
-        return find_preset(&name);
+        return Ok((find_preset(&name)?, BTreeSet::new()));
     }
 
     let items = files::open_items(path).map_err(|error| match error.downcast_ref() {
@@ -335,11 +364,13 @@ pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
     });
     let Some(opened) = items?.pop() else { bail!("{name} is empty") };
     match opened {
-        OpenedItem::Plan(plan) => Ok(plan.with_generated_name_if_unnamed()),
+        OpenedItem::Plan(plan) => Ok((plan.with_generated_name_if_unnamed(), BTreeSet::new())),
         // A run can be repeated: its file has the plan.
         OpenedItem::Run(run) if run.view.file.source.is_none() => {
-            let plan = validate_plan(&run.view.file.plan);
-            plan.map_err(|_| anyhow!("{name} is a run whose plan this version of fwit can't run"))
+            let plan = validate_plan(&run.view.file.plan).map_err(|_| {
+                anyhow!("{name} is a run whose plan this version of fwit can't run")
+            })?;
+            Ok((plan, run.view.file.traffic.secret_headers.clone()))
         }
         OpenedItem::Run(_) => bail!("{name} is another tool's run: there is no plan in it"),
         OpenedItem::Experiment(_) => {

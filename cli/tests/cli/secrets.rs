@@ -481,6 +481,20 @@ fn a_saved_run_is_repeated_only_with_its_secrets_and_then_has_the_same_settings(
 }
 
 #[test]
+fn a_saved_run_is_not_repeated_without_a_header_that_was_given_with_a_flag() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let run = |line: &str| crate::run_line(folder.path(), line);
+    let header = "-H 'X-Api-Key: Unsaved7key'";
+    assert_eq!(run(&format!("run {}/items -c 1 -n 2 {header} -o a.json", api.serve())).code, 0);
+    api.state().requests.clear();
+
+    let refused = run("run a.json --native --no-save");
+    assert!(refused.code == 1 && refused.text.contains("value of “X-Api-Key”"), "{refused:?}");
+    assert!(api.state().requests.is_empty());
+    assert_eq!(run(&format!("run a.json --native --no-save {header}")).code, 0);
+}
+
+#[test]
 fn the_secrets_of_a_sweep_stay_distinct() {
     let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
     let step = json!({ "get": "/items", "headers": { "X-Token": "Literal7c" } });

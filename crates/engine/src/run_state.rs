@@ -135,6 +135,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             ..recorder.traffic.clone()
         };
         traffic.combine_rare_redirects();
+        let secret_headers = self.session.inputs.secret_headers.names();
+        traffic.secret_headers =
+            secret_headers.filter(|name| *name != PROXY_AUTHORIZATION).map(String::from).collect();
         traffic.other_pages.has_credentials =
             !traffic.other_pages.is_empty() && self.load_sends_credentials();
         traffic

@@ -20,6 +20,7 @@ pub use self::literals::{
     redact_setting, without_secrets,
 };
 pub use self::mask::{SecretMask, quotable_parts};
+pub use self::mask_style::HEADER_MASK;
 pub use self::missing::{
     MissingSecret, describe_missing_secrets, find_missing_secrets, with_secrets,
 };

@@ -1,5 +1,7 @@
 //! What a run's requests did on the wire, beyond their outcomes.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::eviction::entry_to_evict;
@@ -36,6 +38,9 @@ pub struct TrafficCounts {
     pub redirect_chains: Vec<RedirectChain>,
     #[serde(skip_serializing_if = "OtherPages::is_empty")]
     pub other_pages: OtherPages,
+    /// The names of the headers whose values the user has supplied beside the plan.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub secret_headers: BTreeSet<String>,
 }
 
 impl TrafficCounts {
@@ -97,6 +102,7 @@ impl TrafficCounts {
             self.unsent_cause = other.unsent_cause;
         }
         self.other_pages.merge(other.other_pages);
+        self.secret_headers.extend(other.secret_headers);
         other.redirect_chains.into_iter().for_each(|chain| self.add_redirect_chain(chain));
         self.combine_rare_redirects();
     }

@@ -1,5 +1,8 @@
 //! The texts that stand for secrets in results and links.
 
+/// Stands for the whole value of a header.
+pub const HEADER_MASK: &str = "left out";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum MaskStyle {
     /// The whole value of a header.
