@@ -37,11 +37,15 @@ pub fn to_utf8_without_bom(bytes: &[u8]) -> Cow<'_, [u8]> {
 /// # Errors
 /// If it has another encoding, in which its characters would be sent wrongly.
 pub fn decode_text_file(bytes: &[u8]) -> Result<String, EncodingError> {
-    let text = String::from_utf8(to_utf8_without_bom(bytes).into()).map_err(|error| {
-        let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-        EncodingError { line: 1 + memchr::memchr_iter(b'\n', valid).count() }
-    })?;
-    Ok(with_line_feeds(text.into()).into())
+    let error_after =
+        |valid: &[u8]| EncodingError { line: 1 + memchr::memchr_iter(b'\n', valid).count() };
+    let text = String::from_utf8(to_utf8_without_bom(bytes).into())
+        .map_err(|error| error_after(&error.as_bytes()[..error.utf8_error().valid_up_to()]))?;
+    // UTF-32, and UTF-16 without its mark, decode as text with NUL characters.
+    match text.split_once('\0') {
+        Some((valid, _)) => Err(error_after(valid.as_bytes())),
+        None => Ok(with_line_feeds(text.into()).into()),
+    }
 }
 
 /// Whether the lines of a text, or of its beginning, end with CR alone, as on the classic Mac OS.
@@ -74,7 +78,9 @@ mod tests {
             assert_eq!(decode_text_file(file).as_deref(), Ok(text));
         }
         let half_of_a_pair = [0xff, 0xfe, b'\n', 0, 0x3d, 0xd8, b'A', 0];
-        for file in [&b"name\nZo\xeb"[..], &utf16[0][..utf16[0].len() - 1], &half_of_a_pair] {
+        for file in
+            [&b"name\nZo\xeb"[..], b"\n\0a\0", &utf16[0][..utf16[0].len() - 1], &half_of_a_pair]
+        {
             assert_eq!(decode_text_file(file), Err(EncodingError { line: 2 }));
         }
     }
