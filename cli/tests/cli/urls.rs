@@ -100,7 +100,7 @@ fn method_headers_and_body_arrive_unchanged() {
         let request = fixture.api.state().requests[0].clone();
         let headers = ["content-type", "host", "x-team"].map(|name| request.headers[name].as_str());
         assert_eq!((&request.body, headers), (&body, [content_type, "shop.example", "blue"]));
-        assert!(text.contains("Left behind: whatever the writes"), "{text}");
+        assert!(text.contains("May be left behind: whatever the writes"), "{text}");
     }
     fixture.succeed("run URL/things --body a=1 -H 'content-type: text/csv' -n 1 --no-save");
     let request = fixture.api.state().requests[0].clone();

@@ -59,7 +59,7 @@ fn describe_counting(run: &RunView) -> String {
     let cut_off = run.file.flows.iter().map(|flow| flow.cut_off).fold(0, u64::saturating_add);
     if cut_off > 0 {
         sentences.push(format!(
-            "{} did not finish, which is no failure.",
+            "{} did not finish in the measured time, which is no failure.",
             format_count_with_noun(cut_off, "pass")
         ));
     }

@@ -164,7 +164,7 @@ pub fn literal_secrets_warning(plans: &[&Plan], unsaved_headers: &[&str]) -> Opt
         return None;
     }
     Some(format!(
-        "The value of {} looks like a credential. A saved plan contains it; results and \
+        "The value of {} looks like a credential. A saved plan or script contains it; results and \
          links don't. Supply it as the API key or in a data file instead. As a part of the plan, it \
          also goes to a changed address.",
         names.join(", ")

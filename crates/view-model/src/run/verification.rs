@@ -431,13 +431,13 @@ impl RemainingData {
 
     pub fn describe(&self) -> String {
         let data = if self.is_of_custom_protocol {
-            "whatever the writes created or changed"
+            "May be left behind: whatever the writes created or changed"
         } else {
-            "the written keys, which have “stress-” in their names"
+            "Left behind: the written keys, which have “stress-” in their names"
         };
         let advice =
             if self.can_clean_up { " With --cleanup, a run deletes what it created." } else { "" };
-        format!("Left behind: {data}.{advice}")
+        format!("{data}.{advice}")
     }
 }
 
