@@ -201,8 +201,8 @@ pub struct ProtocolImportFlags {
     /// Keep the order: make the commands or the recording one flow, with a login for each client
     #[arg(long, conflicts_with_all = ["only", "list"])]
     pub flow: bool,
-    /// Switch on a step that the import has switched off. It may change existing records. May be
-    /// repeated
+    /// Switch on a step that the import has switched off, or `all`. It may change existing records.
+    /// May be repeated
     #[arg(long, value_name = "NAME", requires = "flow")]
     pub allow_step: Vec<String>,
     /// Import only these operations of an OpenAPI document: an operation's ID, a path, or

@@ -3,6 +3,7 @@
 use anyhow::Result;
 use fwit_plan::plan::serialization;
 use fwit_plan::plan::written_yaml::plan_to_yaml;
+use fwit_plan::secret::Redactor;
 
 use crate::flags::PlanFlags;
 use crate::progress::warn_of_literal_secrets;
@@ -13,7 +14,7 @@ use crate::validation::validation_error;
 pub fn print_plan(flags: &PlanFlags) -> Result<()> {
     let Target { plan, inputs } = Target::from_flags(&flags.name, &flags.target, None, None)?;
     let json = serialization::plan_to_json(&plan) + "\n";
-    let mut text = inputs.secret_templates.redact_in(&json).to_string();
+    let mut text = Redactor::redact_headers_in_plan(&json, &inputs.secret_templates.0);
     if flags.yaml {
         let redacted = serialization::parse_plan(&text)
             .map_err(|problems| validation_error("the plan", &problems))?;

@@ -200,7 +200,7 @@ fn current_rate_per_s(live: &LiveSnapshot) -> f64 {
     }
 }
 
-/// Lists the login, the setup and the teardown before the start, and warns of risks. `plans` has
+/// Lists the login, the setup, the teardown and the writes before the start. `plans` has
 /// one plan, or the variants of an experiment.
 ///
 /// # Errors
@@ -212,11 +212,11 @@ pub fn announce_plans(plans: &[&Plan], progress: &ProgressReporter) -> anyhow::R
     {
         anyhow::bail!(message);
     }
-    let warnings =
-        [messages::describe_steps_that_are_off(first), messages::existing_records_warning(plans)];
+    let about_load = [messages::describe_writes(plans), messages::describe_allowed_steps(plans)];
     for line in messages::describe_unmeasured_requests(first)
         .into_iter()
-        .chain(warnings.into_iter().flatten())
+        .chain(about_load.into_iter().flatten())
+        .chain(messages::describe_unsent_requests(first))
         .chain(list_protocol_hints(&first.cluster.protocol))
     {
         progress.print_line(&line);

@@ -17,8 +17,7 @@ use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::validation::validation_error;
 use crate::{files, progress};
 
-const ALLOW_STEP_ADVICE: &str =
-    "To send a step that is off, check its request, and import again with --allow-step NAME.";
+const ALLOW_STEP_ADVICE: &str = "To send a step that is off, check its request, and import again with --allow-step NAME, or --allow-step all.";
 
 /// Writes the protocol or the plan, and lists the parts of the input that were not imported.
 pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {

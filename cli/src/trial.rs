@@ -66,7 +66,8 @@ pub fn run_trial(mut plan: Plan, config: &NativeClientConfig) -> Result<ExitOutc
 fn write_step(sheet: &mut TerminalTextBuilder, step: &TrialRequestResult) {
     let (mark, tone) =
         if step.is_error { ("✗", TerminalTone::Bad) } else { ("✓", TerminalTone::Good) };
-    sheet.add_list_item(mark, tone, &format!("{}: {}", step.op, step.class));
+    let effect = step.effect.map(|it| format!(" (effect: {})", it.name())).unwrap_or_default();
+    sheet.add_list_item(mark, tone, &format!("{}: {}{effect}", step.op, step.class));
 
     let mut add_line = |mark: &str, text: &str| {
         if !text.is_empty() {

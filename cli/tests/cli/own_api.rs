@@ -143,7 +143,7 @@ fn an_api_key_that_occurs_in_responses_does_not_change_them() {
 }
 
 #[test]
-fn risks_are_named_before_the_load_and_a_literal_secret_stays_out_of_reports() {
+fn writes_are_listed_before_the_load_and_a_literal_secret_stays_out_of_reports() {
     let folder = TempDir::new().unwrap();
     let api = RestApi::default();
     let request = json!({ "method": "PUT", "path": "/items/${key|number}?api_key=DUMMY123456" });
@@ -158,7 +158,7 @@ fn risks_are_named_before_the_load_and_a_literal_secret_stays_out_of_reports() {
         &[],
     );
     let messages = String::from_utf8_lossy(&output.stderr);
-    assert!(messages.contains("“put” (numbered IDs)"), "{messages}");
+    assert!(messages.contains("Writes: PUT /items/${key|number}?"), "{messages}");
     assert!(
         fwit_command(&folder, &["report", "run.json", "-o", "r.html"]).status().unwrap().success()
     );

@@ -79,8 +79,6 @@ pub(crate) enum ItemOrigin {
         has_status_201: bool,
         /// An upsert may match by a column that other rows leave empty.
         filled_columns: ColumnSet,
-        /// The request has chosen the ID, with a cell or a number.
-        is_supplied: bool,
         is_literal_or_cell: bool,
     },
 }
@@ -97,16 +95,19 @@ pub(crate) struct WithheldOperation {
     pub is_foreign: bool,
 }
 
+impl WithheldOperation {
+    pub fn new(op: usize, provider: usize, refusal: Refusal) -> WithheldOperation {
+        WithheldOperation { op, provider, is_foreign: refusal == Refusal::Foreign }
+    }
+}
+
 /// Counts the current load's requests that were not sent, because their items may not be new.
 #[derive(Debug, Default)]
 pub(crate) struct WithheldCounts(RefCell<BTreeMap<WithheldOperation, u64>>);
 
 impl WithheldCounts {
-    /// Counts a request of `op` that was not sent, because the items of `provider` may not be new.
-    pub fn count(&self, op: usize, provider: usize, refusal: Refusal) {
-        let is_foreign = refusal == Refusal::Foreign;
-        *self.0.borrow_mut().entry(WithheldOperation { op, provider, is_foreign }).or_default() +=
-            1;
+    pub fn count(&self, withheld: WithheldOperation) {
+        *self.0.borrow_mut().entry(withheld).or_default() += 1;
     }
 
     pub fn clear(&self) {

@@ -11,7 +11,7 @@ pub(crate) mod request_values;
 mod returned_ids;
 pub mod session;
 pub(crate) mod setup;
-pub mod setup_records;
+pub(crate) mod setup_records;
 pub(crate) mod steps;
 pub(crate) mod tracking;
 pub(crate) mod upsert_check;

@@ -14,6 +14,7 @@ use fwit_engine::environment::{
 use fwit_engine::request::redirect_rules::method_after_redirect;
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{self, HttpMethod, RequestHeaders};
+use fwit_plan::text_encoding::UTF8_BOM;
 use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use fwit_quantities::units::Micros;
@@ -657,8 +658,12 @@ impl CompletedResponse {
             Some(ExceededBodyLimit::TooLong) => self.reply.too_long = true,
             Some(ExceededBodyLimit::Memory) => self.is_out_of_memory = true,
             None => {
-                let DecodedBytes { bytes, memory_guard } = reader.take_decoded();
+                let DecodedBytes { mut bytes, memory_guard } = reader.take_decoded();
                 self.reply.bytes = bytes.len() as u64;
+                // A browser removes the byte order mark too.
+                if bytes.starts_with(UTF8_BOM) {
+                    bytes.drain(..UTF8_BOM.len());
+                }
                 self.reply.is_compressed = false;
                 let text = String::from_utf8(bytes)
                     .unwrap_or_else(|invalid| String::from_utf8_lossy(invalid.as_bytes()).into());

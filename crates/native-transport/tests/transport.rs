@@ -242,6 +242,14 @@ async fn reset_connections_fail_with_a_message() {
 }
 
 #[tokio::test]
+async fn a_byte_order_mark_is_no_part_of_the_text() {
+    let url = start_test_server(Router::new().route("/", get(async || "\u{feff}{}"))).await;
+    let transport = single_node_transport(&url, 0);
+    let response = LocalSet::new().run_until(send_get(&transport, &url, "/", false)).await;
+    assert_eq!(response.unwrap().unmasked_text(), Some("{}"));
+}
+
+#[tokio::test]
 async fn connection_refused_error_names_the_node() {
     // Bound and dropped: nobody listens there now.
     let port = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().port();

@@ -7,12 +7,11 @@ use fwit_engine::diagnostics::response_fields::ResponseField;
 use fwit_plan::json::{parse_object, to_pretty_string};
 use fwit_plan::plan::PlanDraft;
 use fwit_plan::protocol::edit::{
-    FLOW_NAME, is_read, set_login, take_key_from_response, unique_operation_name,
-    update_key_selection,
+    FLOW_NAME, set_login, take_key_from_response, unique_operation_name, update_key_selection,
 };
 use fwit_plan::protocol::file::{
-    CaptureSpec, ExpectationSpec, FlowStepOptions, FlowStepSpec, KeySelectionSpec, NO_POOL,
-    OperationSpec, ProtocolFile, RequestSpec, StepSpec,
+    CaptureSpec, ExpectationSpec, FlowStepOptions, FlowStepSpec, KeySelectionSpec, OperationSpec,
+    ProtocolFile, RequestSpec, StepSpec,
 };
 use fwit_plan::protocol::{HttpMethod, OperationKind, StepState, switch_steps};
 
@@ -142,28 +141,17 @@ impl RequestList {
 
     /// Adds `GET /`, and returns its row.
     pub fn add_row(&mut self) -> RowId {
-        self.add_operation(StepSpec::new(RequestSpec::new(HttpMethod::Get, "/")))
+        self.add_operation(&StepSpec::new(RequestSpec::new(HttpMethod::Get, "/")))
     }
 
     pub(crate) fn names(&self) -> BTreeSet<String> {
         self.file.default_mix().into_iter().map(|(name, _)| name).collect()
     }
 
-    fn add_operation(&mut self, step: StepSpec) -> RowId {
-        let StepSpec { request, expect, capture, response_rules, .. } = step;
-        let name = unique_operation_name("", &request, &mut self.names());
-        let kind = if is_read(request.method, &request.path) {
-            OperationKind::Read
-        } else {
-            OperationKind::Write
-        };
+    fn add_operation(&mut self, step: &StepSpec) -> RowId {
+        let name = unique_operation_name("", &step.request, &mut self.names());
         let index = self.file.operations.len();
-        self.file.operations.push(OperationSpec {
-            expect,
-            capture,
-            response_rules,
-            ..OperationSpec::new(name.clone(), kind, KeySelectionSpec::Any, NO_POOL, request)
-        });
+        self.file.operations.push(OperationSpec { name: name.clone(), ..step.to_operation() });
         update_key_selection(&mut self.file, index);
         let last = self.last_sent_flow();
         self.set_sent(&name, last.is_none());
@@ -339,7 +327,7 @@ impl RequestList {
         if let Some(steps) = role.steps_mut(&mut self.file) {
             steps.push(step);
         } else {
-            self.add_operation(step);
+            self.add_operation(&step);
         }
         Some(())
     }
@@ -371,8 +359,8 @@ impl RequestList {
         let before = spec.request.clone();
         field.write(&mut spec.request, text);
         let (name, request) = (spec.name.clone(), spec.request.clone());
-        let reads = is_read(request.method, &request.path);
-        if reads != is_read(before.method, &before.path) && spec.kind != OperationKind::Publish {
+        let reads = request.is_read();
+        if reads != before.is_read() && spec.kind != OperationKind::Publish {
             set_kind(spec, reads);
         }
         let is_other_endpoint = request.label() != before.label();

@@ -54,6 +54,7 @@ fn traffic_sentences(plan: &Plan) -> Vec<String> {
     let faults = plan.chaos.iter().filter(|step| matches!(step.action, ChaosAction::Fault { .. }));
     sentences.extend(faults.map(|fault| format!("Injects “{}”.", fault.text)));
     sentences.extend(messages::describe_unmeasured_requests(plan));
+    sentences.extend(plan.describe_operations_without_ids());
     sentences
 }
 
@@ -174,14 +175,13 @@ mod tests {
             describe("https://a/x b:1/x", LoadKind::Sweep, &[]),
             "9 runs, 3 min 18 s of load. Sends GET to a and b:1."
         );
-        // The create provides the IDs, so it is sent even without a weight.
         let api = "curl a:1/items --json '{}'\ncurl a:1/items/17\ncurl -X DELETE a:1/items/17";
-        let only_reads = [("mix.post_items", "0"), ("mix.delete_items", "0")];
+        let no_delete = ("mix.delete_items", "0");
         assert_eq!(
-            describe(api, LoadKind::Steady, &only_reads),
+            describe(api, LoadKind::Steady, &[no_delete]),
             "One run, 22 s of load. Sends GET and POST to a:1. Created records may remain."
         );
-        let text = describe(api, LoadKind::Capacity, &[only_reads[1], ("cleanup", "true")]);
+        let text = describe(api, LoadKind::Capacity, &[no_delete, ("cleanup", "true")]);
         assert!(
             text.ends_with("GET, POST and DELETE to a:1. Then deletes the created records."),
             "{text}"

@@ -5,7 +5,6 @@ pub mod data_file;
 pub(crate) mod decimal_comma;
 mod table;
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -14,11 +13,9 @@ use serde::{Deserialize, Serialize};
 use self::data_file::load_file;
 use self::decimal_comma::Doubt;
 use self::table::UnclearNumber;
-use crate::json::to_compact_string;
 use crate::plan::split::PartIndex;
 use crate::plan::{BaseUrl, ClusterConfig, DataFileEntry, Plan, RowOrder};
 use crate::protocol::{DataFileUse, MAX_RENDERED_MIB, Protocol, ProtocolFeature};
-use crate::secret::redact_header;
 
 pub use self::data_file::{DataFile, MAX_DATA_FILE_BYTES, sha256_hex};
 pub use self::table::DataTable;
@@ -186,14 +183,6 @@ impl SecretHeaders {
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.0.iter().map(|(name, _)| name.as_str())
     }
-
-    /// The JSON of a plan, without the credentials of these headers.
-    pub fn redact_in<'a>(&self, json: &'a str) -> Cow<'a, str> {
-        self.0.iter().fold(json.into(), |json, (name, value)| {
-            let redacted = to_compact_string(&redact_header(name, value));
-            json.replace(&to_compact_string(value), &redacted).into()
-        })
-    }
 }
 
 /// A file as the user supplies it.
@@ -222,7 +211,7 @@ pub struct SuppliedInputs {
     /// A native run sends them wherever it sends the API key.
     pub secret_headers: SecretHeaders,
     /// Those that also have placeholders. The running plan contains them, because the engine fills
-    /// the placeholders, so a printed plan must be [redacted](SecretHeaders::redact_in).
+    /// the placeholders, so a printed plan must be redacted.
     pub secret_templates: SecretHeaders,
     /// From the page. Only the native engine sends them.
     pub cookies: Option<SuppliedCookies>,
@@ -310,7 +299,8 @@ mod tests {
     fn files_from_spreadsheets_give_the_same_rows() {
         let utf16 = "\u{feff}id\tname\r\n1\tZoë, J\r\n2\t\"a \"\"b\"\"\"\r\n".encode_utf16();
         let utf16: Vec<u8> = utf16.flat_map(u16::to_le_bytes).collect();
-        let files: [&[u8]; 7] = [
+        let files: [&[u8]; 8] = [
+            "id | name\n1 | Zoë, J \n2 | a \"b\"\n".as_bytes(),
             "id,name\n1,\"Zoë, J\"\n2,\"a \"\"b\"\"\"".as_bytes(),
             "\u{feff}ID; Name ;;\r\n1;Zoë, J;;\r\n;;;\r\n2;\"a \"\"b\"\"\";;\r\n\r\n".as_bytes(),
             "sep=;\nname;id\nZoë, J;1\na \"b\";2\n".as_bytes(),

@@ -1,11 +1,11 @@
-//! Lists the `<input>` elements of a page.
+//! Lists the `<input>` and `<select>` elements of a page.
 
 use html5gum::emitters::callback::{CallbackEmitter, CallbackEvent};
 use html5gum::{Span, Tokenizer};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HtmlInput {
-    /// Its `type`, in lower case.
+    /// Its `type`, in lower case, or `select`.
     pub kind: String,
     pub name: String,
     /// Scripts often send a field without a name under its `id`.
@@ -21,7 +21,11 @@ pub fn list_inputs(html: &str) -> impl Iterator<Item = HtmlInput> {
     let mut emitter = CallbackEmitter::new(move |event: CallbackEvent<'_>, _: Span<()>| {
         match (event, &mut input) {
             (CallbackEvent::OpenStartTag { name }, _) => {
-                input = (name == b"input").then(HtmlInput::default);
+                input = match name {
+                    b"input" => Some(HtmlInput::default()),
+                    b"select" => Some(HtmlInput { kind: "select".into(), ..HtmlInput::default() }),
+                    _ => None,
+                };
             }
             (CallbackEvent::AttributeName { name }, Some(_)) => name.clone_into(&mut attribute),
             (CallbackEvent::AttributeValue { value }, Some(input)) => {

@@ -259,8 +259,7 @@ fn quote_inexact_numbers<'a>(
             b'-' | b'0'..=b'9' => {
                 at += bytes[at..].iter().take_while(|b| b"0123456789+-.eE".contains(b)).count();
                 let digits = &text[start..at];
-                let is_inside =
-                    members.is_none() || member_depth.is_some_and(|outer| outer < depth);
+                let is_inside = members.is_none() || member_depth.is_some();
                 if is_inside && is_inexact(digits) {
                     out.extend([&text[copied..start], "\"", prefix, digits, suffix, "\""]);
                     copied = at;
@@ -286,11 +285,12 @@ pub fn keep_digits_of_body(text: &str) -> Cow<'_, str> {
 
 /// The same for all bodies in a plan, an experiment or a protocol.
 pub fn keep_digits_in_bodies(text: &str) -> Cow<'_, str> {
-    quote_inexact_numbers(text, PLACEHOLDER, Some(&BODY_FIELDS))
+    quote_inexact_numbers(text, PLACEHOLDER, Some(&FIELDS_WITH_EXACT_NUMBERS))
 }
 
-/// The fields in which people write the body of a request.
-pub(crate) const BODY_FIELDS: [&str; 4] = ["body", "form", "json", "multipart"];
+/// The fields in which people write what a request sends, or what its response must have.
+pub(crate) const FIELDS_WITH_EXACT_NUMBERS: [&str; 7] =
+    ["body", "form", "headers", "is", "json", "multipart", "set"];
 
 /// The number of a string that is such a placeholder.
 pub fn digits_of_placeholder(text: &str) -> Option<&str> {

@@ -11,6 +11,7 @@
 
 pub mod data;
 pub mod html_inputs;
+mod id_forms;
 pub mod json;
 pub mod link_compression;
 pub mod plan;

@@ -6,7 +6,6 @@
 //!
 //! tests/e2e runs each built-in protocol against its real system.
 
-mod account_logins;
 mod built_in;
 mod capture;
 mod capture_pattern;
@@ -14,15 +13,16 @@ mod classification;
 mod client_steps;
 mod compile;
 pub mod edit;
+mod effect;
 mod encoding;
 mod events;
-mod existing_records;
 mod expectation;
 mod faults;
 mod features;
 pub mod file;
 mod flow;
 mod generated;
+mod graphql;
 mod headers;
 mod hints;
 mod http_method;
@@ -33,7 +33,6 @@ mod login;
 mod login_headers;
 mod login_requests;
 mod login_stage;
-mod logout;
 mod migration;
 mod operation;
 mod operation_kind;
@@ -44,10 +43,8 @@ mod provenance;
 mod record_access;
 mod record_target;
 mod request;
-mod request_cells;
+mod request_effect;
 mod request_fields;
-mod request_verbs;
-mod resource;
 mod response_rules;
 #[cfg(test)]
 mod sent_requests;
@@ -59,12 +56,9 @@ mod step_switch;
 pub mod stream_splitter;
 mod subscription;
 mod teardown;
-mod teardown_target;
 mod template;
 mod template_text;
 mod text_body;
-mod update_target;
-mod user_name;
 
 use std::fmt;
 
@@ -83,12 +77,12 @@ pub use self::classification::outcome_for_http_status;
 pub use self::client_steps::ClientSteps;
 pub use self::compile::request::MULTIPART_BOUNDARY;
 pub use self::compile::{MAX_OPERATIONS, compile_protocol, parse_protocol};
+pub use self::effect::list_action_names;
 pub use self::encoding::{
     encode_form_template, encode_form_value, encode_query_value, is_unsafe_path_segment,
     is_url_safe_char, percent_decode,
 };
 pub use self::events::{PublishedEvent, StreamPosition};
-pub use self::existing_records::{ExistingRecords, existing_records_addressed_by};
 pub use self::expectation::{Expectation, MissedExpectation};
 pub use self::faults::{ProtocolFault, validate_fault_name};
 pub use self::features::{DataFileUse, ProtocolFeature};
@@ -107,29 +101,26 @@ pub use self::operation::{
     CleanupRule, CreateTraits, KeyPool, KeySelection, Operation, OperationArgs,
 };
 pub use self::operation_kind::OperationKind;
+pub use self::path_parts::is_login_path;
 pub use self::placeholder::{
     CLIENT_KEY_NAME, CLIENT_PLACEHOLDER, DataCell, DynamicValues, PASSWORD_PLACEHOLDER,
     RUN_PLACEHOLDER, USER_PLACEHOLDER, ValueText, is_identifier, is_reserved_name,
 };
-pub(crate) use self::provenance::existing_records_from_setup;
-pub use self::provenance::{CapturedId, existing_records_of_steps};
-pub use self::record_access::{Consent, RecordAccess, SetupId};
-pub use self::record_target::is_token_field;
+pub use self::provenance::{CapturedId, find_steps_with_foreign_ids};
+pub use self::record_access::{RecordAccess, RecordGuard, SetupId};
+pub use self::record_target::{ID_WORDS, is_token_field};
 pub(crate) use self::request::MAX_RENDERED_MIB;
 pub use self::request::{ProtocolRequest, ProtocolResponse, RequestHeaders};
-pub use self::request_verbs::{
-    ID_WORDS, LOGOUT_WORDS, RequestEffect, changes_pool_item, changes_selected_records,
-    has_reading_verb, is_collection, is_login_path, is_random_id,
-};
+pub use self::request_effect::RequestEffect;
 pub use self::response_rules::HttpStatusSet;
 pub use self::server_metrics::DEFAULT_SERVER_METRIC_NAMES;
 pub use self::step_state::StepState;
 pub use self::step_switch::{switch_off_dependent_steps, switch_steps};
 pub use self::subscription::{EventStreamKind, EventSubscription};
 pub use self::teardown::TeardownStep;
-pub use self::teardown_target::ProvingWrite;
 pub use self::template::is_request_placeholder;
 pub use self::template_text::{KEY_PLACEHOLDER_START, placeholder_names};
+pub use crate::id_forms::is_random_id;
 
 /// The protocol name in files for a plan that embeds its own protocol.
 pub const CUSTOM_PROTOCOL: &str = "custom";
@@ -253,6 +244,11 @@ impl Protocol {
 
     pub fn flows(&self) -> &[Flow] {
         &self.flows
+    }
+
+    /// The first step of an operation that is on. Its fields also apply if the mix names the operation.
+    pub fn step_of(&self, op: usize) -> Option<&FlowStep> {
+        self.flows.iter().flat_map(|flow| &flow.steps).find(|step| step.op == op)
     }
 
     pub fn client_steps(&self) -> &ClientSteps {

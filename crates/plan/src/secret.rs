@@ -2,6 +2,7 @@
 //! by the names of their fields.
 
 mod api_key;
+mod commands;
 mod foreign;
 mod gateway_tokens;
 pub(crate) mod literals;
@@ -30,8 +31,8 @@ pub use self::names::{
     is_token_header, letters_in_lower_case, mentions_password, split_into_lowercase_words,
     strip_known_scheme,
 };
-pub use self::quoted::looks_like_token;
-pub use self::redactor::Redactor;
+pub use self::quoted::{is_secret_field, list_scalars, looks_like_token};
+pub use self::redactor::{Redactor, SECRET_MASK};
 
 #[cfg(test)]
 mod tests {

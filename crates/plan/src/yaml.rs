@@ -29,6 +29,16 @@ struct OpenCollection {
     path: u64,
 }
 
+impl OpenCollection {
+    /// In a map, the key whose value is being read.
+    fn pending_key(&self) -> Option<&str> {
+        match &self.content {
+            UnclosedYamlCollection::Map(_, key) => key.as_deref(),
+            UnclosedYamlCollection::List(_) => None,
+        }
+    }
+}
+
 /// A value that aliases may copy.
 #[derive(Clone)]
 struct AnchoredValue {
@@ -187,10 +197,21 @@ impl YamlToJsonBuilder {
     }
 
     fn handle_event(&mut self, event: Event<'_>) -> Result<(), String> {
+        if self.is_strict() {
+            refuse_unknown_tag(&event)?;
+        }
         match event {
             Event::Scalar(text, style, anchor, tag) => {
                 let is_tagged_string = tag.is_some_and(|tag| tag.suffix == "str");
-                let value = if matches!(style, ScalarStyle::Plain) && !is_tagged_string {
+                let is_plain = matches!(style, ScalarStyle::Plain) && !is_tagged_string;
+                let key = self.open.last().and_then(OpenCollection::pending_key);
+                if let Some(key) = key.filter(|key| key.contains(':') && self.is_strict())
+                    && is_plain
+                    && text.is_empty()
+                {
+                    return Err(format!("“{key}” has no value: write a space after its colon"));
+                }
+                let value = if is_plain && !self.keeps_spelling(&text) {
                     self.convert_plain_scalar(&text)
                 } else {
                     Value::String(text.into_owned())
@@ -239,15 +260,39 @@ impl YamlToJsonBuilder {
         self.add_value(value, anchor, 1)
     }
 
-    /// In fwit's own files, numbers are read as in JSON, and those in a body keep their digits.
-    fn convert_plain_scalar(&self, text: &str) -> Value {
-        if !self.is_strict() || text.parse::<Number>().is_err() {
-            return parse_plain_scalar(text);
+    /// The outermost field of a plan that decides how the scalars in it are read.
+    fn enclosing_field(&self) -> Option<&str> {
+        let mut keys = self.open.iter().filter_map(OpenCollection::pending_key);
+        let is_body = |key: &&str| crate::json::FIELDS_WITH_EXACT_NUMBERS.contains(key);
+        keys.find(is_body).filter(|_| self.is_strict())
+    }
+
+    /// Whether a scalar without quotes becomes text: a key, or the value of a header or a form.
+    fn keeps_spelling(&self, text: &str) -> bool {
+        let innermost = self.open.last().map(|open| &open.content);
+        let is_key = matches!(innermost, Some(UnclosedYamlCollection::Map(_, None)));
+        let is_field_itself = self.open.last().and_then(OpenCollection::pending_key);
+        match self.enclosing_field() {
+            _ if is_key => true,
+            field if field == is_field_itself => false,
+            Some("headers" | "set" | "multipart") => true,
+            Some("form") => !parse_plain_scalar(text).is_null(),
+            _ => false,
         }
-        let is_in_body = self.open.iter().rev().skip(1).any(|outer| {
-            matches!(&outer.content, UnclosedYamlCollection::Map(_, Some(key)) if crate::json::BODY_FIELDS.contains(&key.as_str()))
-        });
-        let json = if is_in_body { crate::json::keep_digits_of_body(text) } else { text.into() };
+    }
+
+    /// In fwit's own files, numbers are those of YAML's core schema, and those in a body keep their
+    /// digits.
+    fn convert_plain_scalar(&self, text: &str) -> Value {
+        let Some(number) = to_json_number(text).filter(|_| self.is_strict()) else {
+            return parse_plain_scalar(text);
+        };
+        let keeps_digits = self.enclosing_field().is_some();
+        let json = if keeps_digits {
+            crate::json::keep_digits_of_body(&number)
+        } else {
+            number.as_str().into()
+        };
         crate::json::parse_json(json.as_bytes()).unwrap_or_default()
     }
 
@@ -337,6 +382,40 @@ fn count_values(value: &Value) -> usize {
         Value::Object(map) => map.values().map(count_values).sum(),
         _ => 0,
     }
+}
+
+/// A tag such as `!ENV` or `!include` asks for something that fwit would not do.
+fn refuse_unknown_tag(event: &Event<'_>) -> Result<(), String> {
+    const CORE_TAGS: [&str; 7] = ["bool", "float", "int", "map", "null", "seq", "str"];
+    let (Event::Scalar(.., Some(tag))
+    | Event::SequenceStart(_, Some(tag))
+    | Event::MappingStart(_, Some(tag))) = event
+    else {
+        return Ok(());
+    };
+    if tag.handle != "!" && CORE_TAGS.contains(&tag.suffix.as_str()) {
+        return Ok(());
+    }
+    Err(format!(
+        "the tag !{} is not known: write the value itself, or put it in quotes",
+        tag.suffix
+    ))
+}
+
+/// The JSON of a number of YAML's core schema, such as `.5`, `+3` or `0x1F`. Digits with a leading
+/// zero are no number, because YAML 1.1 and 1.2 disagree about their value.
+pub(crate) fn to_json_number(text: &str) -> Option<String> {
+    for (prefix, radix) in [("0x", 16), ("0o", 8)] {
+        if let Some(digits) = text.strip_prefix(prefix).filter(|it| !it.starts_with('+')) {
+            return Some(u64::from_str_radix(digits, radix).ok()?.to_string());
+        }
+    }
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let sign = if text.starts_with('-') { "-" } else { "" };
+    let zero = if unsigned.starts_with('.') { "0" } else { "" };
+    let decimal = if unsigned.ends_with('.') && unsigned.len() > 1 { "0" } else { "" };
+    let json = format!("{sign}{zero}{unsigned}{decimal}");
+    (!unsigned.starts_with('-') && json.parse::<Number>().is_ok()).then_some(json)
 }
 
 /// Converts a scalar without quotes.

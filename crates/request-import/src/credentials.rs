@@ -7,8 +7,9 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use fwit_plan::data::COOKIE;
 use fwit_plan::protocol::encode_query_value;
 use fwit_plan::protocol::file::{AuthSpec, ProtocolFile};
-use fwit_plan::secret::{auth_scheme, is_csrf_name, is_literal_secret};
+use fwit_plan::secret::{is_csrf_name, is_literal_secret, is_secret_header};
 
+use crate::fields::{auth_spec_from_header, list_query_and_body_fields};
 use crate::imported_request::ImportedRequest;
 use crate::notes::{NoteKind, Notes};
 use crate::placeholders::{Placeholders, VARIABLE_START};
@@ -105,15 +106,6 @@ fn dropped_header_note(dropped: &AuthSpec, retained: &AuthSpec) -> String {
     format!("{} was left out: fwit sends one API key, in {}.", dropped.header, retained.header)
 }
 
-/// How a header sends its secret.
-pub fn auth_spec_from_header(name: &str, value: &str) -> AuthSpec {
-    let name = name.trim();
-    let scheme = auth_scheme(name, value.trim());
-    let basic = scheme.is_some_and(|scheme| scheme.eq_ignore_ascii_case("basic"));
-    let prefix = scheme.filter(|_| !basic).map(|scheme| format!("{scheme} ")).unwrap_or_default();
-    AuthSpec { header: name.into(), prefix, basic, sigv4: false }
-}
-
 /// The value of the header that sends the run's API key as `auth` describes.
 pub(crate) fn api_key_template(auth: &AuthSpec) -> String {
     if auth.basic {
@@ -172,7 +164,7 @@ pub(crate) fn take_cookies(requests: &mut [ImportedRequest]) -> Option<ImportedC
 }
 
 /// Removes the secrets of all requests' headers from the paths, bodies and other headers, whatever
-/// their fields are called.
+/// their fields are called, and those of queries and bodies from all headers.
 pub(crate) fn remove_header_secrets_elsewhere(requests: &mut [ImportedRequest], notes: &mut Notes) {
     /// A shorter key, such as `test`, also occurs by chance.
     const MIN_SECRET_BYTES: usize = 12;
@@ -193,7 +185,25 @@ pub(crate) fn remove_header_secrets_elsewhere(requests: &mut [ImportedRequest], 
             );
         }
     }
+    let fields = requests.iter().flat_map(list_query_and_body_fields).filter(|(name, value)| {
+        value.len() >= MIN_SECRET_BYTES && is_literal_secret(name, value) && !is_csrf_name(name)
+    });
+    let fields = BTreeMap::from_iter(fields.map(|(name, value)| (value, name)));
     for raw in requests {
+        for (secret, name) in fields.iter().take(MAX_SECRETS) {
+            for form in [secret.clone(), encode_query_value(secret)] {
+                let headers = raw.headers.iter_mut();
+                let has_copy = |(header, value): &&mut (String, String)| {
+                    value.contains(&form) && !is_secret_header(header)
+                };
+                for (header, value) in headers.filter(has_copy) {
+                    *value = value.replace(&form, "");
+                    notes.push(format!(
+                        "The value of {name} was left out of the header {header} too."
+                    ));
+                }
+            }
+        }
         let headers =
             raw.headers.iter_mut().filter(|(name, value)| !is_literal_secret(name, value));
         for text in headers.map(|(_, value)| value).chain([&mut raw.path]).chain(&mut raw.body) {

@@ -19,7 +19,7 @@ use self::variables::{
     substitute_non_secret_variables,
 };
 use crate::RequestOrder;
-use crate::credentials::auth_spec_from_header;
+use crate::fields::auth_spec_from_header;
 use crate::id_names::is_id_or_key_name;
 use crate::imported_request::{ImportedRequest, RequestsAndNotes};
 use crate::notes::{NoteKind, Notes};
@@ -32,7 +32,7 @@ use crate::response_variables::{FixedValue, ResponseVariable, ValueOwner};
 use crate::risk::can_be_login;
 use crate::service_filter::{self, LOGIN_ENDPOINTS};
 use crate::shell::{
-    self, OutputAssignment, ShellCommand, describe_unusual_shell, explain_generators,
+    self, OutputAssignment, ShellCommand, ShellControl, describe_unusual_shell, explain_generators,
     is_curl_program, is_generator,
 };
 use crate::typed_url::is_url;
@@ -68,12 +68,24 @@ pub(crate) fn import_curl_commands(
         "This is a command of PowerShell itself: choose “Copy as cURL” in the browser, or write a \
          curl command."
             .into()
+    } else if text.lines().any(is_request_line) {
+        "This is a Hurl or .http file. Convert it to curl commands: with `hurl --curl commands.sh \
+         FILE`, which also sends the requests, or with “Copy Request As cURL” in your editor."
+            .into()
     } else if text.contains("fetch(") {
         "This is JavaScript: choose “Copy as cURL” in the browser, or write a curl command.".into()
     } else {
         "There is no curl command: one begins with “curl”. Write requests of other programs as curl \
          commands."
             .into()
+    })
+}
+
+/// Such as `GET https://shop.example/items` or `POST {{host}}/items`.
+fn is_request_line(line: &str) -> bool {
+    line.split_once(' ').is_some_and(|(method, target)| {
+        HttpMethod::ALL.iter().any(|known| known.name() == method)
+            && ["http", "{{", "/"].iter().any(|start| target.starts_with(start))
     })
 }
 
@@ -92,7 +104,7 @@ fn collect_curl_requests(
     notes.extend(describe_unusual_shell(text).map(String::from));
     let in_urls = variables_in_urls(&commands);
     let mut fixed_values = Vec::new();
-    for ShellCommand { args: words, stdin, assignment, .. } in commands {
+    for ShellCommand { args: words, stdin, assignment, control, .. } in commands {
         if order == RequestOrder::Kept && requests.len() > MAX_FLOW_STEPS {
             notes.push(format!("Only the first {MAX_FLOW_STEPS} requests were taken."));
             break;
@@ -129,6 +141,9 @@ fn collect_curl_requests(
         let mut found = read_command(&options, stdin.as_deref(), &variables, &mut command_notes);
         let note_group = notes.append_group(command_notes);
         follows_command = !found.is_empty();
+        for request in &mut found {
+            apply_control(control, order, request, &mut notes);
+        }
         if let Some(request) = found.last_mut() {
             request.note_group = Some(note_group);
             requests.extend(found);
@@ -146,6 +161,27 @@ fn collect_curl_requests(
         first.fixed_values = fixed_values;
     }
     Ok(has_command.then(|| (login.into_iter().chain(requests).collect(), notes)))
+}
+
+/// A plan has neither loops nor conditions. Only a mix repeats its requests by itself.
+fn apply_control(
+    control: Option<ShellControl>,
+    order: RequestOrder,
+    request: &mut ImportedRequest,
+    notes: &mut Notes,
+) {
+    let risk = match (control, order) {
+        (None, _) => return,
+        (Some(ShellControl::Loop), RequestOrder::Ignored) => {
+            return notes
+                .push("A loop of the shell was left out: the load repeats its requests.".into());
+        }
+        (Some(ShellControl::Loop), _) => "is inside a loop of the shell, which a flow can't repeat",
+        (Some(ShellControl::Condition), _) => {
+            "is inside a condition of the shell, which fwit can't evaluate"
+        }
+    };
+    request.evidence.risk.get_or_insert(risk);
 }
 
 /// The arguments of `sleep` become the pause after the last request.

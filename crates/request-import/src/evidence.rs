@@ -16,7 +16,7 @@ pub(crate) struct Evidence {
     /// The fields and collections with an ID that an earlier create has sent there too.
     pub repeated_ids: BTreeSet<String>,
     pub has_csrf_token: bool,
-    /// Whether a redirect has changed more than the scheme, the host or a trailing slash.
+    /// Whether a temporary redirect has changed more than the scheme, the host or a trailing slash.
     pub is_redirected: bool,
     pub may_ask_for_confirmation: bool,
     pub returns_new_id: bool,

@@ -2,11 +2,11 @@
 
 use fwit_plan::json::to_compact_string;
 use fwit_plan::protocol::edit::{edit_body_fields, list_unquoted_arguments};
-use fwit_plan::protocol::file::RequestSpec;
+use fwit_plan::protocol::file::{AuthSpec, RequestSpec};
 use fwit_plan::protocol::{HttpMethod, is_forbidden_header, percent_decode};
+use fwit_plan::secret::auth_scheme;
 use serde_json::Value;
 
-use crate::credentials::auth_spec_from_header;
 use crate::imported_request::ImportedRequest;
 use crate::json_values::parse_lenient_json;
 use crate::placeholders::Placeholders;
@@ -139,4 +139,13 @@ fn replace_in_body(body: &mut String, replace: Replace<'_>) {
         Value::String(text) => *body = text,
         json => *body = to_compact_string(&json),
     }
+}
+
+/// How a header sends its secret.
+pub fn auth_spec_from_header(name: &str, value: &str) -> AuthSpec {
+    let name = name.trim();
+    let scheme = auth_scheme(name, value.trim());
+    let basic = scheme.is_some_and(|scheme| scheme.eq_ignore_ascii_case("basic"));
+    let prefix = scheme.filter(|_| !basic).map(|scheme| format!("{scheme} ")).unwrap_or_default();
+    AuthSpec { header: name.into(), prefix, basic, sigv4: false }
 }

@@ -12,13 +12,11 @@ mod unique_names;
 
 use std::collections::BTreeSet;
 
-use fwit_plan::protocol::edit::is_read;
-use fwit_plan::protocol::file::{
-    BodyConditionSpec, ExpectationSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile,
-};
+use fwit_plan::json::parse_json;
+use fwit_plan::protocol::file::{BodyConditionSpec, ExpectationSpec, OperationSpec, ProtocolFile};
 use fwit_plan::protocol::{HttpMethod, MAX_FLOW_STEPS, OperationKind};
 use fwit_plan::secret::is_credential_header;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use self::client_login::{Login, prepare_login};
 use self::draft::{FlowDraft, Step};
@@ -27,7 +25,9 @@ use crate::credentials::{
     self, AuthHeaderCounts, ImportedCredentials, PastedCookies, cookie_auth,
     remove_header_secrets_elsewhere,
 };
+use crate::effect_guess::declare_guessed_effect;
 use crate::failed_requests::leave_out_failed_requests;
+use crate::id_names::is_fixed_id;
 use crate::imported_protocol::{ImportedProtocol, no_request_error};
 use crate::imported_request::{ImportedRequest, RequestsAndNotes, distinct_origins};
 use crate::login::{add_login, find_credentials};
@@ -35,9 +35,10 @@ use crate::notes::{NoteKind, Notes};
 use crate::placeholders::{
     KEY_PLACEHOLDER_START, Placeholders, VALUE_PLACEHOLDER, reference_marker,
 };
+use crate::recorded_response::RecordedResponse;
 use crate::response_variables::FixedValue;
 use crate::search_endpoints::method_to_send;
-use crate::{graphql, request, source_comparison};
+use crate::{request, source_comparison};
 
 pub(crate) use self::links::link_values;
 
@@ -159,6 +160,11 @@ fn expect_recorded_response(write: &ImportedRequest, has_jar: bool) -> Option<Ex
     };
     match response.redirect_status.unwrap_or(response.status) {
         301..=303 => Some(with_status("301-303".into())),
+        200..=299 if let Some(json) = expect_recorded_json(response) => {
+            let is_created =
+                response.status == 201 && write.method_or_default() == HttpMethod::Post;
+            Some(ExpectationSpec { status: is_created.then(|| 201.into()), ..json })
+        }
         // A PUT creates its record only once.
         201 if write.method_or_default() == HttpMethod::Post => Some(with_status(201.into())),
         200..=299 if has_jar && response.location().is_none() => {
@@ -166,6 +172,24 @@ fn expect_recorded_response(write: &ImportedRequest, has_jar: bool) -> Option<Ex
         }
         _ => None,
     }
+}
+
+/// The top-level keys and the success flag of a JSON object. A refusal usually has other keys.
+fn expect_recorded_json(response: &RecordedResponse) -> Option<ExpectationSpec> {
+    let members: Map<String, Value> = parse_json(response.body.as_bytes()).ok()?;
+    let is_flag = |name: &&str| members.get(*name) == Some(&Value::Bool(true));
+    let condition = ["success", "ok"].into_iter().find(is_flag).map(|name| BodyConditionSpec {
+        pointer: Some(format!("/{name}")),
+        is: Some(true.into()),
+        ..BodyConditionSpec::default()
+    });
+    // Servers may leave out a null, and a map by IDs has other keys each time.
+    let keys = members.iter().filter(|(name, value)| {
+        !value.is_null() && !is_fixed_id("/", name) && !name.has_placeholder()
+    });
+    let keys = Vec::from_iter(keys.map(|(name, _)| name.clone()));
+    let condition = condition.unwrap_or_default();
+    (!keys.is_empty()).then_some(ExpectationSpec { status: None, keys, condition })
 }
 
 /// Each step would choose its own `${key}`, but commands in order mean the same record.
@@ -245,10 +269,8 @@ fn to_operation(
     let method = method_to_send(raw, notes);
     raw.is_step = true;
     let request = request::to_redacted_request_spec(method, raw, keys, notes);
-    let kind = if is_read(method, &raw.path) { OperationKind::Read } else { OperationKind::Write };
-    let mut operation =
-        OperationSpec::new(String::new(), kind, KeySelectionSpec::Any, NO_POOL, request);
-    graphql::adapt_operation(&mut operation, notes);
+    let mut operation = OperationSpec::without_key(String::new(), request);
+    declare_guessed_effect(&mut operation, &raw.evidence);
     operation
 }
 

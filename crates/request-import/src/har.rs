@@ -11,9 +11,8 @@ use fwit_plan::secret::{is_credential_header, is_token_header};
 use fwit_plan::url_parts::without_query;
 use serde_json::Value;
 
-use crate::credentials::auth_spec_from_header;
 use crate::evidence::{Evidence, RequestSource};
-use crate::fields::list_query_and_body_fields;
+use crate::fields::{auth_spec_from_header, list_query_and_body_fields};
 use crate::imported_request::{ImportedRequest, RequestsAndNotes};
 use crate::json_values::escape_json_pointer_segment;
 use crate::multipart::{self, MULTIPART_BOUNDARY, MultipartField};

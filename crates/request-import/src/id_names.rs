@@ -46,6 +46,10 @@ pub(crate) fn referenced_noun(field: &str) -> Option<String> {
     (noun.len() > 2).then(|| letters_in_lower_case(noun))
 }
 
+pub(crate) fn is_collection(segment: &str) -> bool {
+    segment.ends_with('s') && segment != "status"
+}
+
 /// Whether a path ends with a noun or its plural.
 pub(crate) fn is_path_of(noun: &str, path: &str) -> bool {
     let last = letters_in_lower_case(last_path_segment(strip_query(path).trim_end_matches('/')));
@@ -88,7 +92,8 @@ pub(crate) fn is_record_id_name(name: &str) -> bool {
 
 /// The segments of a path, each after the one before it.
 pub(crate) fn list_segments(path: &str) -> impl Iterator<Item = (&str, &str)> {
-    let segments = strip_query(path).trim_end_matches(".json").split(['/', ':']);
+    let path = strip_query(path).trim_end_matches('/');
+    let segments = path.trim_end_matches(".json").split(['/', ':']);
     segments.clone().zip(segments.skip(1))
 }
 
@@ -101,5 +106,5 @@ pub(crate) fn is_fixed_id(collection: &str, segment: &str) -> bool {
 
 /// How forms say that a field refers to no record.
 pub(crate) fn is_absent_id(value: &str) -> bool {
-    ["", "0", "-1", "null"].contains(&value)
+    ["", "0", "-1", "null", "undefined"].contains(&value)
 }

@@ -2,9 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use fwit_plan::protocol::edit::{is_read, strip_query};
+use fwit_plan::json::to_compact_string;
+use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::protocol::file::{OperationSpec, ProtocolFile, RequestSpec};
 use fwit_plan::protocol::{OperationKind, StepState, switch_steps};
+use fwit_plan::secret::Redactor;
+use fwit_plan::url_parts::has_scheme;
 
 use crate::credentials::ImportedCredentials;
 use crate::notes::{NoteKind, Notes};
@@ -51,13 +54,23 @@ impl ImportedProtocol {
         }
     }
 
+    /// The imported text without its credentials, and without the other secrets that the import
+    /// has left out.
+    pub fn mask_secrets(&self, text: &str) -> String {
+        let protocol = to_compact_string(&(&self.file, &self.nodes));
+        // The next import of the text must still find the data and the addresses.
+        let is_data = |value: &str| protocol.contains(value) || has_scheme(value);
+        Redactor::redact_commands(text, self.credentials.as_ref().map(|key| &*key.0), &is_data)
+    }
+
     /// Whether each client logs in with a row of the data file [`USERS_FILE`].
     pub fn needs_users(&self) -> bool {
         let placeholder = format!("${{{USERS_FILE}.");
         self.file.client_setup.iter().any(|step| step.request.contains(&placeholder))
     }
 
-    /// Switches on the steps with this name, and those that only lacked their values.
+    /// Switches on the steps with this name, and those that only lacked their values. `all` stands
+    /// for all steps.
     ///
     /// # Errors
     /// There is no such step. The message names those that are off.
@@ -67,7 +80,11 @@ impl ImportedProtocol {
             return Ok(());
         }
         let off = self.list_steps().into_iter().filter(|(_, state)| !state.is_on());
-        let off = BTreeSet::from_iter(off.map(|(spec, _)| spec.name.as_str()));
+        let off = BTreeSet::from_iter(off.map(|(spec, _)| spec.name.clone()));
+        if name == "all" {
+            off.iter().for_each(|name| switch_steps(&mut self.file, name, true));
+            return Ok(());
+        }
         if off.is_empty() {
             return Err(format!("there is no step “{name}”, and no step is off"));
         }
@@ -119,7 +136,7 @@ impl ImportedProtocol {
             return "All operations are off. To switch one on, set its weight to 1: in its row of the form, or in the plan's “mix”.".into();
         }
         let steps = self.file.steps().map(|step| &step.request);
-        let steps = steps.filter(|request| !is_read(request.method, &request.path));
+        let steps = steps.filter(|request| !request.is_read());
         let writes = operations.iter().filter(|spec| spec.kind != OperationKind::Read);
         let mut seen = BTreeSet::new();
         let labels = writes.map(|spec| &spec.request).chain(steps).map(RequestSpec::label);
@@ -143,3 +160,39 @@ pub(crate) fn no_request_error(notes: &Notes) -> String {
 
 /// The data file with a name and a password for each client.
 pub const USERS_FILE: &str = "users";
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use crate::import_protocol;
+
+    #[test]
+    fn masked_commands_have_no_secret_and_the_same_requests() {
+        for text in [
+            "curl a:1/x -H 'Authorization: Bearer SECRET1' -H 'X-Api-Key: SECRET2'",
+            "curl 'a:1/x?key=page' -H 'Authorization: Bearer SECRET1' -H 'Key: SECRET2'",
+            "curl -u me:SECRET a:1/x -H 'Cookie: a=SECRET2; b=SECRET3'",
+            "curl 'http://me:SEC%40RET@a:1/x?api_key=SECRET2&page=2'",
+            "T=SECRET\ncurl http://auth:1/x -H \"Authorization: Bearer $T\"",
+            "curl a:1/x -H 'Authorization: Basic bWU6U0VDUkVU'",
+            "T=$(curl a:1/login --json '{\"user\":\"me\",\"password\":\"SECRET\"}' | jq -r .token)\n\
+             curl a:1/x -H \"Authorization: Bearer $T\" --json '{\"auth_type\":\"basic\"}'",
+        ] {
+            let imported = import_protocol(text).unwrap();
+            let masked = imported.mask_secrets(text);
+            assert!(!masked.contains("SEC") && !masked.contains("bWU6"), "{masked}");
+            let again = import_protocol(&masked).unwrap();
+            assert_eq!(again.mask_secrets(&masked), masked);
+            assert_eq!((again.file, again.nodes), (imported.file, imported.nodes), "{masked}");
+            assert_eq!(again.credentials, None, "{masked}");
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn masks_any_text_without_panic(text in "(token|-u |://|[ :=@'\"•éa/\\\\]){0,30}") {
+            import_protocol("curl -u a:é a:1").unwrap().mask_secrets(&text);
+        }
+    }
+}

@@ -35,6 +35,11 @@ pub(crate) fn detect_input(text: &str) -> Result<ImportInput<'_>, String> {
         if is_openapi_document(&json) {
             return Ok(ImportInput::OpenApi(json));
         }
+        if json.get("item").is_some() && json.get("info").is_some() {
+            return Err("This is a Postman collection. Convert it: in Postman, choose Code and \
+                        cURL for each request, or record its run as a HAR file."
+                .into());
+        }
         return Err("The JSON is neither a HAR file (log.entries) nor an OpenAPI document \
                     (openapi, paths)."
             .into());

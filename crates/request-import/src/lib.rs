@@ -5,6 +5,7 @@
 
 mod credentials;
 mod curl;
+mod effect_guess;
 mod evidence;
 mod existing_records;
 mod failed_requests;
@@ -18,7 +19,6 @@ mod imported_request;
 mod input;
 mod json_values;
 mod login;
-mod mask;
 mod mix;
 mod multipart;
 mod notes;
@@ -35,6 +35,7 @@ mod request;
 mod response_variables;
 mod risk;
 mod search_endpoints;
+mod sent_ids;
 mod service_filter;
 mod shell;
 mod source_comparison;
@@ -48,9 +49,9 @@ use serde_json::Value;
 use self::input::{ImportInput, detect_input};
 use self::mix::build_protocol;
 
-pub use self::credentials::{ImportedCredentials, PastedCookies, auth_spec_from_header};
+pub use self::credentials::{ImportedCredentials, PastedCookies};
+pub use self::fields::auth_spec_from_header;
 pub use self::imported_protocol::{ImportedProtocol, USERS_FILE};
-pub use self::mask::SECRET_MASK;
 pub use self::openapi::OperationChoice;
 pub use self::placeholders::escape_unknown_placeholders;
 pub use self::plain_urls::protocol_for_paths;

@@ -7,9 +7,8 @@ use fwit_plan::protocol::file::{CaptureSpec, ProtocolFile, RequestSpec};
 use fwit_plan::protocol::percent_decode;
 use fwit_plan::secret::is_token_header;
 
-use crate::credentials::{
-    AuthHeaderCounts, ImportedCredentials, api_key_template, auth_spec_from_header,
-};
+use crate::credentials::{AuthHeaderCounts, ImportedCredentials, api_key_template};
+use crate::fields::auth_spec_from_header;
 use crate::imported_request::ImportedRequest;
 use crate::json_values::parse_lenient_json;
 use crate::notes::{NoteKind, Notes};

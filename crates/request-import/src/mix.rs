@@ -3,9 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::protocol::edit::{
-    is_literal_id, is_read, item_id_in_path, known_key_selection, link_item_operations,
-    make_key_provider, removes_item, strip_query, unique_operation_name, unused_pool_name,
-    use_pool,
+    is_literal_id, item_id_in_path, known_key_selection, link_item_operations, make_key_provider,
+    removes_item, strip_query, unique_operation_name, unused_pool_name, use_pool,
 };
 use fwit_plan::protocol::file::{
     CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
@@ -18,6 +17,7 @@ use crate::credentials::{
     self, AuthHeaderCounts, ImportedCredentials, PastedCookies, cookie_auth,
     remove_header_secrets_elsewhere,
 };
+use crate::effect_guess::declare_guessed_effect;
 use crate::evidence::Evidence;
 use crate::existing_records::{self, IDENTIFYING_FIELDS, literal_text, record_fields};
 use crate::failed_requests::note_failed_requests;
@@ -32,10 +32,11 @@ use crate::placeholders::{
 };
 use crate::references::{self, CreatedReference};
 use crate::response_variables::{ResponseVariable, replace_markers_by_names};
-use crate::risk::{ForeignValues, describe_unresolved, find_risk};
+use crate::risk::{describe_unresolved, find_risk};
 use crate::search_endpoints::method_to_send;
+use crate::sent_ids::ForeignValues;
 use crate::urls::last_path_segment;
-use crate::{graphql, request, source_comparison};
+use crate::{request, source_comparison};
 
 pub(crate) fn build_protocol(
     title: &str,
@@ -170,10 +171,17 @@ impl Mix {
         let request =
             request::to_redacted_request_spec(method, &mut raw, &mut self.auth_headers, notes);
         let name = unique_operation_name(&raw.name, &request, &mut self.names);
-        let reads = is_read(method, &raw.path);
+        let has_key = path_or_body_contains(&request, KEY_PLACEHOLDER_START);
+        let pool = if has_key { VALUES_POOL } else { NO_POOL };
+        let mut operation = OperationSpec {
+            pool: pool.into(),
+            ..OperationSpec::without_key(name.clone(), request)
+        };
+        declare_guessed_effect(&mut operation, &raw.evidence);
+        let reads = operation.kind == OperationKind::Read;
         if !reads && raw.body.as_deref().is_some_and(is_sql_select) {
             notes.push(format!(
-                "“{name}” sends a SELECT, but counts as a write. If it only reads, set its “kind” to “read”."
+                "“{name}” sends a SELECT, but counts as a write. If it only reads, add “effect: read” to it."
             ));
         }
         if let Some(place) = raw.id_place {
@@ -183,21 +191,16 @@ impl Mix {
                     CreatedReference { name: reference_name, place: place.clone() },
                 );
             }
-            self.id_places.insert(name.clone(), place);
+            self.id_places.insert(name, place);
         }
 
-        let has_key = path_or_body_contains(&request, KEY_PLACEHOLDER_START);
         let needs_known_key = reads
             || method == HttpMethod::Delete
-            || path_or_body_contains(&request, VERSION_PLACEHOLDER_START);
-        let kind = if reads { OperationKind::Read } else { OperationKind::Write };
-        let pool = if has_key { VALUES_POOL } else { NO_POOL };
-        let mut operation = OperationSpec::new(name, kind, KeySelectionSpec::Any, pool, request);
+            || path_or_body_contains(&operation.request, VERSION_PLACEHOLDER_START);
         if has_key && needs_known_key {
             operation.key = known_key_selection(&operation);
         }
         self.evidence.insert(operation.name.clone(), raw.evidence);
-        graphql::adapt_operation(&mut operation, notes);
         self.outputs.insert(operation.name.clone(), raw.outputs);
         self.operations.push(operation);
     }
@@ -374,17 +377,7 @@ fn describe_key(name: &str, place: &CaptureSpec, provider_label: &str) -> String
 fn move_to_steps(file: &mut ProtocolFile, setup: &[usize], mut teardown: Vec<usize>) {
     let mut seen = BTreeSet::new();
     teardown.retain(|op| seen.insert(*op));
-    let step = |op: &usize| {
-        let spec = &file.operations[*op];
-        StepSpec {
-            expect: None,
-            changes_listed_records: false,
-            at: None,
-            request: spec.request.clone(),
-            response_rules: Vec::new(),
-            capture: spec.capture.clone(),
-        }
-    };
+    let step = |op: &usize| StepSpec::from_operation(file.operations[*op].clone());
     file.setup = setup.iter().map(step).collect();
     file.teardown = teardown.iter().map(step).collect();
     let operations = std::mem::take(&mut file.operations).into_iter().enumerate();
@@ -436,7 +429,6 @@ fn turn_off_unresolved_references(
 
 /// Turns off the operations that need the IDs of one that is off.
 fn turn_off_dependent_operations(file: &mut ProtocolFile) {
-    // An operation that provides keys is sent for the others, even without a weight.
     let providers = file
         .operations
         .iter()

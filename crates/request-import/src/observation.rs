@@ -1,17 +1,18 @@
 //! Collects the [`Evidence`] about each request from the responses, before any value is linked.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use fwit_plan::protocol::edit::{is_literal_id, strip_query};
-use fwit_plan::protocol::{HttpMethod, is_collection, is_token_field};
+use fwit_plan::protocol::{HttpMethod, is_token_field};
 use fwit_plan::secret::{is_form_token_name, letters_in_lower_case};
 use fwit_plan::url_parts::split_origin_and_path;
 
 use crate::evidence::{Certainty, Evidence};
 use crate::fields::{FieldPlace, list_fields, list_query_and_body_fields};
 use crate::id_names::{
-    WRAPPERS, is_absent_id, is_distinctive, is_fixed_id, is_id_or_key_name, is_own_id_name,
-    is_path_of, is_record_id_name, list_segments,
+    WRAPPERS, is_absent_id, is_collection, is_distinctive, is_fixed_id, is_id_or_key_name,
+    is_own_id_name, is_path_of, is_record_id_name, list_segments,
 };
 use crate::imported_request::ImportedRequest;
 use crate::json_values::JsonValue;
@@ -32,7 +33,7 @@ pub(crate) fn observe_requests(requests: &mut [ImportedRequest]) {
     let all_have_token_header = requests.iter().any(|request| {
         !request.method_or_default().has_body()
             && has_token_at(request, FieldPlace::Header)
-            && !request.path.contains('?')
+            && find_id_fields(request, &[]).values().all(|it| *it == Certainty::Possible)
             && list_path_ids(&request.path).is_empty()
     });
     let mut ids_of_creates = BTreeSet::new();
@@ -93,10 +94,18 @@ fn find_id_fields(
     let mut found = BTreeMap::new();
     for place in [FieldPlace::Query, FieldPlace::Body] {
         for (name, value) in list_fields(request, place) {
-            if is_token_field(&name) || is_absent_id(&value) {
+            let is_option = |page: &Rc<RecordedResponse>| {
+                page.inputs.iter().any(|input| input.kind == "select" && input.name == name)
+            };
+            if is_token_field(&name)
+                || is_absent_id(&value)
+                || earlier.iter().flat_map(|other| &other.response).any(is_option)
+            {
                 continue;
             }
+            // A 1 in a link is a flag.
             let is_number = is_literal_id(&value)
+                && (value != "1" || place == FieldPlace::Body)
                 && !TIMESTAMP_DIGITS.contains(&value.len())
                 && !PAGING_NAMES.contains(&letters_in_lower_case(&name).as_str());
             let is_in_link = place == FieldPlace::Query && request.response.is_some();
@@ -139,6 +148,10 @@ fn has_hidden_number(page: &RecordedResponse, name: &str, number: &str) -> bool 
 
 fn is_redirected(request: &ImportedRequest) -> bool {
     let Some(response) = &request.response else { return false };
+    // A permanent redirect only names the page's address.
+    if [301, 308].contains(&response.redirect_status.unwrap_or(response.status)) {
+        return false;
+    }
     let location = response.location().filter(|_| response.is_redirect());
     let Some(target) = location.or(response.final_path.as_deref()) else { return false };
     let without_slash = |path: &str| path.replacen("/?", "?", 1).trim_end_matches('/').to_owned();

@@ -2,21 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use fwit_plan::protocol::OperationKind;
-use fwit_plan::protocol::edit::{is_read, unique_operation_name};
-use fwit_plan::protocol::file::{
-    KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, RequestSpec,
-};
+use fwit_plan::protocol::edit::unique_operation_name;
+use fwit_plan::protocol::file::{OperationSpec, ProtocolFile, RequestSpec};
 
 /// One operation for each path. `request` has the method, the body and its type.
 pub fn protocol_for_paths(paths: &[&str], request: &RequestSpec) -> ProtocolFile {
     let mut names = BTreeSet::new();
     let operations = paths.iter().map(|path| {
         let request = RequestSpec { path: path.to_string(), ..request.clone() };
-        let kind =
-            if is_read(request.method, path) { OperationKind::Read } else { OperationKind::Write };
-        let name = unique_operation_name("", &request, &mut names);
-        OperationSpec::new(name, kind, KeySelectionSpec::Any, NO_POOL, request)
+        OperationSpec::without_key(unique_operation_name("", &request, &mut names), request)
     });
     ProtocolFile { no_status_requests: true, ..ProtocolFile::new("HTTP", operations.collect()) }
 }

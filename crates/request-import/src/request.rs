@@ -8,7 +8,8 @@ use fwit_plan::protocol::{HttpMethod, NODE_PLACEHOLDER, is_forbidden_header};
 use fwit_plan::secret::{has_placeholder, is_csrf_name, is_literal_secret, is_token_header};
 use serde_json::Value;
 
-use crate::credentials::{AuthHeaderCounts, auth_spec_from_header, cookie_auth};
+use crate::credentials::{AuthHeaderCounts, cookie_auth};
+use crate::fields::auth_spec_from_header;
 use crate::imported_request::ImportedRequest;
 use crate::json_values::{parse_json_object_or_array, parse_lenient_json};
 use crate::notes::{NoteKind, Notes};

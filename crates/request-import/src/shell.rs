@@ -27,6 +27,38 @@ pub(crate) struct ShellCommand {
     piped: bool,
     /// The variable that gets its output.
     pub assignment: Option<OutputAssignment>,
+    /// What decides whether or how often it runs. Of several, a condition counts.
+    pub control: Option<ShellControl>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum ShellControl {
+    Loop,
+    Condition,
+}
+
+/// Marks the commands from a keyword such as `if` to its end. Without an end, that word is prose.
+fn mark_controlled_commands(commands: &mut [ShellCommand]) {
+    let mut open = Vec::new();
+    for index in 0..commands.len() {
+        let mut words = commands[index].args.iter().map(String::as_str);
+        let (control, is_end) = match words.find(|word| !["do", "then", "else"].contains(word)) {
+            Some("for" | "while" | "until" | "select") => (ShellControl::Loop, false),
+            Some("if" | "case") => (ShellControl::Condition, false),
+            Some("done") => (ShellControl::Loop, true),
+            Some("fi" | "esac") => (ShellControl::Condition, true),
+            _ => continue,
+        };
+        if !is_end {
+            open.push((index, control));
+        } else if let Some(at) = open.iter().rposition(|(_, other)| *other == control) {
+            let (start, _) = open[at];
+            open.truncate(at);
+            for command in &mut commands[start..index] {
+                command.control = command.control.max(Some(control));
+            }
+        }
+    }
 }
 
 /// The variable name that stands for a command's unknown output.
@@ -363,8 +395,10 @@ fn command_after_prompt(line: &str) -> Option<&str> {
 
 /// Appends commands to a list, each after its substitutions. An argument or a here-document may
 /// contain commands for another shell: `ssh web 'curl …'`.
-fn flatten_nested_commands(found: Vec<ShellCommand>, depth: u32, all: &mut Vec<ShellCommand>) {
+fn flatten_nested_commands(mut found: Vec<ShellCommand>, depth: u32, all: &mut Vec<ShellCommand>) {
+    mark_controlled_commands(&mut found);
     for mut command in found {
+        let (start, control) = (all.len(), command.control);
         flatten_nested_commands(std::mem::take(&mut command.substitutions), depth, all);
         let is_curl_command = command.args.iter().any(|word| is_curl_program(word));
         let input = command.stdin.as_ref().filter(|_| !command.piped);
@@ -379,6 +413,9 @@ fn flatten_nested_commands(found: Vec<ShellCommand>, depth: u32, all: &mut Vec<S
             flatten_nested_commands(inner, depth + 1, all);
         } else {
             all.push(command);
+        }
+        for nested in &mut all[start..] {
+            nested.control = nested.control.max(control);
         }
     }
 }

@@ -4,7 +4,8 @@
 use fwit_plan::protocol::file::{AuthSpec, OperationSpec, ProtocolFile};
 use fwit_plan::secret::is_credential_header;
 
-use crate::credentials::{auth_spec_from_header, cookie_auth};
+use crate::credentials::cookie_auth;
+use crate::fields::auth_spec_from_header;
 use crate::imported_request::ImportedRequest;
 use crate::notes::{NoteKind, Notes};
 use crate::placeholders::Placeholders;

@@ -262,7 +262,7 @@ fn sql_keeps_its_key_and_its_replicas() {
     .unwrap();
     assert_eq!(imported.nodes, ["http://a:8123", "http://a:8124"]);
     assert!(imported.file.operations[1].request.path.ends_with("%27${key}%27"));
-    assert_eq!(imported.notes.iter().filter(|note| note.contains("set its “kind”")).count(), 1);
+    assert_eq!(imported.notes.iter().filter(|note| note.contains("effect: read")).count(), 1);
 }
 
 #[test]

@@ -34,6 +34,7 @@ use crate::thresholds::ThresholdResult;
 use crate::timeline::{RunEndReason, TimelineEvent};
 use crate::traffic::TrafficCounts;
 use crate::verification::VerificationResult;
+use crate::warning::{WarningKind, WarningLevel};
 use crate::workload::{CleanupResult, LoginResult};
 
 pub use self::homes::{HomeLatency, HomeRecord};
@@ -274,6 +275,12 @@ impl RunFile {
             estimated: BTreeSet::new(),
             shared_view: None,
         }
+    }
+
+    /// Names the first request of the load that was withheld, and what allows it.
+    pub fn describe_withheld_load(&self) -> Option<&str> {
+        let mut limits = self.health.warnings.iter().filter(|it| it.level == WarningLevel::Limit);
+        Some(limits.find(|it| it.kind == WarningKind::RequestsWithheld)?.text.trim_end_matches('.'))
     }
 
     /// What its `browsers` are.

@@ -1,5 +1,7 @@
 //! The results of the requests that surround a run's load.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 /// Maximum number of keys that are named for each kind of remaining data.
@@ -12,6 +14,9 @@ pub struct CleanupResult {
     pub deleted: u64,
     /// Keys that did not exist any more.
     pub not_found: u64,
+    /// The names of the user's operations with which it has deleted.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub requests: BTreeSet<String>,
     pub remaining: Vec<RemainingData>,
     /// Teardown requests that succeeded.
     pub teardown_requests: u32,
@@ -72,6 +77,8 @@ pub enum RemainingReason {
     DeleteUnconfirmed,
     /// A fault has revoked the client that could delete the key.
     Revoked,
+    /// The operation has succeeded, but only a verb in it suggests that it deletes its record.
+    GuessedDelete,
 }
 
 impl CleanupResult {
@@ -106,6 +113,7 @@ impl CleanupResult {
         self.not_found = self.not_found.saturating_add(other.not_found);
         self.teardown_requests = self.teardown_requests.saturating_add(other.teardown_requests);
         other.remaining.into_iter().for_each(|remaining| self.add_remaining(remaining));
+        self.requests.extend(other.requests);
         self.errors.extend(other.errors);
         self.own_key_errors.extend(other.own_key_errors);
         self.skipped = self.skipped.or(other.skipped);

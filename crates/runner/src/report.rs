@@ -20,7 +20,6 @@ use fwit_engine::recorder::Recorder;
 use fwit_engine::run_state::observer::RunObserver;
 use fwit_engine::run_windows::RunWindows;
 use fwit_engine::workload::labels::ResultLabels;
-use fwit_engine::workload::setup_records::SetupRecords;
 use fwit_plan::plan::serialization;
 use fwit_plan::plan::threshold::ThresholdMetric;
 use fwit_plan::protocol::list_protocol_hints;
@@ -142,10 +141,6 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             vitals: collect_server_metrics(self.run, to),
             ..run
         };
-        let records = SetupRecords::new(shared);
-        for text in records.describe_withheld_teardown() {
-            file.health.add_hint(WarningKind::RequestsWithheld, text);
-        }
         for text in ResultLabels::new(shared).describe_withheld_requests() {
             file.health.add_warning(WarningLevel::Limit, WarningKind::RequestsWithheld, &text);
         }

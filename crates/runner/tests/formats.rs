@@ -336,8 +336,15 @@ fn warnings_that_a_run_has_only_as_text_get_their_levels() {
 fn results_open_although_their_plan_would_need_consent() {
     let (mut file, _) =
         experiment::read_and_analyze_experiment(fixture!("experiment-6.json.gz")).unwrap();
-    file.base.cluster.custom.as_mut().unwrap().operations[0].request.path =
-        "/notes/${note}/delete".into();
+    let operations = serde_json::json!([
+        { "name": "list", "kind": "read", "pool": "notes", "key_from": { "pointer": "/*/id" },
+          "request": { "method": "GET", "path": "/notes" } },
+        { "name": "remove", "kind": "write", "pool": "notes", "key": "forget",
+          "request": { "method": "DELETE", "path": "/notes/${key}" } },
+    ]);
+    file.base.cluster.custom.as_mut().unwrap().operations =
+        serde_json::from_value(operations).unwrap();
+    file.base.mix.insert("remove".into(), 1);
     let bytes = serde_json::to_vec(&file).unwrap();
     assert_eq!(experiment::read_and_analyze_experiment(&bytes).unwrap().0.base, file.base);
     assert!(experiment::read_experiment(&bytes).is_err(), "it can't be run again");

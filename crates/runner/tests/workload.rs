@@ -1,9 +1,9 @@
 //! Whole runs against a REST API on a virtual clock: logins, IDs from responses, data files, setup
 //! and cleanup.
 
-mod accounts;
 mod cleanup;
 mod client_keys;
+mod contract;
 mod data;
 mod defaults;
 mod expectations;
@@ -17,6 +17,7 @@ mod recordings;
 mod records;
 mod rolling;
 mod sessions;
+mod setup_ids;
 mod shared_system;
 mod sign_up;
 mod tenants;

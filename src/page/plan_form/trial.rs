@@ -103,6 +103,7 @@ pub(super) fn render_trial_step(step: &TrialRequestResult, title: String) -> Any
     let status = step.status_label().map(|status| status + " · ").unwrap_or_default();
     let facts = (!step.request.is_empty()).then(|| format!("{status}{}", Micros(step.took_us)));
     let lines = [
+        ("effect", step.effect.map(|effect| effect.name().into()).unwrap_or_default()),
         ("sent", step.body),
         ("response", step.response),
         ("captured", step.captured.unwrap_or_default()),

@@ -19,7 +19,8 @@ use fwit_plan::plan::{
     BaseUrl, Plan, PlanDraft, decode_plan_link, demonstrate_stickiness, preset_plan, serialization,
 };
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, MAX_OPERATIONS, SIMULATED_PROTOCOL, built_in_protocol};
-use fwit_request_import::{OperationChoice, SECRET_MASK};
+use fwit_plan::secret::SECRET_MASK;
+use fwit_request_import::OperationChoice;
 use fwit_view_model::page::plan_form::{
     apply_preset, automatic_plan_name, draft_with_nodes, edit_draft_updating_name, select_protocol,
     sort_problems_in_form_order, use_own_cluster,

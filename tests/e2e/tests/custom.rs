@@ -204,7 +204,10 @@ fn start_asks_before_it_changes_existing_records_and_a_script_is_not_asked() {
         .unwrap();
     click_button(&browser, "Start");
     browser
-        .wait_for("document.body.innerText.includes('“put” (numbered IDs)')", RUN_TIMEOUT)
+        .wait_for(
+            "document.body.innerText.includes('Writes: PUT /items/${key|number}.')",
+            RUN_TIMEOUT,
+        )
         .unwrap();
     assert!(api.state().items.is_empty());
     click_button(&browser, "Start anyway");

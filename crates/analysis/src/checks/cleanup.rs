@@ -42,27 +42,41 @@ pub fn describe_removal_of_own_keys(cleanup: &CleanupResult, plan: &PlanFile) ->
 }
 
 fn cleanup_status(cleanup: &CleanupResult, plan: &PlanFile) -> CheckStatus {
-    // The load itself may have deleted all that it created.
-    let mut operations = plan.cluster.custom.iter().flat_map(|protocol| &protocol.operations);
-    let has_other_deletes = cleanup.teardown_requests > 0
-        || operations.any(|spec| RequestEffect::from_spec(spec) == RequestEffect::Delete);
     let has = |reason| cleanup.remaining.iter().any(|remaining| remaining.reason == reason);
+    // The load or a teardown may have deleted the records, or a parent with all of them.
+    let has_other_deletes = cleanup.teardown_requests > 0 || has_delete(plan);
+    let is_known_to_remain = has(RemainingReason::NotDeleted)
+        || has(RemainingReason::KeyLimit)
+        || has(RemainingReason::NoDeleteOperation) && !has_other_deletes && cleanup.deleted == 0;
     let has_found_nothing = cleanup.deleted == 0
         && (cleanup.not_found > 0 || !has_other_deletes && has(RemainingReason::UnknownKeys));
     let is_uncertain = has(RemainingReason::NoResponse)
-        || has(RemainingReason::KeyLimit)
+        || has(RemainingReason::NoDeleteOperation) && cleanup.teardown_requests == 0
         || has(RemainingReason::NotProvenNew)
         || has(RemainingReason::OldVersions)
         || has(RemainingReason::NotFound)
         || has(RemainingReason::DeleteUnconfirmed)
+        || has(RemainingReason::GuessedDelete)
         || has_found_nothing;
     match cleanup.skipped {
         Some(CleanupSkipReason::VerificationFailed) => Inconclusive,
         Some(CleanupSkipReason::Interrupted) => NotChecked,
-        None if has(RemainingReason::NotDeleted) || !cleanup.errors.is_empty() => NotChecked,
+        None if is_known_to_remain || !cleanup.errors.is_empty() => NotChecked,
         None if is_uncertain => Inconclusive,
         None => Passed,
     }
+}
+
+/// Whether the load sends a delete.
+fn has_delete(plan: &PlanFile) -> bool {
+    let Some(protocol) = &plan.cluster.custom else { return false };
+    let has_weight = |name: &str| plan.mix.get(name).is_some_and(|weight| *weight > 0);
+    let steps = protocol.flows.iter().filter(|(name, _)| has_weight(name)).flat_map(|flow| flow.1);
+    let steps = Vec::from_iter(steps.filter(|step| step.is_enabled()).map(|step| step.operation()));
+    protocol.operations.iter().any(|spec| {
+        (has_weight(&spec.name) || steps.contains(&spec.name.as_str()))
+            && RequestEffect::of(spec) == RequestEffect::Delete
+    })
 }
 
 fn describe_cleanup(cleanup: &CleanupResult) -> String {
@@ -77,7 +91,10 @@ fn describe_cleanup(cleanup: &CleanupResult) -> String {
         None => {}
     }
     if cleanup.deleted > 0 {
-        parts.push(format!("{} deleted", format_count_with_noun(cleanup.deleted, "key")));
+        let names = Vec::from_iter(cleanup.requests.iter().map(|name| format!("“{name}”")));
+        let with =
+            if names.is_empty() { String::new() } else { format!(" with {}", names.join(", ")) };
+        parts.push(format!("{} deleted{with}", format_count_with_noun(cleanup.deleted, "key")));
     }
     if cleanup.not_found > 0 {
         parts.push(format!("{} not found", format_integer(cleanup.not_found)));
@@ -121,6 +138,10 @@ fn describe_remaining(remaining: &RemainingData) -> String {
         RemainingReason::DeleteUnconfirmed => {
             format!("may remain: {keys}, whose delete had no clear response")
         }
+        RemainingReason::GuessedDelete => format!(
+            "may remain: {} to which “{op}” was sent (if that deletes them, add “effect: delete”)",
+            format_count_with_noun(*count, "record")
+        ),
         RemainingReason::Revoked => format!("may remain: {keys}, whose client was revoked"),
         RemainingReason::NotDeleted => format!("not deleted: {keys}"),
         RemainingReason::NotProvenNew => {

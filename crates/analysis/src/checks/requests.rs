@@ -310,6 +310,7 @@ pub(super) fn evaluate_load_completed(file: &RunFile) -> StatusAndDetail {
         RunEndReason::Recovered => {
             (NotChecked, "fwit was closed, killed or crashed during the run".into())
         }
+        _ if let Some(withheld) = file.describe_withheld_load() => (NotChecked, withheld.into()),
         RunEndReason::Stopped if is_aborted => (Inconclusive, "a threshold ended it early".into()),
         RunEndReason::Stopped => (Inconclusive, "it was stopped early".into()),
         RunEndReason::Completed => match file.describe_unsent_load() {
@@ -322,9 +323,7 @@ pub(super) fn evaluate_load_completed(file: &RunFile) -> StatusAndDetail {
 fn describe_complete_load(file: &RunFile) -> &'static str {
     let limits = file.health.warnings.iter().filter(|warning| warning.level == WarningLevel::Limit);
     let has_limit = |kind| limits.clone().any(|limit| limit.kind == kind);
-    if has_limit(WarningKind::RequestsWithheld) {
-        "it ran to its end, but fwit withheld requests that might change existing records"
-    } else if has_limit(WarningKind::TooFewClients) {
+    if has_limit(WarningKind::TooFewClients) {
         "it ran to its end, but passes waited for a free client"
     } else {
         "it ran as planned"
@@ -406,15 +405,15 @@ mod tests {
 
     #[test]
     fn a_limited_load_has_not_run_as_planned() {
-        for (level, kind, end) in [
-            (WarningLevel::Hint, WarningKind::RequestsWithheld, "as planned"),
-            (WarningLevel::Limit, WarningKind::RequestsWithheld, "existing records"),
-            (WarningLevel::Limit, WarningKind::TooFewClients, "a free client"),
+        for (level, kind, expected, end) in [
+            (WarningLevel::Hint, WarningKind::RequestsWithheld, Passed, "as planned"),
+            (WarningLevel::Limit, WarningKind::RequestsWithheld, NotChecked, "Limited"),
+            (WarningLevel::Limit, WarningKind::TooFewClients, Passed, "a free client"),
         ] {
             let mut file = sample_run_with_slowdown("a", 1.0);
             file.health.add_warning(level, kind, "Limited.");
             let (status, detail) = evaluate_load_completed(&file);
-            assert!(status == Passed && detail.ends_with(end), "{status:?}: {detail}");
+            assert!(status == expected && detail.ends_with(end), "{status:?}: {detail}");
         }
     }
 }

@@ -53,6 +53,11 @@ fn load_completed_check(file: &ExperimentFile, view: &ExperimentView) -> Check {
         _ if !browsers.all(BrowserResult::is_complete) => {
             (NotChecked, "a browser did not finish".into())
         }
+        _ if let Some(withheld) =
+            file.periods.iter().find_map(|it| it.run.describe_withheld_load()) =>
+        {
+            (NotChecked, format!("{pairs}, but {withheld}"))
+        }
         (_, Some(RunEndReason::Completed)) => match describe_unsent_load(view) {
             Some(unsent) => (Inconclusive, format!("{pairs}, but {unsent}")),
             None => (Passed, pairs),

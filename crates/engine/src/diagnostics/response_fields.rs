@@ -3,8 +3,7 @@
 
 use fwit_plan::protocol::file::CaptureSpec;
 use fwit_plan::secret::{
-    ForeignText, Redactor, is_credential_name, is_secret_header, looks_like_token,
-    mentions_password,
+    Redactor, SECRET_MASK, is_secret_field, is_secret_header, list_scalars, looks_like_token,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -55,7 +54,7 @@ struct FieldList<'a> {
 impl FieldList<'_> {
     fn add(&mut self, place: CaptureSpec, text: &str, is_secret: bool) {
         let text = if is_secret {
-            MASK.into()
+            SECRET_MASK.into()
         } else {
             excerpt(&text.into(), MAX_VALUE_CHARS, self.redactor)
         };
@@ -96,33 +95,8 @@ impl FieldList<'_> {
     }
 }
 
-fn is_secret_field(name: &str, value: &Value) -> bool {
-    match value {
-        Value::String(text) => is_credential_name(name) || looks_like_token(name, text),
-        Value::Number(_) => is_credential_name(name) && mentions_password(name),
-        _ => false,
-    }
-}
-
-/// Masks the fields that the list masks. A short password is masked only in its own place, because
-/// the same text elsewhere is probably something else.
-pub(super) fn without_secret_fields(body: ForeignText) -> ForeignText {
-    let Ok(mut json) = fwit_plan::json::parse_json::<Value>(body.unmasked().as_bytes()) else {
-        return body;
-    };
-    let mut has_secret = false;
-    for (name, value) in list_scalars(&mut json) {
-        if is_secret_field(name, value) {
-            *value = "…".into();
-            has_secret = true;
-        }
-    }
-    if has_secret { json.to_string().as_str().into() } else { body }
-}
-
 /// Only the beginning of a body is shown, and no more tokens fit into that.
 const MAX_MASKED_TOKENS: usize = 512;
-const MASK: &str = "••••••";
 
 /// The first values of a whole JSON body that look like tokens.
 pub(super) fn list_tokens(text: &str) -> Vec<String> {
@@ -132,23 +106,6 @@ pub(super) fn list_tokens(text: &str) -> Vec<String> {
         value.as_str().filter(|text| looks_like_token(name, text)).map(String::from)
     });
     tokens.take(MAX_MASKED_TOKENS).collect()
-}
-
-/// In the document's order, each with the name of the innermost member that contains it.
-fn list_scalars(json: &mut Value) -> Vec<(&str, &mut Value)> {
-    let mut scalars = Vec::new();
-    let mut pending = vec![("", json)];
-    while let Some((name, value)) = pending.pop() {
-        match value {
-            Value::Object(members) => {
-                pending
-                    .extend(members.iter_mut().rev().map(|(name, value)| (name.as_str(), value)));
-            }
-            Value::Array(items) => pending.extend(items.iter_mut().rev().map(|item| (name, item))),
-            _ => scalars.push((name, value)),
-        }
-    }
-    scalars
 }
 
 #[cfg(test)]
@@ -174,10 +131,10 @@ mod tests {
     fn short_credentials_are_masked_too() {
         let body = r#"{"user": {"name": "me", "password": "abc"}, "client_secret": "x", "password": 1234}"#;
         let fields = list_response_fields(body, &[], false, &Redactor::default());
-        let shown = fields.iter().map(|field| &field.text).filter(|text| *text != MASK);
+        let shown = fields.iter().map(|field| &field.text).filter(|text| *text != SECRET_MASK);
         assert_eq!(Vec::from_iter(shown), ["me"]);
         let masked = r#"{"user":{"name":"me","password":"…"},"client_secret":"…","password":"…"}"#;
-        assert_eq!(without_secret_fields(body.into()).unmasked(), masked);
+        assert_eq!(Redactor::redact_json_fields(body.into()).unmasked(), masked);
     }
 
     #[test]

@@ -130,7 +130,6 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         }
         shared.session.setup.mark_complete();
         let client = shared.identities.of_client(0);
-        client.setup.receipts.borrow_mut().is_alone = true;
         let records = SetupRecords::new(shared);
         let is_set_up = self.set_up_client(client).await;
         self.refusal = records.check_operations().err();

@@ -5,7 +5,7 @@ use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
 use fwit_plan::plan::Plan;
-use fwit_plan::protocol::{Operation, Protocol};
+use fwit_plan::protocol::{Operation, Protocol, TeardownStep};
 use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::workload::CleanupResult;
 
@@ -14,7 +14,6 @@ use crate::cluster::leader_search::LeaderSearch;
 use crate::cluster::node_probe::NodeProbe;
 use crate::environment::{Clock, Transport};
 use crate::load::route::home_node;
-use crate::records::receipt::SetupReceipts;
 use crate::run_state::SharedRunState;
 use crate::workload::session::{UnmeasuredTask, WorkloadSession};
 use crate::workload::setup_records::{DueStep, SetupRecords};
@@ -94,11 +93,6 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
             done += 1;
             self.session.progress.report(UnmeasuredTask::ClientSetup, done, pending.len() as u64);
         }
-        let all =
-            Vec::from_iter(self.identities.clients.iter().map(|client| &client.setup.receipts));
-        for step in 0..self.protocol.client_steps().setup.len() {
-            SetupReceipts::compare_clients(&all, step);
-        }
         first_error.take().map_or(Ok(()), Err)
     }
 
@@ -155,8 +149,8 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
     }
 
     pub fn may_need_teardown(&self, client: &Identity) -> bool {
-        let mut steps = self.protocol.client_steps().teardown.iter();
-        steps.any(|step| client.setup.receipts.borrow().may_have_created_target_of(step))
+        self.protocol.client_steps().teardown.iter().any(TeardownStep::may_change_record)
+            && client.setup.receipts.borrow().may_have_created_any_record()
     }
 
     /// Adds each success to `succeeded`. Returns the first error.

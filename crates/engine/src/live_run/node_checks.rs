@@ -142,9 +142,8 @@ impl<'a, T: Transport, C: Clock> NodeCheck<'a, T, C> {
     /// written, so a plan without reads is not checked.
     async fn probe_api_key_rejection(&self) -> Option<String> {
         let operations = self.protocol.operations();
-        let mut weighted = self.plan.mix.iter().zip(operations).enumerate();
-        let (op, _) = weighted.find(|(_, ((_, weight), op))| {
-            *weight > 0 && op.kind == OperationKind::Read && !op.is_dynamic()
+        let (op, _) = operations.iter().enumerate().find(|(index, op)| {
+            self.plan.has_weight(*index) && op.kind == OperationKind::Read && !op.is_dynamic()
         })?;
         let node = self.routing.leader_cache.cached_leader().unwrap_or(0);
         let mut chosen = GeneratedRequest::default();

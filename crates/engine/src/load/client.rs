@@ -123,8 +123,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             .map_or(MixEntry::Operation(picked), MixEntry::Flow)
     }
 
-    /// Sends an operation or a flow, whose first request is due at `due`. Returns the think time of a
-    /// flow's last step, if that has its own.
+    /// Sends an operation or a flow, whose first request is due at `due`. Returns the think time of the
+    /// last step, if that has its own.
     pub(crate) async fn execute_pass(
         &self,
         picked: MixEntry,
@@ -142,8 +142,12 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             Some(keys) => keys.reserve(shared, picked),
             None => ReservedOperation::without_item(picked),
         };
-        self.execute_request(&reserved, None, due, now).await;
-        None
+        let step = shared.protocol.step_of(reserved.op);
+        let pass = self.keys.as_deref().zip(step).and_then(|(keys, step)| {
+            Pass::for_lone_step(shared, step, keys, shared.identities.of_client(self.number))
+        });
+        self.execute_request(&reserved, pass.as_deref(), due, now).await;
+        step?.think
     }
 
     /// Runs the closed loop of requests and think times, until the connection pool is closed or the
@@ -241,7 +245,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 self.pause_between_steps(think).await;
             }
             pass.begin_step(shared, step, &keys.values(shared, identity, None));
-            let Some(reserved) = pass.reserve(shared, step).await else {
+            let Ok(reserved) = pass.reserve(shared, step).await else {
                 *next_step = None;
                 return None;
             };
@@ -293,7 +297,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let keys = self.keys.as_deref()?;
         let identity = shared.identities.of_client(self.number);
         pass.begin_step(shared, step, &keys.values(shared, identity, None));
-        let reserved = pass.reserve(shared, step).await?;
+        let reserved = pass.reserve(shared, step).await.ok()?;
         let mut chosen = self.generate_request(step.op);
         let values = keys.prepare(shared, identity, &reserved, &mut chosen).in_pass(Some(pass));
         let operation = &shared.protocol.operations()[step.op];

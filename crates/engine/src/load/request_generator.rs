@@ -91,8 +91,8 @@ impl RequestGenerator {
             LoadModel::Closed { think, jitter } => (think, jitter),
             LoadModel::Open { .. } => (Micros::ZERO, Micros::ZERO),
         };
-        let sums = plan.mix.iter().scan(0_u32, |sum, (_, weight)| {
-            *sum = sum.saturating_add(*weight);
+        let sums = plan.mix.iter().enumerate().scan(0_u32, |sum, (op, (_, weight))| {
+            *sum = sum.saturating_add(if plan.has_weight(op) { *weight } else { 0 });
             Some(*sum)
         });
         RequestGenerator {

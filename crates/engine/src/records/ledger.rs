@@ -8,30 +8,17 @@ use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 
 use fwit_plan::protocol::{
-    Operation, ProvingWrite, RecordAccess, RequestEffect, SetupId, TeardownStep,
+    Operation, RecordAccess, RecordGuard, RequestEffect, SetupId, TeardownStep,
 };
 use fwit_quantities::sample::RequestOutcome;
 
-use super::receipt::{IdSource, Receipt, SetupReceipts, Setups, WriteEffect};
+use super::receipt::{IdSource, Receipt, Setups, WriteEffect};
 use super::{ColumnSet, ItemId, ItemOrigin, MAX_CREATED_KEYS, PoolItem, SharedPoolItem};
 use crate::request::write_effect::may_have_taken_effect;
 
 /// Allows one request. Only the ledger can construct it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Authorization(Ground);
-
-/// From the strongest to the weakest.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Ground {
-    /// The request is no update or delete.
-    Harmless,
-    /// The record has one of fwit's keys, or a unique value.
-    UniqueValue,
-    /// The responses show that it is new.
-    Evidence,
-    /// The plan has `always_creates` or consent, or names the record itself.
-    Plan,
-}
+pub(crate) struct Authorization(());
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Refusal {
@@ -43,8 +30,8 @@ pub(crate) enum Refusal {
     ExistedBefore,
     /// The plan or a data file has chosen its ID.
     NamedByUser,
-    /// The setup may have created the record of another row of a data file.
-    OtherRow,
+    /// A write of the setup was refused, perhaps because the record existed.
+    SetupRefused,
     /// It may have been deleted, and its number given to another record.
     MayBeReused,
 }
@@ -110,64 +97,56 @@ pub(crate) struct Ledger {
 
 impl Ledger {
     pub fn authorize(&self, change: Change<'_>) -> Result<Authorization, Refusal> {
-        let ground = match change {
-            Change::Item { access, item } => self.ground_in_load(access, item),
+        let decision = match change {
+            Change::Item { access, item } => self.decide_item(access.guard, item),
             Change::Capture { access, name, receipt, item } => {
-                self.ground_for_capture(access, name, receipt, item)
+                self.decide_capture(access.guard, name, receipt, item)
             }
             Change::SetupCapture { access, id, setups } => {
-                ground_for_setup_capture(access, id, setups)
+                decide_setup_id(access.guard, id, setups)
             }
-            Change::Teardown { step, setups } => ground_for_teardown(step, setups),
+            Change::Teardown { step, setups } => decide_teardown(step, setups),
             Change::AdditionalItem(item) => self.prove_new(item),
-            Change::CleanupItem { item, must_exist } => self.ground_in_cleanup(item, must_exist),
-            Change::CleanupCounter { existed: Some(false) } | Change::CleanupKey => {
-                Ok(Ground::UniqueValue)
-            }
+            Change::CleanupItem { item, must_exist } => self.decide_cleanup(item, must_exist),
+            Change::CleanupCounter { existed: Some(false) } | Change::CleanupKey => Ok(()),
             Change::CleanupCounter { existed: Some(true) } => Err(Refusal::ExistedBefore),
             Change::CleanupCounter { existed: None } => Err(Refusal::NotProvenNew),
         };
-        ground.map(Authorization)
+        decision.map(Authorization)
     }
 
-    fn ground_in_load(&self, access: &RecordAccess, item: &PoolItem) -> Result<Ground, Refusal> {
-        match item.origin {
-            _ if access.effect < RequestEffect::Action => Ok(Ground::Harmless),
-            ItemOrigin::Listed | ItemOrigin::Foreign if access.consent.is_explicit => {
-                Ok(Ground::Plan)
+    fn decide_item(&self, guard: RecordGuard, item: &PoolItem) -> Result<(), Refusal> {
+        match (guard, item.origin) {
+            (RecordGuard::AnyId, _) | (RecordGuard::NoListedId, ItemOrigin::Returned { .. }) => {
+                Ok(())
             }
-            // Such operations are named before the load.
-            ItemOrigin::Returned { is_supplied: true, .. } => Ok(Ground::Plan),
-            ItemOrigin::Returned { .. } if !access.needs_evidence() => Ok(Ground::Plan),
             _ => self.prove_new(item),
         }
     }
 
-    fn ground_for_capture(
+    fn decide_capture(
         &self,
-        access: &RecordAccess,
+        guard: RecordGuard,
         name: &str,
         receipt: Option<&Receipt>,
         item: Option<&PoolItem>,
-    ) -> Result<Ground, Refusal> {
-        if access.consent.is_explicit {
-            return Ok(Ground::Plan);
+    ) -> Result<(), Refusal> {
+        if guard == RecordGuard::AnyId {
+            return Ok(());
         }
         let receipt = receipt.ok_or(Refusal::Foreign)?;
         let source = receipt.source_of(name);
-        if source.is_foreign() {
-            return Err(Refusal::Foreign);
-        }
         match item.filter(|_| receipt.is_write) {
-            Some(item) => self.ground_in_load(access, item),
-            None if source == IdSource::ItemWithUniqueValue => Ok(Ground::UniqueValue),
-            None if receipt.effect == WriteEffect::Created => Ok(Ground::Evidence),
-            None if access.needs_evidence() => Err(Refusal::NotProvenNew),
-            None => Ok(Ground::Harmless),
+            _ if guard == RecordGuard::NoListedId && !receipt.has_listed(name) => Ok(()),
+            _ if source.is_foreign() => Err(Refusal::Foreign),
+            Some(item) => self.prove_new(item),
+            None if source == IdSource::ItemWithUniqueValue => Ok(()),
+            None if receipt.effect == WriteEffect::Created => Ok(()),
+            None => Err(Refusal::NotProvenNew),
         }
     }
 
-    fn ground_in_cleanup(&self, item: &PoolItem, must_exist: bool) -> Result<Ground, Refusal> {
+    fn decide_cleanup(&self, item: &PoolItem, must_exist: bool) -> Result<(), Refusal> {
         if matches!(item.origin, ItemOrigin::Returned { is_literal_or_cell: true, .. }) {
             return Err(Refusal::NamedByUser);
         }
@@ -177,10 +156,10 @@ impl Ledger {
         self.prove_new(item)
     }
 
-    fn prove_new(&self, item: &PoolItem) -> Result<Ground, Refusal> {
+    fn prove_new(&self, item: &PoolItem) -> Result<(), Refusal> {
         let (op, has_status_201, filled_columns) = match item.origin {
             ItemOrigin::Listed | ItemOrigin::Foreign => return Err(Refusal::Foreign),
-            ItemOrigin::Generated => return Ok(Ground::UniqueValue),
+            ItemOrigin::Generated => return Ok(()),
             ItemOrigin::Returned { op, has_status_201, filled_columns, .. } => {
                 (op, has_status_201, filled_columns)
             }
@@ -198,10 +177,11 @@ impl Ledger {
         let has_untested_column = filled_columns & !evidence.tested_columns != 0;
         if item.is_duplicate || may_have_existed {
             Err(Refusal::NotProvenNew)
-        } else if evidence.always_creates {
-            Ok(Ground::Plan)
-        } else if evidence.is_tested && !has_untested_column || relies_on_status {
-            Ok(Ground::Evidence)
+        } else if evidence.always_creates
+            || evidence.is_tested && !has_untested_column
+            || relies_on_status
+        {
+            Ok(())
         } else if evidence.failed_repetitions < MAX_FAILED_REPETITIONS {
             Err(Refusal::Undecided)
         } else {
@@ -333,89 +313,40 @@ impl Ledger {
     }
 }
 
-/// The weakest of the grounds for an ID and for the records that were updated to get it.
-fn ground_for_setup_capture(
-    access: &RecordAccess,
-    id: &SetupId,
-    setups: Setups<'_>,
-) -> Result<Ground, Refusal> {
-    setups.trace_updates(id).try_fold(Ground::Harmless, |weakest, id| {
-        Ok(weakest.max(ground_for_setup_id(access, id, setups)?))
-    })
-}
-
 /// A setup is never repeated, so its one response must decide.
-fn ground_for_setup_id(
-    access: &RecordAccess,
-    id: &SetupId,
-    setups: Setups<'_>,
-) -> Result<Ground, Refusal> {
-    let consent = access.consent;
-    if consent.is_explicit {
-        return Ok(Ground::Plan);
+fn decide_setup_id(guard: RecordGuard, id: &SetupId, setups: Setups<'_>) -> Result<(), Refusal> {
+    if guard == RecordGuard::AnyId {
+        return Ok(());
     }
     let receipt = setups.receipt_for(id).ok_or(Refusal::NotProvenNew)?;
-    match (receipt.source_of(&id.name), receipt.effect) {
-        _ if !receipt.is_write && consent.covers_setup_reads => Ok(Ground::Plan),
-        (source, _) if source.is_foreign() => Err(Refusal::Foreign),
-        _ if !access.needs_evidence() => Ok(Ground::Harmless),
-        (_, WriteEffect::FoundExisting) => Err(Refusal::ExistedBefore),
-        _ if setups.has_created(id) => Ok(Ground::Evidence),
-        (IdSource::ItemWithUniqueValue, _) if !receipt.may_be_existing => Ok(Ground::UniqueValue),
-        (IdSource::OnlyItem, _) => Err(Refusal::Foreign),
-        _ if receipt.has_unique_value && !receipt.may_be_existing => Ok(Ground::UniqueValue),
-        _ if receipt.may_be_existing => Err(Refusal::NamedByUser),
+    match receipt.source_of(&id.name) {
+        _ if guard == RecordGuard::NoListedId && !receipt.has_listed(&id.name) => Ok(()),
+        source if source.is_foreign() => Err(Refusal::Foreign),
+        _ if receipt.effect == WriteEffect::FoundExisting => Err(Refusal::ExistedBefore),
+        _ if setups.has_created(id) => Ok(()),
+        _ if let Some(updated) = &id.updated_id => decide_setup_id(guard, updated, setups),
+        _ if id.is_from_update => Err(Refusal::NamedByUser),
+        IdSource::ItemWithUniqueValue => Ok(()),
+        IdSource::OnlyItem => Err(Refusal::Foreign),
+        _ if receipt.has_unique_value => Ok(()),
         _ => Err(Refusal::NotProvenNew),
     }
 }
 
-/// The weakest of the grounds for its name and its captured IDs.
-fn ground_for_teardown(step: &TeardownStep, setups: Setups<'_>) -> Result<Ground, Refusal> {
-    let access = &step.operation.access;
-    if access.consent.is_explicit {
-        return Ok(Ground::Plan);
-    }
-    let mut ground = ground_for_name(step, setups.undone_by(step))?;
-    for id in access.setup_ids.iter().flat_map(|id| setups.trace_updates(id)) {
-        let receipt = setups.receipt_for(id);
-        // A logout may send what the login has returned, but not a session from a list.
-        if step.is_logout
-            && receipt.is_none_or(|receipt| receipt.source_of(&id.name) != IdSource::List)
-        {
-            continue;
-        }
-        ground = ground.max(ground_for_setup_id(access, id, setups)?);
-        // Unlike the load, a teardown keeps such a record even if it is only used.
-        if receipt.is_some_and(|receipt| receipt.may_be_existing) && !setups.has_created(id) {
-            return Err(Refusal::NamedByUser);
-        }
-    }
-    if setups.has_rows_of_creates(step) { Ok(ground) } else { Err(Refusal::OtherRow) }
-}
+fn decide_teardown(step: &TeardownStep, setups: Setups<'_>) -> Result<(), Refusal> {
+    let RecordAccess { effect, guard, setup_ids } = &step.operation.access;
+    setup_ids.iter().try_for_each(|id| decide_setup_id(*guard, id, setups))?;
 
-/// What the requests of a setup have shown about the record that a teardown request names.
-fn ground_for_name(step: &TeardownStep, setup: &SetupReceipts) -> Result<Ground, Refusal> {
-    let has_created = |write: &ProvingWrite| setup.has_created(write.step);
-    let has_required_creates =
-        step.required_creates.iter().all(|writes| writes.iter().any(has_created));
-    let of_create = step.create_by_path.and_then(|index| setup.effect_of(index));
-    if has_required_creates && of_create == Some(WriteEffect::Created) {
-        return Ok(Ground::Evidence);
+    let setup = setups.undone_by(step);
+    let is_of_run = !setup_ids.is_empty()
+        || step.has_name_of_run
+        || step.create_by_path.is_some_and(|create| setup.has_created(create));
+    let is_exempt = *guard == RecordGuard::AnyId || *effect == RequestEffect::Logout;
+    if is_exempt || is_of_run || !setup.has_refused_write() {
+        Ok(())
+    } else {
+        Err(Refusal::SetupRefused)
     }
-    let of_read = step.read_by_path.and_then(|index| setup.get(index));
-    if of_read.is_some_and(|read| read.has_found_record)
-        || setup.related_effects(step).any(|effect| effect == WriteEffect::FoundExisting)
-    {
-        return Err(Refusal::ExistedBefore);
-    }
-    if !has_required_creates {
-        return Err(Refusal::NamedByUser);
-    }
-    if of_create.or(setup.related_effects(step).next()) == Some(WriteEffect::Created) {
-        return Ok(Ground::Evidence);
-    }
-    let needs_status_201 = step.may_change_existing_record && setup.is_alone;
-    if needs_status_201 { Err(Refusal::NamedByUser) } else { Ok(Ground::Plan) }
 }
 
 /// What the responses to one create operation have shown.

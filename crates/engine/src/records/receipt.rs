@@ -1,9 +1,6 @@
 //! What the response to one request has shown about the records that its captures name.
 
-use std::cell::RefCell;
-use std::iter::successors;
-
-use fwit_plan::protocol::{ProvingWrite, SetupId, TeardownStep};
+use fwit_plan::protocol::{SetupId, TeardownStep};
 
 /// Where a response had a captured ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,12 +46,8 @@ impl WriteEffect {
 pub(crate) struct Receipt {
     pub is_write: bool,
     pub effect: WriteEffect,
-    /// Whether its status was 2xx.
-    pub has_found_record: bool,
     /// Whether its path or its body had a value that is new in every run.
     pub has_unique_value: bool,
-    /// It had no status 201, and its request may return an existing record despite a unique value.
-    pub may_be_existing: bool,
     /// By the names of the captures.
     pub sources: Vec<(String, IdSource)>,
 }
@@ -64,19 +57,31 @@ impl Receipt {
         let found = self.sources.iter().find(|(other, _)| other == name);
         found.map_or(IdSource::OtherResponse, |(_, source)| *source)
     }
+
+    /// Whether a capture is from a list or a read. The page after a write's redirect is neither.
+    pub fn has_listed(&self, name: &str) -> bool {
+        let source = self.source_of(name);
+        source == IdSource::List || source == IdSource::OtherResponse && !self.is_write
+    }
 }
 
 /// One receipt for each request of a setup that has succeeded.
 #[derive(Debug, Default)]
 pub(crate) struct SetupReceipts {
     steps: Vec<Receipt>,
-    /// It is that of a trial's client, which can't be [compared](Self::compare_clients) with others.
-    pub is_alone: bool,
+    /// For each of them, the data files and rows that it has drawn, in order.
+    rows: Vec<Vec<(String, usize)>>,
+    has_failed_write: bool,
 }
 
 impl SetupReceipts {
-    pub fn add(&mut self, receipt: Receipt) {
+    pub fn add(&mut self, receipt: Receipt, rows: Vec<(String, usize)>) {
         self.steps.push(receipt);
+        self.rows.push(rows);
+    }
+
+    pub fn record_failed_write(&mut self) {
+        self.has_failed_write = true;
     }
 
     pub fn count(&self) -> usize {
@@ -87,44 +92,24 @@ impl SetupReceipts {
         self.steps.get(step)
     }
 
-    pub fn effect_of(&self, step: usize) -> Option<WriteEffect> {
-        Some(self.get(step)?.effect)
-    }
-
     pub fn has_created(&self, step: usize) -> bool {
-        self.effect_of(step) == Some(WriteEffect::Created)
+        self.get(step).is_some_and(|receipt| receipt.effect == WriteEffect::Created)
     }
 
-    pub fn related_effects(&self, step: &TeardownStep) -> impl Iterator<Item = WriteEffect> {
-        step.related_steps.iter().filter_map(|index| self.effect_of(*index))
+    /// Also if a rule has accepted the refusal.
+    pub fn has_refused_write(&self) -> bool {
+        self.has_failed_write
+            || self.steps.iter().any(|it| it.is_write && it.effect == WriteEffect::FoundExisting)
     }
 
     pub fn may_have_created_any_record(&self) -> bool {
         self.steps.iter().any(|step| step.is_write && step.effect != WriteEffect::FoundExisting)
     }
 
-    pub fn may_have_created_target_of(&self, step: &TeardownStep) -> bool {
-        let mut proving_writes = step.required_creates.iter().flatten();
-        self.related_effects(step).any(|effect| effect != WriteEffect::FoundExisting)
-            || proving_writes.any(|write| self.has_created(write.step))
-    }
-
-    /// If the server responds to a step with 201 for some clients, the others have found their
-    /// records already there.
-    pub fn compare_clients(clients: &[&RefCell<SetupReceipts>], step: usize) {
-        if clients
-            .iter()
-            .all(|client| client.borrow().effect_of(step) != Some(WriteEffect::Created))
-        {
-            return;
-        }
-        for client in clients {
-            if let Some(receipt) = client.borrow_mut().steps.get_mut(step)
-                && receipt.effect == WriteEffect::Unstated
-            {
-                receipt.effect = WriteEffect::FoundExisting;
-            }
-        }
+    /// The rows of the request with the index `first`, and then those of all requests.
+    pub fn rows_from(&self, first: Option<usize>) -> Vec<(String, usize)> {
+        let first = first.and_then(|step| self.rows.get(step));
+        first.into_iter().chain(&self.rows).flatten().cloned().collect()
     }
 }
 
@@ -133,8 +118,6 @@ impl SetupReceipts {
 pub(crate) struct Setups<'a> {
     pub run: &'a SetupReceipts,
     pub client: &'a SetupReceipts,
-    /// Whether all requests of one sender take the same row of the data file with this name.
-    pub has_fixed_row: &'a dyn Fn(&str) -> bool,
 }
 
 impl<'a> Setups<'a> {
@@ -150,21 +133,6 @@ impl<'a> Setups<'a> {
 
     fn setup_of(self, id: &SetupId) -> &'a SetupReceipts {
         if id.is_of_client { self.client } else { self.run }
-    }
-
-    /// The ID, and then those of the records that the setup has only updated to get it.
-    pub fn trace_updates(self, id: &'a SetupId) -> impl Iterator<Item = &'a SetupId> {
-        successors(Some(id), move |id| id.updated_id.as_deref().filter(|_| !self.has_created(id)))
-    }
-
-    /// Whether a teardown request addresses the rows for which the setup has created records.
-    pub fn has_rows_of_creates(self, step: &TeardownStep) -> bool {
-        let is_fixed = |file: &String| (self.has_fixed_row)(file);
-        let is_proof = |write: &ProvingWrite| {
-            self.undone_by(step).has_created(write.step) && write.row_files.iter().all(is_fixed)
-        };
-        step.row_files.iter().all(is_fixed)
-            && step.required_creates.iter().all(|writes| writes.iter().any(is_proof))
     }
 
     pub fn undone_by(self, step: &TeardownStep) -> &'a SetupReceipts {

@@ -4,7 +4,7 @@ use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
 use fwit_plan::plan::{MIN_UNIQUE_VALUE_BYTES, Plan};
-use fwit_plan::protocol::{CleanupRule, Operation, OperationArgs, Protocol};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, Operation, OperationArgs, Protocol};
 use fwit_plan::secret::ForeignText;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
@@ -13,7 +13,7 @@ use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, R
 
 use super::session::{UnmeasuredTask, WorkloadSession};
 use super::steps::StepSender;
-use super::tracking::WriteTracker;
+use super::tracking::{WriteTracker, update_item};
 use super::upsert_check::UpsertCheck;
 use crate::cluster::leader_search::LeaderSearch;
 use crate::consistency::key_reader::KeyReader;
@@ -242,7 +242,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
                 RemainingReason::NotProvenNew
             }
             Refusal::ExistedBefore => RemainingReason::ExistedBefore,
-            Refusal::NamedByUser | Refusal::OtherRow => RemainingReason::MayBeRealRecord,
+            Refusal::NamedByUser | Refusal::SetupRefused => RemainingReason::MayBeRealRecord,
             Refusal::MayBeReused => RemainingReason::DeleteUnconfirmed,
         })
     }
@@ -264,6 +264,10 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         let mut last_success = self.clock.now();
         while let Some((index, response)) = deletes.next().await {
             let (key, _) = &keys[index];
+            let delete = self.protocol.delete_operation(key.delete);
+            if self.protocol.name() == CUSTOM_PROTOCOL {
+                result.requests.insert(delete.name.clone());
+            }
             match response {
                 Ok(DeleteResult::NotFound { has_pending_attempt }) => {
                     result.not_found += 1;
@@ -271,6 +275,15 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
                     if (created.must_exist || created.pending_writes > 0) && !has_pending_attempt {
                         self.add_remaining_key(result, key, RemainingReason::NotFound);
                     }
+                }
+                Ok(DeleteResult::Guessed) => {
+                    let (op, reason) = (delete.name.clone(), RemainingReason::GuessedDelete);
+                    result.add_remaining(RemainingData {
+                        op,
+                        reason,
+                        count: 1,
+                        examples: Vec::new(),
+                    });
                 }
                 Ok(DeleteResult::Deleted) => result.deleted += 1,
                 Ok(DeleteResult::Hidden) => {
@@ -281,8 +294,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
                     self.add_remaining_key(result, key, RemainingReason::DeleteUnconfirmed);
                 }
                 Err(error) => {
-                    let name = &self.protocol.delete_operation(key.delete).name;
-                    result.errors = vec![format!("“{name}” failed: {error}")];
+                    result.errors = vec![format!("“{}” failed: {error}", delete.name)];
                     if self.clock.now().since(last_success) >= self.plan.load.timeout {
                         return;
                     }
@@ -316,6 +328,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
             value: "",
             version: version.as_deref().unwrap_or(UNKNOWN_VERSION),
         };
+        self.send_reads_before_delete(&args, created).await;
         let mut request = self.sender.build_unmeasured(operation, &args, created.item.clone());
         if self.protocol.signs_requests() {
             request.capture_header(DELETE_MARKER_HEADER);
@@ -342,11 +355,26 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
                 self.confirm_delete(operation, &args, created, page).await
             }
             RequestOutcome::Ok if keeps_versions => Ok(DeleteResult::Hidden),
+            RequestOutcome::Ok if operation.is_guessed_delete => Ok(DeleteResult::Guessed),
             RequestOutcome::Ok => Ok(DeleteResult::Deleted),
             RequestOutcome::NotFound => {
                 Ok(DeleteResult::NotFound { has_pending_attempt: exchange.has_pending_attempt })
             }
             _ => Err(self.sender.error_message(&request, &exchange)),
+        }
+    }
+
+    /// Captures the values that a flow reads for its delete, such as the token of a confirmation
+    /// page. If a read fails, the delete reports the value that it lacks.
+    async fn send_reads_before_delete(&self, args: &OperationArgs<'_>, created: &CreatedKey) {
+        let (operations, Some(item)) = (self.protocol.operations(), &created.item) else { return };
+        for &op in &operations[created.op].create.reads_before_delete {
+            let read = self.sender.build_unmeasured(&operations[op], args, Some(item.clone()));
+            let exchange =
+                self.sender.send_unmeasured(&read, created.node, RetryPolicy::Idempotent).await;
+            if let (RequestOutcome::Ok, Ok(captured)) = (exchange.outcome, &exchange.captured) {
+                update_item(&mut item.borrow_mut(), captured, None);
+            }
         }
     }
 
@@ -383,6 +411,8 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
 
 enum DeleteResult {
     Deleted,
+    /// Only a verb suggests that the request deletes.
+    Guessed,
     /// The store keeps its versions.
     Hidden,
     NotFound {

@@ -12,8 +12,8 @@ use super::request_values::RequestValues;
 use crate::environment::{Clock, Transport};
 use crate::identity::state::Identity;
 use crate::load::request_generator::GeneratedRequest;
-use crate::records::SharedPoolItem;
 use crate::records::ledger::{Authorization, Change, Refusal};
+use crate::records::{SharedPoolItem, WithheldOperation};
 use crate::request::exchange::Exchange;
 use crate::request::write_effect::may_have_taken_effect;
 use crate::run_state::SharedRunState;
@@ -82,7 +82,7 @@ impl ClientKeys {
         };
         let provider = shared.plan.key_provider(pool).unwrap_or(op);
         if let Some(refusal) = refusal.filter(|refusal| *refusal != Refusal::Undecided) {
-            shared.session.withheld.count(op, provider, refusal);
+            shared.session.withheld.count(WithheldOperation::new(op, provider, refusal));
         }
         ReservedOperation { op: provider, item: None, sent_for: Some(op), refusal }
     }

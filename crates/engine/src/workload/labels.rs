@@ -11,9 +11,6 @@ use crate::identity::state::Identities;
 use crate::records::{PoolItem, SharedPoolItem, WithheldOperation};
 use crate::run_state::{SharedRunState, WorkloadState};
 
-/// What to do if a create's IDs can't be proven to be new.
-pub(crate) const EXISTING_RECORDS_ADVICE: &str = "Check where its ID comes from, and give each record a unique value such as ${uuid}, or set “always_creates”";
-
 #[derive(Debug)]
 pub struct ResultLabels<'a, T, C> {
     sender: &'a SharedRunState<T, C>,
@@ -85,28 +82,16 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
 
     /// A warning for each operation whose requests the load has withheld.
     pub fn describe_withheld_requests(&self) -> Vec<String> {
-        let describe = |WithheldOperation { op, provider, is_foreign }: WithheldOperation,
-                        count: u64| {
-            let is_step = !self.plan.has_weight(op);
-            let [op, provider] = [op, provider].map(|op| &self.protocol.operations()[op].name);
-            let advice = match is_foreign {
-                true => format!(
-                    "Its ID was in a list, or on the page after a redirect, and that item had no unique value of the run. Capture the ID from the write's own response, or set “changes_listed_records” in “{op}”"
-                ),
-                false => EXISTING_RECORDS_ADVICE.into(),
-            };
-            if is_step {
-                return format!(
-                    "“{provider}” may return the IDs of existing records, so fwit ended {} before “{op}”. {advice}.",
-                    format_count_with_noun(count, "pass")
-                );
-            }
+        let mut texts = self.session.withheld.describe_each(|withheld, count| {
             format!(
-                "“{provider}” may return the IDs of existing records, so it was sent in place of {} of “{op}”. {advice}.",
-                format_count_with_noun(count, "request")
+                "fwit withheld {} of “{}”: {}.",
+                format_count_with_noun(count, "request"),
+                self.protocol.operations()[withheld.op].name,
+                explain_withheld(self.protocol, withheld)
             )
-        };
-        self.session.withheld.describe_each(describe)
+        });
+        texts.extend(self.plan.describe_operations_without_ids());
+        texts
     }
 
     /// A note for each data file whose rows were used more than once, or by several clients.
@@ -132,5 +117,25 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
             }
         }
         notes
+    }
+}
+
+/// Why the guard withholds a request, and the line that allows it.
+pub(crate) fn explain_withheld(protocol: &Protocol, withheld: WithheldOperation) -> String {
+    let [op, provider] = [withheld.op, withheld.provider].map(|op| &protocol.operations()[op]);
+    let consent = format!("add “changes_listed_records: true” to “{}”", op.name);
+    let source = &provider.name;
+    if withheld.is_foreign {
+        format!(
+            "“{source}” had its ID in a list or a read, in an item without a unique value of the \
+             run. To allow it, {consent}"
+        )
+    } else if provider.create.always_creates {
+        format!("“{source}” has returned the same ID twice. To allow it, {consent}")
+    } else {
+        format!(
+            "“{source}” may return the IDs of existing records. If it never does, add \
+             “always_creates: true” to it. Otherwise, {consent}"
+        )
     }
 }

@@ -4,19 +4,33 @@ use fwit_plan::protocol::{CapturedId, FlowStep, OperationKind, RecordAccess};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
-use super::client_keys::ReservedOperation;
+use super::client_keys::{ClientKeys, ReservedOperation};
 use super::request_values::{Pass, RequestValues};
 use super::returned_ids::ReturnedIds;
 use super::upsert_check::UpsertCheck;
 use crate::environment::{Clock, Transport};
-use crate::records::SharedPoolItem;
+use crate::identity::state::Identity;
 use crate::records::ledger::{Change, Ledger, Refusal};
+use crate::records::{SharedPoolItem, WithheldOperation};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::run_state::SharedRunState;
 
 const EVIDENCE_POLL_INTERVAL: Micros = Micros(2_000);
 
 impl Pass {
+    /// The values of `set` for a step that the mix sends outside its flow. `None` without any.
+    pub fn for_lone_step<T: Transport, C: Clock>(
+        shared: &SharedRunState<T, C>,
+        step: &FlowStep,
+        keys: &ClientKeys,
+        identity: &Identity,
+    ) -> Option<Box<Pass>> {
+        let needs_values = !shared.protocol.operations()[step.op].pass_names.is_empty();
+        let pass = needs_values.then(Box::<Pass>::default)?;
+        pass.begin_step(shared, step, &keys.values(shared, identity, None));
+        Some(pass)
+    }
+
     /// Generates the values that a step fixes. `values` are used for nothing else.
     pub fn begin_step<T, C>(
         &self,
@@ -30,23 +44,24 @@ impl Pass {
         self.add_values(shared.protocol.operations(), &fixed);
     }
 
-    /// The step's operation with its item. `None` if it may change an existing record.
+    /// The step's operation with its item, unless it may change an existing record.
     pub async fn reserve<T: Transport, C: Clock>(
         &self,
         shared: &SharedRunState<T, C>,
         step: &FlowStep,
-    ) -> Option<ReservedOperation> {
+    ) -> Result<ReservedOperation, WithheldOperation> {
         let access = &shared.protocol.operations()[step.op].access;
         let ledger = &shared.session.ledger;
         loop {
             let (provider, refusal) = match self.try_reserve(&ledger.borrow(), access, step) {
-                Ok(reserved) => return Some(reserved),
+                Ok(reserved) => return Ok(reserved),
                 Err(refused) => refused,
             };
             // Another pass may be about to get the evidence.
             if refusal != Refusal::Undecided || !ledger.borrow().is_repeating(provider) {
-                shared.session.withheld.count(step.op, provider, refusal);
-                return None;
+                let withheld = WithheldOperation::new(step.op, provider, refusal);
+                shared.session.withheld.count(withheld);
+                return Err(withheld);
             }
             shared.clock.sleep_until(shared.clock.now() + EVIDENCE_POLL_INTERVAL).await;
         }

@@ -42,6 +42,10 @@ pub(crate) struct RequestValues<'a> {
     pub credentials: Vec<(&'static str, &'a str)>,
     /// The data files that the request has used, and their rows.
     pub rows: RefCell<Vec<(String, usize)>>,
+    /// For a request of a setup, all rows that it has drawn, also those of repetitions.
+    pub drawn_rows: Option<RefCell<Vec<(String, usize)>>>,
+    /// For a request of a teardown, the rows that it takes in their order, before it draws any.
+    pub rows_of_setup: RefCell<Vec<(String, usize)>>,
     /// The UUIDs and long random texts that it has generated.
     pub unique_values: RefCell<Vec<String>>,
     /// Those of them that are new in every run.
@@ -81,6 +85,8 @@ impl<'a> RequestValues<'a> {
             item,
             pass: None,
             rows,
+            drawn_rows: None,
+            rows_of_setup: RefCell::default(),
             renewed: RefCell::default(),
             filled_columns: Cell::default(),
             uuids: RefCell::default(),
@@ -162,6 +168,10 @@ impl<'a> RequestValues<'a> {
     }
 
     fn next_row(&self, file: &str, row_count: usize) -> usize {
+        let mut of_setup = self.rows_of_setup.borrow_mut();
+        if let Some(index) = of_setup.iter().position(|(name, _)| name == file) {
+            return of_setup.remove(index).1;
+        }
         let row = match self.plan.row_order(file) {
             RowOrder::Random => self.rng.borrow_mut().uniform_below(row_count as u32) as usize,
             RowOrder::Zipfian => {
@@ -171,6 +181,9 @@ impl<'a> RequestValues<'a> {
             RowOrder::Sequential => self.session.data_usage.take_next_row(file, row_count),
         };
         self.session.data_usage.record_row(file, row, row_count);
+        if let Some(drawn) = &self.drawn_rows {
+            drawn.borrow_mut().push((file.into(), row));
+        }
         row
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use fwit_plan::protocol::file::CaptureSpec;
-use fwit_plan::protocol::{IdPosition, OperationKind, find_ids_of_items_with};
+use fwit_plan::protocol::{IdPosition, OperationKind, RequestEffect, find_ids_of_items_with};
 
 use crate::records::receipt::{IdSource, Receipt, WriteEffect};
 use crate::request::exchange::{Exchange, OperationRequest};
@@ -35,7 +35,7 @@ impl<'a, 'r> ReturnedIds<'a, 'r> {
         exchange: &'a Exchange,
         run_id: &str,
     ) -> Self {
-        let is_write = request.http.method.has_body();
+        let is_write = request.operation.access.effect != RequestEffect::Read;
         ReturnedIds { is_write, ..ReturnedIds::from_operation(request, exchange) }
             .with_unique_value(run_id)
     }
@@ -61,9 +61,7 @@ impl<'a, 'r> ReturnedIds<'a, 'r> {
         Receipt {
             is_write: self.is_write,
             effect,
-            has_found_record: (200..300).contains(&status),
             has_unique_value: self.unique_values.iter().any(is_sent),
-            may_be_existing: operation.may_find_record && effect != WriteEffect::Created,
             sources: sources.collect(),
         }
     }

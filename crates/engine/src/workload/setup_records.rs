@@ -1,7 +1,7 @@
 //! Asks the ledger about the requests that change what a setup has created or found: those of both
 //! teardowns, and the operations that have a setup's ID.
 
-use fwit_plan::plan::{Plan, RowOrder};
+use fwit_plan::plan::Plan;
 use fwit_plan::protocol::{CapturedId, Operation, Protocol, TeardownStep};
 use fwit_run_file::text_format::format_count_with_noun;
 
@@ -11,7 +11,7 @@ use crate::records::ledger::{Authorization, Change, Refusal};
 use crate::records::receipt::Setups;
 use crate::run_state::SharedRunState;
 
-const CONSENT_ADVICE: &str = "To send it anyway, set “changes_listed_records” in that request";
+const CONSENT_ADVICE: &str = "To send it anyway, add “changes_listed_records: true” to it";
 
 /// A teardown request that may be sent.
 #[derive(Debug)]
@@ -22,7 +22,7 @@ pub(crate) struct DueStep<'a> {
 }
 
 #[derive(Debug)]
-pub struct SetupRecords<'a> {
+pub(crate) struct SetupRecords<'a> {
     plan: &'a Plan,
     protocol: &'a Protocol,
     session: &'a WorkloadSession,
@@ -69,12 +69,12 @@ impl<'a> SetupRecords<'a> {
         due.collect()
     }
 
-    /// What the run's setup may have created, but its teardown can't safely delete.
+    /// A clause for each request of the run's teardown that the guard withholds.
     pub(crate) fn describe_remains_of_run(&self) -> Vec<String> {
         self.describe_remains(self.protocol.teardown_requests())
     }
 
-    /// The same for the clients.
+    /// The same for the clients, and for what their unfinished setups may have created.
     pub(crate) fn describe_remains_of_clients(&self) -> Vec<String> {
         let steps = &self.protocol.client_steps().teardown;
         let unconfirmed = self
@@ -96,59 +96,30 @@ impl<'a> SetupRecords<'a> {
 
     fn describe_remains(&self, steps: &[TeardownStep]) -> Vec<String> {
         let remains = steps.iter().filter_map(|step| {
-            let count = self
-                .senders_of(step)
-                .filter(|identity| self.may_leave_record(step, identity))
-                .count();
-            if count == 0 {
-                return None;
-            }
+            let reasons = self.senders_of(step).filter_map(|it| self.find_obstacle(step, it));
+            let reasons = Vec::from_iter(reasons);
+            let clients = for_clients(step, reasons.len());
             Some(format!(
-                "{} was not sent{}, because its record may have existed before. What the setup \
-                 created may remain",
+                "{} was not sent{clients}, because {}",
                 step.operation.name,
-                for_clients(step, count)
+                reasons.first()?
             ))
         });
         remains.collect()
     }
 
-    fn may_leave_record(&self, step: &TeardownStep, identity: &Identity) -> bool {
-        let is_origin_unknown = match self.decide_teardown(step, identity) {
-            Some(Ok(_)) => return false,
-            Some(Err(Refusal::ExistedBefore)) | None => false,
-            Some(Err(_)) => true,
-        };
-        let is_of_own_setup = self.with_setups(identity, |setups| {
-            setups.undone_by(step).may_have_created_target_of(step)
-        });
-        is_of_own_setup || is_origin_unknown && self.may_other_setup_have_created_record(step)
-    }
-
-    /// That is the run's setup for a client's teardown, and any client's for the run's teardown.
-    fn may_other_setup_have_created_record(&self, step: &TeardownStep) -> bool {
-        if step.operation.is_client_step {
-            return self.session.setup.receipts.borrow().may_have_created_any_record();
+    /// Why an identity does not send a teardown request, if that may leave something behind.
+    fn find_obstacle(&self, step: &TeardownStep, identity: &Identity) -> Option<String> {
+        match self.decide_teardown(step, identity) {
+            Some(decision) => {
+                Some(format!("{}. {CONSENT_ADVICE}", describe_refusal(decision.err()?)))
+            }
+            None => {
+                let may_remain = step.may_change_record()
+                    && identity.setup.receipts.borrow().may_have_created_any_record();
+                may_remain.then(|| "the setup did not finish. What it created may remain".into())
+            }
         }
-        let mut clients = self.identities.clients.iter();
-        clients.any(|client| client.setup.receipts.borrow().may_have_created_any_record())
-    }
-
-    /// A warning for each teardown request that the ledger refuses.
-    pub fn describe_withheld_teardown(&self) -> Vec<String> {
-        let warnings = self.protocol.all_teardown_steps().filter_map(|step| {
-            let refusals = Vec::from_iter(
-                self.senders_of(step)
-                    .filter_map(|identity| self.decide_teardown(step, identity)?.err()),
-            );
-            Some(format!(
-                "The teardown request {} was not sent{}, because {}. {CONSENT_ADVICE}.",
-                step.operation.name,
-                for_clients(step, refusals.len()),
-                describe_refusal(*refusals.first()?)
-            ))
-        });
-        warnings.collect()
     }
 
     /// One decision for each setup's ID in the load, and each identity that is set up.
@@ -203,8 +174,9 @@ impl<'a> SetupRecords<'a> {
         self.with_setups(identity, |setups| {
             let ids = &step.operation.access.setup_ids;
             let has_new_ids = !ids.is_empty() && ids.iter().all(|id| setups.has_created(id));
+            let is_created = step.create_by_path.is_some_and(|it| setups.run.has_created(it));
             step.required_steps.max(1) <= setups.run.count()
-                && (step.has_name_of_run || has_new_ids)
+                && (step.has_name_of_run || has_new_ids || is_created)
         })
     }
 
@@ -212,15 +184,18 @@ impl<'a> SetupRecords<'a> {
         read(Setups {
             run: &self.session.setup.receipts.borrow(),
             client: &identity.setup.receipts.borrow(),
-            has_fixed_row: &|file| self.has_fixed_row(file),
         })
     }
 
-    /// Whether all requests of one sender take the same row of a data file.
-    pub(super) fn has_fixed_row(&self, file: &str) -> bool {
-        let table = self.session.inputs.file(file).and_then(|file| file.table.as_ref());
-        self.plan.row_order(file) == RowOrder::PerClient
-            || table.is_some_and(|table| table.row_count() == 1)
+    /// The rows of data files that a teardown request takes: those of its own setup come first.
+    pub(super) fn rows_for(
+        &self,
+        step: &TeardownStep,
+        identity: &Identity,
+    ) -> Vec<(String, usize)> {
+        self.with_setups(identity, |setups| {
+            [setups.undone_by(step).rows_from(step.row_step), setups.run.rows_from(None)].concat()
+        })
     }
 
     fn senders_of(&self, step: &TeardownStep) -> impl Iterator<Item = &'a Identity> {
@@ -247,11 +222,9 @@ fn describe_refusal(refusal: Refusal) -> &'static str {
             "its ID is from a list, a read or the page after a redirect, so it may be an existing record"
         }
         Refusal::ExistedBefore => "the setup found an existing record",
-        Refusal::NamedByUser => {
-            "the plan or a data file names the record, and fwit recognized no setup request that created it with status 201"
-        }
-        Refusal::OtherRow => {
-            "the setup may have created the record of another row: each request takes a new row of a data file, unless the file's order is “per_client”"
+        Refusal::NamedByUser => "its ID is from an update that got no status 201",
+        Refusal::SetupRefused => {
+            "a write of the setup was refused, so the record may have existed before"
         }
         Refusal::Undecided | Refusal::NotProvenNew | Refusal::MayBeReused => {
             "the setup request that returned its ID got no status 201, and had no unique value such as ${run}"

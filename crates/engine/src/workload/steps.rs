@@ -1,7 +1,10 @@
 //! Sends one request of a setup or a teardown, and decides whether it has succeeded.
 
+use std::cell::RefCell;
+
 use fwit_plan::protocol::{
-    CLIENT_KEY_NAME, HttpMethod, LoginStage, Operation, Protocol, ValueText,
+    CLIENT_KEY_NAME, HttpMethod, LoginStage, Operation, Protocol, RequestEffect, TeardownStep,
+    ValueText,
 };
 use fwit_plan::secret::invalid_api_key_message;
 use fwit_quantities::sample::RequestOutcome;
@@ -20,9 +23,6 @@ const UNAUTHORIZED: u16 = 401;
 const NOT_FOUND: u16 = 404;
 const MISSING_ADMIN_ADVICE: &str =
     "If the admin API has its own port, give each node its “admin” address";
-
-const OTHER_ROW_ADVICE: &str =
-    "Each request takes a new row of a data file, unless the file's order is “per_client”";
 
 const MISSING_KEY_ADVICE: &str = "No API key was given: enter one in the form, or use --key-env";
 
@@ -61,25 +61,36 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
             let has_lost_value = result.outcome == RequestOutcome::Ok && result.captured.is_err();
             let may_have_created = may_have_taken_effect(result.outcome) || has_lost_value;
             // A sign-up that returns to its form looks like a refused login, but may have succeeded.
-            let is_refused = result.is_refused_login && !self.may_create_record_of_teardown(step);
+            let is_refused = result.is_refused_login && !self.has_changing_teardown();
             identity.setup.set_step_unconfirmed(may_have_created && !is_read && !is_refused);
         }
-        if error.is_none() && (is_setup_of_client || step.is_among(self.protocol.setup_requests()))
-        {
+        if is_setup_of_client || step.is_among(self.protocol.setup_requests()) {
             let receipts = if is_setup_of_client {
                 &identity.setup.receipts
             } else {
                 &self.session.setup.receipts
             };
-            receipts
-                .borrow_mut()
-                .add(ReturnedIds::from_setup(&request, &result, &self.session.id).to_receipt());
+            if error.is_none() {
+                let receipt = ReturnedIds::from_setup(&request, &result, &self.session.id);
+                let rows = request.values.as_ref().and_then(|values| values.drawn_rows.as_ref());
+                let rows = rows.map(RefCell::take).unwrap_or_default();
+                receipts.borrow_mut().add(receipt.to_receipt(), rows);
+            } else if step.access.effect != RequestEffect::Read {
+                receipts.borrow_mut().record_failed_write();
+            }
         }
         StepResult { request, result, error }
     }
 
     pub fn build_step(&self, step: &'a Operation, identity: &'a Identity) -> OperationRequest<'a> {
-        let values = self.sender.unmeasured_values(identity, None);
+        let mut values = self.sender.unmeasured_values(identity, None);
+        match self.protocol.all_teardown_steps().find(|it| step.is_among([&it.operation])) {
+            Some(teardown) => {
+                let rows = SetupRecords::new(self.sender).rows_for(teardown, identity);
+                values.rows_of_setup = rows.into();
+            }
+            None => values.drawn_rows = Some(RefCell::default()),
+        }
         let http =
             step.build_step_request(self.session.api_key.as_deref().unwrap_or_default(), &values);
         if step.is_client_step {
@@ -119,21 +130,8 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
         result.has_reached_interstitial() || result.is_unproven && !may_lead_to_login
     }
 
-    fn may_create_record_of_teardown(&self, step: &Operation) -> bool {
-        let steps = self.protocol.client_steps();
-        let of_records = steps.teardown.iter().filter(|teardown| !teardown.is_logout);
-        let related = of_records.flat_map(|teardown| &teardown.related_steps);
-        step.is_among(related.map(|index| &steps.setup[*index]))
-    }
-
-    /// Whether a teardown request may name another record than the setup, by a new row of a data file.
-    fn may_have_other_row(&self, request: &OperationRequest<'_>) -> bool {
-        let Some(values) = &request.values else { return false };
-        let records = SetupRecords::new(self.sender);
-        request
-            .operation
-            .is_among(self.protocol.teardown_requests().iter().map(|step| &step.operation))
-            && values.rows.borrow().iter().any(|(file, _)| !records.has_fixed_row(file))
+    fn has_changing_teardown(&self) -> bool {
+        self.protocol.client_steps().teardown.iter().any(TeardownStep::may_change_record)
     }
 
     /// Whether “not found” is a success. A delete in the run's setup only makes room for a create.
@@ -163,9 +161,6 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
             }
             (_, Err(error)) => Err(error.clone()),
             (RequestOutcome::NotFound, _) if self.may_find_nothing(request, result) => Ok(()),
-            (RequestOutcome::NotFound, _) if self.may_have_other_row(request) => {
-                Err(format!("{}. {OTHER_ROW_ADVICE}", self.sender.error_message(request, result)))
-            }
             _ if result.status() == UNAUTHORIZED && self.lacks_api_key() => {
                 Err(format!("{}. {MISSING_KEY_ADVICE}", self.sender.error_message(request, result)))
             }

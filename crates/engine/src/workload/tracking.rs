@@ -6,7 +6,6 @@ use std::rc::Rc;
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::{
     CapturedValues, CleanupRule, CreateTraits, Operation, OperationKind, Protocol, ValueText,
-    percent_decode,
 };
 
 use fwit_plan::secret::looks_like_token;
@@ -135,6 +134,11 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         };
         if let Some(item) = request.item().filter(|_| operation.is_delete()) {
             created.record_delete_end(&item.borrow().id, outcome);
+            let is_checked = self.plan.switches.cleanup == Some(true);
+            if operation.is_guessed_delete && is_checked && outcome == RequestOutcome::Ok {
+                let mut written = self.session.created.borrow_mut();
+                written.count_write(chosen.op, RemainingReason::GuessedDelete);
+            }
         }
         if operation.fills_pool && operation.kind == OperationKind::Write {
             // Other records say nothing about what this write has created.
@@ -357,7 +361,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
     }
 }
 
-fn update_item(item: &mut PoolItem, captured: &CapturedValues, version: Option<String>) {
+pub(super) fn update_item(item: &mut PoolItem, captured: &CapturedValues, version: Option<String>) {
     item.captured.retain(|(name, _)| captured.values.iter().all(|(new, _)| new != name));
     item.captured.extend_from_slice(&captured.values);
     if let Some(version) = version {
@@ -406,19 +410,13 @@ fn item_origin(
     request: &OperationRequest<'_>,
     status: u16,
 ) -> ItemOrigin {
-    let OperationRequest { operation, http, values, .. } = request;
+    let OperationRequest { operation, values, .. } = request;
     let Some(values) = values.as_ref().filter(|_| operation.kind == OperationKind::Write) else {
         return ItemOrigin::Listed;
     };
     if values.unique_values.borrow().iter().chain([&chosen.key]).any(|value| id.contains(value)) {
         return ItemOrigin::Generated;
     }
-    let is_in_request = || {
-        values.has_cell(id)
-            || [&percent_decode(&http.path), &*http.body].iter().any(|text| {
-                text.split(|c: char| !c.is_alphanumeric() && !id.contains(c)).any(|word| word == id)
-            })
-    };
     ItemOrigin::Returned {
         op: chosen.op,
         has_status_201: status == 201,
@@ -427,7 +425,6 @@ fn item_origin(
         } else {
             values.filled_columns.get()
         },
-        is_supplied: operation.create.supplies_id && is_in_request(),
         is_literal_or_cell: values.has_cell(id) || operation.has_literal(id),
     }
 }

@@ -222,6 +222,11 @@ struct Header {
 }
 
 impl Header {
+    /// Whether spaces surround its names, as in `name, city`. Then those in the rows are no data.
+    fn is_padded(&self) -> bool {
+        self.names.iter().any(|name| name != name.trim())
+    }
+
     /// For each column of the table, its position in the file's rows.
     fn column_positions(&self, table: &DataTable) -> Result<Vec<usize>, String> {
         let used = table.columns.iter().map(|column| column.name.as_str());
@@ -290,7 +295,7 @@ pub(super) fn read_csv_rows(text: &str, table: &mut DataTable) -> Result<(), Str
                 "has more cells than columns in line {line}: put text that contains the delimiter in quotes"
             ));
         }
-        push_row(&row, &positions, line, table)?;
+        push_row(&row, &positions, header.is_padded(), line, table)?;
     }
     Ok(())
 }
@@ -298,6 +303,7 @@ pub(super) fn read_csv_rows(text: &str, table: &mut DataTable) -> Result<(), Str
 fn push_row(
     row: &StringRecord,
     positions: &[usize],
+    is_padded: bool,
     line: u64,
     table: &mut DataTable,
 ) -> Result<(), String> {
@@ -305,7 +311,7 @@ fn push_row(
         let Some(text) = row.get(*position) else {
             return Err(format!("has no cell for “{}” in line {line}", table.columns[index].name));
         };
-        table.push_cell(text, false, line)?;
+        table.push_cell(if is_padded { text.trim() } else { text }, false, line)?;
     }
     Ok(())
 }

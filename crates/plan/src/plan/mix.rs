@@ -1,10 +1,10 @@
 //! What a plan's mix implies: the operations that the load sends, and the records that they touch.
 
 use super::Plan;
-use crate::protocol::file::FlowStepSpec;
+use crate::protocol::file::{FlowStepSpec, OperationSpec, StepSpec};
 use crate::protocol::{
-    CleanupRule, ExistingRecords, Flow, FlowStep, KeyPool, KeySelection, Operation, OperationKind,
-    StepState,
+    CUSTOM_PROTOCOL, CleanupRule, Flow, FlowStep, KeyPool, KeySelection, Operation, OperationKind,
+    RecordGuard, RequestEffect, StepState,
 };
 
 impl Plan {
@@ -51,39 +51,21 @@ impl Plan {
             .collect()
     }
 
-    /// The names of the load's operations, and of the requests of the teardowns, that may
-    /// update or delete existing records.
-    pub fn operations_changing_existing_records(&self) -> Vec<(&str, ExistingRecords)> {
+    /// The requests that the load sends and that are no reads, if the user has written them.
+    pub fn writes_of_load(&self) -> Vec<&OperationSpec> {
         let protocol = &self.cluster.protocol;
-        let sent = Vec::from_iter(self.operations_in_mix());
-        let mut changing = Vec::new();
-        for (op, operation) in protocol.operations().iter().enumerate() {
-            if sent.iter().all(|other| other.name != operation.name) {
-                continue;
-            }
-            let steps = self.steps_in_mix().filter(|step| step.op == op);
-            let in_flows = steps.filter_map(|step| step.records.existing);
-            let by_itself = protocol.existing_records_changed_by(op, &sent);
-            let from_setup = self.existing_records_from_setup(op);
-            if let Some(records) = in_flows.chain(by_itself).chain(from_setup).min() {
-                changing.push((operation.name.as_str(), records));
-            }
-        }
-        for step in protocol.all_teardown_steps() {
-            if step.operation.access.consent.is_explicit {
-                changing.push((&step.operation.name, ExistingRecords::Listed));
-            } else if step.may_change_existing_record && !step.has_id_from_read {
-                changing.push((&step.operation.name, ExistingRecords::Supplied));
-            }
-        }
-        changing
+        let sent = self.operations_in_mix().filter(|operation| {
+            protocol.name() == CUSTOM_PROTOCOL && operation.access.effect != RequestEffect::Read
+        });
+        sent.filter_map(|write| protocol.source_file().find_operation(&write.name)).collect()
     }
 
-    /// What an operation that the mix sends on its own does to records which a setup has read.
-    pub(super) fn existing_records_from_setup(&self, op: usize) -> Option<ExistingRecords> {
-        let file = self.cluster.protocol.source_file();
-        let spec = file.operations.get(op).filter(|_| self.has_weight(op))?;
-        crate::protocol::existing_records_from_setup(file, spec)
+    /// Whether the user's load, setup or teardown has an update or a delete that no guard covers.
+    pub fn has_unguarded_change(&self) -> bool {
+        let protocol = &self.cluster.protocol;
+        let steps = protocol.source_file().steps().filter(|_| protocol.name() == CUSTOM_PROTOCOL);
+        let specs = self.writes_of_load().into_iter().cloned();
+        specs.chain(steps.map(StepSpec::to_operation)).any(|spec| spec.is_unguarded_change())
     }
 
     /// Whether the cleanup deletes what an operation writes, or else reports it. Unless the plan
@@ -119,13 +101,13 @@ impl Plan {
         let is_cleaned_up =
             self.cleans_up_after(create) && matches!(create.cleanup, CleanupRule::DeleteWith(_));
         let changes_in_pool = |(op, other): (usize, &Operation)| {
-            other.access.needs_evidence()
+            other.access.guard == RecordGuard::OwnRecord
                 && !other.fills_pool
                 && other.named_pool() == create.named_pool()
                 && self.has_weight(op)
         };
         let changes_in_flow = |step: &FlowStep| {
-            operations[step.op].access.needs_evidence()
+            operations[step.op].access.guard == RecordGuard::OwnRecord
                 && step.records.providers().any(|op| operations[op].name == create.name)
         };
         is_cleaned_up
@@ -133,19 +115,85 @@ impl Plan {
             || self.steps_in_mix().any(changes_in_flow)
     }
 
-    /// `op` is an index of the mix.
+    /// Whether the load picks this index of the mix.
     pub fn has_weight(&self, op: usize) -> bool {
+        self.has_written_weight(op) && !self.is_off(op) && self.missing_provider_of(op).is_none()
+    }
+
+    fn has_written_weight(&self, op: usize) -> bool {
         self.mix.get(op).is_some_and(|(_, weight)| *weight > 0)
     }
 
-    /// The operation that a client sends when it needs a key of this named pool and has none. One
-    /// with a weight is preferred, and then a write.
-    pub fn key_provider(&self, pool: u8) -> Option<usize> {
+    /// Whether an operation is a step, and is off wherever it is one.
+    fn is_off(&self, op: usize) -> bool {
+        let protocol = &self.cluster.protocol;
+        let is_step = |it: &Operation| protocol.source_file().is_in_flow(&it.name);
+        protocol.operations().get(op).is_some_and(is_step) && protocol.step_of(op).is_none()
+    }
+
+    /// The operation that would supply the keys of this one, if it is off or has weight 0.
+    fn missing_provider_of(&self, op: usize) -> Option<&Operation> {
+        let operations = self.cluster.protocol.operations();
+        let pool = operations.get(op).filter(|operation| !operation.fills_pool)?.named_pool()?;
+        let provider = operations.iter().find(|other| other.provides_keys_of(pool));
+        provider.filter(|_| self.key_provider(pool).is_none())
+    }
+
+    /// A sentence for each operation that has a weight, but can never get an ID.
+    pub fn describe_operations_without_ids(&self) -> Vec<String> {
         let operations = self.cluster.protocol.operations().iter().enumerate();
-        let providers = operations.filter(|(_, operation)| operation.provides_keys_of(pool));
+        let weighted =
+            operations.filter(|(op, _)| self.has_written_weight(*op) && !self.is_off(*op));
+        let texts = weighted.filter_map(|(op, operation)| {
+            let provider = &self.missing_provider_of(op)?.name;
+            Some(format!(
+                "“{}” is not sent, because it needs an ID from “{provider}”, which is off or has \
+                 weight 0. To send it, write “{provider}: 1” in “mix”.",
+                operation.name
+            ))
+        });
+        texts.collect()
+    }
+
+    /// The names of the steps that the load never sends: those that are off, and those that neither
+    /// a flow with a weight nor the mix reaches.
+    pub fn unsent_steps(&self) -> Vec<&str> {
+        let file = self.cluster.protocol.source_file();
+        let off = self.step_states().into_iter().filter(|(_, state)| !state.is_on());
+        let mut names = Vec::from_iter(off.map(|(name, _)| name));
+        let sent = Vec::from_iter(self.operations_in_mix().map(|it| it.name.as_str()));
+        let is_mix_of_steps = self.flows_in_mix().next().is_none();
+        for (op, spec) in file.operations.iter().enumerate() {
+            let is_wanted = is_mix_of_steps || self.has_written_weight(op);
+            let name = spec.name.as_str();
+            if is_wanted && file.is_in_flow(name) && !sent.contains(&name) && !names.contains(&name)
+            {
+                names.push(name);
+            }
+        }
+        names
+    }
+
+    /// The operation that a client sends when it needs a key of this named pool and has none. One
+    /// with a weight is preferred, and then a write. Without a weight, only a read or the step of a
+    /// flow with a weight is sent.
+    pub fn key_provider(&self, pool: u8) -> Option<usize> {
+        let protocol = &self.cluster.protocol;
+        let operations = protocol.operations().iter().enumerate();
+        let providers = operations.filter(|(op, operation)| {
+            let is_plain_read = || {
+                operation.access.effect == RequestEffect::Read
+                    && protocol.source_file().operations[*op].off_by_default.is_none()
+            };
+            operation.provides_keys_of(pool)
+                && !self.is_off(*op)
+                && (self.has_written_weight(*op)
+                    || is_plain_read()
+                    || self.steps_in_mix().any(|step| step.op == *op))
+        });
         providers
             .min_by_key(|(op, operation)| {
-                (!self.has_weight(*op), operation.kind == OperationKind::Read)
+                (!self.has_written_weight(*op), operation.kind == OperationKind::Read)
             })
             .map(|(op, _)| op)
     }

@@ -3,7 +3,10 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use serde::Serialize;
+
 use super::fields::{FieldRange, field_range};
+use crate::secret::{Redactor, redact_plan_secrets};
 
 /// One validation error: a field (its path in the file, such as `load.entities` or
 /// `cluster.nodes.0.url`; empty for the whole plan), and a message.
@@ -32,6 +35,23 @@ impl fmt::Display for ValidationProblem {
             None => write!(f, "{field}: {message}"),
         }
     }
+}
+
+/// Masks the secrets that the messages quote: those in `settings`, and those that they reveal.
+pub(super) fn redact_problems(
+    mut problems: Vec<ValidationProblem>,
+    settings: &impl Serialize,
+) -> Vec<ValidationProblem> {
+    /// A shorter value, such as `test`, also occurs in messages by chance.
+    const MIN_SECRET_BYTES: usize = 6;
+    let secrets = redact_plan_secrets(&mut serde_json::to_value(settings).unwrap_or_default());
+    let values = secrets.into_iter().map(|secret| secret.value.trim().to_owned());
+    let values = Vec::from_iter(values.filter(|value| value.len() >= MIN_SECRET_BYTES));
+    let redactor = Redactor::default().with_secrets(&values);
+    for problem in &mut problems {
+        problem.message = redactor.redact(&problem.message.as_str().into());
+    }
+    problems
 }
 
 /// Maximum length of the name of a plan or node.

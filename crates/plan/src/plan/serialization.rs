@@ -36,7 +36,10 @@ fn parse_and_convert<T>(
     let json = &*crate::json::keep_digits_in_bodies(json);
     check_format_and_version(json).map_err(|problem| vec![problem])?;
     let mut written = WrittenFile::new(json.as_bytes());
-    let file: PlanFile = written.read_plan()?;
+    let file: PlanFile = written.read_plan().map_err(|problems| {
+        let settings = crate::json::parse_json::<serde_json::Value>(json.as_bytes());
+        super::problem::redact_problems(problems, &settings.unwrap_or_default())
+    })?;
     convert(file).map_err(|problems| written.locate(problems))
 }
 

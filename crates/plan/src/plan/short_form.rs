@@ -12,7 +12,7 @@ use super::file::LoadSection;
 use super::problem::ValidationProblem;
 use crate::protocol::edit::{FLOW_NAME, unique_operation_name};
 use crate::protocol::file::{AuthSpec, FlowStepSpec, LoginSpec, ProtocolFile};
-use crate::protocol::{CUSTOM_PROTOCOL, MAX_FLOW_STEPS};
+use crate::protocol::{CUSTOM_PROTOCOL, MAX_FLOW_STEPS, MAX_OPERATIONS};
 
 const PROTOCOL_PATH: &str = "cluster.custom";
 
@@ -79,11 +79,14 @@ impl ShortForm {
     }
 
     fn to_protocol(&self) -> Result<ProtocolFile, ValidationProblem> {
-        if !(1..=MAX_FLOW_STEPS).contains(&self.steps.len()) {
-            return Err(ValidationProblem::new(
-                "steps",
-                format!("needs 1 to {MAX_FLOW_STEPS} steps, such as “- get: /”"),
-            ));
+        let names = BTreeSet::from_iter(self.steps.iter().flat_map(|step| &step.name));
+        let different = names.len() + self.steps.iter().filter(|step| step.name.is_none()).count();
+        if !(1..=MAX_OPERATIONS).contains(&different) || self.steps.len() > MAX_FLOW_STEPS {
+            let message = format!(
+                "needs 1 to {MAX_OPERATIONS} steps, such as “- get: /”. Steps that repeat a name \
+                 count once, up to {MAX_FLOW_STEPS} in all"
+            );
+            return Err(ValidationProblem::new("steps", message));
         }
         let mut file = ProtocolFile {
             auth: Some(self.auth.clone().unwrap_or_else(AuthSpec::bearer)),
@@ -183,6 +186,7 @@ mod tests {
     use crate::plan::Plan;
     use crate::plan::serialization::{parse_plan, plan_to_json, to_plan_file};
     use crate::plan::written_yaml::plan_to_short_yaml;
+    use crate::protocol::ProtocolResponse;
 
     fn read(steps: &str) -> Result<Plan, String> {
         let json =
@@ -191,8 +195,69 @@ mod tests {
     }
 
     #[test]
+    fn a_scalar_that_becomes_text_keeps_its_spelling() {
+        for text in ["1.10", "89014103211118510720", "1234e56", "0x1F", "True", "+3", "007"] {
+            let steps = format!(
+                "  - {{post: /a, headers: {{V: {text}}}, set: {{v: {text}}}, form: {{{text}: {text}}}}}"
+            );
+            let plan = read(&steps).unwrap();
+            let file = plan.cluster.protocol.source_file();
+            let request = &file.operations[1].request;
+            let form = request.body.as_ref().unwrap().as_str().unwrap().replace("%2B", "+");
+            assert_eq!(form, format!("{text}={text}"));
+            assert_eq!(
+                [&request.headers["V"], &file.flows["main"][1].to_options().set["v"]],
+                [text; 2]
+            );
+        }
+        let plan = read("  - {post: /a, json: [.5, +3, 0x1F, 007, True]}").unwrap();
+        let body = &plan.cluster.protocol.source_file().operations[1].request.body;
+        assert_eq!(serde_json::json!(body), serde_json::json!([0.5, 3, 31, "007", true]));
+    }
+
+    #[test]
+    fn numbers_are_expected_by_their_value() {
+        for (expected, found, is_met) in [
+            ("20", "20.0", true),
+            ("19.90", "19.9", true),
+            ("20", "21", false),
+            ("20", r#""20""#, false),
+            ("89014103211118510720", "89014103211118510720", true),
+            ("89014103211118510720", "89014103211118510721", false),
+        ] {
+            let plan = read(&format!("  - {{get: /a, expect: {{pointer: /n, is: {expected}}}}}"));
+            let expectation = plan.unwrap().cluster.protocol.operations()[1].expectation.clone();
+            let text = format!(r#"{{"n": {found}}}"#);
+            let response =
+                ProtocolResponse { status: 200, bytes: 9, text: Some(&text), headers: &[] };
+            assert_eq!(
+                expectation.unwrap().check(200, &response).is_ok(),
+                is_met,
+                "{expected} {found}"
+            );
+        }
+    }
+
+    #[test]
+    fn no_error_or_result_has_a_secret_of_a_step() {
+        const SECRET: &str = "MADEUP7q2Zx9Lk4";
+        for step in ["post: /a, form: 'password=SECRET'", "post: /a, form: {password: '${SECRET'}"]
+        {
+            let error = read(&format!("  - {{{}}}", step.replace("SECRET", SECRET))).unwrap_err();
+            assert!(!error.contains(SECRET), "{error}");
+        }
+        let plan =
+            read(&format!("  - get: /a?page=2&k={SECRET}\nauth: {{prefix: Bearer {SECRET}}}"));
+        let masked = crate::secret::without_secrets(to_plan_file(&plan.unwrap()));
+        let masked = crate::json::to_compact_string(&masked);
+        assert!(masked.contains("page=2&k=left-out") && !masked.contains(SECRET), "{masked}");
+    }
+
+    #[test]
     fn errors_name_the_users_own_field_and_line() {
         for (steps, start) in [
+            ("  - get: !ENV PATH", "line 4: the tag !ENV is not known"),
+            ("  - {post: /, json: {qty:1}}", "line 4: “qty:1” has no value"),
             ("  - name: a\n    get: b", "steps.1.get (line 5): “b” does not begin with /"),
             ("  - post: /\n    json: {a: '${b}'}", "steps.1.json (line 5): “b” is not known"),
             ("  - get: /\n    think: 3s..1s", "steps.1.think (line 5)"),

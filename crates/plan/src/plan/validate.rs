@@ -8,7 +8,7 @@ use fwit_quantities::units::Micros;
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
 use super::file::{ClusterSection, LoadSection, PlanFile};
 use super::nodes::{validate_nodes, validate_trusted_origins};
-use super::problem::{ProblemCollector, ValidationProblem};
+use super::problem::{ProblemCollector, ValidationProblem, redact_problems};
 use super::read_routing::READ_FROM_FIELD;
 use super::threshold::{self, ThresholdMetric};
 use super::{
@@ -16,14 +16,17 @@ use super::{
     LoadConfig, LoadModel, NodeConfig, Plan, SimCluster, Threshold, chaos, stages,
 };
 use crate::protocol::{
-    BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, ExistingRecords, MAX_RENDERED_MIB, Operation, Protocol,
-    SIMULATED_PROTOCOL, built_in_protocol, changes_pool_item, compile_protocol,
-    with_key_per_client,
+    BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, MAX_RENDERED_MIB, Operation, OperationKind, Protocol,
+    RecordGuard, SIMULATED_PROTOCOL, built_in_protocol, compile_protocol, with_key_per_client,
 };
 
 /// # Errors
 /// All problems, each with the path of its field.
 pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
+    build_plan(file).map_err(|problems| redact_problems(problems, file))
+}
+
+fn build_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     let mut problems = ProblemCollector::default();
     problems.check_name_length("name", &file.name);
 
@@ -51,7 +54,7 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     problems.finish()?;
 
     let traceparent = file.cluster.traceparent;
-    require_consent_for_listed_records(Plan {
+    require_sendable_mix(Plan {
         name: file.name.trim().to_string(),
         seed: file.seed,
         value_seed: Some(file.value_seed).filter(|seed| *seed > 0),
@@ -302,9 +305,9 @@ fn validate_mix(
     }
 
     let operations = protocol.operations();
-    for (operation, (name, weight)) in operations.iter().zip(&weights) {
+    for (op, (name, weight)) in weights.iter().enumerate().take(operations.len()) {
         if *weight > 0
-            && let Some(missing) = describe_missing_input(operation, operations)
+            && let Some(missing) = describe_missing_input(protocol, op)
         {
             let text = format!(
                 "“{name}” needs {missing} from an earlier step: put it into a flow, and give only \
@@ -320,8 +323,15 @@ fn validate_mix(
 }
 
 /// What an operation lacks if it is sent outside a flow.
-fn describe_missing_input(operation: &Operation, operations: &[Operation]) -> Option<String> {
-    if let Some(value) = operation.pass_names.first() {
+fn describe_missing_input(protocol: &Protocol, op: usize) -> Option<String> {
+    let operations = protocol.operations();
+    let (operation, step) = (&operations[op], protocol.step_of(op));
+    if step.is_none() && protocol.source_file().is_in_flow(&operation.name) {
+        // It is off.
+        return None;
+    }
+    let is_missing = |name: &&String| step.is_none_or(|step| !step.sets(name));
+    if let Some(value) = operation.pass_names.iter().find(is_missing) {
         return Some(format!("${{{value}}}"));
     }
     let pool = operation.named_pool()?;
@@ -505,29 +515,40 @@ fn check_routing(file: &PlanFile, has_leader: bool, problems: &mut ProblemCollec
     }
 }
 
-/// A protocol must state that an operation may change records from a list.
-fn require_consent_for_listed_records(plan: Plan) -> Result<Plan, Vec<ValidationProblem>> {
-    let protocol = plan.cluster.protocol.source_file();
-    let changing = plan.operations_changing_existing_records();
+/// Refuses a mix that would send nothing, or a request that the guard would always withhold.
+fn require_sendable_mix(plan: Plan) -> Result<Plan, Vec<ValidationProblem>> {
     let mut problems = ProblemCollector::default();
-    for (index, spec) in protocol.operations.iter().enumerate() {
-        let has_listed_value = plan
-            .steps_in_mix()
-            .any(|step| step.op == index && step.records.existing == Some(ExistingRecords::Listed));
-        let has_setup_value =
-            plan.existing_records_from_setup(index) == Some(ExistingRecords::Listed);
-        let needs_consent = changing.contains(&(&spec.name, ExistingRecords::Listed))
-            && (changes_pool_item(spec) || has_listed_value || has_setup_value);
-        if needs_consent && !spec.changes_listed_records {
-            let text = format!(
-                "“{}” would update or delete existing records, whose IDs come from a list. Add \
-                 \"changes_listed_records\": true to allow that, or take the IDs from a create",
-                spec.name
-            );
-            problems.add(&format!("cluster.custom.operations.{index}"), text);
-        }
+    if !(0..plan.mix.len()).any(|op| plan.has_weight(op)) {
+        let reason = plan.describe_operations_without_ids().pop();
+        problems.add("mix", reason.unwrap_or("all its steps are off: switch one on".into()));
+    }
+    for (op, operation) in plan.cluster.protocol.operations().iter().enumerate() {
+        let Some(source) = find_source_of_foreign_ids(&plan, op) else { continue };
+        let text = format!(
+            "“{}” would update or delete existing records, whose IDs come from “{}”. To allow \
+             that, add “changes_listed_records: true” to it. If it changes none of them, add \
+             “effect: read” or “effect: create”",
+            operation.name, source.name
+        );
+        problems.add(&format!("cluster.custom.operations.{op}"), text);
     }
     problems.finish().map(|()| plan)
+}
+
+/// The operation that gives a guarded request of the load an ID which can never be the run's.
+fn find_source_of_foreign_ids(plan: &Plan, op: usize) -> Option<&Operation> {
+    let operations = plan.cluster.protocol.operations();
+    let operation = Some(&operations[op]).filter(|it| it.access.guard != RecordGuard::AnyId)?;
+    let is_list = |other: &&Operation| other.fills_pool && other.kind == OperationKind::Read;
+    let in_flow = plan.steps_in_mix().filter(|step| step.op == op).find_map(|step| {
+        let of_item = step.records.item_of.map(|op| &operations[op]).filter(is_list);
+        step.records.foreign_id_of.map(|op| &operations[op]).or(of_item)
+    });
+    in_flow.or_else(|| {
+        let pool =
+            operation.named_pool().filter(|_| !operation.fills_pool && plan.has_weight(op))?;
+        plan.operations_in_mix().filter(is_list).find(|list| list.named_pool() == Some(pool))
+    })
 }
 
 #[cfg(test)]

@@ -121,7 +121,11 @@ fn scalar_text(text: &str) -> String {
         && !text.ends_with([' ', ':'])
         && !text.contains(": ")
         && text.parse::<f64>().is_err()
-        && yaml::parse_plain_scalar(text).is_string();
+        && yaml::parse_plain_scalar(text).is_string()
+        && yaml::to_json_number(text).is_none()
+        // YAML 1.1, which other programs still read, has more booleans, numbers and dates.
+        && !["yes", "no", "on", "off"].iter().any(|word| text.eq_ignore_ascii_case(word))
+        && !text.chars().all(|c| c.is_ascii_digit() || "_:-".contains(c));
     if is_plain { text.into() } else { json::to_compact_string(&text) }
 }
 

@@ -10,8 +10,8 @@ use super::headers::find_header;
 use super::id_source::find_ids_of_items_with;
 use super::json_lookup::JsonPointer;
 use super::placeholder::ValueText;
-use super::request_verbs::is_literal_id;
 use super::response_rules::ResponseBody;
+use crate::id_forms::is_literal_id;
 use crate::json::{parse_keeping_digits, text_of_value};
 use crate::url_parts::without_query;
 

@@ -34,9 +34,14 @@ impl ClientSteps {
             step.is_client_step = true;
             step.login_stage = stage;
         }
-        let owner = TeardownOwner::Client { login, steps_before_login };
         ClientSteps {
-            teardown: TeardownStep::list(owner, &setup, teardown, session.clone(), file),
+            teardown: TeardownStep::list(
+                TeardownOwner::Client,
+                &setup,
+                teardown,
+                session.clone(),
+                file,
+            ),
             steps_before_login,
             session_values: login
                 .map(|login| list_session_values(&setup, login))

@@ -34,12 +34,12 @@ use super::provenance::FlowRecords;
 use super::record_access::RecordAccess;
 use super::record_target::list_id_names;
 use super::request::HeaderSets;
+use super::request_effect::RequestEffect;
 use super::response_rules::{BodyCondition, HttpStatusSet, ResponseRule};
 use super::setup_values::SetupValues;
 use super::step_state::list_unneeded_values;
 use super::teardown::{TeardownOwner, TeardownStep};
 use super::template_text::mentions_exactly;
-use super::update_target::may_find_record;
 
 /// An operation's index must fit into a byte.
 pub const MAX_OPERATIONS: usize = 255;
@@ -335,6 +335,8 @@ impl ProtocolCompiler {
                 compiler.compile_request_and_rules(&field_path, &spec, key, shared_rules)
             });
             let Some(mut operation) = operation else { continue };
+            operation.access.effect = RequestEffect::of(&step.to_operation());
+            operation.create.always_creates = step.always_creates;
             operation.is_sent_to_admin = step.at == Some(StepAddress::Admin);
             self.reject_key_placeholders(&field_path, &operation.request);
             self.setup_values.make_available(step.capture.keys().cloned());
@@ -509,6 +511,7 @@ impl ProtocolCompiler {
         let rules_at = format!("{field_path}.answers");
         let mut rules = self.compile_response_rules(&rules_at, &spec.response_rules);
         rules.extend_from_slice(shared_rules);
+        rules.extend(spec.graphql_error_rule().and_then(|rule| ResponseRule::compile(&rule).ok()));
         let captures: Vec<&CaptureSpec> =
             spec.key_from.iter().chain(spec.capture.values()).collect();
         let expectation = spec
@@ -566,7 +569,7 @@ impl ProtocolCompiler {
             expectation,
             sends_password: !list_passwords(&spec.request).is_empty(),
             only_logs_in: only_logs_in(spec),
-            may_find_record: may_find_record(spec),
+            is_guessed_delete: false,
             login_stage: LoginStage::default(),
             id_names: spec
                 .capture

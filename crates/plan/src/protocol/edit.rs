@@ -13,18 +13,20 @@ use super::http_method::HttpMethod;
 use super::login::vault_token_rejection;
 use super::operation_kind::OperationKind;
 use super::placeholder::is_identifier;
+use super::record_target::addresses_whole_record;
+use super::request_effect::RequestEffect;
 use super::template_text::{
-    KEY_NUMBER_PLACEHOLDER, KEY_PLACEHOLDER, mentions, mentions_any_placeholder, mentions_key,
-    mentions_value,
+    KEY_NUMBER_PLACEHOLDER, KEY_PLACEHOLDER, KEY_PLACEHOLDER_START, mentions,
+    mentions_any_placeholder, mentions_key, mentions_value, replace_placeholders,
 };
-use super::user_name::USER_FIELDS;
 use crate::json::digits_of_placeholder;
 use crate::secret::{is_credential_name, letters_in_lower_case};
 use crate::url_parts::without_query;
 
+pub use super::effect::{SEARCH_ENDPOINTS, is_read};
 pub use super::path_parts::strip_query;
 pub use super::request_fields::{edit_body_fields, list_unquoted_arguments};
-pub use super::request_verbs::{is_literal_id, removes_item};
+pub use crate::id_forms::is_literal_id;
 
 // Links operations through a pool, so that they use the keys that one of them gets in its
 // responses.
@@ -73,6 +75,21 @@ pub fn unused_pool_name(file: &ProtocolFile, path: &str) -> String {
     let mut names =
         std::iter::once(base.to_string()).chain((2..).map(|number| format!("{base}_{number}")));
     names.find(|name| file.operations.iter().all(|spec| spec.pool != *name)).unwrap_or_default()
+}
+
+/// Whether an operation removes the item that it addresses. One that removes something below the
+/// item's path, such as `DELETE /users/${key}/sessions`, only changes the item.
+pub fn removes_item(spec: &OperationSpec) -> bool {
+    let mut spec = OperationSpec { key: KeySelectionSpec::Any, ..spec.clone() };
+    // The values after the key belong to a part of the item.
+    if let Some((before, after)) = spec.request.path.rsplit_once(KEY_PLACEHOLDER_START) {
+        let (_, after) = after.split_once('}').unwrap_or_default();
+        let after = replace_placeholders(after, |_| Some("part".into()));
+        spec.request.path = format!("{before}{KEY_PLACEHOLDER}{after}");
+    }
+    spec.kind == OperationKind::Write
+        && RequestEffect::on_record(&spec) == RequestEffect::Delete
+        && addresses_whole_record(&spec.request)
 }
 
 /// How an operation on existing items selects its key.
@@ -238,6 +255,9 @@ pub fn set_login(
     emptied
 }
 
+/// The fields that name the user, the most specific first. They are in lower case, without `_` and `-`.
+const USER_FIELDS: [&str; 8] =
+    ["username", "user", "email", "login", "userid", "identity", "account", "name"];
 /// They take the place of the user in a program's login.
 const PROGRAM_FIELDS: [&str; 3] = ["clientid", "roleid", "accesskeyid"];
 
@@ -322,15 +342,4 @@ fn replace_credentials_by_placeholders(request: &mut RequestSpec) -> Vec<String>
         }
     });
     emptied
-}
-
-/// Final path segments of endpoints that read with POST, because the request has a body. Those that
-/// begin with `_` are Elasticsearch's, and accept GET as well.
-pub const SEARCH_ENDPOINTS: [&str; 9] =
-    ["_count", "_mget", "_msearch", "_search", "count", "find", "query", "range", "search"];
-
-/// The kind of a request that states none.
-pub fn is_read(method: HttpMethod, path: &str) -> bool {
-    let endpoint = without_query(path).rsplit('/').next().unwrap_or_default();
-    !method.has_body() || method == HttpMethod::Post && SEARCH_ENDPOINTS.contains(&endpoint)
 }

@@ -1,10 +1,12 @@
 //! What an operation's `expect` demands of its responses.
 
+use serde_json::Value;
+
 use super::file::{BodyConditionSpec, CaptureSpec, ExpectationSpec};
 use super::request::ProtocolResponse;
 use super::response_rules::{BodyCondition, HttpStatusRanges, ResponseBody, possible_statuses};
-use super::template_text::mentions_any_placeholder;
-use crate::json::to_compact_string;
+use super::template_text::placeholder_names;
+use crate::json::{digits_of_placeholder, to_compact_string};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Expectation {
@@ -12,6 +14,7 @@ pub struct Expectation {
     statuses: Option<(HttpStatusRanges, String)>,
     condition: Option<BodyCondition>,
     spec: BodyConditionSpec,
+    keys: Vec<String>,
 }
 
 /// How a response differs from the expected one.
@@ -28,7 +31,7 @@ impl Expectation {
         if *spec == ExpectationSpec::default() {
             return Err("is empty: write a status or a condition, such as {status: 201}".into());
         }
-        if mentions_any_placeholder(&to_compact_string(spec)) {
+        if placeholder_names(&to_compact_string(spec)).any(|name| !name.starts_with("number(")) {
             return Err("takes only fixed values: leave out the placeholder".into());
         }
         let statuses = match spec.status_text() {
@@ -45,7 +48,12 @@ impl Expectation {
         let has_condition = spec.condition != BodyConditionSpec::default();
         let condition =
             has_condition.then(|| BodyCondition::compile_for_rule(&spec.condition)).transpose()?;
-        Ok(Expectation { statuses, condition, spec: spec.condition.clone() })
+        Ok(Expectation {
+            statuses,
+            condition,
+            spec: spec.condition.clone(),
+            keys: spec.keys.clone(),
+        })
     }
 
     /// The status 0 is a redirect that a browser hides.
@@ -63,7 +71,9 @@ impl Expectation {
 
     /// The message about an unexpected status quotes the body too.
     pub(super) fn needs_body_text(&self, status: u16) -> bool {
-        !self.names_status(status) || self.condition.as_ref().is_some_and(BodyCondition::needs_text)
+        !self.names_status(status)
+            || !self.keys.is_empty()
+            || self.condition.as_ref().is_some_and(BodyCondition::needs_text)
     }
 
     pub(super) fn tested_header(&self) -> Option<CaptureSpec> {
@@ -83,6 +93,16 @@ impl Expectation {
             return Err(MissedExpectation { expected: text.clone(), found: None });
         }
         let body = &mut ResponseBody::of_response(last);
+        if let Some(key) =
+            self.keys.iter().find(|key| body.json().and_then(|it| it.get(key)).is_none())
+        {
+            let members = body.json().and_then(Value::as_object);
+            let names = members.map(|it| Vec::from_iter(it.keys().map(String::as_str)).join(", "));
+            return Err(MissedExpectation {
+                expected: format!("JSON with the key {key}"),
+                found: names,
+            });
+        }
         match &self.condition {
             Some(condition) if !condition.matches(body) => Err(MissedExpectation {
                 expected: self.describe_condition(),
@@ -101,7 +121,10 @@ impl Expectation {
         };
         let tests = [
             spec.present.map(|is_present| if is_present { "exist" } else { "be absent" }.into()),
-            spec.is.as_ref().map(|value| format!("be {}", to_compact_string(value))),
+            spec.is.as_ref().map(|value| match value.as_str().and_then(digits_of_placeholder) {
+                Some(digits) => format!("be {digits}"),
+                None => format!("be {}", to_compact_string(value)),
+            }),
             spec.same_as.as_ref().map(|other| format!("equal {other}")),
             spec.starts_with.as_ref().map(|text| format!("start with “{text}”")),
             spec.contains.as_ref().map(|text| format!("contain “{text}”")),

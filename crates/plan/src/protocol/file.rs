@@ -14,6 +14,7 @@ use serde_json::Value;
 
 use super::http_method::HttpMethod;
 use super::operation_kind::OperationKind;
+use super::request_effect::RequestEffect;
 
 pub use self::cluster::{
     EventStreamSpec, FaultSpec, LeaderDiscoverySpec, LeaderHintSpec, ServerMetricsSpec,
@@ -185,10 +186,13 @@ pub struct OperationSpec {
     /// Where a successful response has the key, such as the ID of a new item.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key_from: Option<CaptureSpec>,
+    /// What it does to its record. By default, its method and the verbs in it decide.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub effect: Option<RequestEffect>,
     /// The user's statement that it never returns the ID of an existing record.
     #[serde(default, skip_serializing_if = "is_false")]
     pub always_creates: bool,
-    /// Allows it to update or delete the records that a read has listed.
+    /// Allows it to update or delete records that the run has not created.
     #[serde(default, skip_serializing_if = "is_false")]
     pub changes_listed_records: bool,
     /// Values of the response, by the names of their placeholders. They stay with the key of a pool,
@@ -231,6 +235,7 @@ impl OperationSpec {
             linearizable: false,
             version_at: None,
             key_from: None,
+            effect: None,
             always_creates: false,
             changes_listed_records: false,
             capture: BTreeMap::new(),
@@ -240,6 +245,16 @@ impl OperationSpec {
             local: false,
             off_by_default: None,
         }
+    }
+
+    /// Also makes it the read or the write that the effect says.
+    pub fn declare_effect(&mut self, effect: RequestEffect) {
+        self.effect = Some(effect);
+        self.kind = match (effect, self.kind) {
+            (RequestEffect::Logout, kind) | (_, kind @ OperationKind::Publish) => kind,
+            (RequestEffect::Read, _) => OperationKind::Read,
+            _ => OperationKind::Write,
+        };
     }
 
     /// Its weight in a plan without a mix, unless it is a step of a flow.
@@ -310,6 +325,12 @@ pub struct StepSpec {
     /// Values of the response that all later requests may use.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub capture: BTreeMap<String, CaptureSpec>,
+    /// What it does to its record. By default, its method and the verbs in it decide.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub effect: Option<RequestEffect>,
+    /// The user's statement that it never returns the ID of an existing record.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub always_creates: bool,
     /// Allows a request of a teardown to update or delete a record that the setup has not created.
     #[serde(default, skip_serializing_if = "is_false")]
     pub changes_listed_records: bool,
@@ -324,26 +345,19 @@ impl StepSpec {
             request,
             response_rules: Vec::new(),
             capture: BTreeMap::new(),
+            effect: None,
+            always_creates: false,
             changes_listed_records: false,
         }
     }
 
-    pub(super) fn to_operation(&self) -> OperationSpec {
-        let is_read = !self.request.method.has_body();
-        let kind = if is_read { OperationKind::Read } else { OperationKind::Write };
-        OperationSpec {
-            response_rules: self.response_rules.clone(),
-            expect: self.expect.clone(),
-            capture: self.capture.clone(),
-            changes_listed_records: self.changes_listed_records,
-            ..OperationSpec::new(
-                self.request.label(),
-                kind,
-                KeySelectionSpec::Any,
-                NO_POOL,
-                self.request.clone(),
-            )
-        }
+    /// It loses the operation's name, key and pool.
+    pub fn from_operation(spec: OperationSpec) -> StepSpec {
+        let OperationSpec {
+            request, response_rules, expect, capture, effect, always_creates, ..
+        } = spec;
+        let plain = StepSpec::new(request);
+        StepSpec { response_rules, expect, capture, effect, always_creates, ..plain }
     }
 }
 

@@ -28,6 +28,11 @@ pub struct FlowStep {
 }
 
 impl FlowStep {
+    /// Whether its `set` has a value with this name.
+    pub fn sets(&self, name: &str) -> bool {
+        self.fixed_values.iter().any(|(other, _)| other == name)
+    }
+
     /// The values of `set`, with their names.
     pub fn generate_values(&self, dynamic: &dyn DynamicValues) -> Vec<(String, ValueText)> {
         let values = TemplateValues { dynamic: Some(dynamic), ..TemplateValues::default() };

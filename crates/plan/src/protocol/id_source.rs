@@ -9,8 +9,11 @@ use super::capture_pattern::CapturePattern;
 use super::file::CaptureSpec;
 use super::json_lookup::JsonPointer;
 use super::path_parts::strip_query;
-use super::request_verbs::FILTER_FIELDS;
 use crate::json::{parse_keeping_digits, text_of_value};
+
+/// Members in which a response repeats the search that has selected its records.
+const FILTER_FIELDS: [&str; 7] =
+    ["criteria", "filter", "filters", "q", "query", "selector", "where"];
 
 /// The HTML elements that contain one item of a list.
 const ITEM_ELEMENTS: [&str; 3] = ["tr", "li", "article"];

@@ -2,11 +2,8 @@
 //! session between them may a request end on the login page.
 
 use super::file::{OperationSpec, ProtocolFile, StepSpec};
-use super::login_requests::{
-    find_password_logins, is_certain_login, is_named_login, only_password,
-};
-use super::logout::{Logout, LogoutFinder};
-use super::request_verbs::RequestEffect;
+use super::login_requests::{find_password_logins, is_certain_login, only_password};
+use super::request_effect::RequestEffect;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LoginStage {
@@ -18,11 +15,6 @@ pub enum LoginStage {
     LoggedIn,
     /// The logout itself, and what follows it.
     LoggedOut,
-}
-
-pub(super) struct SessionStep {
-    pub stage: LoginStage,
-    pub logout: Option<Logout>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,19 +33,11 @@ pub(super) struct SessionTracker<'a> {
     session: Session,
     /// The template of the first password that the sender has sent.
     password: Option<String>,
-    has_named_login: bool,
-    logouts: LogoutFinder<'a>,
 }
 
 impl<'a> SessionTracker<'a> {
     pub fn new(file: &'a ProtocolFile) -> SessionTracker<'a> {
-        SessionTracker {
-            file,
-            session: Session::Absent,
-            password: None,
-            has_named_login: file.login.is_some(),
-            logouts: LogoutFinder::new(file),
-        }
+        SessionTracker { file, session: Session::Absent, password: None }
     }
 
     pub fn follow_client_setup(&mut self, steps_before_login: usize) -> Vec<LoginStage> {
@@ -63,9 +47,6 @@ impl<'a> SessionTracker<'a> {
         let Some(login) = login else { return self.follow_setup(client_setup) };
 
         let (before, after) = client_setup.split_at(steps_before_login);
-        for step in before {
-            self.logouts.login.add_step(&step.to_operation(), false);
-        }
         self.session = Session::Certain;
         self.password = only_password(&login.request);
         [vec![LoginStage::BeforeLogin; before.len()], self.follow_setup(after)].concat()
@@ -73,34 +54,26 @@ impl<'a> SessionTracker<'a> {
 
     pub fn follow_setup(&mut self, setup: &[StepSpec]) -> Vec<LoginStage> {
         let specs = Vec::from_iter(setup.iter().map(StepSpec::to_operation));
-        self.follow(&Vec::from_iter(&specs), &[]).iter().map(|step| step.stage).collect()
+        self.follow(&Vec::from_iter(&specs))
     }
 
     /// A write that ends on the login page has undone nothing. So it needs the session, even if it
     /// follows the logout.
-    pub fn follow_teardown(mut self, specs: &[OperationSpec]) -> Vec<SessionStep> {
-        let mut steps = self.follow(&Vec::from_iter(specs), &[]);
-        for (step, spec) in steps.iter_mut().zip(specs) {
-            step.stage = match step.stage {
-                LoginStage::Login => LoginStage::Login,
-                _ if step.logout.is_some() => LoginStage::LoggedOut,
-                stage if is_read(spec) => stage,
-                _ => LoginStage::LoggedIn,
-            };
-        }
-        steps
+    pub fn follow_teardown(mut self, specs: &[OperationSpec]) -> Vec<LoginStage> {
+        let stages = self.follow(&Vec::from_iter(specs)).into_iter().zip(specs);
+        let stages = stages.map(|(stage, spec)| match stage {
+            LoginStage::Login => LoginStage::Login,
+            _ if is_logout(spec) => LoginStage::LoggedOut,
+            stage if is_read(spec) => stage,
+            _ => LoginStage::LoggedIn,
+        });
+        stages.collect()
     }
 
-    /// For the steps of a flow, `set_names` has the names in each step's `set`.
-    pub fn follow(
-        &mut self,
-        specs: &[&OperationSpec],
-        set_names: &[Vec<String>],
-    ) -> Vec<SessionStep> {
+    pub fn follow(&mut self, specs: &[&OperationSpec]) -> Vec<LoginStage> {
         if self.password.is_none() {
             self.password = specs.iter().find_map(|spec| only_password(&spec.request));
         }
-        self.has_named_login |= specs.iter().copied().any(is_named_login);
         let by_password = find_password_logins(self.password.as_deref(), specs);
         let last_certain = specs.iter().rposition(|spec| is_certain_login(spec));
         // Before a certain login, the password is a sign-up's. In its session, it confirms a change.
@@ -119,14 +92,10 @@ impl<'a> SessionTracker<'a> {
         let mut stage = if awaits_login { LoginStage::BeforeLogin } else { LoginStage::LoggedIn };
         let mut steps = Vec::new();
         for (index, spec) in specs.iter().enumerate() {
-            self.logouts.login.forget(set_names.get(index).into_iter().flatten());
-            let logout = self.logouts.find(spec);
-            // A password is the weakest sign, because a create may send one too.
-            self.logouts.login.add_step(spec, by_password[index] && !self.has_named_login);
             stage = match stage {
                 _ if is_login(index, self.session) => LoginStage::Login,
                 LoginStage::BeforeLogin => stage,
-                _ if logout.is_some() => LoginStage::LoggedOut,
+                _ if is_logout(spec) => LoginStage::LoggedOut,
                 _ if is_read(spec) && is_login(index + 1, self.session) => LoginStage::BeforeLogin,
                 LoginStage::Login => LoginStage::LoggedIn,
                 LoginStage::LoggedIn | LoginStage::LoggedOut => stage,
@@ -137,12 +106,16 @@ impl<'a> SessionTracker<'a> {
                 LoginStage::LoggedOut => Session::Absent,
                 LoginStage::BeforeLogin | LoginStage::LoggedIn => self.session,
             };
-            steps.push(SessionStep { stage, logout });
+            steps.push(stage);
         }
         steps
     }
 }
 
 fn is_read(spec: &OperationSpec) -> bool {
-    RequestEffect::from_spec(spec) == RequestEffect::Read
+    RequestEffect::of(spec) == RequestEffect::Read
+}
+
+fn is_logout(spec: &OperationSpec) -> bool {
+    RequestEffect::of(spec) == RequestEffect::Logout
 }

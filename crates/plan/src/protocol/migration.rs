@@ -30,7 +30,14 @@ const MAX_VERSION_1_OPERATIONS: usize = 64;
 impl<'de> Deserialize<'de> for ProtocolFile {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ProtocolFile, D::Error> {
         // This calls the derived function of the same name.
-        ProtocolFile::deserialize(deserializer).map(migrate)
+        let mut file = migrate(ProtocolFile::deserialize(deserializer)?);
+        // A declared effect overrides the kind.
+        for spec in &mut file.operations {
+            if let Some(effect) = spec.effect {
+                spec.declare_effect(effect);
+            }
+        }
+        Ok(file)
     }
 }
 

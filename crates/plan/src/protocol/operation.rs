@@ -23,14 +23,14 @@ pub struct CreateTraits {
     /// Its requests differ in values that existing records may have, such as cells or numbers. So
     /// different IDs do not rule out an upsert.
     pub has_supplied_values: bool,
-    /// Such a value is the ID itself.
-    pub supplies_id: bool,
     /// The captured values by which a delete addresses its items, if that does not use the key.
     pub id_captures: Vec<String>,
     /// The one of them that is an item's key, if a flow deletes its items.
     pub id_name: Option<String>,
     /// In a flow, the operation that reads one of its records.
     pub read: Option<usize>,
+    /// In a flow, the reads that capture values for the delete of its records, in their order.
+    pub reads_before_delete: Vec<usize>,
     /// The segments before `${key}` in the paths of its pool.
     pub(super) collections: Vec<String>,
 }
@@ -77,8 +77,8 @@ pub struct Operation {
     pub expectation: Option<Expectation>,
     pub sends_password: bool,
     pub only_logs_in: bool,
-    /// It may return an existing record, even if it sends a unique value.
-    pub may_find_record: bool,
+    /// It is taken for the delete of a flow's records only because of a verb.
+    pub is_guessed_delete: bool,
     /// A step of a flow has its own.
     pub login_stage: LoginStage,
     /// The captures that select a record. If one is empty, a request may reach all records.

@@ -3,23 +3,18 @@
 //! A write whose record a later step changes gets a pool. So the engine collects the same evidence
 //! as without a flow, and cleanup knows what an unfinished pass created.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::OperationKind;
-use super::existing_records::{ExistingRecords, existing_records_addressed_by, is_delete_or_call};
-use super::file::{
-    CaptureSpec, FlowStepSpec, KeySelectionSpec, OperationSpec, ProtocolFile, RequestSpec,
-};
-use super::path_parts::strip_query;
+use super::effect::{is_certain_delete, is_overwrite};
+use super::file::{CaptureSpec, FlowStepSpec, KeySelectionSpec, OperationSpec, ProtocolFile};
 use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
-use super::record_access::{SetupId, list_setup_captures};
-use super::record_target::RecordTarget;
-use super::request_verbs::{REMOVING_ENDPOINTS, RequestEffect, is_overwrite, is_plain_delete};
+use super::record_access::{RecordGuard, SetupId, list_setup_captures};
+use super::record_target::{KnownName, RecordTarget, addresses_whole_record};
+use super::request_effect::RequestEffect;
 use super::step_state::StepState;
-use super::template_text::{
-    mentions_exactly, mentions_new_value, placeholder_names, replace_placeholders,
-};
-use crate::json::{parse_json, to_compact_string};
+use super::template_text::{mentions_exactly, mentions_new_value, placeholder_names};
+use crate::json::to_compact_string;
 
 /// Begins the name of a pool that a flow implies. The name of the write follows.
 const IMPLIED_POOL_PREFIX: &str = "the records of ";
@@ -31,7 +26,8 @@ pub struct StepRecords {
     pub item_of: Option<usize>,
     /// The captured IDs of what it changes. Each needs a proof or the plan's consent.
     pub changed_ids: Vec<CapturedId>,
-    pub existing: Option<ExistingRecords>,
+    /// The operation that supplies such an ID, if no response can show that its record is new.
+    pub foreign_id_of: Option<usize>,
 }
 
 impl StepRecords {
@@ -66,6 +62,8 @@ pub(super) struct CreatedRecords {
     pub delete: Option<usize>,
     /// A step that reads such a record, and needs no other value of the pass.
     pub read: Option<usize>,
+    /// The reads after the write that capture values for the delete, in their order.
+    pub reads_before_delete: Vec<usize>,
 }
 
 #[derive(Debug)]
@@ -85,12 +83,38 @@ struct Pass<'a> {
     pool_fillers: BTreeMap<String, usize>,
     /// The reads that have values of the pass only in their path, with the names of those.
     reads: Vec<(usize, Vec<String>)>,
+    /// The operations of all steps so far.
+    sent: Vec<usize>,
 }
 
 impl Pass<'_> {
     /// The first read that has exactly these values in its path.
     fn find_read_by(&self, names: &[String]) -> Option<usize> {
         self.reads.iter().find(|(_, in_path)| in_path.as_slice() == names).map(|(op, _)| *op)
+    }
+
+    /// The reads since `create` whose captures a delete needs, directly or through each other.
+    fn list_reads_for(&self, delete: usize, create: usize, address: &[String]) -> Vec<usize> {
+        let operations = &self.known.file.operations;
+        let inputs_of = |op: usize| {
+            let text = to_compact_string(&operations[op].request);
+            Vec::from_iter(placeholder_names(&text).map(String::from))
+        };
+        let mut needed = BTreeSet::from_iter(inputs_of(delete));
+        let mut reads = Vec::new();
+        for &op in self.sent.iter().rev().take_while(|op| **op != create) {
+            let OperationSpec { kind, capture, .. } = &operations[op];
+            // Another value of the address would name another record.
+            if *kind == OperationKind::Read
+                && capture.keys().any(|name| needed.contains(name))
+                && address.iter().all(|name| !capture.contains_key(name))
+            {
+                needed.retain(|name| !capture.contains_key(name));
+                needed.extend(inputs_of(op));
+                reads.insert(0, op);
+            }
+        }
+        reads
     }
 }
 
@@ -100,18 +124,8 @@ fn is_unique(template: &str) -> bool {
     })
 }
 
-/// Whether the request deletes the record of its last value, and not only a part of it.
-fn deletes_whole_record(request: &RequestSpec) -> bool {
-    let Some((_, tail)) = strip_query(&request.path).rsplit_once('}') else { return true };
-    match Vec::from_iter(tail.split(['/', ':']).skip(1).filter(|segment| !segment.is_empty()))[..] {
-        [] => true,
-        [action] => REMOVING_ENDPOINTS.contains(&action.trim_start_matches('_')),
-        _ => false,
-    }
-}
-
 fn has_own_key(spec: &OperationSpec) -> bool {
-    spec.has_named_pool() || spec.request.mentions_key() || is_plain_delete(spec)
+    spec.has_named_pool() || spec.request.mentions_key() || is_certain_delete(spec)
 }
 
 impl FlowRecords {
@@ -134,6 +148,7 @@ impl FlowRecords {
             known: KnownValues::after_setup(file),
             pool_fillers: BTreeMap::new(),
             reads: Vec::new(),
+            sent: Vec::new(),
         };
         let mut found = Vec::new();
         let states = StepState::list(file, steps);
@@ -146,43 +161,48 @@ impl FlowRecords {
             for (name, template) in step.fixed_values() {
                 pass.known.learn_fixed(name, template);
             }
-            let is_used_later = |name: &str| {
-                let is_later = |spec: &&OperationSpec| {
-                    steps[index + 1..].iter().any(|step| step.operation() == spec.name)
-                };
-                written.iter().filter(is_later).any(|spec| spec.request.mentions(name))
+            let is_deleted_later = |name: &str| {
+                let later = steps.iter().zip(&states).skip(index + 1).filter(|(_, it)| it.is_on());
+                later.filter_map(|(step, _)| file.find_operation(step.operation())).any(|spec| {
+                    RequestEffect::on_record(spec) == RequestEffect::Delete
+                        && addresses_whole_record(&spec.request)
+                        && pass.known.target_of(spec).address().last().is_some_and(|id| id == name)
+                        && spec.kind == OperationKind::Write
+                })
             };
-            found.push(self.follow_step(op, &mut pass, &is_used_later));
+            let spec = &written[op];
+            // A verb such as `remove` may concern only a part, and a GET may only ask to confirm.
+            let ends_record = is_certain_delete(spec)
+                || RequestEffect::on_record(spec) == RequestEffect::Delete
+                    && spec.kind == OperationKind::Write
+                    && pass
+                        .known
+                        .target_of(spec)
+                        .address()
+                        .last()
+                        .is_some_and(|id| !is_deleted_later(id));
+            found.push(self.follow_step(op, &mut pass, ends_record));
+            pass.sent.push(op);
             pass.known.learn_from_operation(op, &written[op]);
         }
         found
     }
 
-    fn follow_step(
-        &mut self,
-        op: usize,
-        pass: &mut Pass<'_>,
-        is_used_later: &dyn Fn(&str) -> bool,
-    ) -> StepRecords {
+    fn follow_step(&mut self, op: usize, pass: &mut Pass<'_>, ends_record: bool) -> StepRecords {
         let known = &pass.known;
         let spec = &known.file.operations[op];
-        let effect = RequestEffect::from_spec(spec);
         let target = known.target_of(spec);
         let address = target.address();
-        let changed = target.changed_ids(effect);
+        let changed = target.changed_ids(RequestEffect::on_record(spec));
         let mut records = StepRecords {
             item_of: None,
-            changed_ids: changed
-                .iter()
-                .filter_map(|name| known.captured_id(name, effect))
-                .collect(),
-            existing: existing_records_of(spec, known),
+            changed_ids: changed.iter().filter_map(|name| known.captured_id(name)).collect(),
+            foreign_id_of: changed.iter().find_map(|name| match known.origin_of(name)? {
+                Origin::Listed(op) => Some(*op),
+                _ => None,
+            }),
         };
-        // A call such as `removeTag` may leave the record, and a GET may only ask for confirmation.
-        let ends_record = is_plain_delete(spec)
-            || effect == RequestEffect::Delete
-                && spec.kind == OperationKind::Write
-                && address.last().is_some_and(|id| !is_used_later(id));
+
         if spec.fills_named_pool() {
             pass.pool_fillers.insert(spec.pool.clone(), op);
         } else if spec.has_named_pool() {
@@ -191,17 +211,12 @@ impl FlowRecords {
                 pass.pool_fillers.remove(&spec.pool);
             }
         } else if ends_record && !spec.request.mentions_key() {
-            self.link_delete(op, &address, known, &mut records);
-            if let Some(created) = records.item_of.and_then(|op| self.creates.get_mut(&op)) {
-                created.read = created.read.or(pass.find_read_by(&created.identifying_names));
-            }
+            self.link_delete(op, &address, pass, &mut records);
         } else if spec.kind == OperationKind::Read && target.is_only_in_path() {
             pass.reads.push((op, address.clone()));
         }
-        if let Some(id_name) = changed.last().filter(|_| effect >= RequestEffect::Update)
-            && records.item_of.is_none()
-        {
-            records.item_of = self.link_update(op, id_name, &address, known);
+        if let Some(id_name) = changed.last().filter(|_| records.item_of.is_none()) {
+            records.item_of = self.link_update(op, id_name, &address, &pass.known);
         }
         records
     }
@@ -210,33 +225,43 @@ impl FlowRecords {
         &mut self,
         delete: usize,
         address: &[String],
-        known: &KnownValues<'_>,
+        pass: &Pass<'_>,
         records: &mut StepRecords,
     ) {
-        let written = &known.file.operations;
+        let written = &pass.known.file.operations;
         let Some(id_name) = address.last() else { return };
-        let (create, is_generated) = match known.origin_of(id_name) {
+        let (create, is_generated) = match pass.known.origin_of(id_name) {
             Some(Origin::Write(create)) => (*create, false),
             Some(Origin::Fixed { template, writer: Some(create) }) if is_unique(template) => {
                 (*create, true)
             }
             _ => return,
         };
-        if !deletes_whole_record(&written[delete].request) {
+        let spec = &written[delete];
+        if spec.effect != Some(RequestEffect::Delete) && !addresses_whole_record(&spec.request) {
             return;
         }
-        let deleted = self.creates.get(&create).filter(|created| created.delete.is_some());
+        let linked = self.creates.get(&create).filter(|created| created.delete.is_some());
         if has_own_key(&written[create])
-            || deleted.is_some_and(|created| created.id_name != *id_name)
+            || linked.is_some_and(|created| created.id_name != *id_name)
         {
             // Nothing would show that the record with this further ID is new.
-            if !is_generated && is_plain_delete(&written[delete]) {
-                records.existing = Some(ExistingRecords::Listed);
+            if !is_generated && RequestEffect::of(spec) == RequestEffect::Delete {
+                records.foreign_id_of = Some(create);
             }
             return;
         }
-        if deleted.is_none() {
-            self.creates.insert(create, CreatedRecords::new(address, id_name, Some(delete)));
+        let is_surer =
+            |other: usize| is_certain_delete(spec) && !is_certain_delete(&written[other]);
+        if linked.and_then(|created| created.delete).is_none_or(is_surer) {
+            let created = CreatedRecords {
+                reads_before_delete: pass.list_reads_for(delete, create, address),
+                ..CreatedRecords::new(address, id_name, Some(delete))
+            };
+            self.creates.insert(create, created);
+        }
+        if let Some(created) = self.creates.get_mut(&create) {
+            created.read = created.read.or(pass.find_read_by(&created.identifying_names));
         }
         self.specs[delete].kind = OperationKind::Write;
         self.share_pool(create, delete, KeySelectionSpec::Forget);
@@ -255,7 +280,7 @@ impl FlowRecords {
         let written = &known.file.operations;
         let spec = &written[update];
         let &Origin::Write(create) = known.origin_of(id_name)? else { return None };
-        if has_own_key(&written[create]) || spec.changes_listed_records {
+        if has_own_key(&written[create]) || RecordGuard::of(spec) != RecordGuard::OwnRecord {
             return None;
         }
         self.add_pool(create);
@@ -293,18 +318,27 @@ impl FlowRecords {
 impl CreatedRecords {
     fn new(address: &[String], id_name: &str, delete: Option<usize>) -> CreatedRecords {
         let identifying_names = address.to_vec();
-        CreatedRecords { id_name: id_name.into(), identifying_names, delete, read: None }
+        CreatedRecords {
+            id_name: id_name.into(),
+            identifying_names,
+            delete,
+            read: None,
+            reads_before_delete: Vec::new(),
+        }
     }
 }
 
-/// What each step of a flow may do to records that existed before the run.
-pub fn existing_records_of_steps(
-    file: &ProtocolFile,
-    steps: &[FlowStepSpec],
-) -> Vec<Option<ExistingRecords>> {
+/// For each step of a flow, whether it updates or deletes by an ID from a read, a list or a setup,
+/// without `changes_listed_records`.
+pub fn find_steps_with_foreign_ids(file: &ProtocolFile, steps: &[FlowStepSpec]) -> Vec<bool> {
     let mut records =
         FlowRecords { specs: file.operations.clone(), creates: BTreeMap::new(), steps: Vec::new() };
-    records.follow_flow(file, steps).iter().map(|step| step.existing).collect()
+    let is_foreign = |(step, records): (&FlowStepSpec, StepRecords)| {
+        let is_of_setup = records.changed_ids.iter().any(|id| matches!(id, CapturedId::Setup(_)));
+        let guard = file.find_operation(step.operation()).map(RecordGuard::of);
+        (is_of_setup || records.foreign_id_of.is_some()) && guard != Some(RecordGuard::AnyId)
+    };
+    steps.iter().zip(records.follow_flow(file, steps)).map(is_foreign).collect()
 }
 
 /// Whether a flow implies this pool, which a file does not name.
@@ -314,10 +348,7 @@ pub(super) fn is_implied_pool(name: &str) -> bool {
 
 #[derive(Clone, Debug)]
 enum Origin {
-    Setup {
-        id: SetupId,
-        is_read: bool,
-    },
+    Setup(SetupId),
     /// From a read, or from a list in the response to a write.
     Listed(usize),
     /// The same, but the request or its `find_by` looks for a UUID that the pass has written. So the
@@ -347,9 +378,8 @@ struct KnownValues<'a> {
 impl<'a> KnownValues<'a> {
     fn after_setup(file: &'a ProtocolFile) -> KnownValues<'a> {
         let mut known = KnownValues { file, values: Vec::new() };
-        for (id, step, place) in list_setup_captures(file, &file.client_setup) {
-            let is_read = !step.request.method.has_body();
-            known.learn(&id.name.clone(), Origin::Setup { id, is_read }, Some(place));
+        for (id, place) in list_setup_captures(file, &file.client_setup) {
+            known.learn(&id.name.clone(), Origin::Setup(id), Some(place));
         }
         known
     }
@@ -371,20 +401,21 @@ impl<'a> KnownValues<'a> {
     }
 
     fn target_of(&self, spec: &OperationSpec) -> RecordTarget {
-        let known =
-            Vec::from_iter(self.values.iter().map(|value| (value.name.as_str(), value.place)));
-        RecordTarget::new(spec, self.file, &known)
+        let known = self.values.iter().map(|KnownValue { name, origin, place }| KnownName {
+            name,
+            place: *place,
+            is_written: matches!(origin, Origin::Write(_) | Origin::Fixed { writer: Some(_), .. }),
+        });
+        RecordTarget::new(spec, self.file, &Vec::from_iter(known))
     }
 
     /// `None` if the engine has nothing to decide about the value.
-    fn captured_id(&self, name: &str, effect: RequestEffect) -> Option<CapturedId> {
+    fn captured_id(&self, name: &str) -> Option<CapturedId> {
         match self.origin_of(name)? {
-            // Such an action is refused with the plan, unless it only relates records.
-            Origin::Listed(_) if effect == RequestEffect::Action => None,
             Origin::Listed(op) | Origin::Search(op) | Origin::Write(op) => {
                 Some(CapturedId::Step { name: name.into(), op: *op })
             }
-            Origin::Setup { id, .. } => Some(CapturedId::Setup(id.clone())),
+            Origin::Setup(id) => Some(CapturedId::Setup(id.clone())),
             Origin::Fixed { .. } => None,
         }
     }
@@ -398,7 +429,7 @@ impl<'a> KnownValues<'a> {
     fn learn_fixed(&mut self, name: &str, template: &str) {
         let is_new = is_unique(template) || mentions_exactly(template, RUN_PLACEHOLDER);
         match placeholder_names(template).find_map(|used| self.find(used)) {
-            Some(KnownValue { origin: origin @ Origin::Setup { .. }, place, .. }) if !is_new => {
+            Some(KnownValue { origin: origin @ Origin::Setup(_), place, .. }) if !is_new => {
                 self.learn(name, origin.clone(), *place);
             }
             _ => self.learn(name, Origin::Fixed { template: template.into(), writer: None }, None),
@@ -414,7 +445,7 @@ impl<'a> KnownValues<'a> {
             if let Origin::Fixed { template, writer } = origin
                 && placeholder_names(&text).any(|used| used == name)
             {
-                if is_write && !is_plain_delete(spec) {
+                if is_write && RequestEffect::on_record(spec) != RequestEffect::Delete {
                     writer.get_or_insert(op);
                 }
                 sends_written_uuid |= writer.is_some() && mentions_new_value(template);
@@ -438,68 +469,4 @@ impl<'a> KnownValues<'a> {
             self.learn(name, origin, Some(place));
         }
     }
-}
-
-/// Any placeholder that may be the ID of an existing record.
-const FOREIGN_ID: &str = "${int(1,9)}";
-
-/// What an operation outside a flow may do to records whose IDs a read of the setup has captured.
-pub(crate) fn existing_records_from_setup(
-    file: &ProtocolFile,
-    spec: &OperationSpec,
-) -> Option<ExistingRecords> {
-    // Beside a key, such an ID is only that of a parent.
-    if spec.has_named_pool() || spec.request.mentions_key() {
-        return None;
-    }
-    existing_records_of(spec, &KnownValues::after_setup(file))
-}
-
-fn existing_records_of(spec: &OperationSpec, known: &KnownValues<'_>) -> Option<ExistingRecords> {
-    let target = known.target_of(spec);
-    let checked_ids = target.changed_ids(RequestEffect::from_spec(spec));
-    let is_foreign = |name: &String| match known.origin_of(name) {
-        Some(Origin::Listed(_) | Origin::Setup { is_read: true, .. }) => true,
-        // Only the engine can tell, and it does not look if the plan consents.
-        Some(Origin::Search(_)) => spec.changes_listed_records || !checked_ids.contains(&name),
-        _ => false,
-    };
-    let has_foreign_id = target.possible_ids().any(is_foreign);
-    if has_foreign_id && is_delete_or_call(spec) {
-        return Some(ExistingRecords::Listed);
-    }
-    let fixed_template = |name: &str| match known.origin_of(name)? {
-        Origin::Fixed { template, .. } => Some(template.as_str()),
-        _ => None,
-    };
-    if let Some(existing) = existing_records_with(spec, fixed_template) {
-        return Some(existing);
-    }
-    let address = target.address();
-    let foreign_ids =
-        Vec::from_iter(target.possible_ids().chain(&address).filter(|name| is_foreign(name)));
-    let with_foreign_ids = |name: &str| {
-        if foreign_ids.iter().any(|id| *id == name) {
-            Some(FOREIGN_ID)
-        } else {
-            fixed_template(name)
-        }
-    };
-    if existing_records_with(spec, with_foreign_ids).is_some() {
-        return Some(ExistingRecords::Listed);
-    }
-    let may_change_them = spec.kind == OperationKind::Write && !spec.always_creates;
-    (has_foreign_id && may_change_them).then_some(ExistingRecords::Referenced)
-}
-
-/// What the request addresses if the placeholders that `replace` returns a text for are replaced.
-fn existing_records_with<'a>(
-    spec: &OperationSpec,
-    replace: impl Fn(&str) -> Option<&'a str>,
-) -> Option<ExistingRecords> {
-    let escaped =
-        |name: &str| Some(to_compact_string(&replace(name)?).trim_matches('"').to_owned());
-    let replaced = replace_placeholders(&to_compact_string(&spec.request), escaped);
-    let request = parse_json(replaced.as_bytes()).unwrap_or_else(|_| spec.request.clone());
-    existing_records_addressed_by(&OperationSpec { request, ..spec.clone() })
 }

@@ -5,19 +5,20 @@
 
 use std::collections::BTreeSet;
 
+use super::effect::{is_overwrite, names_deletion};
 use super::file::{CaptureSpec, OperationSpec, ProtocolFile, RequestSpec};
-use super::path_parts::{query_of, strip_query};
-use super::placeholder::{RUN_PLACEHOLDER, is_identifier, is_reserved_name};
+use super::path_parts::{has_word, query_of, segments_with_actions, strip_query};
+use super::placeholder::RUN_PLACEHOLDER;
+use super::request_effect::RequestEffect;
 use super::request_fields::{RequestField, list_fields, without_page_headers};
-use super::request_verbs::{
-    ID_WORDS, RequestEffect, effect_of_call, has_any_word, names_updated_record,
-};
 use super::template_text::{mentions_exactly, placeholder_names};
 use crate::json::to_compact_string;
 use crate::secret::{
     is_form_token_name, is_secret_header, is_secret_name, split_into_lowercase_words,
 };
 
+/// The last word in the name of a field that has an ID.
+pub const ID_WORDS: [&str; 5] = ["id", "ids", "uuid", "guid", "pk"];
 /// Words in the names of fields that accompany an ID without selecting a record.
 const VERSION_WORDS: [&str; 6] = ["etag", "match", "rev", "revision", "sha", "version"];
 /// Words before `key` that make it a credential. Others, as in `issue_key`, make it an ID.
@@ -30,6 +31,8 @@ const CREDENTIAL_PATH_WORDS: [&str; 7] =
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum ValueRole {
     Other,
+    /// Like `Other`, but an earlier write has sent or returned it.
+    Written,
     Version,
     /// In a field such as `note_id`.
     Reference,
@@ -88,7 +91,7 @@ fn names_item_of_sessions(field: &str, path: &str) -> bool {
         ["session", word] => word != "key" && !is_secret_name(word),
         _ => false,
     };
-    names_session && has_any_word(strip_query(path), &["sessions"])
+    names_session && has_word(strip_query(path), &["sessions"])
 }
 
 /// Whether a field has a CSRF token or a credential. One such as `issue_key` has an ID instead.
@@ -96,33 +99,24 @@ pub fn is_token_field(name: &str) -> bool {
     ValueRole::from_field_name(name) >= ValueRole::Credential
 }
 
-/// Such as `id` or `note_id`.
-pub(super) fn is_id_field(name: &str) -> bool {
-    matches!(ValueRole::from_field_name(name), ValueRole::Id | ValueRole::Reference)
+/// Whether a delete's path ends with its last value or a verb, and not with a part of that record.
+pub(super) fn addresses_whole_record(request: &RequestSpec) -> bool {
+    let Some((_, tail)) = strip_query(&request.path).rsplit_once('}') else { return true };
+    match segments_with_actions(tail.trim_start_matches(|c| c != '/' && c != ':'))[..] {
+        [] => true,
+        [action] => split_into_lowercase_words(action).len() == 1 && names_deletion(action),
+        _ => false,
+    }
 }
 
-/// Such as `id`. One such as `note_id` may have the ID of another record.
-pub(super) fn is_own_id_field(name: &str) -> bool {
-    ValueRole::from_field_name(name) == ValueRole::Id
-}
-
-/// The placeholders that a request sends as CSRF tokens or credentials, and not in its path.
-/// A placeholder is listed once for each such use.
-pub(super) fn token_placeholders(request: &RequestSpec, key_header: Option<&str>) -> Vec<String> {
-    let path = strip_query(&request.path);
-    let fields = list_fields(request);
-    let is_token = |field: &&RequestField| {
-        ValueRole::from_field(field, path, key_header) >= ValueRole::Credential
-    };
-    let names = fields.iter().filter(is_token).flat_map(|field| placeholder_names(&field.value));
-    names.filter(|name| !mentions_exactly(path, name)).map(String::from).collect()
-}
-
-/// Those of [`token_placeholders`] that are variables, and no cells or generated values.
-pub(super) fn token_names(request: &RequestSpec) -> Vec<String> {
-    let mut names = token_placeholders(request, None);
-    names.retain(|name| is_identifier(name) && !is_reserved_name(name));
-    names
+/// A value that a request can use.
+#[derive(Clone, Copy)]
+pub(super) struct KnownName<'a> {
+    pub name: &'a str,
+    /// `None` unless it is captured.
+    pub place: Option<&'a CaptureSpec>,
+    /// Whether an earlier write has sent or returned it.
+    pub is_written: bool,
 }
 
 /// The named values of a request that may select a record.
@@ -135,48 +129,38 @@ pub(super) struct RecordTarget {
     has_own_name: bool,
     /// It sends a key of its pool.
     has_key: bool,
-    is_call: bool,
+    is_overwrite: bool,
 }
 
 impl RecordTarget {
-    /// `known` has the name of each value, and the place of those that are captured.
-    pub fn new(
-        spec: &OperationSpec,
-        file: &ProtocolFile,
-        known: &[(&str, Option<&CaptureSpec>)],
-    ) -> RecordTarget {
+    pub fn new(spec: &OperationSpec, file: &ProtocolFile, known: &[KnownName<'_>]) -> RecordTarget {
         let request = &without_page_headers(&spec.request);
         let path = strip_query(&request.path);
-        let is_known = |name: &&str| *name == "key" || known.iter().any(|(other, _)| other == name);
+        let is_known = |name: &&str| *name == "key" || known.iter().any(|it| it.name == *name);
         let in_path = Vec::from_iter(placeholder_names(path).filter(is_known).map(String::from));
-
         let rest = to_compact_string(&RequestSpec {
             path: query_of(&request.path).into(),
             ..request.clone()
         });
         let sent = BTreeSet::from_iter(placeholder_names(&rest));
         let fields = list_fields(request);
-        let key_header = file.key_header();
-        let role_of = |field: &RequestField| match ValueRole::from_field(field, path, key_header) {
-            ValueRole::Reference if names_updated_record(&field.name, path) => ValueRole::Id,
-            role => role,
-        };
+
         let mut elsewhere = Vec::new();
-        for (name, place) in known.iter().filter(|(name, _)| sent.contains(name)) {
-            let own_fields = fields.iter().filter(|field| mentions_exactly(&field.value, name));
-            let by_field = own_fields.map(role_of).max();
-            let role = by_field
-                .filter(|role| *role != ValueRole::Other)
-                .or(place.map(ValueRole::from_place));
-            elsewhere.push((name.to_string(), role.unwrap_or(ValueRole::Other)));
+        for value in known.iter().filter(|value| sent.contains(value.name)) {
+            let own_fields = fields.iter().filter(|it| mentions_exactly(&it.value, value.name));
+            let by_field = own_fields.map(|it| ValueRole::from_field(it, path, file.key_header()));
+            let by_field = by_field.max().filter(|role| *role != ValueRole::Other);
+            let role = match by_field.or(value.place.map(ValueRole::from_place)) {
+                Some(ValueRole::Other) | None if value.is_written => ValueRole::Written,
+                role => role.unwrap_or(ValueRole::Other),
+            };
+            elsewhere.push((value.name.to_owned(), role));
         }
 
         let has_key = sent.contains("key") || in_path.iter().any(|name| name == "key");
         let has_id = has_key
             || !in_path.is_empty()
-            || elsewhere.iter().any(|(_, role)| {
-                matches!(role, ValueRole::Other | ValueRole::Reference | ValueRole::Id)
-            });
+            || elsewhere.iter().any(|(_, it)| *it <= ValueRole::Id && *it != ValueRole::Version);
         let manages_credentials = split_into_lowercase_words(path)
             .iter()
             .any(|word| CREDENTIAL_PATH_WORDS.contains(&word.as_str()));
@@ -188,19 +172,14 @@ impl RecordTarget {
         });
         let has_own_name = mentions_exactly(path, RUN_PLACEHOLDER)
             || placeholder_names(path).last().is_some_and(|name| !is_known(&name));
-        RecordTarget {
-            in_path,
-            elsewhere,
-            has_own_name,
-            has_key,
-            is_call: effect_of_call(request).is_some(),
-        }
+        let is_overwrite = is_overwrite(request);
+        RecordTarget { in_path, elsewhere, has_own_name, has_key, is_overwrite }
     }
 
     /// The values by which a delete addresses its record. The last one is the record's ID.
     pub fn address(&self) -> Vec<String> {
         if self.in_path.is_empty() {
-            self.others().cloned().collect()
+            self.ids_in_fields(ValueRole::Other).cloned().collect()
         } else {
             self.in_path.clone()
         }
@@ -210,33 +189,27 @@ impl RecordTarget {
         self.elsewhere.is_empty()
     }
 
-    /// All values but those of parents in the path.
-    pub fn possible_ids(&self) -> impl Iterator<Item = &String> {
-        self.in_path.last().into_iter().chain(self.others())
+    /// The values outside the path with the role that is most like an ID, from `lowest` up.
+    fn ids_in_fields(&self, lowest: ValueRole) -> impl Iterator<Item = &String> {
+        let best = self.elsewhere.iter().map(|(_, role)| *role).fold(lowest, Ord::max);
+        self.elsewhere.iter().filter(move |(_, role)| *role == best).map(|(name, _)| name)
     }
 
-    fn others(&self) -> impl Iterator<Item = &String> {
-        self.elsewhere.iter().map(|(name, _)| name)
-    }
-
-    /// The values that name what a request with this effect changes. An update's other values are
-    /// only its content.
+    /// The values that name what a request with this effect changes. All others are only values.
     pub fn changed_ids(&self, effect: RequestEffect) -> Vec<&String> {
         let is_key_outside_path = self.has_key && self.in_path.iter().all(|name| name != "key");
-        if effect < RequestEffect::Action || self.has_own_name || is_key_outside_path {
+        if !effect.changes_record() || self.has_own_name || is_key_outside_path {
             return Vec::new();
         }
-        let is_delete = effect == RequestEffect::Delete;
-        let has_path_id = !self.in_path.is_empty();
-        let is_changed = |role: ValueRole| match role {
-            _ if has_path_id => is_delete && !self.has_key && role == ValueRole::Id,
-            ValueRole::Id => true,
-            ValueRole::Reference => is_delete || self.is_call,
-            _ => is_delete,
-        };
-        let others =
-            self.elsewhere.iter().filter(|(_, role)| is_changed(*role)).map(|(name, _)| name);
-        self.in_path.last().filter(|name| *name != "key").into_iter().chain(others).collect()
+        match self.in_path.last() {
+            Some(name) if name == "key" => Vec::new(),
+            Some(name) => vec![name],
+            // The other fields of a PUT or a PATCH are the record's content.
+            None if self.is_overwrite && effect == RequestEffect::Update => {
+                self.ids_in_fields(ValueRole::Id).collect()
+            }
+            None => self.ids_in_fields(ValueRole::Other).collect(),
+        }
     }
 }
 
@@ -245,40 +218,12 @@ pub(super) fn list_id_names(file: &ProtocolFile) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     for spec in file.all_as_operations() {
         let text = to_compact_string(&spec.request);
-        let sent = Vec::from_iter(
-            BTreeSet::from_iter(placeholder_names(&text)).into_iter().map(|name| (name, None)),
-        );
-        let target = RecordTarget::new(&spec, file, &sent);
-        names.extend(
-            target
-                .changed_ids(RequestEffect::from_spec(&spec))
-                .into_iter()
-                .chain(&target.in_path)
-                .cloned(),
-        );
+        let sent = BTreeSet::from_iter(placeholder_names(&text)).into_iter();
+        let sent = sent.map(|name| KnownName { name, place: None, is_written: false });
+        let target = RecordTarget::new(&spec, file, &Vec::from_iter(sent));
+        let changed = target.changed_ids(RequestEffect::on_record(&spec));
+        names.extend(changed.into_iter().chain(&target.in_path).cloned());
         names.extend(placeholder_names(&to_compact_string(&spec.cleanup)).map(String::from));
     }
     names
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_session_field_has_an_id_only_at_a_collection_of_sessions() {
-        for (path, is_id) in [
-            ("/sessions?session_id=${value}", true),
-            ("/sessions/delete?sessionName=${value}", true),
-            ("/sessions?token=${value}", true),
-            ("/sessions?session_id=${value}&reason=${text}", true),
-            ("/sessions?session_token=${value}&id=${id}", false),
-            ("/cart?session_id=${value}", false),
-        ] {
-            let delete = serde_json::json!({ "name": "a", "kind": "write", "request": { "method": "DELETE", "path": path } });
-            let file = serde_json::json!({ "title": "T", "operations": [delete] });
-            let ids = list_id_names(&serde_json::from_value(file).unwrap());
-            assert_eq!(ids.contains("value"), is_id, "{path}");
-        }
-    }
 }

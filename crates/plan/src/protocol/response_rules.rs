@@ -7,6 +7,7 @@ use super::file::{BodyConditionSpec, CaptureSpec, ResponseRuleSpec};
 use super::headers::find_header;
 use super::json_lookup::JsonPointer;
 use super::request::ProtocolResponse;
+use crate::json::{digits_of_placeholder, parse_keeping_digits, text_of_value};
 use crate::url_parts::without_query;
 
 /// Assigns an outcome to the responses that match it.
@@ -210,6 +211,11 @@ impl BodyPredicate {
         }
     }
 
+    fn has_long_number(&self) -> bool {
+        let BodyPredicate::Is(Value::String(text)) = self else { return false };
+        digits_of_placeholder(text).is_some_and(is_integer)
+    }
+
     fn applies_to_header(&self) -> bool {
         matches!(
             self,
@@ -240,8 +246,8 @@ impl BodyPredicate {
         match (self, value) {
             (BodyPredicate::Present(present), _) => value.is_some() == *present,
             (BodyPredicate::Is(expected), Some(value)) => {
-                let (expected, _) = crate::json::text_of_value(expected);
-                expected == value
+                let (expected, _) = text_of_value(expected);
+                digits_of_placeholder(&expected).unwrap_or(&expected) == value
             }
             (BodyPredicate::StartsWith(start), Some(value)) => value.starts_with(start.as_str()),
             (BodyPredicate::Contains(part), Some(value)) => value.contains(part.as_str()),
@@ -268,9 +274,10 @@ impl BodyPredicate {
         match self {
             BodyPredicate::Present(present) => found.is_empty() != *present,
             BodyPredicate::Is(Value::Null) => found.is_empty(),
-            BodyPredicate::Is(value) => found.contains(&value),
+            BodyPredicate::Is(value) => found.iter().any(|found| is_same_json(value, found)),
             BodyPredicate::SameAs(other) => {
-                other.find_all(json).iter().any(|value| found.contains(value))
+                let is_found = |value| found.iter().any(|found| is_same_json(value, found));
+                other.find_all(json).into_iter().any(is_found)
             }
             BodyPredicate::StartsWith(start) => texts.any(|text| text.starts_with(start.as_str())),
             BodyPredicate::Contains(part) => texts.any(|text| text.contains(part.as_str())),
@@ -279,6 +286,36 @@ impl BodyPredicate {
             | BodyPredicate::SmallerThan(_) => false,
         }
     }
+}
+
+/// Numbers are compared by their value, so that `20` is `20.0`.
+fn is_same_json(a: &Value, b: &Value) -> bool {
+    match (a, b) {
+        (Value::Array(a), Value::Array(b)) => {
+            a.len() == b.len() && a.iter().zip(b).all(|(a, b)| is_same_json(a, b))
+        }
+        (Value::Object(a), Value::Object(b)) => {
+            a.len() == b.len()
+                && a.iter().all(|(name, a)| b.get(name).is_some_and(|b| is_same_json(a, b)))
+        }
+        _ => match digits_of(a).zip(digits_of(b)) {
+            Some((a, b)) if is_integer(&a) && is_integer(&b) => a == b,
+            Some((a, b)) => a.parse::<f64>() == b.parse::<f64>(),
+            None => a == b,
+        },
+    }
+}
+
+/// `None` unless it is a number, or stands for one.
+fn digits_of(value: &Value) -> Option<String> {
+    match text_of_value(value) {
+        (text, true) => text.parse::<f64>().is_ok().then(|| text.into()),
+        (text, false) => digits_of_placeholder(&text).map(String::from),
+    }
+}
+
+fn is_integer(digits: &str) -> bool {
+    !digits.contains(['.', 'e', 'E'])
 }
 
 /// A condition on a body or a header.
@@ -332,6 +369,11 @@ impl BodyCondition {
         }
         match &self.pointer {
             None => self.test.matches_whole_body(body),
+            // The usual parser rounds a number of more than 64 bits.
+            Some(pointer) if self.test.has_long_number() => {
+                let json = body.text().and_then(parse_keeping_digits);
+                json.is_some_and(|json| self.test.matches_at(pointer, &json))
+            }
             Some(pointer) => body.json().is_some_and(|json| self.test.matches_at(pointer, json)),
         }
     }

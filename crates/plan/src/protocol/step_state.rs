@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::file::{FlowStepSpec, ProtocolFile};
 use super::template_text::placeholder_names;
 use crate::json::to_compact_string;
+use crate::secret::is_csrf_name;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StepState {
@@ -28,6 +29,8 @@ impl StepState {
         // What the latest supplier withholds, because it is off. An older value of the same name
         // must not stand in, because it may be the ID of another record.
         let mut withheld = BTreeMap::new();
+        // Unlike an ID, a form's token stays valid.
+        let mut tokens = BTreeSet::new();
         let mut states = Vec::new();
         for step in steps {
             let mut supplies =
@@ -47,7 +50,10 @@ impl StepState {
             for supply in supplies {
                 if state.is_on() {
                     withheld.remove(&supply);
-                } else {
+                    if matches!(supply, Supply::Value(name) if is_csrf_name(name)) {
+                        tokens.insert(supply);
+                    }
+                } else if !tokens.contains(&supply) {
                     withheld.insert(supply, step.operation());
                 }
             }

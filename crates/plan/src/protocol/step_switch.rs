@@ -1,8 +1,7 @@
 //! Switches the steps of flows on and off, for imports, the page and `--allow-step`.
 
-use super::existing_records::ExistingRecords;
 use super::file::{FlowStepOptions, ProtocolFile};
-use super::provenance::{CapturedId, FlowRecords};
+use super::provenance::find_steps_with_foreign_ids;
 use super::step_state::StepState;
 
 /// Switches all steps of an operation, and those that need their values.
@@ -48,13 +47,11 @@ fn add_consent(file: &mut ProtocolFile, operation: &str) {
     // Steps may be allowed in any order.
     let mut with_all_steps = file.clone();
     edit_steps(&mut with_all_steps, |step, _| step.enabled = true);
-    let records = FlowRecords::new(&with_all_steps).steps;
-    let mut steps = file.flows.values().flatten().zip(records.iter().flatten());
-    let is_needed = steps.any(|(step, records)| {
-        let changes_foreign_id = records.existing == Some(ExistingRecords::Listed)
-            || records.changed_ids.iter().any(|id| matches!(id, CapturedId::Setup(_)));
+    let flows = with_all_steps.flows.values();
+    let foreign = flows.flat_map(|steps| find_steps_with_foreign_ids(&with_all_steps, steps));
+    let is_needed = file.flows.values().flatten().zip(foreign).any(|(step, has_foreign_id)| {
         let is_allowed = step.is_enabled() && step.reason().is_some();
-        step.operation() == operation && is_allowed && changes_foreign_id
+        step.operation() == operation && is_allowed && has_foreign_id
     });
     for spec in file.operations.iter_mut().filter(|spec| spec.name == operation) {
         spec.changes_listed_records |= is_needed;

@@ -35,9 +35,10 @@ pub(super) fn mentions_new_value(text: &str) -> bool {
         .any(|value| value.is_new_in_each_run())
 }
 
-/// Whether it has the run's ID or such a generated value, so that no existing record has this name.
+/// Whether it has the run's ID or a unique value, so that no existing record has this name.
 pub(super) fn has_new_name(text: &str) -> bool {
-    mentions_exactly(text, RUN_PLACEHOLDER) || mentions_new_value(text)
+    let mut generated = placeholder_names(text).filter_map(GeneratedValue::parse).flatten();
+    mentions_exactly(text, RUN_PLACEHOLDER) || generated.any(|value| value.is_unique())
 }
 
 pub(super) fn mentions_key(text: &str) -> bool {

@@ -13,7 +13,7 @@ use super::gateway_tokens::{GATEWAY_TOKEN_PREFIX, without_gateway_tokens};
 use super::mask_style::{MaskStyle, is_mask};
 use super::names::{
     choice_options, field_literals, has_placeholder, header_literals, is_credential_name,
-    is_json_web_token, is_literal, is_secret_header, is_secret_parameter,
+    is_json_web_token, is_literal, is_random_literal, is_secret_header, is_secret_parameter,
 };
 use crate::protocol::{
     encode_form_template, encode_query_value, percent_decode, placeholder_names,
@@ -128,6 +128,7 @@ impl SecretVisitor<'_> {
                         }
                     }
                 }
+                ("prefix", Value::String(prefix)) if parent == "auth" => self.visit_prefix(prefix),
                 ("path" | "path_with_key", Value::String(path)) => self.visit_query(path),
                 ("body" | "form" | "send" | "multipart", body) if is_request => {
                     self.visit_body(body);
@@ -143,6 +144,16 @@ impl SecretVisitor<'_> {
         }
     }
 
+    /// Edits a key that was written after the scheme in `auth.prefix`.
+    fn visit_prefix(&mut self, prefix: &mut String) {
+        let key = prefix.split_whitespace().last().unwrap_or_default();
+        if is_random_literal(key) || is_json_web_token(key) || is_mask(key) {
+            let end = prefix.trim_end().len();
+            let range = end - key.len()..end;
+            self.replace("auth.prefix", prefix, range, MaskStyle::Field);
+        }
+    }
+
     fn visit_body(&mut self, body: &mut Value) {
         edit_body_fields(body, &mut |name, value| {
             if is_credential_name(name) || is_json_web_token(value) || is_mask(value) {
@@ -154,7 +165,10 @@ impl SecretVisitor<'_> {
     fn visit_query(&mut self, path: &mut String) {
         let Some((resource, query)) = path.split_once('?') else { return };
         let edited = edit_query_fields(query, &mut |name, value| {
-            if is_credential_name(name) || is_secret_parameter(query, name, value) || is_mask(value)
+            if is_credential_name(name)
+                || is_secret_parameter(query, name, value)
+                || is_random_literal(value)
+                || is_mask(value)
             {
                 self.visit_field(name, value);
             }

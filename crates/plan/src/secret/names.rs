@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use crate::id_forms::{is_literal_id, is_random_id};
+
 /// Words that, before `key` or `token`, indicate data rather than a secret.
 const NON_SECRET_QUALIFIERS: [&str; 30] = [
     "cache",
@@ -177,6 +179,19 @@ pub fn is_secret_parameter(query: &str, name: &str, value: &str) -> bool {
     is_literal_secret(name, value)
         || (is_password && is_literal(value))
         || looks_like_api_key(name, value)
+}
+
+/// Whether a literal in a query is long and random enough to be a key, whatever its name is.
+pub(super) fn is_random_literal(value: &str) -> bool {
+    const MIN_MIXED_CHARS: usize = 12;
+    /// A shorter one may be a number, a date or a word.
+    const MIN_HEX_CHARS: usize = 20;
+    let has = |is: fn(&u8) -> bool| value.as_bytes().iter().any(is);
+    let is_hex = value.len() >= MIN_HEX_CHARS && is_literal_id(value);
+    let is_mixed = value.len() >= MIN_MIXED_CHARS
+        && value.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
+        && (value.split(['-', '_', '.']).any(is_random_id));
+    has(u8::is_ascii_digit) && has(u8::is_ascii_alphabetic) && (is_hex || is_mixed)
 }
 
 /// Whether a parameter with an ambiguous name has an API key as its value: a long mix of letters

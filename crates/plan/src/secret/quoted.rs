@@ -1,9 +1,12 @@
 //! Detects the secrets that a foreign text reveals by their fields' names, or by their form.
 
+use serde_json::Value;
+
 use super::literals::edit_quoted_fields;
 use super::mask::MIN_KEY_PART_BYTES;
 use super::names::{
-    is_json_web_token, is_known_scheme, is_secret_name, is_secret_parameter, strip_known_scheme,
+    is_credential_name, is_json_web_token, is_known_scheme, is_secret_name, is_secret_parameter,
+    mentions_password, strip_known_scheme,
 };
 use crate::protocol::percent_decode;
 use crate::url_parts::{UrlParts, without_query};
@@ -20,6 +23,32 @@ pub fn looks_like_token(name: &str, text: &str) -> bool {
         SHORT_TOKEN_NAMES.contains(&name) && text.len() >= MIN_BYTES_FOR_SHORT_NAME;
     text.len() >= MIN_TOKEN_BYTES
         && (has_short_name || is_secret_name(name) || text.starts_with("eyJ") && text.contains('.'))
+}
+
+/// Whether a member of a JSON object has a credential or a token.
+pub fn is_secret_field(name: &str, value: &Value) -> bool {
+    match value {
+        Value::String(text) => is_credential_name(name) || looks_like_token(name, text),
+        Value::Number(_) => is_credential_name(name) && mentions_password(name),
+        _ => false,
+    }
+}
+
+/// In the document's order, each with the name of the innermost member that contains it.
+pub fn list_scalars(json: &mut Value) -> Vec<(&str, &mut Value)> {
+    let mut scalars = Vec::new();
+    let mut pending = vec![("", json)];
+    while let Some((name, value)) = pending.pop() {
+        match value {
+            Value::Object(members) => {
+                pending
+                    .extend(members.iter_mut().rev().map(|(name, value)| (name.as_str(), value)));
+            }
+            Value::Array(items) => pending.extend(items.iter_mut().rev().map(|item| (name, item))),
+            _ => scalars.push((name, value)),
+        }
+    }
+    scalars
 }
 
 /// The tokens in JSON, XML, a form, a URL or prose. The text may be cut off.

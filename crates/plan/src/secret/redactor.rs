@@ -1,12 +1,21 @@
 //! Turns foreign text into text that can be shown or saved.
 
+use std::ops::Range;
 use std::sync::Arc;
 
+use serde_json::Value;
+
+use super::commands::{find_as_value, find_named_secrets};
 use super::foreign::ForeignText;
+use super::literals::redact_header;
 use super::mask::SecretMask;
-use super::quoted::find_quoted_secrets;
+use super::quoted::{find_quoted_secrets, is_secret_field, list_scalars};
+use crate::json::{parse_json, to_compact_string};
 
 const REPLACEMENT: &str = "…";
+/// Stands for a secret in a field or in commands. Commands that have it are imported like the
+/// original, without credentials.
+pub const SECRET_MASK: &str = "••••••";
 /// Excerpts are taken from this many bytes at the beginning of a text.
 const MAX_EXCERPT_BYTES: usize = 4 * 1024;
 
@@ -67,18 +76,59 @@ impl Redactor {
         {
             ranges.retain(|range| range.start < start || range.end > start + public.len());
         }
-        ranges.sort_unstable_by_key(|range| range.start);
-
-        let mut masked = String::new();
-        let mut copied = 0;
-        for range in ranges {
-            if let Some(before) = text.get(copied..text.floor_char_boundary(range.start)) {
-                masked.extend([before, REPLACEMENT]);
-            }
-            copied = copied.max(text.ceil_char_boundary(range.end));
-        }
-        masked + &text[copied..]
+        replace_ranges(text, ranges, REPLACEMENT)
     }
+
+    /// Replaces the secrets in commands by [`SECRET_MASK`], and keeps all else as it was typed. `key`
+    /// is the credential that was found in them. Values for which `is_data` holds stay.
+    pub fn redact_commands(
+        text: &str,
+        key: Option<&str>,
+        is_data: &dyn Fn(&str) -> bool,
+    ) -> String {
+        let mut ranges = find_named_secrets(text);
+        ranges.retain(|range| !is_data(&text[range.clone()]));
+        // Of `user:password`, only the password is secret.
+        let secret = key.map(|key| key.split_once(':').map_or(key, |(_, password)| password));
+        ranges.extend(secret.into_iter().flat_map(|secret| find_as_value(text, secret)));
+        replace_ranges(text, ranges, SECRET_MASK)
+    }
+
+    /// Replaces the values of the secret fields in a JSON body. A short password is masked only in
+    /// its own place, because the same text elsewhere is probably something else.
+    pub fn redact_json_fields(body: ForeignText) -> ForeignText {
+        let Ok(mut json) = parse_json::<Value>(body.unmasked().as_bytes()) else { return body };
+        let mut secrets = list_scalars(&mut json);
+        secrets.retain(|(name, value)| is_secret_field(name, value));
+        if secrets.is_empty() {
+            return body;
+        }
+        for (_, value) in secrets {
+            *value = REPLACEMENT.into();
+        }
+        json.to_string().as_str().into()
+    }
+
+    /// Replaces the credentials of these headers in the JSON of a plan. Their placeholders stay.
+    pub fn redact_headers_in_plan(json: &str, headers: &[(String, String)]) -> String {
+        headers.iter().fold(json.into(), |json, (name, value)| {
+            json.replace(&to_compact_string(value), &to_compact_string(&redact_header(name, value)))
+        })
+    }
+}
+
+/// Ranges that overlap get one replacement.
+fn replace_ranges(text: &str, mut ranges: Vec<Range<usize>>, replacement: &str) -> String {
+    ranges.sort_unstable_by_key(|range| range.start);
+    let mut masked = String::new();
+    let mut copied = 0;
+    for range in ranges {
+        if let Some(before) = text.get(copied..text.floor_char_boundary(range.start)) {
+            masked.extend([before, replacement]);
+        }
+        copied = copied.max(text.ceil_char_boundary(range.end));
+    }
+    masked + &text[copied..]
 }
 
 fn beginning(text: &ForeignText) -> &str {

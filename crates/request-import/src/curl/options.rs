@@ -1,6 +1,7 @@
 //! Applies the options of one curl command to a request.
 
 use fwit_plan::protocol::HttpMethod;
+use fwit_plan::secret::SECRET_MASK;
 use fwit_plan::secret::is_token_header;
 use fwit_plan::url_parts::UrlParts;
 
@@ -19,7 +20,6 @@ use super::{
 use crate::credentials::basic_authorization;
 use crate::id_names::is_id_or_key_name;
 use crate::imported_request::ImportedRequest;
-use crate::mask::SECRET_MASK;
 use crate::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use crate::notes::{NoteKind, Notes};
 use crate::placeholders::{

@@ -4,17 +4,17 @@ use std::collections::BTreeSet;
 
 use fwit_plan::json::to_compact_string;
 use fwit_plan::protocol::edit::strip_query;
-use fwit_plan::protocol::{RequestEffect, placeholder_names};
+use fwit_plan::protocol::placeholder_names;
 use fwit_plan::secret::{
-    is_credential_header, is_csrf_name, is_literal_secret, letters_in_lower_case,
+    SECRET_MASK, is_credential_header, is_csrf_name, is_literal_secret, letters_in_lower_case,
 };
 
 use super::preview_operation;
-use crate::credentials::{ImportedCredentials, api_key_template, auth_spec_from_header};
-use crate::fields::{FieldPlace, list_fields, replace_fields};
+use crate::credentials::{ImportedCredentials, api_key_template};
+use crate::effect_guess::may_change_record;
+use crate::fields::{FieldPlace, auth_spec_from_header, list_fields, replace_fields};
 use crate::imported_protocol::USERS_FILE;
 use crate::imported_request::ImportedRequest;
-use crate::mask::SECRET_MASK;
 use crate::placeholders::{KEY_PLACEHOLDER, MARKER_SIGN, Placeholders, VALUE_PLACEHOLDER};
 use crate::risk::{LOGIN_WORDS, can_be_login, find_risk, is_login_endpoint};
 
@@ -40,25 +40,28 @@ fn is_password_field(name: &str) -> bool {
         .any(|end| name.trim_end_matches(']').ends_with(end))
 }
 
+/// The name of its one field with a password. A form with two of them sets a password.
+fn find_password_field(request: &ImportedRequest) -> Option<String> {
+    let names = list_fields(request, FieldPlace::Body).into_iter().map(|(name, _)| name);
+    let mut passwords =
+        names.filter(|name| is_password_field(name) || request.passwords.has_field(name));
+    passwords.next().filter(|_| passwords.next().is_none())
+}
+
 /// The names of the fields with the user and the password.
 fn find_credential_fields(request: &ImportedRequest) -> Option<(String, String)> {
-    let names =
-        Vec::from_iter(list_fields(request, FieldPlace::Body).into_iter().map(|field| field.0));
-    let mut passwords = names
-        .iter()
-        .enumerate()
-        .filter(|(_, name)| is_password_field(name) || request.passwords.has_field(name));
-    let (position, password) = passwords.next()?;
-    // A form with two of them sets a password.
-    if passwords.next().is_some() {
-        return None;
-    }
-    let others = || names.iter().filter(|name| *name != password && !is_csrf_name(name));
+    let password = find_password_field(request)?;
+    let mut fields = list_fields(request, FieldPlace::Body);
+    // The user has not typed what a page supplies.
+    fields
+        .retain(|(name, value)| !is_csrf_name(name) && (*name == password || !value.has_marker()));
+    let names = Vec::from_iter(fields.into_iter().map(|(name, _)| name));
+    let others = || names.iter().filter(|name| **name != password);
     let named = USER_FIELD_ENDINGS.iter().find_map(|ending| {
         others().find(|name| letters_in_lower_case(name).trim_end_matches(']').ends_with(ending))
     });
-    let user = named.or_else(|| names[..position].last().filter(|name| !is_csrf_name(name)))?;
-    Some((user.clone(), password.clone()))
+    let user = named.or_else(|| names.iter().take_while(|name| **name != password).last())?;
+    Some((user.clone(), password))
 }
 
 fn literal_value(request: &ImportedRequest, field: &str) -> Option<ImportedCredentials> {
@@ -83,11 +86,13 @@ pub(super) fn prepare_login(requests: &mut [ImportedRequest]) -> Option<Login> {
             request.response.as_ref().is_some_and(|response| response.cookies().next().is_some());
         let is_signup = ["register", "signup"].iter().any(|word| path.contains(word));
         // A setup is sent without asking, so a form that edits a user must not pass for the login.
-        let may_begin_session = sets_cookie
-            && RequestEffect::from_spec(&preview_operation(request)) < RequestEffect::Action;
-        (may_begin_session || LOGIN_WORDS.iter().any(|word| path.contains(word)))
-            && !is_signup
-            && find_credential_fields(request).is_some()
+        let may_begin_session =
+            sets_cookie && !may_change_record(&preview_operation(request), &request.evidence);
+        let is_named = LOGIN_WORDS.iter().any(|word| path.contains(word));
+        // Without a user, a password elsewhere confirms a change.
+        !is_signup
+            && (is_named && find_password_field(request).is_some()
+                || may_begin_session && find_credential_fields(request).is_some())
     };
     let index = (0..requests.len())
         .filter(|index| can_be_login(&requests[*index]))

@@ -8,12 +8,12 @@ use fwit_plan::protocol::file::{
     CaptureSpec, FlowStepOptions, FlowStepSpec, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
 };
 use fwit_plan::protocol::{
-    ExistingRecords, HttpMethod, MAX_OPERATIONS, OperationKind, RequestEffect, StepState,
-    existing_records_of_steps, is_reserved_name, switch_off_dependent_steps,
+    HttpMethod, MAX_OPERATIONS, OperationKind, RequestEffect, StepState,
+    find_steps_with_foreign_ids, is_reserved_name, switch_off_dependent_steps,
 };
 use fwit_plan::secret::is_csrf_name;
 
-use crate::evidence::Evidence;
+use crate::evidence::{Evidence, RequestSource};
 use crate::existing_records::{FixedBody, note_fixed_bodies};
 use crate::graphql;
 use crate::imported_request::ImportedRequest;
@@ -25,9 +25,8 @@ use crate::recorded_response::TimeSpan;
 use crate::response_variables::{
     FixedValue, ResponseVariable, ValueOwner, replace_markers_by_names,
 };
-use crate::risk::{
-    ForeignValues, describe_unresolved, find_risk, note_possible_writes, only_creates,
-};
+use crate::risk::{describe_unresolved, find_risk};
+use crate::sent_ids::ForeignValues;
 
 /// Pauses are rounded to this, ms.
 const PAUSE_STEP_MS: f64 = 10.0;
@@ -102,7 +101,7 @@ impl FlowDraft {
 
     pub fn into_protocol(mut self, title: &str, notes: &mut Notes) -> ProtocolFile {
         self.inline_fixed_values_of_setup();
-        self.mark_deleting_links();
+        self.declare_effects_of_links();
         self.keep_quotes_of_numbers();
         let names = Names::new(&self);
         let (operations, mut steps) = self.to_operations(&names);
@@ -114,32 +113,27 @@ impl FlowDraft {
             notes.push(format!("${{{name}}} is “{template}”, which is new in each pass."));
         }
 
-        let client_setup = self.setup.iter().map(|step| {
-            let OperationSpec { request, capture, response_rules, expect, .. } =
-                names.operation_of(step);
-            StepSpec { capture, response_rules, expect, ..StepSpec::new(request) }
-        });
+        let client_setup =
+            self.setup.iter().map(|step| StepSpec::from_operation(names.operation_of(step)));
         let mut file = ProtocolFile {
             client_setup: client_setup.collect(),
             ..ProtocolFile::new(title, operations)
         };
-        self.allow_creating_actions(&mut file, &steps);
         self.switch_off_risky_steps(&file, &names, &mut steps);
         let states = StepState::list(&file, &to_specs(&steps));
         let sent = Vec::from_iter((0..steps.len()).filter(|index| states[*index].is_on()));
         for (index, step) in steps.iter_mut().enumerate() {
-            let next = sent.iter().find(|next| **next > index);
             let sleep_s = self.steps[index].sleep_s.min(MAX_PAUSE_MS / 1e3);
+            let next = self.steps.get(index + 1);
             step.think = next
-                .and_then(|next| pause_between(&self.steps[index], &self.steps[*next]))
+                .and_then(|next| pause_between(&self.steps[index], next))
                 .or((sleep_s > 0.0).then(|| format!("{sleep_s}s")))
                 .map(Into::into);
         }
 
-        let sent = sent.into_iter().filter_map(|index| {
-            Some((file.find_operation(&steps[index].operation)?, &self.steps[index].evidence))
-        });
-        note_sent_operations(&Vec::from_iter(sent), notes);
+        let sent =
+            sent.into_iter().filter_map(|index| file.find_operation(&steps[index].operation));
+        note_sent_operations(sent, notes);
         // Otherwise a user who deletes the step would add its operation to the default mix.
         for spec in &mut file.operations {
             spec.off_by_default = steps
@@ -152,16 +146,20 @@ impl FlowDraft {
         file
     }
 
-    /// Makes a GET that deletes its record a write, so that cleanup can use it. One that only asks for
-    /// confirmation stays a read.
-    fn mark_deleting_links(&mut self) {
-        for step in self
-            .steps
-            .iter_mut()
-            .filter(|step| step.outputs.is_empty() && !step.evidence.may_ask_for_confirmation)
-        {
-            if RequestEffect::from_spec(&step.operation) == RequestEffect::Delete {
-                step.operation.kind = OperationKind::Write;
+    /// A GET with a verb such as `delete` may only show a form that asks for confirmation. Otherwise
+    /// it becomes a write, so that cleanup can use it.
+    fn declare_effects_of_links(&mut self) {
+        for Step { operation, outputs, evidence, .. } in &mut self.steps {
+            let is_deleting_link = operation.kind == OperationKind::Read
+                && RequestEffect::of(operation) == RequestEffect::Delete;
+            match evidence.may_ask_for_confirmation {
+                _ if !is_deleting_link => {}
+                false if outputs.is_empty() => operation.declare_effect(RequestEffect::Delete),
+                // A later step sends a value of its form.
+                true if !outputs.is_empty() && evidence.source == RequestSource::Recording => {
+                    operation.declare_effect(RequestEffect::Read);
+                }
+                _ => {}
             }
         }
     }
@@ -200,37 +198,16 @@ impl FlowDraft {
         }
     }
 
-    /// A plan is refused for an action on a listed record, unless it consents. The recording shows that
-    /// one such as `/products/5/buy` only creates another record.
-    fn allow_creating_actions(&self, file: &mut ProtocolFile, steps: &[FlowStepOptions]) {
-        let existing = existing_records_of_steps(file, &to_specs(steps));
-        for (index, existing) in existing.into_iter().enumerate() {
-            for spec in
-                file.operations.iter_mut().filter(|spec| spec.name == steps[index].operation)
-            {
-                spec.changes_listed_records |= existing == Some(ExistingRecords::Listed)
-                    && only_creates(spec, &self.steps[index].evidence);
-            }
-        }
-    }
-
     fn switch_off_risky_steps(
         &self,
         file: &ProtocolFile,
         names: &Names,
         steps: &mut [FlowStepOptions],
     ) {
-        let mut file = file.clone();
-        // A login creates nothing, so an ID in its response counts as listed too.
-        for step in &mut file.client_setup {
-            step.request = RequestSpec::new(HttpMethod::Get, "/");
-        }
-        let existing = existing_records_of_steps(&file, &to_specs(steps));
+        let has_foreign_ids = find_steps_with_foreign_ids(file, &to_specs(steps));
         let foreign = self.list_foreign_values(names);
-        for ((options, step), existing) in steps.iter_mut().zip(&self.steps).zip(existing) {
+        for ((options, step), is_listed) in steps.iter_mut().zip(&self.steps).zip(has_foreign_ids) {
             let Some(spec) = file.find_operation(&options.operation) else { continue };
-            let is_listed =
-                existing == Some(ExistingRecords::Listed) && !spec.changes_listed_records;
             let unresolved = step.inputs.iter().find(|marker| names.get(marker).is_none());
             let unresolved = unresolved.map(|marker| describe_unresolved(marker_name(marker)));
             options.reason = find_risk(spec, &step.evidence, &foreign)
@@ -273,6 +250,7 @@ impl FlowDraft {
                 without_referer(&other.request) == request
                     && other.capture == operation.capture
                     && other.expect == operation.expect
+                    && other.effect == operation.effect
             });
             let known_name = same.map(|same| same.name.clone());
             if known_name.is_none() && operations.len() == MAX_OPERATIONS {
@@ -339,10 +317,9 @@ fn marker_name(marker: &str) -> &str {
     marker.trim_start_matches(MARKER_START).trim_end_matches(MARKER_SIGN)
 }
 
-fn note_sent_operations(sent: &[(&OperationSpec, &Evidence)], notes: &mut Notes) {
-    note_possible_writes(sent.iter().copied(), notes);
+fn note_sent_operations<'a>(sent: impl Iterator<Item = &'a OperationSpec>, notes: &mut Notes) {
     let mut seen = BTreeSet::new();
-    let creates = sent.iter().map(|(spec, _)| *spec).filter(|spec| {
+    let creates = sent.filter(|spec| {
         spec.kind == OperationKind::Write
             && !spec.request.path.has_placeholder()
             && seen.insert(&spec.name)

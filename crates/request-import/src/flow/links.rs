@@ -3,17 +3,20 @@
 //! A value comes from the first response that has it. One that the client has sent before is its
 //! own, and stays literal.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use fwit_plan::protocol::edit::{is_literal_id, is_read, strip_query};
-use fwit_plan::protocol::file::CaptureSpec;
-use fwit_plan::protocol::{HttpMethod, IdPosition, existing_records_addressed_by, percent_decode};
+use fwit_plan::protocol::file::{CaptureSpec, OperationSpec, RequestSpec};
+use fwit_plan::protocol::{HttpMethod, IdPosition, RequestEffect, percent_decode};
 use fwit_plan::secret::{is_csrf_name, is_form_token_name, is_secret_name, letters_in_lower_case};
+use serde_json::Value;
 
 use super::list_items::{TypedTexts, WantedValue};
 use super::patterns::{hidden_field, list_item_patterns, segment_after};
 use super::preview_operation;
+use crate::effect_guess::{guess_effect, may_change_record};
+use crate::evidence::Evidence;
 use crate::fields::{Field, FieldPlace, list_fields, replace_fields, sent_values};
 use crate::id_names::{
     MIN_DISTINCTIVE_CHARS, WRAPPERS, is_absent_id, is_distinctive, is_id_or_key_name,
@@ -39,11 +42,13 @@ pub(crate) fn link_values(requests: &mut [ImportedRequest], notes: &mut Notes) {
         replace_fields(request, &mut |field| {
             let is_id = id_fields.contains_key(field.name);
             let marker = linker.link_field(field, &path, is_id, earlier);
+            let marker = marker.or_else(|| linker.link_hidden_field(field, is_id, earlier));
             if marker.is_none() {
                 notes.extend(describe_short_id(field, &label, earlier));
             }
             marker
         });
+        linker.literals.extend(sent_values(request));
         linker.typed_texts.add(request, earlier);
     }
 }
@@ -101,13 +106,15 @@ struct Linker {
     /// For each response and list in it, the index of the item that was used first.
     first_items: BTreeMap<(usize, String), String>,
     typed_texts: TypedTexts,
+    /// The values that the requests so far have sent in their fields.
+    literals: BTreeSet<String>,
     count: usize,
 }
 
 impl Linker {
     fn link_path(&mut self, request: &mut ImportedRequest, earlier: &mut [ImportedRequest]) {
         let operation = preview_operation(request);
-        let changes_record = existing_records_addressed_by(&operation).is_some();
+        let changes_record = may_change_record(&operation, &request.evidence);
         let path = strip_query(&request.path);
         let mut segments = Vec::from_iter(path.split('/').map(String::from));
         let last_id = segments.iter().rposition(|segment| looks_like_id(segment));
@@ -170,7 +177,9 @@ impl Linker {
         let is_unique = is_distinctive(field.value) || (is_token && is_long);
         if !is_unique {
             return self.find_linked_short_id(field).or_else(|| {
-                (is_id || is_record_id_name(field.name))
+                // The parameters of JSON-RPC may have no names.
+                let is_argument = field.name == "params" && is_literal_id(field.value);
+                (is_id || is_argument || is_record_id_name(field.name))
                     .then(|| self.link_short_id(field, path, earlier))?
             });
         }
@@ -192,6 +201,28 @@ impl Linker {
         let marker = source.map(|source| self.add_capture(earlier, source, name));
         self.markers.insert(key, marker.clone());
         marker
+    }
+
+    /// Captures a hidden field of a form by its name. A fixed ID, a text that the user has typed, and
+    /// a field that names the request's method or procedure stay as they are.
+    fn link_hidden_field(
+        &mut self,
+        field: &Field<'_>,
+        is_id: bool,
+        earlier: &mut [ImportedRequest],
+    ) -> Option<String> {
+        /// Leaves room for other captures within the limit of a protocol.
+        const MAX_CAPTURES: usize = 3_000;
+        let was_typed = self.literals.contains(field.value)
+            && field.value.contains(char::is_alphabetic)
+            && !is_secret_name(field.name);
+        let is_skipped = field.place != FieldPlace::Body || field.value.is_empty() || is_id;
+        if is_skipped || was_typed || self.count >= MAX_CAPTURES {
+            return None;
+        }
+        let source = find_hidden_field(field, earlier).filter(|_| !decides_effect(field))?;
+        let source = Source { owner: ValueOwner::OtherRecord, ..source };
+        Some(self.add_capture(earlier, source, field.name))
     }
 
     /// A short ID may be in any response by chance. So it must be that of the item which shows what the
@@ -628,7 +659,12 @@ fn find_created_id(field: &Field<'_>, path: &str, exchange: &Exchange<'_>) -> Op
         || letters_in_lower_case(path).contains(&singular(&collection)),
         |noun| is_path_of(&noun, &collection),
     );
+    // With RPC and GraphQL, all requests have one path, which names no collection.
+    let is_call = strip_query(path) == strip_query(&request.path);
     let is_meant = |value: &&JsonValue| {
+        if is_call && is_own_id_name(value.name()) && value.pointer != "/id" {
+            return value.text == field.value && !value.is_in_list();
+        }
         let is_of_record = value.pointer.rsplit('/').skip(1).all(|parent| {
             parent.is_empty() || WRAPPERS.contains(&parent) || is_path_of(parent, &collection)
         });
@@ -651,6 +687,14 @@ fn find_created_id(field: &Field<'_>, path: &str, exchange: &Exchange<'_>) -> Op
         .or_else(|| response.find_parameter(field.name, field.value))?;
     let source = Source::new(exchange, place, field.value);
     (source.owner == ValueOwner::Response).then_some(source)
+}
+
+/// Such as `_method=delete` or `action=delete`.
+fn decides_effect(field: &Field<'_>) -> bool {
+    let body = Some(Value::from_iter([(field.name, field.value)]));
+    let request = RequestSpec { body, ..RequestSpec::new(HttpMethod::Post, "/") };
+    let spec = OperationSpec::without_key(String::new(), request);
+    guess_effect(&spec, &Evidence::default()) != RequestEffect::Create
 }
 
 /// In the latest page that has it.

@@ -57,7 +57,7 @@ pub(super) struct ItemCapture {
 impl TypedTexts {
     /// Call it for each request, after its values were linked.
     pub fn add(&mut self, request: &ImportedRequest, earlier: &[ImportedRequest]) {
-        let effect = RequestEffect::from_spec(&preview_operation(request));
+        let effect = RequestEffect::of(&preview_operation(request));
         let fields = list_fields(request, FieldPlace::Body);
         let has_password = fields.iter().any(|(name, _)| {
             request.passwords.has_field(name) || is_secret_name(name) && mentions_password(name)
@@ -90,7 +90,7 @@ impl TypedTexts {
                 write: earlier.len(),
                 text,
                 is_name,
-                may_create: effect < RequestEffect::Update,
+                may_create: !effect.changes_record(),
             });
         }
     }

@@ -188,7 +188,7 @@ fn a_token_and_ids_of_an_api_become_captures() {
     let lines = describe(&imported);
     assert_eq!(
         lines.iter().filter(|line| line.contains("[Authorization: Bearer ${token}]")).count(),
-        4
+        5
     );
     assert_eq!(
         Vec::from_iter(
@@ -200,10 +200,10 @@ fn a_token_and_ids_of_an_api_become_captures() {
             "GET /products/${product_id}",
             "GET /products/${product_id_2}",
             r#"POST /checkout {"product_id":"${product_id|typed}","sku":"${sku}","count":12} -> order_id from /order_id"#,
+            r#"POST /orders/${order_id}/pay {"coupon_id":11}"#,
         ]
     );
     assert!(imported.notes.concat().contains("by chance: coupon_id = 11"));
-    assert!(reasons(&imported).ends_with("it may change the existing record coupon_id = 11."));
     assert!(
         !imported.file.keeps_cookies()
             && imported.file.auth.is_none()
@@ -299,7 +299,7 @@ fn pauses_last_from_a_response_to_the_next_step() {
     assert_eq!(
         json!(import(&har(&entries)).file.flows["main"]),
         json!([
-            { "do": "get_a", "think": "2400ms" },
+            { "do": "get_a", "think": "900ms" },
             { "do": "delete_b", "think": "1490ms", "enabled": false, "reason": "may delete the existing record b/1" },
             { "do": "get_a", "think": "0ms" },
             "get_c",
@@ -424,7 +424,7 @@ fn a_possible_write_with_an_existing_id_is_off_in_flows_and_mixes() {
     let with_token = |entry| with_header(entry, "X-CSRF-Token", "abc");
     for (recorded, is_on) in [
         (ok("GET /notes/5"), true),
-        (ok("GET /notes?page=2&_wpnonce=abc"), true),
+        (ok("GET /notes?page=2&_wpnonce=abc"), false),
         (ok("GET /notes/5/publish?_wpnonce=abc"), false),
         (ok("GET /act.php?post=5&csrf="), true),
         (ok("GET /act.php?post=5&csrf=abc"), false),
@@ -435,9 +435,9 @@ fn a_possible_write_with_an_existing_id_is_off_in_flows_and_mixes() {
         (redirect("GET /notes/5", "https://www.a/notes/5/"), true),
         (redirect("GET /old", "/notes"), true),
         (ok("POST /save note_id=5&text=a"), false),
-        (ok("POST /save note_id=0&count=5"), true),
+        (ok("POST /trash/empty a=b"), false),
         (ok(r#"POST /vote {"product":12}"#), false),
-        (ok(r#"POST /rpc {"jsonrpc":"2.0","id":5,"method":"add"}"#), true),
+        (ok(r#"POST /rpc {"jsonrpc":"2.0","id":5,"method":"notes.list"}"#), true),
         (ok("POST /notes/5/comments text=a"), false),
         (entry("POST /notes/5/comments text=a", 200, &json!({ "id": 8, "note_id": 5 })), true),
         (entry("POST /notes/5/comments text=a", 200, &json!({ "id": 5 })), false),
@@ -534,15 +534,63 @@ fn the_type_of_its_input_makes_a_field_a_password() {
 }
 
 #[test]
-fn a_command_below_a_fixed_id_is_on_only_if_it_captures_an_id() {
+fn of_commands_only_the_changes_of_fixed_records_are_off() {
     for (command, is_off) in [
-        ("curl a:1/issues/1/labels -d a=b", true),
-        ("S=$(curl a:1/issues/1/labels -d a=b | jq -r .state)", true),
-        ("S=$(curl a:1/issues/1/comments -d a=b | jq -r .id)", false),
-        ("curl a:1/orders -d product_id=1", false),
+        ("curl a:1/issues/1/close -d a=b", true),
+        ("curl a:1/issues/edit -d issue_id=1", true),
+        ("curl -X PUT a:1/settings -d a=b", true),
+        ("curl a:1/issues/1/labels -d a=b", false),
+        ("curl a:1/quote -d product_id=1", false),
+        ("P=$(curl a:1/products | jq -r .[0].id)\ncurl -X POST a:1/products/$P/like", false),
+        ("P=$(curl a:1/products | jq -r .[0].id)\ncurl -X DELETE a:1/products/$P", true),
     ] {
         assert_eq!(try_import(command).unwrap().has_step_that_is_off(), is_off, "{command}");
     }
+}
+
+#[test]
+fn steps_in_loops_and_conditions_of_a_shell_are_off_until_all_are_allowed() {
+    let mut imported = import(
+        "if you like, try this\ncurl a:1/first
+until [ \"$(curl a:1/poll)\" = done ]; do sleep 1; done
+for n in 1 2; do if true; then curl a:1/then; else curl a:1/else; fi; curl a:1/each; done
+curl a:1/last || curl a:1/fallback",
+    );
+    let steps = imported.file.flows["main"].iter();
+    let reasons = steps.map(|step| step.reason().and_then(|text| text.split(' ').nth(3)));
+    let [on, repeated, chosen] = [None, Some("loop"), Some("condition")];
+    assert_eq!(Vec::from_iter(reasons), [on, repeated, chosen, chosen, repeated, on, chosen]);
+    imported.allow_step("all").unwrap();
+    assert!(!imported.has_step_that_is_off());
+}
+
+#[test]
+fn the_files_of_other_clients_are_named() {
+    for (text, name) in [
+        (r#"{"info": {"name": "Shop"}, "item": []}"#, "Postman"),
+        ("GET http://a/items\nHTTP 200\n", "Hurl"),
+        ("### List\nGET {{host}}/items\n", ".http"),
+    ] {
+        assert!(try_import(text).unwrap_err().contains(name), "{text}");
+    }
+}
+
+#[test]
+fn a_recorded_form_keeps_its_hidden_fields_and_a_json_write_expects_its_keys() {
+    let page = r#"<input type="hidden" name="_method" value="patch">
+        <input value="0" type="hidden" name="lock"><select name="priority_id"></select>"#;
+    let imported = import_entries(&[
+        entry("POST /notes a=b", 201, &json!({ "id": 81_234_567, "ok": true, "note": null })),
+        entry("GET /notes/81234567/edit", 200, &json!(page)),
+        entry("POST /notes/81234567 _method=patch&lock=0&priority_id=3", 200, &json!({})),
+        entry("POST /notes/81234567/rename a=b", 200, &json!({})),
+    ]);
+    let lines = describe(&imported);
+    assert_eq!(lines[2], "POST /notes/${note_id} _method=patch&lock=${lock}&priority_id=3");
+    let operations = &imported.file.operations;
+    let expected = json!({ "status": 201, "keys": ["id", "ok"], "pointer": "/ok", "is": true });
+    assert_eq!(json!(operations[0].expect), expected);
+    assert_eq!(json!([operations[2].effect, operations[3].effect]), json!([null, "update"]));
 }
 
 #[test]
@@ -552,7 +600,7 @@ fn the_other_links_and_tokens_of_an_item_prove_no_new_record() {
     );
     for (write, last, expected) in [
         ("POST /notes text=milk", "DELETE /notes/5", [true, true]),
-        ("POST /notes text=milk", "DELETE /users/3", [true, false]),
+        ("POST /notes text=milk", "DELETE /users/3", [false, false]),
         ("POST /save note_id=5&text=milk", "GET /preview?nonce=a1b2c3d4", [false, false]),
     ] {
         let entries =
@@ -608,16 +656,16 @@ fn a_write_to_an_existing_record_gets_no_role_that_lacks_a_switch() {
 #[test]
 fn an_id_counts_in_the_arguments_of_a_mutation_and_in_a_key_field() {
     let mutation = |arguments: &str| {
-        format!(r#"--json "{{\"query\":\"mutation {{ complete({arguments}) {{ id }} }}\"}}""#)
+        format!(r#"--json "{{\"query\":\"mutation {{ closeTodo({arguments}) {{ id }} }}\"}}""#)
     };
     for (body, is_sent) in [
         (mutation("id: 5"), false),
         (mutation("input: {todoIds: [5, 6]}"), false),
         (mutation("where: {id: {_eq: 5}}"), false),
         (mutation("id: $OLD"), false),
-        ("-H 'Content-Type: application/graphql' -d 'mutation { complete(id: 5) }'".into(), false),
-        ("-d \"issue_key=$OLD\"".into(), false),
-        (mutation("count: 5"), true),
+        ("-H 'Content-Type: application/graphql' -d 'mutation { close(id: 5) }'".into(), false),
+        ("-d \"action=close&issue_key=$OLD\"".into(), false),
+        (mutation("id: \\\"${uuid}\\\""), true),
     ] {
         let commands = format!("OLD=$(curl a:1/todos | jq -r .[0].id)\ncurl a:1/api {body}");
         for sent in sent_writes(&commands) {
@@ -634,7 +682,6 @@ fn an_action_on_a_listed_record_is_on_only_if_it_has_returned_a_new_id() {
             entry("POST /products/17/buy {}", 200, &json!({ "id": id })),
         ]));
         assert_eq!(imported.has_step_that_is_off(), !is_on);
-        assert_eq!(imported.file.operations[1].changes_listed_records, is_on);
 
         let name = imported.file.operations[1].name.clone();
         imported.allow_step(&name).unwrap();
@@ -656,7 +703,8 @@ fn a_recorded_redirect_is_expected_and_followed_once() {
         (".", "/notes/"),
     ] {
         let page = entry(&format!("GET {target}"), 200, &json!("page"));
-        let file = import_entries(&[redirect("POST /notes/new a=b", location), page]).file;
+        let file =
+            try_import(&har(&[redirect("POST /notes/new a=b", location), page])).unwrap().file;
         assert_eq!(
             json!(Vec::from_iter(file.operations.iter().map(|spec| &spec.expect))),
             json!([{ "status": "301-303" }])
@@ -671,7 +719,7 @@ fn it_replays_what_the_browser_sent() {
     cached["_fromCache"] = "disk".into();
     video["_resourceType"] = "xhr".into();
     video["response"]["content"]["mimeType"] = "video/mp2t".into();
-    let mut post = entry("POST /c csrf=ab%2Bcdefgh1", 200, &json!({}));
+    let mut post = entry("POST /c csrf=ab%2Bcdefgh1", 201, &json!({ "id": 8 }));
     post["request"]["headers"] = json!([{ "name": "Origin", "value": "http://a" }, { "name": "Referer", "value": "http://a/form?token=x" }]);
     let form = entry("GET /form", 200, &json!(r#"<input name="csrf" value="ab&#43;cdefgh1">"#));
     assert_eq!(
@@ -690,11 +738,9 @@ fn a_short_id_is_linked_under_its_own_name() {
         ("GET /new", json!(hidden), true),
         ("GET /new", json!(hidden.to_owned() + &hidden.replace('8', "9")), false),
     ] {
-        let lines = describe(&import_entries(&[
-            entry(source, 200, &response),
-            entry("GET /show?tag_id=8", 200, &json!({})),
-        ]));
-        assert_eq!(lines[1] == "GET /show?tag_id=${tag_id}", is_linked, "{lines:?}");
+        let entries = [entry(source, 200, &response), entry("GET /show?tag_id=8", 200, &json!({}))];
+        let path = &try_import(&har(&entries)).unwrap().file.operations[1].request.path;
+        assert_eq!(path == "/show?tag_id=${tag_id}", is_linked, "{source}: {path}");
     }
 }
 

@@ -1,22 +1,20 @@
 //! Builds the request for one documented operation.
 
+use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::file::CaptureSpec;
-use fwit_plan::protocol::{HttpMethod, changes_selected_records};
 use fwit_plan::secret::is_secret_name;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use super::path::fill_path_and_query;
 use super::relations::{Collection, PathRelations, find_token_pointer, resolve_references};
-use super::sample::{GeneratedBody, example_text, generate_body, properties};
-use super::{
-    DocumentedOperation, Server, first_server, has_location, is_required, parameter_name,
-    resolve_ref,
-};
+use super::sample::{GeneratedBody, example_text, generate_body};
+use super::{DocumentedOperation, Server, first_server, has_location, is_required, parameter_name};
 use crate::evidence::{Evidence, RequestSource};
+use crate::id_names::is_collection;
 use crate::imported_request::ImportedRequest;
 use crate::notes::Notes;
 use crate::placeholders::escape_unintended_placeholders;
-use crate::risk::{CHANGES_SELECTED_RECORDS, LOGS_IN_WITHOUT_PASSWORD};
+use crate::risk::LOGS_IN_WITHOUT_PASSWORD;
 use crate::service_filter::LOGIN_ENDPOINTS;
 use crate::urls::last_path_segment;
 
@@ -54,19 +52,21 @@ pub(super) fn build_request(
         && LOGIN_ENDPOINTS.contains(&last_path_segment(path))
         && body.as_deref().is_some_and(has_credentials);
     let token_pointer = if is_login { find_token_pointer(document, operation) } else { None };
-    // Without its optional filter, it may change all records.
-    let changes_selection = is_post
-        && keyed.is_none()
-        && changes_selected_records(path, &field_names(document, operation, &parameters));
-    let risk = is_login
-        .then_some(LOGS_IN_WITHOUT_PASSWORD)
-        .or(changes_selection.then_some(CHANGES_SELECTED_RECORDS));
     let created = own.filter(|_| is_post);
+    // An action such as `/notes/merge` returns a record too.
+    let returns_new_id = is_post && operation.pointer("/responses/201").is_some()
+        || created
+            .is_some_and(|it| it.parameter.is_some() || is_collection(last_path_segment(path)));
     ImportedRequest {
         method: Some(method),
         origin,
         path: format!("{base_path}{}", resolve(&filled_path)),
-        evidence: Evidence { source: RequestSource::ApiDescription, risk, ..Evidence::default() },
+        evidence: Evidence {
+            source: RequestSource::ApiDescription,
+            risk: is_login.then_some(LOGS_IN_WITHOUT_PASSWORD),
+            returns_new_id,
+            ..Evidence::default()
+        },
         reference_name: created.map(|collection| collection.reference_name.clone()),
         headers,
         auth: super::operation_auth(document, operation, notes),
@@ -95,18 +95,4 @@ fn required_headers(document: &Value, parameters: &[&Value]) -> Vec<(String, Str
 
 fn has_credentials(body: &str) -> bool {
     body.split(|c: char| !c.is_alphanumeric() && c != '_').any(is_secret_name)
-}
-
-/// The names of an operation's parameters and of its body's top-level fields, also optional ones.
-fn field_names(document: &Value, operation: &Value, parameters: &[&Value]) -> Vec<String> {
-    let content = operation
-        .get("requestBody")
-        .and_then(|body| resolve_ref(document, body).get("content")?.as_object());
-    let in_body = parameters.iter().copied().filter(|p| has_location(p, "body"));
-    let bodies = content.into_iter().flat_map(Map::values).chain(in_body);
-    let fields = bodies
-        .filter_map(|body| body.get("schema"))
-        .flat_map(|schema| properties(document, schema));
-    let named = parameters.iter().filter_map(|p| parameter_name(p));
-    fields.map(|(name, _)| name.as_str()).chain(named).map(Into::into).collect()
 }

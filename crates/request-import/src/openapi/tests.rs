@@ -249,7 +249,8 @@ fn bodies_are_encoded_in_their_content_type() {
         let body_of = json!({ "content": { kind: { "schema": schema } } });
         let header =
             json!({ "name": "Content-Type", "in": "header", "required": true, "example": "x/y" });
-        let post = json!({ "requestBody": body_of, "parameters": [header] });
+        let post =
+            json!({ "requestBody": body_of, "parameters": [header], "responses": { "201": {} } });
         let imported =
             import_protocol(&openapi_document_json(&json!({ "/x": { "post": post } }), json!({})))
                 .unwrap();

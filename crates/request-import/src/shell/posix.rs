@@ -4,7 +4,7 @@ use std::iter::Peekable;
 use std::str::Chars;
 
 use super::{
-    COMMAND_OUTPUT_NAME, MAX_NESTING_DEPTH, RANDOM_PLACEHOLDER, ShellCommand,
+    COMMAND_OUTPUT_NAME, MAX_NESTING_DEPTH, RANDOM_PLACEHOLDER, ShellCommand, ShellControl,
     generator_for_command, is_curl_program, mark_assignment, push_variable_marker,
     unclosed_quote_message,
 };
@@ -153,6 +153,7 @@ impl<'t> PosixParser<'t> {
         self.end_command();
         if let Some(command) = self.commands.last_mut() {
             command.piped = piped;
+            command.control = (!piped).then_some(ShellControl::Condition);
         }
     }
 

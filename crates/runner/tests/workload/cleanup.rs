@@ -48,7 +48,7 @@ fn after_stop_nothing_remains_and_the_teardown_comes_last() {
         &file,
         CheckKind::Cleanup,
         CheckStatus::Passed,
-        "keys deleted; 1 teardown request succeeded",
+        "keys deleted with “delete_items”; 1 teardown request succeeded",
     );
     let writes = writes(&api);
     assert_eq!([&writes[0], &writes[writes.len() - 1]], ["POST /buckets/r1", "DELETE /buckets/b7"]);
@@ -75,12 +75,13 @@ fn failed_deletes_and_teardowns_are_reported() {
 
     let api = RestApi::with_tokens_for(10.0);
     let mut scenario = Scenario::from_curl();
-    scenario.plan["mix"] = json!({ "get_items": 1 });
+    scenario.plan["mix"] = json!({ "post_items": 1 });
+    scenario.plan["load"] = json!({ "clients": 1, "warmup": 0, "requests": 6 });
     api.respond_instead(|request, _| {
         (request.method == "DELETE" && request.path != "/items/2")
             .then(|| (403, json!({ "error": "no" })))
     });
-    let expected = "1 key deleted; not deleted: 5 keys of “post_items”, such as 1, 3, 4; “delete_items” failed: HTTP 403: no";
+    let expected = "1 key deleted with “delete_items”; not deleted: 5 keys of “post_items”, such as 1, 3, 4; “delete_items” failed: HTTP 403: no";
     assert_check(
         &scenario.run(&api).unwrap(),
         CheckKind::Cleanup,

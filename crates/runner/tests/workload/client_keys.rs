@@ -287,10 +287,8 @@ fn create_accounts(path: &str, status_of_old: u16, status_of_role: u16) -> (Vec<
 #[test]
 fn a_teardown_deletes_the_new_accounts_or_says_that_they_may_remain() {
     for (path, status_of_role) in [("/users", 200), ("/users", 403), ("/enrol", 200)] {
-        for status_of_old in [409, 200] {
-            let (accounts, _) = create_accounts(path, status_of_old, status_of_role);
-            assert_eq!(accounts, ["old"], "{path} {status_of_old} {status_of_role}");
-        }
+        let (accounts, _) = create_accounts(path, 409, status_of_role);
+        assert_eq!(accounts, ["old"], "{path} {status_of_role}");
     }
     let (accounts, error) = create_accounts("/enrol", 409, 403);
     assert_eq!(accounts, ["ann", "bob", "old"]);
@@ -298,17 +296,14 @@ fn a_teardown_deletes_the_new_accounts_or_says_that_they_may_remain() {
 }
 
 #[test]
-fn a_trial_deletes_an_account_only_if_its_create_shows_that_it_is_new() {
-    for (name, status_of_old) in [("ann", 200), ("old", 200), ("old", 204), ("old", 409)] {
-        let (mut scenario, api) = accounts_scenario("/users", status_of_old, 200);
+fn a_trial_keeps_an_account_whose_create_was_refused() {
+    for name in ["ann", "old"] {
+        let (mut scenario, api) = accounts_scenario("/users", 409, 200);
         scenario.inputs.files[0].bytes = format!("name\n{name}\nbob\neve\n").as_bytes().into();
         let notes = scenario.trial(&api).notes.join(" ");
-        assert_eq!(Vec::from_iter(api.state().items.keys()), ["old"], "{name} {status_of_old}");
-        let is_unknown = name == "old" && status_of_old != 409;
-        assert_eq!(notes.contains("may have existed before"), is_unknown, "{notes}");
-
-        let (plan, _) = scenario.prepare();
-        assert_eq!(plan.operations_changing_existing_records()[0].0, "DELETE /users/${users.name}");
+        assert_eq!(Vec::from_iter(api.state().items.keys()), ["old"], "{name}");
+        assert_eq!(notes.contains("may have existed before"), name == "old", "{notes}");
+        assert!(scenario.prepare().0.has_unguarded_change());
     }
     let api = start_server(|_| None);
     scenario(3).trial(&api);

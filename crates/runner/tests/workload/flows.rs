@@ -286,10 +286,7 @@ fn add_delete(scenario: &mut Scenario, request: &str) {
 #[test]
 fn a_listed_record_is_deleted_only_with_permission() {
     let mut scenario = shop_scenario();
-    assert_eq!(
-        scenario.prepare().0.operations_changing_existing_records(),
-        [("order", fwit_plan::protocol::ExistingRecords::Referenced)]
-    );
+    assert!(!scenario.prepare().0.has_unguarded_change());
     add_delete(&mut scenario, "DELETE /products/${product}");
     assert!(problems_of(&scenario).contains("changes_listed_records"));
     scenario.protocol()["operations"][4]["changes_listed_records"] = json!(true);
@@ -419,7 +416,10 @@ fn an_id_that_a_setup_has_read_counts_as_listed() {
         add_delete(&mut scenario, request);
         let capture = json!({ "capture": { "first": { "pointer": "/items/0/id" } } });
         scenario.protocol()[field] = json!([step("GET /products", &capture)]);
-        assert!(problems_of(&scenario).contains("changes_listed_records"));
+        let api = RestApi::default();
+        api.respond_instead(|_, _| Some((200, json!({ "items": [{ "id": 7 }] }))));
+        assert!(scenario.run(&api).unwrap_err().to_string().contains("changes_listed_records"));
+        assert!(api.state().requests.iter().all(|request| request.path != "/products/7"));
     }
 }
 

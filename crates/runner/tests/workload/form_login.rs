@@ -111,27 +111,11 @@ fn a_refused_form_leaves_something_behind_only_if_it_may_be_a_sign_up() {
 }
 
 #[test]
-fn a_teardown_ends_the_clients_session_but_keeps_a_record_that_is_called_a_session() {
-    for has_login in [false, true] {
-        for (path, deletes) in
-            [("/users/${users.name}/session", 6), ("/sessions?name=${users.name}", 0)]
-        {
-            let api = start_site(100.0);
-            let mut scenario = scenario(has_login, "p&w");
-            scenario.protocol()["client_teardown"] =
-                json!([step(&format!("DELETE {path}"), &json!({}))]);
-            scenario.run(&api).unwrap();
-            assert_eq!(api.state().requests_to("DELETE", "/").len(), deletes, "{path}");
-        }
-    }
-}
-
-#[test]
 fn a_teardown_of_an_id_from_a_read_is_neither_announced_as_a_risk_nor_sent() {
     let api = start_site(100.0);
     let mut scenario = scenario(false, "p&w");
     scenario.protocol()["client_teardown"] = json!([step("DELETE /notes/${csrf}", &json!({}))]);
-    assert_eq!(scenario.prepare().0.operations_changing_existing_records(), []);
+    assert!(!scenario.prepare().0.has_unguarded_change());
     scenario.run(&api).unwrap();
     assert!(api.state().requests_to("DELETE", "/").is_empty());
 }

@@ -57,7 +57,7 @@ fn four_curl_commands_give_a_valid_run() {
 #[test]
 fn a_server_that_loses_items_fails_and_keeps_the_evidence() {
     // With these weights, the load deletes every item, so only a delete can notice the loss.
-    for mix in [json!({}), json!({ "delete_items": 1 })] {
+    for mix in [json!({}), json!({ "post_items": 1, "delete_items": 100 })] {
         let api = RestApi::with_tokens_for(1000.0);
         let mut scenario = verified_scenario();
         scenario.plan["mix"] = mix;
@@ -125,7 +125,8 @@ fn captured_values_and_rows_stay_with_their_key() {
         operation("get", "known", "GET /items/${key}", &json!({ "pool": "items" })),
     ]));
     scenario.add_file("users", b"name\nann\nbob\ncy\n");
-    (scenario.plan["mix"], scenario.plan["verify"]) = (json!({ "renew": 1 }), json!(true));
+    (scenario.plan["mix"], scenario.plan["verify"]) =
+        (json!({ "create": 1, "renew": 10_000 }), json!(true));
     let api = RestApi::default();
     let file = scenario.run(&api).unwrap();
     // A renewal has no value, which is no reason to call the item's value outdated.
@@ -133,7 +134,7 @@ fn captured_values_and_rows_stay_with_their_key() {
     assert_check(
         &file,
         CheckKind::Cleanup,
-        CheckStatus::Passed,
+        CheckStatus::NotChecked,
         "6 writes of “create”, for which the protocol has no delete",
     );
     let server = api.state();

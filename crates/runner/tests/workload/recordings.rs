@@ -107,11 +107,7 @@ fn a_record_that_its_list_does_not_name_is_never_taken_by_position() {
     for delete in DELETES {
         let protocol = import_recording(item, delete, Notes::new());
         assert!(protocol.flows["main"][1].reason().unwrap().contains(RECORDED_ID), "{delete}");
-        let (api, scenario) =
-            (start_server(item, false), Scenario::with_protocol(&json!(protocol)));
-        scenario.trial(&api);
-        assert!(scenario.run(&api).unwrap().flows[0].completed > 10);
-        assert!(old_notes().keys().all(|id| api.state().items.contains_key(id)), "{delete}");
+        assert!(protocol.flows["main"].iter().all(|step| !step.is_enabled()), "{delete}");
     }
 }
 

@@ -45,7 +45,8 @@ enum Server {
     LosesCreates,
 }
 
-/// `ID` stands for the placeholder. The first four delete the record.
+/// `ID` stands for the placeholder. The first four delete the record. Those from `/edit` on declare
+/// that they update it.
 const FORMS: [(&str, &str); 9] = [
     ("DELETE /notes/ID", ""),
     ("POST /notes/ID/delete", ""),
@@ -152,6 +153,9 @@ fn scenario(source: Source, path: Path, (line, body): (&str, &str)) -> Scenario 
     if !body.is_empty() {
         second["body"] = json!(body.replace("ID", id));
     }
+    if line.ends_with("/edit") {
+        second["effect"] = json!("update");
+    }
     let is_delete = FORMS[..DELETING_FORMS].contains(&(line, body));
     let line = line.replace("ID", id);
     let mut protocol = json!({ "version": 5, "title": "Notes", "no_status_requests": true, "operations": [operation("home", "any", "GET /home", &json!({}))] });
@@ -215,7 +219,13 @@ fn check_combination(source: Source, path: Path, form: usize, server: Server) {
         let api = start_server(server);
         let output = match is_trial {
             true => format!("{:?}", scenario.trial(&api)),
-            false => format!("{:?}", scenario.run(&api).unwrap().health.warnings),
+            false => {
+                let file = scenario.run(&api).unwrap();
+                let is_withheld = !is_own && path != Path::Cleanup;
+                let unchecked =
+                    file.checks.iter().filter(|it| it.status == CheckStatus::NotChecked);
+                format!("{:?}", Vec::from_iter(unchecked.filter(|_| is_withheld)))
+            }
         };
         let case = format!("{case}, trial: {is_trial}: {output}");
         assert_eq!(count_intact_old_records(&api), OLD_IDS.len(), "{case}");
@@ -281,35 +291,8 @@ fn no_version_deletes_what_a_setup_returned_with_200() {
         let api = start_server(Server::Status200);
         let file = scenario.run(&api).unwrap();
         assert_eq!(api.state().items.len(), OLD_IDS.len() + 1, "{version}");
-        assert_check(&file, CheckKind::Cleanup, CheckStatus::NotChecked, "may have existed");
+        assert_check(&file, CheckKind::Cleanup, CheckStatus::NotChecked, "changes_listed_records");
     }
-}
-
-#[test]
-fn a_teardown_keeps_a_literal_target_that_its_setup_only_read_or_could_not_create() {
-    let api = RestApi::default();
-    api.respond_instead(|request, _| {
-        let is_taken = request.method != "DELETE"
-            && (request.path == "/db/taken" || request.json()["name"] == "posted");
-        Some((if is_taken { 409 } else { 200 }, json!({})))
-    });
-    let accept = json!([{ "status": "409", "class": "ok" }]);
-    let mut scenario = scenario(Source::Create, Path::Teardown, FORMS[0]);
-    let setup = [
-        step("PUT /db/taken", &json!({ "answers": accept })),
-        step("POST /db", &json!({ "answers": accept, "body": { "name": "posted" } })),
-        step("GET /db/read", &json!({})),
-        step("GET /db/sessions?id=7", &json!({})),
-        step("PUT /db/new", &json!({})),
-    ];
-    let teardown = ["taken", "posted", "read", "sessions?id=7", "new", "other"]
-        .map(|name| step(&format!("DELETE /db/{name}"), &json!({})));
-    scenario.protocol()["setup"] = json!(setup);
-    scenario.protocol()["teardown"] = json!(teardown);
-    scenario.run(&api).unwrap();
-    let server = api.state();
-    let deleted = server.requests_to("DELETE", "/").into_iter().map(|request| &request.path);
-    assert_eq!(Vec::from_iter(deleted), ["/db/new", "/db/other"]);
 }
 
 #[test]

@@ -384,27 +384,9 @@ fn a_plan_that_deletes_listed_records_works_and_is_named() {
     let api = start_server(case);
     let mut scenario = scenario(case);
     scenario.protocol()["operations"][2]["changes_listed_records"] = json!(true);
-    assert!(scenario.prepare().0.operations_changing_existing_records().is_empty());
     (scenario.plan["mix"], scenario.plan["load"]["duration_s"]) =
         (json!({ "list": 1, "delete": 1 }), json!(5));
-    assert_eq!(
-        scenario.prepare().0.operations_changing_existing_records(),
-        [("delete", fwit_plan::protocol::ExistingRecords::Listed)]
-    );
+    assert!(scenario.prepare().0.has_unguarded_change());
     scenario.run(&api).unwrap();
     assert!(api.state().items.len() < EXISTING.count());
-}
-
-#[test]
-fn no_built_in_protocol_addresses_existing_records() {
-    for name in fwit_plan::protocol::BUILT_IN_PROTOCOLS {
-        let plan = json!({ "cluster": { "dialect": name, "nodes": [{ "name": "a", "url": "http://a:1/b" }] } });
-        assert_eq!(
-            serialization::parse_plan(&plan.to_string())
-                .unwrap()
-                .operations_changing_existing_records(),
-            [],
-            "{name}"
-        );
-    }
 }

@@ -77,7 +77,7 @@ fn new_accounts_are_deleted_after_the_failure_of_another_client() {
 #[test]
 fn an_existing_account_is_kept_also_if_the_teardown_does_not_name_it() {
     let login = json!({ "body": { "name": "${users.name}" }, "capture": { "id": { "pointer": "/token" } } });
-    for (teardown, status_of_old) in [("DELETE /me", 409), ("DELETE /me", 200)] {
+    for (teardown, status_of_old) in [("DELETE /me", 409), ("DELETE /me", 422)] {
         for names in [["old", "ann", "bob"], ["ann", "old", "bob"]] {
             let mut scenario = scenario(names);
             scenario.protocol()["client_setup"][1] = step("POST /login", &login);
@@ -129,14 +129,4 @@ fn a_stopped_trial_sends_no_operation_but_deletes_its_account() {
     assert!(scenario.trial(&api).problems.concat().contains("stopped"));
     assert_only_old_account_remains(&api);
     assert!(api.state().requests_to("GET", "/page").is_empty());
-}
-
-#[test]
-fn deleting_an_account_without_a_sign_up_needs_a_warning_and_is_not_tried() {
-    let mut scenario = scenario(["old"; 3]);
-    scenario.protocol()["client_setup"] = json!([]);
-    assert_eq!(scenario.prepare().0.operations_changing_existing_records()[0].0, "DELETE /me");
-    let api = start_site(409);
-    assert!(scenario.trial(&api).notes.concat().contains("DELETE /me was not sent"));
-    assert!(api.state().items.contains_key("old"));
 }

@@ -12,7 +12,7 @@ use fwit_analysis::run::view::{
 };
 use fwit_analysis::sweep::{SweepRun, total_duration};
 use fwit_plan::plan::Plan;
-use fwit_plan::protocol::Operation;
+use fwit_plan::protocol::{Operation, RecordGuard};
 use fwit_quantities::units::{Micros, capitalize, format_three_significant_digits};
 use fwit_run_file::format::WindowDurations;
 use fwit_run_file::text_format::join_sentences;
@@ -118,20 +118,31 @@ pub fn trust_origins_prompt(origins: &[String], is_login: bool) -> [String; 2] {
     [text, format!("Trust {them} and start")]
 }
 
-/// Names the operations of these plans that may update or delete existing records.
-pub fn existing_records_warning(plans: &[&Plan]) -> Option<String> {
-    let operations = plans.iter().flat_map(|plan| plan.operations_changing_existing_records());
-    let mut names: Vec<String> =
-        operations.map(|(name, records)| format!("“{name}” ({})", records.label())).collect();
-    names.sort_unstable();
-    names.dedup();
-    let by_requests = (!names.is_empty()).then(|| {
-        format!(
-            "The load may update or delete records that it did not create: {}.",
-            names.join(", ")
-        )
-    });
+/// Lists the writes of the load in the user's protocol. `None` if it has none.
+pub fn describe_writes(plans: &[&Plan]) -> Option<String> {
+    /// An OpenAPI document may have hundreds.
+    const MAX_LISTED: usize = 20;
+    let mut seen = BTreeSet::new();
+    let writes = plans.iter().flat_map(|plan| plan.writes_of_load());
+    let labels = writes.map(|write| write.request.label().replace(char::is_control, " "));
+    let mut labels = Vec::from_iter(labels.filter(|label| seen.insert(label.clone())));
+    let more = labels.split_off(labels.len().min(MAX_LISTED)).len();
+    labels.extend((more > 0).then(|| format!("and {more} more")));
+    (!labels.is_empty()).then(|| format!("Writes: {}.", labels.join("; ")))
+}
 
+/// What the page asks about before it sends these plans. `None` if the guard covers all their
+/// updates and deletes, and no step was allowed despite a reason.
+pub fn existing_records_warning(plans: &[&Plan]) -> Option<String> {
+    let unguarded = plans.iter().find(|plan| plan.has_unguarded_change()).map(|plan| {
+        let first = "This test may update or delete records that it did not create.".to_owned();
+        [first].into_iter().chain(describe_writes(plans)).chain(describe_unmeasured_requests(plan))
+    });
+    join_sentences(unguarded.into_iter().flatten().chain(describe_allowed_steps(plans)))
+}
+
+/// The steps that are on despite the reason for which an import has switched them off.
+pub fn describe_allowed_steps(plans: &[&Plan]) -> Option<String> {
     let allowed =
         plans.iter().flat_map(|plan| plan.step_states()).filter(|(_, state)| state.is_on());
     let allowed = BTreeSet::from_iter(allowed.filter_map(|(name, state)| {
@@ -140,15 +151,27 @@ pub fn existing_records_warning(plans: &[&Plan]) -> Option<String> {
             state.reason()?.replace(char::is_control, " ")
         ))
     }));
-    join_sentences(by_requests.into_iter().chain(allowed))
+    join_sentences(allowed)
 }
 
-/// `None` if the plan's flows send all their steps.
-pub fn describe_steps_that_are_off(plan: &Plan) -> Option<String> {
-    let off = plan.step_states().into_iter().filter(|(_, state)| !state.is_on());
-    let names = Vec::from_iter(off.map(|(name, _)| format!("“{name}”")));
-    (!names.is_empty())
-        .then(|| format!("These steps are off, and are not sent: {}.", names.join(", ")))
+/// A line for the steps that are not sent, and one for each request that the guard may withhold.
+pub fn describe_unsent_requests(plan: &Plan) -> Vec<String> {
+    let names = Vec::from_iter(plan.unsent_steps().iter().map(|name| format!("“{name}”")));
+    let steps = (!names.is_empty())
+        .then(|| format!("These steps are off, and are not sent: {}.", names.join(", ")));
+    let teardown = plan.cluster.protocol.all_teardown_steps().map(|step| &step.operation);
+    let teardown = teardown.filter(|step| {
+        step.access.guard != RecordGuard::AnyId
+            && step.access.setup_ids.iter().any(|id| id.is_from_read)
+    });
+    let teardown = teardown.map(|step| {
+        format!(
+            "The ID in {} is from a read, so fwit sends it only if that item has ${{run}}. To send \
+             it anyway, add “changes_listed_records: true” to it.",
+            step.name
+        )
+    });
+    steps.into_iter().chain(plan.describe_operations_without_ids()).chain(teardown).collect()
 }
 
 /// Names the headers and fields of these plans that seem to have a credential, except the headers

@@ -10,12 +10,12 @@ use super::{SuccessfulOperation, Trial, TrialRequestResult, TrialRole};
 use crate::consistency::read_back::initial_counters::InitialCounters;
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
-use crate::records::SharedPoolItem;
 use crate::records::ledger::{MIN_REFUSALS, Refusal};
+use crate::records::{SharedPoolItem, WithheldOperation};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
-use crate::workload::labels::EXISTING_RECORDS_ADVICE;
+use crate::workload::labels::explain_withheld;
 use crate::workload::request_values::Pass;
 use crate::workload::tracking::WriteTracker;
 use crate::workload::upsert_check::UpsertCheck;
@@ -42,9 +42,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     pub(super) async fn send_operations(&mut self) {
         let shared = self.shared;
         let operations = shared.protocol.operations();
-        let mut order: Vec<usize> = (0..operations.len())
-            .filter(|op| shared.plan.mix.get(*op).is_some_and(|(_, weight)| *weight > 0))
-            .collect();
+        let mut order: Vec<usize> =
+            (0..operations.len()).filter(|op| shared.plan.has_weight(*op)).collect();
         order.sort_by_key(|op| stage_of(&operations[*op]));
 
         let keys = ClientKeys::new(shared.workload.seeds.load_seed, 0);
@@ -84,7 +83,10 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             }
         }
         if reserved.sent_for.is_none() {
-            self.send_operation(keys, generator, &reserved, None).await;
+            let identity = shared.identities.of_client(0);
+            let step = shared.protocol.step_of(op);
+            let pass = step.and_then(|step| Pass::for_lone_step(shared, step, keys, identity));
+            self.send_operation(keys, generator, &reserved, pass.as_deref()).await;
             return;
         }
 
@@ -92,10 +94,9 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let provider_name = &operations[provider].name;
         let problem = match reserved.refusal {
             None => format!("it needs an ID from “{provider_name}”"),
-            Some(_) => format!(
-                "it may change an existing record, because there is no evidence for a new ID from \
-                 “{provider_name}”. {EXISTING_RECORDS_ADVICE}"
-            ),
+            Some(refusal) => {
+                explain_withheld(&shared.protocol, WithheldOperation::new(op, provider, refusal))
+            }
         };
         self.results.push(TrialRequestResult::not_sent(operations[op].name.clone(), op, problem));
     }
@@ -146,12 +147,12 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 step,
                 &keys.values(shared, shared.identities.of_client(0), None),
             );
-            let Some(reserved) = pass.reserve(shared, step).await else {
-                let problem = format!(
-                    "it may change an existing record, because there is no evidence for a new ID. \
-                     {EXISTING_RECORDS_ADVICE}. An ID from a list needs “changes_listed_records”"
-                );
-                return self.results.push(TrialRequestResult::not_sent(name, step.op, problem));
+            let reserved = match pass.reserve(shared, step).await {
+                Ok(reserved) => reserved,
+                Err(withheld) => {
+                    let problem = explain_withheld(&shared.protocol, withheld);
+                    return self.results.push(TrialRequestResult::not_sent(name, step.op, problem));
+                }
             };
             let has_failed = self.send_operation(keys, generator, &reserved, Some(&pass)).await
                 != RequestOutcome::Ok;

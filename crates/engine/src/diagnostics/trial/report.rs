@@ -1,14 +1,14 @@
 //! The result of a trial, as the page and the CLI show it.
 
-use fwit_plan::protocol::{Operation, OperationKind, ProtocolRequest, SET_COOKIE};
+use fwit_plan::protocol::{
+    CUSTOM_PROTOCOL, Operation, OperationKind, ProtocolRequest, RequestEffect, SET_COOKIE,
+};
 use fwit_plan::secret::{ForeignText, Redactor, is_secret_header, is_secret_name};
 use fwit_quantities::sample::RequestOutcome;
 use serde::{Deserialize, Serialize};
 
 use super::{SETUP, SuccessfulOperation, Trial, describe_writes};
-use crate::diagnostics::response_fields::{
-    ResponseField, list_response_fields, list_tokens, without_secret_fields,
-};
+use crate::diagnostics::response_fields::{ResponseField, list_response_fields, list_tokens};
 use crate::environment::{Clock, Transport};
 use crate::records::SharedPoolItem;
 use crate::request::exchange::{Exchange, OperationRequest};
@@ -46,6 +46,8 @@ pub struct TrialRequestResult {
     pub took_us: u64,
     /// The outcome: `ok`, `not found`, …
     pub class: String,
+    /// What fwit takes the request to do, if the user has written it.
+    pub effect: Option<RequestEffect>,
     /// Whether that outcome is an error.
     pub is_error: bool,
     /// The value that the protocol finds in the response.
@@ -141,7 +143,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             }
             _ => Vec::new(),
         };
-        let text = if has_values { without_secret_fields(text) } else { text };
+        let text = if has_values { Redactor::redact_json_fields(text) } else { text };
         let rule = shared
             .failing_rule(sent, result)
             .map(|rule| format!("it matches the rule {}", mask(rule)));
@@ -174,6 +176,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 )
                 .collect(),
             fields,
+            effect: (shared.protocol.name() == CUSTOM_PROTOCOL)
+                .then_some(sent.operation.access.effect),
             ..TrialRequestResult::default()
         }
     }
@@ -269,7 +273,9 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let shown = |op: &str| self.count_shown_requests(op);
         let mut notes = describe_writes(&self.shared.session.finish_journal(), shown);
         let records = SetupRecords::new(self.shared);
-        notes.extend(records.describe_withheld_teardown());
+        notes.extend(self.shared.plan.describe_operations_without_ids());
+        let remains = records.describe_remains_of_run();
+        notes.extend(remains.iter().map(|text| format!("Teardown: {text}.")));
         let remains = records.describe_remains_of_clients();
         notes.extend(remains.iter().map(|text| format!("Client teardown: {text}.")));
         if self.has_skipped_teardown() {

@@ -6,12 +6,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use crate::json::{JsonError, digits_of_placeholder, from_value, text_of_value};
-use crate::protocol::edit::{is_read, unique_operation_name};
+use crate::protocol::edit::unique_operation_name;
 use crate::protocol::file::{
-    CaptureSpec, ExpectationSpec, FORM_CONTENT_TYPE, FlowStepOptions, KeySelectionSpec,
-    MultipartSpec, NO_POOL, OperationSpec, RequestSpec, StepSpec, WrittenRequest, decode_form,
+    CaptureSpec, ExpectationSpec, FORM_CONTENT_TYPE, FlowStepOptions, MultipartSpec, OperationSpec,
+    RequestSpec, StepSpec, WrittenRequest, decode_form,
 };
-use crate::protocol::{HttpMethod, OperationKind};
+use crate::protocol::{HttpMethod, RequestEffect};
 
 const JSON_CONTENT_TYPE: &str = "application/json";
 
@@ -66,10 +66,13 @@ pub(super) struct ShortStep {
     /// Why an import has switched it off.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
+    /// What it does to its record. By default, its method and the verbs in it decide.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    effect: Option<RequestEffect>,
     /// It never returns the ID of an existing record.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     always_creates: bool,
-    /// Allows it to update or delete the records that a read has listed.
+    /// Allows it to update or delete records that the run has not created.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     changes_listed_records: bool,
 }
@@ -116,6 +119,7 @@ impl ShortStep {
             think: options.think,
             enabled: (!options.enabled).then_some(false),
             reason: options.reason,
+            effect: operation.effect,
             always_creates: operation.always_creates,
             changes_listed_records: operation.changes_listed_records,
         }
@@ -157,20 +161,19 @@ impl ShortStep {
     /// It has no name yet.
     pub fn to_operation(&self) -> Result<OperationSpec, String> {
         let request = self.to_request()?;
-        let kind = if is_read(request.method, &request.path) {
-            OperationKind::Read
-        } else {
-            OperationKind::Write
-        };
         let captures =
             self.capture.iter().map(|(name, place)| Ok((name.clone(), read_capture(name, place)?)));
-        Ok(OperationSpec {
+        let mut spec = OperationSpec {
             expect: self.expect.clone(),
             capture: captures.collect::<Result<_, String>>()?,
             always_creates: self.always_creates,
             changes_listed_records: self.changes_listed_records,
-            ..OperationSpec::new(String::new(), kind, KeySelectionSpec::Any, NO_POOL, request)
-        })
+            ..OperationSpec::without_key(String::new(), request)
+        };
+        if let Some(effect) = self.effect {
+            spec.declare_effect(effect);
+        }
+        Ok(spec)
     }
 
     fn to_request(&self) -> Result<RequestSpec, String> {
@@ -219,14 +222,12 @@ impl TryFrom<Map<String, Value>> for SetupStep {
         if fields.contains_key("request") {
             return from_value(&fields.into()).map(SetupStep).map_err(describe);
         }
-        let mut only_in_flows =
-            ["set", "think", "enabled", "always_creates", "changes_listed_records"].into_iter();
+        let mut only_in_flows = ["set", "think", "enabled", "changes_listed_records"].into_iter();
         if let Some(name) = only_in_flows.find(|name| fields.contains_key(*name)) {
             return Err(format!("“{name}” has no effect in a setup: leave it out"));
         }
         let step: ShortStep = from_value(&fields.into()).map_err(describe)?;
-        let OperationSpec { request, expect, capture, .. } = step.to_operation()?;
-        Ok(SetupStep(StepSpec { expect, capture, ..StepSpec::new(request) }))
+        Ok(SetupStep(StepSpec::from_operation(step.to_operation()?)))
     }
 }
 

@@ -212,32 +212,6 @@ plan.subscribers = subscribers;
     }
 
 #[test]
-fn a_lone_delete_of_an_id_that_the_setup_has_read_is_named_or_refused() {
-    let plan = |version: u32, setup_method: &str, is_allowed: bool| {
-        let setup = json!({
-            "request": { "method": setup_method, "path": "/items" },
-            "capture": { "item": { "pointer": "/0/id" } },
-        });
-        let delete = json!({
-            "name": "delete", "kind": "write", "key": "any", "changes_listed_records": is_allowed,
-            "request": { "method": "DELETE", "path": "/items/${item}" },
-        });
-        let custom =
-            json!({ "version": version, "title": "API", "setup": [setup], "operations": [delete] });
-        let cluster = json!({ "protocol": "custom", "custom": custom, "nodes": ["http://a:1"] });
-        parse_plan(&json!({ "cluster": cluster }).to_string())
-    };
-    for accepted in [plan(3, "GET", true), plan(4, "GET", true)] {
-        assert_eq!(
-            accepted.unwrap().operations_changing_existing_records(),
-            [("delete", ExistingRecords::Listed)]
-        );
-    }
-    assert!(plan(3, "GET", false).unwrap_err()[0].message.contains("changes_listed_records"));
-    assert_eq!(plan(4, "POST", false).unwrap().operations_changing_existing_records(), []);
-}
-
-#[test]
 fn an_id_from_the_list_that_a_write_returns_counts_as_listed() {
     let is_accepted = |pointer: &str, always_creates: bool| {
         let add = json!({

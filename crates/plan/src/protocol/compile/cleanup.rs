@@ -5,7 +5,6 @@ use serde_json::Value;
 use super::ProtocolCompiler;
 use crate::protocol::Operation;
 use crate::protocol::encoding::PlaceholderEncoding;
-use crate::protocol::existing_records::supplies_id;
 use crate::protocol::file::{KeySelectionSpec, NO_POOL, OperationSpec};
 use crate::protocol::http_method::HttpMethod;
 use crate::protocol::operation::{CleanupRule, CreateTraits, KeyPool, KeySelection};
@@ -107,7 +106,8 @@ impl ProtocolCompiler {
     }
 }
 
-/// The delete that `deleted_by` names, or else those of the writer's pool, with their indexes.
+/// The delete that `deleted_by` names, or else those of the writer's pool, with their indexes. Those
+/// with the method DELETE come first.
 fn find_deletes<'a>(
     spec: &OperationSpec,
     writer: &Operation,
@@ -124,7 +124,9 @@ fn find_deletes<'a>(
     if pool == Some(KeyPool::None) {
         return Vec::new();
     }
-    deletes.filter(|(_, delete)| delete.key.pool() == pool).collect()
+    let mut deletes = Vec::from_iter(deletes.filter(|(_, delete)| delete.key.pool() == pool));
+    deletes.sort_by_key(|(_, delete)| delete.request.method != HttpMethod::Delete);
+    deletes
 }
 
 fn creates_records(spec: &OperationSpec, writer: &Operation) -> bool {
@@ -274,10 +276,10 @@ pub(super) fn assign_create_traits(specs: &[OperationSpec], operations: &mut [Op
             has_supplied_values: operations[op].request.placeholders().any(|(found, encoder)| {
                 is_supplied(found) || encoder == PlaceholderEncoding::Number
             }),
-            supplies_id: supplies_id(spec),
             id_captures: pool().flat_map(|(_, other)| captures_deleted_by(other, spec)).collect(),
             id_name: None,
             read: None,
+            reads_before_delete: Vec::new(),
             collections: pool().filter_map(|(other, _)| segment_before_key(other)).collect(),
         };
         operations[op].create = traits;

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::ProtocolCompiler;
 use crate::plan::duration::parse_duration_to_millis;
+use crate::protocol::effect::is_certain_delete;
 use crate::protocol::encoding::PlaceholderEncoding;
 use crate::protocol::file::{CaptureSpec, FlowStepSpec, OperationSpec, ProtocolFile};
 use crate::protocol::flow::{Flow, FlowStep, MAX_FLOW_STEPS, ThinkTime};
@@ -17,7 +18,6 @@ use crate::protocol::placeholder::{
 };
 use crate::protocol::provenance::{CapturedId, FlowRecords, StepRecords, is_implied_pool};
 use crate::protocol::record_access::RecordAccess;
-use crate::protocol::request_verbs::RequestEffect;
 use crate::protocol::step_state::StepState;
 use crate::protocol::template::TextTemplate;
 use crate::protocol::template_text::mentions_new_value;
@@ -47,13 +47,14 @@ impl ProtocolCompiler {
         for (op, (spec, operation)) in file.operations.iter().zip(&mut *operations).enumerate() {
             self.check_find_by(op, spec, file);
 
-            operation.access = RecordAccess::for_operation(spec, file);
+            operation.access = RecordAccess::new(spec, file, &file.client_setup);
+            operation.is_guessed_delete = operation.is_delete() && !is_certain_delete(spec);
             operation.pass_names = self.find_pass_names(spec, operation);
             operation.picks_at_random = !spec.has_named_pool() && !spec.capture.is_empty();
             // The next step can't wait for another create, so the first one is repeated at once.
             operation.create.has_supplied_values |= file.is_in_flow(&spec.name);
             if operation.cleanup == CleanupRule::UnknownKeys
-                && operation.access.effect == RequestEffect::Update
+                && operation.access.effect.changes_record()
                 && changing_ids.contains(spec.name.as_str())
             {
                 operation.cleanup = CleanupRule::CreatesNothing;
@@ -62,6 +63,7 @@ impl ProtocolCompiler {
                 operation.cleanup =
                     created.delete.map_or(CleanupRule::NoDeleteOperation, CleanupRule::DeleteWith);
                 operation.create.read = created.read;
+                operation.create.reads_before_delete.clone_from(&created.reads_before_delete);
                 operation.create.id_name = Some(created.id_name.clone());
                 operation.create.id_captures.clone_from(&created.identifying_names);
             }
@@ -248,15 +250,12 @@ pub(super) fn assign_login_stages(
     flows: &mut [Flow],
 ) {
     for (operation, spec) in operations.iter_mut().zip(&file.operations) {
-        operation.login_stage = session.clone().follow(&[spec], &[])[0].stage;
+        operation.login_stage = session.clone().follow(&[spec])[0];
     }
     for Flow { steps, .. } in flows {
         let specs = Vec::from_iter(steps.iter().map(|step| &file.operations[step.op]));
-        let set_names =
-            |step: &FlowStep| step.fixed_values.iter().map(|(name, _)| name.clone()).collect();
-        let followed = session.clone().follow(&specs, &Vec::from_iter(steps.iter().map(set_names)));
-        for (step, in_session) in steps.iter_mut().zip(followed) {
-            step.login_stage = in_session.stage;
+        for (step, stage) in steps.iter_mut().zip(session.clone().follow(&specs)) {
+            step.login_stage = stage;
         }
     }
 }

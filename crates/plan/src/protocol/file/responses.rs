@@ -70,6 +70,9 @@ pub struct ExpectationSpec {
     /// `201`, `2xx`, `301-303`, or a list. An expected redirect is still followed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<Value>,
+    /// The body must be a JSON object with these keys at its top level.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub keys: Vec<String>,
     #[serde(flatten)]
     pub condition: BodyConditionSpec,
 }
