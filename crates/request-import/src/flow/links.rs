@@ -183,19 +183,23 @@ impl Linker {
                     .then(|| self.link_short_id(field, path, earlier))?
             });
         }
+        // A form may replace its values, and its field is a surer place than any other text.
+        let is_in_any_text = |source: Source| {
+            matches!(source.place, CaptureSpec::Regex(_))
+                && !matches!(source.owner, ValueOwner::ItemWith(_))
+        };
+        if !is_id
+            && !is_token
+            && let Some(hidden) = find_hidden_field(field, earlier)
+            && self.find_value(field, is_id, earlier).is_none_or(is_in_any_text)
+        {
+            return Some(self.add_capture(earlier, hidden, field.name));
+        }
         let key = SentValue { scope: String::new(), text: field.value.to_owned() };
         if let Some(known) = self.markers.get(&key) {
             return known.clone();
         }
-        let first = self.find_value(field, is_id, earlier);
-        // A form may replace its values, and its field is a surer place than any other text.
-        let is_in_any_text = first.as_ref().is_none_or(|source| {
-            matches!(source.place, CaptureSpec::Regex(_)) && source.owner == ValueOwner::OtherRecord
-        });
-        let hidden = (is_in_any_text && !is_id && !is_token)
-            .then(|| find_hidden_field(field, earlier))
-            .flatten();
-        let source = hidden.or(first).or_else(|| guess_form(field, earlier));
+        let source = self.find_value(field, is_id, earlier).or_else(|| guess_form(field, earlier));
         let is_authorization = field.name.eq_ignore_ascii_case("authorization");
         let name = if is_authorization { "token" } else { field.name };
         let marker = source.map(|source| self.add_capture(earlier, source, name));

@@ -594,6 +594,18 @@ fn a_recorded_form_keeps_its_hidden_fields_and_a_json_write_expects_its_keys() {
 }
 
 #[test]
+fn hidden_fields_with_one_value_are_each_captured_by_their_name() {
+    let hidden = |name| format!(r#"<input type="hidden" value="20270105093516" name="{name}">"#);
+    let imported = import_entries(&[
+        entry("POST /visits a=b", 201, &json!("<p>Cached time: 20270105093516</p>")),
+        entry("GET /notes/new", 200, &json!(hidden("begun") + &hidden("edited"))),
+        entry("POST /notes begun=20270105093516&edited=20270105093516", 201, &json!({})),
+    ]);
+    let captured = imported.file.operations.iter().map(|spec| Vec::from_iter(spec.capture.keys()));
+    assert_eq!(json!(Vec::from_iter(captured)), json!([[], ["begun", "edited"], []]));
+}
+
+#[test]
 fn the_other_links_and_tokens_of_an_item_prove_no_new_record() {
     let row = json!(
         r#"<li>milk <a href="/notes/5?nonce=a1b2c3d4">Open</a> <a href="/users/3">Ann</a></li>"#
