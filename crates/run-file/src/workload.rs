@@ -62,6 +62,8 @@ pub enum RemainingReason {
     MayBeRealRecord,
     /// The operation has no key.
     UnknownKeys,
+    /// The same, and status 201 shows that it has created a record.
+    CreatedWithoutDelete,
     NoDeleteOperation,
     /// The create request may have returned an existing record, or a counter could not be read
     /// before the load.

@@ -45,13 +45,15 @@ fn cleanup_status(cleanup: &CleanupResult, plan: &PlanFile) -> CheckStatus {
     let has = |reason| cleanup.remaining.iter().any(|remaining| remaining.reason == reason);
     // The load or a teardown may have deleted the records, or a parent with all of them.
     let has_other_deletes = cleanup.teardown_requests > 0 || has_delete(plan);
+    let lacks_delete =
+        has(RemainingReason::NoDeleteOperation) || has(RemainingReason::CreatedWithoutDelete);
     let is_known_to_remain = has(RemainingReason::NotDeleted)
         || has(RemainingReason::KeyLimit)
-        || has(RemainingReason::NoDeleteOperation) && !has_other_deletes && cleanup.deleted == 0;
+        || lacks_delete && !has_other_deletes && cleanup.deleted == 0;
     let has_found_nothing = cleanup.deleted == 0
         && (cleanup.not_found > 0 || !has_other_deletes && has(RemainingReason::UnknownKeys));
     let is_uncertain = has(RemainingReason::NoResponse)
-        || has(RemainingReason::NoDeleteOperation) && cleanup.teardown_requests == 0
+        || lacks_delete && cleanup.teardown_requests == 0
         || has(RemainingReason::NotProvenNew)
         || has(RemainingReason::OldVersions)
         || has(RemainingReason::NotFound)
@@ -161,7 +163,9 @@ fn describe_remaining(remaining: &RemainingData) -> String {
         RemainingReason::MayBeRealRecord => {
             format!("remaining: {writes}, whose keys may be real records")
         }
-        RemainingReason::UnknownKeys => format!("may remain: {writes}, which no delete addresses"),
+        RemainingReason::UnknownKeys | RemainingReason::CreatedWithoutDelete => {
+            format!("may remain: {writes}, which no delete addresses")
+        }
         RemainingReason::NoDeleteOperation => {
             format!("remaining: {writes}, for which the protocol has no delete")
         }

@@ -79,6 +79,7 @@ impl CreatedKeys {
         operation: &Operation,
         key: &str,
         outcome: RequestOutcome,
+        status: u16,
     ) {
         if let CleanupRule::DeleteWith(delete) = operation.cleanup
             && let Some(created) = self.keys.get_mut(&delete).and_then(|keys| keys.get_mut(key))
@@ -105,6 +106,10 @@ impl CreatedKeys {
             }
             CleanupRule::NumberedKeys if may_exist => {
                 self.count_write(op, RemainingReason::MayBeRealRecord);
+            }
+            // A record below a captured ID may be deleted with its parent.
+            CleanupRule::UnknownKeys if status == 201 && operation.pass_names.is_empty() => {
+                self.count_write(op, RemainingReason::CreatedWithoutDelete);
             }
             CleanupRule::UnknownKeys if may_exist => {
                 self.count_write(op, RemainingReason::UnknownKeys);

@@ -104,7 +104,8 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         };
         if self.plan.cleans_up_after(operation) {
             let mut created = self.session.created.borrow_mut();
-            created.record_write_end(chosen.op, operation, &chosen.key, exchange.write_outcome());
+            let (outcome, status) = (exchange.write_outcome(), exchange.status());
+            created.record_write_end(chosen.op, operation, &chosen.key, outcome, status);
             if exchange.proven_outcome() == RequestOutcome::Ok {
                 created.record_deleted(self.protocol.operations(), chosen.op, &chosen.key);
             }

@@ -65,6 +65,18 @@ fn a_withheld_update_leaves_the_load_unchecked_and_names_the_line_that_allows_it
 }
 
 #[test]
+fn records_with_status_201_and_without_a_delete_never_pass_the_cleanup() {
+    for (other, status) in [
+        ("{get: /items}", CheckStatus::NotChecked),
+        ("{delete: /items/700, expect: {status: [200, 204, 404]}}", CheckStatus::Inconclusive),
+    ] {
+        let steps = format!("cleanup: true\nsteps: [{{post: /items, json: {{n: 1}}}}, {other}]");
+        let file = short_scenario(&steps).run(&server_with_items()).unwrap();
+        assert_check(&file, CheckKind::Cleanup, status, "6 writes of “post_items”");
+    }
+}
+
+#[test]
 fn a_create_with_weight_0_is_not_sent_for_another_operation() {
     let pool = json!({ "pool": "items", "key_from": { "pointer": "/id" } });
     let mut scenario = Scenario::with_operations(&json!([
