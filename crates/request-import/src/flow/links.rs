@@ -185,14 +185,13 @@ impl Linker {
         }
         // A form may replace its values, and its field is a surer place than any other text.
         let is_in_any_text = |source: Source| {
-            matches!(source.place, CaptureSpec::Regex(_))
-                && !matches!(source.owner, ValueOwner::ItemWith(_))
+            matches!(source.place, CaptureSpec::Regex(_)) && source.owner == ValueOwner::OtherRecord
         };
-        if !is_id
-            && !is_token
+        if !is_token
             && let Some(hidden) = find_hidden_field(field, earlier)
             && self.find_value(field, is_id, earlier).is_none_or(is_in_any_text)
         {
+            let hidden = Source { owner: ValueOwner::OtherRecord, ..hidden };
             return Some(self.add_capture(earlier, hidden, field.name));
         }
         let key = SentValue { scope: String::new(), text: field.value.to_owned() };

@@ -597,7 +597,7 @@ fn a_recorded_form_keeps_its_hidden_fields_and_a_json_write_expects_its_keys() {
 fn hidden_fields_with_one_value_are_each_captured_by_their_name() {
     let hidden = |name| format!(r#"<input type="hidden" value="20270105093516" name="{name}">"#);
     let imported = import_entries(&[
-        entry("POST /visits a=b", 201, &json!("<p>Cached time: 20270105093516</p>")),
+        entry("GET /home", 200, &json!("<p>Cached time: 20270105093516</p>")),
         entry("GET /notes/new", 200, &json!(hidden("begun") + &hidden("edited"))),
         entry("POST /notes begun=20270105093516&edited=20270105093516", 201, &json!({})),
     ]);
