@@ -72,13 +72,9 @@ fn cleanup_status(cleanup: &CleanupResult, plan: &PlanFile) -> CheckStatus {
 /// Whether the load sends a delete.
 fn has_delete(plan: &PlanFile) -> bool {
     let Some(protocol) = &plan.cluster.custom else { return false };
-    let has_weight = |name: &str| plan.mix.get(name).is_some_and(|weight| *weight > 0);
-    let steps = protocol.flows.iter().filter(|(name, _)| has_weight(name)).flat_map(|flow| flow.1);
-    let steps = Vec::from_iter(steps.filter(|step| step.is_enabled()).map(|step| step.operation()));
-    protocol.operations.iter().any(|spec| {
-        (has_weight(&spec.name) || steps.contains(&spec.name.as_str()))
-            && RequestEffect::of(spec) == RequestEffect::Delete
-    })
+    let mut operations = protocol.operations.iter();
+    operations
+        .any(|spec| RequestEffect::of(spec) == RequestEffect::Delete && plan.sends(&spec.name))
 }
 
 fn describe_cleanup(cleanup: &CleanupResult) -> String {
@@ -163,8 +159,9 @@ fn describe_remaining(remaining: &RemainingData) -> String {
         RemainingReason::MayBeRealRecord => {
             format!("remaining: {writes}, whose keys may be real records")
         }
-        RemainingReason::UnknownKeys | RemainingReason::CreatedWithoutDelete => {
-            format!("may remain: {writes}, which no delete addresses")
+        RemainingReason::UnknownKeys => format!("may remain: {writes}, which no delete addresses"),
+        RemainingReason::CreatedWithoutDelete => {
+            format!("created with status 201: {writes}, which no delete addresses")
         }
         RemainingReason::NoDeleteOperation => {
             format!("remaining: {writes}, for which the protocol has no delete")
