@@ -1,6 +1,7 @@
 //! How a connection reaches a base URL.
 
 use std::cell::{Cell, RefCell};
+use std::net::SocketAddr;
 use std::rc::Rc;
 
 use fwit_engine::environment::TransportError;
@@ -11,6 +12,7 @@ use hyper::header::HeaderValue;
 use hyper::http::uri::InvalidUri;
 
 use crate::options::{HttpVersionChoice, Proxy};
+use crate::resolver::CachingResolver;
 use crate::settings::HttpClientSettings;
 
 #[derive(Debug)]
@@ -27,7 +29,9 @@ pub(crate) struct OriginAddress {
     pub(crate) path: String,
     /// The target of the last HTTP/1.1 request. A request without variables has the same one.
     last_target: RefCell<Uri>,
-    was_reached: Cell<bool>,
+    /// The address of the last TCP connection that was opened.
+    reached: Cell<Option<SocketAddr>>,
+    pub(crate) resolver: CachingResolver,
 }
 
 impl OriginAddress {
@@ -42,17 +46,31 @@ impl OriginAddress {
             .map_err(|_| TransportError::Network(format!("{root} can't be sent as a header")))?;
         let path = base.path().trim_end_matches('/').to_owned();
         let host = base.host().trim_matches(['[', ']']).to_owned();
-        let (last_target, was_reached) = Default::default();
-        Ok(OriginAddress { settings, base, host, authority, root, path, last_target, was_reached })
+        let (last_target, reached, resolver) = Default::default();
+        Ok(OriginAddress {
+            settings,
+            base,
+            host,
+            authority,
+            root,
+            path,
+            last_target,
+            reached,
+            resolver,
+        })
     }
 
     /// Whether a TCP connection was opened before.
     pub(crate) fn was_reached(&self) -> bool {
-        self.was_reached.get()
+        self.reached.get().is_some()
     }
 
-    pub(crate) fn mark_reached(&self) {
-        self.was_reached.set(true);
+    pub(crate) fn reached_address(&self) -> Option<SocketAddr> {
+        self.reached.get()
+    }
+
+    pub(crate) fn mark_reached(&self, address: SocketAddr) {
+        self.reached.set(Some(address));
     }
 
     /// `HOST:PORT`, also with a default port.

@@ -22,6 +22,7 @@ pub mod open_file_limit;
 pub mod options;
 mod origin;
 mod proxy;
+mod resolver;
 mod resource_exhaustion;
 pub mod runs;
 mod sender_threads;

@@ -15,11 +15,11 @@ use rustls::pki_types::ServerName;
 use rustls::{CertificateError, ClientConfig};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 use tokio_rustls::TlsConnector;
 
 use crate::address::OriginAddress;
-use crate::options::{ConnectionOptions, HttpVersionChoice};
+use crate::options::HttpVersionChoice;
 use crate::resource_exhaustion::ExhaustedResource;
 
 /// TCP, with or without TLS.
@@ -82,25 +82,25 @@ async fn connect_tcp(origin: &OriginAddress) -> Result<TcpStream, TransportError
             None => TransportError::Network(format!("{message}: {error}")),
         }
     };
-    let addresses = resolve_addresses(options, host, port)
+    let addresses = resolve_addresses(origin, host, port)
         .await
         .map_err(|error| failed(&error, format!("the name {host} is unknown")))?;
-    let tcp = connect_to_first_reachable(&addresses)
+    let (address, tcp) = connect_to_first_reachable(&addresses, origin.reached_address())
         .await
-        .and_then(|tcp| tcp.set_nodelay(true).map(|()| tcp))
+        .and_then(|(address, tcp)| tcp.set_nodelay(true).map(|()| (address, tcp)))
         .map_err(|error| failed(&error, format!("can't connect to {}", origin.root)))?;
-    origin.mark_reached();
+    origin.mark_reached(address);
     Ok(tcp)
 }
 
 /// As in a browser, names under `localhost` mean this machine.
 async fn resolve_addresses(
-    options: &ConnectionOptions,
+    origin: &OriginAddress,
     host: &str,
     port: u16,
 ) -> io::Result<Vec<SocketAddr>> {
     let with_port = |ips: &[IpAddr]| ips.iter().map(|ip| SocketAddr::new(*ip, port)).collect();
-    if let Some(rule) = options.resolve_rule(host, port) {
+    if let Some(rule) = origin.settings.options.resolve_rule(host, port) {
         return Ok(with_port(rule.addresses()));
     }
     if host == "localhost" || host.ends_with(".localhost") {
@@ -109,30 +109,39 @@ async fn resolve_addresses(
     if let Ok(ip) = host.parse() {
         return Ok(with_port(&[ip]));
     }
-    Ok(tokio::net::lookup_host((host, port)).await?.collect())
+    let look_up = async || Ok(tokio::net::lookup_host((host, port)).await?.collect());
+    origin.resolver.resolve(look_up, Instant::now()).await
 }
 
 /// Connects to the first address that responds. If one takes long, the next one is tried too, as in
-/// a browser.
-async fn connect_to_first_reachable(addresses: &[SocketAddr]) -> io::Result<TcpStream> {
+/// a browser. If all fail, the error is that of the one that was `reached` before, because nothing may
+/// listen at the others.
+async fn connect_to_first_reachable(
+    addresses: &[SocketAddr],
+    reached: Option<SocketAddr>,
+) -> io::Result<(SocketAddr, TcpStream)> {
     let mut rest = addresses.iter();
     let mut attempts = FuturesUnordered::new();
-    let mut failed: Option<io::Error> = None;
+    let mut failed: Option<(SocketAddr, io::Error)> = None;
     loop {
         match rest.next() {
-            Some(address) => attempts.push(TcpStream::connect(address)),
+            Some(&address) => {
+                attempts.push(async move { (address, TcpStream::connect(address).await) });
+            }
             None if attempts.is_empty() => {
-                return Err(failed.unwrap_or_else(|| ErrorKind::NotFound.into()));
+                return Err(failed.map_or_else(|| ErrorKind::NotFound.into(), |(_, error)| error));
             }
             None => {}
         }
         let delay = if rest.len() > 0 { NEXT_ADDRESS_DELAY } else { Duration::MAX };
         match timeout(delay, attempts.next()).await {
-            Ok(Some(Ok(connected))) => return Ok(connected),
-            // If this machine has no IPv6, the other address has the better reason.
-            Ok(Some(Err(error))) => {
-                let is_vague = error.kind() == ErrorKind::AddrNotAvailable;
-                failed = Some(failed.filter(|_| is_vague).unwrap_or(error));
+            Ok(Some((address, Ok(connected)))) => return Ok((address, connected)),
+            Ok(Some((address, Err(error)))) => {
+                // If this machine has no IPv6, the other address has the better reason.
+                let is_vague =
+                    error.kind() == ErrorKind::AddrNotAvailable && Some(address) != reached;
+                let earlier = failed.filter(|(earlier, _)| is_vague || Some(*earlier) == reached);
+                failed = Some(earlier.unwrap_or((address, error)));
             }
             Ok(None) | Err(_) => {}
         }
@@ -268,9 +277,25 @@ mod tests {
         }
         let good = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let good = good.local_addr().unwrap();
-        let connected =
-            timeout(Duration::from_secs(30), connect_to_first_reachable(&[unresponsive, good]))
-                .await;
-        assert_eq!(connected.unwrap().unwrap().peer_addr().unwrap(), good);
+        let connected = timeout(
+            Duration::from_secs(30),
+            connect_to_first_reachable(&[unresponsive, good], None),
+        )
+        .await;
+        assert_eq!(connected.unwrap().unwrap().0, good);
+    }
+
+    #[tokio::test]
+    async fn the_error_is_that_of_the_address_that_was_reached_before() {
+        // Bound and dropped: nobody listens there now. TCP can't use a broadcast address at all.
+        let refusing = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        let unusable = SocketAddr::from(([127, 255, 255, 255], refusing.port()));
+        for addresses in [[refusing, unusable], [unusable, refusing]] {
+            for reached in addresses {
+                let error =
+                    connect_to_first_reachable(&addresses, Some(reached)).await.unwrap_err();
+                assert_eq!(error.kind() == ErrorKind::ConnectionRefused, reached == refusing);
+            }
+        }
     }
 }
