@@ -22,7 +22,7 @@ pub fn evaluate_saved_run_checks(flags: &CheckFlags, reports: &CiReports) -> Res
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
     let exit = flags.gate.apply_gate_to_run(&baselines, &mut run);
     let fields = gate::run_json_fields(&run.view, flags.run.first().map(PathBuf::as_path));
-    reports.set_result(ReportedResult::from_run(&run, fields)?);
+    reports.set_result(ReportedResult::from_run(&run, &baselines, fields)?);
     let mut blocks = part_blocks(&run.view);
     // The table of the parts marks them without a reason.
     let reason = health_warning(&run.view).filter(|_| run.file.joined.is_some());

@@ -22,6 +22,7 @@ use serde_json::{Value, json};
 use crate::exit::ERROR_EXIT_CODE;
 use crate::files::{self, LoadedRun};
 use crate::flags::{CliCommand, ExitPolicyFlags, ReportPaths, SaveFlags};
+use crate::gate::BaselineRules;
 use crate::junit::render_junit_xml;
 use crate::path_conflicts::may_hold_report;
 use crate::{gate, terminal};
@@ -82,14 +83,17 @@ impl ReportedResult {
     }
 
     pub fn from_run(
-        LoadedRun { file, view, .. }: &LoadedRun,
+        run: &LoadedRun,
+        baselines: &BaselineRules,
         fields: Value,
     ) -> Result<ReportedResult> {
+        let LoadedRun { file, view, .. } = run;
         Ok(ReportedResult {
             name: view.file.name.clone(),
             seconds: view.file.window.measured_s,
             markdown: export_run(ExportFormat::Markdown, file, view, &ExportSelection::default())?
-                .text,
+                .text
+                + &baselines.render_comparisons(run),
             ..ReportedResult::from_json(&view.file.checks, fields)
         })
     }

@@ -163,7 +163,7 @@ pub struct LoadedExperiment {
 }
 
 /// A run and its view.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct LoadedRun {
     /// Name of the file that it came from.
     pub source_name: String,

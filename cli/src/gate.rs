@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, anyhow};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
 use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::grouping::GroupingChoice;
 use fwit_analysis::run::client_groups::{ClientGroups, Requests, Spread};
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::intervals::regression::{self, BaselineRule, RunWithView};
@@ -23,6 +24,7 @@ use fwit_run_file::flows::FlowResult;
 use fwit_view_model::run::messages;
 use serde_json::{Map, Value, json};
 
+use crate::compare;
 use crate::exit::ExitOutcome;
 use crate::files::LoadedRun;
 use crate::flags::{ExitPolicyFlags, ExperimentGateFlags, RunGateFlags};
@@ -110,11 +112,19 @@ impl BaselineRules {
     fn evaluate(&self, run: &LoadedRun) -> Vec<Check> {
         let mut checks_by_baseline: Vec<Vec<Check>> = Vec::new();
         for baseline in &self.runs {
-            checks_by_baseline.push(regression::evaluate_baseline_rules(
+            let mut checks = regression::evaluate_baseline_rules(
                 &self.rules,
                 as_comparison_side(baseline),
                 as_comparison_side(run),
-            ));
+            );
+            let caveat =
+                if has_other_plan(baseline, run) { ", which used a different plan" } else { "" };
+            for check in &mut checks {
+                let detail = check.detail.trim_end_matches('.');
+                check.detail =
+                    format!("{detail}. The baseline is {}{caveat}", baseline.source_name);
+            }
+            checks_by_baseline.push(checks);
         }
 
         let mut checks = Vec::new();
@@ -141,17 +151,31 @@ impl BaselineRules {
 
     /// Adds a warning for each baseline whose plan differs from the run's.
     pub fn warn_about_plan_mismatch(&self, run: &LoadedRun, sheet: &mut TerminalTextBuilder) {
-        // Thresholds do not change the load. The plans of other tools are not known.
-        let load_hash = |run: &LoadedRun| {
-            settings_hash(&PlanFile { thresholds: Vec::new(), ..run.view.file.plan.clone() })
-        };
-        let differs = |baseline: &&LoadedRun| load_hash(baseline) != load_hash(run);
-        for baseline in self.runs.iter().filter(differs) {
+        for baseline in self.runs.iter().filter(|baseline| has_other_plan(baseline, run)) {
             let name = &baseline.source_name;
             let text = format!("{name} used a different plan, which may explain the difference.");
             sheet.add_list_item("!", TerminalTone::Warn, &text);
         }
     }
+
+    /// The run's comparison with each baseline, as Markdown.
+    pub fn render_comparisons(&self, run: &LoadedRun) -> String {
+        let render = |baseline: &LoadedRun| {
+            let runs = [baseline.clone(), run.clone()];
+            let choice = GroupingChoice { by: "run".into(), ..GroupingChoice::default() };
+            let document = compare::build_document(&runs, &compare::group_runs(&runs, &choice));
+            format!("\n{}", fwit_export::render_markdown_summary(&document))
+        };
+        self.runs.iter().map(render).collect()
+    }
+}
+
+/// Thresholds do not change the load.
+fn has_other_plan(baseline: &LoadedRun, run: &LoadedRun) -> bool {
+    let load_hash = |run: &LoadedRun| {
+        settings_hash(&PlanFile { thresholds: Vec::new(), ..run.view.file.plan.clone() })
+    };
+    load_hash(baseline) != load_hash(run)
 }
 
 /// Why this run can't be a baseline for rules; `None` if it can.

@@ -9,6 +9,7 @@ use axum::Router;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
 use fwit_analysis::experiment::format::{PeriodRecord, VariantSpec};
+use fwit_export::openmetrics::CurrentLoad;
 use fwit_export::{ExportFormat, openmetrics};
 use fwit_http_server::listen;
 use fwit_run_file::format::RunFile;
@@ -79,7 +80,7 @@ impl MetricsServer {
         ));
 
         let state = Arc::new(ScrapeState::default());
-        state.publish(openmetrics::format_runs_for_scrape(&[]));
+        state.publish(openmetrics::format_runs_for_scrape(&[], None));
         let served = state.clone();
         let scrape = async move || {
             ([(CONTENT_TYPE, ExportFormat::OpenMetrics.mime_type())], served.scrape())
@@ -94,10 +95,15 @@ impl MetricsServer {
         }
     }
 
-    pub fn publish_run(&self, run: impl FnOnce() -> Option<RunFile>) {
+    pub fn publish_run(&self, load: CurrentLoad, run: impl FnOnce() -> Option<RunFile>) {
         self.publish(|| {
-            openmetrics::format_runs_for_scrape(run().map(|run| (String::new(), run)).as_slice())
+            let run = run().map(|run| (String::new(), run));
+            openmetrics::format_runs_for_scrape(run.as_slice(), Some(load))
         });
+    }
+
+    pub fn publish_finished_run(&self, run: &RunFile) {
+        self.publish_run(CurrentLoad::default(), || Some(run.clone()));
     }
 
     /// Publishes the sum of each variant's finished periods.
@@ -111,6 +117,7 @@ impl MetricsServer {
         self.publish(|| {
             openmetrics::format_runs_for_scrape(
                 &(0..).zip(variants).filter_map(variant).collect::<Vec<_>>(),
+                None,
             )
         });
     }

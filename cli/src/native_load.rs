@@ -13,6 +13,7 @@ use fwit_engine::environment::TransportError;
 use fwit_engine::live_run::RunStartError;
 use fwit_engine::load::capacity::CapacitySearch;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
+use fwit_export::openmetrics::CurrentLoad;
 use fwit_native_transport::clock::NativeClock;
 use fwit_native_transport::cpu_usage::CpuUsageSampler;
 use fwit_native_transport::runs::{NativeRun, execute_native_experiment, execute_native_run};
@@ -46,9 +47,21 @@ struct TerminalFrontend<'a> {
     progress: &'a ProgressReporter,
     handle: &'a RunHandle,
     has_warned: Cell<bool>,
+    /// From the last snapshot.
+    load: Cell<CurrentLoad>,
 }
 
 impl<'a> TerminalFrontend<'a> {
+    fn new(
+        config: &'a NativeClientConfig,
+        interrupt: &'a InterruptFlag,
+        progress: &'a ProgressReporter,
+        handle: &'a RunHandle,
+    ) -> Self {
+        let (has_warned, load) = Default::default();
+        TerminalFrontend { config, interrupt, progress, handle, has_warned, load }
+    }
+
     fn into_host(self, part_of: Option<Box<PartOfRun>>) -> NativeHost<'a> {
         let checkpoint = self.config.checkpoint.clone().for_part(part_of);
         NativeHost::new(self.config.network.clock, checkpoint, self)
@@ -80,6 +93,8 @@ impl Frontend for TerminalFrontend<'_> {
             let warning = terminal::replace_control_chars_with_spaces(warning);
             self.progress.print_line(&format!("Warning: {warning}"));
         }
+        let (in_flight, waiting, target_load) = (live.in_flight, live.waiting, live.target_load);
+        self.load.set(CurrentLoad { in_flight, waiting, target_load });
         let line = StatusLine::from(&*live);
         // There is no rate before the end of the first second.
         if !line.is_in_first_second() {
@@ -88,9 +103,9 @@ impl Frontend for TerminalFrontend<'_> {
     }
 
     fn publish_metrics(&self, run_so_far: &dyn Fn() -> RunFile) {
-        self.progress
-            .metrics
-            .publish_run(|| Some(RunFile { finished_at: String::new(), ..run_so_far() }));
+        self.progress.metrics.publish_run(self.load.get(), || {
+            Some(RunFile { finished_at: String::new(), ..run_so_far() })
+        });
     }
 }
 
@@ -113,8 +128,7 @@ pub fn run_plan_natively(
     }
     let handle = &RunHandle::default();
     let host =
-        TerminalFrontend { config, interrupt, progress, handle, has_warned: Cell::default() }
-            .into_host(part_of.clone());
+        TerminalFrontend::new(config, interrupt, progress, handle).into_host(part_of.clone());
     let file = block_on_local(task.execute(&host, handle))?.map_err(start_error_with_trust_hint)?;
     Ok(RunFile { part_of, ..file })
 }
@@ -139,9 +153,7 @@ pub fn run_experiment_natively(
     let observer =
         PeriodObserver::new(config.checkpoint.clone(), before_period, interrupt, progress);
     let handle = &observer.handle;
-    let host =
-        TerminalFrontend { config, interrupt, progress, handle, has_warned: Cell::default() }
-            .into_host(None);
+    let host = TerminalFrontend::new(config, interrupt, progress, handle).into_host(None);
     let outcome = block_on_local(
         task.run_periods(&host, handle, &|task, event| observer.handle_event(task, event)),
     )?;

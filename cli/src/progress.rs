@@ -3,12 +3,13 @@
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
-use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Percentile};
+use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, RecentFigures};
 use fwit_plan::plan::Plan;
+use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::protocol::list_protocol_hints;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_view_model::number_format;
 use fwit_view_model::run::{capacity, messages};
-use fwit_view_model::{latency_format, number_format};
 use indicatif::{ProgressBar, ProgressStyle};
 
 use crate::flags::MetricsEndpointFlags;
@@ -117,21 +118,20 @@ pub struct StatusLine {
     pub elapsed: Micros,
     /// Length of the warm-up and the measured time.
     pub total: Micros,
-    /// Successful requests in the last second. After the load, and at a low rate, their mean.
-    pub rate_per_s: f64,
-    /// Median and 99th percentile of the latency, ms; dashes if they are not known.
-    pub p50_ms: String,
-    pub p99_ms: String,
-    pub errors: u64,
+    pub recent: RecentFigures,
+    /// The errors so far, of the measured time or else of the warm-up.
+    pub total_errors: u64,
     /// The state of a capacity search.
     pub search: Option<String>,
 }
 
 impl StatusLine {
+    /// A second is reported shortly after its end.
     pub fn is_in_first_second(&self) -> bool {
         self.phase != LiveRunPhase::Starting
             && self.progress.is_none()
-            && self.elapsed.as_secs() < 1.0
+            && self.recent == RecentFigures::default()
+            && self.elapsed.as_secs() < 2.0
     }
 
     /// The completed fraction of the run, 0 to 1.
@@ -146,12 +146,19 @@ impl StatusLine {
         if let Some(search) = &self.search {
             return format!("{elapsed} of {total} · {search}");
         }
-        let errors = match self.errors {
-            0 => "no errors".to_string(),
-            1 => "1 error".to_string(),
-            n => format!("{} errors", number_format::format_integer(n)),
+        let RecentFigures { rate_per_s, errors, p50_us, p99_us } = self.recent;
+        let mut figures = vec![format!("{}/s", format_three_significant_digits(rate_per_s))];
+        for (name, us) in [("p50", p50_us), ("p99", p99_us)] {
+            figures.extend(us.map(|us| format!("{name} {}", Micros(us))));
+        }
+        let mut count = match errors {
+            0 => "no errors".into(),
+            _ => number_format::format_count_with_noun(errors, "error"),
         };
-        let StatusLine { p50_ms: p50, p99_ms: p99, .. } = self;
+        if self.total_errors > errors {
+            count += &format!(" ({} so far)", number_format::format_integer(self.total_errors));
+        }
+        figures.push(count);
         let phase = match self.phase {
             LiveRunPhase::Measuring => String::new(),
             other => format!(
@@ -159,26 +166,20 @@ impl StatusLine {
                 self.progress.as_deref().unwrap_or(messages::phase_label(other, self.verify))
             ),
         };
-        format!(
-            "{phase}{elapsed} of {total} · {}/s · p50 {p50} ms · p99 {p99} ms · {errors}",
-            format_three_significant_digits(self.rate_per_s),
-        )
+        format!("{phase}{elapsed} of {total} · {}", figures.join(" · "))
     }
 }
 
 impl From<&LiveSnapshot> for StatusLine {
     fn from(live: &LiveSnapshot) -> StatusLine {
-        let percentile = |p| latency_format::percentile_cell(&live.view.total.cluster, p).text;
         StatusLine {
             phase: live.phase,
             verify: live.view.file.plan.verify,
             progress: live.progress.clone(),
             elapsed: Micros(live.elapsed_us),
             total: Micros(live.total_us),
-            rate_per_s: current_rate_per_s(live),
-            p50_ms: percentile(Percentile::P50),
-            p99_ms: percentile(Percentile::P99),
-            errors: live.view.total.errors(),
+            recent: live.recent,
+            total_errors: live.view.total.errors(),
             search: live
                 .view
                 .file
@@ -186,17 +187,6 @@ impl From<&LiveSnapshot> for StatusLine {
                 .as_ref()
                 .map(|found| capacity::capacity_search_progress_message(found, live.target_load)),
         }
-    }
-}
-
-fn current_rate_per_s(live: &LiveSnapshot) -> f64 {
-    /// Below this rate, the count of one second is mostly chance.
-    const MIN_RATE_PER_S: f64 = 5.0;
-    let mean = live.view.total.rate_per_s;
-    let is_low = mean > 0.0 && mean < MIN_RATE_PER_S;
-    match live.view.seconds.last() {
-        Some(second) if !is_low && live.elapsed_us < live.total_us => second.successes.into(),
-        _ => mean,
     }
 }
 
@@ -218,6 +208,7 @@ pub fn announce_plans(plans: &[&Plan], progress: &ProgressReporter) -> anyhow::R
         .chain(about_load.into_iter().flatten())
         .chain(messages::describe_unsent_requests(first))
         .chain(list_protocol_hints(&first.cluster.protocol))
+        .chain(plans.iter().find_map(|plan| to_plan_file(plan).describe_forwarded_read()))
     {
         progress.print_line(&line);
     }
@@ -243,13 +234,16 @@ mod tests {
             progress: None,
             elapsed: Micros::from_secs(12.0),
             total: Micros::from_secs(30.0),
-            rate_per_s: 1_234.0,
-            p50_ms: "4.20".into(),
-            p99_ms: "–".into(),
-            errors: 1,
+            recent: RecentFigures {
+                rate_per_s: 1_234.0,
+                errors: 1,
+                p50_us: Some(4_200),
+                p99_us: None,
+            },
+            total_errors: 7,
             search: None,
         };
-        let text = "0:12 of 0:30 · 1234/s · p50 4.20 ms · p99 – ms · 1 error";
+        let text = "0:12 of 0:30 · 1234/s · p50 4.20 ms · 1 error (7 so far)";
         assert_eq!((status.to_text().as_str(), status.progress_fraction()), (text, 0.4));
         assert!(
             StatusLine { phase: LiveRunPhase::Draining, ..status }

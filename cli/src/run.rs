@@ -96,11 +96,12 @@ fn run_once(
     let sheet = result_text(&run, flags, baselines, &browser_outcomes, &saved);
     reports.set_result(ReportedResult::from_run(
         &run,
+        baselines,
         gate::run_json_fields(&run.view, saved_path(&saved)),
     )?);
     print_sheet(save_flags, flags.gate.json, sheet)?;
     saved?;
-    progress.metrics.publish_run(|| Some(run.file.clone()));
+    progress.metrics.publish_finished_run(&run.file);
     progress.metrics.wait_for_final_scrape();
     Ok(exit)
 }

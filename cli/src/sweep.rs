@@ -132,7 +132,7 @@ impl<'a> Sweep<'a> {
 
         let mut run = LoadedRun::new("", file);
         self.flags.gate.apply_gate_to_run(baselines, &mut run);
-        self.runner.progress.metrics.publish_run(|| Some(run.file.clone()));
+        self.runner.progress.metrics.publish_finished_run(&run.file);
         Ok(SavedRun { run, path })
     }
 }

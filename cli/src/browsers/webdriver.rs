@@ -10,13 +10,14 @@ use axum::http::header;
 use axum::routing::get;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::run::remote_progress::RemoteProgressWithHistory;
+use fwit_export::openmetrics::CurrentLoad;
 use fwit_http_server::page as page_server;
 use fwit_plan::data::SuppliedInputs;
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_view_model::page::route::Route;
-use fwit_view_model::page::watch::{self, ProgressFigure};
+use fwit_view_model::page::watch::{self};
 use fwit_webdriver::{
     BrowserCompletion, BrowserRunError, BrowserSessionResult, BrowserSettings, BrowserSource,
     RemoteBrowserState, RemoteProgressSnapshot,
@@ -207,9 +208,15 @@ pub fn show_progress(
 ) {
     progress.update(progress_fraction(status), &progress_label(status));
     if status.period.is_none() {
+        let sum = status.sum;
+        let load = CurrentLoad {
+            in_flight: sum.in_flight,
+            waiting: sum.waiting,
+            target_load: sum.target_load,
+        };
         progress
             .metrics
-            .publish_run(|| merge_run_measurements(status.runs.iter().map(|run| &**run)));
+            .publish_run(load, || merge_run_measurements(status.runs.iter().map(|run| &**run)));
     }
     watch.update(status);
 }
@@ -239,10 +246,8 @@ impl From<&RemoteProgressSnapshot> for StatusLine {
             verify: false,
             elapsed: status.elapsed,
             total: status.total,
-            rate_per_s: status.sum.rate_per_s,
-            p50_ms: ProgressFigure::P50.format(&status.sum),
-            p99_ms: ProgressFigure::P99.format(&status.sum),
-            errors: status.sum.errors,
+            recent: status.sum.recent,
+            total_errors: status.sum.errors,
             search: None,
             progress: None,
         }

@@ -180,10 +180,14 @@ fn final_scrape_matches_saved_run() {
     let is_sample = |line: &&str| line.starts_with("fwit_");
     let without_times =
         saved.lines().filter(is_sample).map(|line| line.rsplit_once(' ').unwrap().0);
-    assert!(
-        scraped.contains("fwit_requests_total")
-            && scraped.lines().filter(is_sample).eq(without_times)
-    );
+    let is_gauge = |line: &&str| line.starts_with("fwit_requests_in") || line.contains("waiting");
+    for line in without_times.filter(|line| !is_gauge(line)) {
+        assert!(scraped.lines().any(|other| other == line), "{line}");
+    }
+    // Counters exist before their first increase, and gauges describe the present.
+    for end in [r#"outcome="timeout"} 0"#, "fwit_requests_in_flight 0", "fwit_clients 0"] {
+        assert!(scraped.lines().any(|line| line.ends_with(end)), "{end}");
+    }
 }
 
 #[test]

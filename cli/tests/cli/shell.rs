@@ -129,8 +129,14 @@ fn baseline_rule_fails_only_a_worse_run() {
     // A threshold does not change the load.
     for (plan, has_warning) in [("before.json", false), ("slower.json", true)] {
         let args = ["run", plan, "--baseline", "before.fwit.json", "--fail-on", p50];
-        let (_, out, _) = run_fwit(dir, &[&args[..], &["--threshold", "p50 < 9s"]].concat());
-        assert_eq!(out.contains("used a different plan"), has_warning, "{out}");
+        let more = ["--threshold", "p50 < 9s", "--markdown", "m.md", "--junit", "j.xml"];
+        let (_, out, _) = run_fwit(dir, &[&args[..], &more].concat());
+        let [markdown, junit] =
+            ["m.md", "j.xml"].map(|it| fs::read_to_string(dir.join(it)).unwrap());
+        assert!(markdown.contains("baseline"), "{markdown}");
+        for text in [out, markdown, junit] {
+            assert_eq!(text.contains("used a different plan"), has_warning, "{text}");
+        }
     }
 
     let summary = dir.join("summary.md");

@@ -367,7 +367,7 @@ fn a_server_that_stays_down_does_not_pass() {
         })
     });
     let text = fixture.succeed("run URL/items -c 1 -z 7s");
-    assert!(text.contains("\nInconclusive. ") && text.contains("in the second half"), "{text}");
+    assert!(text.contains("\nInconclusive. ") && text.contains("in more than half"), "{text}");
 }
 
 #[test]

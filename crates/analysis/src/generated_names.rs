@@ -25,7 +25,7 @@ pub(crate) fn states_setting(plan: &Plan, path: &str) -> bool {
         "clients" => format_count_with_noun(plan.load.clients.into(), "client"),
         "sticky" if plan.switches.disable_leader_stickiness => NOT_STICKY.into(),
         "sticky" => STICKY.into(),
-        "read_from" => plan.switches.read_from.map_or(STICKY, |routing| routing.label()).into(),
+        "read_from" => plan.routing_label().unwrap_or(STICKY).into(),
         _ => return false,
     };
     // The number may have no thousands separators.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::experiment::view::ExperimentProgress;
 use crate::run::view::Percentile;
-use crate::run::view::{LatencySummary, LiveRunPhase, LiveSnapshot};
+use crate::run::view::{LatencySummary, LiveRunPhase, LiveSnapshot, RecentFigures};
 
 /// A run in progress: the numbers of the live view's tiles.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -36,6 +36,11 @@ pub struct LiveSummary {
     pub in_flight: u32,
     /// Requests waiting for a connection now.
     pub waiting: u32,
+    /// The clients, or the arrivals per second, that the plan or the user wants now.
+    #[serde(default)]
+    pub target_load: f64,
+    #[serde(default)]
+    pub recent: RecentFigures,
     /// The current period, if it is an experiment.
     pub period: Option<ExperimentProgress>,
 }
@@ -59,6 +64,8 @@ impl LiveSummary {
             p99_us,
             in_flight: live.in_flight,
             waiting: live.waiting,
+            target_load: live.target_load,
+            recent: live.recent,
             period,
         }
     }

@@ -29,7 +29,6 @@ mod row_figures;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;
 mod second_histograms;
-pub mod second_state;
 pub mod select;
 mod selection;
 mod shared_scope;

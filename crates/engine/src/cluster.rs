@@ -7,6 +7,7 @@ pub mod faults;
 pub mod leader_cache;
 pub mod leader_search;
 pub mod leadership;
+pub mod members;
 pub(crate) mod node_health;
 pub(crate) mod node_probe;
 pub mod topology;

@@ -39,7 +39,7 @@ use self::tallies::EarlierHop;
 use crate::run_windows::RunWindows;
 
 pub use self::homes::HomeTallies;
-pub use self::passes::{PassSample, StepSample};
+pub use self::passes::{PassSample, StepPlace, StepSample};
 pub use self::tallies::{
     ClientTally, HopOverhead, NodeConnectionTally, SecondTally, SlowestSample,
 };
@@ -103,6 +103,7 @@ pub struct Recorder {
 struct SampleAwaitingTiming {
     sample: RequestSample,
     hop_overhead: Option<HopOverhead>,
+    step: Option<StepPlace>,
 }
 
 impl Recorder {
@@ -246,8 +247,10 @@ impl Recorder {
         match (wire, timing_ticket) {
             (Some(wire), _) => self.record_latencies(&sample, Some(&wire)),
             (None, Some(ticket)) => {
-                self.pending_timings
-                    .insert(ticket, SampleAwaitingTiming { sample, hop_overhead: None });
+                self.pending_timings.insert(
+                    ticket,
+                    SampleAwaitingTiming { sample, hop_overhead: None, step: None },
+                );
             }
             (None, None) => self.record_latencies(&sample, None),
         }
@@ -394,11 +397,21 @@ impl Recorder {
         if let (Some(hop), Some(timing)) = (self.pending_hops.remove(&ticket), timing) {
             hop.add_overhead(timing);
         }
-        if let Some(SampleAwaitingTiming { mut sample, hop_overhead }) =
-            self.pending_timings.remove(&ticket)
-        {
-            sample.redirect_overhead = hop_overhead.map_or(Micros::ZERO, |time| time.get());
-            self.record_latencies(&sample, timing.filter(|timing| timing.is_detailed()));
+        if let Some(mut pending) = self.pending_timings.remove(&ticket) {
+            pending.sample.redirect_overhead =
+                pending.hop_overhead.take().map_or(Micros::ZERO, |time| time.get());
+            self.record_awaited_latencies(&pending, timing.filter(|timing| timing.is_detailed()));
+        }
+    }
+
+    fn record_awaited_latencies(
+        &mut self,
+        pending: &SampleAwaitingTiming,
+        wire: Option<&NetworkTiming>,
+    ) {
+        self.record_latencies(&pending.sample, wire);
+        if let Some(step) = pending.step {
+            self.record_step_latency(step, &pending.sample, wire, None);
         }
     }
 
@@ -415,7 +428,7 @@ impl Recorder {
         expired.sort_unstable();
         for ticket in expired {
             if let Some(pending) = self.pending_timings.remove(&ticket) {
-                self.record_latencies(&pending.sample, None);
+                self.record_awaited_latencies(&pending, None);
             }
         }
     }

@@ -15,6 +15,7 @@ use fwit_plan::data::PROXY_AUTHORIZATION;
 use fwit_plan::plan::{ClusterConfig, Plan};
 use fwit_plan::protocol::{KeyPool, Login, Protocol};
 use fwit_quantities::units::Micros;
+use fwit_run_file::text_format::join_with_and;
 use fwit_run_file::traffic::TrafficCounts;
 use fwit_stats::random::RandomStream;
 
@@ -23,6 +24,7 @@ use self::observer::RunObserver;
 use crate::cluster::fault_state::FaultState;
 use crate::cluster::leader_cache::{LeaderCache, NodeReports, StatusResponses};
 use crate::cluster::leadership::{LeadershipTracker, NodeResponsiveness};
+use crate::cluster::members::MembersByNode;
 use crate::cluster::node_health::NodeHealth;
 use crate::cluster::topology::ClusterTopology;
 use crate::cluster::trust::OriginTrust;
@@ -135,12 +137,32 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             ..recorder.traffic.clone()
         };
         traffic.combine_rare_redirects();
+        if traffic.routed_reads.missed > 0 {
+            traffic.routed_reads.cause = self.explain_missed_routing();
+        }
         let secret_headers = self.session.inputs.secret_headers.names();
         traffic.secret_headers =
             secret_headers.filter(|name| *name != PROXY_AUTHORIZATION).map(String::from).collect();
         traffic.other_pages.has_credentials =
             !traffic.other_pages.is_empty() && self.load_sends_credentials();
         traffic
+    }
+
+    /// As the end of a sentence.
+    fn explain_missed_routing(&self) -> String {
+        let health = &self.routing.node_health;
+        let nodes = 0..self.routing.topology.borrow().nodes.len() as u16;
+        let down = Vec::from_iter(nodes.filter(|node| !health.is_up(*node)));
+        let names = Vec::from_iter(down.iter().map(|node| self.routing.node_name(*node)));
+        let names = join_with_and(&names);
+        match down.iter().find_map(|node| health.refusal_of(*node)) {
+            Some(status) => format!("the status of {names} could not be read (HTTP {status})"),
+            None if !down.is_empty() => format!("{names} did not respond to status requests"),
+            None if self.recording.leadership.borrow().current_leader().is_none() => {
+                "the leader was not known".into()
+            }
+            None => "the nodes that it asks for were not available".into(),
+        }
     }
 
     /// Whether the load's requests have an API key, a token or a cookie.
@@ -233,6 +255,7 @@ pub struct RoutingState {
     /// The search for the leader, and its last result.
     pub leader_cache: LeaderCache,
     pub node_reports: NodeReports,
+    pub members: MembersByNode,
     pub status_responses: StatusResponses,
     pub(crate) node_health: NodeHealth,
 }
@@ -251,6 +274,7 @@ impl RoutingState {
             unreachable_nodes: UnreachableNodes::default(),
             leader_cache: LeaderCache::default(),
             node_reports: NodeReports::default(),
+            members: MembersByNode::default(),
             status_responses: StatusResponses::default(),
             node_health: NodeHealth::default(),
             topology: RefCell::new(topology),

@@ -9,25 +9,56 @@ use fwit_analysis::experiment::view::MetricUnit;
 use fwit_analysis::run::view::HealthVerdict;
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::{OutcomeCounts, RunFile};
+use fwit_stats::histogram::new_latency_histogram;
 use hdrhistogram::Histogram;
 
 use crate::{histograms, timestamps};
 
 pub(crate) fn export_openmetrics(file: &RunFile) -> String {
     let mut w = OpenMetricsWriter::new(end_timestamp_s(file));
-    write_run_metrics(&mut w, file);
+    write_run_metrics(&mut w, file, &[]);
+    w.write_gauge(&REQUESTS_IN_FLIGHT, file.concurrency.effective);
+    w.write_gauge(&REQUESTS_WAITING, file.concurrency.waiting);
     w.into_text()
 }
 
+/// The present state of a load. The default is that after its end.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct CurrentLoad {
+    pub in_flight: u32,
+    pub waiting: u32,
+    /// Clients, or arrivals per second.
+    pub target_load: f64,
+}
+
+/// An operation and a node.
+type SeriesKey<'a> = (&'a str, &'a str);
+
 /// Formats runs for a Prometheus scrape, without timestamps. A non-empty name becomes the label
-/// `variant`.
-pub fn format_runs_for_scrape(runs: &[(String, RunFile)]) -> String {
+/// `variant`. Every counter exists from the start, because Prometheus sees no increase in a first sample.
+pub fn format_runs_for_scrape(runs: &[(String, RunFile)], load: Option<CurrentLoad>) -> String {
     let mut w = OpenMetricsWriter::default();
     for (variant, file) in runs {
         w.select_variant(variant);
-        write_run_metrics(&mut w, file);
+        let sent = file.operations.iter().filter(|op| file.plan.sends(&op.name));
+        let keys = sent.flat_map(|op| file.nodes.iter().map(|node| (&*op.name, &*node.name)));
+        write_run_metrics(&mut w, file, &Vec::from_iter(keys));
+        if let Some(load) = load {
+            write_current_load(&mut w, file, load);
+        }
     }
     w.into_text()
+}
+
+fn write_current_load(w: &mut OpenMetricsWriter, file: &RunFile, load: CurrentLoad) {
+    w.write_gauge(&REQUESTS_IN_FLIGHT, load.in_flight.into());
+    w.write_gauge(&REQUESTS_WAITING, load.waiting.into());
+    if file.plan.load.is_open() {
+        w.write_gauge(&TARGET_RATE, load.target_load);
+        w.write_gauge(&CLIENTS, file.concurrency.clients.into());
+    } else {
+        w.write_gauge(&CLIENTS, load.target_load.round());
+    }
 }
 
 /// Formats the latest values of each variant of a benchmark for a Prometheus scrape.
@@ -234,7 +265,7 @@ pub struct MetricFamily {
 }
 
 /// In the order of the manual.
-pub const METRIC_FAMILIES: [MetricFamily; 18] = [
+pub const METRIC_FAMILIES: [MetricFamily; 20] = [
     RUN,
     MEASURED_SECONDS,
     WARMUP_SECONDS,
@@ -248,6 +279,8 @@ pub const METRIC_FAMILIES: [MetricFamily; 18] = [
     FLOW_DURATION_SECONDS,
     REQUESTS_IN_FLIGHT,
     REQUESTS_WAITING,
+    CLIENTS,
+    TARGET_RATE,
     HEALTH,
     THRESHOLD_PASSED,
     EVENTS,
@@ -335,16 +368,28 @@ const REQUESTS_IN_FLIGHT: MetricFamily = MetricFamily {
     name: "fwit_requests_in_flight",
     kind: MetricKind::Gauge,
     labels: &[],
-    help: "Mean number of requests in flight.",
+    help: "Requests in flight now. In a file, their mean.",
 };
 
 const REQUESTS_WAITING: MetricFamily = MetricFamily {
     name: "fwit_requests_waiting",
     kind: MetricKind::Gauge,
     labels: &[],
-    help: "Mean number of requests that wait for a connection.",
+    help: "Requests that wait for a connection now. In a file, their mean.",
 };
 
+const CLIENTS: MetricFamily = MetricFamily {
+    name: "fwit_clients",
+    kind: MetricKind::Gauge,
+    labels: &[],
+    help: "Clients now. Only in a scrape.",
+};
+const TARGET_RATE: MetricFamily = MetricFamily {
+    name: "fwit_target_rate",
+    kind: MetricKind::Gauge,
+    labels: &[],
+    help: "Arrivals per second that a fixed rate wants now. Only in a scrape.",
+};
 const HEALTH: MetricFamily = MetricFamily {
     name: "fwit_health",
     kind: MetricKind::StateSet,
@@ -380,8 +425,8 @@ const BENCHMARK: MetricFamily = MetricFamily {
     help: "Latest numbers of `ab --load`; times in seconds.",
 };
 
-/// Writes the metrics of one run.
-fn write_run_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
+/// Writes the metrics of one run. The counters of `all` are written even if they are 0.
+fn write_run_metrics(w: &mut OpenMetricsWriter, file: &RunFile, all: &[SeriesKey]) {
     let text = |label: &str| file.environment.get(label).map_or_else(String::new, Clone::clone);
     let fwit = text("fwit");
     w.select_family(&RUN);
@@ -398,19 +443,21 @@ fn write_run_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
     );
     w.write_gauge(&MEASURED_SECONDS, file.window.measured_s);
     w.write_gauge(&WARMUP_SECONDS, file.window.warmup_s);
-    write_request_counters(w, file);
-    write_latency_metrics(w, file);
-    write_timeout_counters(w, file);
-    write_latency_breakdown(w, file);
+    write_request_counters(w, file, all);
+    write_latency_metrics(w, file, all);
+    write_timeout_counters(w, file, all);
+    write_latency_breakdown(w, file, all);
     write_flow_metrics(w, file);
-    w.write_gauge(&REQUESTS_IN_FLIGHT, file.concurrency.effective);
-    w.write_gauge(&REQUESTS_WAITING, file.concurrency.waiting);
     if file.source.is_none() {
         write_health_state(w, file);
     }
     write_threshold_results(w, file);
     write_event_counters(w, file);
     write_peak_memory(w, file);
+}
+
+fn zeros<'a, T: Default>(keys: &[SeriesKey<'a>]) -> BTreeMap<SeriesKey<'a>, T> {
+    keys.iter().map(|key| (*key, T::default())).collect()
 }
 
 fn write_threshold_results(w: &mut OpenMetricsWriter, file: &RunFile) {
@@ -443,10 +490,10 @@ fn write_flow_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
     }
 }
 
-fn write_request_counters(w: &mut OpenMetricsWriter, file: &RunFile) {
+fn write_request_counters(w: &mut OpenMetricsWriter, file: &RunFile, all: &[SeriesKey]) {
     w.select_family(&REQUESTS);
-    let mut counts: BTreeMap<(&str, &str), [u64; RequestOutcome::COUNT]> = BTreeMap::new();
-    let mut redirected: BTreeMap<(&str, &str), u64> = BTreeMap::new();
+    let mut counts = zeros::<[u64; RequestOutcome::COUNT]>(all);
+    let mut redirected = zeros::<u64>(all);
     let add = |sum: &mut [u64; RequestOutcome::COUNT], counts: &OutcomeCounts| {
         let both = sum.iter_mut().zip(counts.counts_by_outcome());
         both.for_each(|(a, b)| *a = a.saturating_add(b));
@@ -458,7 +505,8 @@ fn write_request_counters(w: &mut OpenMetricsWriter, file: &RunFile) {
         *sum = sum.saturating_add(entry.redirected);
     }
     for ((op, node), sums) in &counts {
-        for (outcome, n) in RequestOutcome::ALL.into_iter().zip(sums).filter(|(_, n)| **n > 0) {
+        let outcomes = RequestOutcome::ALL.into_iter().zip(sums);
+        for (outcome, n) in outcomes.filter(|(_, n)| **n > 0 || !all.is_empty()) {
             let labels = [("op", *op), ("node", *node), ("outcome", outcome.name())];
             w.write_sample(&labels, *n as f64);
         }
@@ -516,14 +564,20 @@ fn write_peak_memory(w: &mut OpenMetricsWriter, file: &RunFile) {
     }
 }
 
-fn write_latency_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
+fn write_latency_metrics(w: &mut OpenMetricsWriter, file: &RunFile, all: &[SeriesKey]) {
     w.select_family(&LATENCY_SECONDS);
     let mut longest = Vec::new();
     for measure in Measure::ALL {
-        let all = histograms::merge_latencies_by_key(file, measure, |op, node| {
+        let mut merged = histograms::merge_latencies_by_key(file, measure, |op, node| {
             Some((op.to_string(), node.to_string()))
         });
-        for ((op, node), merged) in all.into_iter().filter(|(_, a)| !a.histogram.is_empty()) {
+        merged.retain(|_, latencies| !latencies.histogram.is_empty());
+        for &(op, node) in all.iter().filter(|it| !merged.contains_key(&(it.0.into(), it.1.into())))
+        {
+            let labels = [("op", op), ("node", node), ("measure", measure.name())];
+            w.write_histogram(&labels, &new_latency_histogram(), 0.0);
+        }
+        for ((op, node), merged) in merged {
             let labels =
                 [("op", op.as_str()), ("node", node.as_str()), ("measure", measure.name())];
             w.write_histogram(&labels, &merged.histogram, merged.sum_us);
@@ -537,8 +591,9 @@ fn write_latency_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
     }
 }
 
-fn write_timeout_counters(w: &mut OpenMetricsWriter, file: &RunFile) {
-    let mut given_up: BTreeMap<(&str, &str, &str), u64> = BTreeMap::new();
+fn write_timeout_counters(w: &mut OpenMetricsWriter, file: &RunFile, all: &[SeriesKey]) {
+    let keys = all.iter().flat_map(|&(op, node)| Measure::ALL.map(|it| (op, node, it.name())));
+    let mut given_up = BTreeMap::from_iter(keys.map(|key| (key, 0_u64)));
     for entry in &file.censored {
         let key = (entry.op.as_str(), entry.node.as_str(), entry.measure.name());
         let sum = given_up.entry(key).or_default();
@@ -553,8 +608,8 @@ fn write_timeout_counters(w: &mut OpenMetricsWriter, file: &RunFile) {
     }
 }
 
-fn write_latency_breakdown(w: &mut OpenMetricsWriter, file: &RunFile) {
-    let mut sums: BTreeMap<(&str, &str), [u64; 5]> = BTreeMap::new();
+fn write_latency_breakdown(w: &mut OpenMetricsWriter, file: &RunFile, all: &[SeriesKey]) {
+    let mut sums = zeros::<[u64; 5]>(all);
     for entry in &file.parts {
         let s = &entry.sums;
         let parts = [s.wait_us, s.redirect_us, s.browser_us, s.service_us, s.page_us];

@@ -35,12 +35,12 @@ pub struct FlowStepResult {
     /// The passes that have sent it. Absent in older files.
     #[serde(default)]
     pub reached: Option<u64>,
-    /// Only if the response times of its operation are not those of this step.
+    /// Only if the latencies of its operation are not those of this step.
     #[serde(default)]
     pub times: Option<StepTimes>,
 }
 
-/// The response times of a step's requests in the measured window.
+/// The cluster latencies of a step's requests in the measured window.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepTimes {
     pub durations: EncodedHistogram,

@@ -144,6 +144,10 @@ pub struct RunFile {
     /// The same if the times count in which fwit itself did not run. Absent unless it is longer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub longest_outage_with_pauses_us: Option<u64>,
+    /// The same without the time from its last failed write to the next one that was sent, in which
+    /// it may have ended. Absent unless it is shorter.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub longest_observed_outage_us: Option<u64>,
     /// The flows that have a weight.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub flows: Vec<FlowResult>,
@@ -260,6 +264,7 @@ impl RunFile {
             verification: None,
             longest_outage_us: None,
             longest_outage_with_pauses_us: None,
+            longest_observed_outage_us: None,
             flows: Vec::new(),
             login: None,
             cleanup: None,
@@ -281,6 +286,14 @@ impl RunFile {
     pub fn describe_withheld_load(&self) -> Option<&str> {
         let mut limits = self.health.warnings.iter().filter(|it| it.level == WarningLevel::Limit);
         Some(limits.find(|it| it.kind == WarningKind::RequestsWithheld)?.text.trim_end_matches('.'))
+    }
+
+    /// The operations that have a weight in the mix, or requests.
+    pub fn used_operations(&self) -> impl Iterator<Item = &OperationRecord> {
+        self.operations.iter().filter(|op| {
+            self.plan.mix.get(&op.name).is_some_and(|weight| *weight > 0)
+                || self.totals.get(&op.name).is_some_and(|counts| counts.issued > 0)
+        })
     }
 
     /// What its `browsers` are.
@@ -320,6 +333,7 @@ impl RunFile {
             verification: self.verification.clone(),
             longest_outage_us: self.longest_outage_us,
             longest_outage_with_pauses_us: self.longest_outage_with_pauses_us,
+            longest_observed_outage_us: self.longest_observed_outage_us,
             flows: self.flows.clone(),
             login: self.login.clone(),
             cleanup: self.cleanup.clone(),
@@ -404,6 +418,9 @@ pub struct NodeRecord {
     pub rtt_us: Option<u64>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub discovered: bool,
+    /// The number of members whose status came from its address, if there were several.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub members: Option<u32>,
 }
 
 impl NodeRecord {

@@ -1,6 +1,10 @@
 //! What a run has observed of its cluster's leaders.
 
+use fwit_quantities::units::Micros;
 use serde::{Deserialize, Serialize};
+
+/// A shorter time without a successful request is no outage.
+pub const MIN_OUTAGE: Micros = Micros(500_000);
 
 /// Which node led when, and how that affected writes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

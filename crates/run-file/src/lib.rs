@@ -10,6 +10,7 @@
 pub mod browsers;
 pub mod capacity;
 pub mod checks;
+pub mod client_pauses;
 pub mod connection_settings;
 mod eviction;
 pub mod faults;
@@ -34,6 +35,7 @@ pub mod percentiles;
 mod read;
 pub mod relabel;
 mod rounding;
+pub mod routed_reads;
 pub mod run_id;
 mod second_percentiles;
 pub mod server_metrics;

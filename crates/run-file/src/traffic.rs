@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::client_pauses::ClientPauses;
 use crate::eviction::entry_to_evict;
 use crate::other_pages::OtherPages;
+use crate::routed_reads::RoutedReads;
 
 /// A result names the targets of this many chains of redirects.
 const MAX_NAMED_CHAINS: usize = 8;
@@ -33,7 +35,11 @@ pub struct TrafficCounts {
     /// Why, as the end of a sentence.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub unsent_cause: String,
-    /// Only of the measured window.
+    /// Only of the measured window, like the next three.
+    #[serde(skip_serializing_if = "ClientPauses::is_empty")]
+    pub pauses: ClientPauses,
+    #[serde(skip_serializing_if = "RoutedReads::is_empty")]
+    pub routed_reads: RoutedReads,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub redirect_chains: Vec<RedirectChain>,
     #[serde(skip_serializing_if = "OtherPages::is_empty")]
@@ -101,6 +107,8 @@ impl TrafficCounts {
         if self.unsent_cause.is_empty() {
             self.unsent_cause = other.unsent_cause;
         }
+        self.pauses.merge(other.pauses);
+        self.routed_reads.merge(other.routed_reads);
         self.other_pages.merge(other.other_pages);
         self.secret_headers.extend(other.secret_headers);
         other.redirect_chains.into_iter().for_each(|chain| self.add_redirect_chain(chain));

@@ -1,14 +1,32 @@
-//! Finds out whether a run has left too much of its load unsent.
+//! Finds out whether a run has left too much of its load unsent, or has sent it to other nodes.
 
 use crate::browsers::incomplete_browsers_warning;
 use crate::format::RunFile;
-use crate::text_format::format_integer;
+use crate::routed_reads::RoutedReads;
+use crate::text_format::{format_count_with_noun, format_integer};
+use crate::timeline::TimelineEventKind;
 use crate::traffic::TrafficCounts;
 
 /// A run that left a larger share of its scheduled requests unsent did not apply its load.
 pub const MAX_UNSENT_SHARE: f64 = 0.05;
 
+/// If a larger share of the reads missed their routing, the run is not what its name says.
+const MAX_MISSED_SHARE: f64 = 0.05;
+
 impl RunFile {
+    /// Says how many reads missed their routing and why, if too many did without a fault or an election.
+    pub fn describe_missed_routing(&self) -> Option<String> {
+        let RoutedReads { count, missed, cause } = &self.traffic.routed_reads;
+        let is_expected = || {
+            self.timeline.iter().any(|event| event.kind == TimelineEventKind::Fault)
+                || self.leadership.iter().any(|history| !history.elections().is_empty())
+        };
+        (*missed as f64 > MAX_MISSED_SHARE * *count as f64 && !is_expected()).then(|| {
+            let (missed, reads) = (format_integer(*missed), format_count_with_noun(*count, "read"));
+            format!("{missed} of {reads} were not routed as `read_from` says, because {cause}")
+        })
+    }
+
     /// `only 224 of 1,200 scheduled requests were sent`, if too many are missing.
     pub fn describe_unsent_load(&self) -> Option<String> {
         let TrafficCounts { scheduled, unsent, .. } = self.traffic;

@@ -232,12 +232,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 .plan
                 .flows_in_mix()
                 .map(|(index, flow)| {
-                    // The response time of a pass's first request includes its wait for a free client.
-                    let first = &shared.protocol.operations()[flow.steps[0].op].name;
-                    let may_wait = plan.load.is_open() && shared.protocol.keeps_cookies();
-                    recorder.flow_result(index, flow, &|op| {
-                        !plan.is_only_one_step(op) || may_wait && op == first
-                    })
+                    recorder.flow_result(index, flow, &|op| !plan.is_only_one_step(op))
                 })
                 .collect(),
             health,
@@ -248,6 +243,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             longest_outage_with_pauses_us: outage
                 .filter(|outage| outage.with_pauses > outage.duration)
                 .map(|outage| outage.with_pauses.0),
+            longest_observed_outage_us: outage
+                .filter(|outage| outage.observed < outage.duration)
+                .map(|outage| outage.observed.0),
             ..RunFile::new(plan)
         };
         let nodes = run.nodes.iter();
@@ -268,13 +266,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 self.run.shared.plan.thresholds.iter().map(|threshold| threshold.metric);
             metrics.any(|metric| matches!(metric, ThresholdMetric::Latency(of, _) if of == measure))
         };
-        // The table of a flow shows the response times of its steps.
-        let has_flows = !self.run.shared.plan.cluster.protocol.source_file().flows.is_empty();
-        let is_needed = |measure: &Measure| {
-            *measure == Measure::Cluster
-                || has_flows && *measure == Measure::Response
-                || has_threshold(*measure)
-        };
+        let is_needed = |measure: &Measure| *measure == Measure::Cluster || has_threshold(*measure);
         Measure::ALL.into_iter().filter(is_needed).collect()
     }
 
@@ -332,20 +324,17 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         })
     }
 
-    /// How long the clients have paused in the measured window, on average.
-    fn mean_client_pauses(&self, recorder: &Recorder, now: Micros) -> ClientPauseTotals {
+    /// How long all clients together have paused in the measured window.
+    fn sum_client_pauses(&self, recorder: &Recorder, now: Micros) -> ClientPauseTotals {
         let window = recorder.window_bounds().measured_until(now);
         let mut sum = ClientPauseTotals::default();
-        for client in &self.run.clients {
-            let paused = client.pauses.totals_in_window(window);
-            sum.after_failures += paused.after_failures;
-            sum.retry_after += paused.retry_after;
-        }
-        let clients = u64::from(self.run.shared.plan.load.clients.max(1));
-        ClientPauseTotals {
-            after_failures: Micros(sum.after_failures.0 / clients),
-            retry_after: Micros(sum.retry_after.0 / clients),
-        }
+        self.run.clients.iter().for_each(|client| sum.add(client.pauses.totals_in_window(window)));
+        sum
+    }
+
+    fn mean_client_pauses(&self, recorder: &Recorder, now: Micros) -> ClientPauseTotals {
+        let clients = self.run.shared.plan.load.clients.max(1);
+        self.sum_client_pauses(recorder, now).divided_by(clients.into())
     }
 
     /// The results of the thresholds so far; without values before the measured window.
@@ -386,6 +375,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             measured_s,
             longest_outage: longest_outage.map(|outage| outage.duration),
             longest_outage_with_pauses: longest_outage.map(|outage| outage.with_pauses),
+            longest_observed_outage: longest_outage.map(|outage| outage.observed),
+            pauses: self.client_pauses(&self.run.shared.recording.recorder.borrow(), now),
         };
         let stopped = self.run.stopping_threshold();
         let list = self.run.shared.plan.thresholds.iter().map(|t| {

@@ -218,10 +218,12 @@ fn reason_not_to_check_linearizability(
         Some(format!("values of fewer than {MIN_UNIQUE_VALUE_BYTES} bytes repeat"))
     } else if history.findings.has_applied_rejected_write() {
         Some("refused writes took effect".to_string())
+    } else if history.has_withdrawn_role {
+        Some("reads were taken for the leader's, but their address leads to several members".into())
     } else if checker.reads_of_own_values == 0 {
         Some("no read returned a value of this run that could be compared".to_string())
     } else if checker.linearizable_reads == 0 {
-        Some("no read promised the newest value: none was served by a known leader".to_string())
+        Some("no read promised the newest value: none was sent to a known leader".to_string())
     } else {
         None
     }

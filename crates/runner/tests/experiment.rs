@@ -208,7 +208,7 @@ fn busy_machine_periods_count_and_verdict_warns() {
 }
 
 #[test]
-fn periods_without_successes_count_as_worst() {
+fn periods_with_only_refusals_are_worse_by_their_errors_and_have_no_latency() {
     let cluster = FakeCluster::new(5.0);
     let plan = sample_experiment_file();
     let periods = Cell::new(0);
@@ -224,9 +224,13 @@ fn periods_without_successes_count_as_worst() {
     assert_eq!((periods.get(), second.pair_count()), (16, 8));
     let view = analyze_experiment(&file_with_outcome(plan, &outcome)).unwrap();
     assert_eq!(view.pairs_used, 8);
-    let read = &view.comparisons[0].primaries[1];
-    assert!(read.verdict.is_difference() && !read.improves, "{read:?}");
-    assert!(view.notes.iter().any(|n| n.contains("abandoned requests")));
+    let is_failed = |check: &fwit_analysis::checks::Check| {
+        check.kind == fwit_analysis::checks::CheckKind::Comparison
+            && check.status == fwit_analysis::checks::CheckStatus::Failed
+    };
+    assert!(view.checks.iter().any(is_failed), "{:#?}", view.checks);
+    let mut metrics = view.comparisons[0].primaries.iter();
+    assert!(!metrics.any(|it| it.id == "read.p50" && it.verdict.is_difference()));
 }
 
 /// An extension continues the experiment, with a new random order and later times.

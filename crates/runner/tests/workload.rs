@@ -15,6 +15,7 @@ mod logouts;
 mod outcomes;
 mod recordings;
 mod records;
+mod roles;
 mod rolling;
 mod sessions;
 mod setup_ids;
@@ -22,6 +23,7 @@ mod shared_system;
 mod sign_up;
 mod tenants;
 mod unmeasured;
+mod verdicts;
 mod ycsb;
 
 use std::rc::Rc;

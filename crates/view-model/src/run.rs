@@ -3,6 +3,7 @@
 pub mod browser;
 pub mod capacity;
 pub mod checks;
+mod cors;
 pub(crate) mod duration_format;
 pub mod endpoints;
 pub(crate) mod errors;

@@ -97,6 +97,8 @@ impl BrowserProgressTracker {
             errors: sum.errors + browser.numbers.errors,
             in_flight: sum.in_flight + browser.numbers.in_flight,
             waiting: sum.waiting + browser.numbers.waiting,
+            target_load: sum.target_load + browser.numbers.target_load,
+            recent: sum.recent.merged_with(browser.numbers.recent),
             ..sum
         });
         let [p50, p99] = match &statuses[..] {
@@ -135,6 +137,8 @@ impl TrackedBrowser {
             p99: live.p99_us.map(Micros),
             in_flight: live.in_flight,
             waiting: live.waiting,
+            target_load: live.target_load,
+            recent: live.recent,
         };
         BrowserProgress {
             name: self.name.clone(),

@@ -64,6 +64,9 @@ impl ApiRequest {
     }
 }
 
+/// On the virtual clock, an [`Override`] with this status fails the connection.
+pub const CONNECTION_REFUSED: u16 = 1;
+
 /// Replaces the response to some requests. It may change the items. A string is sent as it is, and
 /// the members `location`, `retry_after` and `cookies` (a list) also become headers. On the virtual
 /// clock, the status 0 means that no response is sent, and only a redirect to a path is visible.
@@ -282,6 +285,9 @@ impl Transport for RestApi {
         });
         if status == 0 {
             return std::future::pending().await;
+        }
+        if status == CONNECTION_REFUSED {
+            return Err(TransportError::Network("connection refused".into()));
         }
         let redirect = (300..400).contains(&status);
         one_way().await;

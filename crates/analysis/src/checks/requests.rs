@@ -14,6 +14,7 @@ use fwit_run_file::workload::LoginResult;
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use super::{Check, CheckKind, StatusAndDetail};
 use crate::judgement::failures::{MOSTLY_FAILED_SHARE, are_most_requests};
+use crate::run::outages::{OutageScope, find_outages};
 use crate::run::silent_nodes::{SilentNodes, is_unresponsive};
 use crate::run::useless_responses::describe_useless_operation;
 
@@ -29,14 +30,10 @@ fn describe_failure_count(counts: &OutcomeCounts) -> String {
     )
 }
 
-/// For how many seconds before the end all requests have failed.
-fn final_outage_s(file: &RunFile) -> Option<f64> {
-    let seconds = &file.series.seconds;
-    let last = seconds.iter().rposition(|second| second.ops.values().any(|op| op.successes > 0))?;
-    let has_errors =
-        seconds[last..].iter().flat_map(|second| second.ops.values()).any(|op| op.errors > 0);
-    let end_s = file.window.warmup_s + file.window.measured_s;
-    has_errors.then(|| end_s - f64::from(seconds[last].t_s) - 1.0)
+/// For how long in the measured window no request succeeded, s.
+fn total_outage_s(file: &RunFile) -> f64 {
+    let outages = find_outages(file).into_iter().filter(|it| it.scope == OutageScope::All);
+    outages.map(|outage| outage.until_s - outage.from_s.max(file.window.warmup_s)).sum()
 }
 
 /// Fails if no request succeeded, or more than half of those without an error threshold failed.
@@ -67,8 +64,11 @@ pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
         return (Failed, format!("{}{scope}{error}", describe_failure_count(&rest)));
     }
     // Clients pause after failed connections, so an outage adds few errors.
-    if final_outage_s(file).is_some_and(|s| s > MOSTLY_FAILED_SHARE * file.window.measured_s) {
-        return (Inconclusive, "no request succeeded in the second half of the run".into());
+    if total_outage_s(file) > MOSTLY_FAILED_SHARE * file.window.measured_s {
+        return (
+            Inconclusive,
+            "no request succeeded in more than half of the measured time".into(),
+        );
     }
     let not_found = format_integer(total.not_found);
     let conflicts = format_integer(total.conflict);
@@ -202,6 +202,7 @@ pub(super) fn evaluate_failing_nodes(file: &RunFile) -> StatusAndDetail {
 
 fn describe_problem(node: &str, problem: &NodeProblem) -> String {
     match problem {
+        NodeProblem::Unused => format!("{node} completed no request, because it had no client"),
         NodeProblem::NeverResponded => format!("{node} never responded"),
         NodeProblem::FailedAll { errors, most_frequent } => {
             let requests = format_count_with_noun(*errors, "request");
@@ -239,6 +240,7 @@ fn has_succeeded(file: &RunFile, node: &NodeRecord) -> bool {
 }
 
 enum NodeProblem<'a> {
+    Unused,
     NeverResponded,
     FailedAll { errors: u64, most_frequent: Option<&'a ErrorGroup> },
 }
@@ -251,7 +253,10 @@ fn find_problem<'a>(file: &'a RunFile, node: &NodeRecord) -> Option<NodeProblem<
     // Its clients may have moved to other nodes during the warm-up.
     let has_never_responded = is_unresponsive(file, node);
     if errors == 0 {
-        return has_never_responded.then_some(NodeProblem::NeverResponded);
+        // A follower may get no request because the clients stick to the leader.
+        let is_unused = !file.plan.has_leader() && !node.discovered;
+        let unused = is_unused.then_some(NodeProblem::Unused);
+        return has_never_responded.then_some(NodeProblem::NeverResponded).or(unused);
     }
     let groups = || file.errors.iter().filter(|group| *group.failing_node() == node.name);
     let first_failure_s =
@@ -311,6 +316,7 @@ pub(super) fn evaluate_load_completed(file: &RunFile) -> StatusAndDetail {
             (NotChecked, "fwit was closed, killed or crashed during the run".into())
         }
         _ if let Some(withheld) = file.describe_withheld_load() => (NotChecked, withheld.into()),
+        _ if let Some(missed) = file.describe_missed_routing() => (NotChecked, missed),
         RunEndReason::Stopped if is_aborted => (Inconclusive, "a threshold ended it early".into()),
         RunEndReason::Stopped => (Inconclusive, "it was stopped early".into()),
         RunEndReason::Completed => match file.describe_unsent_load() {

@@ -82,7 +82,8 @@ fn latencies_of_group(
 ) -> LatencyDistribution {
     let latencies = sum_latencies(run, measure, |op| group.includes(kind_of(run, op)));
     let ended = count_outcomes(run, group);
-    if ended.errors() > ended.successes() {
+    // Other errors have no latency, and may have come at once.
+    if 2 * ended.timeout > ended.errors() + ended.successes() {
         return latencies.with_timeout_as_fallback(run.plan.load.timeout_ms * 1e3);
     }
     latencies
@@ -138,7 +139,7 @@ pub(super) struct LatencyDistribution {
     /// Latencies of successful requests.
     pub successes: BucketedSample,
     censored: Option<Box<CensoredHistograms>>,
-    /// The timeout, µs, if more requests failed than succeeded.
+    /// The timeout, µs, if most requests timed out.
     timeout_if_mostly_failed: Option<f64>,
 }
 
@@ -162,7 +163,7 @@ impl LatencyDistribution {
     }
 
     /// A percentile, interpolated so that periods with different counts are comparable. With too
-    /// few samples, it is the timeout if most requests failed, otherwise `None`.
+    /// few samples, it is the timeout if most requests timed out, otherwise `None`.
     pub(super) fn quantile(&self, p: f64) -> Option<f64> {
         if percentile_visibility(p, self.sample_count()) == PercentileVisibility::Hidden {
             return self.timeout_if_mostly_failed;
@@ -182,7 +183,7 @@ impl LatencyDistribution {
         )
     }
 
-    /// For operations of which more requests failed than succeeded.
+    /// For operations of which most requests timed out.
     fn with_timeout_as_fallback(self, timeout_us: f64) -> LatencyDistribution {
         LatencyDistribution { timeout_if_mostly_failed: Some(timeout_us), ..self }
     }

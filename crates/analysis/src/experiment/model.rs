@@ -7,7 +7,7 @@ use fwit_plan::json;
 use fwit_plan::plan::name::{GeneratedNameParts, NOT_STICKY, STICKY};
 use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
 use fwit_plan::plan::settings::set_value_at_path;
-use fwit_plan::plan::{Plan, READ_FROM_FIELD, ReadRouting};
+use fwit_plan::plan::{Plan, READ_FROM_FIELD};
 use fwit_quantities::units::Micros;
 use fwit_stats::design::draw_variant_order_for_pair;
 use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
@@ -253,11 +253,11 @@ pub fn stickiness_experiment(plan: &Plan) -> ExperimentFile {
     if plan.cluster.protocol.supports_leader_discovery() {
         sticky.insert(send_to_leader.to_owned(), Value::Bool(true));
     }
-    let routing = plan.switches.read_from;
+    let routing = plan.routing_label();
     not_sticky.extend(routing.map(|_| (READ_FROM_FIELD.to_owned(), Value::Null)));
     let variants = vec![
         VariantSpec { name: NOT_STICKY.into(), changes: not_sticky },
-        VariantSpec { name: routing.map_or(STICKY, ReadRouting::label).into(), changes: sticky },
+        VariantSpec { name: routing.unwrap_or(STICKY).into(), changes: sticky },
     ];
     let mut file = default_experiment_file(plan, "Sticky or not?", variants);
     file.design = template_design();

@@ -145,7 +145,7 @@ pub(crate) fn has_injected_fault(run: &RunView) -> bool {
 pub(crate) fn capitalize_generated(name: &str) -> String {
     let mut rests = [STICKY, NOT_STICKY, WITH_FAULT, NO_FAULT, UNNAMED]
         .into_iter()
-        .chain(ReadRouting::ALL.map(ReadRouting::label))
+        .chain(ReadRouting::all_labels())
         .filter_map(|phrase| name.strip_prefix(phrase));
     if rests.any(|rest| rest.is_empty() || rest.starts_with([' ', ','])) {
         capitalize(name)

@@ -1,8 +1,8 @@
 //! The settings in which compared runs differ, as the user knows them from the form.
 
+use fwit_plan::plan::READ_FROM_FIELD;
 use fwit_plan::plan::fields::{field_label, format_field_value};
 use fwit_plan::plan::name::{NOT_STICKY, STICKY};
-use fwit_plan::plan::{READ_FROM_FIELD, ReadRouting};
 use fwit_quantities::units::{Micros, capitalize, format_planned_duration};
 use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
 use fwit_run_file::text_format::format_count_with_noun;
@@ -17,7 +17,8 @@ const PROTOCOL_PATH: &str = "cluster.dialect";
 /// injected instead of what was planned.
 pub fn differing_settings(runs: &[&RunView]) -> Vec<DifferingSetting> {
     let mut settings = Vec::from_iter(differing_clients(runs));
-    settings.extend(relevant_plan_differences(runs).iter().map(DifferingSetting::from_plans));
+    let differences = relevant_plan_differences(runs);
+    settings.extend(differences.iter().map(|it| DifferingSetting::from_plans(it, runs)));
     settings.extend(tool_setting_names().filter_map(|name| differing_tool_setting(runs, name)));
     settings.extend(differing_duration(runs));
     settings
@@ -85,13 +86,19 @@ impl DifferingSetting {
         differs.then(|| DifferingSetting::new(label.into(), runs))
     }
 
-    /// Words a plan's field for the name of a run.
-    pub(super) fn from_plans(difference: &PlanDifference) -> DifferingSetting {
+    /// Words a plan's field for the name of a run. `difference` has a value for each of `runs`.
+    pub(super) fn from_plans(difference: &PlanDifference, runs: &[&RunView]) -> DifferingSetting {
         let PlanDifference { field, values } = difference;
         let label = field_label(field);
-        let runs = Vec::from_iter(values.iter().map(|value| {
+        let runs = Vec::from_iter(values.iter().enumerate().map(|(run, value)| {
             let value = format_field_value(field, value);
-            RunSetting { phrase: describe_value(field, &label, &value), value }
+            let phrase = match field.as_str() {
+                READ_FROM_FIELD => {
+                    runs.get(run).and_then(|run| run.file.plan.routing_label()).map(String::from)
+                }
+                _ => describe_value(field, &label, &value),
+            };
+            RunSetting { phrase, value }
         }));
         DifferingSetting {
             is_basic: field == STICKINESS_PATH,
@@ -129,7 +136,6 @@ fn describe_value(field: &str, label: &str, value: &str) -> Option<String> {
         (_, ValueKind::On) => format!("{label} on"),
         (_, ValueKind::Off) => format!("{label} off"),
         (RATE_PATH, _) => format!("{}/s", value.strip_suffix(".0").unwrap_or(value)),
-        (READ_FROM_FIELD, _) => ReadRouting::from_name(value)?.label().into(),
         (PROTOCOL_PATH, _) => value.into(),
         _ => format!("{label} {value}"),
     })

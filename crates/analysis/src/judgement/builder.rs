@@ -125,8 +125,10 @@ fn compare_work(sides: Sides<&Side>) -> WorkDifference {
     if !sides.iter().all(|side| side.iter().any(|run| run.has_load())) {
         return WorkDifference::default();
     }
-    let Sides { baseline, candidate } =
-        sides.map(|side| Vec::from_iter(side.iter().map(|run| run.responses.clone())));
+    let replaced = sides.into_iter().flatten().map(|run| &run.replaced_reads);
+    let replaced = replaced.max_by_key(|reads| reads.len()).map_or(&[][..], Vec::as_slice);
+    let Sides { baseline, candidate } = sides
+        .map(|side| Vec::from_iter(side.iter().map(|run| run.responses.with_renamed(replaced))));
     // One stall does not count.
     let has_mostly_unsent =
         |side: &Side| 2 * side.iter().filter(|run| run.has_unsent_load).count() > side.len();

@@ -38,6 +38,9 @@ pub struct RunProfile {
     /// Only if it routes its reads. Stored profiles have none.
     #[serde(skip)]
     pub(super) routed_clients: Option<ClientGroups>,
+    /// If it has `read_from`: each forwarded read, with the local one that takes its place.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) replaced_reads: Vec<(String, String)>,
 }
 
 impl RunProfile {
@@ -126,7 +129,12 @@ impl RunProfile {
         let requested_rate =
             || fwit_plan::json::to_compact_string(&(load.rate_per_s, &load.stages));
         let has_incomplete_parts = file.describe_incomplete_parts().is_some();
+        let replaced_reads = file.plan.forwarded_reads().into_iter().filter_map(|read| {
+            let is_replaced = file.plan.read_from.is_some() && !file.plan.sends(read.name);
+            Some((read.name.into(), read.local.filter(|_| is_replaced)?.into()))
+        });
         RunProfile {
+            replaced_reads: replaced_reads.collect(),
             capacity_limit: file.capacity.as_ref().map(|search| search.limit.clone()),
             has_unsent_load: file.describe_unsent_load().is_some() || has_incomplete_parts,
             has_incomplete_parts,

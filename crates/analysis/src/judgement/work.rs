@@ -350,6 +350,17 @@ impl RunResponses {
         responses
     }
 
+    /// Counts the responses of each pair's first operation as those of its second.
+    pub fn with_renamed(&self, pairs: &[(String, String)]) -> RunResponses {
+        let mut renamed = self.clone();
+        for (from, to) in pairs {
+            if let Some(counts) = renamed.by_op.remove(from) {
+                renamed.by_op.entry(to.clone()).or_default().add(&counts);
+            }
+        }
+        renamed
+    }
+
     fn sum(runs: &[RunResponses]) -> RunResponses {
         let mut sum = RunResponses::default();
         for run in runs {

@@ -15,13 +15,14 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::recorded::{average_homes, recorded_homes};
 pub use self::sample::{LatencySample, Median, MissingSpread, Requests, Spread};
+pub(super) use self::sample::{has_unlike_operations, list_operations};
 
 /// What a link says if only the medians of its home nodes are exact.
 pub(super) const OMITTED_TAILS_LABEL: &str = "details of latencies by home node";
 /// Medians that differ by less are alike.
 const MIN_GROUP_RATIO: f64 = 1.5;
 const MAX_NAMED_NODES: usize = 3;
-const DIVIDING_KINDS: [OperationKind; 2] = [OperationKind::Read, OperationKind::Write];
+pub(super) const DIVIDING_KINDS: [OperationKind; 2] = [OperationKind::Read, OperationKind::Write];
 
 /// The clients of some home nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,6 +31,21 @@ pub struct ClientGroup {
     pub homes: Vec<String>,
     /// It follows “on”: `the leader`, `followers`, `n1 and n2`.
     pub place: String,
+}
+
+/// The groups by one operation, or by all of a kind if their latencies are alike.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Division {
+    kind: OperationKind,
+    operation: Option<String>,
+    /// At least two, the fastest first.
+    groups: Vec<ClientGroup>,
+}
+
+impl Division {
+    fn requests(&self) -> Requests<'_> {
+        self.operation.as_deref().map_or(Requests::Kind(self.kind), Requests::Operation)
+    }
 }
 
 /// Of one run, or of its repeats together.
@@ -45,8 +61,10 @@ pub struct ClientGroups {
     has_coarse_tails: bool,
     /// Whether each client sends its reads to several nodes in turn.
     alternates_reads: bool,
-    /// Only the kinds that have several groups, the fastest first.
-    by_kind: Vec<(OperationKind, Vec<ClientGroup>)>,
+    /// The kinds whose operations have different latencies. They have no median for a group.
+    unlike_kinds: Vec<OperationKind>,
+    /// Reads come first, and within a kind the operation whose groups differ most.
+    divisions: Vec<Division>,
 }
 
 impl ClientGroups {
@@ -59,7 +77,7 @@ impl ClientGroups {
             is_steady,
             has_coarse_tails: file.left_out.iter().any(|label| label == OMITTED_TAILS_LABEL),
             alternates_reads: file.plan.read_from.is_some_and(ReadRouting::spreads_reads),
-            by_kind: Vec::new(),
+            ..ClientGroups::default()
         };
         ungrouped.with_groups()
     }
@@ -84,7 +102,7 @@ impl ClientGroups {
             is_assumed: repeats.iter().any(|run| run.is_assumed),
             has_coarse_tails: repeats.iter().any(|run| run.has_coarse_tails),
             alternates_reads: repeats.iter().all(|run| run.alternates_reads),
-            by_kind: Vec::new(),
+            ..ClientGroups::default()
         };
         ungrouped.with_groups()
     }
@@ -93,16 +111,45 @@ impl ClientGroups {
         if !self.is_steady || self.is_assumed {
             return self;
         }
+        self.unlike_kinds = Vec::from(DIVIDING_KINDS);
+        self.unlike_kinds.retain(|kind| has_unlike_operations(&self.homes, *kind));
         for kind in DIVIDING_KINDS {
-            if self.peaks_us(Requests::Kind(kind)).is_some() {
-                continue;
-            }
-            let parts = split_homes(&self.homes, kind);
-            if parts.len() > 1 {
-                self.by_kind.push((kind, name_groups(parts, self.leader.as_ref())));
-            }
+            let divisions = self.units_of(kind).into_iter().filter_map(|it| self.divide(kind, it));
+            let mut divisions = Vec::from_iter(divisions);
+            divisions.sort_by(|a, b| self.ratio_within(b).total_cmp(&self.ratio_within(a)));
+            self.divisions.extend(divisions);
         }
         self
+    }
+
+    /// The requests of a kind that may share a median.
+    fn units_of(&self, kind: OperationKind) -> Vec<Requests<'_>> {
+        match self.unlike_kinds.contains(&kind) {
+            true => list_operations(&self.homes, kind),
+            false => vec![Requests::Kind(kind)],
+        }
+    }
+
+    fn divide(&self, kind: OperationKind, requests: Requests) -> Option<Division> {
+        let parts = split_homes(&self.homes, requests);
+        let operation = if let Requests::Operation(op) = requests { Some(op.into()) } else { None };
+        (parts.len() > 1 && self.peaks_us(requests).is_none()).then(|| Division {
+            kind,
+            operation,
+            groups: name_groups(parts, self.leader.as_ref()),
+        })
+    }
+
+    /// The median of the slowest group, divided by that of the fastest.
+    fn ratio_within(&self, division: &Division) -> f64 {
+        let median_of = |group| self.sample_of(group, division.requests()).quantile_us(0.5);
+        let medians = division.groups.iter().filter_map(median_of);
+        medians.clone().fold(0.0, f64::max) / medians.fold(f64::INFINITY, f64::min)
+    }
+
+    /// Whether they have operations of one kind with different latencies.
+    pub fn has_no_median(&self, requests: Requests) -> bool {
+        matches!(requests, Requests::Kind(kind) if self.unlike_kinds.contains(&kind))
     }
 
     /// Empty unless they were measured.
@@ -115,7 +162,7 @@ impl ClientGroups {
     }
 
     pub fn has_groups(&self) -> bool {
-        !self.by_kind.is_empty()
+        !self.divisions.is_empty()
     }
 
     /// Whether it can be compared group by group.
@@ -129,7 +176,12 @@ impl ClientGroups {
 
     /// Reads if they have groups, or else writes.
     pub fn dividing_kind(&self) -> Option<OperationKind> {
-        self.by_kind.first().map(|(kind, _)| *kind)
+        self.divisions.first().map(|division| division.kind)
+    }
+
+    /// That kind, or the operation of it whose groups differ most.
+    pub fn dividing_requests(&self) -> Option<Requests<'_>> {
+        self.divisions.first().map(Division::requests)
     }
 
     /// The groups that a median of these requests would blend. Empty if there is only one.
@@ -145,10 +197,11 @@ impl ClientGroups {
         // Events take the same path as writes.
         let kind =
             kind.map(|kind| if kind == OperationKind::Read { kind } else { OperationKind::Write });
-        self.by_kind
-            .iter()
-            .find(|(known, _)| Some(*known) == kind)
-            .map_or(&[], |(_, groups)| groups)
+        let applies = |division: &&Division| match (requests, &division.operation) {
+            (Requests::Operation(op), Some(own)) => op == own,
+            _ => Some(division.kind) == kind,
+        };
+        self.divisions.iter().find(applies).map_or(&[], |division| &division.groups)
     }
 
     /// The two typical latencies of reads, if each client sends half of them to slower nodes.
@@ -158,6 +211,7 @@ impl ClientGroups {
         // A fault or a stage also gives the latencies two peaks.
         if !self.is_steady
             || !self.alternates_reads
+            || self.has_no_median(requests)
             || included.any(|part| part.kind != OperationKind::Read)
         {
             return None;
@@ -165,15 +219,25 @@ impl ClientGroups {
         LatencySample::new(self.homes.iter(), requests).peaks_us()
     }
 
-    /// What replaces a median of all clients, ascending: its peaks, or the medians of its groups.
+    /// What replaces a median of all clients, ascending: its peaks, or the medians of its groups. With
+    /// unlike operations, these are those of each operation.
     pub fn medians_us(&self, requests: Requests) -> Vec<f64> {
         if let Some(peaks) = self.peaks_us(requests) {
             return peaks.into();
         }
-        let groups = self.groups_of(requests).iter();
-        let mut medians = Vec::from_iter(
-            groups.filter_map(|group| self.sample_of(group, requests).quantile_us(0.5)),
-        );
+        let groups = self.groups_of(requests);
+        let units = match requests {
+            Requests::Kind(kind) if !groups.is_empty() => self.units_of(kind),
+            _ => vec![requests],
+        };
+        let mut medians = Vec::new();
+        for unit in units {
+            let own = self.groups_of(unit);
+            medians.extend(own.iter().filter_map(|it| self.sample_of(it, unit).quantile_us(0.5)));
+            if own.is_empty() && !groups.is_empty() {
+                medians.extend(LatencySample::new(self.homes.iter(), unit).quantile_us(0.5));
+            }
+        }
         medians.sort_unstable_by(f64::total_cmp);
         medians
     }
@@ -182,7 +246,11 @@ impl ClientGroups {
         self.homes.iter().filter(|home| group.homes.contains(&home.node))
     }
 
+    /// Empty if the requests have no common median.
     pub fn sample_of(&self, group: &ClientGroup, requests: Requests) -> LatencySample {
+        if self.has_no_median(requests) {
+            return LatencySample::default();
+        }
         let distinct = if self.is_assumed { 1 } else { usize::MAX };
         LatencySample::new(self.homes_of(group).take(distinct), requests)
     }
@@ -199,7 +267,7 @@ impl ClientGroups {
     /// side has groups.
     pub fn common_groups(sides: &[&ClientGroups]) -> Vec<ClientGroup> {
         let divisions =
-            Vec::from_iter(sides.iter().flat_map(|side| &side.by_kind).map(|(_, groups)| groups));
+            Vec::from_iter(sides.iter().flat_map(|side| &side.divisions).map(|it| &it.groups));
         let are_apart = |a: &String, b: &String| {
             divisions.iter().any(|groups| {
                 let [a, b] =
@@ -264,9 +332,9 @@ fn name_groups(parts: Vec<Vec<String>>, leader: Option<&String>) -> Vec<ClientGr
 }
 
 /// The nodes of each group, the fastest first. A node with too few requests for a median is in none.
-fn split_homes(homes: &[HomeRecord], kind: OperationKind) -> Vec<Vec<String>> {
+fn split_homes(homes: &[HomeRecord], requests: Requests) -> Vec<Vec<String>> {
     let median_of = |part: &[&HomeRecord]| {
-        LatencySample::new(part.iter().copied(), Requests::Kind(kind)).median_among(homes.len())
+        LatencySample::new(part.iter().copied(), requests).median_among(homes.len())
     };
     let mut sorted = Vec::<&HomeRecord>::new();
     let mut medians = Vec::<Median>::new();
@@ -277,9 +345,6 @@ fn split_homes(homes: &[HomeRecord], kind: OperationKind) -> Vec<Vec<String>> {
         medians.insert(index, median);
     }
 
-    let differ = |fast: &Median, slow: &Median| {
-        slow.us >= MIN_GROUP_RATIO * fast.us && fast.is_apart_from(slow)
-    };
     let gap_before = |index: &usize| medians[*index].us / medians[index - 1].us;
     let mut parts = Vec::new();
     let mut pending = vec![(0, sorted.len())];
@@ -288,10 +353,10 @@ fn split_homes(homes: &[HomeRecord], kind: OperationKind) -> Vec<Vec<String>> {
         let separates = |cut: &usize| {
             medians[from..*cut]
                 .iter()
-                .any(|fast| medians[*cut..to].iter().any(|slow| differ(fast, slow)))
+                .any(|fast| medians[*cut..to].iter().any(|slow| fast.is_clearly_below(slow)))
                 || median_of(&sorted[from..*cut])
                     .zip(median_of(&sorted[*cut..to]))
-                    .is_some_and(|(fast, slow)| differ(&fast, &slow))
+                    .is_some_and(|(fast, slow)| fast.is_clearly_below(&slow))
         };
         match (from + 1..to)
             .filter(separates)
@@ -306,7 +371,36 @@ fn split_homes(homes: &[HomeRecord], kind: OperationKind) -> Vec<Vec<String>> {
 
 #[cfg(test)]
 mod tests {
+    use fwit_run_file::format::HomeLatency;
+
     use super::*;
+
+    #[test]
+    fn reads_with_different_latencies_have_their_own_groups_whatever_their_shares() {
+        for local_counts in [[90, 110, 90], [110, 90, 110], [110, 110, 90]] {
+            let mut file = RunFile::default();
+            let nodes = [("n1", 60_000), ("n2", 10_000), ("n3", 10_000)];
+            for ((node, local_us), local_count) in nodes.into_iter().zip(local_counts) {
+                let home = HomeRecord::find_or_add(&mut file.homes, node);
+                for (op, us, count) in [("local", local_us, local_count), ("quorum", 200_000, 100)]
+                {
+                    let (kind, hist) = (OperationKind::Read, Default::default());
+                    let mut latency = HomeLatency { op: op.into(), kind, hist, timeouts: 0 };
+                    (0..count).for_each(|_| latency.hist.record(us));
+                    home.add_latency(&latency);
+                }
+            }
+            let clients = ClientGroups::from_run(&file, true);
+            let groups = clients.groups_of(Requests::READS);
+            let places = Vec::from_iter(groups.iter().map(|group| group.place.as_str()));
+            assert_eq!(places, ["n2 and n3", "n1"]);
+            assert_eq!(clients.dividing_requests(), Some(Requests::Operation("local")));
+            assert_eq!(clients.groups_of(Requests::Operation("quorum")), []);
+            assert_eq!(clients.sample_of(&groups[0], Requests::READS).count(), 0);
+            assert_eq!(clients.medians_us(Requests::READS).len(), 3);
+            assert_eq!(Spread::find(&file.homes, Requests::READS).unwrap().ratio.round(), 6.0);
+        }
+    }
 
     #[test]
     fn a_period_with_many_errors_is_not_steady() {

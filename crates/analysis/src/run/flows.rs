@@ -39,7 +39,7 @@ fn build_flow_row(flow: &FlowResult, measured_s: f64) -> StatsRow {
     }
 }
 
-/// For each step of each flow, a row with its response times. It is empty if they are unknown.
+/// For each step of each flow, a row with its cluster latencies. It is empty if they are unknown.
 pub fn build_step_rows(file: &RunFile, by_op: &[StatsRow]) -> Vec<Vec<StatsRow>> {
     let row_of = |step: &FlowStepResult| {
         let Some(times) = &step.times else {
@@ -50,7 +50,7 @@ pub fn build_step_rows(file: &RunFile, by_op: &[StatsRow]) -> Vec<Vec<StatsRow>>
                 .unwrap_or_default();
         };
         StatsRow {
-            response: summarize_with_censored(
+            cluster: summarize_with_censored(
                 &times.durations.to_histogram(),
                 &times.timed_out.to_histogram(),
             ),

@@ -30,8 +30,11 @@ pub fn rename_operations(file: &mut RunFile, aliases: &OperationAliases) {
             map.insert(to.into(), value);
         }
     }
-    let ops: Vec<&str> = file.operations.iter().map(|op| op.name.as_str()).collect();
-    for (from, to) in applicable_aliases(aliases, &ops) {
+    let used = file.used_operations().map(|op| op.name.as_str());
+    for (from, to) in applicable_aliases(aliases, &Vec::from_iter(used)) {
+        // The protocol may have an unused operation of this name.
+        file.operations.retain(|op| op.name != to);
+        file.counts.retain(|entry| entry.op != to);
         let names = file.operations.iter_mut().map(|op| &mut op.name);
         names
             .chain(file.counts.iter_mut().map(|entry| &mut entry.op))
@@ -80,6 +83,8 @@ pub fn suggest_aliases(unmatched: &BTreeMap<&str, Vec<&str>>) -> OperationAliase
 
 #[cfg(test)]
 mod tests {
+    use fwit_run_file::format::OperationRecord;
+
     use super::*;
     use crate::run::summary::build_run_view;
 
@@ -97,6 +102,14 @@ mod tests {
         assert_eq!(after.by_op[0].cluster, before.by_op[0].cluster);
         assert_eq!((after.by_op[0].issued, &after.total), (1_000, &before.total));
         assert_eq!((after.clients, after.warnings), (before.clients, Vec::new()));
+    }
+
+    #[test]
+    fn an_operation_may_take_the_name_of_an_unused_one() {
+        let mut file = fwit_run_file::fixtures::sample_run();
+        file.operations.push(OperationRecord::with_unknown_kind("unused".into()));
+        rename_operations(&mut file, &aliases_from(&[("get", "unused")]));
+        assert_eq!(build_run_view(&file).op_names(), ["unused", "set"]);
     }
 
     #[test]

@@ -1,24 +1,59 @@
-//! Finds the outages of a run. Each has one duration, which all views report.
+//! Finds the outages of a run. Checks, warnings, charts and the live view only put this list into words.
+
+mod silence;
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
-use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{PerSecondRecord, RunFile};
-use fwit_run_file::health::DisturbanceKind;
-use fwit_run_file::leadership::WriteGap;
+use fwit_run_file::leadership::{MIN_OUTAGE, WriteGap};
 use serde::{Deserialize, Serialize};
 
-use super::measured_seconds::{count_successes, end_of_complete_seconds, first_measured_second};
-use super::second_state::{SecondState, find_unserved_ranges, is_unlikely_by_chance};
+pub use self::silence::SecondActivity;
+use self::silence::find_silences;
+use super::measured_seconds::{end_of_complete_seconds, first_measured_second, seconds_between};
+
+/// From this length on, a time without a successful request gets a warning, s.
+pub(super) const MIN_WARNED_S: u32 = 3;
+/// The longest run, s: a day.
+const MAX_RUN_S: usize = 86_400;
+
+/// The requests of which none succeeded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum OutageScope {
+    All,
+    Reads,
+    Writes,
+}
+
+impl OutageScope {
+    /// `None` for all requests.
+    pub fn plural(self) -> Option<&'static str> {
+        match self {
+            OutageScope::All => None,
+            OutageScope::Reads => Some("reads"),
+            OutageScope::Writes => Some("writes"),
+        }
+    }
+
+    pub fn noun(self) -> &'static str {
+        match self {
+            OutageScope::All => "request",
+            OutageScope::Reads => "read",
+            OutageScope::Writes => "write",
+        }
+    }
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Outage {
     /// Seconds since the start of the run, warm-up included.
     pub from_s: f64,
     pub until_s: f64,
-    /// Whether some reads succeeded in each of its whole seconds.
-    pub is_writes_only: bool,
+    pub scope: OutageScope,
+    /// Whether it lasts until the end of the run, or of its seconds so far.
+    pub is_ongoing: bool,
     /// If not, only its whole seconds are known, or pauses of fwit were subtracted.
     pub is_exact: bool,
 }
@@ -39,107 +74,113 @@ impl Outage {
         }
     }
 
+    /// With its article.
     pub fn label(&self) -> &'static str {
-        if self.is_writes_only { "write outage" } else { "outage" }
+        match self.scope {
+            OutageScope::All => "an outage",
+            OutageScope::Reads => "a read outage",
+            OutageScope::Writes => "a write outage",
+        }
     }
 
     pub fn to_warning(&self) -> String {
-        let start_s = self.from_s as u64;
-        format!(
-            "The run had an outage of {}, from {}:{:02} on.",
-            self.describe_duration(),
-            start_s / 60,
-            start_s % 60
-        )
+        let (noun, duration) = (self.scope.noun(), self.describe_duration());
+        let start = format!("{}:{:02}", self.from_s as u64 / 60, self.from_s as u64 % 60);
+        if self.is_ongoing {
+            let length_s = (self.until_s - self.from_s) as u64;
+            format!("No {noun} succeeded in the last {length_s} s of the measured time.")
+        } else if self.is_exact {
+            format!("The run had {} of {duration}, from {start} on.", self.label())
+        } else {
+            format!("No {noun} succeeded for {duration}, from {start} on.")
+        }
+    }
+
+    fn overlaps(&self, other: &Outage) -> bool {
+        self.from_s < other.until_s && other.from_s < self.until_s
     }
 }
 
-/// The outages that reach into the measured window, in order. Gaps between acknowledged writes are
+/// The outages that reach into the measured window, in order.
+pub fn find_outages(file: &RunFile) -> Vec<Outage> {
+    find_outages_in(file, &list_measured_seconds(file))
+}
+
+/// The same for a run in progress, whose `file` has no seconds. Gaps between acknowledged writes are
 /// timed exactly, so they replace the whole seconds without a success that they overlap.
-pub(super) fn find_outages(file: &RunFile) -> Vec<Outage> {
-    let overlaps = |a: &Outage, b: &Outage| a.from_s < b.until_s && b.from_s < a.until_s;
-    let mut idle = idle_periods(file);
-    let gaps = write_gaps_of_cluster(file).into_iter();
-    let mut outages: Vec<Outage> = gaps
-        .filter(|gap| gap.until_s > file.window.warmup_s)
-        .map(|gap| {
-            let outage = Outage {
-                from_s: gap.from_s,
-                until_s: gap.until_s,
-                is_writes_only: true,
-                is_exact: !gap.is_lower_bound,
-            };
-            Outage { is_writes_only: !idle.iter().any(|other| overlaps(&outage, other)), ..outage }
-        })
-        .collect();
-    idle.retain(|period| !outages.iter().any(|gap| overlaps(gap, period)));
-    outages.extend(idle);
+pub fn find_outages_in(file: &RunFile, seconds: &[SecondActivity]) -> Vec<Outage> {
+    let end_s = seconds.last().map_or(f64::INFINITY, |last| f64::from(last.t_s) + 1.0);
+    let outage = |from_s, until_s, scope, is_exact| Outage {
+        from_s,
+        until_s,
+        scope,
+        is_exact,
+        is_ongoing: until_s >= end_s,
+    };
+    let silences = |seconds: &[SecondActivity], scope| {
+        let is_continuous = scope == OutageScope::All && has_continuous_demand(file);
+        let ranges = find_silences(file, seconds, is_continuous).into_iter();
+        let to_outage = |it: Range<u32>| outage(it.start.into(), it.end.into(), scope, false);
+        Vec::from_iter(ranges.map(to_outage))
+    };
+    let of_all = silences(seconds, OutageScope::All);
+    let of_reads = silences(
+        &Vec::from_iter(seconds.iter().map(SecondActivity::only_reads)),
+        OutageScope::Reads,
+    );
+
+    let mut outages = Vec::new();
+    for gap in write_gaps_of_cluster(file).iter().filter(|gap| gap.until_s > file.window.warmup_s) {
+        let of_writes = outage(gap.from_s, gap.until_s, OutageScope::Writes, !gap.is_lower_bound);
+        let is_of_all = of_all.iter().any(|silence| silence.overlaps(&of_writes));
+        outages.push(if is_of_all {
+            Outage { scope: OutageScope::All, ..of_writes }
+        } else {
+            of_writes
+        });
+    }
+    for silence in of_all.into_iter().chain(of_reads) {
+        if !outages
+            .iter()
+            .any(|known| known.scope != OutageScope::Writes && known.overlaps(&silence))
+        {
+            outages.push(silence);
+        }
+    }
     outages.sort_by(|a, b| a.from_s.total_cmp(&b.from_s));
     outages
 }
 
-/// Periods without a successful request, although requests were waiting or failing.
-fn idle_periods(file: &RunFile) -> Vec<Outage> {
-    let measured = first_measured_second(file)..end_of_complete_seconds(file);
-    let seconds = file.series.seconds.iter().filter(|second| measured.contains(&second.t_s));
-    let seconds = Vec::from_iter(seconds);
-    let active =
-        Vec::from_iter(seconds.iter().copied().filter(|second| count_successes(second) > 0));
-    let max_scattered = max_scattered_timeouts(&active);
-    let operations = active.iter().flat_map(|second| &second.ops);
+fn list_measured_seconds(file: &RunFile) -> Vec<SecondActivity> {
+    let end_s = end_of_complete_seconds(file);
+    let records = seconds_between(file, first_measured_second(file), end_s);
+    let operations = records.iter().flat_map(|second| &second.ops);
     let working =
         BTreeSet::from_iter(operations.filter(|(_, op)| op.successes > 0).map(|(name, _)| name));
-    let states =
-        seconds.iter().map(|second| state_of_second(file, second, max_scattered, &working));
-    let mut periods =
-        Vec::from_iter(find_unserved_ranges(states).into_iter().map(|range| Outage {
-            from_s: seconds[range.start].t_s.into(),
-            until_s: f64::from(seconds[range.end - 1].t_s) + 1.0,
-            is_writes_only: false,
-            is_exact: false,
-        }));
-    let successes: u64 = active.iter().map(|second| count_successes(second)).sum();
-    let usual_per_s = successes as f64 / active.len().max(1) as f64;
-    periods.retain(|period| is_unlikely_by_chance(usual_per_s, period.until_s - period.from_s));
-    periods
+    let to_activity = |record: &PerSecondRecord| {
+        let mut second = SecondActivity::new(record.t_s, record.in_flight + record.waiting);
+        for (name, stats) in record.ops.iter().filter(|(name, _)| working.contains(name)) {
+            let operation = file.operations.iter().find(|op| op.name == *name);
+            second.add(operation.and_then(|op| op.known_kind()), stats);
+        }
+        second
+    };
+    let mut seconds = Vec::from_iter(records.iter().map(to_activity));
+    // A file has no seconds after its last request.
+    let next_s = records.last().map_or(end_s, |last| last.t_s + 1);
+    seconds.extend((next_s..end_s).take(MAX_RUN_S).map(|t_s| SecondActivity::new(t_s, 0.0)));
+    seconds
 }
 
-/// Scattered timeouts don't count as failures, because they still expire after the load has paused.
-/// Nor do the errors of an operation that never works.
-fn state_of_second(
-    file: &RunFile,
-    second: &PerSecondRecord,
-    max_scattered_timeouts: u64,
-    working: &BTreeSet<&String>,
-) -> SecondState {
-    let operations = second.ops.iter().filter(|(name, _)| working.contains(name));
-    let errors: u64 = operations.map(|(_, op)| u64::from(op.errors)).sum();
-    let failures = errors.saturating_sub(count_timeouts(second).min(max_scattered_timeouts));
-    if is_explained_by_freeze(file, second.t_s, failures) {
-        return SecondState::Unobserved;
-    }
-    SecondState::new(count_successes(second), failures, second.in_flight + second.waiting)
-}
-
-/// The most timeouts in a second that are normal for this run: a multiple of their upper quartile
-/// in the seconds with successful requests.
-fn max_scattered_timeouts(active: &[&PerSecondRecord]) -> u64 {
-    const QUARTILE_FACTOR: u64 = 3;
-    let mut counts = Vec::from_iter(active.iter().map(|second| count_timeouts(second)));
-    counts.sort_unstable();
-    counts.get(counts.len() * 3 / 4).map_or(0, |quartile| QUARTILE_FACTOR * quartile)
-}
-
-fn count_timeouts(second: &PerSecondRecord) -> u64 {
-    let counts = second.ops.values().filter_map(|op| op.kinds.get(&RequestOutcome::Timeout));
-    counts.map(|count| u64::from(*count)).sum()
-}
-
-/// While fwit itself does not run, nobody waits for the cluster, but failures are still evidence. A
-/// late timer does not count, since it leaves a part of the second for requests.
-pub(super) fn is_explained_by_freeze(file: &RunFile, t_s: u32, failures: u64) -> bool {
-    let mut pauses = file.health.pauses_between(t_s.into(), f64::from(t_s) + 1.0);
-    failures == 0 && pauses.any(|span| span.kind != DisturbanceKind::Late)
+/// Whether only failures can keep the clients quiet for a second.
+fn has_continuous_demand(file: &RunFile) -> bool {
+    let load = &file.plan.load;
+    let longest_think_ms: f64 = load.think_ms.iter().chain(&load.think_jitter_ms).sum();
+    let flows = file.plan.cluster.custom.iter().flat_map(|protocol| &protocol.flows);
+    let has_planned_pauses = longest_think_ms > 1_000.0
+        || flows.flat_map(|(_, steps)| steps).any(|step| step.has_think_time())
+        || load.stages.iter().any(|stage| stage.clients == Some(0.0));
+    file.source.is_none() && !load.is_open() && !has_planned_pauses
 }
 
 /// The gaps between acknowledged writes, without fwit's own pauses.
@@ -149,13 +190,11 @@ pub(super) fn write_gaps_of_cluster(file: &RunFile) -> Vec<WriteGap> {
 }
 
 fn without_own_pauses(gap: &WriteGap) -> Option<WriteGap> {
-    /// The recorder ignores shorter gaps too.
-    const MIN_GAP_S: f64 = 0.5;
     let Some(paused_s) = gap.paused_s.filter(|paused_s| *paused_s > 0.0) else { return Some(*gap) };
     let until_s = gap.until_s - paused_s;
     // No pause is left to subtract.
     let rest = WriteGap { until_s, paused_s: Some(0.0), is_lower_bound: true, ..*gap };
-    (rest.length_s() >= MIN_GAP_S).then_some(rest)
+    (rest.length_s() >= MIN_OUTAGE.as_secs()).then_some(rest)
 }
 
 #[cfg(test)]
@@ -174,11 +213,37 @@ mod tests {
     #[test]
     fn idle_seconds_are_an_outage_unless_the_load_is_sparse() {
         let found = find_outages(&run_with_idle_seconds(20));
-        assert_eq!(
-            found,
-            [Outage { from_s: 7.0, until_s: 10.0, is_writes_only: false, is_exact: false }]
-        );
+        assert_eq!(warnings(&found), ["No request succeeded for at least 3 s, from 0:07 on."]);
         assert_eq!(find_outages(&run_with_idle_seconds(1)), []);
+    }
+
+    fn warnings(outages: &[Outage]) -> Vec<String> {
+        outages.iter().map(Outage::to_warning).collect()
+    }
+
+    #[test]
+    fn reads_have_an_outage_while_writes_succeed() {
+        let mut file = sample_run_file("a", 20, |_, _| vec![5; 20]);
+        for second in file.series.seconds.iter_mut().filter(|second| second.t_s >= 16) {
+            let reads = second.ops.get_mut("get").unwrap();
+            reads.errors = std::mem::take(&mut reads.successes);
+        }
+        let length_s = end_of_complete_seconds(&file) - 16;
+        let expected = format!("No read succeeded in the last {length_s} s of the measured time.");
+        assert_eq!(warnings(&find_outages(&file)), [expected]);
+    }
+
+    #[test]
+    fn a_back_off_belongs_to_an_outage_but_a_think_time_does_not() {
+        for (think_ms, outages) in [(0.0, 1), (20_000.0, 0)] {
+            let mut file = run_with_idle_seconds(20);
+            file.plan.load.think_ms = Some(think_ms);
+            for second in &mut file.series.seconds {
+                second.in_flight = 0.0;
+                second.ops.entry("get".into()).or_default().errors = u32::from(second.t_s == 6);
+            }
+            assert_eq!(find_outages(&file).len(), outages, "{think_ms}");
+        }
     }
 
     #[test]
@@ -216,7 +281,7 @@ mod tests {
         file.leadership = Some(LeadershipHistory { gaps: gaps.into(), ..Default::default() });
         let describe = |outage: &Outage| format!("{} {}", outage.label(), outage.duration());
         let found: Vec<String> = find_outages(&file).iter().map(describe).collect();
-        assert_eq!(found, ["outage 4.50 s", "write outage 1.50 s"]);
+        assert_eq!(found, ["an outage 4.50 s", "a write outage 1.50 s"]);
     }
 
     #[test]

@@ -6,7 +6,7 @@
 use fwit_quantities::units::Micros;
 use serde::{Deserialize, Serialize};
 
-use super::view::{LiveRunPhase, PerSecondView};
+use super::view::{LiveRunPhase, PerSecondView, RecentFigures};
 
 /// The progress of a run, updated about once a second.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -45,6 +45,9 @@ pub struct ProgressStats {
     pub in_flight: u32,
     /// Requests waiting for a connection now.
     pub waiting: u32,
+    /// The clients, or the arrivals per second, that are wanted now.
+    pub target_load: f64,
+    pub recent: RecentFigures,
 }
 
 /// One browser.

@@ -7,7 +7,7 @@ use fwit_run_file::timeline::TimelineEventKind;
 use serde::{Deserialize, Serialize};
 
 use super::measured_seconds::end_of_complete_seconds;
-use super::second_state::MIN_GAP_S;
+use super::outages::MIN_WARNED_S;
 
 const MAX_NAMED_NODES: usize = 3;
 
@@ -103,8 +103,8 @@ fn final_silence_s(file: &RunFile, node: &NodeRecord) -> Option<u32> {
     let length_s = end_of_complete_seconds(file).saturating_sub(last_s).saturating_sub(1);
 
     let follows_failure = failed_us / 1_000_000 >= u64::from(last_s);
-    let have_others_continued = last_of_all_s.saturating_sub(last_s) as usize >= MIN_GAP_S;
-    (follows_failure && have_others_continued && length_s as usize >= MIN_GAP_S).then_some(length_s)
+    let have_others_continued = last_of_all_s.saturating_sub(last_s) >= MIN_WARNED_S;
+    (follows_failure && have_others_continued && length_s >= MIN_WARNED_S).then_some(length_s)
 }
 
 fn last_successful_second(file: &RunFile, is_included: impl Fn(&str) -> bool) -> Option<u32> {

@@ -88,12 +88,13 @@ fn build_overview(
     measured: &Measurements,
     measures: &[Measure],
 ) -> (RunView, Vec<SparseHistogram>) {
-    let used = used_operations(file);
+    let used = Vec::from_iter(file.used_operations().map(|op| (op.name.clone(), op.kind)));
     let row =
         |op: Option<&str>, node: Option<&str>| measured_row(file, measured, measures, op, node);
     let nodes = node_names(file);
     let total = row(None, None);
-    let headlines = headline_warnings::run_headline_warnings(file, &total);
+    let outages = super::outages::find_outages(file);
+    let headlines = headline_warnings::run_headline_warnings(file, &total, &outages);
     let sums: Vec<OperationSecondStats> =
         file.series.seconds.iter().map(PerSecondRecord::sum_over_operations).collect();
     let seconds =
@@ -120,7 +121,7 @@ fn build_overview(
             &RunSelection::default(),
             BucketGrid::for_run(file, &RunSelection::default()),
         ),
-        outages: super::outages::find_outages(file),
+        outages,
         silent_nodes: super::silent_nodes::SilentNodes::find(file),
         faults: super::fault_phases::list_fault_phases(file, &RunSelection::default()),
         seconds,
@@ -137,16 +138,6 @@ fn build_overview(
     view.client_groups = ClientGroups::from_run(file, view.is_steady());
     view.latency_groups = super::latency_groups::latency_groups_of_run(file, &view.client_groups);
     (view, times)
-}
-
-/// The operations that have a weight in the mix, or requests.
-fn used_operations(file: &RunFile) -> Vec<(String, OperationKind)> {
-    let is_used = |op: &String| {
-        file.plan.mix.get(op).is_some_and(|weight| *weight > 0)
-            || file.totals.get(op).is_some_and(|counts| counts.issued > 0)
-    };
-    let used = file.operations.iter().filter(|op| is_used(&op.name));
-    used.map(|op| (op.name.clone(), op.kind)).collect()
 }
 
 /// The run without its measurements, but with the checks and write gaps that follow from them.

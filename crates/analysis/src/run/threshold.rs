@@ -4,9 +4,10 @@ use fwit_plan::plan::Threshold;
 use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_run_file::client_pauses::ClientPauses;
 use fwit_run_file::format::HomeRecord;
 use fwit_run_file::health::{HealthVerdict, ThresholdResult};
-use fwit_run_file::text_format::format_integer;
+use fwit_run_file::text_format::{format_integer, format_percent};
 
 use super::client_groups::{MissingSpread, Requests, Spread};
 use super::view::{
@@ -29,6 +30,9 @@ pub struct ThresholdInput<'a> {
     pub longest_outage: Option<Micros>,
     /// The same if the times count in which fwit itself did not run.
     pub longest_outage_with_pauses: Option<Micros>,
+    /// The same without the time from its last failed write to the next one that was sent.
+    pub longest_observed_outage: Option<Micros>,
+    pub pauses: ClientPauses,
     /// Whether the latencies are those of a lighter load than the planned one.
     pub has_unsent_load: bool,
     /// Whether no further requests will come, so that even a few decide a threshold.
@@ -47,6 +51,8 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
             measured_s: run.file.window.measured_s,
             longest_outage: run.file.longest_outage_us.map(Micros),
             longest_outage_with_pauses: run.file.longest_outage_with_pauses_us.map(Micros),
+            longest_observed_outage: run.file.longest_observed_outage_us.map(Micros),
+            pauses: run.file.traffic.pauses,
             has_unsent_load: run.file.describe_unsent_load().is_some(),
             is_final: true,
         }
@@ -73,16 +79,49 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
     let value = reading.value();
     let reservation = find_reservation(threshold, row, reading, &input);
     let is_unknown = would_fail_if_higher(threshold, value) && reservation.is_some();
+    let schedule = find_effect_of_schedule(threshold, value, &input).filter(|_| !is_unknown);
     let is_time = matches!(metric, ThresholdMetric::Latency(..) | ThresholdMetric::Outage);
     ThresholdResult {
         text: threshold.text.clone(),
         // Files have times in milliseconds.
         value: Some(if is_time { value / 1e3 } else { value }),
         value_text: reading.describe(metric, input.health)
-            + &reservation.map(Reservation::describe).unwrap_or_default(),
-        pass: if is_unknown { None } else { Some(passes(threshold, value)) },
+            + &reservation.map(Reservation::describe).unwrap_or_default()
+            + schedule.as_deref().unwrap_or_default(),
+        pass: (!is_unknown && schedule.is_none()).then(|| passes(threshold, value)),
         stopped: false,
     }
+}
+
+/// Says why the verdict might be the other one if the clients had not paused. It follows the value.
+fn find_effect_of_schedule(
+    threshold: &Threshold,
+    value: f64,
+    input: &ThresholdInput,
+) -> Option<String> {
+    let backed_off = |share: f64, consequence: &str| {
+        let share = format_percent(share);
+        format!(", but the clients backed off for {share} of the time, in which {consequence}")
+    };
+    let (other_value, reason) = match threshold.metric {
+        ThresholdMetric::Errors => {
+            let share = input.pauses.share_hiding_errors();
+            (value + (1.0 - value) * share, backed_off(share, "more requests may have failed"))
+        }
+        ThresholdMetric::Rate => {
+            let share = input.pauses.share_hiding_successes();
+            let rate = value / (1.0 - share).max(f64::EPSILON);
+            (rate, backed_off(share, "more requests may have succeeded"))
+        }
+        ThresholdMetric::Outage => {
+            let observed = input.longest_observed_outage?;
+            let reason =
+                format!(", but it may have ended after {observed}, when the clients paused");
+            (observed.0 as f64, reason)
+        }
+        _ => return None,
+    };
+    (passes(threshold, value) != passes(threshold, other_value)).then_some(reason)
 }
 
 fn passes(threshold: &Threshold, value: f64) -> bool {
@@ -337,6 +376,8 @@ mod tests {
                     is_final: false,
                     longest_outage: None,
                     longest_outage_with_pauses: None,
+                    longest_observed_outage: None,
+                    pauses: ClientPauses::default(),
                     total: &total,
                     by_op: std::slice::from_ref(&get),
                     flows: &[],

@@ -17,7 +17,7 @@ use super::client_groups::has_steady_conditions;
 pub use super::error_count::ErrorCount;
 pub use super::event_impact::{EventImpact, ThroughputRecovery, TimeRangeStats};
 pub use super::latency_groups::view::LatencyGroupsView;
-pub use super::outages::Outage;
+pub use super::outages::{Outage, OutageScope};
 pub use super::time_buckets::TimeBuckets;
 pub use fwit_plan::protocol::OperationKind;
 pub use fwit_quantities::sample::{BodyByteCounts, Measure, TimeSourceCounts};
@@ -68,7 +68,7 @@ pub struct RunView {
     /// One row for each of the file's flows, with its name as `op`.
     #[serde(default)]
     pub flows: Vec<StatsRow>,
-    /// For each of the flows, the response times of its steps.
+    /// For each of the flows, the cluster latencies of its steps.
     #[serde(default)]
     pub flow_steps: Vec<Vec<StatsRow>>,
     /// One row per target node.
@@ -469,6 +469,30 @@ pub struct ClientOpStats {
     pub sd_us: f64,
 }
 
+/// The last complete second of a run in progress. At a low rate, it is up to ten of them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct RecentFigures {
+    /// Successful requests per second.
+    pub rate_per_s: f64,
+    pub errors: u64,
+    /// Of the cluster latency, µs. `None` without enough requests.
+    pub p50_us: Option<u64>,
+    pub p99_us: Option<u64>,
+}
+
+impl RecentFigures {
+    /// Adds another browser's. Percentiles can't be added, so the higher one counts.
+    #[must_use]
+    pub fn merged_with(self, more: RecentFigures) -> RecentFigures {
+        RecentFigures {
+            rate_per_s: self.rate_per_s + more.rate_per_s,
+            errors: self.errors.saturating_add(more.errors),
+            p50_us: self.p50_us.max(more.p50_us),
+            p99_us: self.p99_us.max(more.p99_us),
+        }
+    }
+}
+
 /// A run in progress, sent about once a second: its view so far, with the seconds that were
 /// completed since the last snapshot.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -481,6 +505,8 @@ pub struct LiveSnapshot {
     pub elapsed_us: u64,
     /// Warm-up and measured window, µs.
     pub total_us: u64,
+    #[serde(default)]
+    pub recent: RecentFigures,
     /// Requests in flight now.
     pub in_flight: u32,
     /// Requests waiting for a connection now.

@@ -101,6 +101,8 @@ pub struct NodeReports {
     rate_limited_at: RefCell<BTreeMap<u16, Micros>>,
     /// Whether a node has ever reported that it is the leader.
     leader_ever_reported: Cell<bool>,
+    /// Whether the address of a node leads to several members.
+    has_shared_address: Cell<bool>,
 }
 
 impl NodeReports {
@@ -114,6 +116,11 @@ impl NodeReports {
 
     pub(super) fn record_leader_report(&self) {
         self.leader_ever_reported.set(true);
+    }
+
+    pub(super) fn record_shared_address(&self) {
+        self.has_shared_address.set(true);
+        self.leader_ever_reported.set(false);
     }
 
     pub(crate) fn was_leader_ever_reported(&self) -> bool {
@@ -139,7 +146,9 @@ impl NodeReports {
 
     /// Whether a search that finds no leader says nothing about the cluster.
     pub(crate) fn is_leader_hidden(&self) -> bool {
-        self.is_leader_unidentified() || self.first_non_member().is_some()
+        self.is_leader_unidentified()
+            || self.first_non_member().is_some()
+            || self.has_shared_address.get()
     }
 
     pub(super) fn record_membership(&self, node: u16, is_member: bool) {

@@ -4,7 +4,7 @@
 use std::pin::pin;
 
 use futures_util::StreamExt;
-use futures_util::future::{Either, select};
+use futures_util::future::{Either, join_all, select};
 use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_plan::protocol::Protocol;
@@ -69,12 +69,28 @@ impl<'a, T: Transport, C: Clock> LeaderSearch<'a, T, C> {
     /// # Errors
     /// If a leader is only known at an origin to which no requests may go.
     pub async fn find_initial_leader(&self) -> Result<Option<u16>, RunStartError> {
-        let leader = self.find_leader_from_statuses(StatusWait::AllNodes).await;
+        let mut leader = self.find_leader_from_statuses(StatusWait::AllNodes).await;
+        if self.is_only_address_shared().await {
+            leader = self.find_leader_from_statuses(StatusWait::AllNodes).await;
+        }
         let untrusted_leaders = self.routing.trust.borrow().untrusted_leaders().to_vec();
         if leader.is_none() && !untrusted_leaders.is_empty() {
             return Err(RunStartError::Untrusted(untrusted_leaders));
         }
         Ok(leader)
+    }
+
+    /// A plan's only address is often a load balancer. Simultaneous requests need their own connections,
+    /// so they also reveal one that balances connections.
+    async fn is_only_address_shared(&self) -> bool {
+        const PROBES: usize = 3;
+        let cluster = &self.plan.cluster;
+        if cluster.nodes.len() > 1 || cluster.sim.is_some() || !self.routing.members.has_id(0) {
+            return false;
+        }
+        let probes = join_all((0..PROBES).map(|_| self.probe.fetch_node_status(0)));
+        with_timeout(self.clock, self.plan.load.timeout, probes).await;
+        self.routing.members.count_at(0).is_some()
     }
 
     /// The leader, or else a node that responds.

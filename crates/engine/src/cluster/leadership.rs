@@ -168,6 +168,11 @@ impl LeadershipTracker {
         self.required_votes = node_count.div_ceil(2);
     }
 
+    /// Forgets all reports, and what followed from them.
+    pub(super) fn forget_roles(&mut self) {
+        *self = LeadershipTracker { polls: self.polls, ..LeadershipTracker::default() };
+    }
+
     pub(super) fn count_poll(&mut self) {
         self.polls += 1;
     }

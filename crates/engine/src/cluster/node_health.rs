@@ -15,6 +15,8 @@ pub struct NodeHealth(RefCell<BTreeMap<u16, Node>>);
 #[derive(Debug, Default)]
 struct Node {
     is_up: bool,
+    /// The HTTP status of the last response to a status request that was of no use.
+    refusal: Option<u16>,
     /// The newest comes first.
     round_trips: VecDeque<Micros>,
 }
@@ -31,6 +33,18 @@ impl NodeHealth {
     /// The node gets no reads until its next status.
     pub(crate) fn mark_down(&self, node: u16) {
         self.0.borrow_mut().entry(node).or_default().is_up = false;
+    }
+
+    pub(crate) fn record_refusal(&self, node: u16, status: u16) {
+        self.0.borrow_mut().entry(node).or_default().refusal = Some(status);
+    }
+
+    pub(crate) fn is_up(&self, node: u16) -> bool {
+        self.0.borrow().get(&node).is_some_and(|node| node.is_up)
+    }
+
+    pub(crate) fn refusal_of(&self, node: u16) -> Option<u16> {
+        self.0.borrow().get(&node)?.refusal
     }
 
     /// The nodes that respond, in their order, and their round-trip times.

@@ -145,6 +145,10 @@ impl<'a, T: Transport, C: Clock> NodeProbe<'a, T, C> {
             TimingAvailability::Absent => {}
         }
         let status = reply.unmasked_text().and_then(|text| self.protocol.parse_node_status(text));
+        let status = status.map(|status| self.without_unproven_role(node, status));
+        if status.is_none() {
+            self.routing.node_health.record_refusal(node, reply.status);
+        }
         if status.as_ref().is_some_and(|status| status.is_leader == Some(true)) {
             self.routing.node_reports.record_leader_report();
         }
@@ -162,6 +166,25 @@ impl<'a, T: Transport, C: Clock> NodeProbe<'a, T, C> {
         }
         self.record_status(node, status.as_ref());
         status
+    }
+
+    /// An address that leads to several members has no role. A leader that it names by a URL is another
+    /// node.
+    fn without_unproven_role(&self, node: u16, status: NodeStatus) -> NodeStatus {
+        let RoutingState { members, topology, leader_cache, node_reports, .. } = self.routing;
+        if let Some(id) = status.id.as_ref().or(status.name.as_ref())
+            && members.record(node, id, !self.plan.chaos.is_empty())
+        {
+            node_reports.record_shared_address();
+            topology.borrow_mut().record_role(node, None);
+            leader_cache.invalidate_if_leader_is(node);
+            self.recording.leadership.borrow_mut().forget_roles();
+            self.recording.history.borrow_mut().withdraw_role(node, self.protocol.operations());
+        }
+        match members.count_at(node) {
+            Some(_) => NodeStatus { is_leader: None, leader_host: None, ..status },
+            None => status,
+        }
     }
 
     fn record_missing_status(&self, node: u16) {

@@ -2,12 +2,12 @@
 
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
+use fwit_run_file::leadership::MIN_OUTAGE;
 
+use crate::load::backoff::MAX_BACKOFF;
 use crate::monitoring::disturbance_monitor::DisturbanceMonitor;
 use crate::run_windows::TimeWindow;
 
-/// Shorter outages are not listed.
-const MIN_LISTED_OUTAGE: Micros = Micros(500_000);
 /// Beyond this number, the longest ones are kept.
 const MAX_LISTED_OUTAGES: usize = 500;
 /// With fewer acknowledged writes, their mean rate is too uncertain to list outages.
@@ -21,6 +21,20 @@ pub struct LongestOutage {
     /// Without the pauses of fwit that may explain it.
     pub duration: Micros,
     pub with_pauses: Micros,
+    /// Like `duration`, but without the time between its last failed write and the next one.
+    pub observed: Micros,
+}
+
+/// The weight of the latest time between two acknowledgements in their moving average is 1 in this many.
+const AVERAGED_WRITES: u64 = 16;
+
+#[derive(Clone, Copy, Debug)]
+struct WriteOutage {
+    window: TimeWindow,
+    /// The time after its last failure in which no write was in flight.
+    idle: Micros,
+    /// The usual time between two acknowledgements before it.
+    usual_pause: Micros,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -32,7 +46,14 @@ pub struct WriteOutageTracker {
     attempted_at: Option<Micros>,
     has_failure: bool,
     longest: Option<LongestOutage>,
-    listed: Vec<TimeWindow>,
+    listed: Vec<WriteOutage>,
+    in_flight: u32,
+    /// Since when no write is in flight, after a failure.
+    idle_since: Option<Micros>,
+    /// The length of that time, once the next write was attempted.
+    idle: Micros,
+    /// The moving average of the time between two acknowledgements.
+    usual_pause: Micros,
     acknowledged: u64,
     /// Of the acknowledged writes.
     total_latency: Micros,
@@ -44,6 +65,14 @@ impl WriteOutageTracker {
     }
 
     pub(crate) fn record_attempt(&mut self, due: Micros) {
+        self.in_flight += 1;
+        self.extend_to(due);
+    }
+
+    fn extend_to(&mut self, due: Micros) {
+        if let Some(since) = self.idle_since.take() {
+            self.idle = due.since(since);
+        }
         let at = due.max(self.last_acknowledged);
         self.attempted_at = Some(self.attempted_at.map_or(at, |first| first.min(at)));
     }
@@ -57,13 +86,17 @@ impl WriteOutageTracker {
         monitor: &DisturbanceMonitor,
     ) {
         // It may have been in flight since before the last acknowledgement.
-        self.record_attempt(due);
+        self.extend_to(due);
+        self.in_flight = self.in_flight.saturating_sub(1);
         self.has_failure |= outcome.is_error();
+        let pause = sent.to.since(self.last_acknowledged);
         if outcome == RequestOutcome::Ok {
             self.last_acknowledged = self.last_acknowledged.max(sent.to);
             self.acknowledged += 1;
             self.total_latency += sent.duration();
         } else if self.has_failure {
+            self.idle = Micros::ZERO;
+            self.idle_since = (self.in_flight == 0).then_some(sent.to);
             return;
         }
         // A conflict ends the wait for its own response, but does not show that writes work again.
@@ -73,21 +106,29 @@ impl WriteOutageTracker {
         }
         self.attempted_at = None;
         self.has_failure = false;
+        self.idle = Micros::ZERO;
+        // The first acknowledgement has none before it.
+        if outcome == RequestOutcome::Ok && self.acknowledged > 1 {
+            let sum = (AVERAGED_WRITES - 1) * self.usual_pause.0 + pause.0;
+            self.usual_pause = Micros(sum / AVERAGED_WRITES);
+        }
     }
 
     pub(crate) fn end_at(&mut self, now: Micros) {
         self.measured.to = self.measured.to.min(now);
     }
 
-    fn ongoing(&self, now: Micros) -> Option<TimeWindow> {
+    fn ongoing(&self, now: Micros) -> Option<WriteOutage> {
         let to = now.min(self.measured.to);
-        self.attempted_at.filter(|from| *from <= to).map(|from| TimeWindow { from, to })
+        let from = self.attempted_at.filter(|from| *from <= to)?;
+        let idle = self.idle_since.map_or(self.idle, |since| to.since(since));
+        Some(WriteOutage { window: TimeWindow { from, to }, idle, usual_pause: self.usual_pause })
     }
 
     fn longer_of(
         &self,
         longest: Option<LongestOutage>,
-        outage: TimeWindow,
+        WriteOutage { window: outage, idle, .. }: WriteOutage,
         monitor: &DisturbanceMonitor,
     ) -> Option<LongestOutage> {
         if outage.to < self.measured.from {
@@ -95,10 +136,10 @@ impl WriteOutageTracker {
         }
         let outage = TimeWindow { from: outage.from.max(self.measured.from), ..outage };
         let longest = longest.unwrap_or_default();
+        let duration = outage.duration().since(monitor.pauses_that_may_explain(outage));
         Some(LongestOutage {
-            duration: longest
-                .duration
-                .max(outage.duration().since(monitor.pauses_that_may_explain(outage))),
+            duration: longest.duration.max(duration),
+            observed: longest.observed.max(duration.since(idle)),
             with_pauses: longest.with_pauses.max(outage.duration()),
         })
     }
@@ -114,7 +155,7 @@ impl WriteOutageTracker {
             .listed
             .iter()
             .copied()
-            .filter(|outage| monitor.remembers_pauses_since(outage.from));
+            .filter(|outage| monitor.remembers_pauses_since(outage.window.from));
         recent
             .chain(self.ongoing(now))
             .fold(self.longest, |longest, outage| self.longer_of(longest, outage, monitor))
@@ -123,7 +164,7 @@ impl WriteOutageTracker {
     /// The outages that are too long to be random. If writes were acknowledged independently at their
     /// mean rate (a Poisson process), the longest pause would exceed the limit in one of 150 runs.
     /// They are also twice as long as a write takes, because clients that start together wait for
-    /// their first responses together.
+    /// their first responses together. If the rate was lower just before an outage, that rate counts.
     pub fn significant_outages(&self, load: TimeWindow) -> Vec<TimeWindow> {
         let n = self.acknowledged as f64;
         if n < MIN_WRITES {
@@ -131,16 +172,20 @@ impl WriteOutageTracker {
         }
         let mut all = self.listed.clone();
         self.ongoing(load.to).into_iter().for_each(|outage| add_to_list(&mut all, outage));
+        // A client that only thinks after a failure shows nothing about the rest of the time.
+        all.retain(|outage| outage.idle <= MAX_BACKOFF.max(Micros(outage.window.duration().0 / 2)));
         let mut found: Vec<TimeWindow> = Vec::new();
         loop {
             // The time of the outages is excluded from the mean rate.
             let outages_us: u64 = found.iter().map(|outage| outage.duration().0).sum();
             let mean = load.duration().0.saturating_sub(outages_us) as f64 / n;
-            let limit = (mean * (libm::log(n) + MARGIN_IN_MEAN_PAUSES))
-                .max(2.0 * self.total_latency.0 as f64 / n);
-            let longer = Vec::from_iter(
-                all.iter().copied().filter(|outage| outage.duration().0 as f64 >= limit),
-            );
+            let is_long = |outage: &&WriteOutage| {
+                let pause = mean.max(outage.usual_pause.0 as f64);
+                let limit = (pause * (libm::log(n) + MARGIN_IN_MEAN_PAUSES))
+                    .max(2.0 * self.total_latency.0 as f64 / n);
+                outage.window.duration().0 as f64 >= limit
+            };
+            let longer = Vec::from_iter(all.iter().filter(is_long).map(|outage| outage.window));
             // The limit decreases with each outage that is found, so the list can only grow.
             if longer.len() <= found.len() {
                 return longer;
@@ -151,17 +196,17 @@ impl WriteOutageTracker {
 }
 
 /// Outages overlap if a write has outlasted the conflict or the abort that ended the earlier one.
-fn add_to_list(list: &mut Vec<TimeWindow>, mut outage: TimeWindow) {
-    if outage.duration() < MIN_LISTED_OUTAGE {
+fn add_to_list(list: &mut Vec<WriteOutage>, mut outage: WriteOutage) {
+    if outage.window.duration() < MIN_OUTAGE {
         return;
     }
-    while let Some(earlier) = list.pop_if(|earlier| earlier.to > outage.from) {
-        outage.from = outage.from.min(earlier.from);
+    while let Some(earlier) = list.pop_if(|earlier| earlier.window.to > outage.window.from) {
+        outage.window.from = outage.window.from.min(earlier.window.from);
     }
     list.push(outage);
     if list.len() > MAX_LISTED_OUTAGES {
         list.remove(
-            (0..list.len()).min_by_key(|index| list[*index].duration()).unwrap_or_default(),
+            (0..list.len()).min_by_key(|index| list[*index].window.duration()).unwrap_or_default(),
         );
     }
 }
@@ -228,6 +273,25 @@ mod tests {
     }
 
     #[test]
+    fn the_time_after_the_last_failure_is_not_observed() {
+        let load = window(0, 30_000);
+        let writes = (0..100).map(|at| (10 * at, Ok, 10 * at + 5));
+        let tracker = track(load, writes.chain([(1_000, Network, 1_200), (21_000, Ok, 21_010)]));
+        let longest = tracker.longest_until(load.to, &DisturbanceMonitor::default()).unwrap();
+        assert_eq!((longest.duration, longest.observed), (ms(20_010), ms(210)));
+        assert_eq!(tracker.significant_outages(load), []);
+    }
+
+    #[test]
+    fn a_wait_is_judged_by_the_rate_before_it() {
+        let load = window(0, 120_000);
+        let fast = (0..10_000).map(|at| (at, Ok, at + 1));
+        let slow = (10..110).map(|second| (1_000 * second, Ok, 1_000 * second + 1));
+        let late = [(110_000, Ok, 110_700)];
+        assert_eq!(track(load, fast.chain(slow).chain(late)).significant_outages(load), []);
+    }
+
+    #[test]
     fn the_list_is_bounded() {
         let writes = (0..1_000).map(|second| (1_000 * second, Ok, 1_000 * second + 900));
         assert_eq!(track(window(0, 1_000_000), writes).listed.len(), MAX_LISTED_OUTAGES);
@@ -246,7 +310,11 @@ mod tests {
             tracker.record_end(ms(0), Ok, window(sent, ended), &monitor);
             assert_eq!(
                 tracker.longest_until(ms(ended), &monitor),
-                Some(LongestOutage { duration: ms(expected), with_pauses: ms(ended) })
+                Some(LongestOutage {
+                    duration: ms(expected),
+                    with_pauses: ms(ended),
+                    observed: ms(expected)
+                })
             );
         }
     }
@@ -262,6 +330,9 @@ mod tests {
         }
         tracker.record_end(ms(100), Ok, window(100, 700), &monitor);
         let outage = tracker.longest_until(ms(700), &monitor);
-        assert_eq!(outage, Some(LongestOutage { duration: ms(76), with_pauses: ms(600) }));
+        assert_eq!(
+            outage,
+            Some(LongestOutage { duration: ms(76), with_pauses: ms(600), observed: ms(76) })
+        );
     }
 }

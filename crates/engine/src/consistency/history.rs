@@ -69,6 +69,8 @@ pub struct OperationHistory {
     /// and no browser may have sent the write twice.
     rejections_are_final: bool,
     has_connection_failed: bool,
+    /// Whether reads were checked as the leader's at a node that turned out to have no role.
+    pub has_withdrawn_role: bool,
     /// The violations that were found.
     pub findings: ConsistencyFindings,
 }
@@ -316,6 +318,20 @@ impl OperationHistory {
             is_foreign,
             acknowledged,
         });
+    }
+
+    /// Allows the stale reads at a node that were violations only because it seemed to lead.
+    pub(crate) fn withdraw_role(&mut self, node: u16, operations: &[Operation]) {
+        for (&(op, at), counts) in &mut self.reads {
+            if at == node && !operations[usize::from(op)].linearizable {
+                let foreign = std::mem::take(&mut counts.foreign);
+                counts.stale += foreign;
+                counts.stale_foreign += foreign;
+                counts.stale_violations = 0;
+                self.findings.allow_stale_reads(op, node);
+                self.has_withdrawn_role = true;
+            }
+        }
     }
 
     fn record_checked_read(&mut self, read: &CheckedRead<'_>) {

@@ -45,6 +45,14 @@ impl ConsistencyFindings {
         }
     }
 
+    /// Allows the stale reads of this operation at this node.
+    pub(super) fn allow_stale_reads(&mut self, op: u8, node: u16) {
+        for finding in self.list.iter_mut().filter(|it| (it.op, it.node) == (op, node)) {
+            finding.is_allowed |=
+                matches!(finding.violation, ViolationKind::StaleRead | ViolationKind::ForeignRead);
+        }
+    }
+
     /// Whether a rejected write took effect.
     pub fn has_applied_rejected_write(&self) -> bool {
         let refused = |f: &ConsistencyFinding| {

@@ -22,7 +22,7 @@ use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, TimingAvailability, Transport};
 use crate::events::placement::SubscriberPlacement;
 use crate::identity::state::JarLoan;
-use crate::recorder::{PassSample, StepSample};
+use crate::recorder::{PassSample, StepPlace, StepSample};
 use crate::records::SharedPoolItem;
 use crate::request::exchange::{Exchange, Hop, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
@@ -146,7 +146,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let pass = self.keys.as_deref().zip(step).and_then(|(keys, step)| {
             Pass::for_lone_step(shared, step, keys, shared.identities.of_client(self.number))
         });
-        self.execute_request(&reserved, pass.as_deref(), due, now).await;
+        self.execute_request(&reserved, pass.as_deref(), None, due, now).await;
         step?.think
     }
 
@@ -256,21 +256,21 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             };
             // A step in flight is never sent again.
             let unsent = next_step.take();
+            let place = Some(StepPlace { flow, index });
             let Some(end) =
-                self.execute_request(&reserved, Some(pass), due, shared.clock.now()).await
+                self.execute_request(&reserved, Some(pass), place, due, shared.clock.now()).await
             else {
                 *next_step = unsent;
                 return None;
             };
             think = step.think;
             let sample = StepSample {
-                due,
                 outcome: end.outcome,
                 status: end.status,
                 time: end.response_time.since(queued),
                 is_last: index + 1 == steps.len(),
             };
-            shared.recording.recorder.borrow_mut().record_step(pass_sample, sample);
+            pass_sample.add_step(sample);
             if end.outcome != RequestOutcome::Ok {
                 break;
             }
@@ -379,6 +379,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         &self,
         reserved: &ReservedOperation,
         pass: Option<&Pass>,
+        step: Option<StepPlace>,
         due: Micros,
         now: Micros,
     ) -> Option<RequestEnd> {
@@ -420,9 +421,12 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
 
         pending.record_issued();
         let issued = pending.sample.issued;
-        if !is_read {
+        if is_read {
+            self.record_routed_read(&pending.sample);
+        } else {
             self.record_write_attempt(&pending.sample);
         }
+        pending.step = step;
         let write = TimedOperation::write(op as u8, pending.sample.first_node, self.number, issued);
         let history_entry =
             WriteTracker::new(shared).record_operation_start(&chosen, &request, write);
@@ -485,6 +489,18 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         chosen
     }
 
+    fn record_routed_read(&self, sample: &RequestSample) {
+        let shared = &*self.shared;
+        if let Some(routing) = shared.plan.switches.read_from
+            && shared.recording.is_measured(sample.issued)
+        {
+            let is_missed = self.route().misses(routing, sample.first_node, self.cluster_view());
+            let reads = &mut shared.recording.recorder.borrow_mut().traffic.routed_reads;
+            reads.count += 1;
+            reads.missed += u64::from(is_missed);
+        }
+    }
+
     fn record_write_attempt(&self, sample: &RequestSample) {
         let shared = &*self.shared;
         RunObserver::new(shared).observe_write_attempt(sample.due);
@@ -520,9 +536,15 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             SubscriberPlacement::new(shared)
                 .record_node_downtime(exchange.node, pending.sample.sent);
         }
-        // The refusal of a revoked client is neither a success nor an error.
-        let outcome =
-            if exchange.is_expected_refusal { RequestOutcome::Aborted } else { exchange.outcome };
+        let outcome = match exchange.outcome {
+            // The refusal of a revoked client is neither a success nor an error.
+            _ if exchange.is_expected_refusal => RequestOutcome::Aborted,
+            // It fails its pass.
+            RequestOutcome::NotFound | RequestOutcome::Conflict if pending.step.is_some() => {
+                RequestOutcome::Rejected
+            }
+            outcome => outcome,
+        };
         pending.sample.is_expected_refusal = exchange.is_expected_refusal;
         pending.record_outcome(
             outcome,
@@ -586,8 +608,12 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 self.consecutive_failures.get(),
                 self.backoff_rng.borrow_mut().uniform_unit(),
             );
-            self.not_before
-                .set(NotBefore { until: now + pause, cause: ClientPauseReason::Failure });
+            let cause = match self.consecutive_failures.get() {
+                _ if is_local_failure => ClientPauseReason::LocalFailure,
+                1 => ClientPauseReason::FirstFailure,
+                _ => ClientPauseReason::RepeatedFailure,
+            };
+            self.not_before.set(NotBefore { until: now + pause, cause });
         }
     }
 
@@ -622,10 +648,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let outcome = exchange.outcome;
         let response = exchange.reply();
         let now = sample.done;
+        self.pauses.record_request_end(outcome.is_error());
         if let Some(pause) = response.and_then(|reply| reply.retry_after) {
             self.not_before.set(NotBefore {
                 until: now + pause.min(MAX_RETRY_AFTER),
-                cause: ClientPauseReason::RetryAfter,
+                cause: ClientPauseReason::RetryAfter { is_after_error: outcome.is_error() },
             });
         }
         self.back_off_after_failure(outcome);

@@ -12,7 +12,7 @@ use fwit_stats::error_groups::ErrorGroupKey;
 use super::permits::ConnectionPermit;
 use super::request_log::ResponseDetails;
 use crate::environment::{Clock, TimingAvailability, Transport, TransportResponse};
-use crate::recorder::HopOverhead;
+use crate::recorder::{HopOverhead, StepPlace};
 use crate::records::SharedPoolItem;
 use crate::request::error_message::{KEY_PLACEHOLDER, replace_item_key_with_placeholder};
 use crate::request::exchange::{Exchange, Hop, HopObserver, OperationRequest};
@@ -29,6 +29,8 @@ pub(super) struct PendingRequest<'a, T: Transport, C: Clock> {
     /// The address that its client uses at each node.
     addresses: &'a RefCell<Vec<Option<usize>>>,
     pub sample: RequestSample,
+    /// `None` outside a flow.
+    pub step: Option<StepPlace>,
     /// The node where its last hop is in flight, if one is.
     current_node: Option<u16>,
     /// Set once a hop has been redirected.
@@ -66,6 +68,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
             shared,
             addresses,
             sample,
+            step: None,
             current_node: None,
             hop_overhead: None,
             issued: false,
@@ -146,6 +149,9 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
         let mut recorder = self.shared.recording.recorder.borrow_mut();
         recorder.record_request_departure(self.sample.done);
         recorder.record_request_outcome(self.sample, self.current_node, known, pending_ticket);
+        if let Some(step) = self.step {
+            recorder.record_step_latency(step, &self.sample, known.as_ref(), pending_ticket);
+        }
         if let (Some(ticket), Some(overhead)) = (pending_ticket, self.hop_overhead.take()) {
             recorder.attach_hop_overhead(ticket, overhead);
         }

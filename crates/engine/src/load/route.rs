@@ -139,7 +139,7 @@ impl Route {
         }
     }
 
-    /// The node that the client chose at random when it was created. It never changes.
+    /// It never changes.
     pub fn home(&self) -> u16 {
         self.home
     }
@@ -179,6 +179,19 @@ impl Route {
         self.read_turn = self.read_turn.wrapping_add(1);
         self.last_read_node = Some(index.map_or(self.home, |index| nodes[index].0));
         self.last_read_node
+    }
+
+    /// Whether a read at this node is not known to be where the routing wants it.
+    pub(super) fn misses(&self, routing: ReadRouting, node: u16, cluster: ClusterView<'_>) -> bool {
+        match routing {
+            ReadRouting::Leader => cluster.leader.or(self.sticky_node) != Some(node),
+            ReadRouting::Home => node != self.home,
+            ReadRouting::Followers => {
+                cluster.leader.or(self.sticky_node).is_none_or(|leader| leader == node)
+                    || !cluster.node_health.is_up(node)
+            }
+            ReadRouting::Nearest => !cluster.node_health.is_up(node),
+        }
     }
 
     /// Updates the target. If it returns a loss, the client must search for the leader first, and
@@ -291,10 +304,16 @@ impl UnreachableNodes {
     }
 }
 
-/// The plan's seed determines it.
+/// The plan's seed determines it. A cluster's clients choose at random, as real ones do. Without a
+/// leader, nothing leads them to other nodes, so they take the nodes in turn, and none is left out.
 pub(crate) fn home_node(plan: &Plan, client: u32) -> u16 {
-    let nodes = plan.cluster.nodes.len() as u32;
-    RandomStream::new(plan.seed, "home", client.into()).uniform_below(nodes.max(1)) as u16
+    let nodes = (plan.cluster.nodes.len() as u32).max(1);
+    let draw =
+        |client: u32| RandomStream::new(plan.seed, "home", client.into()).uniform_below(nodes);
+    match plan.cluster.protocol.supports_leader_discovery() {
+        true => draw(client) as u16,
+        false => ((draw(0) + client % nodes) % nodes) as u16,
+    }
 }
 
 #[cfg(test)]

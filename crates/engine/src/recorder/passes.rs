@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use fwit_plan::protocol::Flow;
-use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::sample::{NetworkTiming, RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_run_file::flows::{FlowResult, FlowStepResult, StepTimes};
 use fwit_run_file::format::MAX_SERIES_BUCKETS;
@@ -37,11 +37,25 @@ impl PassSample {
             duration: Micros::ZERO,
         }
     }
+
+    pub(crate) fn add_step(&mut self, step: StepSample) {
+        self.steps += 1;
+        self.duration += step.time;
+        self.status = step.status;
+        if step.is_last || step.outcome != RequestOutcome::Ok {
+            self.outcome = step.outcome;
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct StepPlace {
+    pub flow: usize,
+    pub index: usize,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub struct StepSample {
-    pub due: Micros,
     pub outcome: RequestOutcome,
     pub status: u16,
     /// Its response time.
@@ -96,17 +110,21 @@ fn entry_at<T: Default + Clone>(list: &mut Vec<T>, index: usize) -> &mut T {
 }
 
 impl Recorder {
-    pub(crate) fn record_step(&mut self, pass: &mut PassSample, step: StepSample) {
-        if self.is_in_measured_window(step.due) {
-            entry_at(&mut entry_at(&mut self.flows, pass.flow).steps, pass.steps)
+    /// Records the cluster latency of a step, now or when the timing with this ticket arrives.
+    pub(crate) fn record_step_latency(
+        &mut self,
+        step: StepPlace,
+        sample: &RequestSample,
+        wire: Option<&NetworkTiming>,
+        timing_ticket: Option<u64>,
+    ) {
+        if let Some(pending) = timing_ticket.and_then(|it| self.pending_timings.get_mut(&it)) {
+            pending.step = Some(step);
+        } else if self.is_in_measured_window(sample.issued) {
+            let latency = sample.latency_breakdown(wire).redirect_plus_service_time();
+            entry_at(&mut entry_at(&mut self.flows, step.flow).steps, step.index)
                 .durations
-                .record(step.outcome, step.time);
-        }
-        pass.steps += 1;
-        pass.duration += step.time;
-        pass.status = step.status;
-        if step.is_last || step.outcome != RequestOutcome::Ok {
-            pass.outcome = step.outcome;
+                .record(sample.outcome, latency);
         }
     }
 

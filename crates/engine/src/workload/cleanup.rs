@@ -78,6 +78,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         let history = self.recording.history.borrow();
         let has_finding = history.findings.as_slice().iter().any(|finding| !finding.is_allowed);
         let has_contradiction = self.plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES
+            && !history.has_withdrawn_role
             && history.linearizability.violating_key_count() > 0;
         let has_lost_events = || {
             self.plan.switches.verify

@@ -31,7 +31,7 @@ static FIELDS: [PlanField; 30] = [
         .in_section(SECTION_LOAD)
         .with_default("50")
         .with_range(1.0, 10_000.0)
-        .with_description("Concurrent clients. Each picks a node at random."),
+        .with_description("Concurrent clients. Each has a home node."),
     PlanField::new("load.duration_s", "Duration", Seconds)
         .in_section(SECTION_LOAD)
         .with_unit(FieldUnit::Seconds)

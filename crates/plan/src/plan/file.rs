@@ -8,7 +8,7 @@ use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
 use super::read_routing::ReadRouting;
 use super::sim::SimCluster;
 use crate::protocol::file::ProtocolFile;
-use crate::protocol::{LEADERLESS_PROTOCOLS, SIMULATED_PROTOCOL};
+use crate::protocol::{ForwardedRead, LEADERLESS_PROTOCOLS, SIMULATED_PROTOCOL};
 
 /// The current version of the plan file format. Each version has only added fields.
 pub const PLAN_FORMAT_VERSION: u32 = 7;
@@ -134,6 +134,43 @@ impl PlanFile {
     /// Whether reads may go to other nodes than writes do.
     pub fn routes_reads_separately(&self) -> bool {
         self.read_from.is_some_and(|routing| routing != ReadRouting::Leader)
+    }
+
+    /// The reads of its protocol that may go through the leader.
+    pub fn forwarded_reads(&self) -> Vec<ForwardedRead<'_>> {
+        ForwardedRead::list(&self.cluster.protocol, self.cluster.custom.as_ref())
+    }
+
+    /// The first of them that it routes to other nodes than the leader.
+    pub fn routed_forwarded_read(&self) -> Option<ForwardedRead<'_>> {
+        let mut reads = self.forwarded_reads().into_iter();
+        reads.find(|read| self.routes_reads_separately() && self.sends(read.name))
+    }
+
+    /// Whether an operation has a weight, or is a step of a flow that has one.
+    pub fn sends(&self, operation: &str) -> bool {
+        let has_weight = |name: &str| self.mix.get(name).is_some_and(|weight| *weight > 0);
+        let flows = self.cluster.custom.iter().flat_map(|protocol| &protocol.flows);
+        let mut steps = flows.filter(|(name, _)| has_weight(name)).flat_map(|(_, steps)| steps);
+        has_weight(operation)
+            || steps.any(|step| step.is_enabled() && step.operation() == operation)
+    }
+
+    /// `reads from followers`. `None` without `read_from`.
+    pub fn routing_label(&self) -> Option<&'static str> {
+        Some(self.read_from?.label_for(self.routed_forwarded_read().is_some()))
+    }
+
+    /// Says that its routed reads may not be served where they are sent.
+    pub fn describe_forwarded_read(&self) -> Option<String> {
+        let ForwardedRead { name, local } = self.routed_forwarded_read()?;
+        let advice = local.map(|local| {
+            format!(" For reads that each node serves itself, put “{local}” into the mix instead.")
+        });
+        Some(format!(
+            "“{name}” is no local read, so a follower may forward it to the leader.{}",
+            advice.unwrap_or_default()
+        ))
     }
 
     /// Whether the nodes of its protocol report a leader.

@@ -2,7 +2,9 @@
 
 use super::presets::PRESET_PLAN_NAME;
 use super::read_routing::ReadRouting;
+use super::serialization::to_plan_file;
 use super::{LoadModel, LoadStage, Plan, SIM_PRESETS, SimCluster, preset_sim_cluster};
+use crate::protocol::ForwardedRead;
 use crate::protocol::HttpMethod;
 use crate::url_parts::has_scheme;
 
@@ -27,7 +29,8 @@ pub struct GeneratedNameParts {
     pub load_label: String,
     /// Whether leader stickiness is on. `None` if the protocol has no leader.
     pub sticky: Option<bool>,
-    pub read_from: Option<ReadRouting>,
+    /// It takes the place of the stickiness.
+    pub routing_label: Option<&'static str>,
     /// Number of nodes.
     pub nodes: usize,
 }
@@ -48,7 +51,7 @@ impl GeneratedNameParts {
                 .protocol
                 .supports_leader_discovery()
                 .then_some(!plan.switches.disable_leader_stickiness),
-            read_from: plan.switches.read_from,
+            routing_label: plan.routing_label(),
             nodes: plan.cluster.nodes.len(),
         }
     }
@@ -63,7 +66,7 @@ impl GeneratedNameParts {
         let mut parts = Vec::from_iter(self.scenario.clone());
         parts.push(self.load_label.clone());
         if let Some(sticky) = self.sticky.filter(|_| with_sticky) {
-            parts.push(self.read_from.map_or(stickiness_label(sticky), ReadRouting::label).into());
+            parts.push(self.routing_label.unwrap_or(stickiness_label(sticky)).into());
         }
         if self.scenario.is_none() {
             parts.push(format!("{} node{}", self.nodes, if self.nodes == 1 { "" } else { "s" }));
@@ -150,12 +153,19 @@ impl Plan {
         self.with_routing_label(label)
     }
 
-    /// The plan with this routing, and a name that says so.
+    /// `reads from followers`. `None` without `read_from`.
+    pub fn routing_label(&self) -> Option<&'static str> {
+        self.switches.read_from.and_then(|_| to_plan_file(self).routing_label())
+    }
+
+    /// The plan with this routing, the protocol's local reads, and a name that says so.
     #[must_use]
     pub fn with_read_routing(mut self, routing: ReadRouting) -> Plan {
         self.switches.disable_leader_stickiness = false;
         self.switches.read_from = Some(routing);
-        self.with_routing_label(routing.label())
+        ForwardedRead::replace_in_mix(&to_plan_file(&self).forwarded_reads(), &mut self.mix);
+        let label = self.routing_label().unwrap_or(routing.label());
+        self.with_routing_label(label)
     }
 
     fn with_routing_label(mut self, label: &str) -> Plan {
@@ -197,7 +207,7 @@ fn stickiness_label(is_sticky: bool) -> &'static str {
 
 pub fn is_stickiness_label(part: &str) -> bool {
     [true, false].map(stickiness_label).contains(&part)
-        || ReadRouting::ALL.map(ReadRouting::label).contains(&part)
+        || ReadRouting::all_labels().any(|label| label == part)
 }
 
 /// Without the routing, which fwit adds to the name of a run.

@@ -36,6 +36,20 @@ impl ReadRouting {
         }
     }
 
+    /// If the leader may serve the reads, the label claims only where they are sent.
+    pub fn label_for(self, has_forwarded_reads: bool) -> &'static str {
+        match self {
+            Self::Home if has_forwarded_reads => "reads sent to home nodes",
+            Self::Followers if has_forwarded_reads => "reads sent to followers",
+            Self::Nearest if has_forwarded_reads => "reads sent to the nearest nodes",
+            _ => self.label(),
+        }
+    }
+
+    pub fn all_labels() -> impl Iterator<Item = &'static str> {
+        Self::ALL.into_iter().flat_map(|routing| [routing.label(), routing.label_for(true)])
+    }
+
     /// Whether each client reads from several nodes.
     pub fn spreads_reads(self) -> bool {
         matches!(self, Self::Followers | Self::Nearest)

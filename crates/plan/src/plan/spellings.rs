@@ -185,6 +185,7 @@ pub(super) fn implied_load_fields(shorthand: &str) -> Vec<(&'static str, Value)>
             let max_duration_s = field_range("load.duration_s").max;
             vec![("warmup_s", 0.into()), ("duration_s", max_duration_s.into())]
         }
+        "load.stages" => vec![("warmup_s", 0.into())],
         "think" => vec![("think_jitter_ms", 0.into())],
         _ => Vec::new(),
     }
@@ -317,6 +318,11 @@ impl<'t> WrittenFile<'t> {
         }
         if has_requests {
             self.add_implied_fields(load, "load.requests");
+        }
+        let has_stages =
+            load.get("stages").and_then(Value::as_array).is_some_and(|it| !it.is_empty());
+        if has_stages && !load.contains_key("warmup_s") {
+            self.add_implied_fields(load, "load.stages");
         }
         if self.is_short {
             add_load_defaults(load);
@@ -592,6 +598,8 @@ thresholds:
             load("{stages: [{duration: 1m, rate: 5}]}"),
             load("{model: open, stages: [{duration_s: 60, rate_per_s: 5}]}")
         );
+        let stages = "stages: [{duration: 20s, clients: 2}]";
+        assert_eq!(load(&format!("{{{stages}}}")), load(&format!("{{{stages}, warmup: 0}}")));
         assert_eq!(load("{requests: 7}"), load("{requests: 7, warmup_s: 0, duration_s: 86400}"));
     }
 

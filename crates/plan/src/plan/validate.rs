@@ -16,8 +16,9 @@ use super::{
     LoadConfig, LoadModel, NodeConfig, Plan, SimCluster, Threshold, chaos, stages,
 };
 use crate::protocol::{
-    BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, MAX_RENDERED_MIB, Operation, OperationKind, Protocol,
-    RecordGuard, SIMULATED_PROTOCOL, built_in_protocol, compile_protocol, with_key_per_client,
+    BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, ForwardedRead, MAX_RENDERED_MIB, Operation, OperationKind,
+    Protocol, RecordGuard, SIMULATED_PROTOCOL, built_in_protocol, compile_protocol,
+    with_key_per_client,
 };
 
 /// # Errors
@@ -302,6 +303,9 @@ fn validate_mix(
         for (name, weight) in &mut weights {
             *weight = file.mix.get(name).copied().unwrap_or_default();
         }
+    }
+    if file.read_from.is_some() && weights == protocol.source_file().default_mix() {
+        ForwardedRead::replace_in_mix(&file.forwarded_reads(), &mut weights);
     }
 
     let operations = protocol.operations();

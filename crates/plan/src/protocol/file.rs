@@ -652,6 +652,10 @@ impl FlowStepSpec {
         }
     }
 
+    pub fn has_think_time(&self) -> bool {
+        self.options().is_some_and(|options| options.think.is_some())
+    }
+
     pub fn edit_options(&mut self, edit: impl FnOnce(&mut FlowStepOptions)) {
         let mut options = self.to_options();
         edit(&mut options);

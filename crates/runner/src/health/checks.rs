@@ -208,7 +208,7 @@ pub(super) fn find_rate_not_sustained(input: &HealthInput) -> Option<Finding<'st
 }
 
 pub(super) fn find_client_backoff(input: &HealthInput) -> Option<Finding<'static>> {
-    let ClientPauseTotals { after_failures, retry_after } = input.paused;
+    let ClientPauseTotals { after_failures, retry_after, .. } = input.paused;
     let longest = after_failures.max(retry_after);
     let is_notable =
         longest > Micros::ZERO && longest.0 * NOTABLE_PAUSE_DIVISOR >= input.measured_duration().0;

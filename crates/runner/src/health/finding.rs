@@ -300,7 +300,7 @@ pub(super) fn describe_finding(finding: Finding<'_>) -> String {
 pub(super) fn labeled_pauses(
     totals: ClientPauseTotals,
 ) -> impl Iterator<Item = (Micros, &'static str)> {
-    let ClientPauseTotals { after_failures, retry_after } = totals;
+    let ClientPauseTotals { after_failures, retry_after, .. } = totals;
     let all =
         [(after_failures, "after failed connections"), (retry_after, "because of Retry-After")];
     all.into_iter().filter(|(time, _)| *time > Micros::ZERO)

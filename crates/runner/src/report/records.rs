@@ -17,6 +17,7 @@ use fwit_engine::workload::labels::ResultLabels;
 use fwit_plan::plan::LoadModel;
 use fwit_quantities::sample::HttpVersion;
 use fwit_quantities::units::Micros;
+use fwit_run_file::client_pauses::ClientPauses;
 use fwit_run_file::format::{
     ClientOperationStats, ClientRecord, ConcurrencyStats, HomeRecord, NodeRecord, PerSecondRecord,
 };
@@ -144,6 +145,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 status_requests: tally.map_or(0, |t| t.status_requests),
                 rtt_us: tally.and_then(|t| t.min_rtt).map(|away| away.0),
                 discovered: node.discovered,
+                members: self.run.shared.routing.members.count_at(i as u16),
             }
         })
         .collect()
@@ -257,11 +259,22 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         (open && seconds > 0.0).then(|| self.run.shared.workload.due.measured() as f64 / seconds)
     }
 
+    pub(super) fn client_pauses(&self, recorder: &Recorder, now: Micros) -> ClientPauses {
+        let sum = self.sum_client_pauses(recorder, now);
+        let measured_us = recorder.window_bounds().measured_until(now).duration().0;
+        ClientPauses {
+            active_us: (recorder.mean_active_clients(now) * measured_us as f64).round() as u64,
+            after_failure_us: sum.hiding_errors.0,
+            before_success_us: sum.hiding_successes.0,
+        }
+    }
+
     /// What was sent, and what a fixed rate scheduled in vain.
     pub(super) fn traffic_counts(&self, now: Micros) -> TrafficCounts {
         let shared = &self.run.shared;
         let mut traffic = shared.traffic_counts();
         let recorder = shared.recording.recorder.borrow();
+        traffic.pauses = self.client_pauses(&recorder, now);
         // A closed load has no schedule, but may also fail to send its requests.
         let is_closed = matches!(shared.plan.load.model, LoadModel::Closed { .. });
         traffic.scheduled = if is_closed && traffic.unsent > 0 {
@@ -343,18 +356,8 @@ pub(super) fn collect_leadership<T: Transport, C: Clock>(
             term: span.term,
         })
         .collect();
-    // If the load itself changes, its mean rate does not show which waits are usual.
-    let load_varies =
-        !shared.plan.load.stages.is_empty() || shared.workload.load_override.get().is_some();
-    let gaps = if load_varies {
-        Vec::new()
-    } else {
-        shared
-            .recording
-            .write_outages
-            .borrow()
-            .significant_outages(TimeWindow { from: start, to: end })
-    };
+    let load = TimeWindow { from: start, to: end };
+    let gaps = shared.recording.write_outages.borrow().significant_outages(load);
     let gaps: Vec<WriteGap> = gaps
         .into_iter()
         .map(|TimeWindow { from, to }| {

@@ -4,19 +4,19 @@ use std::ops::Range;
 
 use fwit_analysis::checks;
 use fwit_analysis::run::client_groups::ClientGroups;
-use fwit_analysis::run::headline_warnings::{self, SecondActivity};
-use fwit_analysis::run::second_state::SecondState;
+use fwit_analysis::run::headline_warnings::build_headline_warnings;
+use fwit_analysis::run::outages::{Outage, SecondActivity, find_outages_in};
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{
-    ErrorGroup, LiveRunPhase, LiveSnapshot, RunView, StatsRow, SubscriberResults,
+    LiveRunPhase, LiveSnapshot, PercentileVisibility, RecentFigures, RunFile, RunView,
+    SubscriberResults, percentile_visibility,
 };
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::recorder::Recorder;
 use fwit_engine::run_state::load_level::LoadLevel;
-use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::LoadModel;
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::NodeRecord;
+use fwit_run_file::format::{NodeRecord, OperationSecondStats};
 
 use super::RunReporter;
 
@@ -39,7 +39,14 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
 
         let recorder = shared.recording.recorder.borrow();
         view.file.errors.truncate(MAX_LIVE_ERROR_GROUPS);
-        view.headlines = self.headline_warnings(&recorder, now, &view.total, &view.file.errors);
+        let complete_seconds = self.count_complete_seconds(&recorder, now);
+        view.outages = list_outages(&recorder, &view.file, complete_seconds);
+        // Right after the warm-up, there may be no finished requests yet.
+        if view.file.window.measured_s > 0.0 && view.total.successes() + view.total.errors() > 0 {
+            let mut measured = view.outages.clone();
+            measured.retain(|outage| outage.until_s > view.file.window.warmup_s);
+            view.headlines = build_headline_warnings(&view.total, &view.file.errors, &measured);
+        }
         let start_warning = self.run.start_warning();
         if let Some(warning) = &start_warning {
             view.headlines.insert(0, warning.clone());
@@ -65,6 +72,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             phase,
             elapsed_us,
             total_us: self.expected_duration_us(elapsed_us),
+            recent: recent_figures(&recorder, complete_seconds),
             in_flight: in_flight.value(),
             waiting: waiting.value(),
             events_received: shared.recording.ledger.borrow().total_received(),
@@ -127,33 +135,56 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         }
     }
 
-    /// Warnings to show before all numbers, for the measured window so far.
-    fn headline_warnings(
-        &self,
-        recorder: &Recorder,
-        now: Micros,
-        total: &StatsRow,
-        errors: &[ErrorGroup],
-    ) -> Vec<String> {
-        let RunWindows { start, measured_from: from, measured_to: to } = recorder.window_bounds();
-        // Right after the warm-up, there may be no finished requests yet.
-        if now <= from || total.issued == 0 || total.successes() + total.errors() == 0 {
-            return Vec::new();
-        }
-
-        let (in_flight, waiting) = (recorder.in_flight_gauge(), recorder.waiting_gauge());
-        let second = |at: Micros| (at.since(start).0 / 1_000_000) as usize;
-        let cells = recorder.second_tallies();
-        let facts = (second(from)..second(now.min(to))).map(|s| {
-            let operations = || cells.get(s).into_iter().flat_map(|cell| &cell.ops);
-            let state = SecondState::new(
-                operations().map(|op| u64::from(op.successes)).sum(),
-                operations().map(|op| u64::from(op.errors)).sum(),
-                (in_flight.mean_in_second(s) + waiting.mean_in_second(s)) as f32,
-            );
-            SecondActivity { t_s: s as u32, state }
-        });
-        let facts: Vec<_> = facts.collect();
-        headline_warnings::build_headline_warnings(total, errors, &facts)
+    /// The finished seconds, without those after the load.
+    fn count_complete_seconds(&self, recorder: &Recorder, now: Micros) -> usize {
+        let windows = recorder.window_bounds();
+        let load_s = (windows.measured_to.since(windows.start).0 / 1_000_000) as usize;
+        self.finished_seconds(recorder, 0, now).end.min(load_s)
     }
+}
+
+/// Those of the first `count` seconds, warm-up included.
+fn list_outages(recorder: &Recorder, file: &RunFile, count: usize) -> Vec<Outage> {
+    let tallies = recorder.second_tallies();
+    let has_succeeded = |op: usize| tallies.iter().any(|second| second.ops[op].successes > 0);
+    let working = Vec::from_iter((0..file.operations.len()).filter(|op| has_succeeded(*op)));
+    let seconds = (0..count).map(|t_s| {
+        let gauges = [recorder.in_flight_gauge(), recorder.waiting_gauge()];
+        let pending: f64 = gauges.iter().map(|gauge| gauge.mean_in_second(t_s)).sum();
+        let mut second = SecondActivity::new(t_s as u32, pending as f32);
+        if let Some(tally) = tallies.get(t_s) {
+            working
+                .iter()
+                .for_each(|&op| second.add(Some(file.operations[op].kind), &tally.ops[op]));
+        }
+        second
+    });
+    find_outages_in(file, &Vec::from_iter(seconds))
+}
+
+/// Of the last of the first `count` seconds.
+fn recent_figures(recorder: &Recorder, count: usize) -> RecentFigures {
+    /// With fewer requests, the figures of a second are mostly chance.
+    const MIN_REQUESTS: u32 = 20;
+    const MAX_SECONDS: usize = 10;
+    let mut sum = OperationSecondStats::default();
+    let mut length_s = 0;
+    for t_s in (0..count).rev().take(MAX_SECONDS) {
+        let ops = || recorder.second_tallies().get(t_s).into_iter().flat_map(|second| &second.ops);
+        // An earlier, busier second would outweigh the present.
+        let is_busy = ops().map(|op| op.successes + op.errors).sum::<u32>() >= MIN_REQUESTS;
+        if length_s > 0 && (is_busy || sum.successes + sum.errors >= MIN_REQUESTS) {
+            break;
+        }
+        ops().for_each(|op| sum.merge(op));
+        length_s += 1;
+    }
+    let [p50_us, p99_us] = [0.5, 0.99].map(|quantile| {
+        let visibility = percentile_visibility(quantile, sum.cluster.count());
+        sum.cluster
+            .value_at_quantile(quantile)
+            .filter(|_| visibility != PercentileVisibility::Hidden)
+    });
+    let rate_per_s = f64::from(sum.successes) / f64::from(length_s.max(1));
+    RecentFigures { rate_per_s, errors: sum.errors.into(), p50_us, p99_us }
 }

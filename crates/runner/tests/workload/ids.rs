@@ -23,6 +23,9 @@ fn four_curl_commands_give_a_valid_run() {
         scenario.plan["load"] = load;
         (scenario.plan["load"]["warmup_s"], scenario.plan["load"]["duration_s"]) =
             (json!(0), json!(30));
+        // Each node needs a client.
+        let clients = scenario.plan["load"]["entities"].as_u64().unwrap();
+        scenario.plan["cluster"]["nodes"].as_array_mut().unwrap().truncate(clients as usize);
         let file = scenario.run(&api).unwrap();
         assert_eq!(overall_status(&file.checks), CheckStatus::Passed, "{:#?}", file.checks);
         assert_check(&file, CheckKind::ValuesMatch, CheckStatus::Passed, "checked");

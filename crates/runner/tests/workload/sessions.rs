@@ -137,8 +137,7 @@ fn sessions_order_and_counts_match_the_servers_log() {
             // Neither pauses nor the wait for a client are the server's time.
             let view = build_run_view(&file);
             assert!(
-                view.flows[0].response.max_us.max(view.flow_steps[0][0].response.max_us)
-                    < 1_000_000
+                view.flows[0].response.max_us.max(view.flow_steps[0][0].cluster.max_us) < 1_000_000
             );
         }
     }
@@ -240,7 +239,7 @@ fn pauses_between_failures_belong_to_the_outage() {
 fn a_step_has_only_its_own_requests() {
     let yaml = "steps: [{get: /a, name: a}, {post: /third}, {get: /a, name: a}]\ncookies: true\nload: {clients: 1, requests: 11}";
     let view = build_run_view(&Scenario::from_short_form(yaml).run(&start_site()).unwrap());
-    assert_eq!(Vec::from_iter(view.flow_steps[0].iter().map(|row| row.response.count)), [4, 3, 3]);
+    assert_eq!(Vec::from_iter(view.flow_steps[0].iter().map(|row| row.cluster.count)), [4, 3, 3]);
 }
 
 #[test]

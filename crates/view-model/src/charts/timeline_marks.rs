@@ -93,7 +93,7 @@ impl<'a> TimelineMarks<'a> {
             }
         }
         for outage in self.outages {
-            let scope = if outage.is_writes_only { "writes, " } else { "" };
+            let scope = outage.scope.plural().map(|it| format!("{it}, ")).unwrap_or_default();
             let label = format!("{scope}{}", outage.describe_duration());
             add("Outage", [outage.from_s, outage.until_s], &label, HighlightKind::Outage);
         }

@@ -15,6 +15,7 @@ use fwit_analysis::run::view::{OperationKind, RunEndReason, RunView};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::capitalize;
+use fwit_run_file::format::ErrorGroup;
 use fwit_run_file::import_source::{
     ASSUMED_DURATION, LATENCY_STEP_US, UNCOUNTED_FAILURES, UNREAD_DATA,
 };
@@ -28,6 +29,7 @@ use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::share_link_messages::omitted_data_message;
 use crate::run::browser::describe_browser_limit;
 use crate::run::checks::{describe_inconclusive, describe_unchecked};
+use crate::run::errors::quote_error;
 use crate::run::facts::late_responses_note;
 use crate::run::messages::describe_timing_problem;
 use crate::run::read_routing::{StaleReads, describe_stale_reads};
@@ -398,10 +400,15 @@ fn add_differences_of_work(caveats: &mut Caveats, input: HeadlineInput) {
     }
     let errors = cells().filter_map(|cell| cell.error_share).fold(0.0, f64::max);
     if errors > NOTABLE_ERROR_SHARE && caveats.line(Cause::FailuresInLatency).is_none() {
-        caveats.add(
-            Cause::Errors,
-            format!("Up to {} of the requests failed.", format_percent(errors)),
-        );
+        let runs = input.runs.iter();
+        let worst = runs.max_by(|a, b| a.total.error_share().total_cmp(&b.total.error_share()));
+        let error = worst.and_then(|run| ErrorGroup::most_frequent(&run.file.errors));
+        let end = match error.filter(|group| !group.is_unexplained()) {
+            Some(group) => format!(", most often with: {}", quote_error(group)),
+            None => ".".into(),
+        };
+        let share = format_percent(errors);
+        caveats.add(Cause::Errors, format!("Up to {share} of the requests failed{end}"));
     }
 }
 

@@ -330,8 +330,7 @@ fn describe_outage(
     let outages =
         names.iter().zip(whole_runs).filter_map(|(name, run)| Some((name, longest_outage(run)?)));
     let (name, outage) = outages.max_by_key(|(_, outage)| outage.duration())?;
-    let article = if outage.is_writes_only { "a" } else { "an" };
-    Some(format!("“{name}” had {article} {} of {}.", outage.label(), outage.describe_duration()))
+    Some(format!("“{name}” had {} of {}.", outage.label(), outage.describe_duration()))
 }
 
 /// The baseline's failures never hide those of the other runs, unless its data was wrong.

@@ -55,9 +55,12 @@ fn describe_counting(run: &RunView) -> String {
             format_count_with_noun(run.total.issued, "request")
         ));
     }
-    sentences.push("Times are response times, without pauses and failures.".into());
+    sentences.push(
+        "Times leave out pauses and failures. A pass includes waits in the load generator.".into(),
+    );
     let cut_off = run.file.flows.iter().map(|flow| flow.cut_off).fold(0, u64::saturating_add);
-    if cut_off > 0 {
+    // Otherwise its warning says why they have ended.
+    if cut_off > 0 && run.file.describe_withheld_load().is_none() {
         sentences.push(format!(
             "{} did not finish in the measured time, which is no failure.",
             format_count_with_noun(cut_off, "pass")
@@ -137,7 +140,7 @@ fn list_steps_that_are_off<'a>(run: &'a RunView, flow: &FlowResult) -> Vec<(usiz
 
 fn time_cells(row: &StatsRow) -> [TableCell; 3] {
     PERCENTILES
-        .map(|percentile| value_cell(StatColumn::Percentile(percentile), row, Measure::Response))
+        .map(|percentile| value_cell(StatColumn::Percentile(percentile), row, Measure::Cluster))
 }
 
 fn bar_cell(flow: &FlowResult, passed: u64, step: &FlowStepResult) -> TableCell {

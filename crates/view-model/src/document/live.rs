@@ -5,8 +5,8 @@ use fwit_analysis::judgement::Scope;
 use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::client_groups::format_medians_ms;
 use fwit_analysis::run::view::{
-    ErrorGroup, LiveRunPhase, LiveSnapshot, Measure, OperationKind, PerSecondView, Percentile,
-    RunEndReason, RunFile, RunView,
+    ErrorGroup, LiveRunPhase, LiveSnapshot, Measure, OperationKind, Outage, PerSecondView,
+    Percentile, RunEndReason, RunFile, RunView,
 };
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
@@ -34,7 +34,6 @@ use crate::filter_names::OPERATION_KINDS;
 use crate::number_format::{format_count_with_noun, format_elapsed, format_ms};
 use crate::page::view_state::ResultTab;
 use crate::run::capacity;
-use crate::run::faults::find_ongoing_outage_s;
 use crate::run::nodes::describe_leadership;
 
 #[derive(Clone, Copy, Debug)]
@@ -117,8 +116,10 @@ fn live_headline(input: LiveInput) -> String {
     if let Some(search) = &live.view.file.capacity {
         return capacity::capacity_search_progress_message(search, live.target_load);
     }
-    if let Some(idle_s) = find_ongoing_outage_s(live, input.seconds) {
-        return format!("{phase}: no request has succeeded for {idle_s} s.");
+    let length_s = |outage: &Outage| outage.duration().as_secs() as u64;
+    if let Some(outage) = live.view.outages.iter().find(|it| it.is_ongoing && length_s(it) > 0) {
+        let noun = outage.scope.noun();
+        return format!("{phase}: no {noun} has succeeded for {} s.", length_s(outage));
     }
     let Some(now) = input.seconds.last() else { return format!("{phase}.") };
     if now.errors > now.successes {
@@ -243,14 +244,9 @@ fn describe_preparation(live: &LiveSnapshot) -> String {
 
 /// Whether the plan sends both reads and writes. Early in a run, its figures may lack either.
 fn sends_reads_and_writes(file: &RunFile) -> bool {
-    let is_sent = |name: &String| {
-        let mut steps = file.flows.iter().flat_map(|flow| &flow.steps);
-        file.plan.mix.get(name).is_some_and(|weight| *weight > 0)
-            || steps.any(|step| step.op == *name)
-    };
-    OPERATION_KINDS
-        .iter()
-        .all(|(kind, _)| file.operations.iter().any(|op| op.kind == *kind && is_sent(&op.name)))
+    OPERATION_KINDS.iter().all(|(kind, _)| {
+        file.operations.iter().any(|op| op.kind == *kind && file.plan.sends(&op.name))
+    })
 }
 
 /// The most recent events are listed first.
@@ -319,41 +315,31 @@ fn timeline_and_subscriber_blocks(live: &LiveSnapshot) -> Vec<Block> {
 
 #[cfg(test)]
 mod tests {
-    use fwit_analysis::run::view::{LiveSnapshot, PerSecondView};
+    use fwit_analysis::run::view::OutageScope;
 
     use super::*;
     use crate::comparison::compared_runs::RunStyle;
 
     #[test]
-    fn shows_outage_in_its_first_second() {
-        let view = fwit_analysis::run::sample::sample_run_view("a", 1.0);
-        let live = &LiveSnapshot {
-            view,
-            phase: LiveRunPhase::Measuring,
-            in_flight: 6,
-            ..LiveSnapshot::default()
-        };
-        let headline = |successes: &[u32]| {
-            let second = |n: &u32| PerSecondView {
-                successes: *n,
-                in_flight: 1.0,
-                ..PerSecondView::default()
-            };
-            let seconds = &Vec::from_iter(successes.iter().map(second));
-            let style = &RunStyle::default_for_index(0);
+    fn the_headline_names_an_ongoing_outage() {
+        let headline = |is_ongoing| {
+            let mut view = fwit_analysis::run::sample::sample_run_view("a", 1.0);
+            let scope = OutageScope::All;
+            view.outages =
+                vec![Outage { from_s: 2.0, until_s: 3.0, scope, is_exact: false, is_ongoing }];
+            let live =
+                &LiveSnapshot { view, phase: LiveRunPhase::Measuring, ..LiveSnapshot::default() };
             live_headline(LiveInput {
                 live,
                 previous: live,
-                seconds,
+                seconds: &[PerSecondView::default()],
                 total_s: 10.0,
-                style,
+                style: &RunStyle::default_for_index(0),
                 baseline: None,
                 findings: &[],
             })
         };
-        let ordinary = "Running: so far, requests take 4.00 ms.";
-        assert_eq!(headline(&[110, 90]), ordinary);
-        assert_eq!(headline(&[110, 90, 0]), "Running: no request has succeeded for 1 s.");
-        assert_eq!(headline(&[1, 0, 2, 0]), ordinary, "a sparse load has idle seconds");
+        assert_eq!(headline(false), "Running: so far, requests take 4.00 ms.");
+        assert_eq!(headline(true), "Running: no request has succeeded for 1 s.");
     }
 }

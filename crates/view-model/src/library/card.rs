@@ -69,6 +69,8 @@ pub struct LibraryCard {
     pub sticky: bool,
     #[serde(default)]
     pub read_from: Option<ReadRouting>,
+    #[serde(default)]
+    pub has_forwarded_reads: bool,
     /// Whether the protocol has no leader, so stickiness has no meaning.
     #[serde(default)]
     pub is_leaderless: bool,
@@ -190,6 +192,7 @@ impl LibraryCard {
             nodes: u32::try_from(view.file.nodes.len()).unwrap_or(u32::MAX),
             sticky: view.is_sticky(),
             read_from: view.file.plan.read_from,
+            has_forwarded_reads: view.file.plan.routed_forwarded_read().is_some(),
             is_leaderless: !view.file.plan.has_leader(),
             simulated: view.is_simulated(),
             rate_per_s: view.total.rate_per_s,
@@ -272,6 +275,7 @@ impl LibraryCard {
             nodes: 0,
             sticky: false,
             read_from: None,
+            has_forwarded_reads: false,
             is_leaderless: false,
             simulated: view.is_simulated(),
             rate_per_s: 0.0,
@@ -303,6 +307,7 @@ impl LibraryCard {
                 nodes: first.nodes,
                 sticky: first.sticky,
                 read_from: first.read_from,
+                has_forwarded_reads: first.has_forwarded_reads,
                 is_leaderless: first.is_leaderless,
                 rate_per_s: first.rate_per_s,
                 p50_us: first.p50_us,

@@ -21,7 +21,9 @@ pub fn card_plan_summary(card: &LibraryCard) -> String {
     }
     let sticky = match card.sticky {
         _ if card.is_leaderless => "",
-        _ if let Some(routing) = card.read_from => &format!(", {}", routing.label()),
+        _ if let Some(routing) = card.read_from => {
+            &format!(", {}", routing.label_for(card.has_forwarded_reads))
+        }
         true => ", sticky",
         false => ", not sticky",
     };

@@ -223,11 +223,12 @@ pub fn automatic_plan_name(draft: &PlanDraft) -> String {
     let stages = stages::parse_stages(&draft.stages).unwrap_or_default();
     let scenario =
         || simulated_cluster_preset_name(draft).unwrap_or(name::CUSTOM_SCENARIO_NAME).to_string();
+    let routing = draft.field_text(READ_FROM_FIELD).and_then(|name| ReadRouting::from_name(&name));
     let parts = GeneratedNameParts {
         scenario: draft.is_simulated().then(scenario),
         load_label: name::format_load_label(draft.is_open_model(), level.trim(), &stages),
         sticky: has_leader(draft).then(|| !draft.is_switch_on(DISABLE_STICKINESS_FIELD)),
-        read_from: draft.field_text(READ_FROM_FIELD).and_then(|name| ReadRouting::from_name(&name)),
+        routing_label: routing.map(ReadRouting::label),
         nodes: draft.nodes.iter().filter(|n| !n.url.trim().is_empty()).count(),
     };
     parts.name_with_stickiness()

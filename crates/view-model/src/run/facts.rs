@@ -59,7 +59,7 @@ pub(crate) fn run_setup_facts(run: &RunView) -> Vec<Fact> {
     facts.push(Fact::other(format_planned_duration(Micros::from_secs(run.file.window.measured_s))));
     if run.file.plan.has_leader() {
         let text = if run.is_sticky() { "leader-sticky" } else { "not sticky" };
-        let text = run.file.plan.read_from.map_or(text, |routing| routing.label());
+        let text = run.file.plan.routing_label().unwrap_or(text);
         facts.push(Fact::new(FactKind::Stickiness, text));
     }
     if run.is_simulated() {

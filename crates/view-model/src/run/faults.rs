@@ -2,14 +2,13 @@
 
 use fwit_analysis::checks::{CheckKind, CheckStatus, overall_status};
 use fwit_analysis::run::fault_phases::MAX_FAULT_EFFECT_DELAY_S;
-use fwit_analysis::run::second_state::{SecondState, find_unserved_ranges, is_unlikely_by_chance};
 use fwit_analysis::run::view::{
-    DisturbanceKind, DisturbanceSpan, EventImpact, LiveSnapshot, PerSecondView, RunView,
-    ThroughputRecovery, TimeRangeStats, TimelineEventKind,
+    DisturbanceKind, DisturbanceSpan, EventImpact, RunView, ThroughputRecovery, TimeRangeStats,
+    TimelineEventKind,
 };
 use fwit_quantities::units::{Micros, capitalize, format_three_significant_digits};
 use fwit_run_file::faults::{FaultResult, RollingStep};
-use fwit_run_file::leadership::WriteGap;
+use fwit_run_file::leadership::{MIN_OUTAGE, WriteGap};
 
 use super::duration_format::{format_approximate_duration, format_gap_length};
 use crate::number_format::{format_count_with_noun, format_elapsed, format_integer};
@@ -18,8 +17,9 @@ use crate::number_format::{format_count_with_noun, format_elapsed, format_intege
 fn describe_worst_fault(run: &RunView) -> Option<Vec<String>> {
     let faults = list_faults(run);
     let worst = find_worst_fault(run)?;
-    let writes = longest_write_gap(run, worst)
-        .map(|gap| format!("no write was acknowledged for {}", format_gap_length(&gap)));
+    let gap = longest_write_gap(run, worst);
+    let writes =
+        gap.map(|gap| format!("no write was acknowledged for {}", format_gap_length(&gap)));
     let throughput = match worst.recovery {
         ThroughputRecovery::Unknown => None,
         ThroughputRecovery::Undisturbed => {
@@ -33,7 +33,12 @@ fn describe_worst_fault(run: &RunView) -> Option<Vec<String>> {
     let mut effects = writes.into_iter().chain(throughput);
     let fault = &worst.description;
     let time = format_elapsed(worst.at_s);
-    let mut sentences = vec![format!("After “{fault}” at {time}, {}.", effects.next()?)];
+    // The nodes report a new leader only after the outage has begun.
+    let earlier_gap = gap.filter(|gap| gap.from_s + MIN_OUTAGE.as_secs() <= worst.at_s);
+    let mut sentences = vec![match earlier_gap.map(|gap| format_elapsed(gap.from_s)) {
+        Some(start) => format!("From {start} on, {}, around “{fault}” at {time}.", effects.next()?),
+        None => format!("After “{fault}” at {time}, {}.", effects.next()?),
+    }];
     sentences.extend(effects.map(|effect| capitalize(&effect) + "."));
     sentences.extend(
         (faults.len() > 1).then(|| format!("This was the worst of {} faults.", faults.len())),
@@ -220,29 +225,6 @@ fn describe_disturbance(span: &DisturbanceSpan, origin_s: u32) -> String {
     } else {
         format!("{} {from_s:.1} to {to_s:.1} s", span.description)
     }
-}
-
-/// The usual throughput is that of so many seconds before an ongoing outage.
-const USUAL_RATE_SECONDS: usize = 10;
-
-/// The number of `seconds` at the end without a success, if they are an outage.
-pub(crate) fn find_ongoing_outage_s(
-    live: &LiveSnapshot,
-    seconds: &[PerSecondView],
-) -> Option<usize> {
-    let states = seconds.iter().map(|second| {
-        SecondState::new(
-            second.successes.into(),
-            second.errors.into(),
-            second.in_flight + second.waiting,
-        )
-    });
-    let idle_s = find_unserved_ranges(states).pop().filter(|last| last.end == seconds.len())?.len();
-    let before = seconds.iter().rev().skip(idle_s).take(USUAL_RATE_SECONDS);
-    let usual_per_s =
-        before.clone().map(|s| f64::from(s.successes)).sum::<f64>() / before.count().max(1) as f64;
-    let is_trying = live.in_flight + live.waiting > 0 || seconds.last()?.errors > 0;
-    (is_trying && is_unlikely_by_chance(usual_per_s, idle_s as f64)).then_some(idle_s)
 }
 
 #[cfg(test)]

@@ -87,6 +87,20 @@ pub(super) fn describe_completed_passes(run: &RunView) -> Option<String> {
     ))
 }
 
+/// What the load generator has added to a pass at most, µs, if it has added `per_request_us` to the
+/// latency of each step. `None` unless the headline is about passes.
+pub(super) fn delay_per_pass_us(run: &RunView, per_request_us: f64) -> Option<f64> {
+    let index = leading_flow(&run.file).filter(|_| has_only_flows(run))?;
+    let passes = run.flows.get(index).filter(|passes| passes.successes() > 0)?;
+    let outside_latency_us = |step: &FlowStepResult| {
+        let parts = run.row(Some(&step.op)).and_then(|row| row.parts).unwrap_or_default();
+        parts.wait_us + parts.browser_us + parts.page_us
+    };
+    let steps = run.file.flows[index].steps.iter();
+    let sum_us: f64 = steps.map(|step| per_request_us + outside_latency_us(step)).sum();
+    Some(sum_us.min(passes.response.at_us[Percentile::P50] as f64))
+}
+
 pub(super) fn describe_slowest_step(run: &RunView) -> Option<String> {
     let index = leading_flow(&run.file).filter(|_| has_only_flows(run))?;
     let steps = run.file.flows[index]
@@ -95,7 +109,7 @@ pub(super) fn describe_slowest_step(run: &RunView) -> Option<String> {
         .zip(run.flow_steps.get(index).filter(|rows| rows.len() > 1)?);
     let medians: Option<Vec<_>> = steps
         .map(|(step, row)| {
-            Some((step, row.response.percentile_us_if_enough_samples(Percentile::P50)?))
+            Some((step, row.cluster.percentile_us_if_enough_samples(Percentile::P50)?))
         })
         .collect();
     let (step, us) = medians?.into_iter().max_by_key(|(_, us)| *us)?;

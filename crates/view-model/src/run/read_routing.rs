@@ -82,10 +82,14 @@ pub(crate) fn describe_stale_reads(mut groups: Vec<(String, StaleReads)>) -> Opt
     ))
 }
 
-/// Whether a run routes its reads, and the checked reads of every run returned the newest value.
+/// Whether a run routes its reads, and the checked reads of every run returned the newest value. That
+/// says nothing about followers if they may have forwarded the reads, or have not got them.
 pub(crate) fn has_only_fresh_routed_reads(runs: &[&RunView]) -> bool {
-    let is_fresh =
-        |run: &&RunView| StaleReads::count([*run]).is_some_and(|stale| stale.share == 0.0);
+    let is_fresh = |run: &&RunView| {
+        StaleReads::count([*run]).is_some_and(|stale| stale.share == 0.0)
+            && run.file.plan.routed_forwarded_read().is_none()
+            && run.file.describe_missed_routing().is_none()
+    };
     runs.iter().any(|run| run.file.plan.routes_reads_separately()) && runs.iter().all(is_fresh)
 }
 

@@ -50,6 +50,9 @@ pub(crate) fn stickiness_note(run: &RunView) -> Option<String> {
             "Followers redirected reads, so `read_from` only added a round trip to those.".into(),
         );
     }
+    if run.file.plan.read_from.is_some() {
+        return run.file.plan.describe_forwarded_read();
+    }
     let remedy = if has_known_leader(run) {
         "With `send_to_leader`, all clients use the leader."
     } else {
@@ -80,14 +83,19 @@ pub(crate) fn describe_client_groups(run: &RunView) -> Option<String> {
 /// Like [`describe_client_groups`], if the home nodes explain them.
 pub(crate) fn describe_home_groups(clients: &ClientGroups) -> Option<String> {
     let kind = clients.dividing_kind()?;
-    let figures = clients.groups_of(Requests::Kind(kind)).iter().map(|group| {
+    let requests = clients.dividing_requests()?;
+    let figures = clients.groups_of(requests).iter().map(|group| {
         Some(GroupFigure {
             clients: clients.clients_in(group),
             place: format!(" on {}", group.place),
-            latency_us: clients.sample_of(group, Requests::Kind(kind)).quantile_us(0.5)?,
+            latency_us: clients.sample_of(group, requests).quantile_us(0.5)?,
         })
     });
-    Some(list_figures(&figures.collect::<Option<Vec<_>>>()?, kind) + " (medians)")
+    let text = list_figures(&figures.collect::<Option<Vec<_>>>()?, kind) + " (medians)";
+    Some(match requests {
+        Requests::Operation(op) => format!("{text}, with “{op}”"),
+        _ => text,
+    })
 }
 
 struct GroupFigure {

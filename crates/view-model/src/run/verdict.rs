@@ -13,9 +13,11 @@ use fwit_quantities::units::{Micros, capitalize};
 use fwit_run_file::text_format::join_sentences;
 
 use super::capacity;
+use super::cors::{describe_likely_cors_errors, describe_preflights};
 use super::faults::{self, describe_faults};
 use super::flows::{
-    describe_completed_passes, describe_failed_passes, describe_slowest_step, has_only_flows,
+    delay_per_pass_us, describe_completed_passes, describe_failed_passes, describe_slowest_step,
+    has_only_flows,
 };
 use super::nodes::{Slowness, describe_election_outcome, find_slowness};
 use super::stickiness::{describe_cause, describe_client_groups};
@@ -50,7 +52,10 @@ impl RunVerdict {
 
 /// Summarizes a run in a headline and its likely cause.
 pub fn run_verdict(run: &RunView) -> RunVerdict {
-    unusual_findings(run).map_or_else(|| verdict_on_speed(run), RunVerdict::from_sentences)
+    let verdict =
+        unusual_findings(run).map_or_else(|| verdict_on_speed(run), RunVerdict::from_sentences);
+    let cause = describe_likely_cors_errors(run).into_iter().chain(verdict.cause);
+    RunVerdict { cause: join_sentences(cause.chain(describe_preflights(run))), ..verdict }
 }
 
 /// The most important comes first. `None` for a usual run.
@@ -90,9 +95,8 @@ fn unusual_findings(run: &RunView) -> Option<Vec<String>> {
 /// Chooses the findings for a run whose main result is its latency.
 fn verdict_on_speed(run: &RunView) -> RunVerdict {
     let shift = LatencyShift::find(run);
-    let delay = single_run::large_client_delay(run)
-        .map(|(generator, delay_us)| describe_added_delay(generator, delay_us));
-    let speed = describe_speed(run, shift, delay.as_deref());
+    let delay = single_run::large_client_delay(run);
+    let speed = describe_speed(run, shift, delay);
     let failing_nodes = describe_failing_nodes(run);
     let lost_nodes = run.silent_nodes.describe_lost();
     if let Some(faults) = describe_faults(run) {
@@ -134,22 +138,27 @@ fn has_nearer_nodes(explanation: &LatencyExplanation) -> bool {
     matches!(explanation, LatencyExplanation::DistantLeader(leader) if !leader.nearer_nodes.is_empty())
 }
 
+/// `client_delay` is that of a request, µs.
 fn describe_speed(
     run: &RunView,
     shift: Option<LatencyShift>,
-    client_delay: Option<&str>,
+    mut client_delay: Option<(LoadGenerator, f64)>,
 ) -> String {
-    let speed = match shift {
-        Some(LatencyShift { event, before, after }) => {
-            format!("Requests took {before} before “{event}”, and {after} after it (medians).")
-        }
-        None => describe_medians_of_groups(run)
-            .or_else(|| describe_completed_passes(run))
-            .or_else(|| Medians::find(run).map(describe_medians))
-            .unwrap_or_else(|| describe_successes(run)),
+    let speed = if let Some(LatencyShift { event, before, after }) = shift {
+        format!("Requests took {before} before “{event}”, and {after} after it (medians).")
+    } else if let Some(groups) = describe_medians_of_groups(run) {
+        groups
+    } else if let Some(passes) = describe_completed_passes(run) {
+        client_delay =
+            client_delay.and_then(|(generator, us)| Some((generator, delay_per_pass_us(run, us)?)));
+        passes
+    } else {
+        Medians::find(run).map_or_else(|| describe_successes(run), describe_medians)
     };
     match client_delay {
-        Some(delay) => format!("{}; {delay}.", speed.trim_end_matches('.')),
+        Some((generator, us)) => {
+            format!("{}; {}.", speed.trim_end_matches('.'), describe_added_delay(generator, us))
+        }
         None => speed,
     }
 }

@@ -110,7 +110,8 @@ fn plan_dimension(runs: &[&RunView], difference: &PlanDifference) -> Dimension {
         values.push(value.unwrap_or(MISSING).to_owned());
     }
     let field = &difference.field;
-    let setting = DifferingSetting::from_plans(&PlanDifference { field: field.clone(), values });
+    let setting =
+        DifferingSetting::from_plans(&PlanDifference { field: field.clone(), values }, runs);
 
     let mut dimension =
         Dimension::new(DimensionKind::Setting, short_name_of_path(field), setting.values);

@@ -1,5 +1,7 @@
 //! The percentiles of the clients of some home nodes.
 
+use std::collections::BTreeSet;
+
 use fwit_plan::protocol::OperationKind;
 use fwit_run_file::format::HomeRecord;
 use fwit_run_file::percentiles::{PercentileVisibility, percentile_visibility};
@@ -32,7 +34,7 @@ impl Requests<'_> {
 }
 
 /// Timeouts count as slower than all responses.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct LatencySample {
     successes: SparseHistogram,
     count: u64,
@@ -116,6 +118,32 @@ impl Median {
     pub fn is_apart_from(&self, other: &Median) -> bool {
         self.high_us < other.low_us || other.high_us < self.low_us
     }
+
+    pub(super) fn is_clearly_below(&self, other: &Median) -> bool {
+        other.us >= MIN_GROUP_RATIO * self.us && self.is_apart_from(other)
+    }
+}
+
+/// Each operation of a kind, or the whole kind if a link has only that.
+pub(crate) fn list_operations(homes: &[HomeRecord], kind: OperationKind) -> Vec<Requests<'_>> {
+    let parts = homes.iter().flat_map(|home| &home.latency).filter(|part| part.kind == kind);
+    let names = BTreeSet::from_iter(parts.map(|part| part.op.as_str()));
+    match names.contains("") {
+        true => vec![Requests::Kind(kind)],
+        false => names.into_iter().map(Requests::Operation).collect(),
+    }
+}
+
+/// Whether two operations of a kind have clearly different latencies, for all clients or for those of
+/// one home. A median across them then depends on their shares.
+pub(crate) fn has_unlike_operations(homes: &[HomeRecord], kind: OperationKind) -> bool {
+    let operations = list_operations(homes, kind);
+    let differ_at = |homes: &[HomeRecord]| {
+        let samples = operations.iter().map(|op| LatencySample::new(homes.iter(), *op));
+        let medians = Vec::from_iter(samples.filter_map(|it| it.median_among(operations.len())));
+        medians.iter().any(|fast| medians.iter().any(|slow| fast.is_clearly_below(slow)))
+    };
+    operations.len() > 1 && homes.chunks(1).chain([homes]).any(differ_at)
 }
 
 /// The highest median per home node, divided by the lowest.
@@ -137,6 +165,8 @@ pub enum MissingSpread<'a> {
 }
 
 impl<'a> Spread<'a> {
+    /// For a kind, it is the largest among those of its operations that have enough data.
+    ///
     /// # Errors
     /// When the medians of two or more nodes are not all known.
     pub fn find(
@@ -146,6 +176,20 @@ impl<'a> Spread<'a> {
         if homes.len() < 2 {
             return Err(MissingSpread::OneNode);
         }
+        let Requests::Kind(kind) = requests else { return Spread::of_sample(homes, requests) };
+        let rank = |found: &Result<Spread, MissingSpread>| {
+            found.ok().map(|spread| (spread.sparse_node.is_none(), spread.ratio))
+        };
+        let spreads =
+            list_operations(homes, kind).into_iter().map(|op| Spread::of_sample(homes, op));
+        let largest = spreads.reduce(|a, b| if rank(&b) > rank(&a) { b } else { a });
+        largest.unwrap_or(Err(MissingSpread::NoRequests))
+    }
+
+    fn of_sample(
+        homes: &'a [HomeRecord],
+        requests: Requests,
+    ) -> Result<Spread<'a>, MissingSpread<'a>> {
         if LatencySample::new(homes.iter(), requests).count() == 0 {
             return Err(MissingSpread::NoRequests);
         }

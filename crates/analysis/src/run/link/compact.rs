@@ -10,9 +10,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Number, Value};
 
 use super::LinkOptions;
-use crate::run::client_groups::{LatencySample, Requests};
+use crate::run::client_groups::{
+    DIVIDING_KINDS, LatencySample, Requests, has_unlike_operations, list_operations,
+};
 use crate::run::measured_seconds::first_measured_second;
 use crate::run::select::RunSelection;
+use crate::run::view::OperationKind;
 use crate::run::view::{Measure, RunView};
 
 // Makes the histograms of a run's seconds coarser, so that charts over time, and their filters,
@@ -97,21 +100,30 @@ fn move_buckets(histogram: &SparseHistogram, target_of: &dyn Fn(u16) -> u16) -> 
     merged
 }
 
-/// Adds up each home's operations by their kinds, unless single ones are selected. The median of any
-/// group lies between those of its homes, so the buckets there stay exact.
+/// Adds up each home's writes, unless they are selected or unlike. Each read has its own spread. The
+/// median of any group lies between those of its homes, so the buckets there stay exact.
 pub(super) fn coarsen_homes(run: &mut RunFile, step: u16, options: &LinkOptions) -> bool {
     let exact = run.homes.clone();
+    let keeps_names = |kind| match kind {
+        OperationKind::Read => list_operations(&exact, kind).len() > 1,
+        _ => has_unlike_operations(&exact, kind),
+    };
+    let named_kinds = Vec::from_iter(DIVIDING_KINDS.into_iter().filter(|kind| keeps_names(*kind)));
     for home in &mut run.homes {
         for mut latency in std::mem::take(&mut home.latency) {
-            if !options.selection.ops.contains(&latency.op) {
+            if !options.selection.ops.contains(&latency.op) && !named_kinds.contains(&latency.kind)
+            {
                 latency.op.clear();
             }
             home.add_latency(&latency);
         }
-        for latency in home.latency.iter_mut().filter(|latency| latency.op.is_empty()) {
-            let samples = exact
-                .chunks(1)
-                .map(|home| LatencySample::new(home.iter(), Requests::Kind(latency.kind)));
+        for latency in home.latency.iter_mut().filter(|it| !options.selection.ops.contains(&it.op))
+        {
+            let requests = match latency.op.as_str() {
+                "" => Requests::Kind(latency.kind),
+                op => Requests::Operation(op),
+            };
+            let samples = exact.chunks(1).map(|home| LatencySample::new(home.iter(), requests));
             let medians = samples.filter_map(|sample| sample.median_among(exact.len()));
             let ends = medians
                 .flat_map(|median| [median.low_us, median.high_us])

@@ -64,6 +64,7 @@ pub(crate) struct RunSums {
     faults: Vec<FaultResult>,
     longest_outage_us: Option<u64>,
     longest_outage_with_pauses_us: Option<u64>,
+    longest_observed_outage_us: Option<u64>,
     flows: Vec<FlowResult>,
     login: Option<LoginResult>,
     cleanup: Option<CleanupResult>,
@@ -89,6 +90,7 @@ impl RunSums {
             faults: Vec::new(),
             longest_outage_us: None,
             longest_outage_with_pauses_us: None,
+            longest_observed_outage_us: None,
             flows: Vec::new(),
             login: None,
             cleanup: None,
@@ -113,6 +115,7 @@ impl RunSums {
             faults,
             longest_outage_us,
             longest_outage_with_pauses_us,
+            longest_observed_outage_us,
             flows,
             login,
             cleanup,
@@ -182,6 +185,8 @@ impl RunSums {
         self.client_delays_us.extend(health.own_delay_us);
         merge_fault_results(&mut self.faults, &faults);
         self.longest_outage_us = self.longest_outage_us.max(longest_outage_us);
+        self.longest_observed_outage_us =
+            self.longest_observed_outage_us.max(longest_observed_outage_us.or(longest_outage_us));
         self.longest_outage_with_pauses_us =
             self.longest_outage_with_pauses_us.max(longest_outage_with_pauses_us);
         merge_flow_results(&mut self.flows, flows);
@@ -235,6 +240,8 @@ impl RunSums {
         merged.health.own_delay_us = mean_delays_us(&self.client_delays_us);
         merged.faults = self.faults;
         merged.longest_outage_us = self.longest_outage_us;
+        merged.longest_observed_outage_us =
+            self.longest_observed_outage_us.filter(|us| Some(*us) < self.longest_outage_us);
         merged.longest_outage_with_pauses_us = self.longest_outage_with_pauses_us;
         merged.flows = self.flows;
         merged.login = self.login;
@@ -345,6 +352,7 @@ impl MergedNode {
         };
         file.new_connections = file.new_connections.saturating_add(more.new_connections);
         file.hops = file.hops.saturating_add(more.hops);
+        file.members = file.members.max(more.members);
         file.status_requests = file.status_requests.saturating_add(more.status_requests);
         file.rtt_us = file.rtt_us.into_iter().chain(more.rtt_us).min();
         let time = to_thousandths(round_to_three_decimals(more.in_flight))

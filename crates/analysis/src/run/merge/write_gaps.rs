@@ -2,14 +2,11 @@
 
 use fwit_plan::protocol::OperationKind;
 use fwit_run_file::format::RunFile;
-use fwit_run_file::leadership::WriteGap;
+use fwit_run_file::leadership::{MIN_OUTAGE, WriteGap};
 
 use super::seconds_since;
 use super::time_range::{TimeRange, intersect_ranges, unite_ranges};
 use crate::run::outages::write_gaps_of_cluster;
-
-/// Shorter pauses in the writes of all browsers are ignored, as they are in a single browser, µs.
-const MIN_WRITE_GAP_US: i64 = 500_000;
 
 #[derive(Debug, Default)]
 pub(super) struct MergedWriteGaps {
@@ -45,8 +42,9 @@ impl MergedWriteGaps {
             &unite_ranges(self.listed.clone()),
             self.unacknowledged.as_deref().unwrap_or_default(),
         );
-        let gaps =
-            common.into_iter().filter(|gap| gap.intersection(run).length_us() >= MIN_WRITE_GAP_US);
+        let gaps = common
+            .into_iter()
+            .filter(|gap| gap.intersection(run).length_us() >= MIN_OUTAGE.0 as i64);
         gaps.map(|gap| WriteGap {
             from_s: seconds_since(run.from_us, gap.from_us),
             until_s: seconds_since(run.from_us, gap.until_us.min(run.until_us)),

@@ -102,6 +102,12 @@ pub(super) fn stale_reads_row(compared: &Compared, heading: &str) -> Option<Vec<
     Some(cells)
 }
 
+fn heading_with_clients(compared: &Compared, name: &str, metric: &Metric) -> String {
+    let Some(group) = &metric.clients else { return name.into() };
+    let count = compared.figures.table.cells[ONLY_ROW][BASELINE].clients.clients_in(group);
+    format!("{name}, {} that began on {}", format_count_with_noun(count, "client"), group.place)
+}
+
 struct Lines<'a> {
     compared: &'a Compared<'a>,
     rows: Vec<Vec<TableCell>>,
@@ -114,21 +120,18 @@ impl Lines<'_> {
         let compared = self.compared;
         let table = compared.figures.table;
         for metric in split_by_clients(compared, &Metric::new(table.displayed, Scope::Kind(kind))) {
-            let mut heading = kind_heading(kind).to_owned();
-            if let Some(group) = &metric.clients {
-                let count = table.cells[ONLY_ROW][BASELINE].clients.clients_in(group);
-                heading += &format!(
-                    ", {} that began on {}",
-                    format_count_with_noun(count, "client"),
-                    group.place
-                );
-            }
-            let children = operations.iter().map(|name| {
+            let heading = heading_with_clients(compared, kind_heading(kind), &metric);
+            let children = operations.iter().flat_map(|name| {
                 let whole = Metric::new(metric.statistic, Scope::Operation((*name).clone()));
-                (
-                    *name,
-                    metric.clients.as_ref().map_or(whole.clone(), |group| whole.for_clients(group)),
-                )
+                match &metric.clients {
+                    Some(group) => vec![((*name).clone(), whole.for_clients(group))],
+                    // Operations with different latencies have their own groups.
+                    None => Vec::from_iter(
+                        split_by_clients(compared, &whole)
+                            .into_iter()
+                            .map(|part| (heading_with_clients(compared, name, &part), part)),
+                    ),
+                }
             });
             let has_value = |child: &Metric| {
                 (0..compared.figures.styles.len())
@@ -138,7 +141,9 @@ impl Lines<'_> {
             let row = if children.is_empty() {
                 RowKind::Plain
             } else {
-                RowKind::Parent { is_open: false }
+                let has_own_groups =
+                    children.iter().any(|(_, child)| child.clients != metric.clients);
+                RowKind::Parent { is_open: has_own_groups }
             };
             self.add(TableCell::heading(heading, row), metric);
             for (name, child) in children {

@@ -76,11 +76,17 @@ pub(super) fn phase_tiles(shown: &ShownRun) -> Option<(Vec<MetricTile>, Vec<Metr
 
 fn outage_tile(outage: &Outage) -> MetricTile {
     let duration_s = outage.until_s - outage.from_s;
+    let scope = outage.scope.plural().map(|requests| format!("of {requests}"));
     let tile = if outage.is_exact {
-        let qualifier = if outage.is_writes_only { "of writes" } else { "" };
-        MetricTile::new("Outage", qualifier, format_three_significant_digits(duration_s), "s")
+        MetricTile::new(
+            "Outage",
+            &scope.unwrap_or_default(),
+            format_three_significant_digits(duration_s),
+            "s",
+        )
     } else {
-        MetricTile::new("Outage", "in whole seconds", format!("≥{duration_s:.0}"), "s")
+        let qualifier = scope.unwrap_or("in whole seconds".into());
+        MetricTile::new("Outage", &qualifier, format!("≥{duration_s:.0}"), "s")
     };
     MetricTile { tone: ColorTone::Bad, ..tile }
 }
@@ -293,7 +299,9 @@ mod tests {
 
     #[test]
     fn an_outage_of_whole_seconds_has_no_decimals() {
-        let outage = Outage { from_s: 4.0, until_s: 6.0, is_writes_only: false, is_exact: false };
+        let scope = fwit_analysis::run::view::OutageScope::All;
+        let outage =
+            Outage { from_s: 4.0, until_s: 6.0, scope, is_exact: false, is_ongoing: false };
         assert_eq!(
             outage_tile(&outage).label_and_value(),
             ("Outage in whole seconds".into(), "≥2 s".into())
