@@ -11,6 +11,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, check_with_default_name};
 use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::grouping::GroupingChoice;
 use fwit_analysis::run::view::Percentile;
 use fwit_export::{ExportFormat, ExportSelection, export_run, render_markdown_summary};
 use fwit_plan::secret::Redactor;
@@ -25,7 +26,7 @@ use crate::flags::{CliCommand, ExitPolicyFlags, ReportPaths, SaveFlags};
 use crate::gate::BaselineRules;
 use crate::junit::render_junit_xml;
 use crate::path_conflicts::may_hold_report;
-use crate::{gate, terminal};
+use crate::{compare, gate, terminal};
 
 /// The environment variable with the path of GitHub's step summary.
 const STEP_SUMMARY_ENV_VAR: &str = "GITHUB_STEP_SUMMARY";
@@ -88,12 +89,18 @@ impl ReportedResult {
         fields: Value,
     ) -> Result<ReportedResult> {
         let LoadedRun { file, view, .. } = run;
+        let comparisons = baselines.baselines().iter().map(|baseline| {
+            let runs = [baseline.clone(), run.clone()];
+            let choice = GroupingChoice { by: "run".into(), ..GroupingChoice::default() };
+            let document = compare::build_document(&runs, &compare::group_runs(&runs, &choice));
+            format!("\n{}", fwit_export::render_markdown_summary(&document))
+        });
         Ok(ReportedResult {
             name: view.file.name.clone(),
             seconds: view.file.window.measured_s,
             markdown: export_run(ExportFormat::Markdown, file, view, &ExportSelection::default())?
                 .text
-                + &baselines.render_comparisons(run),
+                + &comparisons.collect::<String>(),
             ..ReportedResult::from_json(&view.file.checks, fields)
         })
     }

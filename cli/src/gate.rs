@@ -10,7 +10,6 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, anyhow};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
 use fwit_analysis::experiment::view::ExperimentView;
-use fwit_analysis::grouping::GroupingChoice;
 use fwit_analysis::run::client_groups::{ClientGroups, Requests, Spread};
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::intervals::regression::{self, BaselineRule, RunWithView};
@@ -24,7 +23,6 @@ use fwit_run_file::flows::FlowResult;
 use fwit_view_model::run::messages;
 use serde_json::{Map, Value, json};
 
-use crate::compare;
 use crate::exit::ExitOutcome;
 use crate::files::LoadedRun;
 use crate::flags::{ExitPolicyFlags, ExperimentGateFlags, RunGateFlags};
@@ -158,15 +156,8 @@ impl BaselineRules {
         }
     }
 
-    /// The run's comparison with each baseline, as Markdown.
-    pub fn render_comparisons(&self, run: &LoadedRun) -> String {
-        let render = |baseline: &LoadedRun| {
-            let runs = [baseline.clone(), run.clone()];
-            let choice = GroupingChoice { by: "run".into(), ..GroupingChoice::default() };
-            let document = compare::build_document(&runs, &compare::group_runs(&runs, &choice));
-            format!("\n{}", fwit_export::render_markdown_summary(&document))
-        };
-        self.runs.iter().map(render).collect()
+    pub fn baselines(&self) -> &[LoadedRun] {
+        &self.runs
     }
 }
 
