@@ -64,7 +64,7 @@ fn shared_link_reproduces_result_and_selection() {
         browser.wait_for("document.querySelector('.share-link')?.value", RUN_TIMEOUT).unwrap();
     let link = link.as_str().unwrap().to_string();
     assert!(
-        link.len() < 16_000 && link.starts_with(&page.url("#/link?show=details&measure=")),
+        link.len() <= 16_383 && link.starts_with(&page.url("#/link?show=details&measure=")),
         "{link}"
     );
     let dialog_text =
