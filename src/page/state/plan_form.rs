@@ -795,8 +795,8 @@ impl TargetBox {
 
     /// Tracks it.
     fn to_stored_json(self) -> String {
-        let text = fwit_plan::secret::without_gateway_tokens(&self.masked_text.read());
-        json::to_compact_string::<StoredBox>(&(text, self.choice.get()))
+        let stored = (self.masked_text.get(), self.choice.get());
+        fwit_plan::secret::without_gateway_tokens(&json::to_compact_string::<StoredBox>(&stored))
     }
 
     fn is_reading(self, source: &Source) -> bool {
