@@ -152,10 +152,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     fn explain_missed_routing(&self) -> String {
         let health = &self.routing.node_health;
         let nodes = 0..self.routing.topology.borrow().nodes.len() as u16;
+        let has_shared_address =
+            nodes.clone().any(|node| self.routing.members.count_at(node).is_some());
         let down = Vec::from_iter(nodes.filter(|node| !health.is_up(*node)));
         let names = Vec::from_iter(down.iter().map(|node| self.routing.node_name(*node)));
         let names = join_with_and(&names);
         match down.iter().find_map(|node| health.refusal_of(*node)) {
+            _ if has_shared_address => "an address leads to several members".into(),
             Some(status) => format!("the status of {names} could not be read (HTTP {status})"),
             None if !down.is_empty() => format!("{names} did not respond to status requests"),
             None if self.recording.leadership.borrow().current_leader().is_none() => {
