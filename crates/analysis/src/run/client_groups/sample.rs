@@ -138,9 +138,10 @@ pub(crate) fn list_operations(homes: &[HomeRecord], kind: OperationKind) -> Vec<
 /// one home. A median across them then depends on their shares.
 pub(crate) fn has_unlike_operations(homes: &[HomeRecord], kind: OperationKind) -> bool {
     let operations = list_operations(homes, kind);
+    let compared = operations.len() * (homes.len() + 1);
     let differ_at = |homes: &[HomeRecord]| {
         let samples = operations.iter().map(|op| LatencySample::new(homes.iter(), *op));
-        let medians = Vec::from_iter(samples.filter_map(|it| it.median_among(operations.len())));
+        let medians = Vec::from_iter(samples.filter_map(|it| it.median_among(compared)));
         medians.iter().any(|fast| medians.iter().any(|slow| fast.is_clearly_below(slow)))
     };
     operations.len() > 1 && homes.chunks(1).chain([homes]).any(differ_at)
