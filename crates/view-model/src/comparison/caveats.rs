@@ -106,11 +106,11 @@ fn add_warnings_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
         let lines = || by_run.iter().map(|warnings| warnings.line(cause));
         let same = list_names(input, lines().map(|line| line == Some(first)));
         let others = list_names(input, lines().map(|line| line.is_some_and(|line| line != first)));
-        // Timing warnings have unrelated reasons, such as a cache and a busy computer.
-        let start = if cause == Cause::Timing {
-            "Timing may also be inaccurate in"
-        } else {
-            "A similar warning applies to"
+        // Some warnings have unrelated reasons, such as a cache and a busy computer.
+        let start = match cause {
+            Cause::Timing => "Timing may also be inaccurate in",
+            Cause::UndecidedChecks => "Checks are also undecided in",
+            _ => "A similar warning applies to",
         };
         let rest = others.map(|names| format!(" {start} {names}."));
         let line = same.map(|names| format!("In {names}: {first}{}", rest.unwrap_or_default()));
@@ -121,6 +121,10 @@ fn add_warnings_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
 fn warnings_of(run: &RunView) -> Caveats {
     let mut warnings = Caveats::from_compared_run(&run.file, &run.silent_nodes);
     warnings.add(Cause::Timing, describe_timing_problem(run).filter(|_| !run.is_simulated()));
+    // The outage of a fault is a result, and no caveat.
+    let longest =
+        run.outages.iter().filter(|_| run.event_impacts.is_empty()).max_by_key(|it| it.duration());
+    warnings.add(Cause::Outages, longest.map(|outage| outage.to_warning()));
     // A comparison has its own caveats for what the default checks find.
     let planned = || run.file.checks.iter().filter(|check| !check.kind.applies_to_every_run());
     warnings.add(Cause::UndecidedChecks, describe_unchecked(planned()));

@@ -523,6 +523,17 @@ fn a_timing_warning_is_quoted_only_for_the_run_that_has_it() {
 }
 
 #[test]
+fn an_outage_of_the_baseline_is_a_caveat() {
+    use fwit_analysis::run::outages::{Outage, OutageScope};
+
+    let mut runs = ["a", "b"].map(|id| fwit_analysis::run::sample::sample_run_view(id, 1.0));
+    let (from_s, until_s, scope) = (3.0, 7.0, OutageScope::All);
+    runs[0].outages = vec![Outage { from_s, until_s, scope, is_ongoing: false, is_exact: false }];
+    let line = caveat(&runs, Cause::Outages);
+    assert!(line.contains("No request succeeded for at least 4 s"), "{line}");
+}
+
+#[test]
 fn nodes_that_did_not_respond_are_named_with_their_runs() {
     let mut files = [("a", 7), ("b", u32::MAX)].map(|(name, back_s)| RunFile {
         name: name.into(),
