@@ -90,7 +90,9 @@ impl ReportedResult {
     ) -> Result<ReportedResult> {
         let LoadedRun { file, view, .. } = run;
         let comparisons = baselines.baselines().iter().map(|baseline| {
-            let runs = [baseline.clone(), run.clone()];
+            let mut runs = [baseline.clone(), run.clone()];
+            // A failure of the baseline's own job would become the headline of this one.
+            runs[0].view.file.checks.retain(|check| check.status != CheckStatus::Failed);
             let choice = GroupingChoice { by: "run".into(), ..GroupingChoice::default() };
             let document = compare::build_document(&runs, &compare::group_runs(&runs, &choice));
             format!("\n{}", fwit_export::render_markdown_summary(&document))
