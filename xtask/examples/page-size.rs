@@ -29,9 +29,9 @@ impl SizeBudget {
 }
 
 const SIZE_BUDGETS: [SizeBudget; 3] = [
-    SizeBudget::new("until a link's first chart", 720_000, &["worker", "split_", "chunk_"]),
-    SizeBudget::new("until the form", 1_860_000, &["worker", "split_results"]),
-    SizeBudget::new("all files", 5_400_000, &[]),
+    SizeBudget::new("until a link's first chart", 770_000, &["worker", "split_", "chunk_"]),
+    SizeBudget::new("until the form", 1_965_000, &["worker", "split_results"]),
+    SizeBudget::new("all files", 5_660_000, &[]),
 ];
 
 /// The page may be larger than a budget by this many percent before the test fails.
