@@ -164,9 +164,9 @@ pub struct OpenFlags {
     /// Runs, experiments, other tools' files, archives, folders
     #[arg(required = true)]
     pub files: Vec<PathBuf>,
-    /// Port of the page on 127.0.0.1 and [::1]; 0 chooses a free port
-    #[arg(long, default_value_t = 0)]
-    pub port: u16,
+    /// Port of the page on 127.0.0.1 and [::1]; 0 chooses a free port [default: 8737 if it is free]
+    #[arg(long)]
+    pub port: Option<u16>,
     /// Serve the built page in this folder instead of the embedded one
     #[arg(long, value_name = "DIR")]
     pub page: Option<PathBuf>,

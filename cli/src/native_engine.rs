@@ -28,7 +28,7 @@ use fwit_view_model::library::run_file_name;
 use fwit_worker_protocol::native::{ENGINE_PATH, MAX_MESSAGE_BYTES, NativeStatus, TOKEN_PARAMETER};
 use fwit_worker_protocol::{
     BUILD_ID, CheckConnections, FromWorker, IdentifyNode, QueryRequest, RunFailure, StartRequest,
-    ToWorker, TryProtocol, WorkerQuery, decode_message, encode_message,
+    ToWorker, TryProtocol, UndoFault, WorkerQuery, decode_message, encode_message,
 };
 use subtle::ConstantTimeEq as _;
 use tokio::sync::mpsc::{self, Receiver, Sender, UnboundedSender, unbounded_channel};
@@ -345,6 +345,9 @@ impl Session {
                     number,
                     check::probe_node_status(host, plan_json, api_key),
                 );
+            }
+            QueryRequest::UndoFault(request) => {
+                reply::<UndoFault>(page, number, fwit_tasks::undo_fault::undo_fault(host, request));
             }
             // Its writes could disturb the checks of the load.
             QueryRequest::TryProtocol(_) if self.load.is_running() => {

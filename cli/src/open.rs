@@ -26,6 +26,9 @@ use crate::runtime::block_on_multi_thread;
 use crate::skipped_files::{is_unrelated, report_skipped_files};
 use crate::user_browser::open_in_browser;
 
+/// A browser keeps runs by origin, so the next start finds them only at the same port.
+const USUAL_PORT: u16 = 8737;
+
 /// Serves the page and the files, and opens them in the browser, until Ctrl-C.
 pub fn run_open(flags: &OpenFlags) -> Result<()> {
     let files = Arc::new(list_files(&flags.files)?);
@@ -39,7 +42,11 @@ pub fn run_open(flags: &OpenFlags) -> Result<()> {
     );
     block_on_multi_thread(async {
         let stopped = shutdown_signal(false)?;
-        let origin = page_server::serve_on_loopback(router, flags.port).await?;
+        let port = flags.port.unwrap_or(USUAL_PORT);
+        let origin = match page_server::serve_on_loopback(router.clone(), port).await {
+            Err(_) if flags.port.is_none() => page_server::serve_on_loopback(router, 0).await?,
+            served => served?,
+        };
         println!("open: {origin}/{link}");
         println!("The page loads the files from this process. Press Ctrl-C when they are open.");
         if !flags.no_open {

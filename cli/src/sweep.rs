@@ -10,6 +10,7 @@ use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::intervals::have_same_settings;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
+use fwit_analysis::sweep::sweep_membership;
 use fwit_analysis::sweep::{SweepProgress, SweepRun, in_typed_order, plan_sweep};
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
@@ -40,6 +41,7 @@ struct SavedRun {
 /// One `fwit run --vary` or `--repeat`, with its results so far.
 struct Sweep<'a> {
     flags: &'a RunFlags,
+    id: String,
     planned: Vec<SweepRun>,
     runner: PlanRunner<'a>,
     folder: ResultFolder,
@@ -87,7 +89,16 @@ impl<'a> Sweep<'a> {
         let runner = PlanRunner::new(flags, &Vec::from_iter(planned.iter().map(|run| &run.plan)))?;
         let reports = flags.gate.report_paths();
         let folder = ResultFolder::create(&flags.sim_and_save.save, reports)?;
-        Ok(Sweep { flags, planned, runner, folder, finished: Vec::new(), unfinished_file: None })
+        let id = crate::run_metadata::new_run_id()?;
+        Ok(Sweep {
+            flags,
+            id,
+            planned,
+            runner,
+            folder,
+            finished: Vec::new(),
+            unfinished_file: None,
+        })
     }
 
     fn execute(&mut self, baselines: &BaselineRules) -> Result<()> {
@@ -127,6 +138,7 @@ impl<'a> Sweep<'a> {
         let checkpoint = self.folder.checkpoint();
         let (mut file, _) = self.runner.run(plan.clone(), &checkpoint)?;
         file.plan.cluster.custom = self.masked_protocol(*combination);
+        file.sweep = Some(sweep_membership(&self.id, &self.planned, index));
         let text = json::to_compact_string(&file);
         let path = self.folder.save(&checkpoint, *combination, &file.name, &file.id, &text)?;
 
@@ -196,7 +208,7 @@ impl Sweep<'_> {
         error: Option<&anyhow::Error>,
         reports: &CiReports,
     ) -> Result<ExitOutcome> {
-        let Sweep { flags, planned, runner, folder, finished, unfinished_file } = self;
+        let Sweep { flags, planned, runner, folder, finished, unfinished_file, .. } = self;
         let (runs, files): (Vec<_>, Vec<_>) = in_typed_order(&planned, finished)
             .into_iter()
             .map(|saved| (saved.run, saved.path))

@@ -87,6 +87,8 @@ pub(crate) struct NodeInner {
     caught_up: AtomicBool,
     /// Set by `leadership_transfer` while it runs.
     transferring_leadership: AtomicBool,
+    /// When the timed pauses so far end. `None` if the node runs, or waits for `resume`.
+    pause_end: tokio::sync::Mutex<Option<Instant>>,
 }
 
 impl std::fmt::Debug for NodeInner {
@@ -127,6 +129,7 @@ impl ClusterNode {
             name_header: HeaderValue::try_from(&name)?,
             name,
             started: Instant::now(),
+            pause_end: Default::default(),
             submitter: CommandSubmitter::start(
                 raft.clone(),
                 duration_from_millis(cluster.write_timeout_ms),
@@ -203,8 +206,34 @@ impl ClusterNode {
         self.caught_up.load(Ordering::Acquire)
     }
 
+    /// With a `duration`, the node resumes by itself, unless another pause lasts longer.
+    pub async fn pause(&self, duration: Option<Duration>) {
+        let mut latest_end = self.pause_end.lock().await;
+        let end = duration.and_then(|duration| Instant::now().checked_add(duration));
+        let is_untimed =
+            end.is_none() || (latest_end.is_none() && self.peers.pause_gate.is_closed());
+        *latest_end = if is_untimed { None } else { end.max(*latest_end) };
+        self.set_paused(true);
+
+        let Some(end) = *latest_end else { return };
+        let node = self.clone();
+        tokio::spawn(async move {
+            tokio::time::sleep_until(end.into()).await;
+            let mut latest_end = node.pause_end.lock().await;
+            if latest_end.take_if(|latest| *latest == end).is_some() {
+                node.set_paused(false);
+            }
+        });
+    }
+
+    pub async fn resume(&self) {
+        let mut latest_end = self.pause_end.lock().await;
+        *latest_end = None;
+        self.set_paused(false);
+    }
+
     /// Stops or resumes all traffic and Raft's timers, as SIGSTOP and SIGCONT would.
-    pub fn set_paused(&self, paused: bool) {
+    fn set_paused(&self, paused: bool) {
         self.raft.runtime_config().tick(!paused);
         self.raft.runtime_config().heartbeat(!paused);
         self.raft.runtime_config().elect(!paused);

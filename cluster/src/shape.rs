@@ -155,7 +155,7 @@ impl TrafficGate {
         self.closed.send_replace(closed);
     }
 
-    fn is_closed(&self) -> bool {
+    pub fn is_closed(&self) -> bool {
         *self.closed.borrow()
     }
 

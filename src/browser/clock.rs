@@ -3,8 +3,6 @@
 use js_sys::Date;
 use wasm_bindgen::JsValue;
 
-const MS_PER_DAY: f64 = 86_400_000.0;
-
 /// Returns the time now as RFC 3339 in UTC, to the millisecond.
 pub fn now_rfc3339() -> String {
     String::from(Date::new_0().to_iso_string())
@@ -13,13 +11,6 @@ pub fn now_rfc3339() -> String {
 /// Returns today's date in UTC, as `YYYY-MM-DD`.
 pub fn today_in_utc() -> String {
     now_rfc3339().split('T').next().unwrap_or_default().to_string()
-}
-
-/// Returns the time in `days` days as RFC 3339 in UTC.
-pub fn rfc3339_days_from_now(days: u32) -> String {
-    let date = Date::new_0();
-    date.set_time(date.get_time() + f64::from(days) * MS_PER_DAY);
-    String::from(date.to_iso_string())
 }
 
 /// Returns the seconds elapsed since an RFC 3339 timestamp, or `None` if it cannot be parsed.

@@ -8,10 +8,9 @@ use web_sys::{Blob, RequestCache, RequestCredentials, RequestInit, RequestMode, 
 
 use super::location::page_origin;
 
-/// Fetches a text of at most `max_bytes` bytes. The browser revalidates its cached copy with the
-/// server.
+/// Fetches a text of at most `max_bytes` bytes.
 pub async fn fetch_text(url: &str, max_bytes: usize) -> Result<String, String> {
-    let blob = fetch_with_cache_mode(url, RequestCache::NoCache).await?;
+    let blob = fetch_blob(url).await?;
     if blob.size() > max_bytes as f64 {
         return Err(format!("It is longer than {max_bytes} bytes."));
     }
@@ -20,14 +19,11 @@ pub async fn fetch_text(url: &str, max_bytes: usize) -> Result<String, String> {
     text.as_string().ok_or_else(|| "The response is not text.".into())
 }
 
-/// Fetches a file. The request has no cookies and no API key. The browser keeps large files on
-/// disk.
+/// Fetches a file. The request has no cookies and no API key. The browser revalidates its cached
+/// copy with the server, and keeps large files on disk.
 pub async fn fetch_blob(url: &str) -> Result<Blob, String> {
-    fetch_with_cache_mode(url, RequestCache::Default).await
-}
-
-async fn fetch_with_cache_mode(url: &str, cache: RequestCache) -> Result<Blob, String> {
-    let request = Request::get(url).cache(cache).credentials(RequestCredentials::Omit);
+    let request =
+        Request::get(url).cache(RequestCache::NoCache).credentials(RequestCredentials::Omit);
     let response = request.send().await.map_err(|_| {
         format!(
             "The browser could not fetch it. Is the address right, does its server run, and does \

@@ -156,14 +156,22 @@ impl RunStore {
         Ok(Some(after))
     }
 
-    pub async fn delete_run(&self, id: &str) -> Result<(), RunStoreError> {
-        let transaction =
-            self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
-        let key = JsValue::from_str(id);
-        let run = transaction.object_store(RUNS_STORE)?.delete(key.clone())?;
-        let card = transaction.object_store(CARDS_STORE)?.delete(key)?;
-        run.await?;
-        card.await?;
+    /// Updates the cards with these ids in one transaction. `change` gets the index of an id and
+    /// the text of its card, and returns `None` to leave that as it is.
+    pub async fn update_cards(
+        &self,
+        ids: &[&str],
+        change: impl Fn(usize, &str) -> Option<String>,
+    ) -> Result<(), RunStoreError> {
+        let transaction = self.database.transaction(&[CARDS_STORE], TransactionMode::ReadWrite)?;
+        let cards = transaction.object_store(CARDS_STORE)?;
+        for (index, id) in ids.iter().enumerate() {
+            let key = JsValue::from_str(id);
+            let before = cards.get(key.clone())?.await?.and_then(|card| card.as_string());
+            if let Some(after) = before.and_then(|card| change(index, &card)) {
+                cards.put(&JsValue::from_str(&after), Some(&key))?.await?;
+            }
+        }
         wait_for_commit(transaction).await
     }
 

@@ -27,3 +27,15 @@ pub async fn is_persistent() -> Option<bool> {
 pub async fn request_persistence() -> Option<bool> {
     await_promise(storage_manager()?.persist()).await?.as_bool()
 }
+
+const ASKED_KEY: &str = "asked-for-persistence";
+
+/// Some browsers ask the user, who should get that question only once.
+pub fn request_persistence_once() {
+    if super::prefs::get_preference(ASKED_KEY).is_none() {
+        super::prefs::set_preference(ASKED_KEY, Some("true"));
+        wasm_bindgen_futures::spawn_local(async {
+            request_persistence().await;
+        });
+    }
+}

@@ -15,8 +15,10 @@ use fwit_analysis::run::summary::build_run_view;
 use fwit_export::ExportFormat;
 use fwit_import::MAX_RESULT_FILES;
 use fwit_import::zip_export::{ZipExportError, ZipPacker};
+use fwit_plan::plan::serialization::plan_to_json;
 use fwit_plan::plan::{Plan, PlanDraft, ValidationProblem, encode_plan_link};
 use fwit_plan::secret::redact_secrets_in_json_text;
+use fwit_run_file::faults::ActiveFaultRecord;
 use fwit_run_file::labels::UserLabels;
 use fwit_view_model::comparison::compared_runs::RunSource;
 use fwit_view_model::document::Document;
@@ -25,7 +27,7 @@ use fwit_view_model::library::{LibraryCard, labels, run_file_name};
 use fwit_view_model::page::route::Route;
 use fwit_view_model::page::view_state::ResultViewState;
 use fwit_view_model::run::messages::other_tab_running_warning;
-use fwit_worker_protocol::OpenedRun;
+use fwit_worker_protocol::{OpenedRun, UndoFault};
 use gloo_timers::future::TimeoutFuture;
 use leptos::prelude::*;
 
@@ -48,7 +50,7 @@ pub use self::secrets::SecretsRequest;
 /// The session storage key of the experiment that is being set up.
 const EXPERIMENT_KEY: &str = "experiment";
 
-/// Begins the name of an exported library, and so that of the folder that it is unpacked to.
+/// The folder in an exported library, by which an import knows it, and the beginning of its name.
 const EXPORT_FOLDER: &str = "fwit-runs";
 
 /// Time after which an interrupted run can be told apart from one in progress.
@@ -67,13 +69,13 @@ pub struct PageActions {
     route: CurrentRoute,
     result_code: ResultCodeLoader,
     pub(super) engine: EngineClient,
-    library: RunLibrary,
+    pub(super) library: RunLibrary,
     list: StoredValue<LibraryListState>,
     pub(super) plan_form: PlanFormState,
     /// The file of the experiment that is being set up.
     pub(super) experiment_text: RwSignal<String>,
     pub(super) notices: NoticeQueue,
-    pub(super) imports: ImportQueue,
+    pub(super) imports: StoredValue<ImportQueue>,
     /// The saved runs that the next run is compared with. Empty if the user wants no comparison.
     pub pending_baseline: RwSignal<Option<Vec<Arc<OpenedRun>>>>,
     /// The one that waits for the user to confirm it.
@@ -101,7 +103,7 @@ impl PageActions {
             list: StoredValue::new(expect_context()),
             experiment_text,
             notices: expect_context(),
-            imports: expect_context(),
+            imports: StoredValue::new(expect_context()),
             pending_baseline: RwSignal::new(None),
             rerun: RwSignal::new(None),
             secrets_request: RwSignal::new(None),
@@ -184,7 +186,7 @@ impl PageActions {
             match self.library.load_json_for_export(&card.id).await {
                 Ok(json) => {
                     let packed = packer.add_file_and_take_output(
-                        &run_file_name(&card.name, &card.id),
+                        &format!("{EXPORT_FOLDER}/{}", run_file_name(&card.name, &card.id)),
                         json.as_bytes(),
                     );
                     archive.push(&packed.map_err(|error| error.to_string())?);
@@ -436,6 +438,7 @@ impl PageActions {
             return Ok(run);
         }
         let outcome = self.download_and_import(std::slice::from_ref(url), &[]).await;
+        self.library.refresh_cards().await;
         match (outcome.routes.first(), outcome.errors.first()) {
             (Some(Route::Result(id)), _) => self.library.open_run(id).await,
             (_, Some((_, error))) => Err(format!("“{url}” was not opened. {error}")),
@@ -502,10 +505,8 @@ impl PageActions {
                 &labels.note,
             )
             .map_err(error_message)?;
-            let edit =
-                LibraryEdit { name: None, labels: Some(tagged), expected_labels: Some(labels) };
             self.library
-                .edit_name_or_labels(&id, edit)
+                .edit_item(&id, LibraryEdit::Label { labels: tagged, expected: labels })
                 .await
                 .map_err(|error| error_message(error.to_string()))?;
         }
@@ -525,6 +526,23 @@ impl PageActions {
                 "application/json",
                 &json,
             ));
+        });
+    }
+
+    /// Sends the request that ends a fault of a recovered run. `on_undone` is called if the node confirms.
+    pub fn undo_fault(
+        self,
+        plan: &Plan,
+        active: ActiveFaultRecord,
+        on_undone: impl FnOnce() + 'static,
+    ) {
+        let api_key =
+            self.plan_form.credentials.read_untracked().key_for(&[PlanDraft::from_plan(plan)]);
+        let query = UndoFault { plan_json: plan_to_json(plan), api_key, active };
+        self.engine.send_to_selected_engine(query, move |reply| {
+            if self.notices.ok_or_show_error(reply).is_some() {
+                on_undone();
+            }
         });
     }
 

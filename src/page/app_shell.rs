@@ -46,6 +46,12 @@ fn App(loader: ResultCodeLoader, code: Option<Result<ResultCode, String>>) -> im
     super::automation::install_window_api();
     listen_to_window(route, engine, notices);
     library.listen_to_other_tabs();
+    // The browser asks before the user leaves runs that are only in memory.
+    StoredValue::new_local(EventListener::on_window("beforeunload", move |event| {
+        if !library.unsaved_ids.read_untracked().is_empty() {
+            event.prevent_default();
+        }
+    }));
     prepare_workers_when_idle(route, engine);
     leptos::task::spawn_local(async move { library.refresh_cards().await });
     expect_context::<PageActions>().start_interrupted_run_recovery();
@@ -388,7 +394,7 @@ const KEYBOARD_SHORTCUTS: [(&str, &str); 9] = [
     ("r", "Runs"),
     ("/", "Search in Runs"),
     ("F2, Delete", "Rename or delete the run whose row has the focus, in Runs"),
-    ("Ctrl + Z", "Undo the last deletion"),
+    ("Ctrl + Z", "Undo the last deletion, or what replaced the plan in New run"),
     ("Ctrl + Enter", "Start, in New run"),
     ("s", "Stop the run, in the live view"),
     ("?", "This help"),

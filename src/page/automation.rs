@@ -439,6 +439,7 @@ fn import_blob(actions: PageActions, blob: JsValue, options: &JsValue) -> Promis
     };
     future_to_promise(async move {
         let opened = actions.import_files(vec![file], &[], &import_options).await;
+        actions.library.refresh_cards().await;
         let ids: Array = opened
             .routes
             .iter()

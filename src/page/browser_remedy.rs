@@ -9,6 +9,7 @@ use fwit_view_model::run::browser::{lighter_plans, plans_of};
 use leptos::prelude::*;
 
 use super::actions::PageActions;
+use super::state::RunLibrary;
 use super::state::{navigate_to, own_runs};
 
 /// Repeats the runs with the native engine if there is one, and otherwise with a lighter load.
@@ -24,6 +25,8 @@ pub fn browser_remedy_button(runs: &[&RunView], class: &'static str) -> AnyView 
     };
     let named = Vec::from_iter(distinguishing_names(runs).into_iter().zip(plans));
     let was_run_here = runs.iter().all(|run| own_runs::contains(&run.file));
+    let Some(latest) = runs.last() else { return ().into_any() };
+    let test_id = expect_context::<RunLibrary>().test_id_of(&latest.file);
     let repeat = move |_| {
         if is_native {
             engine.select_engine(true);
@@ -32,11 +35,15 @@ pub fn browser_remedy_button(runs: &[&RunView], class: &'static str) -> AnyView 
             [(_, baseline), (_, other)]
                 if was_run_here && experiment_from_plans(&named).is_some() =>
             {
-                let started = actions.run_both_and_compare(baseline.clone(), other.clone());
+                let started = actions.run_both_and_compare(
+                    baseline.clone(),
+                    other.clone(),
+                    Some(test_id.clone()),
+                );
                 actions.notices.ok_or_show_error(started);
             }
             _ => {
-                open_without_starting(actions, &named);
+                open_without_starting(actions, &named, test_id.clone());
                 let change = if is_native {
                     "fwit on this machine now sends the load"
                 } else {
@@ -52,14 +59,14 @@ pub fn browser_remedy_button(runs: &[&RunView], class: &'static str) -> AnyView 
         .into_any()
 }
 
-fn open_without_starting(actions: PageActions, named: &[(String, Plan)]) {
+fn open_without_starting(actions: PageActions, named: &[(String, Plan)], test_id: String) {
     let Some((_, latest)) = named.last() else { return };
 
     match experiment_from_plans(named) {
         Some(file) => {
-            actions.set_up_experiment(&file);
+            actions.set_up_experiment(&file.in_test(test_id));
             navigate_to(&Route::Experiment(None));
         }
-        None => actions.plan_form.open_with_plan(latest),
+        None => actions.plan_form.open_with_plan(latest, test_id),
     }
 }

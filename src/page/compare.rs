@@ -21,6 +21,7 @@ use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource, RunSty
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::document::html::render_keys;
 use fwit_view_model::document::{BuiltTabs, Cause, Document, PageControl};
+use fwit_view_model::library::groups::describe_incomplete_sweep;
 use fwit_view_model::library::test_runs::number_as_in_test;
 use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::route::{Route, TrendQuery};
@@ -155,7 +156,14 @@ fn ComparisonLayout(
         <span class="keys" inner_html=move || render_keys(&legend.read()).into_string()></span>
         <span class="visually-hidden">"Edit runs"</span>
     };
+    let missing_runs = move || {
+        let finished = describe_incomplete_sweep(&opened.read().ids, cards.read().as_deref()?)?;
+        Some(
+            view! { <p class="note note-warn">{format!("This sweep is incomplete: {finished} finished.")}</p> },
+        )
+    };
     view! {
+        {missing_runs}
         <article class="frame compare" class:is-grouped=move || !grouping.read().is_by_single_run>
             <Popover class="edit-runs" summary=summary.into_any()>
                 <ComparedRunList compared_runs runs styles />
@@ -626,8 +634,10 @@ fn repeat_as_experiment_button(
     names: Memo<Vec<String>>,
 ) -> Option<impl IntoView + use<>> {
     let plans = plans_of(&run_views(runs)).filter(|_| runs.len() <= MAX_VARIANTS)?;
+    let test_id = expect_context::<RunLibrary>().test_id_of(&runs.last()?.view.file);
     let experiment = Callback::new(move |()| {
-        experiment_from_plans(&Vec::from_iter(names.get_untracked().into_iter().zip(plans.clone())))
+        let named = Vec::from_iter(names.get_untracked().into_iter().zip(plans.clone()));
+        Some(experiment_from_plans(&named)?.in_test(test_id.clone()))
     });
     experiment.run(()).map(|_| view! { <RepeatToConfirmButton experiment /> })
 }

@@ -111,8 +111,9 @@ pub fn RenameForm(
 ) -> impl IntoView {
     let text = RwSignal::new(name.clone());
     let input = NodeRef::<leptos::html::Input>::new();
-    Effect::new(move |_| {
-        if let Some(input) = input.get() {
+    // A menu that has opened this form takes the focus back when it closes.
+    request_animation_frame(move || {
+        if let Some(input) = input.try_get_untracked().flatten() {
             // If the browser can't focus the field, the focus stays where it is.
             let _ = input.focus();
             input.select();

@@ -231,10 +231,18 @@ impl RunSeconds {
 fn time_range_fields(range: RwSignal<Option<[f64; 2]>>, run: RunSeconds) -> impl IntoView {
     let length_s = run.length_s;
     let ends = Memo::new(move |_| run.ends_of(range.get()));
+    let problem = RwSignal::new(None);
     let field = move |end: RangeEnd, id: &'static str, label: &'static str| {
-        let set =
-            move |text: String| range.set(run.with_typed_end(ends.get_untracked(), end, &text));
-        // Tracks the range itself, so that a rejected entry is replaced.
+        let set = move |text: String| {
+            let is_time = text.trim().is_empty() || parse_seconds(&text).is_some();
+            problem.set(
+                (!is_time).then(|| format!("“{text}” is no time: type one like 5, 5s or 1:30.")),
+            );
+            if is_time {
+                range.set(run.with_typed_end(ends.get_untracked(), end, &text));
+            }
+        };
+        // Tracks the range itself, so that a time outside of the run is replaced.
         let value = move || range.with(|_| run.format_end(ends.get(), end));
         view! {
             <input type="text" id=id aria-label=label prop:value=value on:change:target=move |event| set(event.target().value()) />
@@ -245,5 +253,6 @@ fn time_range_fields(range: RwSignal<Option<[f64; 2]>>, run: RunSeconds) -> impl
             <span>"Time"</span>
             {field(RangeEnd::From, "filter-from", "From second")} "–" {field(RangeEnd::To, "filter-to", "To second")} {(length_s <= MAX_LENGTH_IN_SECONDS).then_some("s")}
         </div>
+        <div class="problems" role="alert">{move || problem.get().map(|text| view! { <p>{text}</p> })}</div>
     }
 }

@@ -134,10 +134,9 @@ impl LabelsForm {
             Ok(labels) => labels,
             Err(message) => return self.problem.set(Some(message)),
         };
-        let expected_labels = Some(self.original.get_untracked());
-        let edit = LibraryEdit { name: None, labels: Some(labels), expected_labels };
+        let edit = LibraryEdit::Label { labels, expected: self.original.get_untracked() };
         leptos::task::spawn_local(async move {
-            match self.library.edit_name_or_labels(&id, edit).await {
+            match self.library.edit_item(&id, edit).await {
                 Ok(()) => self.close(),
                 Err(LibraryEditError::Conflict(current)) => self.show_conflict(current),
                 Err(error) => {

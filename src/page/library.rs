@@ -1,6 +1,7 @@
 //! The library view, which lists this browser's runs.
 
 mod bulk_actions;
+mod move_dialog;
 mod parent_row;
 mod table;
 
@@ -10,9 +11,10 @@ use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 
 use self::bulk_actions::{BulkActionBar, CompareOrCombineButton, TrendButton};
+use self::move_dialog::{MoveToTestDialog, MovedItems};
 use self::table::{LibraryTable, deselect_hidden_rows, find_entries};
 use super::actions::PageActions;
-use super::components::{DropdownMenu, FilePicker, MenuItem};
+use super::components::{DropdownMenu, FilePicker, MenuItem, render_button};
 use super::labels::TagsAndNoteDialog;
 use super::published::PublishedRunsSection;
 use super::row_id::library_row_id;
@@ -24,16 +26,16 @@ pub fn LibraryView() -> impl IntoView {
     let library = expect_context::<RunLibrary>();
     let list = expect_context::<LibraryListState>();
     let route = expect_context::<CurrentRoute>();
-    list.load_groups();
+    let add_sweeps =
+        move || list.add_recorded_sweeps(library.cards.read().as_deref().unwrap_or_default());
+    untrack(add_sweeps);
+    provide_context(MovedItems::default());
     let search = Memo::new(move |_| route.library_search_text());
     let entries = Memo::new(move |_| find_entries(library, list, search));
     let visible_ids =
         Memo::new(move |_| Vec::from_iter(entries.read().iter().flat_map(ListEntry::ids).cloned()));
     let count = Memo::new(move |_| library.cards.with(|cards| cards.as_ref().map(Vec::len)));
-    Effect::new(move |_| {
-        library.cards.track();
-        list.load_groups();
-    });
+    Effect::new(move |_| add_sweeps());
     Effect::new(move |_| deselect_hidden_rows(list, &entries.read()));
     let labelling = RwSignal::new(None::<String>);
     Effect::watch(
@@ -67,11 +69,11 @@ pub fn LibraryView() -> impl IntoView {
                     <MenuItem label="Export all" about="As one zip file, which this page can open" on_click=export_all />
                     <StorageItem />
                 </DropdownMenu>
-                <TrendButton search />
+                <TrendButton search entries />
                 <CompareOrCombineButton />
             </div>
             <h1>"Runs"</h1>
-            <p class="outcome">"Kept in this browser. Drop files or a folder here to add more."</p>
+            <p class="outcome">{move || library.unsaved_ids.read().is_empty().then_some("Kept in this browser. ")}"Drop files or a folder here to add more."</p>
             <StorageWarnings />
             <Show when=move || count.get().is_some() fallback=|| view! { <p class="busy">"Reading the library…"</p> }>
                 <Show when=move || count.get() != Some(0) fallback=|| view! { <EmptyLibraryMessage /> }>
@@ -84,6 +86,7 @@ pub fn LibraryView() -> impl IntoView {
         </div>
         <PublishedRunsSection />
         <TagsAndNoteDialog editing=labelling />
+        <MoveToTestDialog />
     }
 }
 
@@ -124,21 +127,27 @@ fn StorageItem() -> impl IntoView {
         view! { <MenuItem label="Protect saved runs" about disabled=state != Some(false) on_click=request_persistence /> }
     }
 }
-/// Shows storage errors, and the runs that were deleted to free space.
+
+/// Shows storage errors, and offers the runs that are only in memory as a download.
 #[component]
 fn StorageWarnings() -> impl IntoView {
     let library = expect_context::<RunLibrary>();
-    let eviction_message = move || {
-        let names = library.evicted_names.get();
-        (!names.is_empty()).then(|| {
-            let names = names.join("”, “");
-            format!("Deleted old recovered runs to free space: “{names}”.")
+    let (actions, list) = (expect_context::<PageActions>(), expect_context::<LibraryListState>());
+    let download = move || {
+        let cards =
+            library.unsaved_ids.get_untracked().into_iter().filter_map(|id| library.find_card(&id));
+        actions.export_as_zip(cards.collect(), list.export_progress);
+    };
+    let unsaved = move || {
+        let count = library.unsaved_ids.read().len();
+        (count > 0).then(|| view! {
+            <div class="note note-warn"><p>{labels::describe_unsaved_runs(count)}</p>{render_button("button", "Download", download)}</div>
         })
     };
     view! {
         <div role="status">
             {move || library.store_error.get().map(|text| view! { <p class="note note-warn">{text}</p> })}
-            {move || eviction_message().map(|text| view! { <p class="note note-warn">{text}</p> })}
+            {unsaved}
         </div>
     }
 }

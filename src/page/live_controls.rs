@@ -1,6 +1,7 @@
 //! The popover with the controls of a run in progress. The run records each use of them.
 
 use fwit_engine::load::controls::RunControl;
+use fwit_plan::plan::duration::parse_duration_to_seconds;
 use fwit_plan::plan::{LoadModel, NativeFaults, Plan};
 use fwit_plan::protocol::ProtocolFault;
 use fwit_quantities::units::{format_three_significant_digits, parse_decimal};
@@ -29,6 +30,7 @@ pub fn LiveControls(engine: EngineClient) -> impl IntoView {
 #[component]
 fn LoadLevelControl(engine: EngineClient, open: bool) -> impl IntoView {
     let text = RwSignal::new(String::new());
+    let problem = RwSignal::new(None);
     let current_level = Memo::new(move |_| {
         engine.live.with(|l| match l.target_load {
             whole if whole.fract() == 0.0 => whole.to_string(),
@@ -36,8 +38,14 @@ fn LoadLevelControl(engine: EngineClient, open: bool) -> impl IntoView {
         })
     });
     let set = move || {
-        let level = text.with_untracked(|t| parse_decimal(t.trim()));
-        if let Some(level) = level.filter(|level| *level >= 0.0) {
+        let level = parse_decimal(&text.read_untracked().replace(',', "."));
+        let level = level.filter(|level| *level >= 0.0 && (open || level.fract() == 0.0));
+        problem.set(level.is_none().then_some(if open {
+            "Enter a number, such as 50."
+        } else {
+            "Enter a whole number, such as 50."
+        }));
+        if let Some(level) = level {
             engine.send_control(RunControl::SetLoad(level));
             text.set(String::new());
         }
@@ -63,8 +71,13 @@ fn LoadLevelControl(engine: EngineClient, open: bool) -> impl IntoView {
                 />
                 <button type="submit" class="button">"Set"</button>
             </div>
+            {render_problem(problem)}
         </form>
     }
+}
+
+fn render_problem(problem: RwSignal<Option<&'static str>>) -> impl IntoView {
+    view! { <div class="problems" role="alert">{move || problem.get().map(|text| view! { <p>{text}</p> })}</div> }
 }
 
 /// Adds a note to the run.
@@ -112,11 +125,21 @@ fn LeaderFaultButton(engine: EngineClient) -> impl IntoView {
     let fault = protocol.faults().iter().find(|fault| fault.has_undo() && !fault.at_leader);
     let name = &fault.filter(|_| protocol.supports_leader_discovery())?.name;
     let command = format!("{name} leader for {DEFAULT_FAULT_S}s");
+    let inject = move |event: leptos::ev::MouseEvent| {
+        if !is_repeated_click(&event) {
+            engine.send_control(RunControl::InjectFault(command.clone()));
+        }
+    };
     Some(view! {
-        <button type="button" hidden=move || engine.live.read().lacks_faults class="button" on:click=move |_| engine.send_control(RunControl::InjectFault(command.clone()))>
+        <button type="button" hidden=move || engine.live.read().lacks_faults class="button" on:click=inject>
             {format!("{} leader for {DEFAULT_FAULT_S} s", fwit_quantities::units::capitalize(name))}
         </button>
     })
+}
+
+/// A double click injects one fault.
+fn is_repeated_click(event: &leptos::ev::MouseEvent) -> bool {
+    event.detail() > 1
 }
 
 /// The fault commands of fwit's command line. They apply only to a native run whose origins that
@@ -171,7 +194,7 @@ impl FaultChoice {
         FaultChoice {
             fault,
             target: RwSignal::new(target),
-            seconds: RwSignal::new(DEFAULT_FAULT_S.to_string()),
+            seconds: RwSignal::new(format!("{DEFAULT_FAULT_S}s")),
             at_leader: selected_fault_has(|fault| fault.at_leader),
             has_undo: Memo::new(move |_| {
                 protocol_has_undo.get() || commands.get(&fault.get()) == Some(&true)
@@ -179,17 +202,20 @@ impl FaultChoice {
         }
     }
 
-    /// Such as `pause leader for 5s`.
-    fn command(self) -> String {
+    /// Such as `pause leader for 5s`. `None` if the duration can't be read.
+    fn command(self) -> Option<String> {
         let mut command = self.fault.get_untracked();
         if !self.at_leader.get_untracked() {
             command = format!("{command} {}", self.target.get_untracked());
         }
         let duration = self.seconds.get_untracked();
         if self.has_undo.get_untracked() && !duration.trim().is_empty() {
-            command = format!("{command} for {}s", duration.trim());
+            command = format!(
+                "{command} for {}s",
+                parse_duration_to_seconds(duration.trim().replace(',', ".").as_str())?
+            );
         }
-        command
+        Some(command)
     }
 }
 
@@ -203,6 +229,7 @@ fn FaultInjectionForm(engine: EngineClient, plan: Plan, lacks_faults: bool) -> i
     let choice =
         FaultChoice::new(&plan, commands, names.first()?.clone(), targets.first()?.clone());
     let FaultChoice { fault, target, seconds, at_leader, has_undo } = choice;
+    let problem = RwSignal::new(None);
     let options = |list: Vec<String>| {
         list.into_iter().map(|o| view! { <option value=o>{o.clone()}</option> }).collect_view()
     };
@@ -211,7 +238,9 @@ fn FaultInjectionForm(engine: EngineClient, plan: Plan, lacks_faults: bool) -> i
             class="field"
             on:submit=move |event| {
                 event.prevent_default();
-                engine.send_control(RunControl::InjectFault(choice.command()));
+                let command = choice.command();
+                problem.set(command.is_none().then_some("Enter a duration, such as 5s."));
+                command.into_iter().for_each(|command| engine.send_control(RunControl::InjectFault(command)));
             }
         >
             <label for="live-fault">"Fault"</label>
@@ -231,16 +260,15 @@ fn FaultInjectionForm(engine: EngineClient, plan: Plan, lacks_faults: bool) -> i
                 </select>
                 <input
                     class="live-seconds"
-                    aria-label="Duration in seconds"
-                    inputmode="decimal"
+                    aria-label="Duration"
                     autocomplete="off"
                     disabled=move || !has_undo.get()
                     prop:value=move || seconds.get()
                     on:input:target=move |event| seconds.set(event.target().value())
                 />
-                <span class="field-unit">"s"</span>
-                <button type="submit" class="button">"Apply"</button>
+                <button type="submit" class="button" on:click=|event| if is_repeated_click(&event) { event.prevent_default() }>"Apply"</button>
             </div>
+            {render_problem(problem)}
         </form>
     })
 }

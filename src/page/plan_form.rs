@@ -14,9 +14,10 @@ mod step_row;
 mod trial;
 
 use fwit_analysis::sweep::plan_sweep;
-use fwit_page_forms::load::{count_changed_settings, plan_capacity_search};
+use fwit_page_forms::load::{PlannedLoad, count_changed_settings, plan_capacity_search};
 use fwit_page_forms::node_list::NodeLabel;
 use fwit_page_forms::target::has_requests;
+use fwit_page_forms::undo::Direction;
 use fwit_plan::plan::settings::Setting;
 use fwit_plan::plan::{
     CLOSED_MODEL, OPEN_MODEL, PLAN_PRESETS, Plan, PlanDraft, SECTION_KEYS, SECTION_LOAD,
@@ -35,10 +36,10 @@ use leptos::prelude::*;
 use self::fields::{TextAreaField, TextField, render_section_fields};
 use self::inputs::KeyStatus;
 use self::nodes::{NetworkAccessNotes, NodeSettings};
-use self::requests::{OperationChooser, OperationMixFields, ProtocolMenu};
+use self::requests::{OperationChooser, OperationMixFields, OrderChooser, ProtocolMenu};
 use self::start::{RunStarter, StartBar};
 use self::step_list::{ADD_BOX_ID, AddBox, StepList, YAML_ID, YamlEditor};
-use super::actions::PageActions;
+use super::actions::{PageActions, RunOptions};
 use super::components::{DropdownMenu, FilePicker, MenuItem, render_button};
 use super::state::{
     BOX_FIELD, BoxStatus, ConnectionCheckState, EngineClient, NoticeQueue, PlanFormState,
@@ -67,13 +68,20 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
             event.prevent_default();
             starter.submit();
         }
+        let is_undo =
+            event.key().eq_ignore_ascii_case("z") && (event.ctrl_key() || event.meta_key());
+        if is_undo
+            && !event.default_prevented()
+            && !focus::is_typing()
+            && !dialog::has_open_dialog()
+        {
+            event.prevent_default();
+            form.undo_or_redo(if event.shift_key() { Direction::Redo } else { Direction::Undo });
+        }
     });
     on_cleanup(move || key_listener.remove());
     let pending = expect_context::<PageActions>().pending_baseline;
-    let baseline = Memo::new(move |_| match &*pending.read() {
-        Some(runs) => runs.first().map(|run| format!("“{}”", run.view.file.name)),
-        None => starter.previous_run.get().map(|_| "the previous run".into()),
-    });
+    let baseline = Memo::new(move |_| starter.baseline.read().describe());
     let is_demo = move || {
         let slow = form.slow_demo_node.get();
         let draft = form.draft.read();
@@ -128,7 +136,9 @@ fn plan_or_show_problems(form: PlanFormState) -> Option<Plan> {
             match form.target.purpose.get_untracked() {
                 TextPurpose::AddRequests => ADD_BOX_ID.into(),
                 TextPurpose::EditYaml => YAML_ID.into(),
-                TextPurpose::Replace | TextPurpose::ReplaceInOrder => control_id(BOX_FIELD),
+                TextPurpose::Replace | TextPurpose::ReplaceAsMix | TextPurpose::ReplaceInOrder => {
+                    control_id(BOX_FIELD)
+                }
             }
         }
         Ok(plan) => return Some(plan),
@@ -163,13 +173,17 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
     let has_list = Memo::new(move |_| form.has_list());
     let name_field = move || {
         let value = Signal::derive(move || form.draft.read().name.clone());
-        view! { <TextField form field="name" label="Name" value set=move |name: String| form.draft.write().name = name /> }
+        view! { <TextField form field="name" label="Name" value set=move |name: String| form.draft.write().set_field_text("name", name) /> }
     };
     let pending_baseline = expect_context::<PageActions>().pending_baseline;
     let begin_new_test = move || {
         pending_baseline.set(None);
         form.begin_new_test();
     };
+    let has_test = Memo::new(move |_| {
+        has_list.get()
+            || form.draft.read().to_plan().is_ok_and(|plan| form.continued_test_id(&plan).is_some())
+    });
     let key_status = KeyStatus::new(form);
     let has_token = move || key_status.has_pasted_token();
     Effect::new(move |_| asks_for_key.set(key_status.needs_field(asks_for_key.get_untracked())));
@@ -202,10 +216,11 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
                 <Show when=has_token><li data-tone="good"><b>"Token"</b>" kept in memory, never saved"</li></Show>
             </ul>
             <ProtocolMenu form />
-            {move || has_list.get().then(|| render_button("button-quiet", "New test", begin_new_test))}
+            {move || has_test.get().then(|| render_button("button-quiet", "New test", begin_new_test))}
+            {[Direction::Undo, Direction::Redo].map(|direction| render_undo_button(form, direction))}
         </div>
         <Show when=move || target.status.get() == BoxStatus::Choosing><OperationChooser form /></Show>
-        {move || form.may_retry_in_order().then(|| render_button("button", "In this order", move || form.set_in_order(true)))}
+        <Show when=move || form.asks_for_order()><OrderChooser form /></Show>
         <div class="target-details" hidden=move || !is_applied.get()>
             <p class="wrong" id="node-problem" role="status">{problem}</p>
             <NetworkAccessNotes form />
@@ -215,6 +230,17 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
             <Show when=move || asks_for_key.get()><ApiKeyField drafts=own_drafts(form) /></Show>
             <Show when=move || shows_requests.get()><StepList />{move || has_list.get().then(AddBox)}<HttpApiInputs draft=form.draft /></Show>
         </div>
+    }
+}
+
+fn render_undo_button(form: PlanFormState, direction: Direction) -> impl IntoView {
+    let verb = if direction == Direction::Undo { "Undo" } else { "Redo" };
+    let label =
+        Memo::new(move |_| Some(format!("{verb} {}", form.history.read().next_action(direction)?)));
+    view! {
+        <Show when=move || label.read().is_some()>
+            <button type="button" class="button-quiet" title=label aria-label=label on:click=move |_| form.undo_or_redo(direction)>{verb}</button>
+        </Show>
     }
 }
 
@@ -576,7 +602,8 @@ static EXAMPLES: [Example; 3] = [
         question: "How much load does a cluster sustain?",
         cluster: "busy leader",
         start: |actions, plan| {
-            actions.start_load(plan_capacity_search(plan, "p99 < 100ms", "")?, None)
+            actions
+                .start_load(plan_capacity_search(plan, "p99 < 100ms", "")?, RunOptions::default())
         },
         lines: [("limit", "0,16 100,16"), ("series-1", "0,38 30,37 55,35 72,31 83,23 90,12 94,1")],
     },
@@ -585,22 +612,22 @@ static EXAMPLES: [Example; 3] = [
 fn start_without_and_with_stickiness(actions: PageActions, mut sticky: Plan) -> Result<(), String> {
     sticky.load.duration = Micros::from_secs(60.0);
     let sticky = sticky.with_generated_name_if_unnamed();
-    actions.run_both_and_compare(sticky.clone().with_stickiness_toggled(), sticky)
+    actions.run_both_and_compare(sticky.clone().with_stickiness_toggled(), sticky, None)
 }
 
 fn start_example_sweep(actions: PageActions, mut plan: Plan) -> Result<(), String> {
     plan.name = "Busy leader".into();
     plan.load.warmup = Micros::from_secs(1.0);
     plan.load.duration = Micros::from_secs(10.0);
-    actions.start_sweep(
-        plan_sweep(
+    actions.start_load(
+        PlannedLoad::Sweep(plan_sweep(
             &plan,
             None,
             &[Setting::new("clients", "3,6,12,24,48"), Setting::new("sticky", "false,true")],
             3,
             1,
-        )?,
-        None,
+        )?),
+        RunOptions::default(),
     )
 }
 

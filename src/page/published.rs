@@ -16,6 +16,7 @@ use fwit_view_model::page::route::{PlanPrefill, Route};
 use fwit_view_model::page::view_state::{EnlargedView, ResultTab, ResultViewState};
 use fwit_view_model::run::import_source::has_start_time;
 use fwit_worker_protocol::OpenedRun;
+use gloo_timers::callback::Timeout;
 use leptos::prelude::*;
 
 use super::blocks::DocumentInteraction;
@@ -32,6 +33,9 @@ use crate::browser::fetch::{fetch_blob, fetch_text};
 use crate::browser::files::InputFile;
 use crate::browser::location::navigate_to_hash;
 
+/// After this time, the form is shown instead. The header links the results once they arrive.
+const MAX_WAIT_FOR_LIST_MS: u32 = 4_000;
+
 #[component]
 pub fn PublishedView() -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
@@ -42,6 +46,12 @@ pub fn PublishedView() -> impl IntoView {
             route.replace_route(Route::Plan(PlanPrefill::default()));
         }
     });
+    let give_up = move || {
+        if untrack(|| list.has_results()).is_none() {
+            route.replace_route(Route::Plan(PlanPrefill::default()));
+        }
+    };
+    StoredValue::new_local(Timeout::new(MAX_WAIT_FOR_LIST_MS, give_up));
     move || {
         let runs = list.entries.get()?.ok().filter(|runs| !runs.is_empty())?;
         Some(view! {

@@ -51,7 +51,7 @@ fn render_dialog(actions: PageActions, rerun: Arc<Rerun>) -> AnyView {
     let start = move |event: leptos::ev::SubmitEvent| {
         event.prevent_default();
         let load = rerun.load.clone().with_data(&draft.read_untracked().data);
-        let rerun = Arc::new(Rerun { load, earlier: rerun.earlier.clone() });
+        let rerun = Arc::new(Rerun { load, ..Rerun::clone(&rerun) });
         // Questions before the start appear outside of the dialog.
         leptos::task::spawn_local(check_nodes_then(
             actions,

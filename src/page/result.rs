@@ -9,11 +9,14 @@ use std::sync::Arc;
 use fwit_analysis::run::view::RunView;
 use fwit_export::ExportFormat;
 use fwit_plan::plan::{Plan, PlanDraft, validate_plan};
+use fwit_run_file::faults::ActiveFaultRecord;
+use fwit_run_file::format::RunFile;
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::document::html::render_keys;
 use fwit_view_model::document::run::run_document;
 use fwit_view_model::document::{Cause, PageControl, RunFilters};
-use fwit_view_model::library::test_runs::runs_of_same_test;
+use fwit_view_model::library::edit::LibraryEdit;
+use fwit_view_model::library::test_runs::plain_runs_of_test;
 use fwit_view_model::library::{LibraryCard, LibraryCardKind};
 use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::route::{PlanPrefill, Route};
@@ -37,29 +40,40 @@ use super::latest::compute_latest;
 use super::plan_form::find_addresses_on_user_request;
 use super::resource::run_to_completion_resource;
 use super::share::{RunLink, ShareButton};
+use super::state::own_runs;
 use super::state::{
     CurrentRoute, EngineClient, EngineStatus, LibraryItem, NoticeQueue, PlanFormState,
     ResultFilters, RunLibrary, navigate_to,
 };
-use crate::browser::clock::{format_local_date, format_local_date_time};
+use crate::browser::clock::format_local_date_time;
 use crate::browser::{files, location, prefs};
 
 /// Opens a saved run by its id and shows it.
 #[component]
 pub fn RunResultView(id: String) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
-    let opened = run_to_completion_resource(move || {
-        let id = id.clone();
-        async move { library.open_run(&id).await }
+    let id = StoredValue::new(id);
+    // It counts the renames and deletions, in this tab or in another.
+    let changes = RwSignal::new(0);
+    let saved_name = Memo::new(move |_| {
+        library.cards.track();
+        library.find_card(&id.read_value()).map(|card| card.name)
     });
-    // A renamed run keeps its id, and replaces the old one in the view.
-    let renamed = Callback::new(move |run: Arc<OpenedRun>| {
-        opened.try_set(Some(Ok(run)));
+    let count_change = move |_: &_, before: Option<&Option<String>>, _| {
+        if before.is_some_and(Option::is_some) {
+            *changes.write() += 1;
+        }
+    };
+    Effect::watch(move || saved_name.get(), count_change, false);
+    let opened = run_to_completion_resource(move || {
+        changes.track();
+        let id = id.get_value();
+        async move { library.open_run(&id).await }
     });
     move || match opened.get() {
         None => view! { <p class="busy">"Opening the run…"</p> }.into_any(),
         Some(Err(message)) => view! { <RunUnavailableMessage message /> }.into_any(),
-        Some(Ok(run)) => view! { <RunResultBody run renamed /> }.into_any(),
+        Some(Ok(run)) => view! { <RunResultBody run /> }.into_any(),
     }
 }
 
@@ -73,7 +87,7 @@ pub fn LinkEncodedRunView(run: String) -> impl IntoView {
             // own owner is reused for the next view.
             let body = move || {
                 provide_context(UnsavedRunMarker);
-                view! { <RunResultBody run=run.clone() renamed=Callback::new(|_| ()) /> }
+                view! { <RunResultBody run=run.clone() /> }
             };
             body.into_any()
         }
@@ -94,7 +108,7 @@ fn RunUnavailableMessage(message: String) -> impl IntoView {
 }
 
 #[component]
-fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl IntoView {
+fn RunResultBody(run: Arc<OpenedRun>) -> impl IntoView {
     let filters = ResultFilters::synced_with_url();
     provide_context(filters);
     provide_context(HiddenSeries(filters.hidden));
@@ -139,12 +153,12 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
     };
     let options = FilterOptions::for_run(&run.read_value().view);
     let parts = FrameParts {
-        keys: Some(view! { <EditableRunName run=run.get_value() renamed /> }.into_any()),
+        keys: Some(view! { <EditableRunName run=run.get_value() /> }.into_any()),
         actions: view! { <RunActionButtons run=run.get_value() source /> }.into_any(),
         filters: view! { <FilterBar filters options>""</FilterBar> }.into_any(),
     };
     view! {
-        <RecoveredRunExpiryNotice run=run.get_value() />
+        {render_active_faults(&run.read_value().view.file)}
         <article
             class="frame result"
             class:is-part=move || filters.selection_metrics.with(Option::is_some)
@@ -268,36 +282,38 @@ const CONNECTIONS_PER_ORIGIN: u32 =
 /// Offers to repeat a run that the browser's limits have distorted.
 fn render_warning_remedies(run: &RunView) -> AnyView {
     let plan = adjustable_plan(run);
+    let test_id = expect_context::<RunLibrary>().test_id_of(&run.file);
     view! {
         <ManualLink page="troubleshooting.html#warnings-about-a-run" text="What each warning means, and what to do" />
-        {plan.map(|plan| view! { <AdjustAndRerunButtons plan /> })}
+        {plan.map(|plan| view! { <AdjustAndRerunButtons plan test_id /> })}
     }
     .into_any()
 }
 
 /// Buttons that change the plan and run it again, for when the browser could not keep up.
 #[component]
-fn AdjustAndRerunButtons(plan: Plan) -> impl IntoView {
+fn AdjustAndRerunButtons(plan: Plan, test_id: String) -> impl IntoView {
     let actions = expect_context::<PageActions>();
     let form = expect_context::<PlanFormState>();
     let engine = expect_context::<EngineClient>();
     let notices = expect_context::<NoticeQueue>();
     // Extra addresses can be made only for nodes on this computer.
     let can_add_connections = plan.cluster.nodes.iter().all(|node| node.url.is_loopback());
-    let plan = StoredValue::new(plan);
+    let (plan, test_id) = (StoredValue::new(plan), StoredValue::new(test_id));
+    let fill_form = move || form.fill_from_plan(&plan.read_value(), Some(test_id.get_value()));
     let start = move || {
         let plan = form.draft.with_untracked(PlanDraft::to_plan);
         match plan {
             Ok(plan) => {
-                form.save_as_last_plan(&plan);
-                let options = RunOptions::with_key(form.entered_api_key());
+                let options =
+                    RunOptions::for_test(form.record_start(&plan), form.entered_api_key());
                 notices.ok_or_show_error(actions.start_run(plan, options));
             }
             Err(_) => navigate_to(&Route::Plan(PlanPrefill::default())),
         }
     };
     let with_addresses = move |_| {
-        plan.with_value(|plan| form.fill_from_plan(plan));
+        fill_form();
         let search = find_addresses_on_user_request(form, engine);
         leptos::task::spawn_local(async move {
             search.await;
@@ -305,7 +321,7 @@ fn AdjustAndRerunButtons(plan: Plan) -> impl IntoView {
         });
     };
     let with_fewer_clients = move |_| {
-        plan.with_value(|plan| form.fill_from_plan(plan));
+        fill_form();
         form.draft.update(|draft| {
             draft.set_field_text("load.entities", CONNECTIONS_PER_ORIGIN.to_string());
         });
@@ -333,7 +349,7 @@ fn AdjustAndRerunButtons(plan: Plan) -> impl IntoView {
 fn ReimportButtons(id: String, interpretations: Vec<String>) -> impl IntoView {
     let actions = use_context::<PageActions>();
     let page_actions = actions.filter(|_| !interpretations.is_empty())?;
-    if page_actions.imports.ambiguous_source_file(&id).is_none() {
+    if page_actions.imports.get_value().ambiguous_source_file(&id).is_none() {
         let text = "To read it in another way, open the file again.";
         return Some(view! { <p class="hint">{text}</p> }.into_any());
     }
@@ -386,7 +402,7 @@ fn TraceViewerField(viewer: RwSignal<String>) -> impl IntoView {
 
 /// The run's name, with a button to rename it.
 #[component]
-fn EditableRunName(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl IntoView {
+fn EditableRunName(run: Arc<OpenedRun>) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
     let notices = expect_context::<NoticeQueue>();
     let editing = RwSignal::new(false);
@@ -399,10 +415,7 @@ fn EditableRunName(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> im
         let Some(name) = new else { return };
         let id = id.clone();
         leptos::task::spawn_local(async move {
-            if let Some(run) = notices.ok_or_show_error(library.rename_run(&id, &name).await) {
-                // The view may no longer exist when the run is saved.
-                renamed.try_run(run);
-            }
+            notices.ok_or_show_error(library.edit_item(&id, LibraryEdit::Rename(name)).await);
         });
     });
     move || {
@@ -516,16 +529,16 @@ fn more_menu(
                 <MenuItem label="Save JSON" about="The complete run, which this page can open again" on_click=save />
                 <ExportItems run=run.get_value() />
             </ExportSubmenu>
-            {plan.map(|plan| plan_items(actions, plan))}
+            {plan.map(|plan| plan_items(actions, plan, actions.library.test_id_of(&run.read_value().view.file)))}
             {is_in_library.then(|| view! { <MenuItem label="Delete" on_click=delete /> })}
         </DropdownMenu>
     }
 }
 
-fn plan_items(actions: PageActions, plan: Plan) -> impl IntoView {
+fn plan_items(actions: PageActions, plan: Plan, test_id: String) -> impl IntoView {
     let used = plan.clone();
     view! {
-        <MenuItem label="Use this plan" on_click=move |_| actions.plan_form.open_with_plan(&used) />
+        <MenuItem label="Use this plan" on_click=move |_| actions.plan_form.open_with_plan(&used, test_id.clone()) />
         <MenuItem label="Copy plan link" on_click=move |_| actions.copy_plan_link(&plan) />
     }
 }
@@ -538,8 +551,9 @@ fn CompareWithPreviousItem(run: Arc<OpenedRun>) -> impl IntoView {
     let previous = Memo::new(move |_| {
         let view = &run.view;
         let last = library.cards.with(|cards| {
-            let runs = runs_of_same_test(cards.as_ref()?, &view.file.id);
-            runs.into_iter().take_while(|card| card.id != view.file.id).last().cloned()
+            let test_id = library.test_id_of(&view.file);
+            let runs = plain_runs_of_test(cards.as_ref()?, &test_id);
+            runs.skip_while(|card| card.id != view.file.id).nth(1).cloned()
         });
         let last = last.filter(|card| has_start_time(&card.started_at))?;
         let route = Route::Compare(vec![last.id.clone(), view.file.id.clone()].into());
@@ -637,36 +651,30 @@ fn ExportItems(run: Arc<OpenedRun>) -> impl IntoView {
     ExportFormat::ALL.map(item).collect_view()
 }
 
-/// Shows when a recovered run will be deleted, and a button to keep it.
-#[component]
-fn RecoveredRunExpiryNotice(run: Arc<OpenedRun>) -> impl IntoView {
-    let library = expect_context::<RunLibrary>();
-    let notices = expect_context::<NoticeQueue>();
-    let id = run.view.file.id.clone();
-    let stored_id = StoredValue::new(id.clone());
-    let expiry = Memo::new(move |_| library.recovered_run_expiry(&id));
-    let keep = move |_| {
-        let id = stored_id.get_value();
-        leptos::task::spawn_local(async move {
-            notices.ok_or_show_error(library.keep_recovered_item_permanently(&id).await);
-        });
+/// Offers to undo the faults that the interruption of this browser's own run has left.
+fn render_active_faults(run: &RunFile) -> Option<AnyView> {
+    let is_own = !run.active_faults.is_empty() && own_runs::contains(run);
+    let plan = StoredValue::new(is_own.then(|| validate_plan(&run.plan).ok())??);
+    let actions = expect_context::<PageActions>();
+    let note = |active: &ActiveFaultRecord| {
+        let ActiveFaultRecord { fault, node } = active.clone();
+        let is_undone = RwSignal::new(false);
+        let text = move || match is_undone.get() {
+            true => format!("{node} has undone “{fault}”."),
+            false => format!("“{fault}” of {node} was in effect when this run was cut off."),
+        };
+        let active = active.clone();
+        let undo = move |_| {
+            actions.undo_fault(&plan.read_value(), active.clone(), move || {
+                is_undone.try_set(true);
+            });
+        };
+        view! {
+            <div class="note note-warn">
+                <p role="status">{text}</p>
+                <button type="button" class="button" disabled=is_undone on:click=undo>"Undo the fault"</button>
+            </div>
+        }
     };
-    move || {
-        expiry.get().map(|expires_at| {
-            view! {
-                <div class="note note-warn">
-                    <p>
-                        {format!(
-                            "This run was recovered. It will be deleted on {}, or sooner if there is \
-                             no room.",
-                            format_local_date(&expires_at),
-                        )}
-                    </p>
-                    <button type="button" class="button" on:click=keep>
-                        "Keep it"
-                    </button>
-                </div>
-            }
-        })
-    }
+    Some(run.active_faults.iter().map(note).collect_view().into_any())
 }

@@ -15,7 +15,9 @@ use super::components::RadioSwitch;
 use super::filter_bar::percentile_switch;
 use super::frame::{FrameParts, render_frame};
 use super::share::ShareButton;
-use super::state::{CurrentRoute, ResultFilters, RunLibrary, navigate_to};
+use super::state::{
+    CurrentRoute, LibraryListState, ResultFilters, RunLibrary, matches_search, navigate_to,
+};
 use crate::browser::clock::{format_local_date_time, local_epoch_seconds};
 
 /// The trend of the runs that the URL lists, or that its search query finds.
@@ -23,12 +25,13 @@ use crate::browser::clock::{format_local_date_time, local_epoch_seconds};
 pub fn TrendView() -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
     let library = expect_context::<RunLibrary>();
+    let groups = expect_context::<LibraryListState>().groups;
     let query = Memo::new(move |_| route.trend_query());
     let trend = Memo::new(move |_| {
         let query = query.get();
         let search = LibraryQuery::parse(&query.search);
         let is_included = |card: &&LibraryCard| match query.ids.as_slice() {
-            [] => search.matches(card),
+            [] => matches_search(&search, &groups.read(), card),
             ids => ids.contains(&card.id),
         };
         let moment = |text: &str| LocalTime {

@@ -131,6 +131,9 @@ impl PageLoad {
             let mut request = if is_last { std::mem::take(&mut start) } else { start.clone() };
             request.run_id.clone_from(&self.runs[index].id);
             request.plan_json.clone_from(&self.runs[index].plan_json);
+            if let Some(membership) = &mut request.sweep_membership {
+                membership.combination = self.runs[index].combination;
+            }
 
             let ended = self.execute_and_save(request, &credentials, &folder).await;
             let counts = match &ended.last_message {

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use axum::extract::{Path, Request, State};
+use axum::extract::{Path, Query, Request, State};
 use axum::http::header::{HeaderValue, ORIGIN};
 use axum::http::{Method, StatusCode};
 use axum::response::Response;
@@ -43,18 +43,25 @@ pub fn rejection_or_preflight_response(node: &ClusterNode, request: &Request) ->
         .then(|| responses::text_response(StatusCode::METHOD_NOT_ALLOWED, "Use POST"))
 }
 
+#[derive(Debug, serde::Deserialize)]
+pub struct FaultQuery {
+    /// How long a pause lasts. Without it, the node waits for `resume`.
+    for_ms: Option<u64>,
+}
+
 /// Injects a fault.
 pub async fn handle_fault(
     State(node): State<ClusterNode>,
     Path(fault_name): Path<String>,
+    Query(query): Query<FaultQuery>,
 ) -> Response {
     match Fault::from_name(&fault_name) {
         Some(Fault::Pause) => {
-            node.set_paused(true);
+            node.pause(query.for_ms.map(Duration::from_millis)).await;
             responses::empty_response(StatusCode::OK)
         }
         Some(Fault::Resume) => {
-            node.set_paused(false);
+            node.resume().await;
             responses::empty_response(StatusCode::OK)
         }
         Some(Fault::StepDown) => step_down(&node).await,

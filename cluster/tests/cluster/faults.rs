@@ -14,6 +14,23 @@ fn run_cluster_binary(args: &[&str]) -> (bool, String, String) {
 }
 
 #[tokio::test]
+async fn a_timed_pause_ends_without_a_request() {
+    let c = TestCluster::start(&["--faults"]);
+    c.wait_for_leader().await;
+    let node = c.find_follower().await;
+    let began = std::time::Instant::now();
+    for query in ["for_ms=800", "for_ms=1"] {
+        let url = c.public_url(node, &format!("/fault/pause?{query}"));
+        assert_eq!(c.client.post(url).send().await.unwrap().status(), 200);
+    }
+    c.client.get(c.api_url(node, "ping")).timeout(Duration::from_secs(60)).send().await.unwrap();
+    assert!(
+        began.elapsed() >= Duration::from_millis(800),
+        "the shorter pause ended the longer one"
+    );
+}
+
+#[tokio::test]
 async fn leadership_moves_by_step_down_and_by_pause() {
     let c = TestCluster::start(&["--faults"]);
     let first = c.wait_for_leader().await;

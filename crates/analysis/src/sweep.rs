@@ -4,6 +4,7 @@ use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::{Setting, apply_settings, describe_settings};
 use fwit_plan::plan::spellings::saved_path;
 use fwit_quantities::units::Micros;
+use fwit_run_file::membership::SweepMembership;
 use fwit_stats::random::RandomStream;
 
 use crate::full_store::describe_full_store;
@@ -22,6 +23,12 @@ pub struct SweepRun {
     pub settings: Vec<Setting>,
     /// The index of its settings among the [`combinations`].
     pub combination: usize,
+}
+
+/// What the planned run with this index records of its sweep.
+pub fn sweep_membership(sweep_id: &str, planned: &[SweepRun], index: usize) -> SweepMembership {
+    let combination = planned[index].combination;
+    SweepMembership { id: sweep_id.into(), combination, runs: planned.len() }
 }
 
 /// Sorts the results of the first planned runs as their values were typed. Repeats keep their order.

@@ -7,11 +7,15 @@ use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_quantities::units::Micros;
 use fwit_view_model::number_format::join_with_and;
+use fwit_view_model::page::plan_form::has_leader;
 use fwit_view_model::tone::ColorTone;
 
 use crate::hosts::host_and_port;
 use crate::request_list::parse_draft_protocol;
 use crate::target::is_local_cluster;
+
+const NO_LEADER_MESSAGE: &str =
+    "No leader: no node reports one. Check that a majority of the cluster runs.";
 
 struct ListedNode<'a> {
     draft: &'a NodeDraft,
@@ -29,7 +33,7 @@ impl NodeProbeResults {
         self.0.entry((protocol.into(), url.clone())).or_default().begin()
     }
 
-    /// Records a result, unless the node was probed again in the meantime.
+    /// Records a result, unless that of a later probe is known.
     pub fn record_result(
         &mut self,
         protocol: &str,
@@ -90,7 +94,20 @@ impl NodeProbeResults {
         }
         let lines =
             causes.into_iter().map(|(cause, names)| format!("{}: {cause}", join_with_and(&names)));
-        lines.reduce(|text, line| text + "\n" + &line)
+        let no_leader = self.lacks_leader(draft).then(|| NO_LEADER_MESSAGE.into());
+        lines.chain(no_leader).reduce(|text, line| text + "\n" + &line)
+    }
+
+    /// Whether all nodes were probed, and none of those that gave their status knows a leader.
+    fn lacks_leader(&self, draft: &PlanDraft) -> bool {
+        let facts: Option<Vec<_>> = self.nodes(draft).map(|node| node.probe?.facts()).collect();
+        let facts = facts.unwrap_or_default();
+        let has_status = |facts: &&AddressProbeResult| {
+            facts.protocol_fits && !matches!(facts.status, Some(401 | 403))
+        };
+        has_leader(draft)
+            && facts.iter().any(has_status)
+            && !facts.iter().any(|facts| facts.knows_leader)
     }
 }
 
@@ -106,6 +123,8 @@ pub enum NodeProbeState {
 #[derive(Clone, Debug, Default, PartialEq)]
 struct NodeProbe {
     sequence: u32,
+    /// Of the probe that `facts` are from.
+    recorded_sequence: u32,
     with_key: bool,
     facts: Option<AddressProbeResult>,
 }
@@ -118,9 +137,10 @@ impl NodeProbe {
         self.sequence
     }
 
-    /// Ignores the result of any probe but the latest.
+    /// Ignores a result that is older than the known one. A start waits only for its own probe.
     fn record(&mut self, sequence: u32, with_key: bool, facts: AddressProbeResult) {
-        if self.sequence == sequence {
+        if sequence > self.recorded_sequence {
+            self.recorded_sequence = sequence;
             self.with_key = with_key;
             self.facts = Some(facts);
         }
@@ -224,7 +244,8 @@ impl NodeProblem {
             }
             NodeProblem::BlockedByCors { with_key, page_origin } => format!(
                 "The browser blocks the responses. Add the CORS header \
-                 “Access-Control-Allow-Origin: {page_origin}”{}, or use “fwit serve --native”.",
+                 “Access-Control-Allow-Origin: {page_origin}”{}, or use “fwit serve --native”. \
+                 Also check that this is the port for clients.",
                 if with_key { " and allow the key's header" } else { "" }
             ),
             NodeProblem::Other(advice) => advice,
@@ -290,7 +311,13 @@ mod tests {
             ..dead()
         };
         for (facts, with_key, expected) in [
-            (AddressProbeResult { protocol_fits: true, ..responding(200) }, false, "405 ms"),
+            (
+                AddressProbeResult { protocol_fits: true, knows_leader: true, ..responding(200) },
+                false,
+                "405 ms",
+            ),
+            (AddressProbeResult { protocol_fits: true, ..responding(200) }, false, "No leader"),
+            (AddressProbeResult { reachable: true, ..dead() }, false, "the port for clients"),
             (AddressProbeResult { path: "/".into(), ..responding(403) }, true, "405 ms"),
             (AddressProbeResult { path: "/".into(), ..responding(401) }, false, "asks for a key"),
             (responding(401), false, "n1: An API key is needed"),
@@ -309,6 +336,15 @@ mod tests {
         }
         assert_eq!(probes.node_names_in_state(&draft, NodeProbeState::Unusable), ["n1"]);
         assert_eq!(probes.probe_state("etcd", &url), None);
+    }
+
+    #[test]
+    fn a_probe_counts_although_a_later_one_has_begun() {
+        let url = BaseUrl::parse("a:1").unwrap();
+        let mut probes = NodeProbeResults::default();
+        let [of_start, _later] = [(); 2].map(|()| probes.begin_probe(CUSTOM_PROTOCOL, &url));
+        probes.record_result(CUSTOM_PROTOCOL, &url, of_start, false, AddressProbeResult::default());
+        assert_eq!(probes.probe_state(CUSTOM_PROTOCOL, &url), Some(NodeProbeState::Unusable));
     }
 
     #[test]

@@ -15,8 +15,10 @@ use fwit_plan::protocol::file::{
 };
 use fwit_plan::protocol::{HttpMethod, OperationKind, StepState, switch_steps};
 
-use crate::named_values::{name_for_capture, rename_value};
-use crate::request_text::{RequestField, parse_capture, parse_pause, parse_status};
+use crate::named_values::{list_value_names, name_for_capture, rename_value};
+use crate::request_text::{
+    RequestField, parse_capture, parse_pause, parse_status, repeated_header,
+};
 use crate::row_id::{RequestRole, RowId};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,6 +57,8 @@ pub struct RequestList {
     pub(crate) file: ProtocolFile,
     /// As typed, by the name of an operation or a flow. A missing one is 0.
     pub(crate) weights: BTreeMap<String, String>,
+    /// The old and the new name of each renamed operation, which the draft's thresholds follow.
+    renamed: Vec<[String; 2]>,
 }
 
 impl RequestList {
@@ -62,13 +66,14 @@ impl RequestList {
         Some(RequestList {
             file: parse_draft_protocol(draft)?,
             weights: draft.mix.iter().cloned().collect(),
+            renamed: Vec::new(),
         })
     }
 
     pub(crate) fn with_default_weights(file: ProtocolFile) -> RequestList {
         let weights =
             file.default_mix().into_iter().map(|(name, weight)| (name, weight.to_string()));
-        RequestList { weights: weights.collect(), file }
+        RequestList { weights: weights.collect(), file, renamed: Vec::new() }
     }
 
     pub fn write_to(&self, draft: &mut PlanDraft) {
@@ -80,6 +85,11 @@ impl RequestList {
             .map(|(name, _)| (name.clone(), self.weight_of(&name).into()))
             .collect();
         draft.adapt_to_new_protocol();
+        for [old, new] in &self.renamed {
+            let lines =
+                draft.thresholds.split('\n').map(|line| rename_in_threshold(line, old, new));
+            draft.thresholds = Vec::from_iter(lines).join("\n");
+        }
     }
 
     pub fn weight_of(&self, name: &str) -> &str {
@@ -169,7 +179,7 @@ impl RequestList {
     }
 
     /// # Errors
-    /// A new name is invalid or in use. The message is a sentence.
+    /// A new name is invalid or in use, or a header is there twice. The message is a sentence.
     pub fn edit_row(&mut self, row: RowId, edit: RowEdit) -> Result<(), String> {
         match edit {
             RowEdit::RenameCapture { from, to } => {
@@ -177,6 +187,19 @@ impl RequestList {
             }
             RowEdit::Name(name) if self.names().contains(name.trim()) => {
                 return Err(format!("The name “{}” is in use: choose another.", name.trim()));
+            }
+            RowEdit::Request(RequestField::Headers, ref text)
+                if repeated_header(text).is_some() =>
+            {
+                let name = repeated_header(text).unwrap_or_default();
+                return Err(format!(
+                    "“{name}” is there twice: put its values in one line, with a comma between them."
+                ));
+            }
+            RowEdit::Request(RequestField::Path, text) if row.has_named_captures() => {
+                let path = self.with_captured_values(row, text);
+                self.separate_step(row);
+                self.edit_request(row, RowEdit::Request(RequestField::Path, path));
             }
             RowEdit::Pause(text) => self.edit_flow(row, &|steps, index| {
                 steps[index].edit_options(|options| options.think = parse_pause(&text));
@@ -191,6 +214,20 @@ impl RequestList {
             }
         }
         Ok(())
+    }
+
+    /// In a typed path, `{id}` is the value `${id}` if a request captures that. A row that has a key
+    /// already shows it in this way, and keeps it.
+    fn with_captured_values(&mut self, row: RowId, mut path: String) -> String {
+        let has_key =
+            self.parts_mut(row).is_some_and(|parts| parts.request.path.contains("${key}"));
+        for name in list_value_names(&self.file).iter().filter(|name| !has_key || *name != "id") {
+            let placeholder = format!("${{{name}}}");
+            path = path
+                .replace(&placeholder, &placeholder[1..])
+                .replace(&placeholder[1..], &placeholder);
+        }
+        path
     }
 
     fn edit_flow(&mut self, row: RowId, edit: &dyn Fn(&mut Vec<FlowStepSpec>, usize)) {
@@ -348,6 +385,7 @@ impl RequestList {
         for name in in_operations.chain(in_flows).filter(|name| *name == old) {
             *name = new.into();
         }
+        self.renamed.push([old.into(), new.into()]);
         let weight = self.weights.remove(old);
         self.weights.extend(weight.map(|weight| (new.into(), weight)));
     }
@@ -373,6 +411,15 @@ impl RequestList {
         if is_other_endpoint || request.mentions_key() != before.mentions_key() {
             update_key_selection(&mut self.file, index);
         }
+    }
+}
+
+/// A threshold begins with its operation, or with `abort:` and then that.
+fn rename_in_threshold(line: &str, old: &str, new: &str) -> String {
+    let condition = line.split_once(':').map_or(line, |(_, rest)| rest).trim_start();
+    match condition.strip_prefix(old).filter(|rest| rest.starts_with('.')) {
+        Some(rest) => format!("{}{new}{rest}", &line[..line.len() - condition.len()]),
+        None => line.into(),
     }
 }
 

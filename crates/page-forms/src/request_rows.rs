@@ -1,11 +1,12 @@
 //! What the rows of the form's list show: one for each step, and for each request outside the flows.
 
 use fwit_engine::diagnostics::trial::{TrialRequestResult, TrialRole};
-use fwit_plan::plan::{PlanDraft, ValidationProblem};
+use fwit_plan::plan::fields::field_label;
+use fwit_plan::plan::{BaseUrl, PlanDraft, ValidationProblem};
 use fwit_plan::protocol::file::{
     CaptureSpec, ExpectationSpec, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
 };
-use fwit_plan::protocol::{OperationKind, StepState};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, OperationKind, StepState};
 
 use crate::request_list::RequestList;
 use crate::request_text::{RequestField, expected_text, format_capture, text_of};
@@ -111,6 +112,28 @@ impl RequestRow {
             place => format!("{place}: {}", problem.message),
         })
     }
+}
+
+/// The path that the nodes' addresses put before that of each request. Empty if they have none, and
+/// `…` if they have different ones.
+pub fn common_base_path(draft: &PlanDraft) -> String {
+    let urls = draft.nodes.iter().filter_map(|node| BaseUrl::parse(&node.url).ok());
+    let paths =
+        urls.map(|url| url.to_string().strip_prefix(&url.origin()).unwrap_or_default().to_owned());
+    paths
+        .reduce(|common, path| if common == path { common } else { "…".into() })
+        .unwrap_or_default()
+}
+
+/// A problem as a sentence that begins with its row, or with its field's label.
+pub fn describe_form_problem(draft: &PlanDraft, problem: &ValidationProblem) -> String {
+    let rows = if draft.protocol == CUSTOM_PROTOCOL { list_rows(draft) } else { Vec::new() };
+    let of_row = rows
+        .iter()
+        .find_map(|row| Some(format!("{}: {}", row.title(), row.describe_problem(problem)?)));
+    let text =
+        of_row.unwrap_or_else(|| format!("{} {}", field_label(&problem.field), problem.message));
+    format!("{}.", text.trim_end_matches('.'))
 }
 
 /// In the order in which a trial sends their requests.

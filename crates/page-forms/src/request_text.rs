@@ -96,6 +96,13 @@ fn set_headers(request: &mut RequestSpec, text: &str) {
     };
 }
 
+/// The first name that two lines of headers have.
+pub(crate) fn repeated_header(text: &str) -> Option<&str> {
+    let mut seen = std::collections::BTreeSet::new();
+    let names = text.lines().map(|line| line.split(':').next().unwrap_or_default().trim());
+    names.filter(|name| !name.is_empty()).find(|name| !seen.insert(name.to_ascii_lowercase()))
+}
+
 /// A number alone is in seconds, also at an end of a range.
 pub(crate) fn parse_pause(text: &str) -> Option<Value> {
     let with_unit = |part: &str| {

@@ -3,7 +3,7 @@
 use fwit_plan::protocol::file::{ProtocolFile, StepSpec};
 
 /// When a request is sent.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 pub enum RequestRole {
     Login,
     Setup,
@@ -58,7 +58,7 @@ impl RequestRole {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 pub enum RowId {
     /// With its index among the requests of that role.
     Request(RequestRole, usize),

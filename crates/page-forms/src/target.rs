@@ -47,6 +47,8 @@ pub struct AppliedText {
     pub user: Option<[String; 2]>,
     /// Whether the text was a plan, whose nodes the user may not want to contact.
     pub is_plan: bool,
+    /// Whether nothing was applied, because the user has to choose between a mix and a flow.
+    pub needs_order: bool,
     /// What was changed or left out.
     pub notes: Vec<String>,
 }
@@ -60,6 +62,7 @@ impl AppliedText {
             notes: imported.notes_for_form,
             user: imported.user.map(|user| user.map(|part| part.0)),
             is_plan: false,
+            needs_order: false,
         }
     }
 }
@@ -110,6 +113,28 @@ impl Target {
         Ok(applied)
     }
 
+    /// Whether the requests of a text have pauses or pass on values. As a flow, they then differ from
+    /// a mix in more than their order, so no switch can turn one into the other.
+    pub fn needs_choice_of_order(&self, text: &str) -> bool {
+        let has_dependent_steps = |flow: ImportedProtocol| {
+            flow.file.operations.iter().any(|spec| !spec.capture.is_empty())
+                || flow.file.flows.values().flatten().any(|step| step.to_options().think.is_some())
+        };
+        has_requests_to_import(text)
+            && import_requests(text, &self.import_options(&[], RequestOrder::Kept))
+                .is_ok_and(has_dependent_steps)
+    }
+
+    /// Empties the form, except for the load.
+    pub fn begin_new_test(&mut self) {
+        self.choice = ProtocolChoice { is_from_menu: true, ..ProtocolChoice::default() };
+        let draft = &mut self.draft;
+        draft.set_field_text("name", "");
+        draft.thresholds.clear();
+        draft.chaos.clear();
+        draft.data.clear();
+    }
+
     /// Replaces the plan by its edited YAML.
     pub fn apply_yaml(&mut self, text: &str) -> Result<AppliedText, String> {
         Ok(self.use_plan(read_edited_yaml(&self.draft, text)?))
@@ -120,8 +145,12 @@ impl Target {
         AppliedText { is_plan: true, ..AppliedText::default() }
     }
 
-    /// Adds the requests of commands, URLs, a document or a plan to the list.
+    /// Adds the requests of commands, URLs or a document to the list. A plan replaces the draft,
+    /// because it has its own load and thresholds.
     pub fn add_text(&mut self, text: &str, only: &[String]) -> Result<AppliedText, String> {
+        if let Some(draft) = read_if_plan(text)? {
+            return Ok(self.use_plan(draft));
+        }
         let mut list = RequestList::from_draft(&self.draft)
             .ok_or("The test's requests can't be read. Choose “New test”.")?;
         let mut other = self.clone();
@@ -137,12 +166,7 @@ impl Target {
                 foreign.url
             ));
         }
-        let mut added = RequestList::from_draft(&other.draft)
-            .filter(|_| other.draft.protocol == CUSTOM_PROTOCOL)
-            .ok_or("This plan has no steps to add. To open it, choose “New test” first.")?;
-        if applied.is_plan && !expects_key(&other.draft) {
-            added.file.auth = None;
-        }
+        let added = RequestList::from_draft(&other.draft).ok_or("These requests can't be read.")?;
         let has_login = added.file.login.is_some();
         append_requests(&mut list, added, expects_key(&self.draft))?;
         edit_draft_updating_name(&mut self.draft, |draft| {
@@ -164,9 +188,6 @@ impl Target {
         text: &str,
         only: &[String],
     ) -> Result<AppliedText, String> {
-        if let Some(draft) = read_if_plan(text)? {
-            return Ok(self.use_plan(draft));
-        }
         let imported = if list.is_in_order() && only.is_empty() {
             import_further_steps(
                 text,
@@ -298,6 +319,7 @@ impl Target {
                 select_protocol(&mut self.draft, name);
             }
         }
+        edit_draft_updating_name(&mut self.draft, |_| ());
         self.choice.addresses = normalized_addresses(text);
         self.choice.has_protocol = name != CUSTOM_PROTOCOL;
         self.choice.is_from_menu = true;
@@ -611,7 +633,41 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_list_stays_at_another_address_and_returns_after_a_new_test() {
+    fn the_name_follows_the_settings_until_the_user_types_one() {
+        let mut target = target_with("a:1, b:1");
+        target.choose_protocol("etcd", "a:1, b:1");
+        assert_eq!(target.draft.name, "50 clients, sticky, 2 nodes");
+        for (field, text) in [("name", "50 clients, sticky, 2 nodes"), ("load.entities", "4")] {
+            edit_draft_updating_name(&mut target.draft, |draft| draft.set_field_text(field, text));
+        }
+        assert_eq!(target.draft.name, "50 clients, sticky, 2 nodes");
+    }
+
+    #[test]
+    fn a_fixed_rate_has_constant_arrivals() {
+        let mut draft = target_with("a:1").draft;
+        draft.set_field_text("load.model", "open");
+        let model = draft.to_plan().unwrap().load.model;
+        assert!(format!("{model:?}").contains("Constant"), "{model:?}");
+    }
+
+    #[test]
+    fn only_requests_with_pauses_or_captures_need_a_choice_of_their_order() {
+        for (text, is_needed) in [
+            ("curl a:1/x\ncurl a:1/y", false),
+            (
+                "T=$(curl a:1/login -d 'user=me&password=pw' | jq -r .token)\ncurl a:1/y -H \"Authorization: Bearer $T\"",
+                false,
+            ),
+            ("curl a:1/x\nsleep 1\ncurl a:1/y", true),
+            ("ID=$(curl a:1/x --json '{}' | jq -r .id)\ncurl a:1/x/$ID", true),
+        ] {
+            assert_eq!(target_with("").needs_choice_of_order(text), is_needed, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_list_stays_at_another_address_and_returns_with_its_menu_item() {
         let mut target = target_with("curl -d x a:1/items -H 'X-Api-Key: s3cret'");
         assert!(!target.draft.custom.contains("s3cret"));
         target.draft.trusted_origins = "http://trusted:1".into();

@@ -27,6 +27,14 @@ pub struct FaultResult {
     pub revocations: Vec<RevocationResult>,
 }
 
+/// A fault of the protocol that has not been undone.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ActiveFaultRecord {
+    /// Its name in the protocol.
+    pub fault: String,
+    pub node: String,
+}
+
 /// The responses to a client whose credentials were revoked. “Late” requests were sent at least
 /// five seconds after that.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

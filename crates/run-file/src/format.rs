@@ -18,13 +18,14 @@ use serde::{Deserialize, Serialize};
 use crate::browsers::BrowserResult;
 use crate::capacity::CapacityResult;
 use crate::checks::Check;
-use crate::faults::FaultResult;
+use crate::faults::{ActiveFaultRecord, FaultResult};
 use crate::flows::FlowResult;
 use crate::health::GeneratorHealth;
 use crate::import_source::{ImportSource, MissingFailures, ReportedSummary};
-use crate::labels::UserLabels;
+use crate::labels::{EditTimes, UserLabels};
 use crate::latencies::EncodedHistogram;
 use crate::leadership::LeadershipHistory;
+use crate::membership::{SweepMembership, TestMembership};
 use crate::parts::{JoinedParts, PartOfRun};
 use crate::server_metrics::ServerMetrics;
 use crate::shared_view::SharedView;
@@ -67,6 +68,13 @@ pub struct RunFile {
     /// The user's tags and note; omitted if empty.
     #[serde(default, skip_serializing_if = "UserLabels::is_empty")]
     pub labels: UserLabels,
+    #[serde(default, skip_serializing_if = "EditTimes::is_empty")]
+    pub edited: EditTimes,
+    /// Absent unless the page's form has started the run, or a library has exported it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub test: Option<TestMembership>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sweep: Option<SweepMembership>,
     pub plan: PlanFile,
     /// What the run drew for its keys and generated values, or took from its plan. Absent for
     /// simulations and imports, and in older files.
@@ -133,6 +141,9 @@ pub struct RunFile {
     /// Whether each fault was injected and undone.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<FaultResult>,
+    /// The protocol's faults that were in effect at the last checkpoint of a recovered run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub active_faults: Vec<ActiveFaultRecord>,
     /// The results of the plan's thresholds.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub thresholds: Vec<ThresholdResult>,
@@ -230,6 +241,10 @@ impl RunFile {
             id: String::new(),
             name: plan.name.clone(),
             labels: UserLabels::default(),
+            edited: EditTimes::default(),
+            test: None,
+            sweep: None,
+            active_faults: Vec::new(),
             plan,
             value_seed: None,
             started_at: String::new(),
@@ -312,6 +327,10 @@ impl RunFile {
             id: self.id.clone(),
             name: self.name.clone(),
             labels: self.labels.clone(),
+            edited: self.edited.clone(),
+            test: self.test.clone(),
+            sweep: self.sweep.clone(),
+            active_faults: self.active_faults.clone(),
             value_seed: self.value_seed,
             started_at: self.started_at.clone(),
             finished_at: self.finished_at.clone(),

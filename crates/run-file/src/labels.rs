@@ -68,6 +68,22 @@ impl UserLabels {
     }
 }
 
+/// When the user last changed each of these fields, RFC 3339 in UTC. Empty if never.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct EditTimes {
+    pub name: String,
+    pub tags: String,
+    pub note: String,
+    pub test: String,
+}
+
+impl EditTimes {
+    pub fn is_empty(&self) -> bool {
+        *self == EditTimes::default()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -29,6 +29,7 @@ pub mod latency_histograms;
 pub mod leadership;
 mod lifecycle;
 pub mod measurements;
+pub mod membership;
 pub mod other_pages;
 pub mod parts;
 pub mod percentiles;

@@ -1,14 +1,19 @@
-//! Changes the name, id or labels of a saved run or experiment without parsing all of it.
+//! Changes the name, id, labels or test of a saved run or experiment without parsing all of it.
 
 use std::ops::Range;
 
+use serde::Serialize;
+
 use crate::format::RunFile;
-use crate::labels::UserLabels;
+use crate::labels::{EditTimes, UserLabels};
+use crate::membership::TestMembership;
 
 const NAME_KEY: &[u8] = b"\"name\"";
 const ID_KEY: &[u8] = b"\"id\"";
 const OPENED_FROM_KEY: &[u8] = b"\"opened_from\"";
 const LABELS_KEY: &[u8] = b"\"labels\"";
+const EDITED_KEY: &[u8] = b"\"edited\"";
+const TEST_KEY: &[u8] = b"\"test\"";
 
 /// The run file with another top-level `name`; all other bytes stay the same. `None` if the text is
 /// not a JSON object with a string as its top-level `name`.
@@ -24,13 +29,17 @@ pub fn replace_id_in_json(json: &str, id: &str) -> Option<String> {
 /// The file with its labels replaced by these, or removed if these are empty. `None` as for
 /// [`replace_name_in_json`].
 pub fn replace_labels_in_json(json: &str, labels: &UserLabels) -> Option<String> {
-    let json = remove_member(json, LABELS_KEY)?;
-    if labels.is_empty() {
-        return Some(json);
-    }
-    let end = end_of_string_member(&json, NAME_KEY)?;
-    let new = fwit_plan::json::to_compact_string(labels);
-    Some(format!("{},\"labels\":{new}{}", json.get(..end)?, json.get(end..)?))
+    replace_member(json, LABELS_KEY, (!labels.is_empty()).then_some(labels))
+}
+
+/// Like [`replace_labels_in_json`].
+pub fn replace_edit_times_in_json(json: &str, edited: &EditTimes) -> Option<String> {
+    replace_member(json, EDITED_KEY, (!edited.is_empty()).then_some(edited))
+}
+
+/// `None` as for [`replace_name_in_json`].
+pub fn replace_test_in_json(json: &str, test: &TestMembership) -> Option<String> {
+    replace_member(json, TEST_KEY, Some(test))
 }
 
 /// The run file with [`crate::format::RunFile::opened_from`].
@@ -43,16 +52,16 @@ pub fn set_opened_from_in_json(json: &str, path: &str) -> Option<String> {
     ))
 }
 
-/// Whether two files are the same run. Names and labels are ignored, because a user may change
-/// them, and so is the file name of another tool's run.
+/// Whether two files are the same run. Names, labels and tests are ignored, because a user may
+/// change them, and so is the file name of another tool's run.
 pub fn is_same_run_ignoring_labels(json_a: &str, json_b: &str) -> bool {
     let bare = |json: &str| {
         // An exported copy lacks the secrets that an earlier release has stored.
         let json = &*fwit_plan::secret::redact_secrets_in_json_text(json);
-        replace_name_in_json(
-            remove_member(&remove_member(json, LABELS_KEY)?, OPENED_FROM_KEY)?.trim_end(),
-            "",
-        )
+        let editable = [LABELS_KEY, EDITED_KEY, TEST_KEY, OPENED_FROM_KEY];
+        let json =
+            editable.iter().try_fold(json.to_string(), |json, key| remove_member(&json, key));
+        replace_name_in_json(json?.trim_end(), "")
     };
     json_a == json_b
         || bare(json_a).is_some_and(|json_a| Some(json_a) == bare(json_b))
@@ -71,12 +80,23 @@ fn parse_imported_run_without_names(json: &str) -> Option<RunFile> {
     run.name.clear();
     run.opened_from = None;
     run.labels = UserLabels::default();
+    run.edited = EditTimes::default();
+    run.test = None;
     run.plan.name.clear();
     Some(run)
 }
 
 // Edits the top-level members of a JSON object as text, so that all other bytes stay the same. A
 // key is given with its quotes.
+
+/// The member follows the name. Without a value, it is removed.
+fn replace_member(json: &str, key: &[u8], value: Option<&impl Serialize>) -> Option<String> {
+    let json = remove_member(json, key)?;
+    let Some(value) = value else { return Some(json) };
+    let (before, behind) = json.split_at_checked(end_of_string_member(&json, NAME_KEY)?)?;
+    let value = fwit_plan::json::to_compact_string(value);
+    Some(format!("{before},{}:{value}{behind}", str::from_utf8(key).ok()?))
+}
 
 fn remove_member(json: &str, name: &[u8]) -> Option<String> {
     let Some(JsonMemberSpan { key, value }) = find_top_level_member(json, name) else {

@@ -28,6 +28,7 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::format::{OperationRecord, RunFile, WindowDurations};
 use fwit_run_file::latencies::EncodedHistogram;
 use fwit_run_file::measurements::RunPhase;
+use fwit_run_file::membership::{SweepMembership, TestMembership};
 use fwit_run_file::warning::{WarningKind, WarningLevel};
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason};
 
@@ -44,6 +45,8 @@ pub struct RunMetadata {
     pub finished_at: String,
     /// Label-value pairs.
     pub environment: Vec<(String, String)>,
+    pub test_id: Option<String>,
+    pub sweep: Option<SweepMembership>,
 }
 
 /// Reports on a run: its progress while it runs, its file when it has finished.
@@ -93,7 +96,10 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let RunWindows { measured_from: from, measured_to: to, .. } =
             self.run.shared.recording.recorder.borrow().window_bounds();
         let now = self.run.shared.clock.now().min(to).max(from);
-        self.assemble_run_file(RunEndReason::Recovered, metadata, now, from_second)
+        RunFile {
+            active_faults: RunObserver::new(&self.run.shared).active_faults(),
+            ..self.assemble_run_file(RunEndReason::Recovered, metadata, now, from_second)
+        }
     }
 
     /// The file with all measurements up to `to`.
@@ -120,6 +126,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let mut file = RunFile {
             checks: self.planned_checks(),
             faults: RunObserver::new(shared).fault_results(),
+            test: metadata.test_id.clone().map(TestMembership::new),
+            sweep: metadata.sweep.clone(),
             started_at: metadata.started_at.clone(),
             finished_at: metadata.finished_at.clone(),
             ended,

@@ -12,7 +12,7 @@ use fwit_engine::environment::{
 };
 use fwit_engine::identity::authenticator::with_api_key;
 use fwit_plan::plan::{BaseUrl, NodeConfig, Plan};
-use fwit_plan::protocol::Protocol;
+use fwit_plan::protocol::{NodeStatus, Protocol};
 use fwit_plan::secret::Redactor;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
@@ -243,6 +243,7 @@ fn record_response(
     let status = text.and_then(|text| protocol.parse_node_status(text));
     facts.protocol_fits =
         status.is_some() && !protocol.is_foreign_status_response(reply.status, text);
+    facts.knows_leader = status.as_ref().is_some_and(NodeStatus::shows_a_leader);
     // After a redirect, the status is that of another node.
     let status = status.filter(|_| facts.redirects_to.is_none()).unwrap_or_default();
     facts.node = status.name.map(|name| redactor.redact(&name.into()));

@@ -10,6 +10,7 @@ pub mod load;
 mod run_handle;
 pub mod simulation;
 pub mod trial;
+pub mod undo_fault;
 
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::RunFile;

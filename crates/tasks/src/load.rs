@@ -4,10 +4,12 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use fwit_analysis::run::recovery::{CHECKPOINT_OVERLAP_S, RunCheckpoint};
+use fwit_analysis::run::view::ActiveFaultRecord;
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, RunFile};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::load::capacity::CapacitySearch;
+use fwit_engine::run_state::observer::RunObserver;
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::data::RunInputs;
 use fwit_plan::plan::Plan;
@@ -77,6 +79,8 @@ impl RunTask {
                 started_at: start.started_at,
                 environment: start.environment,
                 finished_at: String::new(),
+                test_id: start.test_id,
+                sweep: start.sweep_membership,
             },
             clock.now(),
         );
@@ -121,6 +125,8 @@ struct CheckpointSender {
     last_sent_at: Cell<Micros>,
     /// Number of seconds that the page has.
     seconds_sent: Cell<usize>,
+    /// Those that the page knows of. A change is sent at once, so that a recovered run can undo them.
+    active_faults: RefCell<Vec<ActiveFaultRecord>>,
 }
 
 impl CheckpointSender {
@@ -130,6 +136,7 @@ impl CheckpointSender {
             has_load_started: Cell::new(false),
             last_sent_at: Cell::new(now),
             seconds_sent: Cell::new(0),
+            active_faults: RefCell::default(),
         }
     }
 
@@ -150,9 +157,11 @@ impl CheckpointSender {
         if !has_started || !host.has_page() {
             return;
         }
+        let faults = RunObserver::new(&run.shared).active_faults();
+        let have_faults_changed = self.active_faults.replace(faults.clone()) != faults;
         if handle.needs_full_checkpoint.take() {
             self.seconds_sent.set(0);
-        } else if now.since(self.last_sent_at.get()) < CHECKPOINT_INTERVAL {
+        } else if now.since(self.last_sent_at.get()) < CHECKPOINT_INTERVAL && !have_faults_changed {
             return;
         }
         self.last_sent_at.set(now);

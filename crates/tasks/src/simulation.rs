@@ -68,6 +68,8 @@ impl RunTask {
             started_at: start.started_at,
             finished_at: host.now_rfc3339(),
             environment,
+            test_id: start.test_id,
+            sweep: start.sweep_membership,
         };
         Ok(RunReporter::new(&run).to_run_file(ended, &metadata))
     }

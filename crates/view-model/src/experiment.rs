@@ -369,6 +369,8 @@ mod tests {
             id: "x".into(),
             name: "x".into(),
             labels: fwit_run_file::labels::UserLabels::default(),
+            edited: fwit_run_file::labels::EditTimes::default(),
+            test: None,
             started_at: String::new(),
             finished_at: String::new(),
             ended: None,

@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::link::LinkOptions;
 use fwit_analysis::run::select::{ComparedPart, RunSelection, SelectionView};
-use fwit_analysis::run::view::BrowserCalibration;
+use fwit_analysis::run::view::{ActiveFaultRecord, BrowserCalibration};
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_engine::diagnostics::trial::TrialReport;
 use fwit_plan::data::{SuppliedFile, SuppliedInputs};
@@ -93,6 +93,13 @@ define_queries! {
         /// Never saved.
         api_key: Option<String>,
     } -> Vec<NodeConnectionCheck>;
+    /// Send the request that undoes a fault of a plan's protocol.
+    UndoFault {
+        plan_json: String,
+        /// Never saved.
+        api_key: Option<String>,
+        active: ActiveFaultRecord,
+    } -> ();
     /// Send one request of each operation of a plan.
     TryProtocol {
         plan_json: String,
@@ -181,8 +188,10 @@ define_queries! {
 /// What a text does to the form.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TextPurpose {
+    /// If it can be read both as a mix and as a flow, the user is asked.
     #[default]
     Replace,
+    ReplaceAsMix,
     /// Its requests become one flow.
     ReplaceInOrder,
     AddRequests,

@@ -1,6 +1,7 @@
 //! What the page gives a worker to start a load.
 
 use fwit_analysis::run::view::BrowserCalibration;
+use fwit_analysis::run::view::SweepMembership;
 use fwit_engine::load::capacity;
 use fwit_plan::data::SuppliedInputs;
 use serde::{Deserialize, Serialize};
@@ -30,6 +31,8 @@ pub struct StartRequest {
     pub begin_at_ms: Option<f64>,
     /// Search for the capacity with the plan's mix, instead of running the plan as it is.
     pub capacity: Option<capacity::CapacityOptions>,
+    pub test_id: Option<String>,
+    pub sweep_membership: Option<SweepMembership>,
     /// All runs of the sweep that begins with this one. The native engine runs them in order, also
     /// without a page.
     pub sweep: Vec<native::QueuedRun>,

@@ -1,5 +1,6 @@
 //! Imports files into the library. Every source of files produces an [`ImportOutcome`].
 
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -11,13 +12,11 @@ use fwit_page_forms::target::has_requests_to_import;
 use fwit_plan::plan::serialization;
 use fwit_plan::text_encoding::decode_text_file;
 use fwit_plan::url_parts::without_query;
-use fwit_run_file::relabel::{
-    is_same_run_ignoring_labels, replace_id_in_json, replace_name_in_json, unused_run_id,
-};
+use fwit_run_file::relabel::{replace_id_in_json, replace_name_in_json, unused_run_id};
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, MAX_COMPARED_RUNS, RunSource};
 use fwit_view_model::library::LibraryCard;
-use fwit_view_model::library::edit::LibraryEdit;
-use fwit_view_model::library::groups::{add_group, group_by_folder, group_sweep_files};
+use fwit_view_model::library::edit::{EditableFields, LibraryEdit};
+use fwit_view_model::library::groups::{add_group, group_by_folder};
 use fwit_view_model::page::route::{PlanPrefill, Route, is_valid_run_id};
 use fwit_worker_protocol::{OpenedItem, OpenedRun};
 use leptos::prelude::*;
@@ -49,15 +48,12 @@ pub struct ImportOutcome {
     pub cancelled: bool,
     /// The folder of each imported run, by its route.
     folders: BTreeMap<String, String>,
-    loose_files: Vec<LooseFile>,
+    /// The IDs of the runs whose files record their tests.
+    runs_with_tests: BTreeSet<String>,
+    /// Whether a file was in an exported library.
+    has_exported_files: bool,
     /// They wait here until they are joined.
     parts: Vec<RunPart>,
-}
-
-/// The file of a run that is in no folder.
-struct LooseFile {
-    run_id: String,
-    name: String,
 }
 
 struct RunPart {
@@ -71,7 +67,8 @@ impl ImportOutcome {
         self.errors.extend(later.errors);
         self.cancelled |= later.cancelled;
         self.folders.extend(later.folders);
-        self.loose_files.extend(later.loose_files);
+        self.runs_with_tests.extend(later.runs_with_tests);
+        self.has_exported_files |= later.has_exported_files;
         self.parts.extend(later.parts);
     }
 }
@@ -247,7 +244,7 @@ impl PageActions {
     /// Imports a run's source file again with an additional import option, and replaces the run
     /// with the result.
     pub fn reimport_with_option(self, id: &str, import_option: &str) {
-        let Some(previous) = self.imports.ambiguous_source_file(id) else {
+        let Some(previous) = self.imports.get_value().ambiguous_source_file(id) else {
             return self.notices.show_error("Open the file again: this page no longer has it.");
         };
         let import_options = [previous.import_options, vec![import_option.to_string()]].concat();
@@ -295,8 +292,11 @@ impl PageActions {
             outcome: ImportOutcome::default(),
         };
         let add_item = async |result: ImportItemResult| batch.add_item(result).await;
-        let cancelled =
-            self.imports.read_files_and_report_cancellation(files, import_options, add_item).await;
+        let cancelled = self
+            .imports
+            .get_value()
+            .read_files_and_report_cancellation(files, import_options, add_item)
+            .await;
         ImportOutcome { cancelled, ..batch.finish(import_options) }
     }
 
@@ -327,6 +327,7 @@ impl PageActions {
         path: &str,
         item: LibraryItem,
     ) -> Option<Route> {
+        let has_test = matches!(&item, LibraryItem::Run(run) if run.view.file.test.is_some());
         let route = match self.save_imported_item(&name, item).await {
             Ok(route) => route,
             Err(error) => {
@@ -334,15 +335,16 @@ impl PageActions {
                 return None;
             }
         };
-        if let Route::Result(id) = &route
+        // The name of a backup says nothing about its runs.
+        if path.split('/').rev().skip(1).any(|folder| folder.starts_with(EXPORT_FOLDER)) {
+            outcome.has_exported_files = true;
+        } else if let Route::Result(id) = &route
             && let Ok(run) = self.library.open_run(id).await
         {
             remember_file_path(&run.view.file, path);
             let (folder, _) = path.rsplit_once('/').unwrap_or_default();
             outcome.folders.insert(route.to_string(), folder.into());
-            if folder.is_empty() {
-                outcome.loose_files.push(LooseFile { run_id: id.clone(), name: path.into() });
-            }
+            outcome.runs_with_tests.extend(has_test.then(|| id.clone()));
         }
         outcome.routes.push(route.clone());
         Some(route)
@@ -352,7 +354,7 @@ impl PageActions {
         let plan = serialization::parse_plan(text).map_err(|problems| {
             problems.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
         })?;
-        self.plan_form.fill_from_plan(&plan);
+        self.plan_form.fill_from_plan(&plan, None);
         self.notices.show_success(format!("The plan of “{name}” is in the form."));
         Ok(Route::Plan(PlanPrefill::default()))
     }
@@ -360,7 +362,10 @@ impl PageActions {
     /// Opens and saves a run or experiment file, and returns its route. An experiment that has not
     /// run yet is set up instead.
     pub async fn open_fwit_file(self, name: &str, bytes: Vec<u8>) -> Result<Route, String> {
-        self.save_imported_item(name, self.library.parse_file_in_worker(bytes).await?).await
+        let route =
+            self.save_imported_item(name, self.library.parse_file_in_worker(bytes).await?).await?;
+        self.library.refresh_cards().await;
+        Ok(route)
     }
 
     /// `name` identifies the file in messages.
@@ -391,9 +396,9 @@ impl PageActions {
         self.library.ensure_cards_loaded().await;
         for _ in 0..MAX_ID_ATTEMPTS {
             if self.library.contains_id(item.id()) {
-                if let Some(stored) = self.find_saved_copy(&item).await {
-                    self.copy_labels_if_missing(&stored, &item).await;
-                    return Ok(stored.route());
+                if let Some((copy, order)) = self.find_saved_copy(&item).await {
+                    let route = copy.route();
+                    return self.update_saved_copy(copy, order).await.map(|()| route);
                 }
                 item = self.with_unused_id(item)?;
             }
@@ -411,24 +416,19 @@ impl PageActions {
         Err("Other tabs keep saving runs with the same id. Try again.".into())
     }
 
-    /// Finds the same item in the library, under its own id or under one with a suffix.
-    async fn find_saved_copy(self, item: &LibraryItem) -> Option<LibraryItem> {
-        if let Ok(stored) = self.library.open_item(item.id()).await
-            && is_same_run_ignoring_labels(stored.file_json(), item.file_json())
-        {
-            return Some(stored);
-        }
-        for suffix in 2..=MAX_ID_SUFFIX {
-            let id = format!("{}-{suffix}", item.id());
-            if !self.library.contains_id(&id) {
-                break;
-            }
-            if let Ok(stored) = self.library.open_item(&id).await
-                && let Some(renamed) = replace_id_in_json(item.file_json(), &id)
-                && is_same_run_ignoring_labels(stored.file_json(), &renamed)
+    /// Finds the same measurement in the library, under its own id or under one with a suffix.
+    /// Returns the item with that id, and whether it has more than the saved one.
+    async fn find_saved_copy(self, item: &LibraryItem) -> Option<(LibraryItem, Ordering)> {
+        let mut copy = item.clone();
+        for next_suffix in 2..=MAX_ID_SUFFIX {
+            if let Ok(stored) = self.library.open_item(copy.id()).await
+                && let Some(order) = copy.compare_with_copy(&stored)
             {
-                return Some(stored);
+                return Some((copy, order));
             }
+            let id = Some(format!("{}-{next_suffix}", item.id()))
+                .filter(|id| self.library.contains_id(id))?;
+            copy = item.clone().with_id(&id, replace_id_in_json(item.file_json(), &id)?);
         }
         None
     }
@@ -446,23 +446,35 @@ impl PageActions {
         Ok(item.with_id(&free, json))
     }
 
-    /// For a run that is imported again: copies the file's tags and note to the saved run if that
-    /// has none.
-    async fn copy_labels_if_missing(self, stored: &LibraryItem, opened: &LibraryItem) {
-        if stored.labels().is_empty() && !opened.labels().is_empty() {
-            let labels = Some(opened.labels().clone());
-            let was = Some(stored.labels().clone());
-            let edit = LibraryEdit { name: None, labels, expected_labels: was };
-            // Labels that another tab has changed in the meantime are kept.
-            let _ = self.library.edit_name_or_labels(stored.id(), edit).await;
+    /// A copy that has more of the measurement replaces the saved one. The later edits of both stay.
+    async fn update_saved_copy(self, copy: LibraryItem, order: Ordering) -> Result<(), String> {
+        if order.is_gt() {
+            return self.library.save_item(copy).await.map_err(|error| error.to_string());
         }
+        let Some(saved) = self.library.find_card(copy.id()) else { return Ok(()) };
+        let (saved, imported) =
+            (EditableFields::from_card(&saved), EditableFields::from_card(&copy.summary_card()));
+        let mut merged = saved.clone();
+        merged.merge(&imported);
+        if merged == saved {
+            return Ok(());
+        }
+        let edit = LibraryEdit::Merge(Box::new(imported));
+        self.library.write_edit(copy.id(), &edit).await.map_err(|error| error.to_string())
     }
 
     /// Reports the errors, and returns the view that shows the imported items.
     fn report_import_outcome(self, outcome: ImportOutcome) -> Option<Route> {
-        let ImportOutcome { mut routes, errors, cancelled, folders, loose_files, .. } = outcome;
-        let is_library_export = routes.len() > MAX_COMPARED_RUNS
-            && folders.values().all(|folder| folder.starts_with(EXPORT_FOLDER));
+        let ImportOutcome {
+            mut routes,
+            errors,
+            cancelled,
+            folders,
+            runs_with_tests,
+            has_exported_files,
+            ..
+        } = outcome;
+        let is_library_export = has_exported_files && folders.is_empty();
         if cancelled {
             self.notices
                 .show_success("The opening was cancelled. What was opened until then is in Runs.");
@@ -471,8 +483,8 @@ impl PageActions {
 
         let mut seen = BTreeSet::new();
         routes.retain(|route| seen.insert(route.to_string()));
-        self.remember_folders(&routes, &folders);
-        self.remember_sweeps(&loose_files);
+        self.remember_folders(&routes, &folders, &runs_with_tests);
+        leptos::task::spawn_local(self.library.refresh_cards());
 
         if routes.len() <= 1 {
             return routes.pop();
@@ -503,20 +515,17 @@ impl PageActions {
         }
     }
 
-    /// The library lists the runs of each top-level folder as one row.
-    fn remember_folders(self, routes: &[Route], folders: &BTreeMap<String, String>) {
+    /// The library lists the runs of each top-level folder as one row. `runs_with_tests` stay in their tests.
+    fn remember_folders(
+        self,
+        routes: &[Route],
+        folders: &BTreeMap<String, String>,
+        runs_with_tests: &BTreeSet<String>,
+    ) {
         let paths = routes.iter().filter_map(|route| {
             Some((run_ids_of(route).pop()?, folders.get(&route.to_string())?.as_str()))
         });
-        for group in group_by_folder(paths.filter(|(_, path)| !path.starts_with(EXPORT_FOLDER))) {
-            self.list.get_value().edit_groups(|groups| add_group(groups, group));
-        }
-    }
-
-    /// Files whose names differ like those of a sweep are listed as one row.
-    fn remember_sweeps(self, files: &[LooseFile]) {
-        let file_names = files.iter().map(|file| (file.run_id.clone(), file.name.as_str()));
-        for group in group_sweep_files(file_names) {
+        for group in group_by_folder(paths.filter(|(id, _)| !runs_with_tests.contains(id))) {
             self.list.get_value().edit_groups(|groups| add_group(groups, group));
         }
     }
@@ -563,7 +572,7 @@ impl ImportBatch {
         let is_first_of_file = self.files_with_results.insert(file_index);
         if is_first_of_file && self.files_with_results.len() > MAX_RESULT_FILES {
             self.outcome.errors.insert(0, (name, ImportError::too_many_results().to_string()));
-            return self.actions.imports.cancel();
+            return self.actions.imports.get_value().cancel();
         }
 
         let path = entry_path(self.files.get(file_index).map_or("", |file| &file.name), &name);
@@ -604,7 +613,7 @@ impl ImportBatch {
         for (file_index, ids) in self.ambiguous_ids {
             if let Some(file) = self.files.get(file_index).cloned() {
                 let import_options = import_options.to_vec();
-                self.actions.imports.remember_ambiguous_file(AmbiguousImportFile {
+                self.actions.imports.get_value().remember_ambiguous_file(AmbiguousImportFile {
                     file,
                     import_options,
                     ids,

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use fwit_analysis::experiment::format::{ExperimentFile, PeriodRecord};
 use fwit_analysis::experiment::{self, Experiment, read_experiment};
 use fwit_analysis::run::view::RunEndReason;
-use fwit_analysis::sweep::{SweepProgress, SweepRun, in_typed_order};
+use fwit_analysis::sweep::{SweepProgress, SweepRun, in_typed_order, sweep_membership};
 use fwit_page_forms::load::PlannedLoad;
+use fwit_page_forms::target::is_local_cluster;
 use fwit_plan::plan::serialization::{parse_plan, plan_to_json};
 use fwit_plan::plan::{Plan, PlanDraft};
 use fwit_plan::secret::{invalid_api_key_message, with_secrets};
 use fwit_view_model::comparison::compared_runs::ComparedRuns;
-use fwit_view_model::library::groups::{RunGroup, add_group};
 use fwit_view_model::library::run_file_name;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::messages::{existing_records_warning, trust_origins_prompt};
@@ -22,8 +22,8 @@ use leptos::prelude::*;
 
 use super::secrets::{INVALID_SECRET, plan_with_secrets};
 use super::{PageActions, RetryWithTrustedOrigins, StartGuard};
-use crate::browser::files;
 use crate::browser::run_id::new_run_id;
+use crate::browser::{files, storage_quota};
 use crate::page::state::{
     EngineStatus, LibraryItem, NativeStart, ProgressCheckpoint, RunOutcome, RunStartOptions,
     navigate_to, own_runs,
@@ -33,14 +33,16 @@ const NO_PLAN: &str = "This run has no plan that fwit can execute.";
 const UNREADABLE_LOAD: &str = "The page can't read the last load of fwit on this machine.";
 
 impl PageActions {
-    pub fn start_load(self, load: PlannedLoad, api_key: Option<String>) -> Result<(), String> {
+    pub fn start_load(self, load: PlannedLoad, mut options: RunOptions) -> Result<(), String> {
         match load {
-            PlannedLoad::Run(plan) => self.start_run(plan, RunOptions::with_key(api_key)),
-            PlannedLoad::Sweep(runs) => self.start_sweep(runs, api_key),
+            PlannedLoad::Run(plan) => self.start_run(plan, options),
+            PlannedLoad::Sweep(runs) => {
+                self.start_sweep(runs, options.api_key, options.engine.test_id)
+            }
             PlannedLoad::Capacity(plan, search) => {
-                let engine =
-                    RunStartOptions { capacity: Some(search), ..RunStartOptions::default() };
-                self.start_run(plan, RunOptions { engine, ..RunOptions::with_key(api_key) })
+                self.pending_baseline.set(None);
+                options.engine.capacity = Some(search);
+                self.start_run(plan, options)
             }
         }
     }
@@ -113,7 +115,7 @@ impl PageActions {
             Box::new(move |checkpoint: &ProgressCheckpoint| self.save_checkpoint(checkpoint));
         self.library.reset_checkpoint_counters(0);
         self.engine.start_run(plan, api_key, engine, on_checkpoint, on_finished)?;
-        self.notices.withdraw_question();
+        self.notices.clear_for_start();
         Ok(())
     }
 
@@ -229,7 +231,7 @@ impl PageActions {
             on_checkpoint,
             on_finished,
         )?;
-        self.notices.withdraw_question();
+        self.notices.clear_for_start();
         Ok(())
     }
 
@@ -291,6 +293,12 @@ impl PageActions {
         let is_stored = self.add_and_try_to_persist(item.clone()).await;
         if is_stored {
             self.library.delete_checkpoint(item.id()).await;
+            let is_own_server = |plan: &Plan| {
+                plan.cluster.sim.is_none() && !is_local_cluster(&PlanDraft::from_plan(plan))
+            };
+            if self.engine.plan.read_untracked().as_ref().is_some_and(is_own_server) {
+                storage_quota::request_persistence_once();
+            }
         }
         KeptResult { item, is_stored }
     }
@@ -338,20 +346,21 @@ impl PageActions {
         }
     }
 
-    pub fn start_sweep(
+    fn start_sweep(
         self,
         planned: Vec<SweepRun>,
         api_key: Option<String>,
+        test_id: Option<String>,
     ) -> Result<(), String> {
         self.engine.ensure_idle()?;
         validate_api_key(api_key.as_deref())?;
-        let (masked, key) = (planned.clone(), api_key.clone());
+        let (masked, key, test) = (planned.clone(), api_key.clone(), test_id.clone());
         let start = move |secrets: &_| {
             let mut planned = masked.clone();
             for run in &mut planned {
                 run.plan = plan_with_secrets(&run.plan, secrets)?;
             }
-            self.start_sweep(planned, key.clone())
+            self.start_sweep(planned, key.clone(), test.clone())
         };
         if self.ask_for_missing_secrets(&Vec::from_iter(planned.iter().map(|run| &run.plan)), start)
         {
@@ -362,7 +371,7 @@ impl PageActions {
             warning: planned.first().and_then(|run| existing_records_warning(&[&run.plan])),
             on_end: None,
         };
-        let sweep = RunningSweep::new(planned, api_key);
+        let sweep = RunningSweep { test_id, ..RunningSweep::new(planned, api_key) };
         self.pending_baseline.set(None);
         self.start_or_ask(guard, move |_| {
             self.start_next_run(sweep.clone())?;
@@ -376,6 +385,8 @@ impl PageActions {
         let index = sweep.progress.next_run().ok_or("The sweep has no more runs.")?;
         let plan = sweep.planned[index].plan.clone();
         let mut options = RunOptions::with_key(sweep.api_key.clone());
+        options.engine.test_id.clone_from(&sweep.test_id);
+        options.engine.sweep = Some(sweep_membership(&sweep.id, &sweep.planned, index));
         options.engine.native = match sweep.native_ids.get(index) {
             Some(id) => NativeStart::Follow(id.clone()),
             None if self.engine.runs_natively(&plan) => {
@@ -395,7 +406,11 @@ impl PageActions {
         let mut planned = sweep.planned.to_vec();
         if planned.iter_mut().all(|run| run.plan.cluster.add_trusted_origins(origins).is_ok()) {
             self.plan_form.add_trusted_origins(origins);
-            self.notices.ok_or_show_error(self.start_sweep(planned, sweep.api_key.clone()));
+            self.notices.ok_or_show_error(self.start_sweep(
+                planned,
+                sweep.api_key.clone(),
+                sweep.test_id.clone(),
+            ));
         }
     }
 
@@ -413,9 +428,12 @@ impl PageActions {
         if !counts || was_stopped {
             sweep.progress.stop();
         }
-        let ids = Vec::from_iter(sweep.finished_runs().iter().map(|run| run.view.file.id.clone()));
-        let group = RunGroup { ids: ids.clone(), ..RunGroup::default() };
-        self.list.get_value().edit_groups(|groups| add_group(groups, group));
+        let cut_short = match outcome {
+            Ok(LibraryItem::Run(run)) if !counts && run.view.total.successes() > 0 => Some(run),
+            _ => None,
+        };
+        let measured = sweep.finished.iter().chain(cut_short).map(|run| run.view.file.id.clone());
+        let ids = in_typed_order(&sweep.planned, measured);
 
         if sweep.progress.next_run().is_some() {
             match self.start_next_run(sweep.clone()) {
@@ -450,10 +468,15 @@ impl PageActions {
     /// Repeats one run, or all runs of a sweep.
     pub fn run_again(self, runs: Vec<Arc<OpenedRun>>) {
         let files = Vec::from_iter(runs.iter().map(|run| &run.view.file));
-        match PlannedLoad::repeating(&files) {
-            Some(load) => self.offer_rerun(Rerun { load, earlier: runs }),
-            None => self.notices.show_error(NO_PLAN),
-        }
+        let Some(load) = PlannedLoad::repeating(&files) else {
+            return self.notices.show_error(NO_PLAN);
+        };
+        let test_id = self.test_id_of_last(&runs);
+        self.offer_rerun(&runs, Rerun { load, test_id, earlier: baseline_for_repeat(&runs) });
+    }
+
+    fn test_id_of_last(self, runs: &[Arc<OpenedRun>]) -> String {
+        runs.last().map_or_else(new_run_id, |run| self.library.test_id_of(&run.view.file))
     }
 
     /// Runs `plan` and then compares it with the `earlier` runs. It starts at once if this tab has just
@@ -462,19 +485,20 @@ impl PageActions {
         let is_recent = earlier.iter().all(|run| {
             self.engine.was_run_in_this_tab(&run.view.file.id) && own_runs::contains(&run.view.file)
         });
-        let rerun = Rerun { load: PlannedLoad::Run(plan), earlier };
+        let test_id = self.test_id_of_last(&earlier);
+        let rerun = Rerun { load: PlannedLoad::Run(plan), test_id, earlier: earlier.clone() };
         if is_recent {
             self.start_rerun(&rerun);
         } else {
-            self.offer_rerun(rerun);
+            self.offer_rerun(&earlier, rerun);
         }
     }
 
-    /// A plan from a file or a link opens in the form first.
-    fn offer_rerun(self, rerun: Rerun) {
+    /// The plan is from the runs `sources`. If those are from a file or a link, it opens in the form first.
+    fn offer_rerun(self, sources: &[Arc<OpenedRun>], rerun: Rerun) {
         let Some(plan) = rerun.load.plans().first().copied() else { return };
-        if !rerun.earlier.iter().all(|run| own_runs::contains(&run.view.file)) {
-            self.edit_and_compare(rerun.earlier.clone(), plan);
+        if !sources.iter().all(|run| own_runs::contains(&run.view.file)) {
+            self.edit_and_compare(rerun.earlier.clone(), plan, rerun.test_id.clone());
         } else if plan.cluster.sim.is_some() {
             self.start_rerun(&rerun);
         } else {
@@ -487,35 +511,46 @@ impl PageActions {
         let drafts = Vec::from_iter(rerun.load.plans().into_iter().map(PlanDraft::from_plan));
         let api_key = self.plan_form.credentials.read_untracked().key_for(&drafts);
         self.pending_baseline.set(Some(rerun.earlier.clone()));
-        self.notices.ok_or_show_error(self.start_load(rerun.load.clone(), api_key));
+        let options = RunOptions::for_test(rerun.test_id.clone(), api_key);
+        self.notices.ok_or_show_error(self.start_load(rerun.load.clone(), options));
     }
 
-    pub fn edit_last_run(self, mut runs: Vec<Arc<OpenedRun>>) {
-        let Some(run) = runs.pop() else { return };
-        match PlannedLoad::repeating(&[&run.view.file]) {
-            Some(load) => self.edit_and_compare(vec![run], load.plans()[0]),
-            None => self.notices.show_error(NO_PLAN),
-        }
+    pub fn edit_last_run(self, runs: Vec<Arc<OpenedRun>>) {
+        let load = runs.last().and_then(|run| PlannedLoad::repeating(&[&run.view.file]));
+        let Some(load) = load else { return self.notices.show_error(NO_PLAN) };
+        self.edit_and_compare(
+            baseline_for_repeat(&runs),
+            load.plans()[0],
+            self.test_id_of_last(&runs),
+        );
     }
 
-    /// Opens the form. The `earlier` runs are saved first, if they are from a link.
-    fn edit_and_compare(self, earlier: Vec<Arc<OpenedRun>>, plan: &Plan) {
-        self.plan_form.open_with_plan(plan);
+    /// Opens the form. The `earlier` runs are saved first, if they are from a link. Without any, the
+    /// form chooses what to compare with.
+    fn edit_and_compare(self, earlier: Vec<Arc<OpenedRun>>, plan: &Plan, test_id: String) {
+        self.plan_form.open_with_plan(plan, test_id);
         leptos::task::spawn_local(async move {
             let mut saved = Vec::new();
             for run in &earlier {
                 let opened = async { self.library.open_run(&self.ensure_saved(run).await?).await };
                 saved.extend(self.notices.ok_or_show_error(opened.await));
             }
-            self.pending_baseline.set(Some(saved));
+            self.pending_baseline.set(Some(saved).filter(|saved| !saved.is_empty()));
         });
     }
 
     /// Runs two plans in turn, and then compares them.
-    pub fn run_both_and_compare(self, baseline: Plan, other: Plan) -> Result<(), String> {
+    pub fn run_both_and_compare(
+        self,
+        baseline: Plan,
+        other: Plan,
+        test_id: Option<String>,
+    ) -> Result<(), String> {
         let drafts = [&baseline, &other].map(PlanDraft::from_plan);
         let api_key = self.plan_form.credentials.read_untracked().key_for(&drafts);
-        let other_key = api_key.clone();
+        let engine = RunStartOptions { test_id, ..RunStartOptions::default() };
+        let options = RunOptions { engine, ..RunOptions::with_key(api_key) };
+        let other_options = options.clone();
         let run_other = move |outcome: RunOutcome| {
             // The live view shows a failure, and the result of a stopped run.
             let Ok(LibraryItem::Run(run)) = outcome else { return };
@@ -524,13 +559,9 @@ impl PageActions {
                 return;
             }
             self.pending_baseline.set(Some(vec![run.clone()]));
-            let options = RunOptions::with_key(other_key.clone());
-            self.notices.ok_or_show_error(self.start_run(other.clone(), options));
+            self.notices.ok_or_show_error(self.start_run(other.clone(), other_options.clone()));
         };
-        self.start_run(
-            baseline,
-            RunOptions { on_end: Some(Rc::new(run_other)), ..RunOptions::with_key(api_key) },
-        )
+        self.start_run(baseline, RunOptions { on_end: Some(Rc::new(run_other)), ..options })
     }
 
     /// The view for a run or experiment that has just ended.
@@ -607,7 +638,7 @@ impl PageActions {
         if let Some(plan) =
             fwit_plan::plan::validate_plan(&file.base).ok().filter(|plan| !plan.data.is_empty())
         {
-            self.plan_form.fill_from_plan(&plan);
+            self.plan_form.fill_from_plan(&plan, file.test.as_ref().map(|test| test.id.clone()));
         }
     }
 
@@ -638,6 +669,11 @@ pub struct RunOptions {
 impl RunOptions {
     pub fn with_key(api_key: Option<String>) -> RunOptions {
         RunOptions { api_key, ..RunOptions::default() }
+    }
+
+    pub fn for_test(test_id: String, api_key: Option<String>) -> RunOptions {
+        let engine = RunStartOptions { test_id: Some(test_id), ..RunStartOptions::default() };
+        RunOptions { engine, ..RunOptions::with_key(api_key) }
     }
 
     /// Shows a load that the native engine has begun, and starts none.
@@ -674,6 +710,8 @@ struct KeptResult {
 
 #[derive(Clone)]
 pub struct RunningSweep {
+    id: String,
+    test_id: Option<String>,
     pub planned: Arc<[SweepRun]>,
     progress: SweepProgress,
     /// In the order of execution.
@@ -686,6 +724,8 @@ pub struct RunningSweep {
 impl RunningSweep {
     fn new(planned: Vec<SweepRun>, api_key: Option<String>) -> RunningSweep {
         RunningSweep {
+            id: new_run_id(),
+            test_id: None,
             progress: SweepProgress::new(planned.len()),
             planned: planned.into(),
             finished: Vec::new(),
@@ -732,8 +772,18 @@ impl RunningSweep {
 }
 
 /// A load that repeats saved runs, perhaps with another setting.
+#[derive(Clone)]
 pub struct Rerun {
     pub load: PlannedLoad,
+    pub test_id: String,
     /// The runs that its result is compared with.
     pub earlier: Vec<Arc<OpenedRun>>,
+}
+
+/// Only a single run that is no capacity search and no part of a sweep is compared with its repeat.
+fn baseline_for_repeat(runs: &[Arc<OpenedRun>]) -> Vec<Arc<OpenedRun>> {
+    match runs {
+        [run] if run.view.file.capacity.is_none() && run.view.file.sweep.is_none() => runs.into(),
+        _ => Vec::new(),
+    }
 }

@@ -163,10 +163,8 @@ fn ComparedRunRow(
                 id=format!("side-name-{position}")
                 maxlength=MAX_NAME_CHARS.to_string()
                 aria-label=format!("Label of run {}", position + 1)
-                prop:value=move || match side.get().map(|side| side.style.name) {
-                    Some(typed) if typed.is_empty() => typed,
-                    _ => row.name(),
-                }
+                placeholder=move || row.name()
+                prop:value=move || side.get().map(|side| side.style.name).unwrap_or_default()
                 on:input:target=move |event| {
                     let name = event.target().value();
                     row.update_style(&|run_style| run_style.name.clone_from(&name));

@@ -1,16 +1,18 @@
 //! The form that starts an experiment. The text of the experiment's file is its only state.
 
+use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::{
     Experiment, min_pairs_for_period_order, read_experiment, stickiness_experiment,
 };
 use fwit_page_forms::credentials::expects_key;
 use fwit_page_forms::sentence::describe_traffic;
 use fwit_plan::plan::PlanDraft;
+use fwit_run_file::membership::TestMembership;
 use fwit_view_model::experiment::describe_experiment_design;
 use fwit_view_model::library::run_file_name;
 use leptos::prelude::*;
 
-use super::number_fields::render_number_fields;
+use super::number_fields::{describe_first_problem, render_number_fields};
 use crate::browser::{files, focus};
 use crate::page::actions::{PageActions, RunOptions};
 use crate::page::components::render_error_list;
@@ -101,7 +103,7 @@ pub(super) fn ExperimentSetup(shows_text: bool, on_start: Callback<()>) -> impl 
             <div class="start-bar">
                 <button type="submit" class="button button-main" disabled=move || engine.status.read().is_busy()>"Start"</button>
                 <p id="start-sentence" tabindex="-1" class:wrong=move || experiment.read().is_err()>
-                    {move || experiment.read().as_ref().map_or_else(Clone::clone, describe_experiment)}
+                    {move || describe_first_problem(&text.read()).unwrap_or_else(|| experiment.read().as_ref().map_or_else(Clone::clone, describe_experiment))}
                     {move || form.credentials.read().describe_missing_key(&drafts.read())}
                 </p>
             </div>
@@ -134,7 +136,8 @@ pub fn ExperimentSetupView() -> impl IntoView {
     if actions.experiment_text.read_untracked().is_empty()
         && let Ok(plan) = plan_form.draft.with_untracked(PlanDraft::to_plan)
     {
-        actions.set_up_experiment(&stickiness_experiment(&plan));
+        let test = untrack(|| plan_form.continued_test_id(&plan)).map(TestMembership::new);
+        actions.set_up_experiment(&ExperimentFile { test, ..stickiness_experiment(&plan) });
     }
     let failure = move || match engine.status.get() {
         EngineStatus::Failed(messages) if engine.experiment.read_untracked().is_some() => {

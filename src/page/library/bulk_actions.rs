@@ -1,5 +1,6 @@
 //! The bar with the actions that change or export the selected items.
 
+use fwit_view_model::library::groups::ListEntry;
 use fwit_view_model::library::{LibraryCard, LibraryCardKind, labels};
 use fwit_view_model::page::route::{Route, TrendQuery};
 use leptos::prelude::*;
@@ -19,6 +20,17 @@ fn selected_cards(library: RunLibrary, list: LibraryListState) -> Vec<LibraryCar
     })
 }
 
+pub(super) fn delete_selected(
+    actions: PageActions,
+    list: LibraryListState,
+    visible_ids: Memo<Vec<String>>,
+) {
+    // Move the focus before the rows are removed.
+    let next = list.selection.read_untracked().focus_after_delete(&visible_ids.read_untracked());
+    focus::try_focus(&next.map_or_else(|| "main".to_string(), |id| library_row_id(&id)));
+    actions.delete_with_undo(untrack(|| selected_cards(actions.library, list)));
+}
+
 /// The number of selected items, with buttons to tag, export and delete them.
 #[component]
 pub(super) fn BulkActionBar(visible_ids: Memo<Vec<String>>) -> impl IntoView {
@@ -31,15 +43,7 @@ pub(super) fn BulkActionBar(visible_ids: Memo<Vec<String>>) -> impl IntoView {
         list.selection.update(|choice| choice.clear());
         focus::try_focus(SEARCH_FIELD_ID);
     };
-    let delete = move |_| {
-        // Move the focus before the rows are removed.
-        let next = visible_ids.with_untracked(|visible_ids| {
-            list.selection.with_untracked(|c| c.focus_after_delete(visible_ids))
-        });
-        let next = next.map_or_else(|| "main".to_string(), |id| library_row_id(&id));
-        focus::try_focus(&next);
-        actions.delete_with_undo(untrack(|| selected_cards(library, list)));
-    };
+    let delete = move |_| delete_selected(actions, list, visible_ids);
     let export = move |_| {
         actions.export_as_zip(untrack(|| selected_cards(library, list)), list.export_progress);
     };
@@ -157,26 +161,41 @@ pub(super) fn CompareOrCombineButton() -> impl IntoView {
     }
 }
 
-/// Opens the trend of the selected runs, or of all search results if fewer than two are selected.
+/// Opens the trend of the selected runs, of the test of one selected run, or of all that the search
+/// finds. Otherwise it opens that of the first row with several runs.
 #[component]
-pub(super) fn TrendButton(search: Memo<String>) -> impl IntoView {
+pub(super) fn TrendButton(search: Memo<String>, entries: Memo<Vec<ListEntry>>) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
     let list = expect_context::<LibraryListState>();
     let show = move |_| {
-        let runs = untrack(|| selected_cards(library, list)).into_iter();
-        let ids: Vec<String> =
-            runs.filter(|card| card.kind == LibraryCardKind::Run).map(|card| card.id).collect();
-        navigate_to(&Route::Trend(if ids.len() < 2 {
-            TrendQuery { search: search.get_untracked(), ..TrendQuery::default() }
-        } else {
-            TrendQuery { ids, ..TrendQuery::default() }
-        }));
+        let mut runs = untrack(|| selected_cards(library, list));
+        runs.retain(|card| card.kind == LibraryCardKind::Run);
+        let (search, entries) = (search.get_untracked(), entries.read_untracked());
+        let ids = match &runs[..] {
+            [] if !search.trim().is_empty() => Vec::new(),
+            [] => {
+                let row = entries.iter().find(|entry| entry.ids().len() > 1).or(entries.first());
+                row.map(|row| row.ids().to_vec()).unwrap_or_default()
+            }
+            [run] => {
+                let cards = library.cards.read_untracked();
+                let is_alike = |card: &&LibraryCard| {
+                    card.test.id == run.test.id
+                        && card.is_capacity_search == run.is_capacity_search
+                        && card.sweep.is_some() == run.sweep.is_some()
+                };
+                cards.iter().flatten().filter(is_alike).map(|card| card.id.clone()).collect()
+            }
+            runs => runs.iter().map(|card| card.id.clone()).collect(),
+        };
+        let search = if ids.is_empty() { search } else { String::new() };
+        navigate_to(&Route::Trend(TrendQuery { ids, search, ..TrendQuery::default() }));
     };
     view! {
         <button
             type="button"
             class="button"
-            title="How the chosen runs, or all that the search finds, changed from run to run"
+            title="How the chosen test or runs, or all that the search finds, changed from run to run"
             on:click=show
         >
             "Trend"

@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use fwit_analysis::grouping::GroupingChoice;
 use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::view::Measure;
-use fwit_plan::plan::name::{is_stickiness_label, test_name};
+use fwit_plan::plan::name::test_name;
 use fwit_view_model::comparison::compared_runs::ComparedRuns;
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::groups::{RunGroup, fingerprint};
 use fwit_view_model::library::key_figure::KeyFigure;
 use fwit_view_model::library::labels::run_count_label;
-use fwit_view_model::library::test_runs::test_headline;
+use fwit_view_model::library::test_runs::{label_in_test, test_headline};
 use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 
@@ -29,6 +29,7 @@ pub(super) struct ParentRow {
     pub about: Memo<String>,
     pub headline: Memo<Option<String>>,
     pub is_test: bool,
+    pub is_folder: bool,
 }
 
 impl ParentRow {
@@ -60,11 +61,12 @@ impl ParentRow {
             ids: Signal::stored(ids),
             cards,
             name: Memo::new(move |_| {
-                cards.read().first().map(|card| test_name(&card.name)).unwrap_or_default()
+                cards.read().last().map(|card| test_name(&card.name)).unwrap_or_default()
             }),
             about: Memo::new(about),
-            headline: Memo::new(move |_| Some(test_headline(&cards.read()))),
+            headline: Memo::new(move |_| Some(test_headline(&runs_like_latest(&cards.read())))),
             is_test: true,
+            is_folder: false,
         }
     }
 
@@ -92,18 +94,23 @@ impl ParentRow {
             about: Memo::new(move |_| group.read().describe(&cards.read())),
             headline: track_headline(group, cards),
             is_test: false,
+            is_folder: group.read_untracked().folder.is_some(),
         }
     }
 
     /// All IDs of a group, or this many of a test's latest runs.
     fn last_ids(self, count_of_test: usize) -> Vec<String> {
-        let cards = self.cards.read();
+        let cards =
+            if self.is_test { runs_like_latest(&self.cards.read()) } else { self.cards.get() };
         let skipped = if self.is_test { cards.len().saturating_sub(count_of_test) } else { 0 };
         cards[skipped..].iter().map(|card| card.id.clone()).collect()
     }
 
     pub fn route(self) -> Route {
-        Route::Compare(self.last_ids(2).into())
+        match &self.last_ids(2)[..] {
+            [only] => Route::Result(only.clone()),
+            ids => Route::Compare(ids.to_vec().into()),
+        }
     }
 
     pub fn repeated_ids(self) -> Vec<String> {
@@ -116,11 +123,14 @@ impl ParentRow {
 
     /// `Run 3`, or `Run 4, not sticky`. `None` in a group, whose runs have their own names.
     pub fn label_of(self, run: &LibraryCard) -> Option<String> {
-        let index =
-            self.cards.read().iter().position(|card| card.id == run.id).filter(|_| self.is_test)?;
-        let routing = run.name.split(", ").skip(1).filter(|part| is_stickiness_label(part));
-        Some(routing.fold(format!("Run {}", index + 1), |label, part| label + ", " + part))
+        self.is_test.then(|| label_in_test(run, &self.name.read()))
     }
+}
+
+/// Capacity searches and plain runs are not comparable.
+pub(super) fn runs_like_latest(runs: &[LibraryCard]) -> Vec<LibraryCard> {
+    let is_search = runs.last().is_some_and(|latest| latest.is_capacity_search);
+    runs.iter().filter(|run| run.is_capacity_search == is_search).cloned().collect()
 }
 
 /// `None` until it is computed, and again whenever the group's runs have changed.

@@ -20,8 +20,10 @@ use fwit_view_model::run::messages;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
-use super::parent_row::ParentRow;
-use crate::browser::clock::{format_local_date, format_local_date_time, shorten_local_date_time};
+use super::bulk_actions::delete_selected;
+use super::move_dialog::{MovedItems, leave_folders};
+use super::parent_row::{ParentRow, runs_like_latest};
+use crate::browser::clock::{format_local_date_time, shorten_local_date_time};
 use crate::browser::focus;
 use crate::page::actions::PageActions;
 use crate::page::components::{
@@ -29,7 +31,7 @@ use crate::page::components::{
 };
 use crate::page::labels::TagButtons;
 use crate::page::row_id::library_row_id;
-use crate::page::state::{LibraryListState, RunLibrary, navigate_to};
+use crate::page::state::{LibraryListState, RunLibrary, matches_search, navigate_to};
 
 #[component]
 pub(super) fn LibraryTable(
@@ -90,7 +92,8 @@ fn render_parent_rows(
     visible_ids: Memo<Vec<String>>,
     labelling: RwSignal<Option<String>>,
 ) -> AnyView {
-    let ParentRow { ids, cards, name, about, headline, is_test } = row;
+    let ParentRow { ids, cards, name, about, headline, is_test, is_folder } = row;
+    let MovedItems(moved) = expect_context();
     let list = expect_context::<LibraryListState>();
     let actions = expect_context::<PageActions>();
     // Deleting or sorting a run builds this row anew.
@@ -111,7 +114,13 @@ fn render_parent_rows(
             cards.read().iter().map(|card| &*card.started_at).max().unwrap_or_default(),
         )
     };
-    let figure = move || render_figure(row.figure(list).filter(|_| is_test), &cards.read());
+    let figure = move || {
+        render_figure(row.figure(list).filter(|_| is_test), &runs_like_latest(&cards.read()))
+    };
+    let list_by_test = move |_| {
+        leave_folders(list, &ids.get_untracked());
+        leptos::task::spawn_local(actions.library.refresh_cards());
+    };
     let is_repeatable = cards.read_untracked().iter().all(|card| card.tool.is_empty());
     view! {
         <tr role="row" class="group">
@@ -129,6 +138,8 @@ fn render_parent_rows(
                     {is_repeatable.then(|| render_test_buttons(Signal::derive(move || row.repeated_ids())))}
                     <DropdownMenu label="Trend or delete" is_compact=true>
                         <MenuItem label="Show trend" on_click=move |_| navigate_to(&Route::Trend(TrendQuery { ids: ids.get_untracked(), ..TrendQuery::default() })) />
+                        {is_folder.then(|| view! { <MenuItem label="List by test" on_click=list_by_test /> })}
+                        <MenuItem label="Move to another test" on_click=move |_| moved.set(ids.get_untracked()) />
                         <MenuItem label="Delete these runs" on_click=move |_| actions.delete_with_undo(cards.get_untracked()) />
                     </DropdownMenu>
                 </div>
@@ -249,16 +260,24 @@ impl RowActions {
         self.actions.delete_with_undo(vec![card]);
     }
 
+    /// A selected row stands for all selected ones.
+    fn delete_with_selection(self) {
+        if self.list.selection.read_untracked().contains(&self.id.read_value()) {
+            delete_selected(self.actions, self.list, self.visible_ids);
+        } else {
+            self.delete();
+        }
+    }
+
     fn finish_renaming(self, new_name: Option<String>) {
         self.renaming.set(false);
         let id = self.id.get_value();
         focus::focus_when_rendered(&library_row_id(&id));
         let Some(name) = new_name else { return };
         leptos::task::spawn_local(async move {
-            let edit = LibraryEdit { name: Some(name), ..LibraryEdit::default() };
             self.actions
                 .notices
-                .ok_or_show_error(self.library.edit_name_or_labels(&id, edit).await);
+                .ok_or_show_error(self.library.edit_item(&id, LibraryEdit::Rename(name)).await);
         });
     }
 
@@ -273,7 +292,7 @@ impl RowActions {
                 self.renaming.set(true);
             }
             // Ignored while the key is held down, because that would delete one row after another.
-            "Delete" if !event.repeat() && !has_modifier => self.delete(),
+            "Delete" if !event.repeat() && !has_modifier => self.delete_with_selection(),
             _ => {}
         }
     }
@@ -291,7 +310,15 @@ fn LibraryRow(
 ) -> impl IntoView {
     let checkbox_id = library_row_id(&id);
     let row = RowActions::new(id, visible_ids);
-    let RowActions { list, id, card, renaming, .. } = row;
+    let RowActions { library, list, id, card, renaming, .. } = row;
+    let MovedItems(moved) = expect_context();
+    let unsaved_badge = move || {
+        library
+            .unsaved_ids
+            .read()
+            .contains(&id.read_value())
+            .then(|| view! { <Badge text="not stored".to_string() tone=BadgeTone::Warn /> })
+    };
     let name = Memo::new(move |_| {
         card.with(|card| card.as_ref().map(|card| card.name.clone()).unwrap_or_default())
     });
@@ -332,6 +359,7 @@ fn LibraryRow(
                         card.get().map(|card| render_name(&folder_path(&list.groups.read(), &card.id), parent.and_then(|parent| parent.label_of(&card)), card)).into_any()
                     }
                 }}
+                {unsaved_badge}
             </th>
             {move || card.get().map(cells)}
             <td class="row-acts" role="cell">
@@ -340,6 +368,7 @@ fn LibraryRow(
                     <DropdownMenu label="Rename, tag or delete" is_compact=true>
                         <MenuItem label="Rename" on_click=move |_| renaming.set(true) />
                         <MenuItem label="Tags and note" on_click=move |_| labelling.set(Some(id.get_value())) />
+                        <MenuItem label="Move to another test" on_click=move |_| moved.set(vec![id.get_value()]) />
                         <MenuItem label="Delete" on_click=move |_| row.delete() />
                     </DropdownMenu>
                 </div>
@@ -354,13 +383,9 @@ fn render_name(folder: &str, label: Option<String>, card: LibraryCard) -> impl I
     let href = format!("#/{view_name}/{}", card.id);
     let qualifiers = list_qualifiers(folder, &card, label.is_some()).join(", ");
     let note = (!card.labels.note.is_empty()).then(|| view! { <p class="row-note" title=card.labels.note.clone()>{card.labels.note.clone()}</p> });
-    let expiry = (!card.expires_at.is_empty()).then(|| {
-        view! { <Badge text=format!("will be deleted on {}", format_local_date(&card.expires_at)) tone=BadgeTone::Warn /> }
-    });
     view! {
         <a href=href title=card.name.clone()>{label.unwrap_or(card.name.clone())}</a>
         " "<small>{qualifiers}</small>
-        {expiry}
         <TagButtons tags=card.labels.tags />
         <div class="row-answer">
             {render_headline(card.headline)}
@@ -376,6 +401,7 @@ fn list_qualifiers<'a>(folder: &'a str, card: &'a LibraryCard, is_in_test: bool)
     let qualifiers = [
         folder.split_once('/').map(|(_, subfolder)| subfolder),
         (card.kind != LibraryCardKind::Run).then_some("experiment"),
+        card.is_capacity_search.then_some("capacity search"),
         unless_in_name(&card.tool),
         unless_in_name(card.first_host()),
         card.simulated.then_some("simulated"),
@@ -407,11 +433,11 @@ pub(super) fn find_entries(
     let groups = list.groups.read();
     let cards = library.cards.read();
     let query = LibraryQuery::parse(&search.read());
-    let matches =
-        |card: &&LibraryCard| query.matches_in_folder(card, &folder_path(&groups, &card.id));
+    let is_search = !search.read().trim().is_empty();
+    let matches = |card: &&LibraryCard| !is_search || matches_search(&query, &groups, card);
     let mut found = Vec::from_iter(cards.iter().flatten().filter(matches));
     list.order.get().sort_cards(&mut found);
-    if search.read().trim().is_empty() {
+    if !is_search {
         return list_entries(&found, &groups);
     }
     found.into_iter().map(|card| ListEntry::Run(card.id.clone())).collect()

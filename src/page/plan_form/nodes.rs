@@ -411,7 +411,7 @@ pub async fn check_nodes_then(
         if is_form {
             find_addresses_before_start(form, engine, notices).await;
         }
-        probe_nodes(form, engine, draft, |state| state != Some(NodeProbeState::Ready)).await;
+        probe_nodes(form, engine, draft, |_| true).await;
     }
     let statuses = form.node_statuses.get_untracked();
     let Some((draft, problem)) =

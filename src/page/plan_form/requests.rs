@@ -5,6 +5,7 @@ use fwit_page_forms::target::OWN_PROTOCOL;
 use fwit_plan::plan::SIM_PRESETS;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, SIMULATED_PROTOCOL};
 use fwit_request_import::OperationChoice;
+use fwit_worker_protocol::TextPurpose;
 use leptos::prelude::*;
 
 use super::fields::TextField;
@@ -83,6 +84,21 @@ pub fn OperationChooser(form: PlanFormState) -> impl IntoView {
             >
                 {move || format!("Use {} chosen", chosen().len())}
             </button>
+        </fieldset>
+    }
+}
+
+/// Asks how to import requests that have pauses or pass on values.
+#[component]
+pub fn OrderChooser(form: PlanFormState) -> impl IntoView {
+    let choice = move |label: &'static str, about: &'static str, purpose: TextPurpose| {
+        view! { <button type="button" class="choice" on:click=move |_| form.choose_order(purpose)><strong>{label}</strong><span>{about}</span></button> }
+    };
+    view! {
+        <fieldset class="presets" id="order-choice">
+            <legend>"How should clients send these requests?"</legend>
+            {choice("In this order", "Each client repeats all steps, with their pauses and the values that they pass on.", TextPurpose::ReplaceInOrder)}
+            {choice("As a mix", "Each client picks one request at a time. All share the IDs of new records.", TextPurpose::ReplaceAsMix)}
         </fieldset>
     }
 }

@@ -1,22 +1,21 @@
 //! Starts the form's load when the user submits it.
 
 use fwit_page_forms::load::PlannedLoad;
-use fwit_plan::plan::fields::field_label;
-use fwit_view_model::library::test_runs::latest_run_of_plan;
+use fwit_page_forms::request_rows::describe_form_problem;
+use fwit_view_model::library::test_runs::plain_runs_of_test;
 use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 
 use super::nodes::check_nodes_then;
 use super::plan_or_show_problems;
 use crate::browser::focus;
-use crate::page::actions::PageActions;
+use crate::page::actions::{PageActions, RunOptions};
 use crate::page::state::{BoxStatus, EngineClient, NoticeQueue, PlanFormState, RunLibrary};
 
 #[derive(Clone, Copy)]
 pub(super) struct RunStarter {
     actions: StoredValue<PageActions>,
-    /// The ID of the latest run of the form's test, unless the user has chosen what to compare with.
-    pub previous_run: Memo<Option<String>>,
+    pub baseline: Memo<Baseline>,
     library: RunLibrary,
     /// What Start would send, or why it can't.
     pub sentence: Memo<Result<String, String>>,
@@ -30,16 +29,16 @@ fn describe_start(form: PlanFormState, engine: EngineClient) -> Result<String, S
     match form.target.status.get() {
         _ if draft.is_simulated() => {}
         BoxStatus::Choosing => return Err("Choose the operations first.".into()),
+        BoxStatus::ChoosingOrder => return Err("Choose how to send the requests first.".into()),
         BoxStatus::Failed(_) => return Err("Complete the text in the box first.".into()),
         _ if draft.nodes.is_empty() => return Err("Enter a URL, or try an example.".into()),
         _ => {}
     }
     if let Some(problem) = form.validation.problems.read().first() {
-        return Err(format!(
-            "{} {}.",
-            field_label(&problem.field),
-            problem.message.trim_end_matches('.')
-        ));
+        return Err(describe_form_problem(&draft, problem));
+    }
+    if let Some(problem) = form.target.row_text.get().and_then(|typed| typed.problem) {
+        return Err(problem);
     }
     let plan = draft.to_plan().map_err(|_| "")?;
     if let Some(missing) = engine.inputs.read().describe_missing_file(&draft) {
@@ -49,18 +48,41 @@ fn describe_start(form: PlanFormState, engine: EngineClient) -> Result<String, S
     form.load.read().plan_load(&draft, plan, 0).map(|load| load.describe() + missing_key)
 }
 
-fn find_previous_run(actions: PageActions, library: RunLibrary) -> Option<String> {
-    let draft = actions.plan_form.draft.read();
-    let plan = draft.to_plan().ok().filter(|_| actions.pending_baseline.read().is_none())?;
-    let PlannedLoad::Run(plan) = actions.plan_form.load.read().plan_load(&draft, plan, 0).ok()?
-    else {
-        return None;
-    };
-    Some(
-        latest_run_of_plan(library.cards.read().as_ref()?, &plan.with_generated_name_if_unnamed())?
-            .id
-            .clone(),
-    )
+/// What the result of the form's load is compared with.
+#[derive(Clone, PartialEq)]
+pub(super) enum Baseline {
+    None,
+    /// The runs that the user has opened the form from, by the name of the first.
+    Chosen(String),
+    /// The ID of the latest plain run of the form's test.
+    Previous(String),
+}
+
+impl Baseline {
+    pub(super) fn describe(&self) -> Option<String> {
+        match self {
+            Baseline::None => None,
+            Baseline::Chosen(name) => Some(format!("“{name}”")),
+            Baseline::Previous(_) => Some("the previous run".into()),
+        }
+    }
+}
+
+fn find_baseline(actions: PageActions, library: RunLibrary) -> Option<Baseline> {
+    let form = actions.plan_form;
+    let draft = form.draft.read();
+    let load = form.load.read().plan_load(&draft, draft.to_plan().ok()?, 0).ok()?;
+    let PlannedLoad::Run(plan) = load else { return None };
+    let test_id = form.continued_test_id(&plan)?;
+    if let Some(chosen) = &*actions.pending_baseline.read()
+        && library.test_id_of(&chosen.last()?.view.file) == test_id
+    {
+        return Some(Baseline::Chosen(chosen.first()?.view.file.name.clone()));
+    }
+    let cards = library.cards.read();
+    let previous =
+        plain_runs_of_test(cards.as_ref()?, &test_id).find(|card| card.measured_s > 0.0)?;
+    Some(Baseline::Previous(previous.id.clone()))
 }
 
 impl RunStarter {
@@ -72,7 +94,7 @@ impl RunStarter {
         let (actions, library) = (expect_context::<PageActions>(), expect_context::<RunLibrary>());
         let starter = RunStarter {
             actions: StoredValue::new(actions),
-            previous_run: Memo::new(move |_| find_previous_run(actions, library)),
+            baseline: Memo::new(move |_| find_baseline(actions, library).unwrap_or(Baseline::None)),
             library,
             sentence: Memo::new(move |_| describe_start(form, engine)),
             is_preparing: StoredValue::new(false),
@@ -108,19 +130,21 @@ impl RunStarter {
         form.finish_text();
         self.is_preparing.set_value(true);
         let sentence = self.sentence.get_untracked();
-        let previous_id = self.previous_run.get_untracked();
+        let baseline = self.baseline.get_untracked();
         leptos::task::spawn_local(async move {
             // If it can't be opened, the run is shown alone.
-            let previous = match previous_id {
-                Some(id) => self.library.open_run(&id).await.ok(),
-                None => None,
+            let earlier = match baseline {
+                Baseline::Previous(id) => {
+                    self.library.open_run(&id).await.ok().map(|run| vec![run])
+                }
+                Baseline::Chosen(_) => actions.pending_baseline.get_untracked(),
+                Baseline::None => None,
             };
             let start = move |without: Vec<String>| {
                 // The user may have changed or left the form in the meantime.
                 if self.sentence.try_get_untracked().as_ref() == Some(&sentence) {
-                    if let Some(run) = &previous {
-                        actions.pending_baseline.set(Some(vec![run.clone()]));
-                    }
+                    // With other nodes, it is another test.
+                    actions.pending_baseline.set(earlier.clone().filter(|_| without.is_empty()));
                     self.start_without(&without);
                 }
             };
@@ -152,8 +176,8 @@ impl RunStarter {
         let (Some(plan), Some(load)) = (plan_or_show_problems(form), self.planned_load()) else {
             return;
         };
-        form.save_as_last_plan(&plan);
-        actions.notices.ok_or_show_error(actions.start_load(load, form.entered_api_key()));
+        let options = RunOptions::for_test(form.record_start(&plan), form.entered_api_key());
+        actions.notices.ok_or_show_error(actions.start_load(load, options));
     }
 }
 

@@ -106,7 +106,7 @@ pub(super) fn AddBox() -> impl IntoView {
                 autocapitalize="off"
                 aria-label="Add steps"
                 aria-describedby="text-problems"
-                placeholder="Add steps: paste curl commands or a plan, or drop a HAR file"
+                placeholder="Add steps: paste curl commands, or drop a HAR file"
                 prop:value=text
                 on:input:target=move |event| text.set(event.target().value())
                 // Pasted text is in the box only after the next frame.

@@ -5,7 +5,7 @@ mod response;
 
 use fwit_engine::diagnostics::trial::TrialRequestResult;
 use fwit_page_forms::request_list::RowEdit;
-use fwit_page_forms::request_rows::RequestRow;
+use fwit_page_forms::request_rows::{RequestRow, common_base_path};
 use fwit_page_forms::request_text::RequestField;
 use fwit_page_forms::row_id::{RequestRole, RowId};
 use fwit_quantities::units::Micros;
@@ -17,13 +17,15 @@ use super::trial::{NOT_FOUND, paragraph};
 use crate::browser::focus;
 use crate::page::actions::PageActions;
 use crate::page::components::render_button;
-use crate::page::state::TrialState;
+use crate::page::state::{PlanFormState, TrialState};
 
 /// What the rows share.
 #[derive(Clone, Copy)]
 pub(super) struct StepListState {
     actions: StoredValue<PageActions>,
     rows: Memo<Vec<RequestRow>>,
+    /// What the address puts before the path of each row.
+    base_path: Memo<String>,
     /// For each row, the index of its result in the trial.
     results: Memo<Vec<Option<usize>>>,
     is_trial_current: Memo<bool>,
@@ -40,12 +42,16 @@ impl StepListState {
         results: Memo<Vec<Option<usize>>>,
         is_trial_current: Memo<bool>,
     ) -> StepListState {
+        let actions = expect_context::<PageActions>();
+        let form = actions.plan_form;
+        let unfinished_row = form.target.row_text.read_untracked().as_ref().map(|typed| typed.row);
         StepListState {
-            actions: StoredValue::new(expect_context()),
+            actions: StoredValue::new(actions),
+            base_path: Memo::new(move |_| form.draft.with(common_base_path)),
             rows,
             results,
             is_trial_current,
-            open: RwSignal::default(),
+            open: RwSignal::new(unfinished_row),
             drag: RwSignal::default(),
             announcement: RwSignal::default(),
         }
@@ -76,16 +82,26 @@ impl RowHandle {
         RowHandle { list, id, row, result }
     }
 
+    fn form(self) -> PlanFormState {
+        self.list.actions.read_value().plan_form
+    }
+
     fn edit(self, edit: RowEdit) {
-        let actions = self.list.actions.get_value();
         // Another request takes the place of this one.
         if matches!(edit, RowEdit::Remove | RowEdit::Role(_)) {
+            self.form().remember_for_undo("the change of the list");
+            self.form().target.row_text.set(None);
             self.list.open.set(None);
             focus::focus_when_rendered("f-mix");
         }
-        actions.plan_form.edit_requests(|list| {
-            actions.notices.ok_or_show_error(list.edit_row(self.id, edit));
-        });
+        let notices = self.list.actions.read_value().notices;
+        notices.ok_or_show_error(self.try_edit(edit));
+    }
+
+    fn try_edit(self, edit: RowEdit) -> Result<(), String> {
+        let mut result = Ok(());
+        self.form().edit_requests(|list| result = list.edit_row(self.id, edit));
+        result
     }
 
     fn text(self, read: impl Fn(&RequestRow) -> String + Send + Sync + 'static) -> Signal<String> {
@@ -145,7 +161,10 @@ fn grip_id(id: RowId) -> String {
 pub(super) fn render_row(handle: RowHandle) -> AnyView {
     let RowHandle { list, id, row, result } = handle;
     let is_open = Memo::new(move |_| list.open.get() == Some(id));
-    let toggle = move |_| list.open.set((!is_open.get_untracked()).then_some(id));
+    let toggle = move |_| {
+        handle.form().target.row_text.set(None);
+        list.open.set((!is_open.get_untracked()).then_some(id));
+    };
     let number = match id {
         RowId::Step { index, .. } => Some(index + 1),
         RowId::Request(..) => None,
@@ -187,7 +206,7 @@ pub(super) fn render_row(handle: RowHandle) -> AnyView {
                 <span class="request-number">{number}</span>
                 <button type="button" class="request-title" aria-expanded=move || is_open.get().to_string() on:click=toggle>
                     <b>{handle.text(|row| RequestField::Method.read(&row.request))}</b>" "
-                    <span>{move || mark_placeholders(&RequestField::Path.read(&row.read().request))}</span>
+                    <span>{move || mark_placeholders(&(list.base_path.get() + &RequestField::Path.read(&row.read().request)))}</span>
                 </button>
                 <span class="request-summary" class:needs-consent=move || row.read().needs_consent>{move || mark_placeholders(&row.read().summary)}</span>
                 <span class="request-pause">{handle.text(|row| if row.pause.is_empty() { String::new() } else { format!("Pause {}", row.pause) })}</span>

@@ -13,7 +13,7 @@ use futures_channel::oneshot;
 use fwit_analysis::experiment::Experiment;
 use fwit_analysis::experiment::format::PeriodRecord;
 use fwit_analysis::experiment::view::{ExperimentProgress, ExperimentView};
-use fwit_analysis::run::view::{LiveSnapshot, PerSecondView};
+use fwit_analysis::run::view::{LiveSnapshot, PerSecondView, SweepMembership};
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::load::controls::RunControl;
 use fwit_plan::data::{SharedDraw, SuppliedFile, SuppliedInputs};
@@ -52,6 +52,9 @@ pub struct RunStartOptions {
     /// Search for the capacity, instead of running the plan as it is.
     pub capacity: Option<CapacityOptions>,
     pub native: NativeStart,
+    /// Without it, the library computes one.
+    pub test_id: Option<String>,
+    pub sweep: Option<SweepMembership>,
 }
 
 /// The outcome of a run or experiment.
@@ -211,10 +214,13 @@ impl EngineClient {
         on_checkpoint: CheckpointCallback,
         on_end: RunFinishedCallback,
     ) -> Result<(), String> {
-        let RunStartOptions { begin_at_ms, shared_draw, capacity, native } = options;
+        let RunStartOptions { begin_at_ms, shared_draw, capacity, native, test_id, sweep } =
+            options;
         let mut start = StartRequest {
             begin_at_ms,
             capacity,
+            test_id,
+            sweep_membership: sweep,
             ..self.new_start_request(serialization::plan_to_json(&plan), &[&plan], api_key)
         };
         start.inputs.shared_draw = shared_draw;

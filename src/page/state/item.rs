@@ -1,10 +1,14 @@
 //! An item of the library: an opened run or experiment.
 
+use std::cmp::Ordering;
 use std::sync::Arc;
 
 use fwit_analysis::experiment::view::ExperimentView;
-use fwit_analysis::run::view::UserLabels;
+use fwit_run_file::format::RunFile;
+use fwit_run_file::relabel::is_same_run_ignoring_labels;
 use fwit_view_model::library::LibraryCard;
+use fwit_view_model::library::copies::{compare_experiment_copies, compare_run_copies};
+use fwit_view_model::library::edit::EditableFields;
 use fwit_view_model::page::route::Route;
 use fwit_worker_protocol::{OpenedExperiment, OpenedItem, OpenedRun};
 
@@ -45,11 +49,20 @@ impl LibraryItem {
         }
     }
 
-    /// Returns its tags and note.
-    pub fn labels(&self) -> &UserLabels {
-        match self {
-            LibraryItem::Run(run) => &run.view.file.labels,
-            LibraryItem::Experiment(experiment) => &experiment.view.labels,
+    /// Whether it has more or less of a measurement than `other`, which has the same id. `None` if
+    /// they are different measurements.
+    pub fn compare_with_copy(&self, other: &LibraryItem) -> Option<Ordering> {
+        match (self, other) {
+            _ if is_same_run_ignoring_labels(self.file_json(), other.file_json()) => {
+                Some(Ordering::Equal)
+            }
+            (Self::Run(run), Self::Run(other)) => {
+                compare_run_copies(&run.view.file, &other.view.file)
+            }
+            (Self::Experiment(own), Self::Experiment(other)) => {
+                compare_experiment_copies(&own.view, &other.view)
+            }
+            _ => None,
         }
     }
 
@@ -73,22 +86,18 @@ impl LibraryItem {
         }
     }
 
-    /// Returns the item with a new name and labels. `json` is the file that already has them.
-    pub fn with_name_and_labels(
-        self,
-        json: String,
-        name: String,
-        labels: UserLabels,
-    ) -> LibraryItem {
+    /// Returns the item with these fields. `json` is the file that already has them.
+    pub fn with_fields(self, json: String, fields: EditableFields) -> LibraryItem {
+        let EditableFields { name, labels, test, edited } = fields;
+        let test = Some(test);
         match self {
             LibraryItem::Run(run) => {
                 let mut view = run.view.clone();
-                view.file.name = name;
-                view.file.labels = labels;
+                view.file = RunFile { name, labels, edited, test, ..view.file };
                 LibraryItem::Run(Arc::new(OpenedRun::new(json, view)))
             }
             LibraryItem::Experiment(experiment) => {
-                let view = ExperimentView { name, labels, ..experiment.view.clone() };
+                let view = ExperimentView { name, labels, edited, test, ..experiment.view.clone() };
                 LibraryItem::Experiment(Arc::new(OpenedExperiment { json, view }))
             }
         }

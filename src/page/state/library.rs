@@ -9,20 +9,21 @@ use futures_util::FutureExt as _;
 use futures_util::future::{LocalBoxFuture, Shared};
 use fwit_analysis::run::intervals::{ComparisonIntervals, have_same_settings, settings_hash};
 use fwit_analysis::run::view::Measure;
+use fwit_run_file::format::RunFile;
 use fwit_run_file::labels::UserLabels;
-use fwit_view_model::library::edit::LibraryEdit;
-use fwit_view_model::library::{
-    LibraryCard, expired_run_ids, nearest_run_with_settings_hash, next_card_to_evict,
-    parse_card_expiry, sort_newest_first,
-};
+use fwit_view_model::library::edit::{EditableFields, LibraryEdit};
+use fwit_view_model::library::test_of_run;
+use fwit_view_model::library::test_runs::number_new_runs;
+use fwit_view_model::library::{LibraryCard, nearest_run_with_settings_hash, sort_newest_first};
 use fwit_worker_protocol::{OpenedExperiment, OpenedRun, RunKey, SerializedRunCheckpoint};
 use leptos::prelude::*;
 
 use super::analysis::AnalysisWorkerClient;
+use super::library_list::stored_groups;
 use super::{
     ComparisonHandle, ComparisonUpdate, LibraryItem, run_id_from_lock, run_name_from_lock,
 };
-use crate::browser::clock::{now_rfc3339, rfc3339_days_from_now, seconds_since};
+use crate::browser::clock::{now_rfc3339, seconds_since};
 use crate::browser::locks;
 use crate::browser::run_store::{
     RemovedRun, RunStore, RunStoreError, StoredCard, StoredCheckpoint, StoredRun, WriteMode,
@@ -35,9 +36,6 @@ const UNDO_WINDOW: Duration = Duration::from_secs(60);
 /// A run counts as interrupted if its checkpoint is older than this. Checkpoints are saved every
 /// five seconds.
 const STALE_CHECKPOINT_AGE_S: f64 = 20.0;
-
-/// Days until a recovered run is deleted, unless the user keeps it.
-const RECOVERED_RETENTION_DAYS: u32 = 30;
 
 /// Enough for a large sweep, so that a comparison does not read its runs twice.
 const MAX_CACHED_ITEMS: usize = 256;
@@ -56,8 +54,8 @@ pub struct RunLibrary {
     pub cards: RwSignal<Option<Vec<LibraryCard>>>,
     /// Why the store is unusable, or `None` if it works.
     pub store_error: RwSignal<Option<String>>,
-    /// Names of recovered runs that were deleted to free space.
-    pub evicted_names: RwSignal<Vec<String>>,
+    /// The ids of the items that could not be stored.
+    pub unsaved_ids: RwSignal<Vec<String>>,
     inner: StoredValue<RunLibraryInner, LocalStorage>,
 }
 
@@ -91,7 +89,7 @@ impl RunLibrary {
         RunLibrary {
             cards: RwSignal::new(None),
             store_error: RwSignal::new(None),
-            evicted_names: RwSignal::new(Vec::new()),
+            unsaved_ids: RwSignal::new(Vec::new()),
             inner: StoredValue::new_local(RunLibraryInner::default()),
         }
     }
@@ -282,8 +280,6 @@ impl RunLibrary {
         held.iter().find_map(|lock| run_name_from_lock(lock).map(ToString::to_string))
     }
 
-    // Runs that were recovered from a checkpoint. They are kept for a limited time.
-
     /// Restores a run from its checkpoint, or returns `None` if it has none. The run is not added
     /// to the library.
     pub async fn restore_from_checkpoint(self, id: &str) -> Result<Option<LibraryItem>, String> {
@@ -306,20 +302,13 @@ impl RunLibrary {
         analysis.recover_from_checkpoint(checkpoint.head, vec![checkpoint.part]).await
     }
 
-    /// The run is deleted after [`RECOVERED_RETENTION_DAYS`], unless the user keeps it.
     pub async fn add_recovered_run(self, item: LibraryItem) -> Result<(), RunStoreError> {
-        let mut card = item.summary_card();
-        card.expires_at = rfc3339_days_from_now(RECOVERED_RETENTION_DAYS);
-        self.save_and_refresh(item, card, IfIdExists::Fail).await
-    }
-
-    /// Returns when a recovered run will be deleted, RFC 3339; `None` if it is kept.
-    pub fn recovered_run_expiry(self, id: &str) -> Option<String> {
-        self.cards.with(|cards| {
-            let card = cards.iter().flatten().find(|card| card.id == id)?;
-            let is_expired = card.expires_at.as_str() <= now_rfc3339().as_str();
-            Some(card.expires_at.clone()).filter(|until| !until.is_empty() && !is_expired)
-        })
+        if let LibraryItem::Run(run) = &item {
+            super::own_runs::add(&run.view.file);
+        }
+        let saved = self.save_new_item(item).await;
+        self.refresh_cards().await;
+        saved
     }
 
     /// Prepares for the checkpoints of a run, which follow its `saved_parts`.
@@ -384,61 +373,43 @@ impl RunLibrary {
     // Saves items in the store. Those that can't be stored stay in memory until the page closes.
 
     /// Saves an item. If that fails, the item stays in memory until the page closes. An item with
-    /// the same id is replaced, but the user's changes to its name and labels are preserved.
+    /// the same id is replaced, but the user's edits of it are preserved.
     pub async fn save_item(self, item: LibraryItem) -> Result<(), RunStoreError> {
-        let card = item.summary_card();
-        self.save_and_refresh(item, card, IfIdExists::Replace).await
+        self.save_and_refresh(item, IfIdExists::Replace).await
     }
 
-    /// Saves a new item, like [`RunLibrary::save_item`].
+    /// Saves a new item, like [`RunLibrary::save_item`]. It gets its number at the next refresh, so
+    /// that many imported runs are numbered in the order of their starts.
     ///
     /// # Errors
     /// As [`RunLibrary::save_item`], and [`RunStoreError::DuplicateId`] if another item has its id.
     /// In that case the item is not kept in memory either.
     pub async fn save_new_item(self, item: LibraryItem) -> Result<(), RunStoreError> {
-        let card = item.summary_card();
-        self.save_and_refresh(item, card, IfIdExists::Fail).await
+        self.save_and_refresh(item, IfIdExists::Fail).await
     }
 
-    /// Writes an item to the store, and returns it as saved. If the storage is full, evicts
-    /// recovered runs that the user has not chosen to keep.
-    async fn write_with_eviction(
+    /// Writes an item to the store, and returns it as saved.
+    async fn write_item(
         self,
         item: &LibraryItem,
         card: &LibraryCard,
         if_exists: IfIdExists,
     ) -> Result<LibraryItem, RunStoreError> {
         let store = self.get_or_open_store().await?;
-        loop {
-            let result = if if_exists == IfIdExists::Fail {
-                store
-                    .save_run(&card.id, item.file_json(), &card.to_json(), WriteMode::Add)
-                    .await
-                    .map(|()| item.clone())
-            } else {
-                self.replace_preserving_labels(&store, item, card).await
-            };
-            let Err(RunStoreError::QuotaExceeded) = result else { return result };
-            let victim = self.cards.with_untracked(|cards| {
-                let cards = cards.as_deref().unwrap_or_default();
-                next_card_to_evict(cards).filter(|victim| victim.id != card.id).cloned()
-            });
-            let Some(victim) = victim else { return result };
-            store.delete_run(&victim.id).await?;
-            self.evicted_names.update(|names| names.push(victim.name.clone()));
-            self.cards
-                .update(|cards| cards.iter_mut().for_each(|c| c.retain(|c| c.id != victim.id)));
-            self.broadcast_change(&victim.id);
+        if if_exists == IfIdExists::Replace {
+            return self.replace_preserving_edits(&store, item, card).await;
         }
+        store.save_run(&card.id, item.file_json(), &card.to_json(), WriteMode::Add).await?;
+        Ok(item.clone())
     }
 
     async fn save_and_refresh(
         self,
         item: LibraryItem,
-        card: LibraryCard,
         if_exists: IfIdExists,
     ) -> Result<(), RunStoreError> {
-        let (item, saved) = match self.write_with_eviction(&item, &card, if_exists).await {
+        let card = item.summary_card();
+        let (item, saved) = match self.write_item(&item, &card, if_exists).await {
             Ok(saved) => (saved, Ok(())),
             Err(RunStoreError::DuplicateId) => return Err(RunStoreError::DuplicateId),
             Err(error) => (item, Err(error)),
@@ -468,94 +439,66 @@ impl RunLibrary {
         saved
     }
 
-    // The user's changes to an item: its name, its labels, and keeping a recovered item permanently.
-    // Each change is applied in one transaction, so that two tabs never overwrite each other's
-    // changes.
-
-    pub async fn rename_run(self, id: &str, name: &str) -> Result<Arc<OpenedRun>, String> {
-        let edit = LibraryEdit { name: Some(name.to_string()), ..LibraryEdit::default() };
-        self.edit_name_or_labels(id, edit).await.map_err(|error| error.to_string())?;
-        self.open_run(id).await
+    /// Applies an edit in one transaction, so that two tabs never overwrite each other's changes.
+    pub async fn edit_item(self, id: &str, edit: LibraryEdit) -> Result<(), LibraryEditError> {
+        self.edit_items(&[id], &edit).await
     }
 
-    /// Keeps a recovered item, which would otherwise be deleted when it expires.
-    pub async fn keep_recovered_item_permanently(self, id: &str) -> Result<(), LibraryEditError> {
-        self.edit_name_or_labels(id, LibraryEdit::default()).await
-    }
-
-    /// Changes the name or labels of a run or experiment.
-    pub async fn edit_name_or_labels(
+    /// Stops at the first item that can't be changed.
+    pub async fn edit_items(
         self,
-        id: &str,
-        edit: LibraryEdit,
+        ids: &[&str],
+        edit: &LibraryEdit,
     ) -> Result<(), LibraryEditError> {
-        let mut is_missing = true;
-        let mut conflict = None;
-        let change = |before: &StoredRun| {
-            is_missing = false;
-            conflict = LibraryCard::from_json(&before.card)
-                .and_then(|card| edit.conflicting_labels(&card).cloned());
-            if conflict.is_some() {
-                return None;
+        self.ensure_cards_loaded().await;
+        let mut result = Ok(());
+        for id in ids {
+            result = self.write_edit(id, edit).await;
+            if result.is_err() {
+                break;
             }
-            let run = edit.apply_to_run_json(&before.run)?;
-            // A card from another version of fwit is rebuilt from the run later.
-            let card = LibraryCard::from_json(&before.card).map_or_else(
-                || before.card.clone(),
-                |card| edit.apply_to_card(card, run.len()).to_json(),
-            );
-            Some(StoredRun { run, card })
-        };
-        let saved = match self.get_or_open_store().await {
-            Ok(store) => store.update_run(id, change).await,
-            Err(error) => Err(error),
-        };
-        let unsaved = self.find_unsaved(id);
-        let item = match (saved, unsaved) {
-            (Ok(Some(saved)), _) => {
-                // Update the cached item too.
-                let card = LibraryCard::from_json(&saved.card);
-                self.find_cached(id).zip(card).map(|(item, card)| {
-                    item.with_name_and_labels(saved.run, card.name, card.labels)
-                })
-            }
-            (_, Some(item)) => Some(self.edit_unsaved_item(item, &edit)?),
-            (Ok(None), None) => {
-                return Err(match conflict {
-                    Some(current) => LibraryEditError::Conflict(current),
-                    None if is_missing => LibraryEditError::NotFound,
-                    None => LibraryEditError::Nameless,
-                });
-            }
-            (Err(error), None) => return Err(LibraryEditError::Store(error)),
-        };
-        self.inner.update_value(|inner| inner.cache.retain(|other| other.id() != id));
-        if let Some(item) = item {
-            self.cache_item(item);
         }
         self.refresh_cards().await;
+        result
+    }
+
+    /// Leaves the list of cards as it is.
+    pub async fn write_edit(self, id: &str, edit: &LibraryEdit) -> Result<(), LibraryEditError> {
+        let apply = |card: &LibraryCard, json: &str| {
+            let mut fields = EditableFields::from_card(card);
+            fields.apply(edit, &now_rfc3339()).map_err(LibraryEditError::Conflict)?;
+            Ok((fields.write_to_json(json).ok_or(LibraryEditError::Nameless)?, fields))
+        };
+        let unsaved = self.find_unsaved(id);
+        let mut edited = Err(LibraryEditError::NotFound);
+        if let Some(item) = &unsaved {
+            edited = apply(&item.summary_card(), item.file_json());
+        } else {
+            let change = |before: &StoredRun| {
+                let card = LibraryCard::from_recent_json(&before.card)?;
+                edited = apply(&card, &before.run);
+                let (run, fields) = edited.as_ref().ok()?;
+                Some(StoredRun {
+                    run: run.clone(),
+                    card: fields.write_to_card(card, run.len()).to_json(),
+                })
+            };
+            self.get_or_open_store().await?.update_run(id, change).await?;
+        }
+
+        let (json, fields) = edited?;
+        if let Some(item) = self.find_in_memory(id).map(|item| item.with_fields(json, fields)) {
+            self.inner.update_value(|inner| {
+                let copies = inner.cache.iter_mut().chain(&mut inner.unsaved);
+                copies.filter(|copy| copy.id() == id).for_each(|copy| *copy = item.clone());
+            });
+        }
         self.broadcast_change(id);
         Ok(())
     }
 
-    /// Changes an item that is only in memory.
-    fn edit_unsaved_item(
-        self,
-        item: LibraryItem,
-        edit: &LibraryEdit,
-    ) -> Result<LibraryItem, LibraryEditError> {
-        let json = edit.apply_to_run_json(item.file_json()).ok_or(LibraryEditError::Nameless)?;
-        let card = edit.apply_to_card(item.summary_card(), json.len());
-        let item = item.with_name_and_labels(json, card.name, card.labels);
-        self.inner.update_value(|inner| {
-            inner.unsaved.retain(|other| other.id() != item.id());
-            inner.unsaved.push(item.clone());
-        });
-        Ok(item)
-    }
-
-    /// Replaces the stored item that has the same id, preserving its name and labels.
-    async fn replace_preserving_labels(
+    /// Replaces the stored item that has the same id.
+    async fn replace_preserving_edits(
         self,
         store: &Rc<RunStore>,
         item: &LibraryItem,
@@ -563,31 +506,20 @@ impl RunLibrary {
     ) -> Result<LibraryItem, RunStoreError> {
         let mut written = item.clone();
         let replace = |before: &StoredRun| {
-            let mut run = item.file_json().to_string();
-            let mut card = card.clone();
-            if let Some(old_card) = LibraryCard::from_json(&before.card) {
-                let edit = LibraryEdit::from_card(&old_card);
-                if let Some(edited) = edit.apply_to_run_json(&run) {
-                    run = edited;
-                    let expires_at = card.expires_at.clone();
-                    card = LibraryCard { expires_at, ..edit.apply_to_card(card, run.len()) };
-                    let (name, labels) = (card.name.clone(), card.labels.clone());
-                    written = item.clone().with_name_and_labels(run.clone(), name, labels);
-                }
-            }
-            Some(StoredRun { run, card: card.to_json() })
+            let mut fields =
+                EditableFields::from_card(&LibraryCard::from_recent_json(&before.card)?);
+            fields.merge(&EditableFields::from_card(card));
+            let run = fields.write_to_json(item.file_json())?;
+            let card = fields.write_to_card(card.clone(), run.len()).to_json();
+            written = item.clone().with_fields(run.clone(), fields);
+            Some(StoredRun { run, card })
         };
-        let saved = store.update_run(&card.id, replace).await?;
-        if saved.is_none() {
+        if store.update_run(&card.id, replace).await?.is_none() {
             store
                 .save_run(&card.id, item.file_json(), &card.to_json(), WriteMode::Overwrite)
                 .await?;
         }
         Ok(written)
-    }
-
-    fn find_cached(self, id: &str) -> Option<LibraryItem> {
-        self.inner.with_value(|inner| inner.cache.iter().find(|item| item.id() == id).cloned())
     }
 
     fn find_unsaved(self, id: &str) -> Option<LibraryItem> {
@@ -629,8 +561,7 @@ impl RunLibrary {
         have_same_settings(&first.file.plan, &run.view.file.plan).then_some(run)
     }
 
-    /// Reloads the cards. A card written by an older fwit is rebuilt from its run. Expired
-    /// recovered runs are deleted.
+    /// Reloads the cards. A card written by an older fwit is rebuilt from its run.
     pub async fn refresh_cards(self) {
         let refresh_id = self.inner.try_update_value(|inner| {
             inner.refreshes_started += 1;
@@ -646,10 +577,13 @@ impl RunLibrary {
                 Vec::new()
             }
         };
-        self.inner.with_value(|inner| {
-            cards.extend(inner.unsaved.iter().map(LibraryItem::summary_card));
+        let unsaved = self.inner.with_value(|inner| {
+            Vec::from_iter(inner.unsaved.iter().map(LibraryItem::summary_card))
         });
+        self.unsaved_ids.set(unsaved.iter().map(|card| card.id.clone()).collect());
+        cards.extend(unsaved);
         sort_newest_first(&mut cards);
+        self.number_and_store(&mut cards).await;
         // A refresh that started later may have finished earlier; its list is newer.
         let newer = self.inner.try_update_value(|inner| {
             let newer = refresh_id > Some(inner.last_finished_refresh);
@@ -660,6 +594,33 @@ impl RunLibrary {
         if newer == Some(true) {
             self.cards.set(Some(cards));
         }
+    }
+
+    /// Other tabs compute the same numbers. If they can't be stored, the next refresh tries again.
+    async fn number_and_store(self, cards: &mut [LibraryCard]) {
+        let numbered = number_new_runs(cards, &stored_groups().unwrap_or_default());
+        if numbered.is_empty() {
+            return;
+        }
+        let with_number = |index: usize, stored: &str| {
+            let test = numbered[index].test.clone();
+            let is_waiting = |card: &LibraryCard| card.test.id == test.id && card.test.number == 0;
+            let card = LibraryCard::from_json(stored).filter(is_waiting)?;
+            Some(LibraryCard { test, ..card }.to_json())
+        };
+        let ids = Vec::from_iter(numbered.iter().map(|card| card.id.as_str()));
+        if let Ok(store) = self.get_or_open_store().await {
+            let _ = store.update_cards(&ids, with_number).await;
+        }
+    }
+
+    /// The test that the library has the run in, or else that of its file.
+    pub fn test_id_of(self, run: &RunFile) -> String {
+        self.find_card(&run.id).map_or_else(|| test_of_run(run), |card| card.test).id
+    }
+
+    pub fn find_card(self, id: &str) -> Option<LibraryCard> {
+        self.cards.read_untracked().iter().flatten().find(|card| card.id == id).cloned()
     }
 
     pub async fn ensure_cards_loaded(self) {
@@ -700,8 +661,7 @@ impl RunLibrary {
             } else if let Some(json) = store.load_run_text(&id).await?
                 && let Ok(opened) = self.parse_file_in_worker(json.clone().into_bytes()).await
             {
-                let card =
-                    LibraryCard { expires_at: parse_card_expiry(&text), ..opened.summary_card() };
+                let card = opened.summary_card().with_test_of_stored_card(&text);
                 let new = card.to_json();
                 // If another tab has changed the run in the meantime, the next refresh reads it.
                 let saved = store
@@ -713,10 +673,6 @@ impl RunLibrary {
                     cards.push(card);
                 }
             }
-        }
-        for id in expired_run_ids(&cards, &now_rfc3339()) {
-            store.delete_run(&id).await?;
-            cards.retain(|card| card.id != id);
         }
         Ok(cards)
     }
@@ -771,6 +727,9 @@ impl RunLibrary {
             Some(json) => json,
             None => self.load_json_preferring_memory(id).await?,
         };
+        // A run's number may be only in its card.
+        let fields = self.find_card(id).map(|card| EditableFields::from_card(&card));
+        let json = fields.and_then(|fields| fields.write_to_json(&json)).unwrap_or(json);
         // An earlier release may have stored secrets.
         Ok(fwit_plan::secret::redact_secrets_in_json_text(&json).into())
     }
@@ -861,7 +820,7 @@ fn checkpoint_saved_at(head: &str) -> Option<String> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum IfIdExists {
     Fail,
-    /// The user's changes to its name and labels are preserved.
+    /// The user's edits are preserved.
     Replace,
 }
 

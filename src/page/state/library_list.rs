@@ -4,14 +4,28 @@
 use std::collections::BTreeSet;
 
 use fwit_plan::json;
-use fwit_view_model::library::groups::RunGroup;
+use fwit_view_model::library::LibraryCard;
+use fwit_view_model::library::groups::{RunGroup, add_group, find_new_sweeps, folder_path};
 use fwit_view_model::library::order::LibrarySortOrder;
+use fwit_view_model::library::search::LibraryQuery;
 use fwit_view_model::library::selection::LibrarySelection;
 use leptos::prelude::*;
 
+use crate::browser::clock::format_local_date_time;
 use crate::browser::prefs;
 
 const GROUPS_KEY: &str = "groups";
+
+pub(super) fn stored_groups() -> Option<Vec<RunGroup>> {
+    json::parse_json(prefs::get_preference(GROUPS_KEY)?.as_bytes()).ok()
+}
+
+/// A search also finds what the list shows besides the card: the run's folder and its local time.
+pub fn matches_search(query: &LibraryQuery, groups: &[RunGroup], card: &LibraryCard) -> bool {
+    let context =
+        format!("{}\n{}", folder_path(groups, &card.id), format_local_date_time(&card.started_at));
+    query.matches(card, &context)
+}
 
 /// Counts runs.
 #[derive(Clone, Copy, Debug)]
@@ -37,18 +51,26 @@ impl LibraryListState {
         LibraryListState {
             order: RwSignal::new(LibrarySortOrder::default()),
             selection: RwSignal::new(LibrarySelection::default()),
-            groups: RwSignal::default(),
+            groups: RwSignal::new(stored_groups().unwrap_or_default()),
             open_groups: RwSignal::default(),
             export_progress: RwSignal::new(None),
         }
     }
 
     /// Reads the groups anew, because another tab may have changed them.
-    pub fn load_groups(self) {
-        let stored = prefs::get_preference(GROUPS_KEY)
-            .and_then(|text| json::parse_json(text.as_bytes()).ok());
-        if let Some(groups) = stored.filter(|groups| *groups != *self.groups.read_untracked()) {
+    fn load_groups(self) {
+        if let Some(groups) =
+            stored_groups().filter(|groups| *groups != *self.groups.read_untracked())
+        {
             self.groups.set(groups);
+        }
+    }
+
+    /// Also reads the groups anew. `cards` are newest first.
+    pub fn add_recorded_sweeps(self, cards: &[LibraryCard]) {
+        self.load_groups();
+        for sweep in self.groups.with_untracked(|groups| find_new_sweeps(groups, cards)) {
+            self.edit_groups(|groups| add_group(groups, sweep));
         }
     }
 

@@ -18,7 +18,7 @@ pub enum NoticeKind {
     Error,
     /// Stays until it is answered or withdrawn.
     Question,
-    /// Stays until it is closed.
+    /// Stays until it is closed, or a load starts.
     Info,
 }
 
@@ -83,7 +83,7 @@ impl NoticeQueue {
         self.push_notice(NoticeKind::Success, text.into(), vec![action]);
     }
 
-    /// Shows information with a button. It stays until it is closed.
+    /// Shows information with a button. It stays until it is closed, or a load starts.
     pub fn show_info(self, text: impl Into<String>, action: NoticeAction) {
         self.push_notice(NoticeKind::Info, text.into(), vec![action]);
     }
@@ -101,6 +101,11 @@ impl NoticeQueue {
     pub fn show_question(self, text: impl Into<String>, choices: Vec<NoticeAction>) {
         self.withdraw_question();
         self.push_notice(NoticeKind::Question, text.into(), choices);
+    }
+
+    /// Removes what was asked or said about the time before a start.
+    pub fn clear_for_start(self) {
+        self.list.write().retain(|n| !matches!(n.kind, NoticeKind::Question | NoticeKind::Info));
     }
 
     pub fn withdraw_question(self) {

@@ -1,5 +1,7 @@
 //! The state of the plan form.
 
+mod contents;
+
 use std::sync::Arc;
 
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
@@ -7,6 +9,7 @@ use fwit_page_forms::credentials::{Credentials, SingleUser, cookies_for};
 use fwit_page_forms::extra_addresses::{
     self, AddressSearchOutcome, AddressSearchOutcomes, AddressSearchTrigger,
 };
+use fwit_page_forms::form_test::FormTest;
 use fwit_page_forms::load::LoadDraft;
 use fwit_page_forms::node_list::{NodeProbeResults, format_node_list};
 use fwit_page_forms::request_list::RequestList;
@@ -14,6 +17,7 @@ use fwit_page_forms::target::{
     AppliedText, DEFAULT_PROTOCOL, EnteredSecrets, ProtocolChoice, Target, has_requests,
     is_document, is_local_cluster,
 };
+use fwit_page_forms::undo::UndoHistory;
 use fwit_plan::json;
 use fwit_plan::plan::{
     BaseUrl, Plan, PlanDraft, decode_plan_link, demonstrate_stickiness, preset_plan, serialization,
@@ -22,7 +26,7 @@ use fwit_plan::protocol::{CUSTOM_PROTOCOL, MAX_OPERATIONS, SIMULATED_PROTOCOL, b
 use fwit_plan::secret::SECRET_MASK;
 use fwit_request_import::OperationChoice;
 use fwit_view_model::page::plan_form::{
-    apply_preset, automatic_plan_name, draft_with_nodes, edit_draft_updating_name, select_protocol,
+    apply_preset, draft_with_nodes, edit_draft_updating_name, select_protocol,
     sort_problems_in_form_order, use_own_cluster,
 };
 use fwit_view_model::page::route::{PlanPrefill, Route};
@@ -30,20 +34,30 @@ use fwit_view_model::run::browser::with_default_browser_load;
 use fwit_worker_protocol::{ApplyText, ListOperations, TextPurpose, WriteYaml};
 use leptos::prelude::*;
 
+use self::contents::FormContents;
 use super::NoticeQueue;
 use super::engine::EngineClient;
 use super::form_validation::FormValidation;
 use super::navigation::navigate_to;
 use crate::browser::click_guard::after_click;
+use crate::browser::run_id::new_run_id;
 use crate::browser::{document, location, native_socket, prefs};
 
-/// The keys of what survives a reload in the session storage. The local storage has the plan and
-/// the box of the last start.
+pub use self::contents::RowText;
+
+/// The keys of what survives a reload in the session storage. The local storage has the plan, the
+/// test and the box of the last start.
 const DRAFT_KEY: &str = "draft";
 
 const LOAD_KEY: &str = "load";
 
 const BOX_KEY: &str = "box";
+
+const TEST_KEY: &str = "test";
+
+const UNAPPLIED_KEY: &str = "unapplied";
+
+const HISTORY_KEY: &str = "undo";
 
 const PLAN_KEY: &str = "plan";
 
@@ -56,6 +70,9 @@ pub struct PlanFormState {
     pub draft: RwSignal<PlanDraft>,
     pub load: RwSignal<LoadDraft>,
     pub target: TargetBox,
+    pub history: RwSignal<UndoHistory<FormContents>>,
+    /// The one that the form has last started or opened. `None` if the next start begins a new one.
+    test: RwSignal<Option<FormTest>>,
     /// What is known about the nodes' extra addresses beyond the draft.
     pub address_cache: RwSignal<AddressSearchOutcomes>,
     /// The nodes' responses to status probes.
@@ -102,10 +119,16 @@ impl PlanFormState {
         self.credentials.write().follow_edit(&before, &self.draft.read_untracked());
     }
 
-    /// Fills the form with a plan, without adding extra addresses to it.
-    pub fn fill_from_plan(self, plan: &Plan) {
+    /// Fills the form with a plan, without adding extra addresses to it. Without a `test_id`, it begins
+    /// a new test.
+    pub fn fill_from_plan(self, plan: &Plan, test_id: Option<String>) {
+        self.remember_for_undo(if test_id.is_some() { "Edit" } else { "opening the plan" });
         let before = self.draft.get_untracked();
         let draft = PlanDraft::from_plan(plan);
+        match test_id {
+            Some(id) => self.test.set(Some(FormTest::new(id, plan))),
+            None => self.end_test_unless_same_plan(&draft),
+        }
         let fits_box = (&before.nodes, &before.protocol, &before.custom)
             == (&draft.nodes, &draft.protocol, &draft.custom)
             && self.target.status.get_untracked() == BoxStatus::Applied;
@@ -122,9 +145,30 @@ impl PlanFormState {
         }
     }
 
-    /// Fills the form with a plan, and navigates to the form.
-    pub fn open_with_plan(self, plan: &Plan) {
-        self.fill_from_plan(plan);
+    /// A bookmarked link opens the same plan again and again.
+    fn end_test_unless_same_plan(self, opened: &PlanDraft) {
+        let own = self.draft.read_untracked().to_plan().map(|plan| PlanDraft::from_plan(&plan));
+        if own.as_ref() != Ok(opened) {
+            self.test.set(None);
+        }
+    }
+
+    /// `None` if a start of this plan begins a new test. Tracks the form's test.
+    pub fn continued_test_id(self, plan: &Plan) -> Option<String> {
+        self.test.get().filter(|test| test.is_continued_by(plan)).map(|test| test.id)
+    }
+
+    /// Saves the plan for the next visit, and returns the ID of its test.
+    pub fn record_start(self, plan: &Plan) -> String {
+        let id = untrack(|| self.continued_test_id(plan)).unwrap_or_else(new_run_id);
+        self.test.set(Some(FormTest::new(id.clone(), plan)));
+        self.save_as_last_plan(plan);
+        id
+    }
+
+    /// Fills the form with a plan of this test, and navigates to the form.
+    pub fn open_with_plan(self, plan: &Plan, test_id: String) {
+        self.fill_from_plan(plan, Some(test_id));
         navigate_to(&Route::Plan(PlanPrefill::default()));
     }
 
@@ -132,6 +176,7 @@ impl PlanFormState {
     pub fn apply_preset(self, preset_name: &str) {
         let before = self.draft.get_untracked();
         let Some(draft) = apply_preset(&before, preset_name) else { return };
+        self.remember_for_undo("the preset");
         if draft.is_simulated() && !before.is_simulated() {
             self.own_cluster.set_value(Some(before));
         }
@@ -169,6 +214,7 @@ impl PlanFormState {
     fn replace_draft(self, mut draft: PlanDraft) {
         draft.native = self.draft.read_untracked().native.clone();
         self.validation.reset();
+        self.target.row_text.set(None);
         self.draft.set(draft);
     }
 
@@ -182,9 +228,12 @@ impl PlanFormState {
         if prefill.is_empty() {
             return;
         }
+        if untrack(|| self.has_list()) {
+            self.remember_for_undo("opening the link");
+        }
         self.load.set(LoadDraft::default());
         match prefill.plan.as_deref().map(decode_plan_link) {
-            Some(Ok(plan)) => self.fill_from_plan(&plan),
+            Some(Ok(plan)) => self.fill_from_plan(&plan, None),
             Some(Err(problems)) => {
                 problems
                     .iter()
@@ -258,14 +307,11 @@ impl PlanFormState {
 
     /// Restores the form from before a reload or of the last start, or begins with the default.
     pub fn new(engine: EngineClient, url_has_token: bool) -> PlanFormState {
-        let before_reload: Option<PlanDraft> = prefs::get_session_value(DRAFT_KEY)
-            .and_then(|json| json::parse_json(json.as_bytes()).ok());
-        let box_json = match before_reload {
-            Some(_) => prefs::get_session_value(BOX_KEY),
-            None => prefs::get_preference(BOX_KEY),
-        };
+        let before_reload: Option<PlanDraft> = parse_stored(prefs::get_session_value(DRAFT_KEY));
+        let get_stored =
+            if before_reload.is_some() { prefs::get_session_value } else { prefs::get_preference };
         let mut first = before_reload.or_else(draft_of_last_start).unwrap_or_else(default_draft);
-        let target = TargetBox::new(restore_box(box_json, &first));
+        let target = TargetBox::new(restore_box(parse_stored(get_stored(BOX_KEY)), &first));
         let load = RwSignal::new(restore_load(&first));
 
         let native_faults = move || {
@@ -281,17 +327,21 @@ impl PlanFormState {
         Effect::new(move |_| {
             prefs::set_session_value(DRAFT_KEY, &draft.with(json::to_compact_string));
             prefs::set_session_value(LOAD_KEY, &load.with(json::to_compact_string));
-            prefs::set_session_value(BOX_KEY, &target.to_stored_json());
+            prefs::set_session_value(BOX_KEY, &to_stored_json(&target.to_stored_box()));
         });
         let problems = Memo::new(move |_| {
             let mut problems = draft.with(|d| d.to_plan().err().unwrap_or_default());
             sort_problems_in_form_order(&mut problems);
             problems
         });
-        PlanFormState {
+        let form = PlanFormState {
             draft,
             load,
             target,
+            history: RwSignal::new(
+                parse_stored(prefs::get_session_value(HISTORY_KEY)).unwrap_or_default(),
+            ),
+            test: RwSignal::new(parse_stored(get_stored(TEST_KEY))),
             address_cache: RwSignal::default(),
             node_statuses: RwSignal::default(),
             credentials: RwSignal::default(),
@@ -303,16 +353,30 @@ impl PlanFormState {
             own_link: StoredValue::new(
                 url_has_token.then(|| Route::parse(&location::location_hash())),
             ),
-        }
+        };
+        form.restore_unapplied_text(
+            parse_stored(prefs::get_session_value(UNAPPLIED_KEY)).unwrap_or_default(),
+        );
+        Effect::new(move |_| {
+            prefs::set_session_value(TEST_KEY, &form.test.with(json::to_compact_string));
+        });
+        Effect::new(move |_| {
+            prefs::set_session_value(UNAPPLIED_KEY, &to_stored_json(&form.unapplied_text()));
+        });
+        Effect::new(move |_| {
+            prefs::set_session_value(HISTORY_KEY, &form.history.with(to_stored_json));
+        });
+        form
     }
 
     /// Saves a plan for the next visit.
     pub fn save_as_last_plan(self, plan: &Plan) {
         let draft = self.draft.read_untracked();
         let fits_box = draft.to_plan().is_ok_and(|own| own.cluster == plan.cluster);
-        let stored_box = fits_box.then(|| untrack(|| self.target.to_stored_json()));
+        let stored_box = fits_box.then(|| to_stored_json(&untrack(|| self.target.to_stored_box())));
         prefs::set_preference(PLAN_KEY, Some(&serialization::plan_to_json(plan)));
         prefs::set_preference(BOX_KEY, stored_box.as_deref());
+        prefs::set_preference(TEST_KEY, Some(&self.test.with_untracked(json::to_compact_string)));
     }
 
     // The start screen's box: its text, and how the form follows it. A worker reads the text.
@@ -364,7 +428,6 @@ impl PlanFormState {
         let Some(mut list) = self.draft.with_untracked(RequestList::from_draft) else { return };
         edit(&mut list);
         self.edit_draft(|draft| list.write_to(draft));
-        self.target.unedited_source.set_value(None);
         self.adopt_list();
     }
 
@@ -374,20 +437,25 @@ impl PlanFormState {
         }
     }
 
-    /// Empties the form. The protocol menu can bring the list back.
+    /// Empties the form, except for the load.
     pub fn begin_new_test(self) {
+        self.remember_for_undo("New test");
+        self.restore_own_cluster();
         self.show_nodes_in_box();
+        self.test.set(None);
+        self.address_cache.write().clear();
+        self.load.write().compares_stickiness = false;
+
+        let mut target = self.current_target();
+        target.begin_new_test();
+        self.replace_draft(target.draft);
+        self.target.choice.set(target.choice);
         self.target.text.set(String::new());
-        self.edit_draft(|draft| {
-            draft.name = automatic_plan_name(draft);
-            draft.thresholds.clear();
-            draft.chaos.clear();
-            draft.data.clear();
-        });
-        self.choose_protocol(CUSTOM_PROTOCOL);
+        self.read_text(Source::new("", TextPurpose::Replace));
     }
 
     pub fn open_yaml(self) {
+        self.remember_for_undo("the YAML edit");
         self.list_nodes_in_box();
         let draft_json = self.draft.with_untracked(json::to_compact_string);
         self.engine.get_value().send_request(WriteYaml { draft_json }, move |reply| match reply {
@@ -434,25 +502,39 @@ impl PlanFormState {
         self.read_text(Source { is_file: true, ..Source::new(&text, purpose) });
     }
 
-    /// Unedited requests are imported again, because their source shows how they belong together.
     pub fn set_in_order(self, is_in_order: bool) {
-        let Some(source) = self.target.unedited_source.get_value() else {
-            return self.edit_requests(|list| list.set_in_order(is_in_order));
-        };
-        let purpose = if is_in_order { TextPurpose::ReplaceInOrder } else { TextPurpose::Replace };
-        self.read_text(Source { is_file: true, ..Source::new(&source, purpose) });
+        self.remember_for_undo("the switch");
+        self.edit_requests(|list| list.set_in_order(is_in_order));
     }
 
-    /// Whether a recording is at hand that could not be imported without its order.
-    pub fn may_retry_in_order(self) -> bool {
-        let has_failed = matches!(self.target.status.get(), BoxStatus::Failed(_));
-        has_failed
-            && self.target.purpose.get() == TextPurpose::Replace
-            && self.target.source.read_value().text.contains("\"entries\"")
+    /// Tracks whether the user is asked how to import the text. A recording that has failed in one way
+    /// may succeed in the other.
+    pub fn asks_for_order(self) -> bool {
+        match self.target.status.get() {
+            BoxStatus::ChoosingOrder => true,
+            BoxStatus::Failed(_) => match self.target.purpose.get() {
+                TextPurpose::ReplaceAsMix | TextPurpose::ReplaceInOrder => true,
+                TextPurpose::Replace => {
+                    self.target.source.read_value().text.contains("\"entries\"")
+                }
+                TextPurpose::AddRequests | TextPurpose::EditYaml => false,
+            },
+            _ => false,
+        }
+    }
+
+    /// Imports the text that waits for this choice.
+    pub fn choose_order(self, purpose: TextPurpose) {
+        self.target
+            .source
+            .update_value(|source| (source.purpose, source.is_finished) = (purpose, true));
+        self.target.purpose.set(purpose);
+        self.apply_text(Vec::new());
     }
 
     /// Chooses an item of the protocol menu for the addresses in the box.
     pub fn choose_protocol(self, name: &str) {
+        self.remember_for_undo("the choice of protocol");
         self.restore_own_cluster();
         // Results obtained with another protocol are not valid for this one.
         self.address_cache.write().clear();
@@ -474,7 +556,6 @@ impl PlanFormState {
 
     /// Shows the draft's nodes in the box. Its protocol counts as chosen for them.
     pub fn show_nodes_in_box(self) {
-        self.target.unedited_source.set_value(None);
         self.target.notes.write().clear();
         self.target.yaml.set(None);
         self.list_nodes_in_box();
@@ -530,9 +611,6 @@ impl PlanFormState {
     pub fn apply_text(self, only: Vec<String>) {
         let source = self.target.source.get_value();
         let before = self.current_target();
-        let is_replacement =
-            matches!(source.purpose, TextPurpose::Replace | TextPurpose::ReplaceInOrder);
-        let has_order = is_replacement && only.is_empty() && has_requests(&source.text);
         let request = ApplyText {
             target_json: json::to_compact_string(&before),
             text: source.text.to_string(),
@@ -540,7 +618,6 @@ impl PlanFormState {
             is_native: before.draft.native.is_some(),
             purpose: source.purpose,
         };
-        self.target.unedited_source.set_value(has_order.then(|| source.text.clone()));
         self.target.status.set(BoxStatus::Reading);
         let use_reply = move |reply: Result<String, String>| {
             if !self.target.is_reading(&source) {
@@ -561,6 +638,18 @@ impl PlanFormState {
     }
 
     fn use_applied_text(self, source: &Source, target: Target, mut applied: AppliedText) {
+        if applied.needs_order {
+            return self.target.status.set(BoxStatus::ChoosingOrder);
+        }
+        // Typed commands are applied after each key, but count as one step.
+        let is_typed_on = has_requests(&self.target.masked_text.read_untracked());
+        if source.purpose != TextPurpose::EditYaml && has_requests(&source.text) && !is_typed_on {
+            self.remember_before_text();
+        }
+        if applied.is_plan && source.purpose != TextPurpose::EditYaml {
+            self.end_test_unless_same_plan(&target.draft);
+            self.load.set(LoadDraft::default());
+        }
         if source.purpose == TextPurpose::AddRequests {
             applied.leave_out_other_secrets(self.entered_secrets());
         }
@@ -568,7 +657,6 @@ impl PlanFormState {
         self.replace_draft(target.draft);
         if applied.is_plan {
             self.may_probe.set(false);
-            self.target.unedited_source.set_value(None);
         }
         if source.purpose != TextPurpose::EditYaml {
             self.target.yaml.set(None);
@@ -603,8 +691,7 @@ impl PlanFormState {
     fn keep_pasted_secrets(self, source: &Source, draft: &PlanDraft, applied: &mut AppliedText) {
         let drafts = std::slice::from_ref(draft);
         // Masked text stands for the secrets that were pasted before.
-        let keeps_earlier = source.text.contains(SECRET_MASK)
-            || untrack(|| self.has_list()) && self.target.unedited_source.read_value().is_none();
+        let keeps_earlier = source.text.contains(SECRET_MASK) || untrack(|| self.has_list());
         let inputs = self.engine.get_value().inputs;
         if applied.cookies.is_some() || !keeps_earlier {
             inputs
@@ -696,20 +783,35 @@ fn draft_of_last_start() -> Option<PlanDraft> {
     Some(draft)
 }
 
-/// Without a stored text, or in place of commands, the box lists the draft's nodes.
-fn restore_box(stored_json: Option<String>, draft: &PlanDraft) -> StoredBox {
-    match stored_json.and_then(|json| json::parse_json::<StoredBox>(json.as_bytes()).ok()) {
-        Some(stored) if !has_requests(&stored.0) => stored,
+fn to_stored_json<T: serde::Serialize>(value: &T) -> String {
+    fwit_plan::secret::without_gateway_tokens(&json::to_compact_string(value))
+}
+
+fn parse_stored<T: serde::de::DeserializeOwned>(json: Option<String>) -> Option<T> {
+    json::parse_json(json?.as_bytes()).ok()
+}
+
+/// Without a stored text, the box lists the draft's nodes.
+fn restore_box(stored: Option<StoredBox>, draft: &PlanDraft) -> StoredBox {
+    match stored {
+        Some(stored) => without_commands(stored, draft),
         None if draft.nodes.is_empty() => StoredBox::default(),
-        _ => (format_node_list(&draft.nodes), ProtocolChoice::from_draft(draft)),
+        None => box_with_nodes(draft),
     }
+}
+
+/// Commands are imported only once, so the draft's nodes take their place.
+fn without_commands(stored: StoredBox, draft: &PlanDraft) -> StoredBox {
+    if has_requests(&stored.0) { box_with_nodes(draft) } else { stored }
+}
+
+fn box_with_nodes(draft: &PlanDraft) -> StoredBox {
+    (format_node_list(&draft.nodes), ProtocolChoice::from_draft(draft))
 }
 
 /// The load from before a reload, or the default one for this draft.
 fn restore_load(draft: &PlanDraft) -> LoadDraft {
-    let stored =
-        prefs::get_session_value(LOAD_KEY).and_then(|json| json::parse_json(json.as_bytes()).ok());
-    stored.unwrap_or_else(|| {
+    parse_stored(prefs::get_session_value(LOAD_KEY)).unwrap_or_else(|| {
         let mut load = LoadDraft::default();
         load.compares_stickiness = is_local_cluster(draft);
         load
@@ -723,6 +825,8 @@ pub enum BoxStatus {
     Reading,
     /// The user has yet to choose the operations of an OpenAPI document.
     Choosing,
+    /// The user has yet to choose between a mix and a flow.
+    ChoosingOrder,
     Failed(String),
 }
 
@@ -746,12 +850,11 @@ pub struct TargetBox {
     pub choice: RwSignal<ProtocolChoice>,
     /// Of the text that the `status` is about.
     pub purpose: RwSignal<TextPurpose>,
-    /// In the box that adds to the list. It may have secrets, and is never stored.
+    /// In the box that adds to the list. It may have secrets.
     pub added_text: RwSignal<String>,
     /// Present while the user edits the plan as YAML.
     pub yaml: RwSignal<Option<String>>,
-    /// The commands or the recording that the requests are from, until the user changes anything.
-    unedited_source: StoredValue<Option<Arc<str>>>,
+    pub row_text: RwSignal<Option<RowText>>,
     masked_text: RwSignal<String>,
 
     /// What the worker reads. Replies about earlier texts are ignored.
@@ -786,7 +889,7 @@ impl TargetBox {
             purpose: RwSignal::default(),
             added_text: RwSignal::default(),
             yaml: RwSignal::default(),
-            unedited_source: StoredValue::default(),
+            row_text: RwSignal::default(),
             masked_text: RwSignal::new(text),
 
             source: StoredValue::default(),
@@ -794,9 +897,8 @@ impl TargetBox {
     }
 
     /// Tracks it.
-    fn to_stored_json(self) -> String {
-        let stored = (self.masked_text.get(), self.choice.get());
-        fwit_plan::secret::without_gateway_tokens(&json::to_compact_string::<StoredBox>(&stored))
+    fn to_stored_box(self) -> StoredBox {
+        (self.masked_text.get(), self.choice.get())
     }
 
     fn is_reading(self, source: &Source) -> bool {

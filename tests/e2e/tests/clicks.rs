@@ -1,6 +1,8 @@
 //! Helpers that simulate a user of the page, who clicks buttons and fills in fields.
 
 use fwit_e2e::Browser;
+use fwit_e2e::keyboard::Keyboard;
+use serde_json::json;
 
 use crate::runs::RUN_TIMEOUT;
 
@@ -50,4 +52,44 @@ pub fn fill_field(browser: &Browser, id: &str, text: &str) {
         field.dispatchEvent(new Event('input', { bubbles: true }));
         field.dispatchEvent(new Event('change', { bubbles: true }));";
     browser.eval(script, &[id.into(), text.into()]).unwrap();
+}
+
+/// Replaces the text of a field key by key. The field keeps the focus.
+pub fn type_into(browser: &Browser, id: &str, text: &str) {
+    let focus = format!(
+        "((field) => {{
+            for (let fold = field?.closest('details'); fold; fold = fold.parentElement.closest('details')) fold.open = true;
+            field?.focus();
+            return field && document.activeElement === field;
+        }})(document.getElementById('{id}'))"
+    );
+    browser.wait_for(&focus, RUN_TIMEOUT).unwrap();
+    Keyboard(browser).replace_text(text).unwrap();
+}
+
+pub fn leave_field(browser: &Browser) {
+    browser.eval("document.activeElement.blur();", &[]).unwrap();
+}
+
+pub fn value_of(browser: &Browser, id: &str) -> String {
+    let script = format!("((field) => field && [field.value])(document.getElementById('{id}'))");
+    browser.wait_for(&script, RUN_TIMEOUT).unwrap()[0].as_str().unwrap().into()
+}
+
+/// Waits until the page's text has this part.
+pub fn wait_for_text(browser: &Browser, text: &str) {
+    browser
+        .wait_for(&format!("document.body.innerText.includes({})", json!(text)), RUN_TIMEOUT)
+        .unwrap();
+}
+
+/// Reloads the page without the question that it asks during a run.
+pub fn reload(browser: &Browser) {
+    let script = "addEventListener('beforeunload', (e) => e.stopImmediatePropagation(), true);
+        window.isOld = true;
+        setTimeout(() => location.reload());";
+    browser.eval(script, &[]).unwrap();
+    browser
+        .wait_for("!window.isOld && window.fwit && document.querySelector('main')", RUN_TIMEOUT)
+        .unwrap();
 }

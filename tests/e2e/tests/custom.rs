@@ -134,6 +134,7 @@ fn the_id_is_picked_in_a_response_and_the_run_logs_in_and_cleans_up() {
     // The filter is wrong, so the user has to pick the ID.
     let curl = fwit_test_support::rest_api::curl_commands(&url).replace("jq -r .id", "jq -r .uid");
     fill_field(&browser, BOX, &curl);
+    click_containing(&browser, "#order-choice button", "As a mix");
     browser.wait_for("document.querySelectorAll('.request').length === 4", RUN_TIMEOUT).unwrap();
     browser.wait_for("document.getElementById('f-api-key')", RUN_TIMEOUT).unwrap();
     fill_field(&browser, "f-api-key", CREDENTIALS);
@@ -279,13 +280,7 @@ fn commands_in_this_order_run_as_a_flow() {
          curl -X DELETE {url}/items/999999\ncurl -X DELETE {url}/items/$ID"
     );
     fill_field(&browser, BOX, &commands);
-    browser
-        .wait_for(
-            "document.querySelector('.request') && document.getElementById('f-in-order')",
-            RUN_TIMEOUT,
-        )
-        .unwrap();
-    browser.eval("document.getElementById('f-in-order').click();", &[]).unwrap();
+    click_containing(&browser, "#order-choice button", "In this order");
     browser.wait_for("document.querySelectorAll('.grip').length === 5", RUN_TIMEOUT).unwrap();
     let switch = "document.querySelector('[aria-label=\"Send DELETE /items/999999\"]')";
     for state in ["Off", "Allowed"] {

@@ -90,11 +90,10 @@ fn build_test(browser: &Browser, url: &str) {
         browser,
         BOX,
         &format!(
-            "TOKEN=$(curl {url}/login --json '{login}' | jq -r .token)\n{curl}/orders --json '{{}}'\n{curl}/products"
+            "TOKEN=$(curl {url}/login --json '{login}' | jq -r .token)\n{curl}/orders --json '{{}}'\nsleep 0.1\n{curl}/products"
         ),
     );
-    wait(browser, "document.getElementById('f-add')");
-    click(browser, "#f-in-order");
+    click(browser, "#order-choice button");
     wait(browser, "document.getElementById('f-user')?.value === 'me'");
     drag_with_finger(browser, 1, 0);
     wait_for_paths(browser, "/login /products /orders");

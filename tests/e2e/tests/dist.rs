@@ -161,6 +161,7 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     browser.open(&url).unwrap();
     ready();
     simulated_run_id_and_json(&browser);
+    go("#/published", "document.querySelector('.lead-result .tiles')");
     assert_no_console_errors();
 
     // The host is back with a new build, which replaces the old one completely.
@@ -282,6 +283,26 @@ fn assert_sample_runs_open(browser: &Browser, isolated: bool) {
 }
 
 /// The host does not redirect from `/tools/fwit` to `/tools/fwit/`.
+#[test]
+fn a_hanging_list_gives_the_form_and_a_replaced_file_is_fetched_again() {
+    let (folder, build) = build_hosted_site(&PageServer::dist_folder().unwrap(), "fwit");
+    let host = StaticHost::serve(strict_csp_site(&folder, &build), 0).unwrap();
+    let browser = Browser::start().unwrap();
+    let source = "const send = fetch;
+        window.cacheModes = [];
+        window.fetch = (request, ...rest) => {
+            if (request.url?.endsWith('runs/index.json')) return new Promise(() => {});
+            if (request.url?.includes('/runs/')) cacheModes.push(request.cache);
+            return send(request, ...rest);
+        };";
+    let script = json!({ "source": source });
+    browser.send_devtools_command("Page.addScriptToEvaluateOnNewDocument", &script).unwrap();
+    browser.open(&host.url("/tools/fwit/")).unwrap();
+    browser.wait_for("document.querySelector('form.plan')", RUN_TIMEOUT).unwrap();
+    browser.eval("location.hash = '#/open?run=runs/a.json';", &[]).unwrap();
+    assert_eq!(browser.wait_for("cacheModes[0]", RUN_TIMEOUT).unwrap(), "no-cache");
+}
+
 #[test]
 fn page_loads_without_trailing_slash() {
     let (folder, build) = build_hosted_site(&PageServer::dist_folder().unwrap(), "fwit");

@@ -42,7 +42,7 @@ fn wait_for_run_names(browser: &Browser, count: usize) -> Vec<String> {
 }
 
 /// Clicks an item in the menu of a row.
-fn click_row_button(browser: &Browser, label: &str, id: &str) {
+pub fn click_row_button(browser: &Browser, label: &str, id: &str) {
     let row = format!("document.getElementById('row-{id}')?.closest('tr')");
     browser
         .wait_for(
@@ -60,7 +60,7 @@ fn click_row_button(browser: &Browser, label: &str, id: &str) {
     browser.eval(&script, &[label.into()]).unwrap();
 }
 
-fn set_tags_and_note(browser: &Browser, id: &str, tags: &str, note: &str) {
+pub fn set_tags_and_note(browser: &Browser, id: &str, tags: &str, note: &str) {
     click_row_button(browser, "Tags and note", id);
     browser.wait_for("document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
     fill_field(browser, "labels-tags", tags);

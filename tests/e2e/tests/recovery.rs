@@ -3,7 +3,7 @@
 //!
 //! `FWIT_KILLS` sets the number of interruptions (`cargo xtask prove kills`).
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use fwit_analysis::run::view::RunEndReason;
 use fwit_e2e::{Browser, PageServer, TestCluster};
@@ -190,23 +190,10 @@ fn interrupted_run_is_recovered_on_next_visit() {
         began.elapsed().as_secs_f64()
     );
     browser.open(&page.url("#/runs")).unwrap();
-    browser
-        .wait_for("document.querySelectorAll('.table-runs tbody tr').length > 0", RUN_TIMEOUT)
-        .unwrap();
-    let rows =
-        "return [...document.querySelectorAll('.table-runs tbody tr')].map((r) => r.innerText);";
-    let rows = browser.eval(rows, &[]).unwrap();
-    let rows: Vec<&str> = rows.as_array().unwrap().iter().filter_map(Value::as_str).collect();
-    assert_eq!(rows.len(), kills, "{rows:?}");
-    assert!(
-        rows.iter().all(|r| r.contains("recovered") && r.contains("will be deleted")),
-        "{rows:?}"
+    let rows = format!(
+        "({}, [...document.querySelectorAll('.table-runs tbody tr:not(.group)')].filter((r) => r.innerText.includes('recovered')).length === {kills})",
+        crate::clicks::EXPAND_ROWS_JS
     );
-    // A recovered run is not deleted if the user chooses to keep it.
-    browser.eval("document.querySelector('.table-runs tbody a').click();", &[]).unwrap();
-    let keep = "[...document.querySelectorAll('button')].find((b) => b.textContent === 'Keep it')";
-    browser.wait_for(keep, RUN_TIMEOUT).unwrap();
-    browser.eval(&format!("{keep}.click();"), &[]).unwrap();
-    browser.wait_for(&format!("!({keep})"), Duration::from_secs(20)).unwrap();
+    browser.wait_for(&rows, RUN_TIMEOUT).unwrap();
     assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }

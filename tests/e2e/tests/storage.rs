@@ -73,6 +73,13 @@ fn run_exceeding_storage_quota_is_reported_and_still_viewable() {
     assert_run_in_library(&browser, &id);
     let file = browser.eval("return (await fwit.run(args[0])).format;", &[json!(id)]).unwrap();
     assert_eq!(file, "fwit-run");
+    wait_for_notice(&browser, "1 run could not be stored");
+    let page_text = browser.eval("return document.body.innerText;", &[]).unwrap().to_string();
+    assert!(page_text.contains("not stored") && !page_text.contains("Kept in this"), "{page_text}");
+    let may_leave = "return dispatchEvent(new Event('beforeunload', { cancelable: true }));";
+    assert_eq!(browser.eval(may_leave, &[]).unwrap(), false);
+    click_button(&browser, "Download");
+    wait_for_notice(&browser, "1 run in");
     quota(None);
 }
 

@@ -52,6 +52,7 @@ fn simulate_with_fixed_metadata(plan: Plan) -> RunFile {
         started_at: "2026-11-21T10:00:00.250Z".into(),
         finished_at: "2026-11-21T10:00:24.250Z".into(),
         environment: vec![("fwit".into(), "0.1.0".into()), ("cluster".into(), "simulated".into())],
+        ..RunMetadata::default()
     };
     simulate_plan(plan, "fixed", Some(API_KEY), &about)
 }

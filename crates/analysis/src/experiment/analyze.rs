@@ -56,6 +56,8 @@ pub(super) fn analyze_among_others(
         id: file.id.clone(),
         name: file.name.clone(),
         labels: file.labels.clone(),
+        edited: file.edited.clone(),
+        test: file.test.clone(),
         started_at: file.started_at.clone(),
         finished_at: file.finished_at.clone(),
         ended: file.ended,

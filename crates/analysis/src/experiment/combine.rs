@@ -27,14 +27,15 @@ fn normalized_variant_plans(file: &ExperimentFile) -> Vec<(&str, Option<PlanFile
 }
 
 /// Combines several experiments with the same plan into one, in the order of their starts. Verdicts
-/// rest on e-values, as for pairs that were added later.
+/// rest on e-values, as for pairs that were added later. A pair that several of them have counts once.
 ///
 /// # Errors
 /// If variants, plans, designs or margins differ, an order is balanced, there is no experiment, or
 /// there are too many pairs in all.
 pub fn combine_experiments(files: &[ExperimentFile]) -> Result<ExperimentFile, ValidationProblem> {
     let mut list: Vec<&ExperimentFile> = files.iter().collect();
-    list.sort_by(|a, b| a.started_at.cmp(&b.started_at));
+    // Of two copies of an experiment, the longer one comes first.
+    list.sort_by_key(|file| (&file.started_at, std::cmp::Reverse(file.periods.len())));
     let problem = |field: &str, message: &str| Err(ValidationProblem::new(field, message));
     let Some(first) = list.first().copied() else {
         return problem("", "there is no experiment to combine");
@@ -60,25 +61,37 @@ pub fn combine_experiments(files: &[ExperimentFile]) -> Result<ExperimentFile, V
                 "is balanced in one of them: only random orders can be combined",
             );
         }
+        let is_new = |pair: &u32| {
+            let mut periods = other.periods.iter().filter(|period| period.pair == *pair);
+            !periods.any(|period| all.periods.iter().any(|known| known.run == period.run))
+        };
+        let new_pairs = Vec::from_iter((0..b.pairs).filter(is_new));
+        if new_pairs.is_empty() {
+            continue;
+        }
         let existing_pairs = all.design.pairs;
-        if existing_pairs.saturating_add(b.pairs) > MAX_PAIRS {
+        if existing_pairs as usize + new_pairs.len() > MAX_PAIRS as usize {
             return problem("design.pairs", &format!("would be more than {MAX_PAIRS} in all"));
         }
         let offset_s = all.periods.last().map_or(0.0, |p| p.started_s + a.period_s);
-        all.periods.extend(other.periods.iter().cloned().map(|mut period| {
-            period.pair += existing_pairs;
+        for mut period in other.periods.iter().cloned() {
+            let Ok(index) = new_pairs.binary_search(&period.pair) else { continue };
+            period.pair = existing_pairs + index as u32;
             period.started_s += offset_s;
-            period
-        }));
+            all.periods.push(period);
+        }
         all.extended.push(existing_pairs);
-        all.design.pairs = existing_pairs + b.pairs;
-        all.design.order.extend(b.order.iter().cloned());
+        all.design.pairs = existing_pairs + new_pairs.len() as u32;
+        all.design
+            .order
+            .extend(new_pairs.iter().filter_map(|pair| b.order.get(*pair as usize)).cloned());
         all.finished_at.clone_from(&other.finished_at);
         all.problem = all.problem.or_else(|| other.problem.clone());
     }
     all.name = format!("{} ({} combined)", first.name, files.len());
     all.id = format!("{}-all{}", first.id, files.len());
     all.labels = fwit_run_file::labels::UserLabels::default();
+    all.edited = fwit_run_file::labels::EditTimes::default();
     all.comparisons = Vec::new();
     Ok(all)
 }
@@ -162,13 +175,17 @@ mod tests {
     fn combines_all_pairs_of_experiments_with_the_same_plan() {
         let first = random_order_experiment(1.1);
         let mut second = random_order_experiment(1.1);
+        assert_eq!(combine_experiments(&[second.clone(), first.clone()]).unwrap().design.pairs, 10);
         second.started_at = "2027".into();
+        second.periods.iter_mut().for_each(|period| period.run.id = "second".into());
         let all = combine_experiments(&[second.clone(), first.clone()]).unwrap();
         assert_eq!((all.design.pairs, all.periods.len()), (20, 40));
         assert!(all.periods.windows(2).all(|w| w[0].started_s < w[1].started_s));
         let compared = compare_variants_with_first(&all).unwrap();
         assert_eq!(compared.comparisons[0].primaries[0].pairs, 20);
         assert!(Experiment::from_file(&all).is_ok());
+        let again = combine_experiments(&[first.clone(), all.clone(), second.clone()]).unwrap();
+        assert_eq!((again.design, again.periods), (all.design, all.periods));
         second.margins.p50 = 0.5;
         assert_eq!(
             combine_experiments(&[first.clone(), second.clone()]).unwrap_err().field,
@@ -183,6 +200,7 @@ mod tests {
     fn an_omitted_default_does_not_prevent_combining() {
         let new = crate::experiment::compare::tests::experiment_with_slowdown(1.2);
         let mut old = new.clone();
+        old.periods.iter_mut().for_each(|period| period.run.id = "old".into());
         old.base.load.failover = None;
         assert_eq!(combine_experiments(&[old.clone(), new.clone()]).unwrap().design.pairs, 20);
         old.base.load.failover = Some(false);

@@ -11,7 +11,8 @@ use fwit_quantities::ratio::ChangeWording;
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::format::RunFile;
-use fwit_run_file::labels::UserLabels;
+use fwit_run_file::labels::{EditTimes, UserLabels};
+use fwit_run_file::membership::TestMembership;
 use fwit_run_file::timeline::RunEndReason;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -40,6 +41,11 @@ pub struct ExperimentFile {
     /// The user's tags and note; omitted if empty.
     #[serde(default, skip_serializing_if = "UserLabels::is_empty")]
     pub labels: UserLabels,
+    #[serde(default, skip_serializing_if = "EditTimes::is_empty")]
+    pub edited: EditTimes,
+    /// The test of the runs that it repeats.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub test: Option<TestMembership>,
     /// Determines the order of periods, and the seeds of all pairs.
     #[serde(default = "default_seed")]
     pub seed: u64,
@@ -602,10 +608,17 @@ impl BenchmarkPeriod {
 pub(super) const EXPERIMENT_FORMAT_VERSION: u32 = 7;
 
 impl ExperimentFile {
+    #[must_use]
+    pub fn in_test(self, test_id: String) -> ExperimentFile {
+        ExperimentFile { test: Some(TestMembership::new(test_id)), ..self }
+    }
+
     /// Its settings as a file to edit and start. After a run, the order of the periods is drawn anew.
     pub fn to_setup_json(&self) -> String {
-        const SETTINGS: [&str; 9] =
-            ["format", "version", "name", "labels", "seed", "base", "arms", "design", "margins"];
+        const SETTINGS: [&str; 10] = [
+            "format", "version", "name", "labels", "test", "seed", "base", "arms", "design",
+            "margins",
+        ];
         let mut file = ExperimentFile { periods: Vec::new(), ..self.clone() };
         if self.ended.is_some() {
             file.design.order.clear();

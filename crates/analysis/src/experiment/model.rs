@@ -277,6 +277,8 @@ pub fn default_experiment_file(
         id: String::new(),
         name: name.into(),
         labels: fwit_run_file::labels::UserLabels::default(),
+        edited: fwit_run_file::labels::EditTimes::default(),
+        test: None,
         seed: plan.seed,
         base: to_plan_file(plan),
         variants,

@@ -5,7 +5,8 @@
 
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::checks::Check;
-use fwit_run_file::labels::UserLabels;
+use fwit_run_file::labels::{EditTimes, UserLabels};
+use fwit_run_file::membership::TestMembership;
 use serde::{Deserialize, Serialize};
 
 use crate::environment::marks_simulation;
@@ -87,6 +88,8 @@ pub struct ExperimentView {
     pub name: String,
     /// The user's tags and note.
     pub labels: UserLabels,
+    pub edited: EditTimes,
+    pub test: Option<TestMembership>,
     /// RFC 3339, UTC; empty if it was not run.
     pub started_at: String,
     /// RFC 3339, UTC.

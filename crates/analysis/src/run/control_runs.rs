@@ -25,11 +25,14 @@ pub fn have_same_settings(a: &PlanFile, b: &PlanFile) -> bool {
 /// unlikely, and [`have_same_settings`] makes the final decision.
 pub fn settings_hash(plan: &PlanFile) -> u64 {
     let Some(setting) = normalized_settings(plan) else { return 0 };
-    // FNV-1a. 53 bits, so that JSON readers do not round it.
-    let hash = fwit_plan::json::to_compact_string(&setting)
-        .bytes()
-        .fold(0xcbf2_9ce4_8422_2325_u64, |h, b| (h ^ u64::from(b)).wrapping_mul(0x0100_0000_01b3));
-    (hash >> 11).max(1)
+    stable_hash(&fwit_plan::json::to_compact_string(&setting))
+}
+
+/// Equal in all builds, and never 0. It has 53 bits, so that JSON readers do not round it.
+pub fn stable_hash(text: &str) -> u64 {
+    // FNV-1a.
+    let mix = |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
+    (text.bytes().fold(0xcbf2_9ce4_8422_2325, mix) >> 11).max(1)
 }
 
 #[cfg(test)]

@@ -23,6 +23,7 @@ pub use fwit_plan::protocol::OperationKind;
 pub use fwit_quantities::sample::{BodyByteCounts, Measure, TimeSourceCounts};
 pub use fwit_run_file::browsers::BrowserResult;
 pub use fwit_run_file::capacity::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
+pub use fwit_run_file::faults::ActiveFaultRecord;
 pub use fwit_run_file::format::{ErrorGroup, NodeRecord, RunFile};
 pub use fwit_run_file::health::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
@@ -33,6 +34,7 @@ pub use fwit_run_file::import_source::{
 };
 pub use fwit_run_file::labels::UserLabels;
 pub use fwit_run_file::leadership::{LeaderElection, LeaderSpan, LeadershipHistory, WriteGap};
+pub use fwit_run_file::membership::SweepMembership;
 pub use fwit_run_file::percentiles::{
     AvailableStatistics, CensoredLatencies, LatencySummary, PERCENTILES, Percentile,
     PercentileVisibility, percentile_visibility,

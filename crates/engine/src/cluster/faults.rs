@@ -209,7 +209,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         if can_undo {
             self.add_active_fault(id, &injection, reserved_permit);
         }
-        if let Err(error) = self.send_injection(&injection, &second_node_id, can_undo).await {
+        let change = FaultChange::Inject { second_node_id: &second_node_id, duration };
+        if let Err(error) = self.send_injection(&injection, change, can_undo).await {
             self.state.active.remove(id);
             return self.fail_injection(&injection, &error.to_string());
         }
@@ -279,14 +280,14 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     async fn send_injection(
         &self,
         injection: &Injection<'_>,
-        second_node_id: &str,
+        change: FaultChange<'_>,
         can_undo: bool,
     ) -> Result<(), FaultError> {
         let Injection { rule_text, fault, node, timeline_index, .. } = *injection;
         let expects_no_response =
             self.protocol_fault(fault).is_some_and(|known| known.expects_no_response);
         let injected = FaultResult { injected: 1, ..FaultResult::default() };
-        match self.inject_or_undo_fault(fault, node, FaultChange::Inject { second_node_id }).await {
+        match self.inject_or_undo_fault(fault, node, change).await {
             Ok(()) => self.state.results.record(rule_text, &injected),
             Err(FaultError::NoResponse(_)) if expects_no_response => {
                 self.state.results.record(rule_text, &injected);
@@ -495,8 +496,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         match fault {
             FaultId::Protocol(fault) => {
                 let request = match change {
-                    FaultChange::Inject { second_node_id } => {
-                        self.run.protocol.fault_request(*fault, second_node_id)
+                    FaultChange::Inject { second_node_id, duration } => {
+                        self.run.protocol.fault_request(*fault, second_node_id, duration)
                     }
                     FaultChange::Undo => self.run.protocol.undo_fault_request(*fault),
                 };
@@ -629,6 +630,7 @@ enum FaultChange<'a> {
     /// The id is empty unless the fault needs a second node.
     Inject {
         second_node_id: &'a str,
+        duration: Option<Micros>,
     },
     Undo,
 }

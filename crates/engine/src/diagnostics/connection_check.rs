@@ -41,6 +41,8 @@ pub struct AddressProbeResult {
     pub round_trip_us: Option<u64>,
     /// The node's role in its status response: `leader` or `follower`.
     pub role: Option<String>,
+    /// Its status shows that it leads, or that another node does.
+    pub knows_leader: bool,
     /// The node's own name, if its status has one.
     pub node: Option<String>,
     /// The response fits the protocol.

@@ -374,7 +374,9 @@ impl CapacityOptions {
         let faults = plan.chaos.drain(..).filter(|c| matches!(c.action, ChaosAction::Fault { .. }));
         let thresholds = plan.thresholds.drain(..).filter(|t| t.text != limit.text);
         let skipped_checks = thresholds.map(|t| t.text).chain(faults.map(|c| c.text)).collect();
-        plan.name = format!("Capacity with {}", limit.text);
+        if plan.has_automatic_name() {
+            plan.name = format!("{}{}", fwit_plan::plan::name::CAPACITY_NAME_PREFIX, limit.text);
+        }
 
         let rate_bounds = [initial_rate / DEFAULT_MAX_RATE_FACTOR, at_most];
         let estimator = CapacityEstimator::new(initial_rate, rate_bounds, allowed_fraction);

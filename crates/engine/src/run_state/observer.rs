@@ -2,15 +2,17 @@
 //! timeline.
 
 use fwit_plan::plan::Plan;
+use fwit_plan::plan::chaos::FaultId;
 use fwit_plan::protocol::Protocol;
 use fwit_quantities::sample::{HttpVersion, RequestSample};
 use fwit_quantities::units::Micros;
-use fwit_run_file::faults::FaultResult;
+use fwit_run_file::faults::{ActiveFaultRecord, FaultResult};
 use fwit_run_file::timeline::TimelineEventKind;
 use fwit_stats::error_groups::{DataLine, ErrorGroupKey, ErrorSample};
 
 use super::load_level::LoadLevel;
 use super::{MAX_MULTIPLEXED_STREAMS, RecordingState, RoutingState, SharedRunState};
+use crate::cluster::fault_state::ActiveFault;
 use crate::cluster::fault_state::{FaultState, proves_membership};
 use crate::cluster::write_outages::{LongestOutage, WriteOutageTracker};
 use crate::environment::{Clock, ConcurrencyLimits, Transport};
@@ -204,6 +206,18 @@ impl<'a, T: Transport, C: Clock> RunObserver<'a, T, C> {
             .write_outages
             .borrow()
             .longest_until(self.clock.now(), &self.recording.disturbances.borrow())
+    }
+
+    /// The protocol's faults that are in effect at the plan's nodes.
+    pub fn active_faults(&self) -> Vec<ActiveFaultRecord> {
+        let to_record = |active: &ActiveFault| {
+            let FaultId::Protocol(index) = active.fault else { return None };
+            Some(ActiveFaultRecord {
+                fault: self.protocol.faults().get(index)?.name.clone(),
+                node: self.plan.cluster.nodes.get(usize::from(active.node))?.name.clone(),
+            })
+        };
+        self.faults.active.all().iter().filter_map(to_record).collect()
     }
 
     /// The results of the faults if the run ended now.

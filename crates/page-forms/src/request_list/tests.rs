@@ -163,13 +163,11 @@ fn pasted_text_only_adds_and_uses_the_values_of_the_list() {
     for text in [
         "curl a:1/orders/$ID/pay -d '' -H \"Authorization: Bearer $TOKEN\"",
         "curl a:1/me -H 'Authorization: Bearer outdated'",
-        "url: http://a:1\nsteps: [{get: /x, capture: {id: /id}}, {get: '/x/${id}'}]",
     ] {
         let applied = target.add_text(text, &[]).unwrap();
         assert!(applied.credentials.is_none() && !applied.notes.concat().contains("uuid"));
     }
-    let added =
-        ["POST /orders/${id}/pay||", "GET /me||", "GET /x|Captures ${id_2}|", "GET /x/${id_2}||"];
+    let added = ["POST /orders/${id}/pay||", "GET /me||"];
     assert_eq!(rows(&target.draft), [before, added.map(String::from).into()].concat());
     for row in &list_rows(&target.draft)[5..7] {
         assert_eq!(row.request.headers["Authorization"], "Bearer ${token}");
@@ -179,6 +177,50 @@ fn pasted_text_only_adds_and_uses_the_values_of_the_list() {
         target.add_text("curl b:1/x", &[]).is_err_and(|error| error.contains("http://b:1"))
             && target == unchanged
     );
+}
+
+#[test]
+fn a_pasted_plan_opens_with_its_load_and_thresholds() {
+    let mut target = shop();
+    assert!(target.add_text(PLANS[0], &[]).unwrap().is_plan);
+    assert_eq!(target.draft, target_with(PLANS[0]).draft);
+}
+
+#[test]
+fn a_typed_id_is_the_captured_one() {
+    let mut draft = shop().draft;
+    edit(&mut draft, step(2), RowEdit::Request(RequestField::Path, "/items/{id}/details".into()));
+    assert_eq!(list_rows(&draft)[3].request.path, "/items/${id}/details");
+}
+
+#[test]
+fn thresholds_follow_a_renamed_step() {
+    let mut draft = shop().draft;
+    draft.thresholds = "post_orders.p95 < 1s\nabort: post_orders.errors < 1%\nerrors < 1%".into();
+    edit(&mut draft, step(0), RowEdit::Name("buy".into()));
+    assert_eq!(draft.thresholds, "buy.p95 < 1s\nabort: buy.errors < 1%\nerrors < 1%");
+    edit(&mut draft, step(0), RowEdit::Request(RequestField::Path, "/carts".into()));
+    draft.to_plan().unwrap();
+}
+
+#[test]
+fn a_repeated_header_is_an_error() {
+    let headers = RowEdit::Request(RequestField::Headers, "X-A: 1\n\nx-a: 2".into());
+    let error = RequestList::from_draft(&shop().draft).unwrap().edit_row(step(0), headers);
+    assert!(error.unwrap_err().starts_with("“x-a” is there twice"));
+}
+
+#[test]
+fn rows_show_the_path_of_the_address_and_name_their_problems() {
+    let mut draft = shop().draft;
+    assert_eq!(crate::request_rows::common_base_path(&draft), "");
+    draft.nodes[0].url = "http://a:1/open/zzz".into();
+    assert_eq!(crate::request_rows::common_base_path(&draft), "/open/zzz");
+
+    edit(&mut draft, step(0), RowEdit::Request(RequestField::Body, "${nothing(}".into()));
+    let problem = &draft.to_plan().unwrap_err()[0];
+    let sentence = crate::request_rows::describe_form_problem(&draft, problem);
+    assert!(sentence.starts_with("POST /orders: "), "{sentence}");
 }
 
 #[test]

@@ -33,6 +33,9 @@ pub type NativeFaults = BTreeMap<String, bool>;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlanDraft {
     pub name: String,
+    /// Whether the name follows the settings, as it does until the user types one.
+    #[serde(default)]
+    pub has_automatic_name: bool,
     #[serde(rename = "dialect")]
     pub protocol: String,
     pub nodes: Vec<NodeDraft>,
@@ -104,13 +107,17 @@ impl PlanDraft {
 
     /// Changes the text of a field that has a single value.
     pub fn set_field_text(&mut self, path: &str, text: impl Into<String>) {
+        let text = text.into();
+        if path == "name" {
+            self.has_automatic_name = text.trim().is_empty();
+        }
         let slot = match path.strip_prefix("mix.") {
             Some(op) => self.mix.iter_mut().find(|(name, _)| name == op).map(|(_, weight)| weight),
             None if path == "name" => Some(&mut self.name),
             None => self.texts.get_mut(path),
         };
         if let Some(slot) = slot {
-            *slot = text.into();
+            *slot = text;
         }
     }
 
@@ -154,6 +161,7 @@ impl PlanDraft {
         let nodes = if nodes_are_implied { Vec::new() } else { file.cluster.nodes };
         let mut draft = PlanDraft {
             name: file.name,
+            has_automatic_name: plan.has_automatic_name(),
             protocol: file.cluster.protocol,
             nodes: nodes.into_iter().map(NodeDraft::from_entry).collect(),
             trusted_origins: file.cluster.trusted_origins.join("\n"),
@@ -169,6 +177,10 @@ impl PlanDraft {
         };
         if plan.switches.send_to_leader && plan.needs_sending_to_leader() {
             draft.send_sticky_clients_to_leader();
+        }
+        // A fixed rate that is chosen in the form means the same as `--rate`.
+        if !draft.is_open_model() {
+            draft.set_field_text("load.arrivals", "constant");
         }
         draft
     }

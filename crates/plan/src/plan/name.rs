@@ -14,6 +14,9 @@ pub const NOT_STICKY: &str = "not sticky";
 /// The name of a simulation that is not a preset.
 pub const CUSTOM_SCENARIO_NAME: &str = "own simulation";
 
+/// Followed by the limit, it names a capacity search whose plan has no name of its own.
+pub const CAPACITY_NAME_PREFIX: &str = "Capacity with ";
+
 /// The first method and URL are cut off at this length.
 const MAX_URL_NAME_CHARS: usize = 100;
 
@@ -115,6 +118,14 @@ impl Plan {
             self.name = self.name_from_urls();
         }
         self
+    }
+
+    /// Whether fwit has made its name, and not the user.
+    pub fn has_automatic_name(&self) -> bool {
+        is_default_name(&self.name)
+            || is_generated_name(&self.name)
+            || self.has_name_of_urls()
+            || self.name.starts_with(CAPACITY_NAME_PREFIX)
     }
 
     /// `GET http://host/health`, without the secrets in its query.

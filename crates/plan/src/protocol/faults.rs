@@ -1,5 +1,7 @@
 //! Faults of a protocol: what can be done to a node, and how to undo it.
 
+use fwit_quantities::units::Micros;
+
 use super::Protocol;
 use super::placeholder::TemplateVariable;
 use super::request::{ProtocolRequest, RequestTemplate};
@@ -31,6 +33,7 @@ pub struct ProtocolFault {
     pub expects_no_response: bool,
     pub(super) request: RequestTemplate,
     pub(super) undo: Option<RequestTemplate>,
+    pub(super) duration_parameter: Option<String>,
 }
 
 impl ProtocolFault {
@@ -55,13 +58,21 @@ impl Protocol {
 
     /// The request that injects a fault. `target` is the ID of another node. `None` if there is no
     /// such fault.
-    pub fn fault_request(&self, fault_index: usize, target: &str) -> Option<ProtocolRequest<'_>> {
-        Some(
-            self.faults
-                .get(fault_index)?
-                .request
-                .render(&TemplateValues { target, ..TemplateValues::default() }),
-        )
+    pub fn fault_request(
+        &self,
+        fault_index: usize,
+        target: &str,
+        duration: Option<Micros>,
+    ) -> Option<ProtocolRequest<'_>> {
+        let fault = self.faults.get(fault_index)?;
+        let mut request =
+            fault.request.render(&TemplateValues { target, ..TemplateValues::default() });
+        if let (Some(name), Some(duration)) = (&fault.duration_parameter, duration) {
+            let separator = if request.path.contains('?') { '&' } else { '?' };
+            request.path =
+                format!("{}{separator}{name}={}", request.path, duration.0.div_ceil(1_000)).into();
+        }
+        Some(request)
     }
 
     /// The request that undoes a fault, if it can be undone.

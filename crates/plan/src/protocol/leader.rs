@@ -30,6 +30,14 @@ pub struct NodeStatus {
     pub id: Option<String>,
 }
 
+impl NodeStatus {
+    /// Whether the node leads, follows or names a leader.
+    pub fn shows_a_leader(&self) -> bool {
+        let names = [&self.leader_id, &self.leader_url, &self.leader_host];
+        self.is_leader == Some(true) || self.is_following || names.iter().any(|name| name.is_some())
+    }
+}
+
 /// A compiled [`LeaderDiscoverySpec`](super::file::LeaderDiscoverySpec), which describes the fields.
 #[derive(Clone, Debug)]
 pub(super) struct LeaderDiscovery {

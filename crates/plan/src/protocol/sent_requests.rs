@@ -50,7 +50,7 @@ fn describe_requests(label: &str, protocol: &Protocol) -> String {
     requests.push(protocol.status_request());
     requests.extend(protocol.leader_probe_request());
     for fault in 0..protocol.faults().len() {
-        requests.extend(protocol.fault_request(fault, "n2"));
+        requests.extend(protocol.fault_request(fault, "n2", None));
         requests.extend(protocol.undo_fault_request(fault));
     }
 

@@ -182,7 +182,7 @@ impl Transport for FakeCluster {
         }
         if let Some(fault) = call.request.path.strip_prefix("/fault/") {
             let mut paused = state.paused.borrow_mut();
-            match fault {
+            match fault.split('?').next().unwrap() {
                 "pause" => drop(paused.insert(node)),
                 "resume" => {
                     paused.remove(&node);

@@ -43,6 +43,7 @@ fn sample_metadata() -> RunMetadata {
         started_at: "2026-11-21T10:00:00.250Z".into(),
         finished_at: "2026-11-21T10:00:14.250Z".into(),
         environment: vec![("fwit".into(), "0.1.0".into()), ("Cores".into(), "4".into())],
+        ..RunMetadata::default()
     }
 }
 

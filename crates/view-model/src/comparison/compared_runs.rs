@@ -49,13 +49,14 @@ pub struct ComparedRuns {
     pub grouping: GroupingChoice,
 }
 
+fn unnamed_style(index: usize) -> RunStyle {
+    RunStyle { name: String::new(), ..RunStyle::default_for_index(index) }
+}
+
 impl From<Vec<String>> for ComparedRuns {
     fn from(ids: Vec<String>) -> ComparedRuns {
-        let entry = |(n, id)| ComparedRun {
-            id,
-            style: RunStyle::default_for_index(n),
-            source: RunSource::Library,
-        };
+        let entry =
+            |(n, id)| ComparedRun { id, style: unnamed_style(n), source: RunSource::Library };
         ComparedRuns {
             list: ids.into_iter().enumerate().map(entry).collect(),
             ..ComparedRuns::default()
@@ -113,16 +114,13 @@ impl ComparedRuns {
     /// Like [`ComparedRuns::styles`], but a run that the user has not named gets its entry of
     /// `names`.
     pub fn styles_with_default_names(&self, names: &[String]) -> Vec<RunStyle> {
-        let mut styles = self.styles();
-        let is_letter = |name: &str| {
-            (0..MAX_COMPARED_RUNS + 2 * self.list.len()).any(|n| run_letter(n) == name)
-        };
-        if styles.iter().cloned().eq((0..names.len()).map(RunStyle::default_for_index)) {
+        if self.list.iter().map(|run| run.style.clone()).eq((0..names.len()).map(unnamed_style)) {
             return RunStyle::for_names(names);
         }
+        let mut styles = self.styles();
         if names.len() == styles.len() {
-            for (style, name) in styles.iter_mut().zip(names) {
-                if is_letter(&style.name) {
+            for ((style, name), run) in styles.iter_mut().zip(names).zip(&self.list) {
+                if run.style.name.trim().is_empty() {
                     style.name.clone_from(name);
                 }
             }
@@ -145,8 +143,7 @@ impl ComparedRuns {
     #[must_use]
     pub fn with_run_added(&self, id: String) -> ComparedRuns {
         let is_free = |n: &usize| self.list.iter().all(|run| run.style.color != *n);
-        let style =
-            RunStyle::default_for_index((0..MAX_COMPARED_RUNS).find(is_free).unwrap_or_default());
+        let style = unnamed_style((0..MAX_COMPARED_RUNS).find(is_free).unwrap_or_default());
         let mut compared_runs = self.clone();
         compared_runs.list.push(ComparedRun { id, style, source: RunSource::Library });
         compared_runs
@@ -164,10 +161,7 @@ impl ComparedRuns {
         let kept = indexes.iter().filter_map(|index| self.list.get(*index)).enumerate();
         ComparedRuns {
             list: kept
-                .map(|(n, run)| ComparedRun {
-                    style: RunStyle::default_for_index(n),
-                    ..run.clone()
-                })
+                .map(|(n, run)| ComparedRun { style: unnamed_style(n), ..run.clone() })
                 .collect(),
             pairs: self.pairs.clone(),
             grouping: GroupingChoice::default(),
@@ -253,8 +247,7 @@ impl ComparedRuns {
     /// One value for each run. `None` if all runs have their defaults.
     fn style_parameter(&self, name: &str, value_of: fn(&RunStyle) -> String) -> Option<String> {
         let values = Vec::from_iter(self.list.iter().map(|run| value_of(&run.style)));
-        let defaults =
-            Vec::from_iter((0..values.len()).map(|n| value_of(&RunStyle::default_for_index(n))));
+        let defaults = Vec::from_iter((0..values.len()).map(|n| value_of(&unnamed_style(n))));
         (values != defaults).then(|| format!("{name}={}", values.join(",")))
     }
 }
@@ -305,23 +298,23 @@ mod tests {
         let three = compared_runs(&["x", "y", "z"]);
         assert_eq!(three.to_string(), "x,y,z");
         let turned = three.with_run_moved(2, 0);
-        assert_eq!(turned.to_string(), "z,x,y?names=C,A,B&colors=3,1,2&lines=3,1,2");
+        assert_eq!(turned.to_string(), "z,x,y?colors=3,1,2&lines=3,1,2");
         assert_eq!(turned.with_run_moved(0, 2), three);
-        assert_eq!(three.without_run(0).styles()[0], RunStyle::default_for_index(1));
+        assert_eq!(three.without_run(0).runs()[0].style, unnamed_style(1));
         assert_eq!((three.with_run_moved(0, 9), three.without_run(9)), (three.clone(), three));
     }
 
     #[test]
     fn user_chosen_name_replaces_the_default_name() {
-        let named = compared_runs(&["x", "y"]).with_style(0, |style| style.name = "before".into());
+        let named = compared_runs(&["x", "y"]).with_style(0, |style| style.name = "A".into());
         let styles = named.styles_with_default_names(&["sticky".into(), "not sticky".into()]);
-        assert_eq!([&styles[0].name, &styles[1].name], ["before", "not sticky"]);
+        assert_eq!([&styles[0].name, &styles[1].name], ["A", "not sticky"]);
     }
 
     #[test]
     fn url_contains_only_non_default_styles() {
         let two = compared_runs(&["x", "y"]).with_style(1, |style| style.name = "a,b & c".into());
-        assert_eq!(two.to_string(), "x,y?names=A,a%2Cb%20%26%20c");
+        assert_eq!(two.to_string(), "x,y?names=,a%2Cb%20%26%20c");
         let odd = ["".to_string(), "99".into()];
         let read = ComparedRuns::from_query_values(two.ids(), &odd, &odd, &odd);
         assert_eq!(read.styles()[0], RunStyle::default_for_index(0), "no name is the letter");

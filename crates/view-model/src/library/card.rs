@@ -6,13 +6,18 @@ use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::judgement::series::RunFigures;
 use fwit_analysis::run::flows::leading_flow;
-use fwit_analysis::run::intervals::{IntervalEstimate, interval_quantile_index, settings_hash};
+use fwit_analysis::run::intervals::{
+    IntervalEstimate, interval_quantile_index, settings_hash, stable_hash,
+};
 use fwit_analysis::run::view::{
     ErrorCount, Measure, MissingFailures, Percentile, RunEndReason, RunView,
 };
 use fwit_plan::plan::ReadRouting;
+use fwit_plan::plan::name::test_name;
 use fwit_plan::plan::serialization::PlanFile;
-use fwit_run_file::labels::UserLabels;
+use fwit_run_file::format::RunFile;
+use fwit_run_file::labels::{EditTimes, UserLabels};
+use fwit_run_file::membership::{SweepMembership, TestMembership};
 use serde::{Deserialize, Serialize};
 
 use crate::document::run::run_headline;
@@ -124,11 +129,13 @@ pub struct LibraryCard {
     /// The run's plan as JSON text, to show how it differs from others. Empty for an experiment.
     #[serde(default)]
     pub plan: String,
-    /// When a recovered run is deleted automatically unless the user saves it (RFC 3339, UTC).
-    /// Empty if it does not expire.
+    /// The card decides this. The file gets it when it is edited or exported.
     #[serde(default)]
-    #[serde(rename = "until")]
-    pub expires_at: String,
+    pub test: TestMembership,
+    #[serde(default)]
+    pub sweep: Option<SweepMembership>,
+    #[serde(default)]
+    pub edited: EditTimes,
     /// The user's tags and note.
     #[serde(default)]
     pub labels: UserLabels,
@@ -165,9 +172,24 @@ impl LibraryCard {
 
     /// Also reads a card of the previous version, which is good enough until it is rebuilt.
     pub fn from_recent_json(json: &str) -> Option<LibraryCard> {
-        fwit_plan::json::parse_json::<LibraryCard>(json.as_bytes())
-            .ok()
-            .filter(|card| (CARD_VERSION - 1..=CARD_VERSION).contains(&card.version))
+        let mut card = fwit_plan::json::parse_json::<LibraryCard>(json.as_bytes()).ok()?;
+        if card.test.id.is_empty() {
+            card.test = computed_test(&card.name, &card.host, &card.tool);
+        }
+        (CARD_VERSION - 1..=CARD_VERSION).contains(&card.version).then_some(card)
+    }
+
+    /// A rebuilt card keeps the test and the number in the stored one, whatever its version is.
+    #[must_use]
+    pub fn with_test_of_stored_card(mut self, json: &str) -> LibraryCard {
+        #[derive(Deserialize)]
+        struct StoredTest {
+            test: TestMembership,
+        }
+        if let Ok(StoredTest { test }) = fwit_plan::json::parse_object(json.as_bytes()) {
+            self.test = test;
+        }
+        self
     }
 
     /// `file_size_bytes` is the size of the run's file.
@@ -227,7 +249,9 @@ impl LibraryCard {
             is_capacity_search: view.file.capacity.is_some(),
             setting: settings_hash(&view.file.plan),
             plan: fwit_plan::json::to_compact_string(&view.file.plan.comparable_settings()),
-            expires_at: String::new(),
+            test: test_of_run(&view.file),
+            sweep: view.file.sweep.clone(),
+            edited: view.file.edited.clone(),
             labels: view.file.labels.clone(),
             search_text: plan_search_text(&view.file.plan),
         };
@@ -296,7 +320,9 @@ impl LibraryCard {
             tool: String::new(),
             host: first.as_ref().map(|first| first.host.clone()).unwrap_or_default(),
             bytes: file_size_bytes,
-            expires_at: String::new(),
+            test: view.test.clone().unwrap_or_else(|| TestMembership::new(view.id.clone())),
+            sweep: None,
+            edited: view.edited.clone(),
             labels: view.labels.clone(),
             search_text: plan_search_text(&view.plan),
         };
@@ -339,6 +365,19 @@ fn plan_search_text(plan: &PlanFile) -> String {
     terms.extend(plan.cluster.nodes.iter().flat_map(|node| [node.name.as_str(), &node.url]));
     terms.retain(|term| !term.is_empty());
     terms.join("\n")
+}
+
+/// The test in its file, or else one that is computed.
+pub fn test_of_run(run: &RunFile) -> TestMembership {
+    run.test.clone().unwrap_or_else(|| match &run.source {
+        Some(source) => computed_test(&run.name, "", &source.tool),
+        None => computed_test(&run.name, &describe_hosts(&run.plan), ""),
+    })
+}
+
+pub(super) fn computed_test(run_name: &str, hosts: &str, tool: &str) -> TestMembership {
+    let text = format!("{}\n{hosts}\n{tool}", test_name(run_name));
+    TestMembership::new(format!("{:x}", stable_hash(&text)))
 }
 
 /// The `host:port` of each node, sorted. Empty for a simulated cluster.

@@ -1,115 +1,183 @@
-//! Edits the name, tags and note of a saved run, in both its file and its card.
+//! What a user may change of a saved result, in both its file and its card.
 
-use fwit_run_file::labels::UserLabels;
-use fwit_run_file::relabel::{replace_labels_in_json, replace_name_in_json};
+use fwit_run_file::labels::{EditTimes, UserLabels};
+use fwit_run_file::membership::TestMembership;
+use fwit_run_file::relabel::{
+    replace_edit_times_in_json, replace_labels_in_json, replace_name_in_json, replace_test_in_json,
+};
 
 use super::card::LibraryCard;
 
-/// Fields that are `None` stay unchanged. Editing a recovered run saves it permanently.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LibraryEdit {
-    /// The new name.
-    pub name: Option<String>,
-    /// The new tags and note.
-    pub labels: Option<UserLabels>,
-    /// The labels that the edit is based on. If they have changed since, the edit is not applied.
-    pub expected_labels: Option<UserLabels>,
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EditableFields {
+    pub name: String,
+    pub labels: UserLabels,
+    pub test: TestMembership,
+    pub edited: EditTimes,
 }
 
-impl LibraryEdit {
-    /// An edit that sets the name and labels to those of `card`.
-    pub fn from_card(card: &LibraryCard) -> LibraryEdit {
-        LibraryEdit {
-            name: Some(card.name.clone()),
-            labels: Some(card.labels.clone()),
-            expected_labels: None,
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LibraryEdit {
+    Rename(String),
+    /// It is not applied if the labels are no longer the `expected` ones.
+    Label {
+        labels: UserLabels,
+        expected: UserLabels,
+    },
+    MoveToTest(String),
+    /// Takes over the later edits in another copy of the result.
+    Merge(Box<EditableFields>),
+}
+
+impl EditableFields {
+    pub fn from_card(card: &LibraryCard) -> EditableFields {
+        EditableFields {
+            name: card.name.clone(),
+            labels: card.labels.clone(),
+            test: card.test.clone(),
+            edited: card.edited.clone(),
         }
     }
 
-    /// The card's current labels, if they differ from `expected_labels`.
-    pub fn conflicting_labels<'c>(&self, card: &'c LibraryCard) -> Option<&'c UserLabels> {
-        self.expected_labels
-            .as_ref()
-            .filter(|expected| **expected != card.labels)
-            .map(|_| &card.labels)
+    /// `now` is RFC 3339 in UTC.
+    ///
+    /// # Errors
+    /// The current labels, if they are not those that the edit expects.
+    pub fn apply(&mut self, edit: &LibraryEdit, now: &str) -> Result<(), UserLabels> {
+        let EditableFields { name, labels, test, edited } = self;
+        match edit {
+            LibraryEdit::Rename(new) => set_field(name, &mut edited.name, new, now),
+            LibraryEdit::Label { expected, .. } if expected != labels => return Err(labels.clone()),
+            LibraryEdit::Label { labels: new, .. } => {
+                set_field(&mut labels.tags, &mut edited.tags, &new.tags, now);
+                set_field(&mut labels.note, &mut edited.note, &new.note, now);
+            }
+            LibraryEdit::MoveToTest(id) if *id == test.id => {}
+            LibraryEdit::MoveToTest(id) => {
+                set_field(test, &mut edited.test, &TestMembership::new(id.clone()), now);
+            }
+            LibraryEdit::Merge(other) => self.merge(other),
+        }
+        Ok(())
     }
 
-    /// The run's file after the change. `None` if the name can't be changed.
-    pub fn apply_to_run_json(&self, json: &str) -> Option<String> {
-        let named = match &self.name {
-            Some(name) => replace_name_in_json(json, name)?,
-            None => json.to_string(),
-        };
-        match &self.labels {
-            Some(labels) => replace_labels_in_json(&named, labels),
-            None => Some(named),
+    /// Of each field, the later edit wins. A value without a time only fills an empty field.
+    pub fn merge(&mut self, other: &EditableFields) {
+        let EditableFields { name, labels, test, edited } = self;
+        merge_field(name, &mut edited.name, &other.name, &other.edited.name);
+        merge_field(&mut labels.tags, &mut edited.tags, &other.labels.tags, &other.edited.tags);
+        merge_field(&mut labels.note, &mut edited.note, &other.labels.note, &other.edited.note);
+        merge_field(test, &mut edited.test, &other.test, &other.edited.test);
+        if test.id == other.test.id && test.number == 0 {
+            test.number = other.test.number;
         }
     }
 
-    /// The card after the change. `file_size_bytes`: size of the file.
-    pub fn apply_to_card(&self, mut card: LibraryCard, file_size_bytes: usize) -> LibraryCard {
-        if let Some(name) = &self.name {
-            card.name.clone_from(name);
-        }
-        if let Some(labels) = &self.labels {
-            card.labels.clone_from(labels);
-        }
-        card.bytes = file_size_bytes as u64;
-        card.expires_at.clear();
-        card
+    /// `None` if the file has no name.
+    pub fn write_to_json(&self, json: &str) -> Option<String> {
+        let json = replace_name_in_json(json, &self.name)?;
+        let json = replace_test_in_json(&json, &self.test)?;
+        let json = replace_edit_times_in_json(&json, &self.edited)?;
+        replace_labels_in_json(&json, &self.labels)
+    }
+
+    pub fn write_to_card(&self, card: LibraryCard, file_size_bytes: usize) -> LibraryCard {
+        let EditableFields { name, labels, test, edited } = self.clone();
+        LibraryCard { name, labels, test, edited, bytes: file_size_bytes as u64, ..card }
+    }
+}
+
+fn set_field<T: Clone + PartialEq>(value: &mut T, time: &mut String, new: &T, now: &str) {
+    if value != new {
+        value.clone_from(new);
+        *time = now.into();
+    }
+}
+
+/// Times in UTC sort like their texts.
+fn merge_field<T: Clone + Default + PartialEq>(
+    value: &mut T,
+    time: &mut String,
+    other: &T,
+    other_time: &str,
+) {
+    if other_time > time.as_str() || (time.is_empty() && *value == T::default()) {
+        value.clone_from(other);
+        *time = other_time.into();
     }
 }
 
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::sample::sample_run_view;
+    use fwit_run_file::relabel::is_same_run_ignoring_labels;
 
     use super::*;
 
+    fn sample_fields() -> EditableFields {
+        EditableFields::from_card(&LibraryCard::from_run(&sample_run_view("r", 1.0), 9))
+    }
+
+    fn label(fields: &EditableFields, tags: &str, note: &str) -> LibraryEdit {
+        let labels = UserLabels::from_user_input(tags, note).unwrap();
+        LibraryEdit::Label { labels, expected: fields.labels.clone() }
+    }
+
     #[test]
-    fn edit_updates_file_and_card_consistently() {
-        let json = r#"{"format":"fwit-run","name":"a","plan":{}}"#;
-        let card = LibraryCard {
-            expires_at: "2026-12-01".into(),
-            ..LibraryCard::from_run(&sample_run_view("r", 1.0), 9)
-        };
-        let labels = UserLabels::from_user_input("x", "y").unwrap();
-        let edit = LibraryEdit { labels: Some(labels.clone()), ..LibraryEdit::default() };
-        let file = edit.apply_to_run_json(json).unwrap();
+    fn the_file_gets_all_edits_and_stays_the_same_run() {
+        let mut fields = sample_fields();
+        for edit in [
+            LibraryEdit::Rename("b".into()),
+            label(&fields, "x", ""),
+            LibraryEdit::MoveToTest("t".into()),
+        ] {
+            fields.apply(&edit, "9").unwrap();
+        }
+        let json = r#"{"name":"a","plan":{}}"#;
+        let edited = fields.write_to_json(json).unwrap();
         assert_eq!(
-            file,
-            r#"{"format":"fwit-run","name":"a","labels":{"tags":["x"],"note":"y"},"plan":{}}"#
+            edited,
+            r#"{"name":"b","labels":{"tags":["x"],"note":""},"edited":{"name":"9","tags":"9","note":"","test":"9"},"test":{"id":"t","number":0},"plan":{}}"#
         );
-        let changed = edit.apply_to_card(card, file.len());
-        assert_eq!((changed.name.as_str(), &changed.labels), ("run r", &labels));
-        assert_eq!((changed.bytes, changed.expires_at.as_str()), (file.len() as u64, ""));
-        // A change of the name must not affect the labels, and vice versa.
-        let renamed = LibraryEdit { name: Some("b".into()), ..LibraryEdit::default() };
-        let file = renamed.apply_to_run_json(&file).unwrap();
-        assert!(file.contains(r#""name":"b""#) && file.contains(r#""tags":["x"]"#));
-        let changed = renamed.apply_to_card(changed, 1);
-        assert_eq!(
-            LibraryEdit::from_card(&changed),
-            LibraryEdit { name: Some("b".into()), labels: Some(labels), expected_labels: None }
-        );
-        assert_eq!(LibraryEdit::default().apply_to_run_json(json).unwrap(), json);
-        assert_eq!(renamed.apply_to_run_json("{}"), None);
+        assert!(is_same_run_ignoring_labels(json, &edited));
+        assert_eq!(fields.write_to_json("{}"), None);
     }
 
     #[test]
     fn labels_that_another_tab_has_changed_are_a_conflict() {
-        let labels = |tags: &str| UserLabels::from_user_input(tags, "").unwrap();
-        let card = LibraryCard {
-            labels: labels("theirs"),
-            ..LibraryCard::from_run(&sample_run_view("r", 1.0), 9)
+        let mut fields = sample_fields();
+        let [theirs, mine] = ["theirs", "mine"].map(|tag| label(&fields, tag, ""));
+        fields.apply(&theirs, "1").unwrap();
+        assert_eq!(fields.apply(&mine, "2").unwrap_err().tags, ["theirs"]);
+    }
+
+    #[test]
+    fn copies_merge_to_the_same_fields_in_any_order() {
+        let unedited = EditableFields {
+            labels: UserLabels::from_user_input("from the cli", "").unwrap(),
+            ..sample_fields()
         };
-        let edit = |expected| LibraryEdit {
-            labels: Some(labels("mine")),
-            expected_labels: expected,
-            ..LibraryEdit::default()
-        };
-        assert_eq!(edit(Some(labels("before"))).conflicting_labels(&card), Some(&labels("theirs")));
-        assert_eq!(edit(Some(labels("theirs"))).conflicting_labels(&card), None);
-        assert_eq!(edit(None).conflicting_labels(&card), None);
+        let [mut first, mut second] = [unedited.clone(), unedited.clone()];
+        first.apply(&LibraryEdit::Rename("early".into()), "1").unwrap();
+        second.apply(&LibraryEdit::Rename("late".into()), "2").unwrap();
+        second.apply(&label(&second, "other", "a note"), "3").unwrap();
+        first.apply(&label(&first, "", ""), "4").unwrap();
+        first.apply(&LibraryEdit::MoveToTest("t".into()), "5").unwrap();
+
+        let copies = [sample_fields(), unedited, first, second];
+        let orders = (0..256_usize).map(|n| [0, 2, 4, 6].map(|shift| (n >> shift) % 4));
+        for order in orders.filter(|order| (0..4).all(|copy| order.contains(&copy))) {
+            let mut merged = copies[order[0]].clone();
+            order.iter().chain(&order).for_each(|copy| merged.merge(&copies[*copy]));
+            let EditableFields { name, labels, test, .. } = merged;
+            assert_eq!(
+                [name, labels.tags.concat(), labels.note, test.id],
+                ["late", "", "a note", "t"]
+            );
+        }
+
+        let mut empty = copies[0].clone();
+        empty.merge(&EditableFields { name: "untimed".into(), ..copies[1].clone() });
+        assert_eq!((empty.name, empty.labels), ("run r".into(), copies[1].labels.clone()));
     }
 }

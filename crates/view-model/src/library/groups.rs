@@ -4,13 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use fwit_analysis::run::view::RunEndReason;
-use fwit_run_file::run_id::time_of_id_us;
+use fwit_run_file::membership::SweepMembership;
 use fwit_run_file::timestamp::parse_rfc3339_to_epoch_us;
 use serde::{Deserialize, Serialize};
 
-use super::card::{CARD_VERSION, LibraryCard, UNKNOWN_SETTINGS};
+use super::card::{CARD_VERSION, LibraryCard, LibraryCardKind, UNKNOWN_SETTINGS};
 use super::labels::run_count_label;
-use super::test_runs::TestKey;
 
 /// It is stored apart from its runs, which need not all exist any more.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,77 +61,53 @@ impl RunGroup {
             None => "",
         };
         let simulated = if cards.iter().all(|card| card.simulated) { ", simulated" } else { "" };
-        format!("{kind}{}{simulated}", run_count_label(cards.len()))
+        let finished = describe_incomplete_sweep(&self.ids, cards).map(|part| part + " finished");
+        format!("{kind}{}{simulated}", finished.unwrap_or_else(|| run_count_label(cards.len())))
     }
 }
 
-/// The runs of a sweep follow each other. A gap ends it if it exceeds the usual one by both of these.
-const PAUSE_FACTOR: i64 = 10;
-const MIN_PAUSE_US: i64 = 60_000_000;
-
-/// A file named like `07-name-ID.fwit.json`. The number is that of its combination of settings,
-/// which a sweep runs in a random order, and may repeat.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct NumberedFile<'a> {
-    started_us: i64,
-    number: usize,
-    name: &'a str,
-    id: String,
-}
-
-impl NumberedFile<'_> {
-    fn parse(id: String, file_name: &str) -> Option<NumberedFile<'_>> {
-        const MIN_DIGITS: usize = 2;
-        let (digits, name) =
-            file_name.strip_suffix(&format!("-{id}.fwit.json"))?.split_once('-')?;
-        let number = digits.parse().ok().filter(|_| digits.len() >= MIN_DIGITS)?;
-        Some(NumberedFile { started_us: time_of_id_us(&id)?, number, name, id })
-    }
-}
-
-/// One group for each sweep whose files are among these. `runs` are IDs with the names of their
-/// files.
-pub fn group_sweep_files<'a>(runs: impl Iterator<Item = (String, &'a str)>) -> Vec<RunGroup> {
-    let mut files =
-        Vec::from_iter(runs.filter_map(|(id, file_name)| NumberedFile::parse(id, file_name)));
-    // A run's own name may begin with a number too, but hardly with 0 or with the next one.
-    let numbers = BTreeSet::from_iter(files.iter().map(|file| file.number));
-    files.retain(|file| file.number < 10 || numbers.contains(&(file.number - 1)));
-    files.sort();
-
-    let mut groups = Vec::new();
-    let mut pending = vec![&mut files[..]];
-    while let Some(files) = pending.pop() {
-        if let Some(index) = start_of_another_sweep(files) {
-            let (earlier, later) = files.split_at_mut(index);
-            pending.extend([later, earlier]);
-        } else if files.len() > 1 {
-            files.sort_by_key(|file| file.number);
-            let ids = files.iter().map(|file| file.id.clone()).collect();
-            groups.push(RunGroup { ids, ..RunGroup::default() });
+/// The sweeps that their runs record, and that no group has yet. A folder's group keeps its runs.
+/// `cards` are newest first.
+pub fn find_new_sweeps(groups: &[RunGroup], cards: &[LibraryCard]) -> Vec<RunGroup> {
+    let members = groups.iter().flat_map(|group| group.ids.iter().map(move |id| (id, group)));
+    let group_of = BTreeMap::from_iter(members);
+    let mut sweeps = BTreeMap::<&str, Vec<(usize, &String)>>::new();
+    for card in cards.iter().rev() {
+        let is_in_folder = group_of.get(&card.id).is_some_and(|group| group.folder.is_some());
+        if let Some(sweep) = card.sweep.as_ref().filter(|_| !is_in_folder) {
+            sweeps.entry(&sweep.id).or_default().push((sweep.combination, &card.id));
         }
     }
-    groups
+
+    let to_group = |mut runs: Vec<(usize, &String)>| {
+        runs.sort_by_key(|(combination, _)| *combination);
+        RunGroup {
+            ids: runs.into_iter().map(|(_, id)| id.clone()).collect(),
+            ..RunGroup::default()
+        }
+    };
+    let is_new = |sweep: &RunGroup| {
+        sweep.ids.len() > 1 && sweep.ids.iter().any(|id| !group_of.contains_key(id))
+    };
+    sweeps.into_values().map(to_group).filter(is_new).collect()
 }
 
-/// `files` are in the order of time. `None` if they are all of one sweep.
-fn start_of_another_sweep(files: &[NumberedFile]) -> Option<usize> {
-    let gap_before = |index: &usize| files[*index].started_us - files[index - 1].started_us;
-    let mut by_gap = Vec::from_iter(1..files.len());
-    by_gap.sort_by_key(gap_before);
-    let longest = *by_gap.last()?;
-    let usual_gap_us = gap_before(&by_gap[(by_gap.len() - 1) / 2]);
-    if gap_before(&longest) > PAUSE_FACTOR * usual_gap_us + MIN_PAUSE_US {
-        return Some(longest);
-    }
-    // Within a sweep, a number always has the same name.
-    let mut latest = BTreeMap::new();
-    files.iter().enumerate().find_map(|(index, file)| {
-        let earlier = latest
-            .insert(file.number, index)
-            .filter(|earlier| files[*earlier].name != file.name)?;
-        (earlier + 1..=index).max_by_key(gap_before)
-    })
+/// `7 of 9 runs`, if all of these runs are of one sweep, and the library lacks a finished run of it.
+pub fn describe_incomplete_sweep(ids: &[String], cards: &[LibraryCard]) -> Option<String> {
+    let ids = BTreeSet::from_iter(ids);
+    let mut sweeps =
+        cards.iter().filter(|card| ids.contains(&card.id)).map(|card| card.sweep.as_ref());
+    let sweep = sweeps.next()??;
+    let is_same = |other: Option<&SweepMembership>| other.is_some_and(|other| other.id == sweep.id);
+    // A run that its threshold has stopped counts as a result.
+    let is_finished = |card: &&LibraryCard| {
+        card.ended == RunEndReason::Completed
+            || (card.ended == RunEndReason::Stopped && card.has_failed_check)
+    };
+    let finished =
+        cards.iter().filter(|card| is_same(card.sweep.as_ref())).filter(is_finished).count();
+    (sweeps.all(is_same) && finished < sweep.runs)
+        .then(|| format!("{finished} of {}", run_count_label(sweep.runs)))
 }
 
 /// One group for each top-level folder, named after the deepest folder that has all its runs.
@@ -199,7 +174,7 @@ pub fn list_entries(sorted: &[&LibraryCard], groups: &[RunGroup]) -> Vec<ListEnt
     #[derive(PartialEq, Eq, PartialOrd, Ord)]
     enum Owner<'a> {
         Group(usize),
-        Test(TestKey<'a>),
+        Test(&'a str),
         Nobody(&'a str),
     }
 
@@ -213,7 +188,8 @@ pub fn list_entries(sorted: &[&LibraryCard], groups: &[RunGroup]) -> Vec<ListEnt
     for card in sorted {
         let owner = match group_of.get(&card.id) {
             Some(index) => Owner::Group(*index),
-            None => TestKey::from_card(card).map_or(Owner::Nobody(&card.id), Owner::Test),
+            None if card.kind == LibraryCardKind::Run => Owner::Test(&card.test.id),
+            None => Owner::Nobody(&card.id),
         };
         let position = *positions.entry(owner).or_insert(lists.len());
         lists.resize(positions.len(), Vec::new());
@@ -286,6 +262,8 @@ pub fn nearest_run_with_settings_hash(
 
 #[cfg(test)]
 mod tests {
+    use fwit_run_file::membership::TestMembership;
+
     use super::*;
 
     #[test]
@@ -297,7 +275,11 @@ mod tests {
         }
         let sample =
             LibraryCard::from_run(&fwit_analysis::run::sample::sample_run_view("a", 1.0), 0);
-        let card = |id: String| LibraryCard { name: id.replace('g', "f"), id, ..sample.clone() };
+        let card = |id: String| LibraryCard {
+            test: TestMembership::new(id.replace('g', "f")),
+            id,
+            ..sample.clone()
+        };
         let cards = Vec::from_iter(ids("fdbecag").into_iter().map(card));
         let entries = list_entries(&Vec::from_iter(&cards), &groups);
         assert_eq!(
@@ -307,45 +289,23 @@ mod tests {
     }
 
     #[test]
-    fn the_files_of_each_sweep_form_a_group() {
-        let files = [
-            (2, "100001-b"),
-            (1, "100001-z"),
-            (3, "100009-c"),
-            (1, "110000-d"),
-            (2, "110005-e"),
-            (50, "120000-f"),
-        ]
-        .map(|(number, id)| {
-            (format!("20261230-{id}"), format!("{number:02}-clients-20261230-{id}.fwit.json"))
-        });
-        let groups = group_sweep_files(files.iter().map(|(id, name)| (id.clone(), name.as_str())));
-        let ends = |group: &RunGroup| {
-            String::from_iter(group.ids.iter().filter_map(|id| id.chars().last()))
+    fn a_recorded_sweep_is_a_group_that_says_what_it_lacks() {
+        let sample =
+            LibraryCard::from_run(&fwit_analysis::run::sample::sample_run_view("a", 1.0), 0);
+        let card = |(id, sweep, combination): (&str, &str, usize)| LibraryCard {
+            id: id.into(),
+            sweep: Some(SweepMembership { id: sweep.into(), combination, runs: 3 }),
+            ..sample.clone()
         };
-        assert_eq!(Vec::from_iter(groups.iter().map(ends)), ["zbc", "de"]);
-    }
+        let mut cards = [("d", "y", 0), ("c", "x", 1), ("b", "x", 0), ("a", "x", 1)].map(card);
+        let groups = find_new_sweeps(&[], &cards);
+        assert_eq!(Vec::from_iter(groups.iter().map(|group| group.ids.concat())), ["bac"]);
+        assert_eq!(find_new_sweeps(&groups, &cards), []);
 
-    #[test]
-    fn shuffled_and_repeated_runs_stay_together() {
-        let runs = [
-            (0, "03-a"),
-            (5, "01-a"),
-            (10, "02-a"),
-            (15, "02-a"),
-            (20, "03-a"),
-            (25, "01-a"),
-            (35, "04-b"),
-            (40, "02-b"),
-            (45, "01-b"),
-            (50, "03-b"),
-        ];
-        let files = runs.map(|(second, name)| {
-            let id = format!("20261230-1000{second:02}-x");
-            (format!("{name}-{id}.fwit.json"), id)
-        });
-        let groups = group_sweep_files(files.iter().map(|(name, id)| (id.clone(), name.as_str())));
-        assert_eq!(Vec::from_iter(groups.iter().map(|group| group.ids.len())), [6, 4]);
+        assert_eq!(groups[0].describe(&cards[1..]), "sweep, 3 runs");
+        cards[1].ended = RunEndReason::Recovered;
+        assert_eq!(groups[0].describe(&cards[1..]), "sweep, 2 of 3 runs finished");
+        assert_eq!(describe_incomplete_sweep(&["d".into(), "a".into()], &cards), None);
     }
 
     #[test]

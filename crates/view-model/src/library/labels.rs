@@ -60,6 +60,14 @@ pub fn recovered_run_message(card: &LibraryCard) -> String {
     format!("“{}” was cut off: {saved}.", card.name)
 }
 
+/// Says that these runs are only in memory.
+pub fn describe_unsaved_runs(count: usize) -> String {
+    format!(
+        "{} could not be stored, and will be lost when this page closes.",
+        run_count_label(count)
+    )
+}
+
 /// How long the browser keeps the page's data.
 pub fn describe_storage_persistence(
     is_persistent: Option<bool>,

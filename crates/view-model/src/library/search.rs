@@ -39,19 +39,16 @@ impl LibraryQuery {
         search
     }
 
-    pub fn matches(&self, card: &LibraryCard) -> bool {
-        self.matches_in_folder(card, "")
-    }
-
-    /// Terms may also match the path of the run's folder.
-    pub fn matches_in_folder(&self, card: &LibraryCard, folder: &str) -> bool {
+    /// Terms may also match `context`, which has what the list shows besides the card, such as the
+    /// run's folder and its local time.
+    pub fn matches(&self, card: &LibraryCard, context: &str) -> bool {
         let tags =
             || card.labels.tags.iter().map(|tag| fold_case_and_accents(&tag.replace('"', "")));
         let tool = fold_case_and_accents(card.imported_from().unwrap_or("fwit"));
         self.tags.iter().all(|required| tags().any(|tag| tag == *required))
             && self.tools.iter().all(|required| tool.contains(required))
             && self.properties.iter().all(|property| property.applies_to(card))
-            && has_all_terms(card, folder, &self.terms)
+            && has_all_terms(card, context, &self.terms)
     }
 }
 
@@ -138,12 +135,12 @@ fn split_query_terms(text: &str) -> Vec<String> {
 
 const MAX_SHORT_NUMBER_DIGITS: usize = 3;
 
-/// Whether the card or the path of its folder has each of the terms, which must be folded.
-fn has_all_terms(card: &LibraryCard, folder: &str, terms: &[String]) -> bool {
+/// Whether the card or its context has each of the terms, which must be folded.
+fn has_all_terms(card: &LibraryCard, context: &str, terms: &[String]) -> bool {
     if terms.is_empty() {
         return true;
     }
-    let text = searchable_text(card) + "\n" + &fold_case_and_accents(folder);
+    let text = searchable_text(card) + "\n" + &fold_case_and_accents(context);
     terms.iter().all(|term| contains_term(&text, term))
 }
 
@@ -170,7 +167,10 @@ fn searchable_text(card: &LibraryCard) -> String {
         &labels::card_plan_summary(card),
         &card.id,
         &card.headline,
-        &card.started_at,
+        &Some(card.test.number)
+            .filter(|number| *number > 0)
+            .map(|number| format!("Run {number}"))
+            .unwrap_or_default(),
         // The badges.
         if card.kind == LibraryCardKind::Experiment { "experiment" } else { "" },
         if card.simulated { "simulated" } else { "" },
@@ -200,7 +200,7 @@ mod tests {
     }
 
     fn matches_sample_card(text: &str) -> bool {
-        LibraryQuery::parse(text).matches(&sample_card())
+        LibraryQuery::parse(text).matches(&sample_card(), "")
     }
 
     #[test]
@@ -243,7 +243,7 @@ mod tests {
         let k6 =
             LibraryCard { tool: "k6".into(), simulated: true, warning_count: 1, ..sample_card() };
         for text in ["tool:K6", "is:imported", "is:simulated is:doubtful", "k6"] {
-            assert!(LibraryQuery::parse(text).matches(&k6), "{text}");
+            assert!(LibraryQuery::parse(text).matches(&k6, ""), "{text}");
         }
         let all = |kind: &str| {
             let card = LibraryCard {
@@ -251,7 +251,7 @@ mod tests {
                 kind: LibraryCardKind::Experiment,
                 ..sample_card()
             };
-            LibraryQuery::parse(&format!("is:{kind}")).matches(&card)
+            LibraryQuery::parse(&format!("is:{kind}")).matches(&card, "")
         };
         assert_eq!(
             CardProperty::ALL.map(CardProperty::keyword).map(all),
@@ -276,7 +276,7 @@ mod tests {
             labels: UserLabels::from_user_input("a\"b", "").unwrap(),
             ..sample_card()
         };
-        assert!(LibraryQuery::parse(&add_tag_filter("", "a\"b")).matches(&quotes));
+        assert!(LibraryQuery::parse(&add_tag_filter("", "a\"b")).matches(&quotes, ""));
     }
 
     #[test]

@@ -1,84 +1,109 @@
-//! Finds the runs of a test. A test is a name and its hosts, and is stored nowhere.
+//! The runs of a test, which have the same test ID.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_analysis::judgement::series::judge_steps;
-use fwit_analysis::run::intervals::settings_hash;
 use fwit_analysis::run::view::Measure;
-use fwit_plan::plan::Plan;
-use fwit_plan::plan::name::{is_generated_name, test_name};
-use fwit_plan::plan::serialization::to_plan_file;
+use fwit_plan::plan::name::is_stickiness_label;
+use fwit_run_file::membership::TestMembership;
 
-use super::card::{LibraryCard, LibraryCardKind, describe_hosts};
+use super::card::{LibraryCard, LibraryCardKind};
+use super::groups::RunGroup;
+use super::trend::describe_setup_changes;
 use crate::comparison::headline::describe_step;
 
 /// A test's row shows and judges only its latest runs.
 pub const MAX_RECENT_RUNS: usize = 20;
 
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct TestKey<'a> {
-    name: String,
-    hosts: &'a str,
-    tool: &'a str,
-}
-
-impl TestKey<'_> {
-    /// `None` for an experiment, and for a recovered run until it is kept: a closed row would hide that
-    /// it will be deleted.
-    pub fn from_card(card: &LibraryCard) -> Option<TestKey<'_>> {
-        (card.kind == LibraryCardKind::Run && card.expires_at.is_empty()).then(|| TestKey {
-            name: test_name(&card.name),
-            hosts: &card.host,
-            tool: &card.tool,
-        })
+/// Gives the next numbers of their tests to the runs that have none, oldest first. Runs of a sweep or
+/// of one of the `groups` get none. `cards` are newest first. Returns the changed ones.
+pub fn number_new_runs<'a>(
+    cards: &'a mut [LibraryCard],
+    groups: &[RunGroup],
+) -> Vec<&'a LibraryCard> {
+    let mut highest = BTreeMap::<String, u32>::new();
+    for TestMembership { id, number } in cards.iter().map(|card| &card.test) {
+        let known = highest.entry(id.clone()).or_default();
+        *known = (*known).max(*number);
     }
+
+    let grouped = BTreeSet::from_iter(groups.iter().flat_map(|group| &group.ids));
+    let mut changed = Vec::new();
+    for card in cards.iter_mut().rev() {
+        let is_single = card.sweep.is_none() && !grouped.contains(&card.id);
+        if card.test.number == 0 && card.kind == LibraryCardKind::Run && is_single {
+            let number = highest.entry(card.test.id.clone()).or_default();
+            *number = number.saturating_add(1);
+            card.test.number = *number;
+            changed.push(&*card);
+        }
+    }
+    changed
 }
 
-/// Oldest first, with the run `id` itself. `cards` are newest first.
-pub fn runs_of_same_test<'a>(cards: &'a [LibraryCard], id: &str) -> Vec<&'a LibraryCard> {
-    let key = cards.iter().find(|card| card.id == id).and_then(TestKey::from_card);
-    cards.iter().rev().filter(|card| key.is_some() && TestKey::from_card(card) == key).collect()
-}
-
-/// The run that a start of this plan repeats. A generated name says nothing about the requests, so
-/// the settings must be equal then. `cards` are newest first.
-pub fn latest_run_of_plan<'a>(cards: &'a [LibraryCard], plan: &Plan) -> Option<&'a LibraryCard> {
-    let file = to_plan_file(plan);
-    let key = TestKey { name: test_name(&plan.name), hosts: &describe_hosts(&file), tool: "" };
-    let settings = is_generated_name(&plan.name).then(|| settings_hash(&file));
-    let mut own = cards.iter().filter(|card| TestKey::from_card(card).as_ref() == Some(&key));
-    own.find(|card| {
-        card.measured_s > 0.0
-            && !card.is_capacity_search
-            && settings.is_none_or(|hash| hash == card.setting)
+/// The runs that a new run of the test may be compared with, newest first like `cards`. They are no
+/// part of a sweep, and no capacity search.
+pub fn plain_runs_of_test<'a>(
+    cards: &'a [LibraryCard],
+    test_id: &'a str,
+) -> impl Iterator<Item = &'a LibraryCard> {
+    cards.iter().filter(move |card| {
+        card.test.id == test_id && card.test.number > 0 && !card.is_capacity_search
     })
+}
+
+/// Each test with the name of its latest run, newest first like `cards`.
+pub fn list_tests(cards: &[LibraryCard]) -> Vec<&LibraryCard> {
+    let mut seen = BTreeSet::new();
+    let runs = cards.iter().filter(|card| card.test.number > 0);
+    runs.filter(|card| seen.insert(&card.test.id)).collect()
 }
 
 /// Compared runs that are only numbered get the numbers that they have in their test.
 pub fn number_as_in_test(names: Vec<String>, ids: &[String], cards: &[LibraryCard]) -> Vec<String> {
-    let label = |index: usize| format!("run {}", index + 1);
-    let Some(first) = ids.first().filter(|_| names.iter().cloned().eq((0..ids.len()).map(label)))
-    else {
+    let label = |number: u32| format!("run {number}");
+    if !names.iter().cloned().eq((1..=ids.len() as u32).map(label)) {
         return names;
+    }
+    let tests = ids.iter().filter_map(|id| Some(&cards.iter().find(|card| card.id == *id)?.test));
+    let tests = Vec::from_iter(tests.filter(|test| test.number > 0));
+    let numbers = BTreeSet::from_iter(tests.iter().map(|test| test.number));
+    if numbers.len() < ids.len() || tests.iter().any(|test| test.id != tests[0].id) {
+        return names;
+    }
+    tests.iter().map(|test| label(test.number)).collect()
+}
+
+/// `Run 3`, with what its name adds to `name_of_test`: `Run 4, not sticky`. Without a number, its name.
+pub fn label_in_test(run: &LibraryCard, name_of_test: &str) -> String {
+    if run.test.number == 0 {
+        return run.name.clone();
+    }
+    let is_own = |part: &&str| {
+        is_stickiness_label(part) || name_of_test.split(", ").all(|known| known != *part)
     };
-    let runs = runs_of_same_test(cards, first);
-    let numbered = ids.iter().map(|id| runs.iter().position(|card| card.id == *id).map(label));
-    numbered.collect::<Option<_>>().unwrap_or(names)
+    let label = format!("Run {}", run.test.number);
+    run.name.split(", ").filter(is_own).fold(label, |label, part| label + ", " + part)
 }
 
 /// That of the latest run, or else the latest lasting change if nothing has failed in that run.
 /// `runs` are oldest first.
 pub fn test_headline(runs: &[LibraryCard]) -> String {
     let Some(latest) = runs.last() else { return String::new() };
-    let first = runs.len().saturating_sub(MAX_RECENT_RUNS);
     if latest.errors > 0 || latest.has_failed_check {
         return latest.headline.clone();
     }
-    let steps = judge_steps(
-        &Vec::from_iter(runs[first..].iter().map(|card| &card.figures)),
-        Measure::Cluster,
-    );
-    match steps.last() {
-        Some(step) => describe_step(step, &format!("Run {}", first + step.run_after + 1), true),
-        None => latest.headline.clone(),
+    let recent = &runs[runs.len().saturating_sub(MAX_RECENT_RUNS)..];
+    let figures = Vec::from_iter(recent.iter().map(|card| &card.figures));
+    let Some(step) = judge_steps(&figures, Measure::Cluster).pop() else {
+        return latest.headline.clone();
+    };
+
+    let [before, after] = [step.run_before, step.run_after].map(|run| &recent[run]);
+    let headline = describe_step(&step, &label_in_test(after, &after.name), true);
+    match describe_setup_changes(before, after).join("; ") {
+        changes if changes.is_empty() => headline,
+        changes => format!("{headline} The plan changed there ({changes})."),
     }
 }
 
@@ -87,31 +112,56 @@ mod tests {
     use fwit_analysis::run::sample::sample_run_view;
 
     use super::*;
+    use crate::library::card::computed_test;
+
+    /// Newest first. Each has an ID and a test.
+    fn cards_of(runs: &[(&str, &str)]) -> Vec<LibraryCard> {
+        let sample = LibraryCard::from_run(&sample_run_view("a", 1.0), 0);
+        let card = |(id, test): &(&str, &str)| LibraryCard {
+            id: (*id).into(),
+            test: TestMembership::new((*test).into()),
+            ..sample.clone()
+        };
+        runs.iter().map(card).collect()
+    }
 
     #[test]
-    fn a_test_is_a_name_and_its_hosts() {
-        let sample = LibraryCard::from_run(&sample_run_view("a", 1.0), 0);
-        let cards = [
-            ("e", "Shop, not sticky", "a:1"),
-            ("d", "Shop", "b:1"),
-            ("c", "Search", "a:1"),
-            ("b", "Shop", "a:1"),
-            ("a", "Shop", "a:1"),
-        ]
-        .map(|(id, name, host)| LibraryCard {
-            id: id.into(),
-            name: name.into(),
-            host: host.into(),
-            ..sample.clone()
-        });
-        assert_eq!(
-            String::from_iter(runs_of_same_test(&cards, "b").iter().map(|card| card.id.as_str())),
-            "abe"
-        );
+    fn without_an_id_a_test_is_a_name_its_hosts_and_its_tool() {
+        let shop = computed_test("Shop", "a:1", "");
+        assert_eq!(computed_test("Shop, not sticky", "a:1", ""), shop);
+        for other in [("Shop", "b:1", ""), ("Search", "a:1", ""), ("Shop", "a:1", "k6")] {
+            assert_ne!(computed_test(other.0, other.1, other.2), shop);
+        }
+    }
+
+    #[test]
+    fn a_run_keeps_its_number_and_only_plain_runs_are_baselines() {
+        let mut cards = cards_of(&[("e", "x"), ("d", "y"), ("c", "x"), ("b", "x"), ("a", "x")]);
+        let group = RunGroup { ids: vec!["b".into()], ..RunGroup::default() };
+        assert_eq!(number_new_runs(&mut cards, std::slice::from_ref(&group)).len(), 4);
+        cards.pop();
+        cards.splice(..0, cards_of(&[("f", "x")]));
+        cards[0].is_capacity_search = true;
+        number_new_runs(&mut cards, &[group]);
+        assert_eq!(Vec::from_iter(cards.iter().map(|card| card.test.number)), [4, 3, 1, 2, 0]);
+        assert_eq!(String::from_iter(plain_runs_of_test(&cards, "x").map(|card| &*card.id)), "ec");
+
         let names = |ids: [&str; 2]| {
             number_as_in_test(vec!["run 1".into(), "run 2".into()], &ids.map(String::from), &cards)
         };
-        assert_eq!(names(["b", "e"]), ["run 2", "run 3"]);
-        assert_eq!(names(["b", "d"]), ["run 1", "run 2"]);
+        assert_eq!(names(["c", "e"]), ["run 2", "run 3"]);
+        assert_eq!(names(["e", "d"]), ["run 1", "run 2"]);
+    }
+
+    #[test]
+    fn a_step_names_the_change_of_the_load() {
+        let run = |index: usize| {
+            let mut view =
+                sample_run_view("r", if index < 4 { 25.0 + index as f64 / 9.0 } else { 1.0 });
+            view.file.plan.load.clients = if index < 4 { 32 } else { 4 };
+            LibraryCard::from_run(&view, 0)
+        };
+        let headline = test_headline(&Vec::from_iter((0..7).map(run)));
+        assert!(headline.contains("Clients: 32 → 4"), "{headline}");
     }
 }

@@ -355,7 +355,7 @@ fn summarize_changes(changes: &[String]) -> String {
 }
 
 /// The differences between two runs that are not due to chance or the cluster.
-fn describe_setup_changes(before: &LibraryCard, card: &LibraryCard) -> Vec<String> {
+pub(super) fn describe_setup_changes(before: &LibraryCard, card: &LibraryCard) -> Vec<String> {
     let mut changes = Vec::new();
     if measured_by(before) != measured_by(card) {
         changes.push(format!("Measured by: {} → {}", measured_by(before), measured_by(card)));

@@ -179,6 +179,7 @@ pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
 pub fn matches_preset(draft: &PlanDraft, preset_name: &str) -> bool {
     apply_preset(draft, preset_name).is_some_and(|mut preset| {
         preset.name.clone_from(&draft.name);
+        preset.has_automatic_name = draft.has_automatic_name;
         preset == *draft
     })
 }
@@ -234,22 +235,13 @@ pub fn automatic_plan_name(draft: &PlanDraft) -> String {
     parts.name_with_stickiness()
 }
 
-/// Changes a draft. If its name is automatic, it is updated.
+/// Changes a draft. An automatic name follows, unless the change is one of the name.
 pub fn edit_draft_updating_name(draft: &mut PlanDraft, change: impl FnOnce(&mut PlanDraft)) {
-    let automatic = current_name_if_automatic(draft);
+    let name = draft.name.clone();
     change(draft);
-    if automatic.is_some_and(|name| draft.name == name) {
+    if draft.has_automatic_name && draft.name == name {
         draft.name = automatic_plan_name(draft);
     }
-}
-
-fn current_name_if_automatic(draft: &PlanDraft) -> Option<String> {
-    let name = name::upgrade_legacy_name(&draft.name);
-    // Earlier releases named the stickiness even without a leader.
-    let spellings = [name.replace(", sticky", ""), name];
-    let is_automatic =
-        name::is_default_name(&draft.name) || spellings.contains(&automatic_plan_name(draft));
-    is_automatic.then(|| draft.name.clone())
 }
 
 /// The name of the simulated cluster in a draft. `None` if its parameters are not those of a
@@ -331,10 +323,10 @@ mod tests {
             "as a run of it would be named"
         );
         use_own_cluster(&mut draft);
-        edit_draft_updating_name(&mut draft, |d| d.name = "mine".into());
+        edit_draft_updating_name(&mut draft, |d| d.set_field_text("name", "mine"));
         edit_draft_updating_name(&mut draft, |d| d.set_field_text("load.entities", "60"));
         assert_eq!(draft.name, "mine");
-        edit_draft_updating_name(&mut draft, |d| d.name = String::new());
+        edit_draft_updating_name(&mut draft, |d| d.set_field_text("name", ""));
         edit_draft_updating_name(&mut draft, |d| d.set_field_text("load.model", "open"));
         assert_eq!(draft.name, "100/s, not sticky, 3 nodes");
         edit_draft_updating_name(&mut draft, |d| d.stages = "0→300 in 5s, 300 for 15s".into());

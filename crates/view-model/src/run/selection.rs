@@ -2,6 +2,8 @@
 
 use fwit_analysis::run::select::RunSelection;
 use fwit_chart::number::format_time_range;
+use fwit_plan::plan::duration::parse_duration_to_seconds;
+use fwit_quantities::units::parse_decimal;
 
 use crate::filter_names::OPERATION_KINDS;
 use crate::number_format::format_elapsed;
@@ -42,9 +44,12 @@ pub fn format_second(second: i64, length_s: u32) -> String {
     }
 }
 
-/// Reads `645`, `10:45` or `1:02:03`.
+/// Reads `645`, `2,5`, `5s`, `10:45` or `1:02:03`. A time in the warm-up may be negative.
 pub fn parse_seconds(text: &str) -> Option<f64> {
-    text.split(':').try_fold(0.0, |sum, part| Some(60.0 * sum + part.trim().parse::<f64>().ok()?))
+    let text = text.replace(',', ".");
+    let on_clock =
+        text.split(':').try_fold(0.0, |sum, part| Some(60.0 * sum + parse_decimal(part)?));
+    on_clock.or_else(|| parse_duration_to_seconds(&text))
 }
 
 #[cfg(test)]

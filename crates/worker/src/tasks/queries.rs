@@ -5,19 +5,20 @@ use fwit_analysis::run::merge::PartJoiner;
 use fwit_analysis::run::read_run_with_view;
 use fwit_analysis::run::recovery::recover_run;
 use fwit_page_forms::draft_yaml::draft_to_yaml;
-use fwit_page_forms::target::Target;
+use fwit_page_forms::target::{AppliedText, Target};
 use fwit_plan::data::{RunInputs, SuppliedFile, SuppliedInputs};
 use fwit_plan::json::to_compact_string;
 use fwit_plan::plan::PlanDraft;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, parse_protocol};
 use fwit_request_import::RequestOrder;
 use fwit_run_file::{RunFileError, read_run_file};
+use fwit_tasks::undo_fault::undo_fault;
 use fwit_tasks::{check, to_opened_run, trial};
 use fwit_worker_protocol::{
     ApplyText, CalibrateBrowser, CheckConnections, DescribeDataFile, EncodeLink, ExportK6Script,
     ExportRun, ExportedFile, ExtractComparedPart, FindAddresses, IdentifyNode, JoinParts,
     ListOperations, OpenFile, OpenedExperiment, OpenedItem, OpenedRun, PackForReport, QueryRequest,
-    RecoverRun, RunKey, SummarizeSelection, TextPurpose, TryProtocol, WriteYaml,
+    RecoverRun, RunKey, SummarizeSelection, TextPurpose, TryProtocol, UndoFault, WriteYaml,
 };
 
 use super::files::RunFileCache;
@@ -49,6 +50,9 @@ pub(super) fn handle_query(
         QueryRequest::IdentifyNode(IdentifyNode { plan_json, api_key }) => {
             let work = check::probe_node_status(BrowserHost::new(port), plan_json, api_key);
             port.spawn_and_reply::<IdentifyNode>(id, work);
+        }
+        QueryRequest::UndoFault(request) => {
+            port.spawn_and_reply::<UndoFault>(id, undo_fault(BrowserHost::new(port), request));
         }
         QueryRequest::TryProtocol(request) => {
             let work = trial::run_trial(BrowserHost::new(port), request);
@@ -127,7 +131,12 @@ fn apply_text_to_target(
         fwit_plan::json::parse_json(target_json.as_bytes()).map_err(|error| error.to_string())?;
     target.draft.native = is_native.then(Default::default);
     let applied = match purpose {
-        TextPurpose::Replace => target.apply_text(text, only, RequestOrder::Ignored),
+        TextPurpose::Replace if target.needs_choice_of_order(text) => {
+            Ok(AppliedText { needs_order: true, ..AppliedText::default() })
+        }
+        TextPurpose::Replace | TextPurpose::ReplaceAsMix => {
+            target.apply_text(text, only, RequestOrder::Ignored)
+        }
         TextPurpose::ReplaceInOrder => target.apply_text(text, only, RequestOrder::Kept),
         TextPurpose::AddRequests => target.add_text(text, only),
         TextPurpose::EditYaml => target.apply_yaml(text),

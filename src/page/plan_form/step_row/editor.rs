@@ -4,11 +4,14 @@ use fwit_page_forms::request_list::RowEdit;
 use fwit_page_forms::request_text::RequestField;
 use fwit_page_forms::row_id::{RequestRole, RowId};
 use fwit_plan::protocol::HttpMethod;
+use fwit_plan::secret::SECRET_MASK;
 use leptos::prelude::*;
 
 use super::RowHandle;
 use super::response::render_response;
+use crate::browser::focus;
 use crate::page::components::{ManualLink, render_button};
+use crate::page::state::RowText;
 
 /// A field whose text is applied when the user leaves it. Only one row is open, so its ID is unique.
 struct RowField {
@@ -63,11 +66,34 @@ impl RowField {
     fn render(&self, handle: RowHandle, value: Signal<String>) -> AnyView {
         let RowField { id, label, example, to_edit } = *self;
         let has_lines = [BODY.id, HEADERS.id].contains(&id);
+        let row_text = handle.form().target.row_text;
+        let keep = move |text: String, problem| {
+            row_text.set(Some(RowText { row: handle.id, field_id: id.into(), text, problem }));
+        };
+        let typed = Memo::new(move |_| {
+            row_text.get().filter(|typed| typed.row == handle.id && typed.field_id == id)
+        });
         let apply = move |text: String| {
-            if text != value.get_untracked() {
-                handle.edit(to_edit(text));
+            let result = match &text {
+                same if *same == value.get_untracked() => Ok(()),
+                masked if masked.contains(SECRET_MASK) => {
+                    Err(format!("Replace {SECRET_MASK} by the secret, which was not kept."))
+                }
+                new => handle.try_edit(to_edit(new.clone())),
+            };
+            match result {
+                Ok(()) => row_text.set(None),
+                Err(problem) => keep(text, Some(problem)),
             }
         };
+        // The user has left this field by a reload.
+        request_animation_frame(move || {
+            if let Some(Some(left)) = typed.try_get_untracked().filter(|_| !focus::has_focus(id)) {
+                apply(left.text);
+            }
+        });
+        let shown = Memo::new(move |_| typed.get().map_or_else(|| value.get(), |typed| typed.text));
+        let problem = Memo::new(move |_| typed.get()?.problem);
         let on_key = move |event: leptos::ev::KeyboardEvent| {
             // Ctrl + Enter starts the load, which needs this text.
             if event.key() == "Enter" && (!has_lines || event.ctrl_key() || event.meta_key()) {
@@ -76,9 +102,10 @@ impl RowField {
             }
         };
         view! {
-            <label class="field">
+            <label class="field" class:field-wrong=move || problem.read().is_some()>
                 {label}
-                <textarea id=id rows="1" spellcheck="false" autocapitalize="off" placeholder=example prop:value=value on:keydown=on_key on:change:target=move |event| apply(event.target().value())></textarea>
+                <textarea id=id rows="1" spellcheck="false" autocapitalize="off" placeholder=example prop:value=shown on:keydown=on_key on:input:target=move |event| keep(event.target().value(), None) on:change:target=move |event| apply(event.target().value())></textarea>
+                <span class="problems" role="alert">{move || problem.get().map(|text| view! { <p>{text}</p> })}</span>
             </label>
         }.into_any()
     }
@@ -107,12 +134,15 @@ pub(super) fn render_editor(handle: RowHandle) -> AnyView {
         }));
     }
     buttons.push(render_button("button-quiet", "Remove", move || handle.edit(RowEdit::Remove)));
+    let typed = handle.form().target.row_text.get();
+    let has_rare_text =
+        typed.is_some_and(|typed| [HEADERS.id, NAME.id, ID.id].contains(&&*typed.field_id));
     view! {
         <div class="request-editor">
             <div>
                 <div class="request-fields">{render_main_fields(handle)}</div>
                 <div class="request-more">
-                    <details class="fold">
+                    <details class="fold" open=has_rare_text>
                         <summary>"Headers and more"</summary>
                         <div class="request-fields">{render_rare_fields(handle)}</div>
                         <ManualLink page="your-api.html" text="IDs, logins, data files and generated values" />

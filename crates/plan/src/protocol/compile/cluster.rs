@@ -145,7 +145,16 @@ impl ProtocolCompiler {
                 expects_no_response: spec.unanswered,
                 request,
                 undo: undo.flatten(),
+                duration_parameter: spec.duration_parameter.clone(),
             };
+            let is_unreserved = |byte: u8| byte.is_ascii_alphanumeric() || b"-._".contains(&byte);
+            let is_invalid = |name: &String| name.is_empty() || !name.bytes().all(is_unreserved);
+            if spec.duration_parameter.as_ref().is_some_and(is_invalid) {
+                self.add_problem(
+                    &format!("{field_path}.duration_parameter"),
+                    "must be a name of letters, digits, “-”, “.” and “_”",
+                );
+            }
             if fault.needs_second_node() && !has_node_ids {
                 self.add_problem(
                     &format!("{field_path}.request"),
@@ -395,12 +404,18 @@ mod tests {
     #[test]
     fn etcd_leader_transfer_targets_a_node_id() {
         let etcd = built_in_protocol("etcd").unwrap();
-        let request = etcd.fault_request(0, "8689540491507038461").unwrap();
+        let request = etcd.fault_request(0, "8689540491507038461", None).unwrap();
         assert_eq!(request.path, "/v3/maintenance/transfer-leadership");
         assert_eq!(request.body, r#"{"targetID":"8689540491507038461"}"#);
         assert!(etcd.undo_fault_request(0).is_none() && etcd.faults()[0].needs_second_node());
         let insi = built_in_protocol("insi").unwrap();
         assert_eq!(insi.undo_fault_request(0).unwrap().path, "/fault/resume");
+        let pause = |duration| insi.fault_request(0, "", duration).unwrap().path;
+        assert_eq!(pause(None), "/fault/pause");
+        assert_eq!(
+            pause(Some(fwit_quantities::units::Micros(5_000_000))),
+            "/fault/pause?for_ms=5000"
+        );
         // An operation must not refer to another node.
         let mut file = insi.source_file().clone();
         file.operations[0].request.path = "/${target}".into();

@@ -98,6 +98,10 @@ pub struct FaultSpec {
     /// Undoes the fault.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub undo: Option<RequestSpec>,
+    /// A query parameter of `request`, for a node that can end the fault by itself. It gets the
+    /// duration of a timed fault, in milliseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub duration_parameter: Option<String>,
 }
 
 /// How to subscribe to events.
