@@ -24,12 +24,14 @@ mod profile;
 pub mod sentence;
 pub mod series;
 pub mod single_run;
+pub mod standings;
 mod statistic;
 pub mod trade_off;
+pub mod variants;
 pub mod work;
 
 pub use self::builder::EvidenceBuilder;
-pub use self::conclusion::{Conclusion, OverallFindings, OverallVerdict, Ranking};
+pub use self::conclusion::{Conclusion, OverallFindings, OverallVerdict, most_important_conclusion};
 pub use self::evidence::{Basis, Estimate, Evidence, Reason, Role};
 pub use self::judge::{
     Certainty, ChangeAssessment, JudgedMetric, Judgement, Outcome, Policy, RuleEvidence, Verdict,

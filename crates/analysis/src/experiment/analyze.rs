@@ -21,7 +21,8 @@ use super::view::{
     VariantView,
 };
 use crate::checks::{Check, CheckKind, CheckStatus};
-use crate::judgement::sentence::{Headline, describe_open_figures, describe_variants};
+use crate::judgement::sentence::{Headline, describe_open_figures};
+use crate::judgement::variants::Variants;
 use crate::judgement::{Conclusion, OverallFindings, OverallVerdict};
 use crate::run::summary;
 
@@ -146,9 +147,15 @@ fn describe_experiment(file: &ExperimentFile, compared: &VariantComparisons) -> 
             headline
         }
         _ => {
-            let names = comparisons.iter().map(|comparison| comparison.b.as_str());
-            let baseline = file.variants.first().map_or("", |variant| &variant.name);
-            describe_variants(baseline, &Vec::from_iter(names.zip(judgements)))
+            let variants = Variants {
+                names: &Vec::from_iter(file.variants.iter().map(|variant| variant.name.clone())),
+                judgements: (1..).zip(judgements).collect(),
+                stale_shares: Vec::new(),
+            };
+            match variants.answer_with_lead(&compared.standings) {
+                Some(answer) => answer.headline,
+                None => variants.headline_against_baseline(),
+            }
         }
     }
 }

@@ -1,5 +1,7 @@
 //! Compares each variant with the first, pair by pair.
 
+use std::collections::BTreeMap;
+
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::Micros;
@@ -30,6 +32,7 @@ use super::view::{MetricUnit, VariantComparison};
 use crate::checks::Check;
 use crate::judgement::caveat::{Cause, Caveats};
 use crate::judgement::sentence::{Headline, describe_conclusion};
+use crate::judgement::standings::Standings;
 use crate::judgement::work::{OutcomeShift, ResponseCounts, RunResponses};
 use crate::judgement::{
     Basis, Conclusion, EvidenceBuilder, JudgedMetric, Judgement, Metric, Outcome, Policy,
@@ -46,6 +49,8 @@ pub struct VariantComparisons {
     pub(super) judgements: Vec<Judgement>,
     /// One for each comparison.
     pub(super) trade_offs: Vec<Option<Headline>>,
+    /// Empty for two variants, and while the experiment is in progress.
+    pub(super) standings: Standings,
     pub(super) checks: Vec<Check>,
     /// The warnings of all comparisons.
     pub(super) caveats: Caveats,
@@ -114,10 +119,40 @@ pub(super) fn compare_variants(
     for variant in 1..file.variants.len() {
         out.add_comparison(file, variant, analysis).map_err(|e| stats_error_to_file_error(&e))?;
     }
+    if file.variants.len() > 2 && analysis != Analysis::Interim {
+        out.standings = out.rank(file, analysis).map_err(|e| stats_error_to_file_error(&e))?;
+    }
     Ok(out)
 }
 
 impl VariantComparisons {
+    fn rank(&self, file: &ExperimentFile, analysis: Analysis) -> Result<Standings, StatsError> {
+        let mut variants = Vec::from_iter(0..file.variants.len());
+        variants.sort_by_key(|variant| &file.variants[*variant].name);
+        let mut judgements = BTreeMap::new();
+        for &baseline in &variants {
+            for &candidate in variants.iter().filter(|other| **other != baseline) {
+                let judgement = self.judge_pair(file, Sides::new(baseline, candidate), analysis)?;
+                judgements.insert((baseline, candidate), judgement);
+            }
+        }
+        Ok(Standings::new(&variants, &variants, |pair| judgements[&(pair.baseline, pair.candidate)].clone()))
+    }
+
+    /// Without medians across groups of clients.
+    fn judge_pair(&self, file: &ExperimentFile, indexes: Sides<usize>, analysis: Analysis) -> Result<Judgement, StatsError> {
+        let records = indexes.map(|index| self.included_periods(file, index));
+        let runs = records.as_ref().map(|side| Vec::from_iter(side.iter().map(|record| &record.run)));
+        let measured = indexes.map(|index| self.included_period_metrics(index));
+        let variants = records.as_ref().zip(measured.as_ref()).map(|(records, metrics)| VariantPeriods { records, metrics });
+        let estimator = PairEstimator::new(file, variants, compared_measure(self.has_different_clocks));
+        let tested = estimator.complete_evidence(&self.pair_tests(file, indexes, analysis))?;
+        let of_all = judge(tested.evidence, Policy::Report);
+        let runs = runs.as_ref().map(Vec::as_slice);
+        let groups = self.judge_client_groups(file, indexes, analysis, runs, &estimator, &of_all)?;
+        Ok(groups.map_or(of_all, |groups| groups.judgement))
+    }
+
     fn add_comparison(
         &mut self,
         file: &ExperimentFile,
@@ -137,7 +172,7 @@ impl VariantComparisons {
             .zip(periods)
             .map(|(records, metrics)| VariantPeriods { records, metrics });
 
-        let tests = self.pair_tests(file, variant, analysis);
+        let tests = self.pair_tests(file, indexes, analysis);
         let estimator =
             PairEstimator::new(file, variants, compared_measure(self.has_different_clocks));
         let TestedEvidence { evidence, tested } = match analysis {
@@ -157,7 +192,7 @@ impl VariantComparisons {
         let mut trade_off = None;
         let mut client_groups = None;
         if let Some(groups) =
-            self.judge_client_groups(file, variant, analysis, runs, &estimator, &judgement)?
+            self.judge_client_groups(file, indexes, analysis, runs, &estimator, &judgement)?
         {
             judgement = groups.judgement;
             trade_off = groups.trade_off;
@@ -202,7 +237,7 @@ impl VariantComparisons {
     fn judge_client_groups(
         &self,
         file: &ExperimentFile,
-        variant: usize,
+        indexes: Sides<usize>,
         analysis: Analysis,
         runs: Sides<&[&RunFile]>,
         estimator: &PairEstimator,
@@ -216,11 +251,11 @@ impl VariantComparisons {
         if pairs.is_empty() {
             return Ok(None);
         }
-        let orders = self.pair_orders(file, variant);
+        let orders = self.pair_orders(file, indexes);
         let orders = Vec::from_iter(pairs.iter().map(|pair| orders[*pair]));
         let tests = PairTests {
             permutations: RandomizationTest::new(&orders, file.seed),
-            ..self.pair_tests(file, variant, analysis)
+            ..self.pair_tests(file, indexes, analysis)
         };
         groups.judge(&pairs, &tests, &estimator.builder(), of_all).map(Some)
     }
@@ -228,17 +263,17 @@ impl VariantComparisons {
     fn pair_tests<'a>(
         &self,
         file: &'a ExperimentFile,
-        variant: usize,
+        indexes: Sides<usize>,
         analysis: Analysis,
     ) -> PairTests<'a> {
         let design = inference_design_for(file);
         PairTests {
-            permutations: RandomizationTest::new(&self.pair_orders(file, variant), file.seed),
+            permutations: RandomizationTest::new(&self.pair_orders(file, indexes), file.seed),
             design: InferenceDesign {
                 is_sequential: design.is_sequential || analysis == Analysis::Interim,
                 ..design
             },
-            variants: VariantNames { a: &file.variants[0].name, b: &file.variants[variant].name },
+            variants: VariantNames { a: &file.variants[indexes.baseline].name, b: &file.variants[indexes.candidate].name },
             p_among_experiments: match analysis {
                 Analysis::Interim => 0.0,
                 Analysis::Final { p_among_experiments } => p_among_experiments,
@@ -255,11 +290,11 @@ impl VariantComparisons {
     }
 
     /// Which variant ran first in each included pair.
-    fn pair_orders(&self, file: &ExperimentFile, variant: usize) -> Vec<PairOrder> {
+    fn pair_orders(&self, file: &ExperimentFile, indexes: Sides<usize>) -> Vec<PairOrder> {
         let start_time =
             |pair: &[usize], variant: usize| Some(file.periods.get(*pair.get(variant)?)?.started_s);
         let order = |pair: &Vec<usize>| {
-            if start_time(pair, 0) < start_time(pair, variant) {
+            if start_time(pair, indexes.baseline) < start_time(pair, indexes.candidate) {
                 PairOrder::Ab
             } else {
                 PairOrder::Ba

@@ -142,7 +142,7 @@ pub(crate) fn has_injected_fault(run: &RunView) -> bool {
 }
 
 /// The name as it begins a sentence. Capitalizing a user's word, such as “etcd”, would change it.
-pub(crate) fn capitalize_generated(name: &str) -> String {
+pub fn capitalize_generated(name: &str) -> String {
     let mut rests = [STICKY, NOT_STICKY, WITH_FAULT, NO_FAULT, UNNAMED]
         .into_iter()
         .chain(ReadRouting::all_labels())

@@ -1,5 +1,7 @@
 //! A table of groups of runs, each judged against the baseline of its row.
 
+mod ranking;
+
 use std::collections::BTreeMap;
 
 use fwit_quantities::sample::error_share;
@@ -10,7 +12,6 @@ use serde::Serialize;
 
 use super::builder::EvidenceBuilder;
 use super::by_clients::VerdictsByClients;
-use super::conclusion::Conclusion;
 use super::evidence::{Basis, Estimate, Evidence, Role};
 use super::failures::has_mostly_failed;
 use super::judge::{Certainty, JudgedMetric, Judgement, Policy, judge};
@@ -19,7 +20,6 @@ use super::metric_choice::{self, ChosenMetric};
 use super::profile::RunProfile;
 use super::statistic::{Statistic, ValueLimit};
 use crate::grouping::Grouping;
-use crate::grouping::labels::has_injected_fault;
 use crate::run::client_groups::{ClientGroup, ClientGroups};
 use crate::run::compare::RunComparison;
 use crate::run::view::{ErrorCount, Measure, Percentile, RunView};
@@ -30,6 +30,9 @@ pub struct GroupTable<'a> {
     #[serde(flatten)]
     pub grouping: &'a Grouping,
     pub metrics: Vec<Metric>,
+    /// One for each metric.
+    #[serde(skip)]
+    roles: Vec<Role>,
     /// By row and group.
     pub cells: Vec<Vec<GroupCell>>,
     /// Of the latencies in tiles and charts: the selected percentile, or the mean if a file has no
@@ -122,24 +125,12 @@ impl<'a> GroupTable<'a> {
         let mut cells: Vec<Vec<GroupCell>> =
             grouping.rows.iter().map(|row| row.runs.iter().map(cell).collect()).collect();
 
-        let values_of = |metric: usize| {
-            Vec::from_iter(cells.iter().flatten().map(|cell| cell.metrics[metric].exact_values()))
-        };
-        let disturbed = find_disturbed_groups(&values_of(0));
-        let variances =
-            (0..metrics.len()).map(|metric| PooledVariance::of_typical_groups(&values_of(metric)));
-        let estimator = Estimator {
-            runs,
-            metrics: &metrics,
-            variances: variances.collect(),
-            single_runs: single_runs.filter(|_| grouping.is_by_single_run),
-        };
-
+        let disturbed = find_disturbed_groups(&exact_values(&cells, 0));
+        let single_runs = single_runs.filter(|_| grouping.is_by_single_run);
+        let estimator = Estimator::new(runs, &metrics, &cells, single_runs);
         let mut evidence =
             collect_evidence(grouping, &cells, profiles, measure, chosen, &estimator);
-        for role in [Role::Main, Role::Selected, Role::Supplementary] {
-            correct_p_values(&mut evidence, role);
-        }
+        correct_p_values(&mut evidence);
 
         for ((cell, evidence), is_disturbed) in
             cells.iter_mut().flatten().zip(evidence).zip(disturbed)
@@ -147,7 +138,8 @@ impl<'a> GroupTable<'a> {
             cell.is_disturbed = is_disturbed;
             cell.set_judgement(judge(evidence, Policy::Report), &metrics);
         }
-        GroupTable { grouping, displayed: metrics[0].statistic, metrics, cells, by_clients: None }
+        let roles = chosen.iter().map(|chosen| chosen.role).collect();
+GroupTable { grouping, displayed: metrics[0].statistic, metrics, roles, cells, by_clients: None }
     }
 
     fn add_client_groups(
@@ -225,8 +217,14 @@ fn collect_evidence(
     evidence
 }
 
-/// By Hochberg's method, for all tests of a table with this role together.
-fn correct_p_values(evidence: &mut [Evidence], role: Role) {
+/// The values of each cell's repeats.
+fn exact_values(cells: &[Vec<GroupCell>], metric: usize) -> Vec<&[f64]> {
+    cells.iter().flatten().map(|cell| cell.metrics[metric].exact_values()).collect()
+}
+
+/// By Hochberg's method, for all tests with the same role together.
+fn correct_p_values(evidence: &mut [Evidence]) {
+    for role in [Role::Main, Role::Selected, Role::Supplementary] {
     let estimates = evidence.iter_mut().flat_map(|evidence| &mut evidence.estimates);
     let tested = Vec::from_iter(estimates.filter_map(|estimate| match &mut estimate.basis {
         Basis::Repeats { p } if estimate.role == role => Some(p),
@@ -235,6 +233,7 @@ fn correct_p_values(evidence: &mut [Evidence], role: Role) {
     let corrected =
         hochberg_adjust(&Vec::from_iter(tested.iter().map(|p| **p))).unwrap_or_default();
     tested.into_iter().zip(corrected).for_each(|(p, corrected)| *p = corrected);
+    }
 }
 
 /// The figures of one group in one row.
@@ -451,7 +450,12 @@ struct Estimator<'a> {
     single_runs: Option<&'a RunComparison>,
 }
 
-impl Estimator<'_> {
+impl<'a> Estimator<'a> {
+    fn new(runs: &'a [&'a RunView], metrics: &'a [Metric], cells: &[Vec<GroupCell>], single_runs: Option<&'a RunComparison>) -> Estimator<'a> {
+        let variance = |metric| PooledVariance::of_typical_groups(&exact_values(cells, metric));
+        Estimator { runs, metrics, variances: (0..metrics.len()).map(variance).collect(), single_runs }
+    }
+
     /// `groups` has the indexes of each side's runs.
     fn estimate(
         &self,
@@ -599,18 +603,4 @@ impl GroupTable<'_> {
             && (0..first).all(excludes_change)
     }
 
-    /// The groups besides the baseline that a headline may name. Among several, one with a fault or
-    /// an outage can only be worse.
-    pub fn ranked_groups(&self, whole_runs: &[&RunView]) -> Vec<usize> {
-        let all = Vec::from_iter(1..self.grouping.names.len());
-        let is_undisturbed = |run: &usize| {
-            whole_runs[*run].outages.is_empty() && !has_injected_fault(whole_runs[*run])
-        };
-        let is_ranked = |group: &usize| {
-            let mut runs = self.grouping.rows.iter().flat_map(|row| &row.runs[*group]);
-            Conclusion::new(&self.judgements_of(*group)).has_cost() || runs.any(is_undisturbed)
-        };
-        let ranked = Vec::from_iter(all.iter().copied().filter(is_ranked));
-        if ranked.is_empty() { all } else { ranked }
-    }
 }

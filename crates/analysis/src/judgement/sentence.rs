@@ -6,7 +6,7 @@ use fwit_quantities::units::format_three_significant_digits;
 use fwit_run_file::text_format::{format_percent, join_with_and};
 use serde::{Deserialize, Serialize};
 
-use super::conclusion::{Conclusion, Ranking};
+use super::conclusion::Conclusion;
 use super::evidence::{Basis, Estimate, Reason};
 use super::generator_error::LoadGenerator;
 use super::judge::{Certainty, JudgedMetric, Judgement, Outcome};
@@ -95,7 +95,7 @@ pub fn describe_conclusion(conclusion: Conclusion, names: Sides<&str>, place: &s
 }
 
 /// `in p50 and throughput`, or `overall` if only single operations have no verdict.
-fn describe_scope(judgement: &Judgement) -> String {
+pub(super) fn describe_scope(judgement: &Judgement) -> String {
     if !judgement.lacks_broad_figure() {
         return "overall".into();
     }
@@ -172,102 +172,6 @@ fn describe_second(first: &JudgedMetric, second: &JudgedMetric) -> String {
     }
 }
 
-/// The headline of one or more variants against a baseline.
-pub fn describe_variants(baseline: &str, variants: &[(&str, &Judgement)]) -> Headline {
-    let (names, judgements) = variants.iter().copied().unzip();
-    let variants = Variants { baseline, names, judgements };
-    match variants.names.len() {
-        0 => Headline::new("There are no values to compare."),
-        1 => Headline::new(variants.describe(0)),
-        _ => variants.describe_ranking(),
-    }
-}
-
-/// The lists have one entry for each variant besides the baseline.
-struct Variants<'a> {
-    baseline: &'a str,
-    names: Vec<&'a str>,
-    judgements: Vec<&'a Judgement>,
-}
-
-impl<'a> Variants<'a> {
-    fn conclusion_of(&self, variant: usize) -> Conclusion<'a> {
-        Conclusion::new(&[self.judgements[variant]])
-    }
-
-    fn describe(&self, variant: usize) -> String {
-        let names = Sides::new(self.baseline, self.names[variant]);
-        describe_conclusion(self.conclusion_of(variant), names, "")
-    }
-
-    fn describe_ranking(&self) -> Headline {
-        let ranking = Ranking::new(&Vec::from_iter(self.judgements.iter().map(|row| vec![*row])));
-        let other = ranking.most_important;
-        let lead =
-            ranking.best.and_then(|best| Some((best, self.conclusion_of(best).findings().next()?)));
-        let Some((best, gain)) = lead else { return self.describe_without_best(other) };
-
-        let name = capitalize_generated(self.names[best]);
-        let place = if ranking.is_clear { "best" } else { "among the best" };
-        let mut headline = Headline::new(format!("{name} is {place}: {}", gain.describe("")));
-        if let Some(cost) = self.judgements[best].possible_broad_cost() {
-            headline.text += &describe_second(gain, cost);
-        }
-        if self.conclusion_of(other).has_cost() {
-            headline.text += &format!("; {} is worse", self.names[other]);
-            headline.reason = self.describe(other);
-        }
-        headline.text += sentence_end([gain].into_iter());
-        headline
-    }
-
-    fn describe_without_best(&self, most_important: usize) -> Headline {
-        let compared = self.names.len();
-        let all = compared + 1;
-        let undecided = format!("No clear difference among all {all}.");
-        match self.conclusion_of(most_important) {
-            Conclusion::Equivalent => {
-                Headline::new(format!("No relevant difference among all {all}."))
-            }
-            Conclusion::PartlyEquivalent(_) => match Conclusion::new(&self.judgements) {
-                Conclusion::PartlyEquivalent(judgement) => {
-                    let scope = describe_scope(judgement);
-                    Headline::new(format!("No relevant difference among all {all} {scope}."))
-                }
-                _ => Headline::new(undecided),
-            },
-            Conclusion::Undecided => Headline::new(undecided),
-            // Its sentence has no name of its own.
-            conclusion @ Conclusion::NotComparable(reason, _)
-                if reason != Reason::Responses(ResponseClass::Errors) =>
-            {
-                let names = Sides::new(self.baseline, self.names[most_important]);
-                let place = format!(" for {}", names.candidate);
-                let mut headline = Headline::new(describe_conclusion(conclusion, names, &place));
-                let is_unproven = |variant: &usize| {
-                    matches!(self.conclusion_of(*variant), Conclusion::MayBeNoise(_))
-                };
-                let importance = |variant: &usize| self.conclusion_of(*variant).importance();
-                let largest = (0..compared)
-                    .filter(is_unproven)
-                    .min_by(|a, b| importance(b).total_cmp(&importance(a)));
-                headline.add_reason(largest.map(|other| self.describe(other)));
-                headline
-            }
-            _ => {
-                let mut headline = Headline::new(self.describe(most_important));
-                let worse =
-                    (0..compared).filter(|variant| self.conclusion_of(*variant).has_cost()).count();
-                if worse > 1 {
-                    headline.reason =
-                        format!("{worse} of {compared} are worse than {}.", self.baseline);
-                }
-                headline
-            }
-        }
-    }
-}
-
 /// One short sentence, and an optional second line.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Headline {
@@ -316,7 +220,7 @@ impl Metric {
     pub fn subject(&self) -> String {
         if let Some(group) = self.clients.as_ref().filter(|_| self.is_typical_latency()) {
             return format!(
-                "{} on {}",
+                "{} of clients that began on {}",
                 Metric::new(self.statistic, self.scope.clone()).subject(),
                 group.place
             );

@@ -1,21 +1,25 @@
 //! Chooses the headline of a comparison.
 
+mod winner;
+
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::grouping::{GroupRow, Grouping, ListReason};
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::failures::has_mostly_failed;
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::sentence::{
-    Headline, describe_conclusion, describe_open_figures, describe_variant, describe_variants,
+    Headline, describe_conclusion, describe_open_figures, describe_variant,
     sentence_end,
 };
 use fwit_analysis::judgement::series::{
     JudgedStep, RunFigures, find_series, judge_steps, main_step,
 };
 use fwit_analysis::judgement::single_run::saturated_leader_rate;
+use fwit_analysis::judgement::standings::Standings;
+use fwit_analysis::judgement::variants::Variants;
 use fwit_analysis::judgement::trade_off::{TradeOff, is_throughput_apart};
 use fwit_analysis::judgement::{
-    Conclusion, JudgedMetric, Judgement, Outcome, Ranking, Reason, ResponseClass, Statistic,
+    Conclusion, JudgedMetric, Judgement, Outcome, Reason, ResponseClass, Statistic, most_important_conclusion,
 };
 use fwit_analysis::run::client_groups::format_medians_ms;
 use fwit_analysis::run::view::{Outage, RunView};
@@ -26,6 +30,7 @@ use super::caveats::NOTABLE_ERROR_SHARE;
 use super::change::format_value;
 use super::changes::{SideEffect, side_effects};
 use super::input::HeadlineInput;
+use self::winner::{describe_rows, winner_answer};
 use crate::library::trend::RunTrend;
 use crate::number_format::{format_percent, join_some_with_and};
 use crate::run::checks::check_headline;
@@ -49,12 +54,22 @@ pub struct ComparisonAnswer {
     /// The cell of the table that the headline is about.
     pub row: usize,
     pub group: usize,
+    /// One for each row. Empty unless more than two groups are ranked.
+    pub standings: Vec<Standings>,
+}
+
+impl ComparisonAnswer {
+    /// It names no finding.
+    fn new(headline: Headline, row: usize, group: usize) -> ComparisonAnswer {
+        ComparisonAnswer { headline, findings: Vec::new(), is_of_step: false, row, group, standings: Vec::new() }
+    }
 }
 
 /// A caveat that explains why there is no verdict becomes the second line.
 pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer {
     let all_caveats = caveats.clone();
     let mut answer = step_answer(input)
+        .or_else(|| winner_answer(input))
         .or_else(|| own_figures_answer(input.table))
         .or_else(|| trade_off_answer(input))
         .unwrap_or_else(|| table_answer(input, caveats));
@@ -95,11 +110,11 @@ fn own_figures_answer(table: &GroupTable) -> Option<ComparisonAnswer> {
         ),
         reason: format!("Most requests failed in the baseline, {}.", names[BASELINE]),
     };
-    Some(ComparisonAnswer { headline, findings: Vec::new(), is_of_step: false, row: 0, group })
+    Some(ComparisonAnswer::new(headline, ONLY_ROW, group))
 }
 
-/// The last of three groups, if only it routes its reads. It is then compared with the first, and
-/// not ranked.
+/// The last of three groups, if only it routes its reads. Unless one of them leads, it is
+/// compared with the first.
 pub(crate) fn added_routing(
     HeadlineInput { table, whole_runs, .. }: HeadlineInput,
 ) -> Option<usize> {
@@ -143,7 +158,7 @@ fn trade_off_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
         Conclusion::new(&[trade_off.judgement]),
         trade_off.judgement,
     ));
-    Some(ComparisonAnswer { headline, findings, is_of_step: false, row: ONLY_ROW, group })
+    Some(ComparisonAnswer { findings, ..ComparisonAnswer::new(headline, ONLY_ROW, group) })
 }
 
 fn is_unfiltered(HeadlineInput { runs, whole_runs, .. }: HeadlineInput) -> bool {
@@ -156,60 +171,37 @@ fn describe_other_load(grouping: &Grouping) -> Option<String> {
     Some(format!("Changed: {name} {values}."))
 }
 
+/// The most important change against the baseline.
 fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer {
     let table = input.table;
     let groups = added_routing(input)
-        .map_or_else(|| table.ranked_groups(input.whole_runs), |last| vec![last]);
+        .map_or_else(|| table.nameable_groups(input.whole_runs), |last| vec![last]);
     if groups.is_empty() {
-        return ComparisonAnswer {
-            headline: curve_headline(table),
-            findings: Vec::new(),
-            is_of_step: false,
-            row: peak_row(table),
-            group: BASELINE,
-        };
+        return ComparisonAnswer::new(curve_headline(table), peak_row(table), BASELINE);
     }
 
     let is_sweep = table.cells.len() > 1;
     let other_load = describe_other_load(table.grouping);
-    let judgements = Vec::from_iter(groups.iter().map(|group| table.judgements_of(*group)));
-    let ranking = Ranking::new(&judgements);
-    let main_group = groups[ranking.most_important];
-    let conclusion = Conclusion::new(&judgements[ranking.most_important]);
-    let mut findings = Vec::from_iter(conclusion.findings().cloned());
-
-    // Neither a sweep nor different loads allow a ranking.
-    let is_ranked = !is_sweep && other_load.is_none();
-    let mut group = main_group;
-    if is_ranked && let Some(best) = ranking.best.filter(|best| *best != ranking.most_important) {
-        group = groups[best];
-        findings.extend(Conclusion::new(&judgements[best]).findings().next().cloned());
-    }
+    let conclusions = Vec::from_iter(groups.iter().map(|group| Conclusion::new(&table.judgements_of(*group))));
+    let main = most_important_conclusion(&conclusions);
+    let (group, conclusion) = (groups[main], conclusions[main]);
+    let findings = Vec::from_iter(conclusion.findings().cloned());
     let row = findings
         .first()
         .and_then(|finding| row_of(table, group, finding))
         .unwrap_or(table.cells.len() - 1);
 
     let mut headline = if is_sweep {
-        sweep_headline(table, main_group, conclusion)
-    } else if is_ranked {
+        sweep_headline(table, group, conclusion)
+    } else if other_load.is_none() {
         variants_headline(table, &groups)
     } else {
-        variants_headline(table, &[main_group])
+        variants_headline(table, &[group])
     };
     if headline.reason.is_empty() {
         headline.reason = explain_conclusion(input, conclusion, caveats).unwrap_or_default();
     }
-    if is_sweep {
-        // The headline prefers a cost, which must not read as naming the winner.
-        if let Some(best) =
-            ranking.best.filter(|best| *best != ranking.most_important && other_load.is_none())
-        {
-            let gain = sweep_headline(table, groups[best], Conclusion::new(&judgements[best]));
-            headline.add_reason(Some(gain.text));
-        }
-        headline.add_reason(other_load);
-    }
+    headline.add_reason(other_load.filter(|_| is_sweep));
     if groups.len() == 1 {
         let judgement = table.cells[row][group].shown_judgement();
         if !is_sweep {
@@ -218,15 +210,14 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
         }
         headline.add_reason(describe_open_figures(conclusion, judgement));
     }
-    ComparisonAnswer { headline, findings, is_of_step: false, row, group }
+    ComparisonAnswer { findings, ..ComparisonAnswer::new(headline, row, group) }
 }
 
 /// Compares these groups of a table's only row with the baseline.
 fn variants_headline(table: &GroupTable, groups: &[usize]) -> Headline {
-    let names = &table.grouping.names;
-    let variant =
-        |group: &usize| (names[*group].as_str(), table.cells[ONLY_ROW][*group].shown_judgement());
-    describe_variants(&names[BASELINE], &Vec::from_iter(groups.iter().map(variant)))
+    let judged = |group: &usize| (*group, table.cells[ONLY_ROW][*group].shown_judgement());
+    let judgements = groups.iter().map(judged).collect();
+    Variants { names: &table.grouping.names, judgements, stale_shares: Vec::new() }.headline_against_baseline()
 }
 
 /// A caveat that explains why the runs are not comparable is taken out of `caveats`.
@@ -296,12 +287,11 @@ fn step_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
     let step = main_step(&steps)?;
     let in_order = Vec::from_iter(order.iter().map(|run| runs[*run]));
     let trend = RunTrend::from_compared_runs(&in_order, names);
+    let headline = steps_headline(&trend, &steps, |run| names[order[run]].clone())?;
     Some(ComparisonAnswer {
-        headline: steps_headline(&trend, &steps, |run| names[order[run]].clone())?,
         findings: step.conclusion().findings().cloned().collect(),
         is_of_step: true,
-        row: 0,
-        group: 0,
+        ..ComparisonAnswer::new(headline, ONLY_ROW, BASELINE)
     })
 }
 
@@ -485,7 +475,6 @@ fn describe_value(table: &GroupTable, row: usize, metric: usize) -> Option<Strin
 }
 
 /// The rows that a headline attributes a change to.
-#[derive(Clone, Copy)]
 enum Extent {
     /// The row of the finding, if the table has it.
     OneRow(Option<usize>),
@@ -495,10 +484,7 @@ enum Extent {
     /// Exactly the rows with the facet of this one.
     FacetOfRow(usize),
     /// Some of the rows in which both groups have runs, without a pattern.
-    Scattered {
-        count: usize,
-        compared: usize,
-    },
+    Scattered(Vec<usize>),
 }
 
 impl Extent {
@@ -522,25 +508,25 @@ impl Extent {
         } else if (0..rows.len()).all(|row| found.contains(&row) == has_facet(row)) {
             Extent::FacetOfRow(first)
         } else {
-            Extent::Scattered { count: found.len(), compared }
+            Extent::Scattered(found)
         }
     }
 
     /// Precedes the size of the change. That is of one row, so it is an upper bound for several.
-    fn qualifier(self) -> &'static str {
+    fn qualifier(&self) -> &'static str {
         if matches!(self, Extent::OneRow(_)) { "" } else { "up to " }
     }
 
     /// Follows the change, and begins with a space unless it is empty.
-    fn describe(self, table: &GroupTable) -> String {
+    fn describe(&self, table: &GroupTable) -> String {
         let rows = &table.grouping.rows;
-        match self {
+        match *self {
             Extent::OneRow(None) => String::new(),
             Extent::OneRow(Some(row)) => format!(" at {}", rows[row].label),
             Extent::AllRows => " throughout".into(),
             Extent::FromRow(row) => format!(" from {} on", rows[row].label),
             Extent::FacetOfRow(row) => format!(" with {}", rows[row].facet),
-            Extent::Scattered { count, compared } => format!(" in {count} of {compared} rows"),
+            Extent::Scattered(ref found) => format!(" {}", describe_rows(table.grouping, found)),
         }
     }
 }
@@ -584,7 +570,7 @@ fn describe_lack_of_change(table: &GroupTable, group: usize, conclusion: Conclus
             format!("No clear difference among all {}.", all_names.len())
         }
         Conclusion::NoValues => {
-            format!("No row has values of both {} and {}.", names.baseline, names.candidate)
+            format!("{} and {} have no figure in common.", capitalize(names.baseline), names.candidate)
         }
         _ => {
             let row =

@@ -2,7 +2,8 @@
 
 use fwit_analysis::grouping::{Grouping, RunApart};
 use fwit_analysis::judgement::series::find_series;
-use fwit_analysis::judgement::{Conclusion, Metric, Scope, Statistic};
+use fwit_analysis::judgement::standings::Standings;
+use fwit_analysis::judgement::{Metric, Scope, Statistic};
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
@@ -350,11 +351,9 @@ pub(super) fn ranked_groups(compared: &Compared, row: usize) -> Vec<usize> {
         let value = figures.value(row, group, metric).typical;
         value.map_or(f64::INFINITY, |value| if metric.is_higher_better() { -value } else { value })
     };
-    // The group that the headline calls best may not lead in this one metric.
-    let conclusion = Conclusion::new(&figures.table.judgements_of(compared.answer.group));
-    let is_best = matches!(conclusion, Conclusion::Changed { .. }) && !conclusion.has_cost();
-    let class =
-        |group: usize| (!figures.is_ranked(row, group), !is_best || group != compared.answer.group);
+    // The groups that the headline calls best may not lead in this one metric.
+    let best = compared.answer.standings.get(row).map_or(&[][..], Standings::best);
+    let class = |group: usize| (!best.contains(&group), !figures.is_ranked(row, group));
     groups.sort_by(|a, b| class(*a).cmp(&class(*b)).then(cost(*a).total_cmp(&cost(*b))));
     groups
 }
