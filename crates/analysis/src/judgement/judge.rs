@@ -15,8 +15,8 @@ use crate::run::columns::BetterDirection;
 /// In JSON's `tendency`, values that differ by less are the same.
 const MIN_TENDENCY: f64 = 0.005;
 
-/// Without an interval, a value other than a tail must change by this share.
-const MIN_UNCONFIRMED_CHANGE: f64 = 0.2;
+/// Without an interval, a value other than a tail must change by this factor, in either direction.
+const MIN_UNCONFIRMED_FACTOR: f64 = 1.225;
 /// A smaller change is within the precision of the histograms.
 const MIN_CHANGE: f64 = 0.01;
 
@@ -586,7 +586,7 @@ pub enum ChangeAssessment {
 
 /// Whether a change is worth naming although it is not confirmed.
 pub(super) fn is_large_change(ratio: f64) -> bool {
-    (ratio - 1.0).abs() >= MIN_UNCONFIRMED_CHANGE - f64::EPSILON
+    ratio.max(1.0 / ratio) >= MIN_UNCONFIRMED_FACTOR
 }
 
 #[cfg(test)]
