@@ -1,7 +1,7 @@
 //! The settings in which compared runs differ, as the user knows them from the form.
 
 use fwit_plan::plan::READ_FROM_FIELD;
-use fwit_plan::plan::fields::{field_label, format_field_value};
+use fwit_plan::plan::fields::{field_label, format_field_value_with_unit};
 use fwit_plan::plan::name::{NOT_STICKY, STICKY};
 use fwit_quantities::units::{Micros, capitalize, format_planned_duration};
 use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
@@ -91,7 +91,7 @@ impl DifferingSetting {
         let PlanDifference { field, values } = difference;
         let label = field_label(field);
         let runs = Vec::from_iter(values.iter().enumerate().map(|(run, value)| {
-            let value = format_field_value(field, value);
+            let value = format_field_value_with_unit(field, value);
             let phrase = match field.as_str() {
                 READ_FROM_FIELD => {
                     runs.get(run).and_then(|run| run.file.plan.routing_label()).map(String::from)
@@ -116,7 +116,7 @@ enum ValueKind {
 }
 
 impl ValueKind {
-    /// A [`PlanDifference`] has its values only as text. `value` is from [`format_field_value`].
+    /// A [`PlanDifference`] has its values only as text. `value` is from [`format_field_value_with_unit`].
     fn of_formatted(value: &str) -> ValueKind {
         match value {
             "yes" => ValueKind::On,
@@ -135,8 +135,7 @@ fn describe_value(field: &str, label: &str, value: &str) -> Option<String> {
         (_, ValueKind::Absent) => return None,
         (_, ValueKind::On) => format!("{label} on"),
         (_, ValueKind::Off) => format!("{label} off"),
-        (RATE_PATH, _) => format!("{}/s", value.strip_suffix(".0").unwrap_or(value)),
-        (PROTOCOL_PATH, _) => value.into(),
+        (RATE_PATH | PROTOCOL_PATH, _) => value.into(),
         _ => format!("{label} {value}"),
     })
 }

@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 
 use PlanFieldKind::{Choice, Integer, Nodes, Number, Seconds, Switch, Text};
-use fwit_quantities::units::parse_decimal;
+use fwit_quantities::units::{Micros, format_planned_duration, parse_decimal};
 use serde_json::{Value, json};
 
 use super::address_list::{AddressListEntry, parse_address_list};
@@ -505,6 +505,18 @@ pub fn format_field_value(field: &str, value: &str) -> String {
     }
 }
 
+/// Like [`format_field_value`], with the unit of a time or a size: `1 s` for a timeout of `1000.0`.
+pub fn format_field_value_with_unit(field: &str, value: &str) -> String {
+    let unit = find_plan_field(field).and_then(|field| field.unit);
+    match (unit, value.parse::<f64>()) {
+        (Some(FieldUnit::Seconds), Ok(s)) => format_planned_duration(Micros::from_secs(s)),
+        (Some(FieldUnit::Milliseconds), Ok(ms)) => format_planned_duration(Micros::from_secs(ms / 1e3)),
+        (Some(FieldUnit::PerSecond), Ok(rate)) => format!("{rate}/s"),
+        (Some(FieldUnit::Bytes), Ok(bytes)) => format!("{bytes} bytes"),
+        _ => format_field_value(field, value),
+    }
+}
+
 /// The label of a field in the page.
 pub fn field_label(field: &str) -> String {
     let parts: Vec<&str> = field.split('.').collect();
@@ -525,6 +537,7 @@ pub fn field_label(field: &str) -> String {
         ["cluster", "sim", rest @ ..] => format!("Simulated cluster, {}", rest.join(".")),
         ["cluster", "trusted_origins"] => "Trusted origins".into(),
         ["cluster", "trusted_origins", i, ..] => format!("Trusted origin {}", number(i)),
+        ["data", name, rest @ ..] if !rest.is_empty() => format!("Data {name}, {}", rest.join(".")),
         ["mix", op] => format!("Weight of {op}"),
         ["mix"] => "Operation weights".into(),
         ["thresholds", i] => format!("Threshold {}", number(i)),

@@ -170,7 +170,10 @@ impl PlanFile {
     /// What two runs must have in common to be repeats of one test, with their names and seeds. Runs
     /// of earlier releases may have secrets, and what is deleted after a run does not change it.
     pub fn comparable_settings(&self) -> PlanFile {
-        crate::secret::without_secrets(PlanFile { cleanup: None, ..self.with_defaults() })
+        let mut plan = PlanFile { cleanup: None, ..self.with_defaults() };
+        // The hash of a user who was typed into the page is salted anew after each reload.
+        plan.data.values_mut().for_each(|entry| entry.sha256.clear());
+        crate::secret::without_secrets(plan)
     }
 
     /// The same plan with every omitted field set to its default, so that equal plans compare

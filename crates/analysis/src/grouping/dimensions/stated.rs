@@ -1,5 +1,6 @@
 //! The dimensions that run files state: in their plans, tags, loads and import sources.
 
+use fwit_plan::plan::fields::format_field_value;
 use fwit_plan::plan::settings::short_name_of_path;
 use fwit_run_file::text_format::format_count_with_noun;
 
@@ -110,11 +111,13 @@ fn plan_dimension(runs: &[&RunView], difference: &PlanDifference) -> Dimension {
         values.push(value.unwrap_or(MISSING).to_owned());
     }
     let field = &difference.field;
+    // Programs read the values from JSON and CSV, so they have no unit.
+    let plain = Vec::from_iter(values.iter().map(|value| format_field_value(field, value)));
     let setting =
         DifferingSetting::from_plans(&PlanDifference { field: field.clone(), values }, runs);
 
     let mut dimension =
-        Dimension::new(DimensionKind::Setting, short_name_of_path(field), setting.values);
+        Dimension::new(DimensionKind::Setting, short_name_of_path(field), plain);
     for (run, phrase) in setting.phrases.into_iter().enumerate() {
         let fits = !phrase.is_empty() && phrase.chars().count() <= MAX_NAME_CHARS;
         if fits && dimension.values[run] != MISSING {

@@ -5,7 +5,7 @@ use fwit_analysis::judgement::{Metric, Scope, Statistic};
 use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::compare::{MetricAcrossRuns, PlanDifference, RunComparison};
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
-use fwit_plan::plan::fields::{field_label, format_field_value};
+use fwit_plan::plan::fields::{field_label, format_field_value_with_unit};
 
 use super::brief::runs_apart_blocks;
 use super::client_groups::client_groups_table;
@@ -269,7 +269,7 @@ fn plan_difference_blocks(c: &RunComparison) -> Vec<Block> {
             .into_iter()
             .chain(c.runs.iter().map(|run| text_column(&run.label)));
         let rows = differences.into_iter().filter(|d| !is_generated_field(&d.field)).map(|d| {
-            let values = d.values.iter().map(|value| format_field_value(&d.field, value));
+            let values = d.values.iter().map(|value| format_field_value_with_unit(&d.field, value));
             [field_label(&d.field)].into_iter().chain(values).map(TableCell::from).collect()
         });
         DocumentTable::new(name, heads.collect(), rows.collect()).into_block()
