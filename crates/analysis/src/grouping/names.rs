@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fwit_plan::plan::name::NOT_STICKY;
 use fwit_run_file::import_source::{file_stem, path_of_run};
 
 use super::levels::{distinct_count, level_count, levels_of};
@@ -471,7 +472,7 @@ pub(super) fn below_given_folder(path: &str) -> &str {
 
 /// A group with such a name is the baseline, wherever its files come in the alphabet.
 const BASELINE_NAMES: [&str; 9] =
-    ["baseline", "base", "before", "old", "main", "master", "control", "stable", "sticky"];
+    ["baseline", "base", "before", "old", "main", "master", "control", "stable", NOT_STICKY];
 
 /// A sort key by which numbers compare by their values.
 pub(super) fn natural_order(name: &str) -> Vec<(usize, Vec<u8>)> {
