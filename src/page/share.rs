@@ -321,13 +321,17 @@ fn with_explicit_choices(
     styles: Memo<Vec<RunStyle>>,
     grouping: Grouping,
 ) -> ComparedRuns {
-    let Grouping { by, across, list, apart, is_by_single_run, .. } = grouping;
+    let Grouping { by, across, list, apart, is_by_single_run, may_be_series, .. } = grouping;
     // A chosen dimension would include all runs in groups.
     if list.is_some() || !apart.is_empty() {
         return compared;
     }
     if is_by_single_run {
         return compared.with_styles(styles.get());
+    }
+    // A chosen dimension would end a trend.
+    if may_be_series {
+        return compared;
     }
     compared.grouping =
         GroupingChoice { by, across: across.unwrap_or(NO_DIMENSION.into()), ..compared.grouping };

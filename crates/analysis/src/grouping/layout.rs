@@ -303,6 +303,13 @@ pub struct GroupingChoice {
     pub row: String,
 }
 
+impl GroupingChoice {
+    /// Whether the user has said what is compared, so that the runs are no trend.
+    pub(super) fn chooses_groups(&self) -> bool {
+        !["", BY_RUN].contains(&self.by.as_str()) || !self.baseline.is_empty()
+    }
+}
+
 /// In a ranking, nothing can be compared with a baseline that has failed.
 pub(super) fn move_successful_group_first(order: &mut [usize], is_failed: &[bool]) {
     if let Some(first) =
