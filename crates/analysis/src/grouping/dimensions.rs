@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use self::named::{NameColumn, add_name_column, add_name_dimensions};
 use self::reported_load::ReportedLoad;
-use self::stated::{import_dimensions, load_dimensions, plan_dimensions, tag_dimensions};
+use self::stated::{import_dimensions, load_dimensions, plan_dimensions, sweep_dimension, tag_dimensions};
 use super::MAX_NAME_CHARS;
 use super::levels::{level_count, levels_of};
 use super::names::split_quantity;
@@ -32,6 +32,7 @@ const PATH: &str = "path";
 const RATE: &str = "rate";
 const SEND_TO_LEADER: &str = "send_to_leader";
 const STICKINESS: &str = "sticky";
+const SWEEP: &str = "sweep";
 const TOOL: &str = "tool";
 const URL: &str = "url";
 
@@ -304,6 +305,7 @@ fn find_dimensions_with(files: &GroupedFiles, loads: Vec<Dimension>) -> Vec<Dime
         None => add_name_dimensions(&mut found, runs, files.paths, files.paths),
         Some(matched) => add_pattern_dimensions(&mut found, files, matched),
     }
+    found.extend(sweep_dimension(runs, &found));
     found.sort_by_key(|dimension| dimension.kind);
     found
 }

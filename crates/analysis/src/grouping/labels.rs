@@ -1,5 +1,7 @@
 //! Labels runs with the shortest parts of their paths and names that tell them apart.
 
+use std::collections::BTreeMap;
+
 use fwit_plan::plan::ReadRouting;
 use fwit_plan::plan::name::{NOT_STICKY, STICKY, test_name};
 use fwit_quantities::units::capitalize;
@@ -25,9 +27,18 @@ pub(super) fn own_name(RunView { file, .. }: &RunView, path: &str) -> String {
     if [file_stem(path), RunPath::new(path).file].contains(&name) { "" } else { name }.into()
 }
 
-/// Empty for fwit's default name, which consists of the run's name and ID.
-pub(super) fn chosen_file_name(run: &RunView, path: &RunPath) -> String {
-    if path.file.ends_with(&format!("-{}", run.file.id)) { "" } else { path.file }.into()
+/// One for each run. It is empty for fwit's default name, which consists of the run's name and ID,
+/// and for a run among others of its sweep, whose settings tell them apart.
+pub(super) fn chosen_file_names(runs: &[&RunView], paths: &[RunPath]) -> Vec<String> {
+    let mut sweep_sizes = BTreeMap::<&String, usize>::new();
+    for sweep in runs.iter().flat_map(|run| &run.file.sweep) {
+        *sweep_sizes.entry(&sweep.id).or_default() += 1;
+    }
+    let name = |(RunView { file, .. }, path): (&RunView, &RunPath)| {
+        let is_in_sweep = file.sweep.as_ref().is_some_and(|sweep| sweep_sizes[&sweep.id] > 1);
+        if is_in_sweep || path.file.ends_with(&format!("-{}", file.id)) { "" } else { path.file }.into()
+    };
+    runs.iter().copied().zip(paths).map(name).collect()
 }
 
 /// One label per run. Runs that nothing tells apart have the same one, which may be empty.
@@ -40,8 +51,7 @@ pub(super) fn shortest_labels(runs: &[&RunView], paths: &[String]) -> Vec<String
         let folder_of = |path: &RunPath| path.folders.get(depth).unwrap_or(&"").to_string();
         append_if_distinguishing(&mut labels, "/", parts.iter().map(folder_of));
     }
-    let files =
-        Vec::from_iter(runs.iter().zip(&parts).map(|(run, path)| chosen_file_name(run, path)));
+    let files = chosen_file_names(runs, &parts);
     append_if_distinguishing(&mut labels, "/", without_common_words(&files));
     let names = runs.iter().zip(paths).map(|(run, path)| own_name(run, path));
     append_if_distinguishing(&mut labels, ": ", names);

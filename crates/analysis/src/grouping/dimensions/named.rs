@@ -4,7 +4,7 @@ use fwit_run_file::import_source::path_of_run;
 
 use super::{Dimension, DimensionKind, FILE, add_dimension, joint_levels, phrase_with_key};
 use crate::generated_names::looks_generated;
-use crate::grouping::labels::{chosen_file_name, own_name};
+use crate::grouping::labels::{chosen_file_names, own_name};
 use crate::grouping::levels::{distinct_count, level_count, levels_of};
 use crate::grouping::names::{
     RunPath, folder_columns, independent_parts, remove_job_numbers, remove_repeat_numbers,
@@ -49,8 +49,7 @@ pub(super) fn add_name_dimensions(
     add_folder_dimensions(found, &parts);
 
     let names = names_of_runs(runs, paths);
-    let files =
-        Vec::from_iter(parts.iter().zip(runs).map(|(path, run)| chosen_file_name(run, path)));
+    let files = chosen_file_names(runs, &parts);
     let are_all_imported = runs.iter().all(|run| run.is_imported());
     let are_all_generated =
         runs.iter().all(|run| !run.is_imported()) && names.iter().all(|name| looks_generated(name));

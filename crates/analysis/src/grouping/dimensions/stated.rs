@@ -1,10 +1,12 @@
 //! The dimensions that run files state: in their plans, tags, loads and import sources.
 
+use std::collections::BTreeMap;
+
 use fwit_plan::plan::fields::format_field_value;
 use fwit_plan::plan::settings::short_name_of_path;
 use fwit_run_file::text_format::format_count_with_noun;
 
-use super::{CLIENTS, Dimension, DimensionKind, MISSING, PATH, RATE, TOOL, URL};
+use super::{CLIENTS, Dimension, DimensionKind, MISSING, PATH, RATE, SWEEP, TOOL, URL, joint_levels};
 use crate::grouping::MAX_NAME_CHARS;
 use crate::grouping::settings::{
     DifferingSetting, TEST_SETTING, is_generated_field, load_generator_name, tool_setting,
@@ -165,6 +167,26 @@ pub(super) fn load_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
             Some(run.file.capacity.as_ref()?.limit.clone())
         }),
     ]
+}
+
+/// The sweeps in the order of their starts. `None` unless runs of two would otherwise be repeats.
+pub(super) fn sweep_dimension(runs: &[&RunView], others: &[Dimension]) -> Option<Dimension> {
+    let id_of = |run: &RunView| run.file.sweep.as_ref().map(|sweep| sweep.id.clone());
+    let mut sweep_by_group = BTreeMap::new();
+    let mut members = joint_levels(others, runs.len()).into_iter().zip(runs);
+    let are_pooled = members.any(|(group, run)| {
+        id_of(run).is_some_and(|id| *sweep_by_group.entry(group).or_insert(id.clone()) != id)
+    });
+    let mut by_start = are_pooled.then(|| runs.to_vec())?;
+    by_start.sort_by_key(|run| &run.file.started_at);
+    let mut numbers = BTreeMap::new();
+    for id in by_start.into_iter().filter_map(id_of) {
+        let next = numbers.len() + 1;
+        numbers.entry(id).or_insert(next);
+    }
+    let name = |run: &RunView| Some(format!("{SWEEP} {}", numbers[&id_of(run)?]));
+    // They are versions, and no points of a curve.
+    Some(Dimension { numbers: None, ..stated_by(runs, DimensionKind::Name, SWEEP, &name) })
 }
 
 /// Tags with these keys only tell repeats apart.
