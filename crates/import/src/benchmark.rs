@@ -5,6 +5,7 @@
 //! The fixtures in tests/benchmarks are the output of the real programs.
 
 mod classify;
+mod headings;
 mod importers;
 mod line;
 mod lines;

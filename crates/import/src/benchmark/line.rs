@@ -27,6 +27,14 @@ impl Line {
         self.text.split(|c: char| c.is_ascii_digit() || c == ':').next().unwrap_or_default()
     }
 
+    /// The words after the program's name, if it is a command that calls this program with an option
+    /// or a URL.
+    pub fn arguments_of(&self, program: &str) -> Option<impl Iterator<Item = &str>> {
+        let mut words = self.text.split(' ').map(|word| word.trim_matches('`'));
+        words.find(|word| word.rsplit('/').next() == Some(program))?;
+        words.clone().any(|word| word.starts_with('-') || word.contains("://")).then_some(words)
+    }
+
     /// Why its value is missing from the result.
     pub fn describe_loss(&self) -> Option<String> {
         const MAX_QUOTED_CHARS: usize = 40;

@@ -12,6 +12,7 @@ use fwit_plan::plan::READ_FROM_FIELD;
 use fwit_plan::plan::fields::field_label;
 use fwit_plan::plan::name::is_stickiness_label;
 use fwit_quantities::sides::Sides;
+use fwit_run_file::text_format::join_sentences;
 
 use crate::name_parts::is_part_of_name;
 
@@ -43,7 +44,19 @@ pub(crate) fn describe_changes(sides: &Sides<ChangedSide>) -> Option<String> {
         &changed_requests(&sides.baseline.runs) | &changed_requests(&sides.candidate.runs);
     let requests = &changed_requests(&runs) - &among_repeats;
     changes.extend(requests.iter().map(|op| format!("the request of “{op}”")));
-    changes.extend(changed_settings(sides, &runs));
+    let settings = changed_settings(sides, &runs);
+    // A list without the load would look complete.
+    let is_load_unknown = !settings.is_empty() && runs.iter().any(|run| has_unknown_load(run));
+    changes.extend(settings.into_iter().filter(|_| !is_load_unknown));
+    let unknown = is_load_unknown.then(|| "The load is unknown, and may differ.".to_owned());
+    join_sentences(list_changes(changes).into_iter().chain(unknown))
+}
+
+fn has_unknown_load(RunView { file, .. }: &RunView) -> bool {
+    file.concurrency.clients == 0 && file.concurrency.offered_per_s.is_none()
+}
+
+fn list_changes(mut changes: Vec<String>) -> Option<String> {
     if changes.is_empty() {
         return None;
     }

@@ -7,6 +7,7 @@ use super::drafts::{
     check_duration, mean_us, new_draft, note_coarse_latencies, whole_percentiles, whole_us,
 };
 use super::{Tool, ToolRun, US_PER_MS, failed_fraction};
+use crate::benchmark::line::LineUse;
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
 use crate::benchmark::text::Lines;
 use crate::benchmark::units::{first_number, parse_time_us};
@@ -145,6 +146,7 @@ fn read_summary(tool: &'static str, lines: &Lines<'_>) -> ToolRun {
             draft.source_info.corrected = OmissionCorrection::Unknown;
         }
         let op_node = draft.op_node_index(UNNAMED_OPERATION, None, "");
+        draft.clients_planned = clients_of_command(tool, lines);
         outcomes.add_to_draft(draft, op_node);
         if unlisted > 0.0 {
             draft.add_requests(op_node, RequestOutcome::Ok, unlisted as u64);
@@ -177,6 +179,24 @@ fn read_summary(tool: &'static str, lines: &Lines<'_>) -> ToolRun {
         drafts: Vec::from_iter(draft),
         ..ToolRun::default()
     }
+}
+
+/// The output does not print them. `None` without a command between this output and the previous one.
+fn clients_of_command(tool: &str, lines: &Lines<'_>) -> Option<u32> {
+    /// Of both hey and oha.
+    const DEFAULT_CLIENTS: u32 = 50;
+    let mut between = lines.above.iter().rev().take_while(|it| it.usage.get() == LineUse::Ignored);
+    let mut arguments = between.find_map(|line| line.arguments_of(tool))?;
+    while let Some(word) = arguments.next() {
+        match word.strip_prefix("-c").map(|value| value.trim_start_matches('=')) {
+            Some("") => return arguments.next()?.parse().ok().filter(|count| *count > 0),
+            Some(value) if let Ok(count @ 1..) = value.parse() => return Some(count),
+            // The option may be on the next line.
+            _ if word == "\\" => return None,
+            _ => {}
+        }
+    }
+    Some(DEFAULT_CLIENTS)
 }
 
 /// `mean` is in µs.
