@@ -5,11 +5,13 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, bail, ensure};
 use fwit_analysis::grouping::{GIVEN_FOLDER_END, entry_path};
 use fwit_analysis::run::merge::PartJoiner;
+use fwit_import::skipped_files::describe_missing_results;
 use fwit_import::{ImportError, MAX_RESULT_FILES};
 
 use crate::file_groups::{FileGroup, with_slashes};
 use crate::files::{self, LoadedRun};
 use crate::flags::ImportFlags;
+use crate::terminal::print_stderr_line;
 use crate::skipped_files::report_skipped_files;
 
 /// Where the first part of a joined run was found.
@@ -54,6 +56,9 @@ pub fn open_runs(paths: &[PathBuf], read: &ImportFlags) -> Result<Vec<LoadedRun>
         files::join_parts(parts)?.into_iter().zip(first_parts).rev()
     {
         runs.insert(position, in_file(&path, run));
+    }
+    if runs.is_empty() {
+        describe_missing_results(&skipped).inspect(|line| print_stderr_line(line));
     }
     Ok(runs)
 }

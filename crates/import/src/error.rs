@@ -65,7 +65,11 @@ impl ImportError {
     /// [`Self::is_unrelated`] for an error of which only the message is left, as when it comes from
     /// the page's worker.
     pub(crate) fn is_unrelated_message(message: &str) -> bool {
-        message.starts_with(UNKNOWN_FORMAT) || message.starts_with(NO_RESULTS)
+        message.starts_with(UNKNOWN_FORMAT) || ImportError::is_no_results_message(message)
+    }
+
+    pub(crate) fn is_no_results_message(message: &str) -> bool {
+        message.starts_with(NO_RESULTS)
     }
 
     pub fn empty_file() -> ImportError {

@@ -1,8 +1,8 @@
 //! Groups the files that belong to one run of a tool by their names.
 
-use std::collections::VecDeque;
+use std::collections::{HashSet, VecDeque};
 
-use fwit_run_file::import_source::{file_stem, path_of_run};
+use fwit_run_file::import_source::{JMETER_STATISTICS_FILE, file_stem, path_of_run};
 
 use crate::draft::RunDraft;
 use crate::error::ImportError;
@@ -13,14 +13,15 @@ fn run_prefix(file: &str) -> &str {
     path_of_run(file).or(file.strip_suffix(".json")).unwrap_or(file)
 }
 
-/// Groups paths by the run that they may belong to. Returns indexes into `paths`, each exactly
-/// once. The separator of folders is `/`.
+/// Groups paths by the run that they may belong to. Returns indexes into `paths`, each at most
+/// once: JMeter's statistics are left out if their samples are there. The separator of folders is `/`.
 pub fn group_files_by_run(paths: &[&str]) -> Vec<Vec<usize>> {
     let mut groups: Vec<Vec<usize>> = Vec::new();
     let mut known = std::collections::HashMap::new();
-    let joined: std::collections::HashSet<&str> =
+    let joined: HashSet<&str> =
         paths.iter().filter_map(|path| path_of_run(path)).collect();
-    for (i, path) in paths.iter().enumerate() {
+    let redundant = find_redundant_statistics(paths);
+    for (i, path) in paths.iter().enumerate().filter(|(_, path)| !redundant.contains(path)) {
         let run = run_prefix(path);
         let at = *known.entry(run).or_insert(groups.len());
         match groups.get_mut(at) {
@@ -29,6 +30,22 @@ pub fn group_files_by_run(paths: &[&str]) -> Vec<Vec<usize>> {
         }
     }
     groups
+}
+
+/// The statistics of JMeter's dashboards that have a `.jtl` file in their folder, or in the folder
+/// above if that has no other dashboard.
+fn find_redundant_statistics<'a>(paths: &[&'a str]) -> Vec<&'a str> {
+    let parent = |path: &'a str| path.rsplit_once('/').map_or("", |(folder, _)| folder);
+    let is_jtl = |path: &&str| path.rsplit('.').next().is_some_and(|it| it.eq_ignore_ascii_case("jtl"));
+    let with_samples = HashSet::<&str>::from_iter(paths.iter().copied().filter(is_jtl).map(parent));
+    let is_statistics = |path: &&str| path.rsplit('/').next() == Some(JMETER_STATISTICS_FILE);
+    let all = Vec::from_iter(paths.iter().copied().filter(is_statistics));
+    let is_redundant = |path: &&'a str| {
+        let above = parent(parent(path));
+        let is_alone = || all.iter().filter(|other| parent(parent(other)) == above).count() == 1;
+        with_samples.contains(parent(path)) || with_samples.contains(above) && is_alone()
+    };
+    all.iter().copied().filter(is_redundant).collect()
 }
 
 /// Whether other files may have more of this file's run.

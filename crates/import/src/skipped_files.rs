@@ -21,6 +21,12 @@ pub fn describe_skipped_files(skipped: &[SkippedFile]) -> (Option<String>, Vec<S
     (summary, describe_errors(others.into_iter()))
 }
 
+/// If nothing has opened: what the first file of a known tool lacks.
+pub fn describe_missing_results(skipped: &[SkippedFile]) -> Option<String> {
+    let known = skipped.iter().filter(|(_, error)| ImportError::is_no_results_message(error));
+    describe_errors(known.take(1)).pop()
+}
+
 /// One line for each of the first errors, and one that counts the rest.
 pub fn describe_errors<'a>(mut errors: impl Iterator<Item = &'a SkippedFile>) -> Vec<String> {
     let listed = errors.by_ref().take(MAX_LISTED_ERRORS);

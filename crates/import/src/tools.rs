@@ -48,6 +48,7 @@ pub(crate) const FILE_IMPORTERS: &[&Importer] = &[
     &k6_points::CSV_IMPORTER,
     &jmeter::CSV_IMPORTER,
     &jmeter::xml::XML_IMPORTER,
+    &jmeter::dashboard::STATISTICS_IMPORTER,
     &autocannon::JSON_IMPORTER,
     &oha::JSON_IMPORTER,
     &oha::CSV_IMPORTER,

@@ -86,7 +86,6 @@ const KNOWN_FORMATS: &[KnownFormat] = &[
     ),
     result(&["Running ", " test @ ", "│"], "This is what autocannon prints. Run it with -j."),
     report(&["# Samples", "Error %", "Throughput"], JMETER_REPORT_ADVICE),
-    report(&["\"sampleCount\"", "\"transaction\"", "\"errorPct\""], JMETER_REPORT_ADVICE),
     result(
         &["Percentage served,Time in ms"],
         "This is what ab -e writes, which fwit does not read. Open what ab prints instead.",
@@ -141,7 +140,7 @@ const KNOWN_FORMATS: &[KnownFormat] = &[
         "This is a part of what pgbench prints: it lacks “number of transactions actually processed”. Copy all of it.",
     ),
     result(
-        &["Scenarios launched:", "Requests completed:", "Response time (msec):"],
+        &["Scenarios launched:", "Requests completed:"],
         "This is what Artillery 1 prints. fwit reads reports of Artillery 2: run it with --output \
          FILE.",
     ),
@@ -200,7 +199,7 @@ const KNOWN_FORMATS: &[KnownFormat] = &[
     ),
     report(
         &["<!doctype html", "Apache JMeter Dashboard"],
-        "This is a report of JMeter. Open the .jtl file that it was made of.",
+        "This is a report of JMeter. Open its statistics.json, or the .jtl file that it was made of.",
     ),
     report(
         &["<!doctype html", "Gatling"],

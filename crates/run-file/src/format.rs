@@ -475,6 +475,7 @@ pub const UNKNOWN_NODE_NAME: &str = "unknown";
 /// The texts of failures for which another tool gives no reason. Files have no field for this, so
 /// these texts are part of the format, and must not be reworded.
 pub const UNEXPLAINED_GATLING_FAILURE: &str = "KO; the file does not say why";
+pub const UNEXPLAINED_JMETER_FAILURE: &str = "a sample failed; the file does not say why";
 pub const UNEXPLAINED_K6_FAILURE: &str = "failed; k6's summary does not say why";
 pub const UNEXPLAINED_LOCUST_FAILURE: &str = "failed, says Locust";
 
@@ -524,7 +525,7 @@ impl ErrorGroup {
 
     /// Whether its text only says that another tool gave no reason.
     pub fn is_unexplained(&self) -> bool {
-        [UNEXPLAINED_GATLING_FAILURE, UNEXPLAINED_K6_FAILURE, UNEXPLAINED_LOCUST_FAILURE]
+        [UNEXPLAINED_GATLING_FAILURE, UNEXPLAINED_JMETER_FAILURE, UNEXPLAINED_K6_FAILURE, UNEXPLAINED_LOCUST_FAILURE]
             .contains(&self.text.as_str())
     }
 

@@ -167,8 +167,11 @@ pub fn file_stem(file: &str) -> &str {
     stem
 }
 
-/// The ends of the names of the files that Locust and Gatling write for one run.
-const RUN_FILE_SUFFIXES: [&str; 9] = [
+/// In the folder of a dashboard.
+pub const JMETER_STATISTICS_FILE: &str = "statistics.json";
+
+/// The ends of the names of the files that Locust, Gatling and JMeter write for one run.
+const RUN_FILE_SUFFIXES: [&str; 10] = [
     "_stats_history.csv",
     "_stats.csv",
     "_failures.csv",
@@ -178,6 +181,7 @@ const RUN_FILE_SUFFIXES: [&str; 9] = [
     "simulation.log",
     "js/stats.json",
     "js/global_stats.json",
+    JMETER_STATISTICS_FILE,
 ];
 
 /// The start of a path that all files of a run share: `out/oak` for `out/oak_stats.csv`, and
@@ -185,7 +189,7 @@ const RUN_FILE_SUFFIXES: [&str; 9] = [
 pub fn path_of_run(file: &str) -> Option<&str> {
     RUN_FILE_SUFFIXES.iter().find_map(|suffix| {
         let run = file.strip_suffix(suffix)?;
-        // Locust appends to a name that the user chose. Gatling's names are whole path segments.
+        // Locust appends to a name that the user chose. The other names are whole path segments.
         let is_appended = suffix.starts_with('_');
         let is_whole_segment = run.is_empty() || run.ends_with('/');
         (is_appended || is_whole_segment).then_some(run)

@@ -14,6 +14,7 @@
 //!   not. A transaction whose samples are not in the file counts as one request.
 //! - Not in the file: the method, unless the label begins with it; redirects that JMeter followed.
 
+pub(super) mod dashboard;
 mod run;
 mod sample;
 mod transactions;

@@ -25,6 +25,21 @@ use crate::tools::timestamps::{
 };
 use crate::units::{MILLISECONDS, TimeUnit, to_micros};
 
+pub(super) fn jmeter_source_info(format: &'static str, carries: LatencyDetail) -> SourceInfo {
+        SourceInfo {
+            tool: "JMeter",
+            format,
+            unit: "ms",
+            carries,
+            corrected: OmissionCorrection::Uncorrected,
+            latency: LatencyDefinition::new(
+                "elapsed: from just before sending, connecting included, to the last byte of \
+                  the response",
+                "failed requests too",
+            ),
+        }
+}
+
 #[derive(Clone, Copy, Debug)]
 pub(super) enum JtlFormat {
     Csv,
@@ -70,20 +85,8 @@ pub(super) struct JmeterRun {
 
 impl JmeterRun {
     pub(super) fn new(format: JtlFormat) -> JmeterRun {
-        let about = SourceInfo {
-            tool: "JMeter",
-            format: format.name(),
-            unit: "ms",
-            carries: LatencyDetail::Samples,
-            corrected: OmissionCorrection::Uncorrected,
-            latency: LatencyDefinition::new(
-                "elapsed: from just before sending, connecting included, to the last byte of \
-                  the response",
-                "failed requests too",
-            ),
-        };
         JmeterRun {
-            draft: RunDraft::new(about),
+            draft: RunDraft::new(jmeter_source_info(format.name(), LatencyDetail::Samples)),
             skipped_transactions: 0,
             counted_transactions: 0,
             invalid_samples: SkippedRows::default(),
