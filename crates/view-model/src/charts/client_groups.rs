@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::client_groups::{ClientGroups, Requests};
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::view::{OperationKind, RunView, VirtualClientView};
+use fwit_analysis::run::view::{OperationKind, Percentile, RunView, VirtualClientView};
 use fwit_chart::dots::{DotChart, DotColumn, DotGroup};
 
 use super::value_axis::{extent_of, latency_axis};
@@ -27,7 +27,7 @@ pub(crate) fn client_groups_chart(
     selection: &RunSelection,
 ) -> Option<ChartWithNote> {
     if sides.len() > MAX_NAMED_GROUPS
-        || sides.iter().all(|side| side.groups.groups_of(requests).is_empty())
+        || !sides.iter().any(|side| side.has_groups(requests) || side.has_only_client_means())
     {
         return None;
     }
@@ -47,6 +47,17 @@ pub(crate) fn client_groups_chart(
 }
 
 impl DottedRuns<'_> {
+    fn has_groups(&self, requests: Requests) -> bool {
+        !self.groups.groups_of(requests).is_empty()
+    }
+
+    fn has_only_client_means(&self) -> bool {
+        self.whole_runs.iter().all(|run| {
+            let latency = &run.total.cluster;
+            run.is_imported() && !run.clients.is_empty() && !latency.has_percentile(Percentile::P50)
+        })
+    }
+
     fn to_column(&self, requests: Requests, selection: &RunSelection) -> DotColumn {
         let means_where = |has_home: &dyn Fn(&String) -> bool| {
             let mut means = Vec::new();

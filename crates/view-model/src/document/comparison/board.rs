@@ -1,6 +1,7 @@
 //! The board of a comparison: lines over time for a pair, curves for a sweep, and otherwise bars.
 
-use fwit_analysis::judgement::Metric;
+use fwit_analysis::judgement::groups::GroupValue;
+use fwit_analysis::judgement::{Metric, Statistic};
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::color::ColorName;
 use fwit_quantities::sides::Sides;
@@ -46,9 +47,10 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
     metrics.iter().map(column).collect()
 }
 
-/// `None` unless the metric would blend groups of clients.
+/// `None` unless the metric would blend groups of clients, or files have only each client's mean.
 fn dots_chart(compared: &Compared, metric: &Metric) -> Option<ChartWithNote> {
-    if compared.shape == Shape::Sweep || !metric.is_median_of_all_clients() {
+    let is_typical = metric.is_median_of_all_clients() || metric.statistic == Statistic::Mean;
+    if compared.shape == Shape::Sweep || !is_typical {
         return None;
     }
     let Compared { figures, input, .. } = compared;
@@ -181,7 +183,8 @@ fn group_bar(compared: &Compared, row: usize, group: usize, metric: &Metric) -> 
         figures.styles[group].color()
     };
     let slowest_clients = figures.group_medians(row, group, metric).pop();
-    let value = slowest_clients.or(figures.value(row, group, metric).typical).unwrap_or_default();
+    let GroupValue { typical, of_failed_runs, .. } = figures.value(row, group, metric);
+    let value = slowest_clients.or(typical).or(of_failed_runs).unwrap_or_default();
     Bar {
         note: String::new(),
         series: String::new(),
