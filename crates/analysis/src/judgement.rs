@@ -26,6 +26,7 @@ pub mod series;
 pub mod single_run;
 pub mod standings;
 mod statistic;
+mod subject;
 pub mod trade_off;
 pub mod variants;
 pub mod work;
@@ -40,4 +41,5 @@ pub use self::judge::{
 pub use self::metric::Metric;
 pub use self::metric_choice::ChosenMetric;
 pub use self::profile::RunProfile;
-pub use self::statistic::{BetterDirection, ResponseClass, Scope, Statistic, ValueLimit};
+pub use self::subject::Subject;
+pub use self::statistic::{BetterDirection, FaultFigure, ResponseClass, Scope, Statistic, ValueLimit};

@@ -3,6 +3,7 @@
 
 use fwit_analysis::grouping::{Dimension, Grouping};
 use fwit_analysis::judgement::Metric;
+use fwit_analysis::run::columns::ValueUnit;
 use fwit_analysis::judgement::groups::{GroupCell, GroupChange, GroupTable, GroupValue};
 
 use crate::control_characters::control_characters_to_symbols;
@@ -22,12 +23,12 @@ struct Line<'a> {
 
 impl Line<'_> {
     fn unit(&self) -> &'static str {
-        if self.metric.is_latency() { "ms" } else { "1/s" }
+        if self.metric.unit == ValueUnit::Micros { "ms" } else { "1/s" }
     }
 
     fn cell_in_unit(&self, value: Option<&f64>) -> String {
         const MS_PER_US: f64 = 1e-3;
-        let scale = if self.metric.is_latency() { MS_PER_US } else { 1.0 };
+        let scale = if self.metric.unit == ValueUnit::Micros { MS_PER_US } else { 1.0 };
         number_cell(value.map(|value| value * scale))
     }
 

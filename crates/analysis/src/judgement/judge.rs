@@ -219,6 +219,11 @@ pub fn judge_metric(estimate: &Estimate, work: &WorkDifference, policy: Policy) 
     if let Statistic::Share(class) = estimate.metric.statistic {
         return judge_share(class, estimate.metric.operation(), work);
     }
+    // Failed requests are what a fault causes, so they explain none of its figures.
+    let no_difference = WorkDifference::default();
+    let is_of_fault = matches!(estimate.metric.statistic, Statistic::Fault(_));
+    let work = if is_of_fault { &no_difference } else { work };
+
     let certainty = estimate.certainty();
     let measured = estimate.outcome_at_face_value();
     let hidden_by = estimate.flaw.or_else(|| what_could_hide_a_regression(&estimate.metric, work));

@@ -2,10 +2,14 @@
 
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::LATENCY_STEP_US;
+use fwit_quantities::units::Micros;
+use fwit_run_file::leadership::MIN_OUTAGE;
 use serde::Serialize;
 
 use super::failures::{are_most_requests, has_mostly_failed};
-use super::statistic::{Scope, Statistic, ValueLimit};
+use super::subject::main_fault;
+use crate::run::fault_phases::PhaseFigure;
+use super::statistic::{FaultFigure, Scope, Statistic, ValueLimit};
 use crate::run::client_groups::{ClientGroup, ClientGroups, Requests, Spread};
 use crate::run::columns::{BetterDirection, StatColumn, ValueUnit};
 use crate::run::view::{
@@ -42,6 +46,8 @@ impl Metric {
             Statistic::Spread => ("spread".into(), ValueUnit::Count),
             Statistic::Capacity => ("capacity".into(), ValueUnit::PerSecond),
             Statistic::Share(class) => (class.label().into(), ValueUnit::Share),
+            Statistic::Fault(figure @ FaultFigure::ThroughputAfter) => (figure.label().into(), ValueUnit::PerSecond),
+            Statistic::Fault(figure) => (figure.label().into(), ValueUnit::Micros),
             Statistic::Failures | Statistic::Other(_) => (String::new(), ValueUnit::Count),
         };
         let name = match &scope {
@@ -115,7 +121,16 @@ impl Metric {
     }
 
     pub fn is_latency(&self) -> bool {
-        self.unit == ValueUnit::Micros
+        self.unit == ValueUnit::Micros && !self.is_duration_of_fault()
+    }
+
+    /// Such a time is given in seconds, and is longer or shorter.
+    pub fn is_duration_of_fault(&self) -> bool {
+        self.unit == ValueUnit::Micros && matches!(self.statistic, Statistic::Fault(_))
+    }
+
+    pub fn of_fault(figure: FaultFigure) -> Metric {
+        Metric::new(Statistic::Fault(figure), Scope::All)
     }
 
     pub fn is_tail(&self) -> bool {
@@ -129,7 +144,7 @@ impl Metric {
     pub fn is_higher_better(&self) -> bool {
         matches!(
             self.statistic,
-            Statistic::Throughput | Statistic::Capacity | Statistic::Other(BetterDirection::Higher)
+            Statistic::Throughput | Statistic::Capacity | Statistic::Fault(FaultFigure::ThroughputAfter) | Statistic::Other(BetterDirection::Higher)
         )
     }
 
@@ -156,6 +171,7 @@ impl Metric {
             return Some(found);
         }
         let resolution = match self.is_latency() {
+            _ if self.is_duration_of_fault() => MIN_OUTAGE.0 as f64,
             true => latency_step_us(&run.file).unwrap_or(WHOLE_MILLISECONDS_US),
             // Less than one request in the whole run.
             false => 1.0 / run.file.window.measured_s,
@@ -179,6 +195,7 @@ impl Metric {
         };
         let found = match &self.scope {
             _ if self.statistic == Statistic::Capacity => capacity_of(run),
+            _ if let Statistic::Fault(figure) = self.statistic => fault_value(run, figure),
             _ if self.statistic == Statistic::Spread || self.clients.is_some() => {
                 self.value_by_home(&run.client_groups).filter(|_| !has_mostly_failed(run))
             }
@@ -219,6 +236,32 @@ fn has_mostly_untimed_errors(run: &RunView, scope: &Scope) -> bool {
         issued += row.issued as f64;
     }
     are_most_requests(untimed / issued)
+}
+
+fn fault_value(run: &RunView, figure: FaultFigure) -> Option<RunValue> {
+    let fault = main_fault(run)?;
+    let (value, is_exact) = match figure {
+        FaultFigure::Outage => fault.outage.map_or((0.0, true), |outage| {
+            (outage.duration().0 as f64, outage.is_exact && !outage.is_ongoing)
+        }),
+        FaultFigure::Election => {
+            let elections = run.file.leadership.iter().flat_map(|history| history.elections());
+            let changes = elections.filter(|it| it.to.as_ref().is_some_and(|to| *to != it.from));
+            let mut ends_s = changes.map(|election| election.at_s + election.no_leader_s);
+            let end_s = ends_s.find(|end_s| (fault.at_s..f64::from(fault.during.to_s + 1)).contains(end_s))?;
+            (Micros::from_secs(end_s - fault.at_s).0 as f64, true)
+        }
+        FaultFigure::LongestWait => {
+            let timeout_ms = run.file.plan.load.timeout_ms.filter(|_| run.total.outcome_count(RequestOutcome::Timeout) > 0);
+            ((run.total.cluster.max_us as f64).max(timeout_ms.unwrap_or_default() * 1e3), true)
+        }
+        FaultFigure::ThroughputAfter => {
+            (fault.after.as_ref()?.total.value(PhaseFigure::Throughput)?.value, true)
+        }
+    };
+    // An outage in whole seconds may be up to two seconds longer.
+    let limit = if is_exact { ValueLimit::Exact } else { ValueLimit::AtLeast };
+    Some(RunValue { value, limit, is_approximate: false, has_enough_samples: true, is_of_failures: false })
 }
 
 fn capacity_of(run: &RunView) -> Option<RunValue> {

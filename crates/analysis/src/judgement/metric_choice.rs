@@ -7,7 +7,8 @@ use fwit_stats::buckets::{PercentileVisibility, percentile_visibility};
 
 use super::evidence::Role;
 use super::metric::{Metric, RunValue};
-use super::statistic::{LARGE_TAIL_FACTOR, Scope, Statistic};
+use super::statistic::{FaultFigure, LARGE_TAIL_FACTOR, Scope, Statistic};
+use super::subject::Subject;
 use crate::run::client_groups::ClientGroup;
 use crate::run::view::{Measure, OperationKind, Percentile, RunView};
 
@@ -109,6 +110,9 @@ pub(super) fn for_groups(
     let flows = runs.iter().flat_map(|run| &run.file.flows);
     let flows = Vec::from_iter(flows.map(|flow| Scope::Operation(flow.name.clone())));
     list.add_each(Role::Main, typical, &flows);
+    if Subject::of(runs) == Subject::Outage {
+        list.add(Role::Main, Statistic::Fault(FaultFigure::Outage), &Scope::All);
+    }
     list.add_each(Role::Supplementary, typical, &rare);
     if displayed != typical {
         list.add_each(Role::Selected, displayed, &available.broad_scopes(displayed));

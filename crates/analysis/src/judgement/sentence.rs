@@ -242,6 +242,8 @@ impl JudgedMetric {
         match metric.statistic {
             Statistic::Spread if *ratio < 1.0 => "more even",
             Statistic::Spread => "less even",
+            _ if metric.is_duration_of_fault() && *ratio < 1.0 => "shorter",
+            _ if metric.is_duration_of_fault() => "longer",
             _ => metric.unit.ratio_wording().comparative(*ratio),
         }
     }
@@ -250,6 +252,11 @@ impl JudgedMetric {
     pub fn describe_size(&self, at_least: &str) -> String {
         if self.estimate.metric.statistic == Statistic::Spread {
             return self.comparative().into();
+        }
+        if self.estimate.metric.is_duration_of_fault() {
+            let Sides { baseline, candidate } = self.estimate.values;
+            let bound = if self.estimate.is_lower_bound { at_least } else { "" };
+            return format!("{bound}{:.1} s {}", (candidate - baseline).abs() / 1e6, self.comparative());
         }
         let wording = self.estimate.metric.unit.ratio_wording();
         if let Some(ratio) = self.verdict.bound() {

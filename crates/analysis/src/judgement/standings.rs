@@ -1,13 +1,13 @@
 //! Ranks variants against each other, so that the winner depends on no baseline and on no order.
 //!
 //! A variant is *behind* a rival if a comparison of the two finds a cost for it, or more failures.
-//! The speed of a rival with more failures counts for nothing. The best variants are behind nobody.
+//! The speed of a rival with more failures counts for nothing, but its shorter outage does. The best variants are behind nobody.
 //! If every variant is behind another in something, there is a trade-off.
 
 use fwit_quantities::sides::Sides;
 
 use super::conclusion::{Conclusion, most_important};
-use super::judge::{JudgedMetric, Judgement};
+use super::judge::{JudgedMetric, Judgement, Outcome};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum Lead {
@@ -110,6 +110,12 @@ fn find_cost(
     let judgement = judge(variants);
     if judgement.work.has_rise() {
         return judgement.responses.into_iter().next();
+    }
+    let is_longer_outage = |judged: &&JudgedMetric| {
+        judged.estimate.metric.is_duration_of_fault() && judged.verdict.outcome() == Outcome::Worse
+    };
+    if let Some(outage) = judgement.metrics.iter().find(is_longer_outage) {
+        return Some(outage.clone());
     }
     let cost = Conclusion::new(&[&judgement]).cost()?;
     let reversed = judge(Sides::new(variants.candidate, variants.baseline));

@@ -21,7 +21,32 @@ pub enum Statistic {
     Share(ResponseClass),
     /// A benchmark's count or percentage of failures.
     Failures,
+    Fault(FaultFigure),
     Other(BetterDirection),
+}
+
+/// A figure of a run's main fault. Times are in µs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FaultFigure {
+    Outage,
+    /// From the fault until a node reported that it is the new leader.
+    Election,
+    /// The longest latency of a request, or its timeout.
+    LongestWait,
+    ThroughputAfter,
+}
+
+impl FaultFigure {
+    pub const ALL: [FaultFigure; 4] = [Self::Outage, Self::Election, Self::LongestWait, Self::ThroughputAfter];
+
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            Self::Outage => "outage",
+            Self::Election => "time until a new leader",
+            Self::LongestWait => "longest wait for one request",
+            Self::ThroughputAfter => "throughput after the fault",
+        }
+    }
 }
 
 impl Statistic {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::row_figures::{add_sparse_to_histogram, rate_per_second, summarize_with_censored};
 use super::select::RunSelection;
-use super::view::{PERCENTILES, StatsRow};
+use super::view::{PERCENTILES, RunView, StatsRow};
 
 pub fn build_flow_rows(file: &RunFile) -> Vec<StatsRow> {
     file.flows.iter().map(|flow| build_flow_row(flow, file.window.measured_s)).collect()
@@ -58,6 +58,13 @@ pub fn build_step_rows(file: &RunFile, by_op: &[StatsRow]) -> Vec<Vec<StatsRow>>
         }
     };
     file.flows.iter().map(|flow| flow.steps.iter().map(row_of).collect()).collect()
+}
+
+/// Whether all its requests are steps of flows.
+pub fn has_only_flows(run: &RunView) -> bool {
+    let is_flow = |name: &String| run.file.flows.iter().any(|flow| flow.name == *name);
+    !run.file.flows.is_empty()
+        && run.file.plan.mix.iter().all(|(name, weight)| *weight == 0 || is_flow(name))
 }
 
 /// The index of the flow with the most failed passes, or else with the most completed ones.

@@ -6,7 +6,8 @@ mod latency;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use fwit_analysis::run::flows::PassBucket;
+use fwit_analysis::judgement::{Metric, Statistic};
+use fwit_analysis::run::flows::{PassBucket, leading_flow};
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::time_buckets::{
     BucketLatency, CommonTimeAxis, TimeBucket, end_of_complete_seconds,
@@ -315,7 +316,12 @@ impl TimeCharts<'_> {
                 if !is_shown {
                     continue;
                 }
-                if !is_alone && range.row != WARMUP_ROW {
+                // A fault that all runs had at the same time is marked once.
+                let is_common = self.is_in_all_runs(&range);
+                if is_common && index > 0 {
+                    continue;
+                }
+                if !is_alone && !is_common && range.row != WARMUP_ROW {
                     range.label = format!("{}: {}", run.style.name, range.label);
                 }
                 highlights.push(range);
@@ -325,6 +331,17 @@ impl TimeCharts<'_> {
             }
         }
         TimeAnnotations { highlights }
+    }
+
+    /// `range` is on the time axis.
+    fn is_in_all_runs(&self, range: &HighlightedRange) -> bool {
+        const TOLERANCE_S: f64 = 0.5;
+        self.runs.iter().all(|run| {
+            run.whole.file.timeline.iter().any(|event| {
+                let from = event.at_s - f64::from(run.origin_s);
+                event.description == range.label && (from - range.from).abs() < TOLERANCE_S
+            })
+        })
     }
 
     pub fn throughput(&self) -> ChartWithNote {
@@ -397,6 +414,38 @@ impl TimeCharts<'_> {
         let values =
             lines.iter().flat_map(|line| line.y.iter().copied()).filter(|us| us.is_finite());
         self.pass_chart("Time per pass", latency_axis(extent_of(values)), lines)
+    }
+
+    /// A line for each run, with the time, the rate or the failures of the passes of `metric`.
+    pub fn passes_of_each_run(&self, metric: &Metric) -> ChartWithNote {
+        let value = |passes: &PassBucket| match metric.statistic {
+            Statistic::Throughput => Some(passes.completed as f64 / f64::from(passes.length_s)),
+            Statistic::Share(_) => Some(passes.failed as f64 / f64::from(passes.length_s)),
+            _ => passes.durations_us[self.percentile].map(|us| us as f64),
+        };
+        let line = |run: &ChartedRun| {
+            let file = &run.selected.file;
+            let flow = leading_flow(file).map(|index| file.flows[index].name.as_str());
+            let all = run.selected.buckets.passes.iter().filter(|_| flow == metric.operation());
+            // Passes have wider buckets than requests, and each run has its own width.
+            self.line(run, &run.style.name, &|bucket| {
+                all.clone().rfind(|passes| passes.from_s <= bucket.from_s).and_then(value)
+            })
+        };
+        let lines = Vec::from_iter(self.runs.iter().map(line));
+        if lines.iter().all(|line| line.points.is_empty()) {
+            return ChartWithNote::missing("The files have no passes over time.");
+        }
+        let rate_axis = ChartAxis::linear("passes", AxisQuantity::PerSecond);
+        let (title, quantity, axis) = match metric.statistic {
+            Statistic::Throughput => ("Passes per second", ChartedQuantity::Throughput, rate_axis),
+            Statistic::Share(_) => ("Failed passes per second", ChartedQuantity::Errors, rate_axis),
+            _ => {
+                let axis = latency_axis(extent_of(lines.iter().flat_map(Line::values)));
+                ("Time per pass", ChartedQuantity::Latency, axis)
+            }
+        };
+        ChartWithNote::without_note(self.build_chart(title, quantity, axis, &lines).map(some_chart))
     }
 
     fn pass_chart(&self, title: &str, y_axis: ChartAxis, lines: Vec<LineSeries>) -> ChartWithNote {

@@ -25,6 +25,7 @@ pub(crate) fn format_number(metric: &Metric, value: f64) -> String {
     match metric.unit {
         _ if metric.statistic == Statistic::Capacity => format_sustained_rate(value),
         _ if metric.statistic == Statistic::Spread => format!("{value:.1}"),
+        _ if metric.is_duration_of_fault() => format_three_significant_digits(value / 1e6),
         ValueUnit::Micros => format_ms(value),
         ValueUnit::Share => format_three_significant_digits(100.0 * value),
         _ => format_three_significant_digits(value),
@@ -34,6 +35,7 @@ pub(crate) fn format_number(metric: &Metric, value: f64) -> String {
 pub(crate) fn unit_label(metric: &Metric) -> &'static str {
     match metric.unit {
         _ if metric.statistic == Statistic::Spread => "×",
+        _ if metric.is_duration_of_fault() => "s",
         ValueUnit::Micros => "ms",
         ValueUnit::Share => "%",
         _ => "/s",

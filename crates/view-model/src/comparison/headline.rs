@@ -1,5 +1,6 @@
 //! Chooses the headline of a comparison.
 
+mod subject;
 mod winner;
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
@@ -19,7 +20,7 @@ use fwit_analysis::judgement::standings::Standings;
 use fwit_analysis::judgement::variants::Variants;
 use fwit_analysis::judgement::trade_off::{TradeOff, is_throughput_apart};
 use fwit_analysis::judgement::{
-    Conclusion, JudgedMetric, Judgement, Outcome, Reason, ResponseClass, Statistic, most_important_conclusion,
+    Conclusion, JudgedMetric, Judgement, Outcome, Reason, ResponseClass, Statistic, Subject, most_important_conclusion,
 };
 use fwit_analysis::run::client_groups::format_medians_ms;
 use fwit_analysis::run::view::{Outage, RunView};
@@ -30,6 +31,7 @@ use super::caveats::NOTABLE_ERROR_SHARE;
 use super::change::format_value;
 use super::changes::{SideEffect, side_effects};
 use super::input::HeadlineInput;
+use self::subject::subject_answer;
 use self::winner::{describe_rows, winner_answer};
 use crate::library::trend::RunTrend;
 use crate::number_format::{format_percent, join_some_with_and};
@@ -71,6 +73,7 @@ pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> Compari
     let mut answer = step_answer(input)
         .or_else(|| winner_answer(input))
         .or_else(|| own_figures_answer(input.table))
+        .or_else(|| subject_answer(input))
         .or_else(|| trade_off_answer(input))
         .unwrap_or_else(|| table_answer(input, caveats));
     let problem = describe_worst_problem(input, &answer.findings);
@@ -314,7 +317,8 @@ fn describe_empty_run(HeadlineInput { table, runs, names, .. }: HeadlineInput) -
 fn describe_outage(
     HeadlineInput { table, whole_runs, names, .. }: HeadlineInput,
 ) -> Option<String> {
-    if !table.grouping.is_by_single_run || !whole_runs.first()?.outages.is_empty() {
+    let is_subject = Subject::of(whole_runs) == Subject::Outage;
+    if is_subject || !table.grouping.is_by_single_run || !whole_runs.first()?.outages.is_empty() {
         return None;
     }
     let outages =
@@ -351,6 +355,9 @@ fn is_covered(check: &Check, run: &RunView, findings: &[JudgedMetric]) -> bool {
     let mut of_errors = metrics.filter(|metric| metric.counts_failures());
     match check.kind {
         CheckKind::Requests => of_errors.next().is_some(),
+        CheckKind::Flow => of_errors.any(|metric| {
+            run.file.flows.iter().any(|flow| metric.operation() == Some(&flow.name))
+        }),
         CheckKind::Operations => {
             of_errors.any(|metric| metric.operation().is_some() || run.total.successes() == 0)
         }

@@ -5,12 +5,13 @@ mod brief;
 mod client_groups;
 mod main_table;
 mod metrics;
+mod subject;
 mod tabs;
 
 use fwit_analysis::checks::{CheckKind, CheckStatus};
 use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::groups::GroupTable;
-use fwit_analysis::judgement::{Metric, Scope, Statistic};
+use fwit_analysis::judgement::{Metric, Scope, Statistic, Subject};
 use fwit_analysis::run::compare::{MetricAcrossRuns, RunComparison};
 use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::operation_aliases::unmatched_operations;
@@ -131,6 +132,7 @@ struct Compared<'a> {
     input: ComparisonInput<'a>,
     figures: Figures<'a>,
     answer: ComparisonAnswer,
+    subject: Subject,
     shape: Shape,
     /// Whether a third run tries a routing of reads.
     has_added_routing: bool,
@@ -206,13 +208,16 @@ fn build_document(mut input: ComparisonInput) -> Document {
     let answer = comparison_answer(headline_input, &mut caveats);
 
     let shape = Shape::from_table(&table);
+    let subject = Subject::of(input.runs);
+    let figures = figures_of(input, &table, shape, &subject);
     let compared = Compared {
         input,
-        figures: figures_of(input, &table, shape),
+        board_metrics: subject::board_metrics(&subject, input, &figures, &answer).unwrap_or_else(|| board_metrics(input, &table, shape)),
+        figures,
+        subject,
         answer,
         shape,
         has_added_routing: added_routing(headline_input).is_some(),
-        board_metrics: board_metrics(input, &table, shape),
         labels: EndpointLabels::new(input.whole_runs),
     };
     let series = series_of(&compared);
@@ -229,12 +234,14 @@ fn figures_of<'a>(
     input: ComparisonInput<'a>,
     table: &'a GroupTable<'a>,
     shape: Shape,
+    subject: &Subject,
 ) -> Figures<'a> {
     let grouping = table.grouping;
     let measure = input.comparison.measure;
     let mut details = Vec::new();
     if !input.are_capacity_searches() {
-        for metrics in detail_metrics(input, table, shape) {
+        let of_subject = subject::detail_metrics(subject, table);
+for metrics in detail_metrics(input, table, shape).into_iter().chain(of_subject) {
             details.push(GroupTable::with_metrics(
                 grouping,
                 input.runs,

@@ -1,5 +1,6 @@
 //! The steps of a run's flows, and how many passes got through each.
 
+use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
 use fwit_plan::protocol::StepState;
 use fwit_run_file::flows::{FlowResult, FlowStepResult};
@@ -12,7 +13,7 @@ use super::{Block, hint_block};
 use crate::number_format::{format_count_with_noun, format_integer, format_percent};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::late_passes_note;
-use crate::run::flows::{common_error_status, has_only_flows};
+use crate::run::flows::{common_error_status};
 use crate::run::table_cells::StatColumn;
 use crate::tone::ColorTone;
 

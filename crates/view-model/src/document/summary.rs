@@ -1,5 +1,6 @@
 //! A run's result for one screen of a terminal. Each figure appears once, and the verdict is last.
 
+use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::checks::{
     Check, CheckKind, CheckStatus, describe_removal_of_own_keys, overall_status,
 };
@@ -23,7 +24,6 @@ use super::{Cause, Caveats};
 use crate::run::checks::{self, SeriousFailure};
 use crate::run::errors::{UnlimitedFailures, advice_for_run};
 use crate::run::facts::run_setup_facts;
-use crate::run::flows::has_only_flows;
 use crate::run::table_cells::StatColumn;
 use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict};
 use crate::run::verification::RemainingData;

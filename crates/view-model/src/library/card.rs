@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::judgement::series::RunFigures;
@@ -23,7 +24,6 @@ use serde::{Deserialize, Serialize};
 use crate::document::run::run_headline;
 use crate::experiment::experiment_headline;
 use crate::run::capacity::step_near_capacity;
-use crate::run::flows::has_only_flows;
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
 pub const CARD_VERSION: u32 = 15;

@@ -1,6 +1,6 @@
 //! Says how the passes of a run's flow went.
 
-use fwit_analysis::run::flows::leading_flow;
+use fwit_analysis::run::flows::{has_only_flows, leading_flow};
 use fwit_analysis::run::view::{ErrorGroup, Percentile, RunView};
 use fwit_quantities::units::Micros;
 use fwit_run_file::flows::FlowStepResult;
@@ -11,13 +11,6 @@ use crate::number_format::{format_count_with_noun, format_integer, format_percen
 
 /// A lower HTTP status does not explain a failure.
 pub(crate) const FIRST_ERROR_STATUS: u16 = 400;
-
-/// Whether all its requests are steps of flows.
-pub(crate) fn has_only_flows(run: &RunView) -> bool {
-    let is_flow = |name: &String| run.file.flows.iter().any(|flow| flow.name == *name);
-    !run.file.flows.is_empty()
-        && run.file.plan.mix.iter().all(|(name, weight)| *weight == 0 || is_flow(name))
-}
 
 /// `HTTP 502`, if all failures of the step had that status.
 pub(crate) fn common_error_status(step: &FlowStepResult) -> Option<String> {

@@ -1,19 +1,20 @@
 //! The board of a comparison: lines over time for a pair, curves for a sweep, and otherwise bars.
 
 use fwit_analysis::judgement::groups::GroupValue;
-use fwit_analysis::judgement::{Metric, Statistic};
+use fwit_analysis::judgement::{Metric, Statistic, Subject};
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::color::ColorName;
 use fwit_quantities::sides::Sides;
 
 use super::brief::ranked_groups;
+use super::subject::name_of_passes;
 use super::tabs::{explorer_of, time_chart};
 use super::{BASELINE, Compared, ONLY_ROW, Shape, focused_groups};
 use crate::charts::client_groups::{DottedRuns, client_groups_chart};
 use crate::charts::groups::ChartedGroups;
 use crate::charts::over_time::TimeCharts;
 use crate::charts::{ChartWithNote, some_chart};
-use crate::comparison::change::capitalize_metric;
+use crate::comparison::change::{ChangeDescription, capitalize_metric};
 use crate::comparison::compared_runs::MAX_NAMED_GROUPS;
 use crate::document::block::BOARD_CHART_HEIGHT;
 use crate::document::{BoardColumn, ChartSync, MetricTile};
@@ -37,8 +38,15 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
     let has_seconds =
         compared.is_side_by_side() && runs.whole.iter().all(|run| !run.seconds.is_empty());
     let charts = has_seconds.then(|| compared.input.time_charts(&runs));
-    let column = |metric| {
-        let column = match &charts {
+    if let Some(charts) = charts.as_ref().filter(|_| compared.subject == Subject::Outage) {
+        let tiles = metrics.iter().map(|metric| metric_tile(compared, metric)).collect();
+        let column = BoardColumn::new(tiles, ChartSync::Time, charts.throughput());
+        return vec![column.with_explorer(charts.explore_throughput())];
+    }
+    let column = |metric: &Metric| {
+        // Files have no figures of single steps over time.
+        let has_line = metric.operation().is_none() || name_of_passes(&compared.subject, metric).is_some();
+        let column = match charts.as_ref().filter(|_| has_line) {
             Some(charts) => time_column(compared, charts, metric),
             None => groups_column(compared, &charted, metric),
         };
@@ -120,6 +128,17 @@ fn metric_tile(compared: &Compared, metric: &Metric) -> MetricTile {
         change: figures.tile_change(row, group, metric),
         ..MetricTile::from_metric(metric)
     };
+    if let Some(name) = name_of_passes(&compared.subject, metric) {
+        tile.name = name.into();
+        if !metric.is_latency() {
+            tile.qualifier.clear();
+        }
+    } else if let Some(op) = metric.operation() {
+        tile.name = compared.labels.step_label_of(op).into();
+    }
+    if let Some(named) = compared.answer.findings.iter().find(|it| it.estimate.metric == *metric) {
+        tile.change.get_or_insert_with(|| ChangeDescription::new(named).tone_and_text());
+    }
     if metric.counts_failures() && group == BASELINE && errors_of(&BASELINE) > 0.0 {
         tile.tone = ColorTone::Bad;
     }

@@ -8,7 +8,8 @@ use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
 use super::client_groups::{split_by_clients, stale_reads_row};
-use super::metrics::tails_of;
+use super::metrics::{board_metrics, tails_of};
+use super::subject::name_of_passes;
 use super::{BASELINE, CANDIDATE, Compared, ONLY_ROW, Shape};
 use crate::comparison::change::{format_number, unit_label};
 use crate::comparison::figures::error_metric;
@@ -41,6 +42,10 @@ fn brief_table(compared: &Compared) -> Option<Block> {
 fn label_with_unit(metric: &Metric) -> String {
     match (metric.statistic, &metric.scope) {
         (Statistic::Throughput, Scope::All) => "requests/s".into(),
+        _ if let Some(group) = &metric.clients => {
+            let whole = Metric::new(metric.statistic, metric.scope.clone());
+            format!("{}, ms, began on {}", whole.name, group.place)
+        }
         _ => format!("{}, {}", metric.name, unit_label(metric)).replace(", /s", "/s"),
     }
 }
@@ -66,7 +71,7 @@ fn metrics_of(compared: &Compared, further: impl IntoIterator<Item = Metric>) ->
         metrics.sort_by(|a, b| tail_rank(a).total_cmp(&tail_rank(b)));
         metrics.sort_by_key(|metric| metric.operation().is_some());
     }
-    metrics.sort_by_key(|metric| (!metric.is_latency(), metric.counts_failures()));
+    metrics.sort_by_key(|metric| (!metric.is_duration_of_fault(), !metric.is_latency(), metric.counts_failures()));
     metrics
 }
 
@@ -100,7 +105,12 @@ fn metric_row(compared: &Compared, metric: &Metric) -> Option<Vec<TableCell>> {
     if values.iter().all(|value| value.typical.is_none() && !value.is_rounded_to_zero) {
         return None;
     }
-    let mut cells = vec![label_with_unit(metric).into()];
+    let label = match (name_of_passes(&compared.subject, metric), metric.statistic) {
+        (Some(_), Statistic::Throughput) => "passes/s".into(),
+        (Some(_), Statistic::Share(_)) => "failed passes, %".into(),
+        _ => label_with_unit(metric),
+    };
+    let mut cells = vec![label.into()];
     cells.extend(groups.map(|group| figures.value_cell(ONLY_ROW, group, metric)));
     cells.extend(match &values[..] {
         _ if values.iter().all(|value| value.typical == Some(0.0)) => Default::default(),

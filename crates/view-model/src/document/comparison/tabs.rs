@@ -10,7 +10,8 @@ use fwit_plan::plan::fields::{field_label, format_field_value_with_unit};
 use super::brief::runs_apart_blocks;
 use super::client_groups::client_groups_table;
 use super::main_table::{main_table, metrics_table};
-use super::metrics::tails_of;
+use super::metrics::{board_metrics, tails_of};
+use super::subject::fault_table;
 use super::{Compared, ComparisonInput, Shape, StyledRuns, chart_pages, run_metadata_table};
 use crate::charts::ChartWithNote;
 use crate::charts::distributions::{
@@ -108,7 +109,8 @@ fn summary_sections(compared: &Compared, series: Option<&RunTrend>) -> Vec<Secti
     // The table of groups has neither the errors nor the flows of an API.
     let is_replaced =
         by_clients.is_some() && !compared.input.whole_runs.iter().all(|run| is_api(run));
-    let tables = (!is_replaced).then_some(table).into_iter().chain(by_clients);
+    let of_fault = fault_table(compared).filter(|_| series.is_none());
+    let tables = of_fault.into_iter().chain((!is_replaced).then_some(table)).chain(by_clients);
     let mut blocks = Vec::from_iter(tables.map(Block::Table));
     blocks.push(Block::Control(PageControl::PairOperations));
     blocks.extend(runs_apart_blocks(compared.grouping(), compared.input.comparison.measure));
@@ -151,7 +153,8 @@ fn clients_section(compared: &Compared, runs: &StyledRuns) -> Section {
 
 fn over_time_section(compared: &Compared) -> Section {
     let runs = compared.runs_of_first_row();
-    let charts = time_charts(&compared.input.time_charts(&runs), &compared.board_metrics);
+    let metrics = board_metrics(compared.input, compared.figures.table, compared.shape);
+    let charts = time_charts(&compared.input.time_charts(&runs), &metrics);
     let charts = annotated_charts_block(TAB_CHART_HEIGHT, ChartSync::Time, charts);
     new_section(Main, "time", "Over time", vec![node_means_block(compared, &runs), charts])
 }
@@ -404,9 +407,11 @@ fn kind_of(metric: &Metric) -> Option<OperationKind> {
     if let Scope::Kind(kind) = metric.scope { Some(kind) } else { None }
 }
 
+/// A metric of one operation must be that of the runs' flow.
 pub(super) fn time_chart(charts: &TimeCharts, metric: &Metric) -> ChartWithNote {
     match metric.statistic {
-        Statistic::Throughput => charts.throughput(),
+        _ if metric.operation().is_some() => charts.passes_of_each_run(metric),
+        Statistic::Throughput | Statistic::Fault(_) => charts.throughput(),
         Statistic::Share(_) => charts.errors(),
         Statistic::Percentile(quantile) => charts.latency(
             kind_of(metric),
@@ -418,7 +423,8 @@ pub(super) fn time_chart(charts: &TimeCharts, metric: &Metric) -> ChartWithNote 
 
 pub(super) fn explorer_of(charts: &TimeCharts, metric: &Metric) -> Option<TimeExplorer> {
     match metric.statistic {
-        Statistic::Throughput => charts.explore_throughput(),
+        _ if metric.operation().is_some() => None,
+        Statistic::Throughput | Statistic::Fault(_) => charts.explore_throughput(),
         Statistic::Share(_) => charts.explore_errors(),
         _ => charts.explore_latency(kind_of(metric)),
     }

@@ -1,5 +1,7 @@
 //! The board of a run's document.
 
+use fwit_analysis::run::flows::has_only_flows;
+use fwit_analysis::judgement::Subject;
 use fwit_analysis::run::client_groups::{Requests, format_medians_ms};
 use fwit_analysis::run::flows::leading_flow;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
@@ -16,7 +18,6 @@ use crate::document::{Block, BoardColumn, ChartSync, MetricTile, hint_block};
 use crate::filter_names::OPERATION_KINDS;
 use crate::latency_format::{format_max, format_mean};
 use crate::number_format::{format_count_with_noun, format_integer};
-use crate::run::flows::has_only_flows;
 use crate::run::latency_choice::{best_tail, has_reads_and_writes};
 use crate::run::nodes::{NodeStatusList, list_node_statuses};
 use crate::run::table_cells::{StatColumn, latency_table_cell};
@@ -79,10 +80,12 @@ pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
 /// `None` unless passes are the run's main result.
 fn flow_board(shown: &ShownRun, charts: &TimeCharts) -> Option<Vec<BoardColumn>> {
     let ShownRun { whole, selected, percentile, .. } = *shown;
-    let has_other_subject = !whole.faults.is_empty() || whole.file.verification.is_some();
+    let Subject::Passes(_) = Subject::of(&[whole]) else { return None };
+    // The phases of a fault and lost writes have their own tiles.
+    let has_other_tiles = !whole.faults.is_empty() || whole.file.verification.is_some();
     let index = leading_flow(&selected.file)
         .or_else(|| leading_flow(&whole.file))
-        .filter(|_| has_only_flows(selected) && !has_other_subject)?;
+        .filter(|_| has_only_flows(selected) && !has_other_tiles)?;
     let (flow, times) = (selected.file.flows.get(index)?, &selected.flows.get(index)?.response);
     let name = |text: &str| {
         if whole.flows.len() > 1 { format!("{text}, {}", flow.name) } else { text.into() }

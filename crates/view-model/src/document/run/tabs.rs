@@ -1,5 +1,6 @@
 //! The tabs of a run's document.
 
+use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::struggling_clients::{StrugglingClient, find_struggling_clients};
 use fwit_analysis::run::view::{
@@ -43,7 +44,6 @@ use crate::page::filter_options::MAIN_PERCENTILES;
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{Fact, FactKind, run_setup_facts};
 use crate::run::faults::describe_marked_disturbances;
-use crate::run::flows::has_only_flows;
 use crate::run::latency_choice::{best_tail, has_reads_and_writes};
 use crate::run::table_cells::StatColumn;
 use crate::run::time_origin::time_origin_s;

@@ -1,0 +1,50 @@
+//! Chooses what a result is about. The subject chooses its headline and its tiles.
+
+use crate::run::fault_phases::FaultPhases;
+use crate::run::flows::{has_only_flows, leading_flow};
+use crate::run::view::RunView;
+
+/// Of several, the first applies.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Subject {
+    /// Every run had a fault, and some had an outage after it.
+    Outage,
+    /// The passes through the flow with this name.
+    Passes(String),
+    ClientGroups,
+    Operations,
+}
+
+impl Subject {
+    /// Of one run, or of compared runs together. A filter that leaves out the faults or the passes
+    /// changes it.
+    pub fn of(runs: &[&RunView]) -> Subject {
+        let has_outage = |run: &&RunView| run.faults.iter().any(|fault| fault.outage.is_some());
+        if runs.iter().all(|run| !run.faults.is_empty()) && runs.iter().any(has_outage) {
+            Subject::Outage
+        } else if let Some(flow) = common_flow(runs) {
+            Subject::Passes(flow)
+        } else if runs.iter().any(|run| run.client_groups.has_groups()) {
+            Subject::ClientGroups
+        } else {
+            Subject::Operations
+        }
+    }
+}
+
+/// The leading flow of the run with the most failed passes, if all runs consist of flows and have it.
+fn common_flow(runs: &[&RunView]) -> Option<String> {
+    let leading = runs.iter().filter_map(|run| run.file.flows.get(leading_flow(&run.file)?));
+    let flow = leading.max_by_key(|flow| (flow.failed(), flow.completed, &flow.name))?;
+    let has_flow = |run: &&RunView| {
+        has_only_flows(run)
+            && run.file.capacity.is_none()
+            && run.file.flows.iter().any(|own| own.name == flow.name)
+    };
+    runs.iter().all(has_flow).then(|| flow.name.clone())
+}
+
+/// The fault with the longest outage, or else the first.
+pub(super) fn main_fault(run: &RunView) -> Option<&FaultPhases> {
+    run.faults.iter().rev().max_by_key(|fault| fault.outage.map(|outage| outage.duration()))
+}
