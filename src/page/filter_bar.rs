@@ -39,7 +39,7 @@ pub fn FilterBar(
         let is_set = [
             filters.percentile.get() != Percentile::P50
                 && !buttons.contains(&filters.percentile.get()),
-            !filters.nodes.read().is_empty(),
+            !filters.selection().nodes.is_empty(),
             filters.time_range.read().is_some(),
             filters.measure.get() != Measure::Cluster,
         ];
@@ -64,7 +64,7 @@ pub fn FilterBar(
             {percentile_switch(filters.percentile, percentiles)}
             <Popover class="more-filters" summary=summary.into_any()>
                 {percentile_menu(filters.percentile)}
-                {node_menu(nodes, filters.nodes)}
+                {move || filters.time_range.read().is_none().then(|| node_menu(nodes.clone(), filters.nodes))}
                 {(length_s > 0).then(|| time_range_fields(filters.time_range, RunSeconds::new(warmup_s, length_s, origin_s)))}
                 {(!measures.is_empty()).then(|| measure_menu(filters.measure, measures))}
                 <button type="button" class="button" on:click=reset>"Reset"</button>

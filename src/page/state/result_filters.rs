@@ -107,11 +107,13 @@ impl ResultFilters {
 
     /// Returns the selected part of the run, and tracks it.
     pub fn selection(self) -> RunSelection {
+        let seconds = self.time_range.get().map(round_out_to_seconds);
         RunSelection {
-            seconds: self.time_range.get().map(round_out_to_seconds),
+            seconds,
             kind: self.kind.get(),
             ops: self.ops.get(),
-            nodes: self.nodes.get(),
+            // Files have no latencies by node and second.
+            nodes: if seconds.is_some() { Vec::new() } else { self.nodes.get() },
         }
     }
 

@@ -54,7 +54,6 @@ use crate::page::view_state::{ResultTab, ResultViewState, percentile_label};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{Fact, FactKind};
 use crate::run::read_routing::has_only_fresh_routed_reads;
-use crate::run::selection::NODES_IGNORED_NOTE;
 use crate::run::stickiness::BLENDED_GROUPS_NOTE;
 use crate::run::table_cells::format_compared_metric;
 use crate::run::{import_source, messages};
@@ -322,9 +321,6 @@ fn add_caveats_of_view(caveats: &mut Caveats, input: ComparisonInput, table: &Gr
             Cause::MissingValues,
             format!("These runs have no {}.", percentile_label(input.percentile)),
         );
-    }
-    if input.selection.seconds.is_some() && !input.selection.nodes.is_empty() {
-        caveats.add(Cause::MissingValues, NODES_IGNORED_NOTE.to_owned());
     }
     if let count @ 1.. = table.cells.iter().flatten().map(|cell| cell.failed_runs).sum::<usize>() {
         let runs = format_count_with_noun(count as u64, "run");

@@ -8,9 +8,6 @@ use fwit_quantities::units::parse_decimal;
 use crate::filter_names::OPERATION_KINDS;
 use crate::number_format::format_elapsed;
 
-pub(crate) const NODES_IGNORED_NOTE: &str = "All nodes are included: for a time range, files have no \
-    latency distribution by node.";
-
 /// What is selected, in a few words: `writes · node n1 · 10–20 s`. Empty for the whole run.
 /// Times count from `origin_s`.
 pub(crate) fn selection_label(selection: &RunSelection, origin_s: u32) -> String {
