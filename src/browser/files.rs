@@ -11,7 +11,7 @@ use web_sys::{
 
 // A file that the user has given to the page. Its content stays in the browser until it is read.
 
-const BEGINNING_BYTES: i32 = 8_192;
+const BEGINNING_BYTES: i32 = 131_072;
 
 /// A file with its name and size.
 #[derive(Clone, Debug)]

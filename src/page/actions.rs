@@ -399,10 +399,11 @@ impl PageActions {
         json_files: Vec<String>,
     ) {
         let state = ResultViewState::from_fragment(&location::location_hash());
-        let report = fwit_export::embed_view_state_in_report(
-            &fwit_export::render_html_report(document),
-            &state,
-        );
+        let compared = match self.route.get_untracked() {
+            Route::Compare(runs) => Some(runs),
+            _ => None,
+        };
+        let report = fwit_export::ReportView { state, compared }.embed_in(&fwit_export::render_html_report(document));
         let save = async move {
             let mut packed = Vec::new();
             for json in json_files {

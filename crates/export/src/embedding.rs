@@ -7,6 +7,8 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use fwit_plan::secret::redact_secrets_in_json_text;
+use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource};
+use fwit_view_model::page::route::Route;
 use fwit_view_model::page::view_state::ResultViewState;
 use maud::html;
 
@@ -21,22 +23,48 @@ pub fn pack_file_for_report(json: &str) -> String {
     BASE64.encode(packed.unwrap_or_default())
 }
 
-const VIEW_TAG_START: &str = "<meta name=\"fwit-view\" content=\"";
+const FILTER_TAG: &str = "fwit-view";
+const COMPARISON_TAG: &str = "fwit-comparison";
 
-/// Stores the filter of a report's view near its beginning, for [`view_state_of_report`].
-pub fn embed_view_state_in_report(report: &str, state: &ResultViewState) -> String {
-    // A query is percent-encoded, so `&` is the only character to escape.
-    let tag = format!(
-        "{VIEW_TAG_START}{}\">\n<title>",
-        state.apply_to_fragment("").replace('&', "&amp;")
-    );
-    report.replacen("<title>", &tag, 1)
+/// What the sender of a report saw.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ReportView {
+    pub state: ResultViewState,
+    /// The order, names, pairs and grouping of its runs, all of which are in the report.
+    pub compared: Option<ComparedRuns>,
 }
 
-/// Reads the filter from the beginning of a report.
-pub fn view_state_of_report(head: &str) -> Option<ResultViewState> {
-    let (query, _) = head.split_once(VIEW_TAG_START)?.1.split_once('"')?;
-    Some(ResultViewState::from_fragment(&query.replace("&amp;", "&")))
+impl ReportView {
+    /// Stores it near the beginning of the report.
+    pub fn embed_in(&self, report: &str) -> String {
+        let compared = self.compared.clone().map(|runs| Route::Compare(from_library(runs)));
+        let tags = html! {
+            meta name=(FILTER_TAG) content=(self.state.apply_to_fragment("")); "\n"
+            @if let Some(route) = compared {
+                meta name=(COMPARISON_TAG) content=(route.to_string()); "\n"
+            }
+        };
+        report.replacen("<title>", &format!("{}<title>", tags.into_string()), 1)
+    }
+
+    /// Reads it from the beginning of a report.
+    pub fn of_report(head: &str) -> Option<ReportView> {
+        // An address is percent-encoded, so `&` is the only character that is escaped.
+        let content = |name: &str| {
+            let (_, rest) = head.split_once(&format!("<meta name=\"{name}\" content=\""))?;
+            Some(rest.split_once('"')?.0.replace("&amp;", "&"))
+        };
+        let compared = match content(COMPARISON_TAG).map(|address| Route::parse(&address)) {
+            Some(Route::Compare(runs)) => Some(from_library(runs)),
+            _ => None,
+        };
+        Some(ReportView { state: ResultViewState::from_fragment(&content(FILTER_TAG)?), compared })
+    }
+}
+
+/// A report has its own runs, and must not make the page fetch others.
+fn from_library(runs: ComparedRuns) -> ComparedRuns {
+    runs.with_sources(std::iter::repeat(RunSource::Library))
 }
 
 /// Embeds packed files in a report, so that fwit can import the report.

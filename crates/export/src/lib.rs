@@ -34,7 +34,7 @@ mod timestamps;
 
 pub use self::csv_writer::text_cell;
 pub use self::embedding::{
-    embed_files_in_report, embed_view_state_in_report, pack_file_for_report, view_state_of_report,
+    embed_files_in_report, ReportView, pack_file_for_report,
 };
 pub use self::error::ExportError;
 pub use self::export::export_run;

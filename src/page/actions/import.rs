@@ -121,17 +121,19 @@ impl PageActions {
                 });
             }
             let Some(route) = self.report_import_outcome(opened) else { return };
-            let route = self.with_baseline_first(route).await;
-            let state = match files.as_slice() {
-                [file] => fwit_export::view_state_of_report(&file.read_beginning().await),
+            let view = match files.as_slice() {
+                [file] => fwit_export::ReportView::of_report(&file.read_beginning().await),
                 _ => None,
             };
-            match state {
-                Some(state) => {
-                    location::navigate_to_hash(&state.apply_to_fragment(&route.to_string()));
-                }
-                None => navigate_to(&route),
-            }
+            let Some(view) = view else {
+                return navigate_to(&self.with_baseline_first(route).await);
+            };
+            let opened = run_ids_of(&route);
+            let route = match view.compared.filter(|it| it.ids().iter().all(|id| opened.contains(id))) {
+                Some(runs) => Route::Compare(runs),
+                None => self.with_baseline_first(route).await,
+            };
+            location::navigate_to_hash(&view.state.apply_to_fragment(&route.to_string()));
         });
     }
 
