@@ -87,7 +87,7 @@ fn render_csv(runs: &[LoadedRun], grouping: &Grouping) -> Result<String> {
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
     let measure = build_run_comparison(&views, &[], Measure::Cluster).measure;
     let table = GroupTable::new(grouping, &views, measure, Percentile::P50, None);
-    Ok(fwit_export::render_groups_csv(&table)?)
+    Ok(fwit_export::render_groups_csv(&table, "")?)
 }
 
 /// Prints on standard error what a CSV table has no place for: the data that it lacks.

@@ -19,6 +19,7 @@ use fwit_analysis::run::select::{ComparedPart, RunSelection};
 use fwit_analysis::run::view::{Measure, RunView};
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource, RunStyle};
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
+use fwit_view_model::document::label_of_selection;
 use fwit_view_model::document::html::render_keys;
 use fwit_view_model::document::{BuiltTabs, Cause, Document, PageControl};
 use fwit_view_model::library::groups::describe_incomplete_sweep;
@@ -373,16 +374,15 @@ impl ComparisonModel {
 
     /// Tracks everything that the table depends on.
     fn groups_csv(self) -> Result<String, String> {
-        let grouping = self.grouping.read();
+        let mut grouping = self.grouping.get();
+        if grouping.is_by_single_run {
+            grouping.names = grouping.select(&self.names.read());
+        }
         let runs = self.filtered.runs.read();
-        let percentile = self.filters.percentile.get();
-        fwit_export::render_groups_csv(&GroupTable::new(
-            &grouping,
-            &grouping.select(&run_views(&runs)),
-            self.measure.get(),
-            percentile,
-            None,
-        ))
+        let runs = grouping.select(&run_views(&runs));
+        let table = GroupTable::new(&grouping, &runs, self.measure.get(), self.filters.percentile.get(), None);
+        let filter = label_of_selection(&self.filtered.selection.read(), &run_views(&self.whole.read_value()));
+        fwit_export::render_groups_csv(&table, &filter)
         .map_err(|error| error.to_string())
     }
 }

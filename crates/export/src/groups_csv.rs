@@ -23,7 +23,11 @@ struct Line<'a> {
 
 impl Line<'_> {
     fn unit(&self) -> &'static str {
-        if self.metric.unit == ValueUnit::Micros { "ms" } else { "1/s" }
+        match self.metric.unit {
+ValueUnit::Micros => "ms",
+ValueUnit::PerSecond => "1/s",
+_ => "",
+}
     }
 
     fn cell_in_unit(&self, value: Option<&f64>) -> String {
@@ -41,8 +45,10 @@ impl Line<'_> {
     }
 }
 
-pub fn render_groups_csv(table: &GroupTable) -> Result<String, ExportError> {
+/// The groups of clients follow all clients. `filter` is empty if the figures are of whole runs.
+pub fn render_groups_csv(table: &GroupTable, filter: &str) -> Result<String, ExportError> {
     let mut lines = Vec::new();
+    for table in [table].into_iter().chain(table.by_clients.as_deref()) {
     for (row, cells) in table.grouping.rows.iter().zip(&table.cells) {
         for ((runs, cell), name) in row.runs.iter().zip(cells).zip(&table.grouping.names) {
             let Some(&first_run) = runs.first() else { continue };
@@ -51,7 +57,12 @@ pub fn render_groups_csv(table: &GroupTable) -> Result<String, ExportError> {
             }
         }
     }
-    let text = columns(table.grouping).to_csv_text(&lines)?;
+    }
+    let mut columns = columns(table.grouping);
+    if !filter.is_empty() {
+        columns.add("filter", |_| escape_formula(filter));
+    }
+    let text = columns.to_csv_text(&lines)?;
     Ok(control_characters_to_symbols(&text))
 }
 

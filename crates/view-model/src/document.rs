@@ -43,7 +43,7 @@ pub use self::block::{
 };
 pub use self::caveats_line::caveats_line;
 pub use self::chart_blocks::charts_block;
-pub use self::filters::RunFilters;
+pub use self::filters::{RunFilters, label_of_selection};
 pub use self::table::{
     ColumnHeader, DocumentTable, IntervalPlot, RowKind, TableCell, number_column, text_column,
 };

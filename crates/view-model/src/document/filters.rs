@@ -24,7 +24,8 @@ pub struct RunFilters<'a> {
     pub fault: Option<usize>,
 }
 
-fn label_of_selection(selection: &RunSelection, whole_runs: &[&RunView]) -> String {
+/// Empty for whole runs.
+pub fn label_of_selection(selection: &RunSelection, whole_runs: &[&RunView]) -> String {
     let labels = EndpointLabels::new(whole_runs);
     let ops = selection.ops.iter().map(|op| labels.short_label_of(op)).collect();
     selection_label(&RunSelection { ops, ..selection.clone() }, time_origin_s(whole_runs))
