@@ -11,8 +11,8 @@ use fwit_import::{ImportError, MAX_RESULT_FILES};
 use crate::file_groups::{FileGroup, with_slashes};
 use crate::files::{self, LoadedRun};
 use crate::flags::ImportFlags;
-use crate::terminal::print_stderr_line;
 use crate::skipped_files::report_skipped_files;
+use crate::terminal::print_stderr_line;
 
 /// Where the first part of a joined run was found.
 #[derive(Clone)]

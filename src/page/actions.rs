@@ -403,7 +403,8 @@ impl PageActions {
             Route::Compare(runs) => Some(runs),
             _ => None,
         };
-        let report = fwit_export::ReportView { state, compared }.embed_in(&fwit_export::render_html_report(document));
+        let report = fwit_export::ReportView { state, compared }
+            .embed_in(&fwit_export::render_html_report(document));
         let save = async move {
             let mut packed = Vec::new();
             for json in json_files {

@@ -19,8 +19,8 @@ use fwit_analysis::run::select::{ComparedPart, RunSelection};
 use fwit_analysis::run::view::{Measure, RunView};
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource, RunStyle};
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
-use fwit_view_model::document::label_of_selection;
 use fwit_view_model::document::html::render_keys;
+use fwit_view_model::document::label_of_selection;
 use fwit_view_model::document::{BuiltTabs, Cause, Document, PageControl};
 use fwit_view_model::library::groups::describe_incomplete_sweep;
 use fwit_view_model::library::test_runs::number_as_in_test;
@@ -380,10 +380,18 @@ impl ComparisonModel {
         }
         let runs = self.filtered.runs.read();
         let runs = grouping.select(&run_views(&runs));
-        let table = GroupTable::new(&grouping, &runs, self.measure.get(), self.filters.percentile.get(), None);
-        let filter = label_of_selection(&self.filtered.selection.read(), &run_views(&self.whole.read_value()));
-        fwit_export::render_groups_csv(&table, &filter)
-        .map_err(|error| error.to_string())
+        let table = GroupTable::new(
+            &grouping,
+            &runs,
+            self.measure.get(),
+            self.filters.percentile.get(),
+            None,
+        );
+        let filter = label_of_selection(
+            &self.filtered.selection.read(),
+            &run_views(&self.whole.read_value()),
+        );
+        fwit_export::render_groups_csv(&table, &filter).map_err(|error| error.to_string())
     }
 }
 

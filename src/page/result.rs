@@ -39,7 +39,7 @@ use super::labels::TagsAndNoteLine;
 use super::latest::compute_latest;
 use super::plan_form::find_addresses_on_user_request;
 use super::resource::run_to_completion_resource;
-use super::share::{RunLink, ShareButton};
+use super::share::{RunLink, SaveDocumentItems, ShareButton};
 use super::state::own_runs;
 use super::state::{
     CurrentRoute, EngineClient, EngineStatus, LibraryItem, NoticeQueue, PlanFormState,
@@ -465,7 +465,7 @@ fn RunActionButtons(run: Arc<OpenedRun>, source: DocumentSource) -> impl IntoVie
     let run_again_button = run_again.filter(|_| !has_toggle).map(|start| view! {
         <button type="button" class="button" disabled=busy on:click=move |_| start.run(())>"Run again"</button>
     });
-    let menu = more_menu(actions, run.clone(), plan, run_again.filter(|_| has_toggle));
+    let menu = more_menu(actions, run.clone(), source, plan, run_again.filter(|_| has_toggle));
 
     let link = RunLink {
         runs: Arc::new(vec![run.clone()]),
@@ -503,6 +503,7 @@ fn stickiness_button(actions: PageActions, run: &Arc<OpenedRun>, plan: &Plan) ->
 fn more_menu(
     actions: PageActions,
     run: Arc<OpenedRun>,
+    source: DocumentSource,
     plan: Option<Plan>,
     run_again: Option<Callback<()>>,
 ) -> impl IntoView {
@@ -527,6 +528,7 @@ fn more_menu(
             {compare_with_any_item(run.get_value(), is_in_library)}
             <ExportSubmenu>
                 <MenuItem label="Save JSON" about="The complete run, which this page can open again" on_click=save />
+                <SaveDocumentItems source name="run" files=Callback::new(move |()| vec![run.read_value().json.clone()]) />
                 <ExportItems run=run.get_value() />
             </ExportSubmenu>
             {plan.map(|plan| plan_items(actions, plan, actions.library.test_id_of(&run.read_value().view.file)))}
@@ -627,7 +629,7 @@ fn compare_with_any_item(run: Arc<OpenedRun>, is_in_library: bool) -> impl IntoV
     }
 }
 
-/// One menu item per format. Each one saves the run as a file.
+/// One menu item per format that has the data of the whole run, whatever the filter.
 #[component]
 fn ExportItems(run: Arc<OpenedRun>) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
@@ -635,7 +637,8 @@ fn ExportItems(run: Arc<OpenedRun>) -> impl IntoView {
     let item = |format: ExportFormat| {
         let unavailable_reason = format.unavailable_reason(&run.view);
         let is_unavailable = unavailable_reason.is_some();
-        let about = unavailable_reason.unwrap_or_else(|| format.description().into());
+        let about = unavailable_reason
+            .unwrap_or_else(|| format!("The whole run. {}", format.description()));
         let run = run.clone();
         let save = move |_| {
             let run = run.clone();
@@ -648,7 +651,9 @@ fn ExportItems(run: Arc<OpenedRun>) -> impl IntoView {
         };
         view! { <MenuItem label=format.label() about disabled=is_unavailable on_click=save /> }
     };
-    ExportFormat::ALL.map(item).collect_view()
+    let is_document =
+        |format: &ExportFormat| matches!(format, ExportFormat::HtmlReport | ExportFormat::Markdown);
+    ExportFormat::ALL.into_iter().filter(|format| !is_document(format)).map(item).collect_view()
 }
 
 /// Offers to undo the faults that the interruption of this browser's own run has left.

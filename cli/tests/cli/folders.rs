@@ -125,7 +125,7 @@ fn every_command_reports_an_unreadable_value() {
 }
 
 #[test]
-fn runs_are_named_by_their_files_and_repeats_of_two_sweeps_say_so() {
+fn runs_are_named_by_their_files_and_two_sweeps_are_repeats_only_on_request() {
     let folder = TempDir::new().unwrap();
     let api = RestApi::default();
     let load = format!("run {}/items -c 1", api.serve());
@@ -133,8 +133,15 @@ fn runs_are_named_by_their_files_and_repeats_of_two_sweeps_say_so() {
     run(&folder, &format!("{load} -n 50 -o after.json"));
     let text = run(&folder, "compare before.json after.json");
     assert!(text.starts_with("before → after "), "{text}");
-    for is_pooled in [false, true] {
-        run(&folder, &format!("{load} --vary requests=5,6 --repeat 2 -o sweep"));
-        assert_eq!(run(&folder, "compare sweep").contains("from different sweeps"), is_pooled);
-    }
+    let sweep = format!("{load} --vary requests=5,6 --repeat 2 -o sweep");
+    run(&folder, &sweep);
+    let first = fs::read_dir(folder.path().join("sweep")).unwrap().next().unwrap().unwrap().path();
+    fs::rename(&first, first.with_file_name("renamed.json")).unwrap();
+    let text = run(&folder, "compare sweep");
+    assert!(text.contains("2 repeats each") && !text.contains("renamed"), "{text}");
+
+    run(&folder, &sweep);
+    let text = run(&folder, "compare sweep");
+    assert!(text.starts_with("sweep 1 → sweep 2") && text.contains("2 repeats each"), "{text}");
+    assert!(run(&folder, "compare sweep --repeats sweep").contains("4 repeats each"));
 }

@@ -364,3 +364,73 @@ fn an_instant_sample_before_a_transaction_is_not_its_child() {
     let shown = run_line(folder.path(), "show out --json").text;
     assert!(shown.contains(r#""issued":10,"#), "{shown}");
 }
+
+fn hey_output(command: &str, ms: f64, rate: u32) -> String {
+    let s = ms / 1e3;
+    format!(
+        "{command}\n\nSummary:\n  Total:\t30.0000 secs\n  Average:\t{s:.4} secs\n  Requests/sec:\t{rate}\n\n\
+         Latency distribution:\n  50% in {s:.4} secs\n\nStatus code distribution:\n  [200]\t{} responses\n\n",
+        30 * rate
+    )
+}
+
+#[test]
+fn the_command_above_an_output_states_its_load() {
+    let folder = TempDir::new().unwrap();
+    let outputs = [("-c 2", 10.0, 200), ("-c=10", 48.0, 208), ("-z 30s", 250.0, 199)]
+        .map(|(flag, ms, rate)| hey_output(&format!("$ ./hey {flag} http://a/"), ms, rate));
+    write(&folder, "hey.txt", &outputs.concat());
+    let text = compare(&folder, "");
+    assert!(["2 clients", "10 clients", "50 clients"].iter().all(|it| text.contains(it)), "{text}");
+    assert!(!text.contains("slower"), "{text}");
+}
+
+#[test]
+fn the_label_of_a_note_makes_no_repeats() {
+    let note = "Server log:\n  first request at 09:03\n\n";
+    for (rule, titles) in [("----------\n\n", ["With checks", "Without checks", ""]), ("", [""; 3])]
+    {
+        let folder = TempDir::new().unwrap();
+        let outputs = titles.iter().zip([8.0, 2.0, 50.0]);
+        let outputs =
+            outputs.map(|(title, ms)| format!("{rule}{}{note}", hey_output(title, ms, 200)));
+        write(&folder, "notes.txt", &String::from_iter(outputs));
+        let text = compare(&folder, "");
+        assert!(["8.00", "2.00", "50.0"].iter().all(|ms| text.contains(ms)), "{text}");
+        assert!(
+            rule.is_empty() || text.contains("Without checks") && !text.contains("Server log"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn the_statistics_of_jmeter_are_read_unless_their_samples_are_there() {
+    let folder = TempDir::new().unwrap();
+    for (name, ms) in [("before", 40), ("after", 80)] {
+        let row = json!({
+            "sampleCount": 3000, "errorCount": 0, "meanResTime": ms, "medianResTime": ms, "maxResTime": 9 * ms,
+            "pct1ResTime": 2 * ms, "pct2ResTime": 3 * ms, "pct3ResTime": 4 * ms, "throughput": 50.0,
+        });
+        write(
+            &folder,
+            &format!("{name}/statistics.json"),
+            &json!({ "Login": row, "Total": row }).to_string(),
+        );
+    }
+    let text = compare(&folder, "");
+    assert!(text.starts_with("before → after") && text.contains("2.0× slower"), "{text}");
+    assert!(["40.0", "160", "320", "50.0"].iter().all(|figure| text.contains(figure)), "{text}");
+
+    write(&folder, "after/run.jtl", &jmeter_samples(&["Login"]));
+    assert_eq!(compare_json(&folder)["runs"].as_array().unwrap().len(), 2);
+    assert!(!compare(&folder, "").contains("80.0"));
+}
+
+#[test]
+fn a_folder_without_results_names_the_tool_and_what_is_missing() {
+    let folder = TempDir::new().unwrap();
+    write(&folder, "index.html", "<!DOCTYPE html><title>Apache JMeter Dashboard</title>");
+    let printed = run_line(folder.path(), "compare out");
+    assert!(printed.code == 1 && printed.text.contains("or the .jtl file"), "{printed:?}");
+}

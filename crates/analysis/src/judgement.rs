@@ -32,7 +32,9 @@ pub mod variants;
 pub mod work;
 
 pub use self::builder::EvidenceBuilder;
-pub use self::conclusion::{Conclusion, OverallFindings, OverallVerdict, most_important_conclusion};
+pub use self::conclusion::{
+    Conclusion, OverallFindings, OverallVerdict, most_important_conclusion,
+};
 pub use self::evidence::{Basis, Estimate, Evidence, Reason, Role};
 pub use self::judge::{
     Certainty, ChangeAssessment, JudgedMetric, Judgement, Outcome, Policy, RuleEvidence, Verdict,
@@ -41,5 +43,7 @@ pub use self::judge::{
 pub use self::metric::Metric;
 pub use self::metric_choice::ChosenMetric;
 pub use self::profile::RunProfile;
+pub use self::statistic::{
+    BetterDirection, FaultFigure, ResponseClass, Scope, Statistic, ValueLimit,
+};
 pub use self::subject::Subject;
-pub use self::statistic::{BetterDirection, FaultFigure, ResponseClass, Scope, Statistic, ValueLimit};

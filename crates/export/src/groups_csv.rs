@@ -3,8 +3,8 @@
 
 use fwit_analysis::grouping::{Dimension, Grouping};
 use fwit_analysis::judgement::Metric;
-use fwit_analysis::run::columns::ValueUnit;
 use fwit_analysis::judgement::groups::{GroupCell, GroupChange, GroupTable, GroupValue};
+use fwit_analysis::run::columns::ValueUnit;
 
 use crate::control_characters::control_characters_to_symbols;
 use crate::csv_writer::{Columns, escape_formula};
@@ -24,10 +24,10 @@ struct Line<'a> {
 impl Line<'_> {
     fn unit(&self) -> &'static str {
         match self.metric.unit {
-ValueUnit::Micros => "ms",
-ValueUnit::PerSecond => "1/s",
-_ => "",
-}
+            ValueUnit::Micros => "ms",
+            ValueUnit::PerSecond => "1/s",
+            _ => "",
+        }
     }
 
     fn cell_in_unit(&self, value: Option<&f64>) -> String {
@@ -49,14 +49,21 @@ _ => "",
 pub fn render_groups_csv(table: &GroupTable, filter: &str) -> Result<String, ExportError> {
     let mut lines = Vec::new();
     for table in [table].into_iter().chain(table.by_clients.as_deref()) {
-    for (row, cells) in table.grouping.rows.iter().zip(&table.cells) {
-        for ((runs, cell), name) in row.runs.iter().zip(cells).zip(&table.grouping.names) {
-            let Some(&first_run) = runs.first() else { continue };
-            for (metric, value) in table.metrics.iter().zip(&cell.metrics) {
-                lines.push(Line { name, first_run, run_count: runs.len(), cell, metric, value });
+        for (row, cells) in table.grouping.rows.iter().zip(&table.cells) {
+            for ((runs, cell), name) in row.runs.iter().zip(cells).zip(&table.grouping.names) {
+                let Some(&first_run) = runs.first() else { continue };
+                for (metric, value) in table.metrics.iter().zip(&cell.metrics) {
+                    lines.push(Line {
+                        name,
+                        first_run,
+                        run_count: runs.len(),
+                        cell,
+                        metric,
+                        value,
+                    });
+                }
             }
         }
-    }
     }
     let mut columns = columns(table.grouping);
     if !filter.is_empty() {

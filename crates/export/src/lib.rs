@@ -33,9 +33,7 @@ mod summary_csv;
 mod timestamps;
 
 pub use self::csv_writer::text_cell;
-pub use self::embedding::{
-    embed_files_in_report, ReportView, pack_file_for_report,
-};
+pub use self::embedding::{ReportView, embed_files_in_report, pack_file_for_report};
 pub use self::error::ExportError;
 pub use self::export::export_run;
 pub use self::format::{ExportFormat, ExportSelection, RunExportFile};

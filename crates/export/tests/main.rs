@@ -14,4 +14,5 @@ mod k6;
 mod recount;
 mod report;
 mod round_trip;
+mod subjects;
 use fwit_test_support::simulated;

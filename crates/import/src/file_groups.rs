@@ -18,8 +18,7 @@ fn run_prefix(file: &str) -> &str {
 pub fn group_files_by_run(paths: &[&str]) -> Vec<Vec<usize>> {
     let mut groups: Vec<Vec<usize>> = Vec::new();
     let mut known = std::collections::HashMap::new();
-    let joined: HashSet<&str> =
-        paths.iter().filter_map(|path| path_of_run(path)).collect();
+    let joined: HashSet<&str> = paths.iter().filter_map(|path| path_of_run(path)).collect();
     let redundant = find_redundant_statistics(paths);
     for (i, path) in paths.iter().enumerate().filter(|(_, path)| !redundant.contains(path)) {
         let run = run_prefix(path);
@@ -36,7 +35,8 @@ pub fn group_files_by_run(paths: &[&str]) -> Vec<Vec<usize>> {
 /// above if that has no other dashboard.
 fn find_redundant_statistics<'a>(paths: &[&'a str]) -> Vec<&'a str> {
     let parent = |path: &'a str| path.rsplit_once('/').map_or("", |(folder, _)| folder);
-    let is_jtl = |path: &&str| path.rsplit('.').next().is_some_and(|it| it.eq_ignore_ascii_case("jtl"));
+    let is_jtl =
+        |path: &&str| path.rsplit('.').next().is_some_and(|it| it.eq_ignore_ascii_case("jtl"));
     let with_samples = HashSet::<&str>::from_iter(paths.iter().copied().filter(is_jtl).map(parent));
     let is_statistics = |path: &&str| path.rsplit('/').next() == Some(JMETER_STATISTICS_FILE);
     let all = Vec::from_iter(paths.iter().copied().filter(is_statistics));

@@ -525,8 +525,13 @@ impl ErrorGroup {
 
     /// Whether its text only says that another tool gave no reason.
     pub fn is_unexplained(&self) -> bool {
-        [UNEXPLAINED_GATLING_FAILURE, UNEXPLAINED_JMETER_FAILURE, UNEXPLAINED_K6_FAILURE, UNEXPLAINED_LOCUST_FAILURE]
-            .contains(&self.text.as_str())
+        [
+            UNEXPLAINED_GATLING_FAILURE,
+            UNEXPLAINED_JMETER_FAILURE,
+            UNEXPLAINED_K6_FAILURE,
+            UNEXPLAINED_LOCUST_FAILURE,
+        ]
+        .contains(&self.text.as_str())
     }
 
     /// The node at which the requests failed.

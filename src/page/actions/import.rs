@@ -129,10 +129,11 @@ impl PageActions {
                 return navigate_to(&self.with_baseline_first(route).await);
             };
             let opened = run_ids_of(&route);
-            let route = match view.compared.filter(|it| it.ids().iter().all(|id| opened.contains(id))) {
-                Some(runs) => Route::Compare(runs),
-                None => self.with_baseline_first(route).await,
-            };
+            let route =
+                match view.compared.filter(|it| it.ids().iter().all(|id| opened.contains(id))) {
+                    Some(runs) => Route::Compare(runs),
+                    None => self.with_baseline_first(route).await,
+                };
             location::navigate_to_hash(&view.state.apply_to_fragment(&route.to_string()));
         });
     }

@@ -136,20 +136,33 @@ impl VariantComparisons {
                 judgements.insert((baseline, candidate), judgement);
             }
         }
-        Ok(Standings::new(&variants, &variants, |pair| judgements[&(pair.baseline, pair.candidate)].clone()))
+        Ok(Standings::new(&variants, &variants, |pair| {
+            judgements[&(pair.baseline, pair.candidate)].clone()
+        }))
     }
 
     /// Without medians across groups of clients.
-    fn judge_pair(&self, file: &ExperimentFile, indexes: Sides<usize>, analysis: Analysis) -> Result<Judgement, StatsError> {
+    fn judge_pair(
+        &self,
+        file: &ExperimentFile,
+        indexes: Sides<usize>,
+        analysis: Analysis,
+    ) -> Result<Judgement, StatsError> {
         let records = indexes.map(|index| self.included_periods(file, index));
-        let runs = records.as_ref().map(|side| Vec::from_iter(side.iter().map(|record| &record.run)));
+        let runs =
+            records.as_ref().map(|side| Vec::from_iter(side.iter().map(|record| &record.run)));
         let measured = indexes.map(|index| self.included_period_metrics(index));
-        let variants = records.as_ref().zip(measured.as_ref()).map(|(records, metrics)| VariantPeriods { records, metrics });
-        let estimator = PairEstimator::new(file, variants, compared_measure(self.has_different_clocks));
+        let variants = records
+            .as_ref()
+            .zip(measured.as_ref())
+            .map(|(records, metrics)| VariantPeriods { records, metrics });
+        let estimator =
+            PairEstimator::new(file, variants, compared_measure(self.has_different_clocks));
         let tested = estimator.complete_evidence(&self.pair_tests(file, indexes, analysis))?;
         let of_all = judge(tested.evidence, Policy::Report);
         let runs = runs.as_ref().map(Vec::as_slice);
-        let groups = self.judge_client_groups(file, indexes, analysis, runs, &estimator, &of_all)?;
+        let groups =
+            self.judge_client_groups(file, indexes, analysis, runs, &estimator, &of_all)?;
         Ok(groups.map_or(of_all, |groups| groups.judgement))
     }
 
@@ -273,7 +286,10 @@ impl VariantComparisons {
                 is_sequential: design.is_sequential || analysis == Analysis::Interim,
                 ..design
             },
-            variants: VariantNames { a: &file.variants[indexes.baseline].name, b: &file.variants[indexes.candidate].name },
+            variants: VariantNames {
+                a: &file.variants[indexes.baseline].name,
+                b: &file.variants[indexes.candidate].name,
+            },
             p_among_experiments: match analysis {
                 Analysis::Interim => 0.0,
                 Analysis::Final { p_among_experiments } => p_among_experiments,

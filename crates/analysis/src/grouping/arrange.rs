@@ -68,7 +68,8 @@ impl Grouping {
         });
         Grouping {
             failed_groups: find_failed_groups(&by, &first_runs, runs),
-            may_be_series: !choice.chooses_groups() && (are_counted(&labels) || are_mostly_of_different_days(runs)),
+            may_be_series: !choice.chooses_groups()
+                && (are_counted(&labels) || are_mostly_of_different_days(runs)),
             note: describe_ignored_across(choice, &by, across),
             ignored_loads,
             pooled: pooled_origin(&rows, runs, paths),

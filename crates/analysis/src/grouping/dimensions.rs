@@ -10,7 +10,9 @@ use serde::Serialize;
 
 use self::named::{NameColumn, add_name_column, add_name_dimensions};
 use self::reported_load::ReportedLoad;
-use self::stated::{import_dimensions, load_dimensions, plan_dimensions, sweep_dimension, tag_dimensions};
+use self::stated::{
+    import_dimensions, load_dimensions, plan_dimensions, sweep_dimension, tag_dimensions,
+};
 use super::MAX_NAME_CHARS;
 use super::levels::{level_count, levels_of};
 use super::names::split_quantity;

@@ -36,7 +36,8 @@ pub(super) fn chosen_file_names(runs: &[&RunView], paths: &[RunPath]) -> Vec<Str
     }
     let name = |(RunView { file, .. }, path): (&RunView, &RunPath)| {
         let is_in_sweep = file.sweep.as_ref().is_some_and(|sweep| sweep_sizes[&sweep.id] > 1);
-        if is_in_sweep || path.file.ends_with(&format!("-{}", file.id)) { "" } else { path.file }.into()
+        if is_in_sweep || path.file.ends_with(&format!("-{}", file.id)) { "" } else { path.file }
+            .into()
     };
     runs.iter().copied().zip(paths).map(name).collect()
 }

@@ -139,7 +139,14 @@ impl<'a> GroupTable<'a> {
             cell.set_judgement(judge(evidence, Policy::Report), &metrics);
         }
         let roles = chosen.iter().map(|chosen| chosen.role).collect();
-GroupTable { grouping, displayed: metrics[0].statistic, metrics, roles, cells, by_clients: None }
+        GroupTable {
+            grouping,
+            displayed: metrics[0].statistic,
+            metrics,
+            roles,
+            cells,
+            by_clients: None,
+        }
     }
 
     fn add_client_groups(
@@ -225,14 +232,14 @@ fn exact_values(cells: &[Vec<GroupCell>], metric: usize) -> Vec<&[f64]> {
 /// By Hochberg's method, for all tests with the same role together.
 fn correct_p_values(evidence: &mut [Evidence]) {
     for role in [Role::Main, Role::Selected, Role::Supplementary] {
-    let estimates = evidence.iter_mut().flat_map(|evidence| &mut evidence.estimates);
-    let tested = Vec::from_iter(estimates.filter_map(|estimate| match &mut estimate.basis {
-        Basis::Repeats { p } if estimate.role == role => Some(p),
-        _ => None,
-    }));
-    let corrected =
-        hochberg_adjust(&Vec::from_iter(tested.iter().map(|p| **p))).unwrap_or_default();
-    tested.into_iter().zip(corrected).for_each(|(p, corrected)| *p = corrected);
+        let estimates = evidence.iter_mut().flat_map(|evidence| &mut evidence.estimates);
+        let tested = Vec::from_iter(estimates.filter_map(|estimate| match &mut estimate.basis {
+            Basis::Repeats { p } if estimate.role == role => Some(p),
+            _ => None,
+        }));
+        let corrected =
+            hochberg_adjust(&Vec::from_iter(tested.iter().map(|p| **p))).unwrap_or_default();
+        tested.into_iter().zip(corrected).for_each(|(p, corrected)| *p = corrected);
     }
 }
 
@@ -451,9 +458,19 @@ struct Estimator<'a> {
 }
 
 impl<'a> Estimator<'a> {
-    fn new(runs: &'a [&'a RunView], metrics: &'a [Metric], cells: &[Vec<GroupCell>], single_runs: Option<&'a RunComparison>) -> Estimator<'a> {
+    fn new(
+        runs: &'a [&'a RunView],
+        metrics: &'a [Metric],
+        cells: &[Vec<GroupCell>],
+        single_runs: Option<&'a RunComparison>,
+    ) -> Estimator<'a> {
         let variance = |metric| PooledVariance::of_typical_groups(&exact_values(cells, metric));
-        Estimator { runs, metrics, variances: (0..metrics.len()).map(variance).collect(), single_runs }
+        Estimator {
+            runs,
+            metrics,
+            variances: (0..metrics.len()).map(variance).collect(),
+            single_runs,
+        }
     }
 
     /// `groups` has the indexes of each side's runs.
@@ -602,5 +619,4 @@ impl GroupTable<'_> {
             && all.iter().all(|row| row.position.is_some() && row.facet.is_empty())
             && (0..first).all(excludes_change)
     }
-
 }

@@ -16,7 +16,7 @@ use crate::run::columns::BetterDirection;
 const MIN_TENDENCY: f64 = 0.005;
 
 /// Without an interval, a value other than a tail must change by this factor, in either direction.
-const MIN_UNCONFIRMED_FACTOR: f64 = 1.225;
+const MIN_UNCONFIRMED_FACTOR: f64 = 1.2;
 /// A smaller change is within the precision of the histograms.
 const MIN_CHANGE: f64 = 0.01;
 
@@ -591,7 +591,7 @@ pub enum ChangeAssessment {
 
 /// Whether a change is worth naming although it is not confirmed.
 pub(super) fn is_large_change(ratio: f64) -> bool {
-    ratio.max(1.0 / ratio) >= MIN_UNCONFIRMED_FACTOR
+    ratio.max(1.0 / ratio) >= MIN_UNCONFIRMED_FACTOR - f64::EPSILON
 }
 
 #[cfg(test)]

@@ -1,17 +1,17 @@
 //! A figure that is compared.
 
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::import_source::LATENCY_STEP_US;
 use fwit_quantities::units::Micros;
+use fwit_run_file::import_source::LATENCY_STEP_US;
 use fwit_run_file::leadership::MIN_OUTAGE;
 use serde::Serialize;
 
 use super::failures::{are_most_requests, has_mostly_failed};
-use super::subject::main_fault;
-use crate::run::fault_phases::PhaseFigure;
 use super::statistic::{FaultFigure, Scope, Statistic, ValueLimit};
+use super::subject::main_fault;
 use crate::run::client_groups::{ClientGroup, ClientGroups, Requests, Spread};
 use crate::run::columns::{BetterDirection, StatColumn, ValueUnit};
+use crate::run::fault_phases::PhaseFigure;
 use crate::run::view::{
     CapacityFinding, Measure, OperationKind, Percentile, PercentileVisibility, RunFile, RunView,
     StatsRow,
@@ -46,7 +46,9 @@ impl Metric {
             Statistic::Spread => ("spread".into(), ValueUnit::Count),
             Statistic::Capacity => ("capacity".into(), ValueUnit::PerSecond),
             Statistic::Share(class) => (class.label().into(), ValueUnit::Share),
-            Statistic::Fault(figure @ FaultFigure::ThroughputAfter) => (figure.label().into(), ValueUnit::PerSecond),
+            Statistic::Fault(figure @ FaultFigure::ThroughputAfter) => {
+                (figure.label().into(), ValueUnit::PerSecond)
+            }
             Statistic::Fault(figure) => (figure.label().into(), ValueUnit::Micros),
             Statistic::Failures | Statistic::Other(_) => (String::new(), ValueUnit::Count),
         };
@@ -144,7 +146,10 @@ impl Metric {
     pub fn is_higher_better(&self) -> bool {
         matches!(
             self.statistic,
-            Statistic::Throughput | Statistic::Capacity | Statistic::Fault(FaultFigure::ThroughputAfter) | Statistic::Other(BetterDirection::Higher)
+            Statistic::Throughput
+                | Statistic::Capacity
+                | Statistic::Fault(FaultFigure::ThroughputAfter)
+                | Statistic::Other(BetterDirection::Higher)
         )
     }
 
@@ -248,11 +253,17 @@ fn fault_value(run: &RunView, figure: FaultFigure) -> Option<RunValue> {
             let elections = run.file.leadership.iter().flat_map(|history| history.elections());
             let changes = elections.filter(|it| it.to.as_ref().is_some_and(|to| *to != it.from));
             let mut ends_s = changes.map(|election| election.at_s + election.no_leader_s);
-            let end_s = ends_s.find(|end_s| (fault.at_s..f64::from(fault.during.to_s + 1)).contains(end_s))?;
+            let end_s = ends_s
+                .find(|end_s| (fault.at_s..f64::from(fault.during.to_s + 1)).contains(end_s))?;
             (Micros::from_secs(end_s - fault.at_s).0 as f64, true)
         }
         FaultFigure::LongestWait => {
-            let timeout_ms = run.file.plan.load.timeout_ms.filter(|_| run.total.outcome_count(RequestOutcome::Timeout) > 0);
+            let timeout_ms = run
+                .file
+                .plan
+                .load
+                .timeout_ms
+                .filter(|_| run.total.outcome_count(RequestOutcome::Timeout) > 0);
             ((run.total.cluster.max_us as f64).max(timeout_ms.unwrap_or_default() * 1e3), true)
         }
         FaultFigure::ThroughputAfter => {
@@ -261,7 +272,13 @@ fn fault_value(run: &RunView, figure: FaultFigure) -> Option<RunValue> {
     };
     // An outage in whole seconds may be up to two seconds longer.
     let limit = if is_exact { ValueLimit::Exact } else { ValueLimit::AtLeast };
-    Some(RunValue { value, limit, is_approximate: false, has_enough_samples: true, is_of_failures: false })
+    Some(RunValue {
+        value,
+        limit,
+        is_approximate: false,
+        has_enough_samples: true,
+        is_of_failures: false,
+    })
 }
 
 fn capacity_of(run: &RunView) -> Option<RunValue> {

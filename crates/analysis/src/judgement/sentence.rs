@@ -256,7 +256,11 @@ impl JudgedMetric {
         if self.estimate.metric.is_duration_of_fault() {
             let Sides { baseline, candidate } = self.estimate.values;
             let bound = if self.estimate.is_lower_bound { at_least } else { "" };
-            return format!("{bound}{:.1} s {}", (candidate - baseline).abs() / 1e6, self.comparative());
+            return format!(
+                "{bound}{:.1} s {}",
+                (candidate - baseline).abs() / 1e6,
+                self.comparative()
+            );
         }
         let wording = self.estimate.metric.unit.ratio_wording();
         if let Some(ratio) = self.verdict.bound() {

@@ -92,9 +92,12 @@ impl Standings {
     /// The larger advantage comes first.
     fn find_trade_off(&self) -> Option<[Advantage; 2]> {
         let reverse = |of: &Advantage| self.advantage(of.over, of.variant);
-        let is_undominated = |variant| self.rivals_ahead_of(variant).all(|it| reverse(it).is_some());
+        let is_undominated =
+            |variant| self.rivals_ahead_of(variant).all(|it| reverse(it).is_some());
         let mutual = Vec::from_iter(
-            self.advantages.iter().filter(|it| is_undominated(it.over) && is_undominated(it.variant)),
+            self.advantages
+                .iter()
+                .filter(|it| is_undominated(it.over) && is_undominated(it.variant)),
         );
         let largest = most_important(mutual.iter().map(|advantage| &*advantage.cost))?;
         let first = *mutual.iter().find(|advantage| *advantage.cost == *largest)?;

@@ -37,7 +37,8 @@ pub enum FaultFigure {
 }
 
 impl FaultFigure {
-    pub const ALL: [FaultFigure; 4] = [Self::Outage, Self::Election, Self::LongestWait, Self::ThroughputAfter];
+    pub const ALL: [FaultFigure; 4] =
+        [Self::Outage, Self::Election, Self::LongestWait, Self::ThroughputAfter];
 
     pub(super) fn label(self) -> &'static str {
         match self {

@@ -56,13 +56,18 @@ impl<'a> Variants<'a> {
 
     /// `, but 2 % of its reads are stale`. Empty without stale reads.
     pub fn describe_stale_reads(&self, best: &[usize]) -> String {
-        let shares = best.iter().filter_map(|variant| Some((*variant, *self.stale_shares.get(*variant)?)));
+        let shares =
+            best.iter().filter_map(|variant| Some((*variant, *self.stale_shares.get(*variant)?)));
         match shares.filter(|(_, share)| *share > 0.0).max_by(|(_, a), (_, b)| a.total_cmp(b)) {
             Some((_, share)) if best.len() == 1 => {
                 format!(", but {} of its reads are stale", format_percent(share))
             }
             Some((variant, share)) => {
-                format!(", but {} of the reads of {} are stale", format_percent(share), self.names[variant])
+                format!(
+                    ", but {} of the reads of {} are stale",
+                    format_percent(share),
+                    self.names[variant]
+                )
             }
             None => String::new(),
         }
@@ -86,7 +91,9 @@ impl<'a> Variants<'a> {
                 judged.verdict.is_change() && judged.estimate.metric.statistic != Statistic::Spread
             };
             findings.extend(conclusion.findings().filter(is_named).cloned());
-            findings.extend(self.judgement_of(variant).and_then(Judgement::possible_broad_cost).cloned());
+            findings.extend(
+                self.judgement_of(variant).and_then(Judgement::possible_broad_cost).cloned(),
+            );
         }
         let mut text = capitalize_generated(&self.describe_best(best));
         if !findings.is_empty() {
@@ -99,7 +106,10 @@ impl<'a> Variants<'a> {
         if let Some((worst, cost)) = self.worst_against_baseline(best) {
             let (worst, baseline) = (&self.names[worst], &self.names[BASELINE]);
             let cost = describe_for_all_clients(cost);
-            headline.add_reason(Some(format!("{} is worse than {baseline}: {cost}.", capitalize_generated(worst))));
+            headline.add_reason(Some(format!(
+                "{} is worse than {baseline}: {cost}.",
+                capitalize_generated(worst)
+            )));
         }
         Some(VariantsAnswer { headline, variant, findings })
     }
@@ -124,7 +134,8 @@ impl<'a> Variants<'a> {
     fn answer_for_trade_off(&self, advantages: &[Advantage; 2]) -> VariantsAnswer {
         let [first, second] = advantages;
         let [first_name, second_name] = [first, second].map(|it| self.names[it.variant].as_str());
-        let mut subjects = [first, second].map(|it| of_all_clients(&it.cost.estimate.metric).subject());
+        let mut subjects =
+            [first, second].map(|it| of_all_clients(&it.cost.estimate.metric).subject());
         if subjects[0] == subjects[1] {
             subjects = [format!("some clients' {}", subjects[0]), "others".into()];
         }
@@ -155,7 +166,8 @@ impl<'a> Variants<'a> {
         if standings.best().len() > 1 {
             return Some("There is no clear difference between the best.".into());
         }
-        let Advantage { over, cost, .. } = standings.lead_over_next().filter(|it| it.over != named)?;
+        let Advantage { over, cost, .. } =
+            standings.lead_over_next().filter(|it| it.over != named)?;
         Some(format!("The next is {}: {}.", self.names[*over], describe_for_all_clients(cost)))
     }
 
@@ -173,7 +185,8 @@ impl<'a> Variants<'a> {
         let judgements = Vec::from_iter(self.judgements.iter().map(|(_, judgement)| *judgement));
         let conclusions = Vec::from_iter(judgements.iter().map(|it| Conclusion::new(&[it])));
         let describe = |index: usize, place: &str| {
-            let names = Sides::new(BASELINE, self.judgements[index].0).map(|it| self.names[it].as_str());
+            let names =
+                Sides::new(BASELINE, self.judgements[index].0).map(|it| self.names[it].as_str());
             describe_conclusion(conclusions[index], names, place)
         };
         let main = most_important_conclusion(&conclusions);
@@ -185,7 +198,9 @@ impl<'a> Variants<'a> {
         };
         match conclusion {
             _ if compared == 1 => Headline::new(describe(main, "")),
-            Conclusion::Equivalent => Headline::new(format!("No relevant difference among all {all}.")),
+            Conclusion::Equivalent => {
+                Headline::new(format!("No relevant difference among all {all}."))
+            }
             Conclusion::PartlyEquivalent(_) => match Conclusion::new(&judgements) {
                 Conclusion::PartlyEquivalent(judgement) => {
                     let scope = describe_scope(judgement);
@@ -195,12 +210,17 @@ impl<'a> Variants<'a> {
             },
             Conclusion::Undecided => Headline::new(undecided),
             // Its sentence has no name of its own.
-            Conclusion::NotComparable(reason, _) if *reason != Reason::Responses(ResponseClass::Errors) => {
+            Conclusion::NotComparable(reason, _)
+                if *reason != Reason::Responses(ResponseClass::Errors) =>
+            {
                 let place = format!(" for {}", self.names[self.judgements[main].0]);
                 let mut headline = Headline::new(describe(main, &place));
-                let is_unproven = |index: &usize| matches!(conclusions[*index], Conclusion::MayBeNoise(_));
+                let is_unproven =
+                    |index: &usize| matches!(conclusions[*index], Conclusion::MayBeNoise(_));
                 let importance = |index: &usize| conclusions[*index].importance();
-                let largest = (0..compared).filter(is_unproven).min_by(|a, b| importance(b).total_cmp(&importance(a)));
+                let largest = (0..compared)
+                    .filter(is_unproven)
+                    .min_by(|a, b| importance(b).total_cmp(&importance(a)));
                 headline.add_reason(largest.map(|other| describe(other, "")));
                 headline
             }
@@ -208,7 +228,8 @@ impl<'a> Variants<'a> {
                 let mut headline = Headline::new(describe(main, ""));
                 let worse = conclusions.iter().filter(|conclusion| conclusion.has_cost()).count();
                 if worse > 1 {
-                    headline.reason = format!("{worse} of {compared} are worse than {}.", self.names[BASELINE]);
+                    headline.reason =
+                        format!("{worse} of {compared} are worse than {}.", self.names[BASELINE]);
                 }
                 headline
             }

@@ -47,7 +47,13 @@ struct OutlineReader<'a> {
 
 impl<'a> OutlineReader<'a> {
     /// The lines before `start` belong to the previous output.
-    fn read(&mut self, lines: &'a [Line], start: usize, patterns: &[Pattern], plain_title: &Pattern) {
+    fn read(
+        &mut self,
+        lines: &'a [Line],
+        start: usize,
+        patterns: &[Pattern],
+        plain_title: &Pattern,
+    ) {
         let mut last_heading = None;
         for (index, line) in lines.iter().enumerate() {
             self.is_in_code ^= is_fence(line);
@@ -125,7 +131,8 @@ pub(super) fn name_by_headings<'a>(lines_above: impl Iterator<Item = &'a [Line]>
         return without_common_start(titles);
     }
     let levels = distinguishing_levels(&outlines);
-    let names = without_common_start(outlines.iter().map(|outline| name_of(outline, &levels)).collect());
+    let names =
+        without_common_start(outlines.iter().map(|outline| name_of(outline, &levels)).collect());
     let distinct = |(name, line): (&String, Option<u64>)| {
         let is_shared = names.iter().filter(|other| *other == name).count() > 1;
         match line.filter(|_| is_shared && !has_no_headings) {

@@ -265,4 +265,3 @@ fn make_names_distinct(same_name: &mut [Occurrence<'_>]) {
         value.number.name = format!("{prefix}{}{suffix}", value.number.name);
     }
 }
-

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use fwit_run_file::import_source::file_stem;
 
-use super::line::{Line, LineUse, split_lines};
 use super::headings::name_by_headings;
+use super::line::{Line, LineUse, split_lines};
 use super::pattern::Pattern;
 use super::terminal_codes::strip_terminal_codes;
 use super::text::Lines;

@@ -510,7 +510,9 @@ pub fn format_field_value_with_unit(field: &str, value: &str) -> String {
     let unit = find_plan_field(field).and_then(|field| field.unit);
     match (unit, value.parse::<f64>()) {
         (Some(FieldUnit::Seconds), Ok(s)) => format_planned_duration(Micros::from_secs(s)),
-        (Some(FieldUnit::Milliseconds), Ok(ms)) => format_planned_duration(Micros::from_secs(ms / 1e3)),
+        (Some(FieldUnit::Milliseconds), Ok(ms)) => {
+            format_planned_duration(Micros::from_secs(ms / 1e3))
+        }
         (Some(FieldUnit::PerSecond), Ok(rate)) => format!("{rate}/s"),
         (Some(FieldUnit::Bytes), Ok(bytes)) => format!("{bytes} bytes"),
         _ => format_field_value(field, value),

@@ -9,30 +9,30 @@ use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::failures::has_mostly_failed;
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::sentence::{
-    Headline, describe_conclusion, describe_open_figures, describe_variant,
-    sentence_end,
+    Headline, describe_conclusion, describe_open_figures, describe_variant, sentence_end,
 };
 use fwit_analysis::judgement::series::{
     JudgedStep, RunFigures, find_series, judge_steps, main_step,
 };
 use fwit_analysis::judgement::single_run::saturated_leader_rate;
 use fwit_analysis::judgement::standings::Standings;
-use fwit_analysis::judgement::variants::Variants;
 use fwit_analysis::judgement::trade_off::{TradeOff, is_throughput_apart};
+use fwit_analysis::judgement::variants::Variants;
 use fwit_analysis::judgement::{
-    Conclusion, JudgedMetric, Judgement, Outcome, Reason, ResponseClass, Statistic, Subject, most_important_conclusion,
+    Conclusion, JudgedMetric, Judgement, Outcome, Reason, ResponseClass, Statistic, Subject,
+    most_important_conclusion,
 };
 use fwit_analysis::run::client_groups::format_medians_ms;
 use fwit_analysis::run::view::{Outage, RunView};
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
+use self::subject::subject_answer;
+use self::winner::{describe_rows, winner_answer};
 use super::caveats::NOTABLE_ERROR_SHARE;
 use super::change::format_value;
 use super::changes::{SideEffect, side_effects};
 use super::input::HeadlineInput;
-use self::subject::subject_answer;
-use self::winner::{describe_rows, winner_answer};
 use crate::library::trend::RunTrend;
 use crate::number_format::{format_percent, join_some_with_and};
 use crate::run::checks::check_headline;
@@ -63,7 +63,14 @@ pub struct ComparisonAnswer {
 impl ComparisonAnswer {
     /// It names no finding.
     fn new(headline: Headline, row: usize, group: usize) -> ComparisonAnswer {
-        ComparisonAnswer { headline, findings: Vec::new(), is_of_step: false, row, group, standings: Vec::new() }
+        ComparisonAnswer {
+            headline,
+            findings: Vec::new(),
+            is_of_step: false,
+            row,
+            group,
+            standings: Vec::new(),
+        }
     }
 }
 
@@ -185,7 +192,8 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
 
     let is_sweep = table.cells.len() > 1;
     let other_load = describe_other_load(table.grouping);
-    let conclusions = Vec::from_iter(groups.iter().map(|group| Conclusion::new(&table.judgements_of(*group))));
+    let conclusions =
+        Vec::from_iter(groups.iter().map(|group| Conclusion::new(&table.judgements_of(*group))));
     let main = most_important_conclusion(&conclusions);
     let (group, conclusion) = (groups[main], conclusions[main]);
     let findings = Vec::from_iter(conclusion.findings().cloned());
@@ -220,7 +228,8 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
 fn variants_headline(table: &GroupTable, groups: &[usize]) -> Headline {
     let judged = |group: &usize| (*group, table.cells[ONLY_ROW][*group].shown_judgement());
     let judgements = groups.iter().map(judged).collect();
-    Variants { names: &table.grouping.names, judgements, stale_shares: Vec::new() }.headline_against_baseline()
+    Variants { names: &table.grouping.names, judgements, stale_shares: Vec::new() }
+        .headline_against_baseline()
 }
 
 /// A caveat that explains why the runs are not comparable is taken out of `caveats`.
@@ -355,9 +364,8 @@ fn is_covered(check: &Check, run: &RunView, findings: &[JudgedMetric]) -> bool {
     let mut of_errors = metrics.filter(|metric| metric.counts_failures());
     match check.kind {
         CheckKind::Requests => of_errors.next().is_some(),
-        CheckKind::Flow => of_errors.any(|metric| {
-            run.file.flows.iter().any(|flow| metric.operation() == Some(&flow.name))
-        }),
+        CheckKind::Flow => of_errors
+            .any(|metric| run.file.flows.iter().any(|flow| metric.operation() == Some(&flow.name))),
         CheckKind::Operations => {
             of_errors.any(|metric| metric.operation().is_some() || run.total.successes() == 0)
         }
@@ -577,7 +585,11 @@ fn describe_lack_of_change(table: &GroupTable, group: usize, conclusion: Conclus
             format!("No clear difference among all {}.", all_names.len())
         }
         Conclusion::NoValues => {
-            format!("{} and {} have no figure in common.", capitalize(names.baseline), names.candidate)
+            format!(
+                "{} and {} have no figure in common.",
+                capitalize(names.baseline),
+                names.candidate
+            )
         }
         _ => {
             let row =

@@ -211,7 +211,8 @@ fn build_document(mut input: ComparisonInput) -> Document {
     let figures = figures_of(input, &table, shape, &subject);
     let compared = Compared {
         input,
-        board_metrics: subject::board_metrics(&subject, input, &figures, &answer).unwrap_or_else(|| board_metrics(input, &table, shape)),
+        board_metrics: subject::board_metrics(&subject, input, &figures, &answer)
+            .unwrap_or_else(|| board_metrics(input, &table, shape)),
         figures,
         subject,
         answer,
@@ -240,7 +241,7 @@ fn figures_of<'a>(
     let mut details = Vec::new();
     if !input.are_capacity_searches() {
         let of_subject = subject::detail_metrics(subject, table);
-for metrics in detail_metrics(input, table, shape).into_iter().chain(of_subject) {
+        for metrics in detail_metrics(input, table, shape).into_iter().chain(of_subject) {
             details.push(GroupTable::with_metrics(
                 grouping,
                 input.runs,

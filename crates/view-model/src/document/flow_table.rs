@@ -13,7 +13,7 @@ use super::{Block, hint_block};
 use crate::number_format::{format_count_with_noun, format_integer, format_percent};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::late_passes_note;
-use crate::run::flows::{common_error_status};
+use crate::run::flows::common_error_status;
 use crate::run::table_cells::StatColumn;
 use crate::tone::ColorTone;
 

@@ -7,8 +7,8 @@ pub(super) mod tiles;
 
 use std::collections::BTreeMap;
 
-use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{
     CapacityResult, CapacityStep, ErrorGroup, Measure, Percentile, RunView,
@@ -52,7 +52,7 @@ use crate::run::endpoints::EndpointLabels;
 use crate::run::errors::{error_groups_in_selection, quote_error};
 use crate::run::facts::{late_responses_note, relevant_health_facts};
 use crate::run::faults::describe_rolling_fault;
-use crate::run::flows::{FIRST_ERROR_STATUS};
+use crate::run::flows::FIRST_ERROR_STATUS;
 use crate::run::import_source::{self, unavailable_views};
 use crate::run::nodes::shorten_name;
 use crate::run::stickiness::{BLENDED_GROUPS_NOTE, describe_home_groups, stickiness_note};

@@ -1,10 +1,10 @@
 //! A run's result for one screen of a terminal. Each figure appears once, and the verdict is last.
 
-use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::checks::{
     Check, CheckKind, CheckStatus, describe_removal_of_own_keys, overall_status,
 };
 use fwit_analysis::judgement::health::health_without_caveats;
+use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::view::{
     HealthVerdict, Measure, Percentile, PercentileVisibility, RunView, StatsRow,
     percentile_visibility,

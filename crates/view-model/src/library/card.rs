@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::judgement::series::RunFigures;
+use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::flows::leading_flow;
 use fwit_analysis::run::intervals::{
     IntervalEstimate, interval_quantile_index, settings_hash, stable_hash,

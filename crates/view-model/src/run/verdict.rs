@@ -1,6 +1,5 @@
 //! The verdict at the top of a run's result.
 
-use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::judgement::failures;
 use fwit_analysis::judgement::generator_error::LoadGenerator;
 use fwit_analysis::judgement::single_run::{
@@ -8,6 +7,7 @@ use fwit_analysis::judgement::single_run::{
     RoundTripShare,
 };
 use fwit_analysis::run::client_groups::{Requests, format_medians_ms};
+use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::silent_nodes::format_node_names;
 use fwit_analysis::run::view::{NodeRecord, OperationKind, Percentile, RunView};
 use fwit_quantities::units::{Micros, capitalize};
@@ -18,7 +18,7 @@ use super::cors::{describe_likely_cors_errors, describe_preflights};
 use super::faults::{self, describe_faults};
 use super::flows::{
     delay_per_pass_us, describe_completed_passes, describe_failed_passes, describe_slowest_step,
-    };
+};
 use super::nodes::{Slowness, describe_election_outcome, find_slowness};
 use super::stickiness::{describe_cause, describe_client_groups};
 use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};

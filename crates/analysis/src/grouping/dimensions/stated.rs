@@ -6,7 +6,9 @@ use fwit_plan::plan::fields::format_field_value;
 use fwit_plan::plan::settings::short_name_of_path;
 use fwit_run_file::text_format::format_count_with_noun;
 
-use super::{CLIENTS, Dimension, DimensionKind, MISSING, PATH, RATE, SWEEP, TOOL, URL, joint_levels};
+use super::{
+    CLIENTS, Dimension, DimensionKind, MISSING, PATH, RATE, SWEEP, TOOL, URL, joint_levels,
+};
 use crate::grouping::MAX_NAME_CHARS;
 use crate::grouping::settings::{
     DifferingSetting, TEST_SETTING, is_generated_field, load_generator_name, tool_setting,
@@ -118,8 +120,7 @@ fn plan_dimension(runs: &[&RunView], difference: &PlanDifference) -> Dimension {
     let setting =
         DifferingSetting::from_plans(&PlanDifference { field: field.clone(), values }, runs);
 
-    let mut dimension =
-        Dimension::new(DimensionKind::Setting, short_name_of_path(field), plain);
+    let mut dimension = Dimension::new(DimensionKind::Setting, short_name_of_path(field), plain);
     for (run, phrase) in setting.phrases.into_iter().enumerate() {
         let fits = !phrase.is_empty() && phrase.chars().count() <= MAX_NAME_CHARS;
         if fits && dimension.values[run] != MISSING {

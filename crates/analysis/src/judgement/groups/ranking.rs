@@ -64,7 +64,8 @@ impl GroupTable<'_> {
     fn contenders(&self, row: usize, whole_runs: &[&RunView]) -> Vec<usize> {
         let members = &self.grouping.rows[row].runs;
         let mut groups = Vec::from_iter((0..members.len()).filter(|it| !members[*it].is_empty()));
-        let is_calm = |group: &usize| members[*group].iter().any(|run| is_undisturbed(whole_runs[*run]));
+        let is_calm =
+            |group: &usize| members[*group].iter().any(|run| is_undisturbed(whole_runs[*run]));
         if groups.iter().any(is_calm) {
             groups.retain(is_calm);
         }

@@ -12,10 +12,10 @@ use fwit_run_file::import_source::LatencyDetail;
 use serde::Deserialize;
 
 use super::run::jmeter_source_info;
-use crate::quotation::quote_line;
 use crate::draft::{MAX_OPERATIONS, OpNodeIndex, RunDraft};
 use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::quotation::quote_line;
 use crate::request_classification::{classify_failure, kind_from_op_name};
 use crate::tools::json_document::{is_json_object_containing, parse_json_with_raw_errors};
 use crate::tools::reported_latency::ReportedLatency;
@@ -53,7 +53,8 @@ struct LabelStatistics {
 impl LabelStatistics {
     /// The percentiles are JMeter's defaults.
     fn to_latency(&self) -> ReportedLatency {
-        let times = [self.median_res_time, self.pct1_res_time, self.pct2_res_time, self.pct3_res_time];
+        let times =
+            [self.median_res_time, self.pct1_res_time, self.pct2_res_time, self.pct3_res_time];
         let points = [50.0, 90.0, 95.0, 99.0].into_iter().zip(times);
         ReportedLatency {
             count: self.sample_count.into(),
@@ -66,7 +67,11 @@ impl LabelStatistics {
 
     fn add_requests(&self, draft: &mut RunDraft, label: &str) -> OpNodeIndex {
         let op_node = draft.op_node_index(label, kind_from_op_name(label), "");
-        draft.add_requests(op_node, RequestOutcome::Ok, (self.sample_count - self.error_count).into());
+        draft.add_requests(
+            op_node,
+            RequestOutcome::Ok,
+            (self.sample_count - self.error_count).into(),
+        );
         if self.error_count > 0 {
             let (outcome, count) = (classify_failure(0, ""), self.error_count.into());
             draft.add_requests(op_node, outcome, count);
@@ -78,12 +83,18 @@ impl LabelStatistics {
 
 fn parse_statistics(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let text = input.read_remaining_text()?;
-    let mut labels: BTreeMap<String, LabelStatistics> = parse_json_with_raw_errors(FORMAT_NAME, &text)?;
+    let mut labels: BTreeMap<String, LabelStatistics> =
+        parse_json_with_raw_errors(FORMAT_NAME, &text)?;
     if let Some((label, _)) = labels.iter().find(|(_, it)| it.error_count > it.sample_count) {
-        return Err(ImportError::malformed(FORMAT_NAME, quote_line(label), "it has more errors than samples"));
+        return Err(ImportError::malformed(
+            FORMAT_NAME,
+            quote_line(label),
+            "it has more errors than samples",
+        ));
     }
     let Some(total) = labels.remove(TOTAL_LABEL).filter(|total| total.sample_count > 0) else {
-        let advice = "its entry “Total” is missing or empty. Open the .jtl file that it was made of";
+        let advice =
+            "its entry “Total” is missing or empty. Open the .jtl file that it was made of";
         return Err(ImportError::no_requests(FORMAT_NAME, advice));
     };
 

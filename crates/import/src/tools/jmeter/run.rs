@@ -26,18 +26,18 @@ use crate::tools::timestamps::{
 use crate::units::{MILLISECONDS, TimeUnit, to_micros};
 
 pub(super) fn jmeter_source_info(format: &'static str, carries: LatencyDetail) -> SourceInfo {
-        SourceInfo {
-            tool: "JMeter",
-            format,
-            unit: "ms",
-            carries,
-            corrected: OmissionCorrection::Uncorrected,
-            latency: LatencyDefinition::new(
-                "elapsed: from just before sending, connecting included, to the last byte of \
+    SourceInfo {
+        tool: "JMeter",
+        format,
+        unit: "ms",
+        carries,
+        corrected: OmissionCorrection::Uncorrected,
+        latency: LatencyDefinition::new(
+            "elapsed: from just before sending, connecting included, to the last byte of \
                   the response",
-                "failed requests too",
-            ),
-        }
+            "failed requests too",
+        ),
+    }
 }
 
 #[derive(Clone, Copy, Debug)]

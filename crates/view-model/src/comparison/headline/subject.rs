@@ -42,13 +42,12 @@ type Clauses = (Headline, Vec<JudgedMetric>);
 fn describe_outage(candidate: &GroupCell) -> Option<Clauses> {
     let outage = candidate.judged(&Metric::of_fault(FaultFigure::Outage))?;
     let Estimate { metric, values, limits, .. } = &outage.estimate;
-    let Sides { baseline: before, candidate: after } = values.zip(*limits).map(|(us, limit)| {
-        match limit {
+    let Sides { baseline: before, candidate: after } =
+        values.zip(*limits).map(|(us, limit)| match limit {
             ValueLimit::Exact => format_value(metric, us),
             ValueLimit::AtLeast => format!("at least {}", format_value(metric, us)),
             ValueLimit::AtMost => "none".into(),
-        }
-    });
+        });
     let mut text = match outage.verdict.is_change() {
         true if limits.candidate == ValueLimit::AtMost => format!("no outage instead of {before}"),
         true => format!("the outage lasts {after} instead of {before}"),
@@ -100,18 +99,24 @@ impl<'a> Passes<'a> {
     fn describe_failures(&self) -> Option<Clauses> {
         let conclusion = Conclusion::new(&[self.cells.candidate.shown_judgement()]);
         let errors = conclusion.findings().next().filter(|it| {
-            it.verdict.is_change() && it.estimate.metric.statistic == Statistic::Share(ResponseClass::Errors)
+            it.verdict.is_change()
+                && it.estimate.metric.statistic == Statistic::Share(ResponseClass::Errors)
         })?;
         let shares = self.failed_shares();
-        let metric = Metric::new(errors.estimate.metric.statistic, Scope::Operation(self.flow.into()));
-        let passes = JudgedMetric { estimate: Estimate::new(metric, shares), verdict: errors.verdict };
-        if (passes.estimate.ratio > 1.0) != (errors.estimate.ratio > 1.0) || shares.baseline == shares.candidate {
+        let metric =
+            Metric::new(errors.estimate.metric.statistic, Scope::Operation(self.flow.into()));
+        let passes =
+            JudgedMetric { estimate: Estimate::new(metric, shares), verdict: errors.verdict };
+        if (passes.estimate.ratio > 1.0) != (errors.estimate.ratio > 1.0)
+            || shares.baseline == shares.candidate
+        {
             return None;
         }
         let Sides { baseline: before, candidate: after } = shares.map(format_percent);
         let mut headline = Headline::new(format!("{after} of the passes fail instead of {before}"));
         let flows = self.candidate_runs.iter().flat_map(|run| &run.file.flows);
-        let failing = flows.filter(|it| it.name == self.flow).filter_map(|it| it.most_failing_step());
+        let failing =
+            flows.filter(|it| it.name == self.flow).filter_map(|it| it.most_failing_step());
         let step = failing.map(|(_, step)| step).max_by_key(|step| step.failed);
         headline.add_reason(step.map(|step| format!("Most of them fail at “{}”.", step.op)));
         Some((headline, vec![passes]))
@@ -121,9 +126,11 @@ impl<'a> Passes<'a> {
     fn describe_time(&self) -> Option<Clauses> {
         let judgement = &self.cells.candidate.judgement;
         let pass = self.time_of(self.flow).filter(|_| !judgement.work.has_rise())?;
-        let steps = self.steps.iter().filter(|_| self.steps.len() > 1).filter_map(|op| self.time_of(op));
+        let steps =
+            self.steps.iter().filter(|_| self.steps.len() > 1).filter_map(|op| self.time_of(op));
         let (changed, others): (Vec<_>, Vec<_>) = steps.partition(|step| step.verdict.is_change());
-        let difference = |it: &&JudgedMetric| (it.estimate.values.candidate - it.estimate.values.baseline).abs();
+        let difference =
+            |it: &&JudgedMetric| (it.estimate.values.candidate - it.estimate.values.baseline).abs();
         let step = changed.iter().copied().max_by(|a, b| difference(a).total_cmp(&difference(b)));
 
         let Estimate { metric, values, .. } = &pass.estimate;
@@ -132,29 +139,38 @@ impl<'a> Passes<'a> {
             format_value(metric, values.candidate),
             format_number(metric, values.baseline)
         );
-        let is = |step: &JudgedMetric| format!("{} is {}", step.estimate.metric.subject(), step.describe_size("at least "));
+        let is = |step: &JudgedMetric| {
+            format!("{} is {}", step.estimate.metric.subject(), step.describe_size("at least "))
+        };
         let (text, findings) = match step {
             Some(step) if step.verdict.outcome() == pass.verdict.outcome() => {
                 let link = if changed.len() == 1 { "so" } else { "and" };
                 (format!("{}, {link} {takes}", is(step)), vec![step, pass])
             }
-            Some(step) if pass.verdict.is_change() => (format!("{}, but {takes}", is(step)), vec![step, pass]),
+            Some(step) if pass.verdict.is_change() => {
+                (format!("{}, but {takes}", is(step)), vec![step, pass])
+            }
             None if pass.verdict.is_change() => (takes, vec![pass]),
             _ => return None,
         };
 
         let mut headline = Headline::new(text);
-        let further = changed.iter().filter(|other| Some(**other) != step).map(|it| it.describe(""));
+        let further =
+            changed.iter().filter(|other| Some(**other) != step).map(|it| it.describe(""));
         let further = Vec::from_iter(further);
         if !further.is_empty() {
-            headline.add_reason(Some(format!("Also: {}.", join_some_with_and(&further, MAX_FURTHER_STEPS))));
+            headline.add_reason(Some(format!(
+                "Also: {}.",
+                join_some_with_and(&further, MAX_FURTHER_STEPS)
+            )));
         } else if step.is_some() && others.iter().all(|it| it.verdict.is_comparable()) {
             headline.add_reason(Some("No other step has clearly changed.".into()));
         }
         let tails = judgement.metrics.iter().filter(|it| it.estimate.metric.is_tail());
         let mut costs = tails.filter(|it| it.verdict.outcome() == Outcome::Worse);
         let cost = costs.next().filter(|_| pass.verdict.outcome() == Outcome::Better);
-        headline.text += &cost.map(|cost| format!(", but {}", cost.describe(""))).unwrap_or_default();
+        headline.text +=
+            &cost.map(|cost| format!(", but {}", cost.describe(""))).unwrap_or_default();
         Some((headline, findings.into_iter().chain(cost).cloned().collect()))
     }
 }

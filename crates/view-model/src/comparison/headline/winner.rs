@@ -44,7 +44,11 @@ fn variants_in_row(input: HeadlineInput<'_>, row: usize) -> Variants<'_> {
     }
 }
 
-fn answer_in_row(input: HeadlineInput, row: usize, standings: &Standings) -> Option<ComparisonAnswer> {
+fn answer_in_row(
+    input: HeadlineInput,
+    row: usize,
+    standings: &Standings,
+) -> Option<ComparisonAnswer> {
     let answer = variants_in_row(input, row).answer_with_lead(standings)?;
     Some(ComparisonAnswer {
         findings: answer.findings,

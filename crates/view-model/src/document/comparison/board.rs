@@ -45,7 +45,8 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
     }
     let column = |metric: &Metric| {
         // Files have no figures of single steps over time.
-        let has_line = metric.operation().is_none() || name_of_passes(&compared.subject, metric).is_some();
+        let has_line =
+            metric.operation().is_none() || name_of_passes(&compared.subject, metric).is_some();
         let column = match charts.as_ref().filter(|_| has_line) {
             Some(charts) => time_column(compared, charts, metric),
             None => groups_column(compared, &charted, metric),

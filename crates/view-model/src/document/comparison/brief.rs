@@ -71,7 +71,9 @@ fn metrics_of(compared: &Compared, further: impl IntoIterator<Item = Metric>) ->
         metrics.sort_by(|a, b| tail_rank(a).total_cmp(&tail_rank(b)));
         metrics.sort_by_key(|metric| metric.operation().is_some());
     }
-    metrics.sort_by_key(|metric| (!metric.is_duration_of_fault(), !metric.is_latency(), metric.counts_failures()));
+    metrics.sort_by_key(|metric| {
+        (!metric.is_duration_of_fault(), !metric.is_latency(), metric.counts_failures())
+    });
     metrics
 }
 
@@ -88,7 +90,11 @@ fn pair_table(compared: &Compared) -> DocumentTable {
     let flows = compared.input.runs.iter().flat_map(|run| &run.file.flows);
     let durations =
         flows.map(|flow| Metric::new(figures.table.displayed, Scope::Operation(flow.name.clone())));
-    let metrics = metrics_of(compared, tail.into_iter().chain(durations).chain([error_metric()]));
+    let general = board_metrics(compared.input, figures.table, compared.shape);
+    let metrics = metrics_of(
+        compared,
+        general.into_iter().chain(tail).chain(durations).chain([error_metric()]),
+    );
     let rows = metrics.iter().filter_map(|metric| metric_row(compared, metric));
     DocumentTable::new(
         "Changes",

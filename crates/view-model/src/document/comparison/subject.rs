@@ -37,7 +37,8 @@ pub(super) fn board_metrics(
 ) -> Option<Vec<Metric>> {
     let flow = match subject {
         Subject::Outage => {
-            let [outage, after] = [FaultFigure::Outage, FaultFigure::ThroughputAfter].map(Metric::of_fault);
+            let [outage, after] =
+                [FaultFigure::Outage, FaultFigure::ThroughputAfter].map(Metric::of_fault);
             return Some(vec![outage, error_metric(), after]);
         }
         Subject::Passes(flow) => flow,
@@ -71,7 +72,10 @@ pub(super) fn name_of_passes(subject: &Subject, metric: &Metric) -> Option<&'sta
 /// `None` unless two groups are compared by their outages.
 pub(super) fn fault_table(compared: &Compared) -> Option<DocumentTable> {
     let figures = &compared.figures;
-    if compared.subject != Subject::Outage || compared.shape != Shape::Pair || figures.styles.len() < 2 {
+    if compared.subject != Subject::Outage
+        || compared.shape != Shape::Pair
+        || figures.styles.len() < 2
+    {
         return None;
     }
     let groups = [BASELINE, CANDIDATE];
@@ -93,7 +97,12 @@ pub(super) fn fault_table(compared: &Compared) -> Option<DocumentTable> {
     rows.push(lost);
 
     let mut headers = vec![text_column("After the fault began")];
-    headers.extend(figures.styles.iter().map(|style| ColumnHeader { color: Some(style.color()), ..number_column(&style.name) }));
+    headers.extend(
+        figures
+            .styles
+            .iter()
+            .map(|style| ColumnHeader { color: Some(style.color()), ..number_column(&style.name) }),
+    );
     headers.extend([number_column("change"), interval_column("95 % CI")]);
     Some(DocumentTable::new("Effects of the fault", headers, rows).without_empty_columns())
 }

@@ -1,8 +1,8 @@
 //! The board of a run's document.
 
-use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::judgement::Subject;
 use fwit_analysis::run::client_groups::{Requests, format_medians_ms};
+use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::flows::leading_flow;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_chart::line::Level;

@@ -1,7 +1,7 @@
 //! The tabs of a run's document.
 
-use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::api::is_api;
+use fwit_analysis::run::flows::has_only_flows;
 use fwit_analysis::run::struggling_clients::{StrugglingClient, find_struggling_clients};
 use fwit_analysis::run::view::{
     HealthVerdict, LatencySummary, NodeRecord, Percentile, RunView, StatsRow,

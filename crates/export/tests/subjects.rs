@@ -1,0 +1,166 @@
+//! Comparisons of simulated clusters name the true winner, and keep their subject in every output.
+
+use fwit_analysis::grouping::{Grouping, GroupingChoice};
+use fwit_analysis::run::compare::build_run_comparison;
+use fwit_analysis::run::select::RunSelection;
+use fwit_analysis::run::summary::build_run_view;
+use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
+use fwit_plan::plan::serialization::parse_plan;
+use fwit_stats::random::RandomStream;
+use fwit_test_support::simulated::simulate_plan;
+use fwit_view_model::comparison::compared_runs::RunStyle;
+use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
+use fwit_view_model::document::{BuiltTabs, Document};
+use fwit_view_model::page::view_state::ResultTab;
+use serde_json::{Value, json};
+
+const ROUTINGS: [&str; 4] = ["leader", "home", "followers", "nearest"];
+
+fn simulate(plan: &Value, id: &str) -> RunView {
+    let plan = parse_plan(&plan.to_string()).unwrap();
+    build_run_view(&simulate_plan(plan, id, None, &Default::default()))
+}
+
+fn compare(runs: &[&RunView], tabs: BuiltTabs) -> Document {
+    let grouping = Grouping::new(runs, &[], &GroupingChoice::default());
+    let names = grouping.run_names(runs);
+    comparison_document(ComparisonInput {
+        comparison: &build_run_comparison(runs, &names, Measure::Cluster),
+        runs,
+        whole_runs: runs,
+        styles: &RunStyle::for_names(&names),
+        intervals: None,
+        selection: &RunSelection::default(),
+        percentile: Percentile::P50,
+        grouping: Some(&grouping),
+        tabs,
+    })
+}
+
+/// The name of each run is its routing. The first node leads.
+fn run_with_routing(distances_ms: [f64; 3], clients: u32, routing: &str) -> RunView {
+    let nodes =
+        distances_ms.map(|ms| json!({ "distance": { "mean_ms": ms, "jitter_ms": ms / 20.0 } }));
+    let plan = json!({
+        "name": routing,
+        "cluster": { "protocol": "sim", "sim": { "nodes": nodes } },
+        "load": { "clients": clients, "warmup_s": 1, "duration_s": 6 },
+        "mix": { "get": 3, "set": 1 },
+        "read_from": routing,
+    });
+    simulate(&plan, &format!("{routing}{clients}"))
+}
+
+/// The mean read of the slowest client and of all, the mean write, and the time per request.
+fn costs(run: &RunView) -> [f64; 4] {
+    let get = run.ops.iter().position(|(name, _)| name == "get").unwrap();
+    let reads = run.clients.iter().map(|client| client.ops[get].mean_us);
+    [
+        reads.clone().fold(0.0, f64::max),
+        reads.sum::<f64>() / run.clients.len() as f64,
+        run.summary_of_kind(OperationKind::Write).unwrap().mean_us,
+        1.0 / run.total.rate_per_s,
+    ]
+}
+
+/// Whether `a` is 30 % better in something, and worse in nothing by more than `tolerance`.
+fn leads(a: &RunView, b: &RunView, tolerance: f64) -> bool {
+    let ratios = Vec::from_iter(costs(a).into_iter().zip(costs(b)).map(|(a, b)| b / a));
+    ratios.iter().all(|ratio| *ratio >= 1.0 - tolerance) && ratios.iter().any(|ratio| *ratio >= 1.3)
+}
+
+/// Sorted.
+fn winners(document: &Document) -> Vec<&'static str> {
+    let text = document.headline.text.to_lowercase();
+    let named = text.split_once(" is best").or(text.split_once(" are best"));
+    let (names, _) = named.filter(|(names, _)| *names != "none").unwrap_or_default();
+    ROUTINGS.into_iter().filter(|routing| names.contains(routing)).collect()
+}
+
+#[test]
+fn the_winner_is_never_dominated_and_depends_on_no_baseline() {
+    let mut random = RandomStream::new(1, "clusters", 0);
+    let (mut with_leader, mut named) = (0, 0);
+    for _ in 0..100 {
+        let distances_ms = [(); 3].map(|()| 10.0 + f64::from(random.uniform_below(110)));
+        let runs = ROUTINGS.map(|routing| run_with_routing(distances_ms, 12, routing));
+        let documents = Vec::from_iter((0..runs.len()).map(|baseline| {
+            let mut order = Vec::from_iter(&runs);
+            order.rotate_left(baseline);
+            compare(&order, BuiltTabs::Only(ResultTab::Summary))
+        }));
+        let best = winners(&documents[0]);
+        for Document { headline, .. } in documents.iter().filter(|it| winners(it) != best) {
+            panic!("{distances_ms:?}: {headline:?} after {:?}", documents[0].headline);
+        }
+        let context = format!("{distances_ms:?}: {:?}", documents[0].headline);
+        for run in &runs {
+            let mut others = runs.iter().filter(|other| other.file.id != run.file.id);
+            let is_best = best.contains(&run.file.name.as_str());
+            assert!(!is_best || !others.clone().any(|other| leads(other, run, 0.0)), "{context}");
+            if others.all(|other| leads(run, other, 0.05)) {
+                with_leader += 1;
+                named += u32::from(is_best && best.len() == 1);
+            }
+        }
+    }
+    println!("the winner is named in {named} of {with_leader} clusters with a clear one");
+    assert!(with_leader >= 20 && 100 * named >= 95 * with_leader, "{named} of {with_leader}");
+}
+
+#[test]
+fn a_sweep_names_its_winner_and_the_tiles_show_it() {
+    let loads = [4, 8, 16].into_iter();
+    let runs = loads
+        .flat_map(|clients| ROUTINGS.map(|it| run_with_routing([60.0, 5.0, 30.0], clients, it)));
+    let runs = Vec::from_iter(runs);
+    let document = compare(&Vec::from_iter(&runs), BuiltTabs::All);
+    assert!(
+        document.headline.text.contains("nearest is best throughout"),
+        "{:?}",
+        document.headline
+    );
+    assert!(
+        tiles(&document).iter().all(|tile| tile.contains("→ nearest")),
+        "{:?}",
+        tiles(&document)
+    );
+}
+
+fn tiles(document: &Document) -> Vec<String> {
+    let tiles = document.board.iter().flat_map(|column| &column.tiles);
+    tiles
+        .map(|tile| tile.label_and_value())
+        .map(|(label, value)| format!("{label}: {value}"))
+        .collect()
+}
+
+#[test]
+fn two_faults_are_compared_by_their_outages() {
+    let run = |pause_s: u32| {
+        let plan = json!({
+            "name": format!("paused for {pause_s} s"),
+            "cluster": { "protocol": "sim", "sim": { "election": { "mean_ms": 20_000, "jitter_ms": 0 } } },
+            "load": { "clients": 6, "warmup_s": 0, "duration_s": 20, "think_ms": 50 },
+            "chaos": [format!("at 5s: pause leader for {pause_s}s")],
+        });
+        simulate(&plan, &pause_s.to_string())
+    };
+    let [long, short] = [6, 3].map(run);
+    let document = compare(&[&long, &short], BuiltTabs::All);
+    let [before, after] =
+        [&long, &short].map(|run| format!("{:.2}", run.outages[0].duration().as_secs()));
+    let clause = format!("the outage lasts {after} s instead of {before} s");
+    assert!(document.headline.text.contains(&clause), "{:?}", document.headline);
+    assert!(
+        tiles(&document)[0].starts_with(&format!("Outage: {before} → {after} s")),
+        "{:?}",
+        tiles(&document)
+    );
+    for text in [
+        fwit_export::render_markdown_summary(&document),
+        fwit_export::render_html_report(&document),
+    ] {
+        assert!(text.contains(&clause) && text.contains("s shorter"), "{text}");
+    }
+}
