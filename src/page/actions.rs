@@ -14,7 +14,7 @@ use fwit_analysis::run::link::decode_run_link;
 use fwit_analysis::run::summary::build_run_view;
 use fwit_export::ExportFormat;
 use fwit_import::MAX_RESULT_FILES;
-use fwit_import::zip_export::{ZipExportError, ZipPacker};
+use fwit_import::zip_export::{EXPORT_FOLDER, ZipExportError, ZipPacker};
 use fwit_plan::plan::serialization::plan_to_json;
 use fwit_plan::plan::{Plan, PlanDraft, ValidationProblem, encode_plan_link};
 use fwit_plan::secret::redact_secrets_in_json_text;
@@ -49,9 +49,6 @@ pub use self::secrets::SecretsRequest;
 
 /// The session storage key of the experiment that is being set up.
 const EXPERIMENT_KEY: &str = "experiment";
-
-/// The folder in an exported library, by which an import knows it, and the beginning of its name.
-const EXPORT_FOLDER: &str = "fwit-runs";
 
 /// Time after which an interrupted run can be told apart from one in progress.
 const RECOVERY_RETRY_DELAY_MS: u32 = 25_000;
@@ -186,7 +183,7 @@ impl PageActions {
             match self.library.load_json_for_export(&card.id).await {
                 Ok(json) => {
                     let packed = packer.add_file_and_take_output(
-                        &format!("{EXPORT_FOLDER}/{}", run_file_name(&card.name, &card.id)),
+                        &run_file_name(&card.name, &card.id),
                         json.as_bytes(),
                     );
                     archive.push(&packed.map_err(|error| error.to_string())?);

@@ -16,6 +16,9 @@ use crate::quotation::quote_line;
 /// A fast level: the histograms in a run are compressed already.
 const COMPRESSION_LEVEL: i64 = 3;
 
+/// The folder that has all files of an archive, by which an import knows it.
+pub const EXPORT_FOLDER: &str = "fwit-runs";
+
 /// Why an archive can't be made.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ZipExportError {
@@ -64,7 +67,7 @@ impl ZipPacker {
         if self.names.count() >= MAX_RESULT_FILES {
             return Err(ZipExportError::TooManyFiles);
         }
-        let name = self.names.reserve_unique_name(name);
+        let name = format!("{EXPORT_FOLDER}/{}", self.names.reserve_unique_name(name));
         let options = SimpleFileOptions::default().compression_level(Some(COMPRESSION_LEVEL));
         self.zip.start_file(name, options).map_err(|e| to_export_error(&e))?;
         self.zip.write_all(text).map_err(|e| to_export_error(&e))?;
@@ -174,8 +177,8 @@ mod tests {
             let Ok(ImportedItem::Run(run)) = f.item else { panic!("{:?}", f.item) };
             found.push((f.name, fwit_plan::json::to_compact_string(&*run)));
         });
-        assert_eq!(found[0], ("run.fwit.json".into(), plain));
-        assert_eq!(found[1], ("run-2.fwit.json".into(), labelled));
+        assert_eq!(found[0], ("fwit-runs/run.fwit.json".into(), plain));
+        assert_eq!(found[1], ("fwit-runs/run-2.fwit.json".into(), labelled));
         assert_eq!(found.len(), 2);
     }
 

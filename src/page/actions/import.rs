@@ -7,6 +7,7 @@ use std::sync::Arc;
 use fwit_analysis::experiment::read_experiment;
 use fwit_analysis::grouping::{entry_path, source_path};
 use fwit_import::skipped_files::{describe_errors, describe_skipped_files};
+use fwit_import::zip_export::EXPORT_FOLDER;
 use fwit_import::{ImportError, MAX_RESULT_FILES, MAX_SCANNED_FILES};
 use fwit_page_forms::target::has_requests_to_import;
 use fwit_plan::plan::serialization;
@@ -21,7 +22,7 @@ use fwit_view_model::page::route::{PlanPrefill, Route, is_valid_run_id};
 use fwit_worker_protocol::{OpenedItem, OpenedRun};
 use leptos::prelude::*;
 
-use super::{EXPORT_FOLDER, PageActions};
+use super::PageActions;
 use crate::browser::fetch::fetch_blob;
 use crate::browser::files::InputFile;
 use crate::browser::location;

@@ -374,7 +374,9 @@ impl PlanFormState {
         let draft = self.draft.read_untracked();
         let fits_box = draft.to_plan().is_ok_and(|own| own.cluster == plan.cluster);
         let stored_box = fits_box.then(|| to_stored_json(&untrack(|| self.target.to_stored_box())));
-        prefs::set_preference(PLAN_KEY, Some(&serialization::plan_to_json(plan)));
+        let stored_plan =
+            fwit_plan::secret::without_gateway_tokens(&serialization::plan_to_json(plan));
+        prefs::set_preference(PLAN_KEY, Some(&stored_plan));
         prefs::set_preference(BOX_KEY, stored_box.as_deref());
         prefs::set_preference(TEST_KEY, Some(&self.test.with_untracked(json::to_compact_string)));
     }

@@ -45,8 +45,8 @@ fn wait_for_addresses(browser: &Browser, node: usize, count: usize) -> Vec<Strin
 fn start_and_await_run(browser: &Browser) -> RunFile {
     click_button(browser, "Start");
     browser.wait_for("document.documentElement.dataset.fwit === 'running'", RUN_TIMEOUT).unwrap();
-    browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
-    let script = "const id = decodeURIComponent(location.hash.split('/').pop());
+    browser.wait_for("/^#.(run|compare)[/]/.test(location.hash)", RUN_TIMEOUT).unwrap();
+    let script = "const id = decodeURIComponent(location.hash.split('?')[0].split(/[/,]/).pop());
         const asked = (request) => new Promise((done, fail) => {
             [request.onsuccess, request.onerror] = [() => done(request.result), fail];
         });

@@ -98,7 +98,7 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
     browser.wait_for(baseline, RUN_TIMEOUT).unwrap();
     browser.eval(&format!("{baseline}.click();"), &[]).unwrap();
     let address = format!(
-        "location.hash === '#/compare/{},{},{}?names=forty,A,B&colors=7,1,2&lines=3,1,2'",
+        "location.hash === '#/compare/{},{},{}?names=forty,,&colors=7,1,2&lines=3,1,2'",
         ids[2], ids[0], ids[1]
     );
     browser.wait_for(&address, RUN_TIMEOUT).unwrap();

@@ -87,6 +87,10 @@ fn the_switch_keeps_the_login_and_the_typed_credentials() {
     let call = |path| format!("\ncurl {url}{path} -H \"Authorization: Bearer $TOKEN\"");
     let login = format!("curl {url}/login --json '{{\"user\":\"me\",\"password\":\"pasted-pw\"}}'");
     fill_field(&browser, BOX, &[login, call("/a"), call("/b")].concat());
+    wait(
+        &browser,
+        "document.getElementById('f-add') && !document.querySelector('form [aria-busy=true]')",
+    );
     type_into(&browser, "f-api-key", "other:typed-pw");
     for is_in_order in [true, false, true] {
         click(&browser, "#f-in-order");

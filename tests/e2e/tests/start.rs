@@ -215,7 +215,8 @@ fn change_form(
     let change = random.uniform_below(8);
     // In a list, the box has only the address.
     if [0, 1, 2, 3, 6].contains(&change) {
-        click(".found > .button-quiet", 0);
+        let new_test = "[...document.querySelectorAll('.found > button')].find((b) => b.innerText === 'New test')?.click();";
+        browser.eval(new_test, &[]).unwrap();
         wait_until_read(browser);
     }
     match change {

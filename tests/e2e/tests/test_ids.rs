@@ -167,7 +167,8 @@ fn a_run_keeps_its_number_and_can_be_moved() {
     wait(&browser, "document.querySelector('.result')");
     let result_tab = browser.open_tab_returning_previous().unwrap();
     browser.switch_to_tab(list_tab).unwrap();
-    let delete_two = "args.forEach((id) => document.getElementById(`row-${id}`).click());
+    let delete_two =
+        "args.forEach((id) => document.querySelector(`#row-${id}:not(:checked)`)?.click());
         document.getElementById(`row-${args[0]}`).focus();";
     browser.eval(delete_two, &[json!(second), json!(third)]).unwrap();
     Keyboard(&browser).press_combination(&[Key::Delete]).unwrap();

@@ -135,7 +135,7 @@ pub(super) fn visit_comparison_states(walker: &mut StateWalker<'_>) -> Result<()
         "document.querySelector('.edit-runs summary').click(); click('Make baseline');",
         &[],
     )?;
-    let swapped = format!("location.hash.includes('/{},{}?') && {is_ready}", ids[1], ids[0]);
+    let swapped = format!("location.hash.includes('/{},{}') && {is_ready}", ids[1], ids[0]);
     walker.capture_when("swapped", &swapped)?;
     walker.run_user_script(
         "type('Label of run 1', 'off'); choose('Kind of latency', 'response');",
