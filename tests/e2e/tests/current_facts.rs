@@ -36,7 +36,7 @@ fn a_stopped_sweep_shows_both_runs_and_a_double_click_injects_one_fault() {
     let page = PageServer::serve().unwrap();
     let cluster = TestCluster::start(3, &["--faults", "--page-origin", &page.origin()]).unwrap();
     let browser = open_form(&page, &cluster);
-    choose(&browser, "On");
+    choose(&browser, "Yes");
     fill_field(&browser, "f-load-duration_s", "600");
     click_button(&browser, "Start");
     wait_for_successes(&browser, 5);

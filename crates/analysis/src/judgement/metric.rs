@@ -258,13 +258,9 @@ fn fault_value(run: &RunView, figure: FaultFigure) -> Option<RunValue> {
             (Micros::from_secs(end_s - fault.at_s).0 as f64, true)
         }
         FaultFigure::LongestWait => {
-            let timeout_ms = run
-                .file
-                .plan
-                .load
-                .timeout_ms
-                .filter(|_| run.total.outcome_count(RequestOutcome::Timeout) > 0);
-            ((run.total.cluster.max_us as f64).max(timeout_ms.unwrap_or_default() * 1e3), true)
+            let has_timeouts = run.total.outcome_count(RequestOutcome::Timeout) > 0;
+            let timeout_us = if has_timeouts { run.file.plan.load.timeout_ms * 1e3 } else { 0.0 };
+            (timeout_us.max(run.total.cluster.max_us as f64), true)
         }
         FaultFigure::ThroughputAfter => {
             (fault.after.as_ref()?.total.value(PhaseFigure::Throughput)?.value, true)

@@ -1,14 +1,12 @@
 //! Parses `name: value unit` lines in the output of an unknown tool.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use fwit_analysis::experiment::format::BenchmarkMetricKind;
 use fwit_analysis::experiment::view::MetricUnit;
 use regex_lite::Regex;
 
-use super::line::{Line, LineUse};
 use super::metric::MetricValue;
-use super::pattern::Pattern;
 use super::terms::{is_failure_term, is_throughput_term};
 use super::units::{
     parse_clock_duration_us, parse_duration_us, parse_number, per_second_factor, split_first_word,

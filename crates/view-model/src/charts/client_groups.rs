@@ -54,7 +54,9 @@ impl DottedRuns<'_> {
     fn has_only_client_means(&self) -> bool {
         self.whole_runs.iter().all(|run| {
             let latency = &run.total.cluster;
-            run.is_imported() && !run.clients.is_empty() && !latency.has_percentile(Percentile::P50)
+            run.file.source.is_some()
+                && !run.clients.is_empty()
+                && !latency.has_percentile(Percentile::P50)
         })
     }
 

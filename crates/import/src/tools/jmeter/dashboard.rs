@@ -100,7 +100,7 @@ fn parse_statistics(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
 
     let mut draft = RunDraft::new(jmeter_source_info(FORMAT, LatencyDetail::Percentiles));
     let sum: u64 = labels.values().map(|label| u64::from(label.sample_count)).sum();
-    if sum == total.sample_count.into() && labels.len() <= MAX_OPERATIONS {
+    if sum == u64::from(total.sample_count) && labels.len() <= MAX_OPERATIONS {
         total.to_latency().add_for_whole_run(&mut draft);
         for (label, statistics) in &labels {
             let op_node = statistics.add_requests(&mut draft, label);
