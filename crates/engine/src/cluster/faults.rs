@@ -13,7 +13,7 @@ use fwit_run_file::timeline::TimelineEventKind;
 use fwit_stats::random::RandomStream;
 
 use self::rolling::RollingFault;
-use super::fault_state::{ActiveFault, FaultState};
+use super::fault_state::ActiveFault;
 use super::node_probe::NodeProbe;
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
 use crate::events::placement::SubscriberPlacement;
@@ -46,12 +46,11 @@ const MAX_REJECTION_CHARS: usize = 80;
 /// Injects and undoes the faults of a run.
 pub(crate) struct FaultController<'a, T, C> {
     run: &'a SharedRunState<T, C>,
-    state: &'a FaultState,
 }
 
 impl<'a, T, C> FaultController<'a, T, C> {
     pub fn new(run: &'a SharedRunState<T, C>) -> Self {
-        FaultController { run, state: &run.faults }
+        FaultController { run }
     }
 }
 
@@ -103,7 +102,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             return;
         }
         match action {
-            ChaosAction::Prompt(message) => self.state.manual_actions.prompt(message),
+            ChaosAction::Prompt(message) => self.run.faults.manual_actions.prompt(message),
             ChaosAction::RevokeClient => {
                 Box::pin(ClientRevoker::new(self.run).revoke_client(rule_text, random)).await;
             }
@@ -126,7 +125,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
 
     fn record_failed_fault(&self, rule_text: &str, error: &str) {
         let failed = FaultResult { failed: 1, error: Some(error.into()), ..Default::default() };
-        self.state.results.record(rule_text, &failed);
+        self.run.faults.results.record(rule_text, &failed);
     }
 
     /// `None` if there is no such fault.
@@ -141,7 +140,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
 
     /// Records that the user has performed a manual action.
     pub(crate) fn confirm_manual_action(&self, index: usize) {
-        let message = self.state.manual_actions.finish(index);
+        let message = self.run.faults.manual_actions.finish(index);
         if let Some(message) = message {
             RunObserver::new(self.run).add_timeline_event(TimelineEventKind::Fault, &message);
         }
@@ -152,7 +151,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let run = self.run;
         let message = format!("a client removed{}", duration_suffix(duration));
         let now = run.clock.now();
-        self.state.remove_client(LoadLevel::new(run).target_load().round() as u32);
+        self.run.faults.remove_client(LoadLevel::new(run).target_load().round() as u32);
         LoadLevel::new(run).update_active_clients();
         let Some(duration) = duration else {
             return RunObserver::new(run).add_timeline_event(TimelineEventKind::Fault, &message);
@@ -161,7 +160,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let timeline = &run.recording.timeline;
         let entry = timeline.borrow_mut().begin_entry(TimelineEventKind::Fault, &message, now);
         run.clock.sleep_until(now + duration).await;
-        self.state.restore_client();
+        self.run.faults.restore_client();
         LoadLevel::new(run).update_active_clients();
         timeline.borrow_mut().end_entry(entry, run.clock.now(), None);
     }
@@ -205,16 +204,16 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let needs_undo_request = can_undo && protocol_fault.is_some();
         let reserved_permit =
             if needs_undo_request { self.reserve_undo_connection(node).await } else { None };
-        let id = self.state.active.take_next_id();
+        let id = self.run.faults.active.take_next_id();
         if can_undo {
             self.add_active_fault(id, &injection, reserved_permit);
         }
         let change = FaultChange::Inject { second_node_id: &second_node_id, duration };
         if let Err(error) = self.send_injection(&injection, change, can_undo).await {
-            self.state.active.remove(id);
+            self.run.faults.active.remove(id);
             return self.fail_injection(&injection, &error.to_string());
         }
-        self.state.active.update(id, |active| active.is_injected = true);
+        self.run.faults.active.update(id, |active| active.is_injected = true);
 
         if let Some(duration) = duration {
             self.undo_fault_after(id, duration).await;
@@ -262,7 +261,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         injection: &Injection<'_>,
         reserved_permit: Option<ConnectionPermit>,
     ) {
-        self.state.active.add(ActiveFault {
+        self.run.faults.active.add(ActiveFault {
             id,
             timeline_index: injection.timeline_index,
             fault: injection.fault.clone(),
@@ -288,9 +287,9 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             self.protocol_fault(fault).is_some_and(|known| known.expects_no_response);
         let injected = FaultResult { injected: 1, ..FaultResult::default() };
         match self.inject_or_undo_fault(fault, node, change).await {
-            Ok(()) => self.state.results.record(rule_text, &injected),
+            Ok(()) => self.run.faults.results.record(rule_text, &injected),
             Err(FaultError::NoResponse(_)) if expects_no_response => {
-                self.state.results.record(rule_text, &injected);
+                self.run.faults.results.record(rule_text, &injected);
             }
             // Without a response, or if only a part of it failed, the fault may still have
             // happened. So it is undone too.
@@ -306,8 +305,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
 
     /// Adds a fault to the timeline, and records if another node still has one.
     fn begin_fault_entry(&self, rule_text: &str, message: &str, node: u16) -> usize {
-        if let Some(other) = self.state.other_faulted_node(node) {
-            self.state.results.record(
+        if let Some(other) = self.run.faults.other_faulted_node(node) {
+            self.run.faults.results.record(
                 rule_text,
                 &FaultResult {
                     overlapped: Some(self.run.routing.node_name(other)),
@@ -320,12 +319,12 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             message,
             self.run.clock.now(),
         );
-        self.state.add_faulted_node(index, node);
+        self.run.faults.add_faulted_node(index, node);
         index
     }
 
     fn end_fault_entry(&self, timeline_index: usize, error: Option<&str>) {
-        self.state.remove_faulted_node(timeline_index);
+        self.run.faults.remove_faulted_node(timeline_index);
         self.run.recording.timeline.borrow_mut().end_entry(
             timeline_index,
             self.run.clock.now(),
@@ -414,7 +413,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     async fn undo_fault(&self, id: u64) -> bool {
         let (fault, node, timeline_index);
         {
-            let all = self.state.active.all();
+            let all = self.run.faults.active.all();
             let Some(active) = all.iter().find(|active| active.id == id) else { return true };
             fault = active.fault.clone();
             node = active.node;
@@ -427,23 +426,23 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let is_duplicate = |other: &ActiveFault| {
             other.is_injected && other.id != id && other.fault == fault && other.node == node
         };
-        let has_duplicate = self.state.active.all().iter().any(is_duplicate);
+        let has_duplicate = self.run.faults.active.all().iter().any(is_duplicate);
         if !has_duplicate
             && let Err(error) = self.inject_or_undo_fault(&fault, node, FaultChange::Undo).await
         {
-            self.state.active.update(id, |active| active.undo_error = Some(error.to_string()));
+            self.run.faults.active.update(id, |active| active.undo_error = Some(error.to_string()));
             return false;
         }
-        self.state.active.remove(id);
+        self.run.faults.active.remove(id);
         self.end_fault_entry(timeline_index, None);
         true
     }
 
     /// Undoes all active faults at the end of the load.
     pub(crate) async fn undo_all_faults(&self) {
-        let ids: Vec<u64> = self.state.active.all().iter().map(|active| active.id).collect();
+        let ids: Vec<u64> = self.run.faults.active.all().iter().map(|active| active.id).collect();
         let is_external = |active: &ActiveFault| matches!(active.fault, FaultId::External(_));
-        let has_external = self.state.active.all().iter().any(is_external);
+        let has_external = self.run.faults.active.all().iter().any(is_external);
         // The injector limits the time of its commands.
         let timeout = if has_external { MAX_EXTERNAL_UNDO_TIME } else { UNDO_TIMEOUT };
         let mut undoing: FuturesUnordered<_> =
@@ -457,7 +456,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         if let Some(injector) = self.run.transport.fault_injector() {
             injector.wait_for_injections().await;
         }
-        for active in self.state.active.take_all() {
+        for active in self.run.faults.active.take_all() {
             self.record_not_undone(&active);
         }
     }
@@ -473,7 +472,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             error: active.undo_error.clone(),
             ..FaultResult::default()
         };
-        self.state.results.record(&active.line, &result);
+        self.run.faults.results.record(&active.line, &result);
 
         let detail = match &active.undo_error {
             Some(error) => format!("could not be undone: {error}"),
@@ -577,7 +576,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                 _ if first >= self.run.plan.load.total_duration() => {
                     "The load ends before it.".into()
                 }
-                FaultId::Protocol(_) if self.state.is_unsupported() => {
+                FaultId::Protocol(_) if self.run.faults.is_unsupported() => {
                     "The nodes offer no faults.".into()
                 }
                 _ if !lacks_leader => return None,

@@ -1,7 +1,6 @@
 //! Reads single keys outside the load, and finds out which operation can do that.
 
-use fwit_plan::plan::Plan;
-use fwit_plan::protocol::{KeyPool, OperationArgs, Protocol};
+use fwit_plan::protocol::{KeyPool, OperationArgs};
 use fwit_run_file::verification::UncheckedReason;
 
 use super::history::observed_value_from_outcome;
@@ -9,7 +8,7 @@ use super::history_recording::HistoryRecorder;
 use super::register::{ObservedValue, ReadVerdict};
 use crate::environment::{Clock, Transport};
 use crate::request::unmeasured::RetryPolicy;
-use crate::run_state::{RecordingState, SharedRunState, WorkloadState};
+use crate::run_state::SharedRunState;
 
 /// How many responses are read to find out where the value is located in them.
 const MAX_LOCATION_PROBES: usize = 8;
@@ -19,24 +18,13 @@ const REDIRECT_ADVICE: &str = r#"If that means “not found”, add the rule {"s
 
 #[derive(Debug)]
 pub struct KeyReader<'a, T, C> {
-    sender: &'a SharedRunState<T, C>,
-    plan: &'a Plan,
-    protocol: &'a Protocol,
-    workload: &'a WorkloadState,
-    recording: &'a RecordingState,
+    run: &'a SharedRunState<T, C>,
     history: HistoryRecorder<'a, T>,
 }
 
 impl<'a, T: Transport, C: Clock> KeyReader<'a, T, C> {
     pub fn new(run: &'a SharedRunState<T, C>) -> Self {
-        KeyReader {
-            sender: run,
-            plan: &run.plan,
-            protocol: &run.protocol,
-            workload: &run.workload,
-            recording: &run.recording,
-            history: HistoryRecorder::new(run),
-        }
+        KeyReader { run, history: HistoryRecorder::new(run) }
     }
 
     /// Reads a key at a node.
@@ -64,17 +52,17 @@ impl<'a, T: Transport, C: Clock> KeyReader<'a, T, C> {
         pool: KeyPool,
         key: &str,
     ) -> Result<KeyReadResult, String> {
-        let item = self.workload.written_items.borrow().get(&(pool, key.into())).cloned();
+        let item = self.run.workload.written_items.borrow().get(&(pool, key.into())).cloned();
         let sent_key = item.as_ref().map_or_else(|| key.into(), |item| item.borrow().key.clone());
         let args = OperationArgs { key: sent_key.unmasked(), ..OperationArgs::default() };
         let mut request =
-            self.sender.build_unmeasured(&self.protocol.operations()[op], &args, item);
+            self.run.build_unmeasured(&self.run.protocol.operations()[op], &args, item);
         request.needs_text = self.history.needs_response_value(op);
-        let exchange = self.sender.send_unmeasured(&request, node, RetryPolicy::SameNode).await;
+        let exchange = self.run.send_unmeasured(&request, node, RetryPolicy::SameNode).await;
         if exchange.is_unproven {
             return Err(format!(
                 "{}. {REDIRECT_ADVICE}",
-                self.sender.error_message(&request, &exchange)
+                self.run.error_message(&request, &exchange)
             ));
         }
         let value = exchange
@@ -82,7 +70,7 @@ impl<'a, T: Transport, C: Clock> KeyReader<'a, T, C> {
             .and_then(|text| self.history.extract_value(op, key, text));
         match observed_value_from_outcome(exchange.outcome, value.as_deref()) {
             Some(found) => Ok(KeyReadResult { node: exchange.node, found, text: value }),
-            None => Err(self.sender.error_message(&request, &exchange)),
+            None => Err(self.run.error_message(&request, &exchange)),
         }
     }
 
@@ -90,24 +78,24 @@ impl<'a, T: Transport, C: Clock> KeyReader<'a, T, C> {
     /// arbitrary keys may address other data, so it is used only after it has returned a value that
     /// this run wrote.
     pub fn read_back_operation(&self, pool: KeyPool) -> Option<usize> {
-        let is_proven = |op: &usize| self.recording.history.borrow().proven_reads.contains(op);
-        let known = self.protocol.read_back_operation_index(pool);
-        known.or_else(|| self.protocol.any_key_reads(pool).find(is_proven))
+        let is_proven = |op: &usize| self.run.recording.history.borrow().proven_reads.contains(op);
+        let known = self.run.protocol.read_back_operation_index(pool);
+        known.or_else(|| self.run.protocol.any_key_reads(pool).find(is_proven))
     }
 
     pub(crate) fn replica_read_index(&self, pool: KeyPool) -> Option<usize> {
-        self.protocol.local_read_index(pool).filter(|_| {
-            self.protocol.supports_leader_discovery() && self.plan.cluster.nodes.len() > 1
+        self.run.protocol.local_read_index(pool).filter(|_| {
+            self.run.protocol.supports_leader_discovery() && self.run.plan.cluster.nodes.len() > 1
         })
     }
 
     /// Reads some written keys one by one, to learn what the load has not shown: where responses have
     /// the value, and which reads return it.
     pub(crate) async fn probe_reads(&self, node: u16) {
-        for pool in self.protocol.key_pools() {
-            let candidates = match self.protocol.read_back_operation_index(pool) {
+        for pool in self.run.protocol.key_pools() {
+            let candidates = match self.run.protocol.read_back_operation_index(pool) {
                 Some(op) => vec![op],
-                None => self.protocol.any_key_reads(pool).collect(),
+                None => self.run.protocol.any_key_reads(pool).collect(),
             };
             for op in candidates {
                 self.probe_read_operation(op, node, pool).await;
@@ -124,7 +112,7 @@ impl<'a, T: Transport, C: Clock> KeyReader<'a, T, C> {
             else {
                 return;
             };
-            let mut history = self.recording.history.borrow_mut();
+            let mut history = self.run.recording.history.borrow_mut();
             if matches!(found, ObservedValue::Value(_))
                 && history.classify_final_value(pool, &key, found) == ReadVerdict::Allowed
             {
@@ -134,17 +122,17 @@ impl<'a, T: Transport, C: Clock> KeyReader<'a, T, C> {
     }
 
     fn knows_how_to_read_back(&self, pool: KeyPool) -> bool {
-        let Some(op) = self.protocol.read_back_operation_index(pool) else {
+        let Some(op) = self.run.protocol.read_back_operation_index(pool) else {
             return self.read_back_operation(pool).is_some();
         };
         pool != KeyPool::Values
             || !self.history.must_discover_value_location(op)
-            || self.recording.history.borrow().value_locations.has_location(op)
+            || self.run.recording.history.borrow().value_locations.has_location(op)
     }
 
     /// Keys whose last value is known.
     fn keys_to_probe(&self, pool: KeyPool) -> Vec<String> {
-        let history = self.recording.history.borrow();
+        let history = self.run.recording.history.borrow();
         let known =
             history.value_locations.known_keys().filter(|_| pool == KeyPool::Values).cloned();
         let stored = std::iter::once_with(|| history.ever_stored_keys()).flatten();
@@ -158,8 +146,8 @@ impl<'a, T: Transport, C: Clock> KeyReader<'a, T, C> {
 
     /// The records of a revoked client can't be read.
     pub(crate) fn has_usable_owner(&self, (pool, key): (KeyPool, &str)) -> bool {
-        let items = self.workload.written_items.borrow();
-        self.sender.owner_of(key, items.get(&(pool, key.into()))).is_usable()
+        let items = self.run.workload.written_items.borrow();
+        self.run.owner_of(key, items.get(&(pool, key.into()))).is_usable()
     }
 }
 

@@ -4,18 +4,17 @@ use std::cell::{Cell, RefCell};
 use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
-use fwit_plan::plan::Plan;
-use fwit_plan::protocol::{Operation, Protocol, TeardownStep};
+use fwit_plan::protocol::{Operation, TeardownStep};
 use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::workload::CleanupResult;
 
-use super::state::{Identities, Identity};
+use super::state::Identity;
 use crate::cluster::leader_search::LeaderSearch;
 use crate::cluster::node_probe::NodeProbe;
 use crate::environment::{Clock, Transport};
 use crate::load::route::home_node;
 use crate::run_state::SharedRunState;
-use crate::workload::session::{UnmeasuredTask, WorkloadSession};
+use crate::workload::session::UnmeasuredTask;
 use crate::workload::setup_records::{DueStep, SetupRecords};
 use crate::workload::steps::StepSender;
 
@@ -30,12 +29,7 @@ pub(crate) enum SetupStep<'a> {
 
 #[derive(Debug)]
 pub(crate) struct ClientLifecycle<'a, T, C> {
-    sender: &'a SharedRunState<T, C>,
-    plan: &'a Plan,
-    protocol: &'a Protocol,
-    clock: &'a C,
-    session: &'a WorkloadSession,
-    identities: &'a Identities,
+    run: &'a SharedRunState<T, C>,
     setup_records: SetupRecords<'a>,
     steps: StepSender<'a, T, C>,
     leader_search: LeaderSearch<'a, T, C>,
@@ -45,12 +39,7 @@ pub(crate) struct ClientLifecycle<'a, T, C> {
 impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
     pub fn new(run: &'a SharedRunState<T, C>) -> Self {
         ClientLifecycle {
-            sender: run,
-            plan: &run.plan,
-            protocol: &run.protocol,
-            clock: &run.clock,
-            session: &run.session,
-            identities: &run.identities,
+            run,
             setup_records: SetupRecords::new(run),
             steps: StepSender::new(run),
             leader_search: LeaderSearch::new(run),
@@ -60,10 +49,10 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
 
     /// What each client sends before the load, in order.
     pub fn client_setup_steps(&self) -> Vec<SetupStep<'a>> {
-        let client_steps = self.protocol.client_steps();
+        let client_steps = self.run.protocol.client_steps();
         let mut steps = Vec::from_iter(client_steps.setup.iter().map(SetupStep::Request));
-        if self.sender.login().is_some_and(|login| self.plan.logs_in_per_client(login)) {
-            steps.insert(self.plan.steps_before_login(), SetupStep::Login);
+        if self.run.login().is_some_and(|login| self.run.plan.logs_in_per_client(login)) {
+            steps.insert(self.run.plan.steps_before_login(), SetupStep::Login);
         }
         steps
     }
@@ -73,7 +62,7 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
     /// something to tear down continues, because its teardown may need the login or a capture.
     pub async fn set_up_clients(&self, is_stopped: &dyn Fn() -> bool) -> Result<(), String> {
         let pending = Vec::from_iter(
-            self.identities.clients.iter().filter(|client| !client.setup.is_complete()),
+            self.run.identities.clients.iter().filter(|client| !client.setup.is_complete()),
         );
         if pending.is_empty() {
             return Ok(());
@@ -91,7 +80,11 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
                 first_error.borrow_mut().get_or_insert(error);
             }
             done += 1;
-            self.session.progress.report(UnmeasuredTask::ClientSetup, done, pending.len() as u64);
+            self.run.session.progress.report(
+                UnmeasuredTask::ClientSetup,
+                done,
+                pending.len() as u64,
+            );
         }
         first_error.take().map_or(Ok(()), Err)
     }
@@ -109,13 +102,13 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
                 return Ok(());
             }
             match step {
-                SetupStep::Login => self.sender.auth_for(client).log_in().await?,
+                SetupStep::Login => self.run.auth_for(client).log_in().await?,
                 SetupStep::Request(step) => {
                     if let Some(error) = self.steps.send_step(step, client, node).await.error {
                         return Err(format!(
                             "The setup request {} of client {} failed: {error}.",
                             step.name,
-                            self.session.inputs.client_in_whole_run(client.index())
+                            self.run.session.inputs.client_in_whole_run(client.index())
                         ));
                     }
                 }
@@ -126,12 +119,12 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
     }
 
     fn client_step_concurrency(&self) -> usize {
-        self.sender.unmeasured_concurrency().min(MAX_CONCURRENT_CLIENTS)
+        self.run.unmeasured_concurrency().min(MAX_CONCURRENT_CLIENTS)
     }
 
     /// The leader, or else the nodes that respond.
     pub async fn find_step_nodes(&self) -> Vec<u16> {
-        if self.protocol.supports_leader_discovery() || self.plan.cluster.nodes.len() == 1 {
+        if self.run.protocol.supports_leader_discovery() || self.run.plan.cluster.nodes.len() == 1 {
             return vec![self.leader_search.find_node_for_writes().await];
         }
         self.probe.find_reachable_nodes().await
@@ -139,17 +132,17 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
 
     /// A client's own node if possible, because a session may exist only there.
     pub fn node_for_steps(&self, client: &Identity, nodes: &[u16]) -> u16 {
-        let home = home_node(self.plan, client.index());
+        let home = home_node(&self.run.plan, client.index());
         if nodes.contains(&home) { home } else { nodes.first().copied().unwrap_or(home) }
     }
 
     /// The teardown requests that a client still has to send.
     pub fn due_teardown_steps(&self, client: &Identity) -> Vec<DueStep<'a>> {
-        self.setup_records.due_steps(&self.protocol.client_steps().teardown, client)
+        self.setup_records.due_steps(&self.run.protocol.client_steps().teardown, client)
     }
 
     pub fn may_need_teardown(&self, client: &Identity) -> bool {
-        self.protocol.client_steps().teardown.iter().any(TeardownStep::may_change_record)
+        self.run.protocol.client_steps().teardown.iter().any(TeardownStep::may_change_record)
             && client.setup.receipts.borrow().may_have_created_any_record()
     }
 
@@ -175,7 +168,7 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
 
     /// Sends the teardown of all clients, unless the cleanup is skipped.
     pub async fn tear_down_clients(&self, result: &mut CleanupResult) {
-        let clients = &self.identities.clients;
+        let clients = &self.run.identities.clients;
         result.errors.extend(self.setup_records.describe_remains_of_clients());
         let due = Vec::from_iter(
             clients.iter().filter(|client| !self.due_teardown_steps(client).is_empty()),
@@ -196,22 +189,22 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
         let mut teardowns = pin!(teardowns.buffer_unordered(self.client_step_concurrency()));
         let mut done = 0;
         let mut last_error = None;
-        let mut last_success = self.clock.now();
+        let mut last_success = self.run.clock.now();
         while let Some(ended) = teardowns.next().await {
             match ended {
                 Ok(()) => {
                     done += 1;
-                    last_success = self.clock.now();
+                    last_success = self.run.clock.now();
                 }
                 Err(error) => last_error = Some(error),
             }
-            self.session.progress.report(
+            self.run.session.progress.report(
                 UnmeasuredTask::ClientTeardown,
                 done as u64,
                 due.len() as u64,
             );
             // The server is gone.
-            if self.clock.now().since(last_success) >= self.plan.load.timeout {
+            if self.run.clock.now().since(last_success) >= self.run.plan.load.timeout {
                 break;
             }
         }

@@ -10,38 +10,23 @@ use std::task::Poll;
 use futures_util::StreamExt as _;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
-use fwit_plan::plan::Plan;
-use fwit_plan::protocol::{Login, Operation, Protocol};
+use fwit_plan::protocol::{Login, Operation};
 
 use super::login::LoginError;
-use super::state::{Identities, Identity};
+use super::state::Identity;
 use crate::environment::{Clock, Transport};
 use crate::run_state::SharedRunState;
-use crate::workload::session::WorkloadSession;
 use crate::workload::steps::StepSender;
 
 #[derive(Debug)]
 pub(crate) struct TokenRenewal<'a, T, C> {
-    sender: &'a SharedRunState<T, C>,
-    plan: &'a Plan,
-    protocol: &'a Protocol,
-    clock: &'a C,
-    session: &'a WorkloadSession,
-    identities: &'a Identities,
+    run: &'a SharedRunState<T, C>,
     steps: StepSender<'a, T, C>,
 }
 
 impl<'a, T: Transport, C: Clock> TokenRenewal<'a, T, C> {
     pub fn new(run: &'a SharedRunState<T, C>) -> Self {
-        TokenRenewal {
-            sender: run,
-            plan: &run.plan,
-            protocol: &run.protocol,
-            clock: &run.clock,
-            session: &run.session,
-            identities: &run.identities,
-            steps: StepSender::new(run),
-        }
+        TokenRenewal { run, steps: StepSender::new(run) }
     }
 
     /// Runs `work` while all tokens are renewed. If a login is rejected, `work` continues without.
@@ -50,11 +35,11 @@ impl<'a, T: Transport, C: Clock> TokenRenewal<'a, T, C> {
         work: F,
         on_rejected: impl FnOnce(),
     ) -> F::Output {
-        if self.sender.login().is_none() || self.session.login_result().error.is_some() {
+        if self.run.login().is_none() || self.run.session.login_result().error.is_some() {
             return work.await;
         }
         // In a list of their own, so that the steps of the work don't poll them.
-        let identities = self.identities.with_own_token();
+        let identities = self.run.identities.with_own_token();
         let mut renewals: FuturesUnordered<_> =
             identities.map(|identity| self.keep_logged_in(identity)).collect();
         match select(pin!(work), renewals.next()).await {
@@ -72,7 +57,7 @@ impl<'a, T: Transport, C: Clock> TokenRenewal<'a, T, C> {
 
     /// Renews the token whenever that is due. Returns only if the server rejects a login.
     async fn keep_logged_in(&self, identity: &Identity) {
-        let Some(login) = self.sender.auth_for(identity).login() else {
+        let Some(login) = self.run.auth_for(identity).login() else {
             return std::future::pending().await;
         };
         let state = &identity.token;
@@ -81,7 +66,7 @@ impl<'a, T: Transport, C: Clock> TokenRenewal<'a, T, C> {
             if identity.is_revoked() {
                 return std::future::pending().await;
             }
-            if due.is_some_and(|due| due <= self.clock.now()) {
+            if due.is_some_and(|due| due <= self.run.clock.now()) {
                 if let Some(LoginError { message, is_permanent: true }) =
                     Box::pin(self.renew_session(identity, login)).await
                 {
@@ -96,7 +81,7 @@ impl<'a, T: Transport, C: Clock> TokenRenewal<'a, T, C> {
             });
             match due {
                 Some(due) => {
-                    select(pin!(self.clock.sleep_until(due)), pin!(has_changed)).await;
+                    select(pin!(self.run.clock.sleep_until(due)), pin!(has_changed)).await;
                 }
                 None => has_changed.await,
             }
@@ -105,14 +90,14 @@ impl<'a, T: Transport, C: Clock> TokenRenewal<'a, T, C> {
 
     /// Logs in between the reads of the client's setup that fetch the form's tokens.
     async fn renew_session(&self, identity: &Identity, login: &Login) -> Option<LoginError> {
-        let auth = self.sender.auth_for(identity);
+        let auth = self.run.auth_for(identity);
         // A shared login has no such reads, and an unfinished setup still sends them itself.
         if !identity.setup.is_complete() {
             return auth.renew_token(login).await;
         }
         let node = auth.login_node(login, 0);
         let (before, after) =
-            self.protocol.client_steps().setup.split_at(self.plan.steps_before_login());
+            self.run.protocol.client_steps().setup.split_at(self.run.plan.steps_before_login());
         self.capture_session_values(identity, before, node).await;
         let error = auth.renew_token(login).await;
         if error.is_none() {
@@ -123,12 +108,10 @@ impl<'a, T: Transport, C: Clock> TokenRenewal<'a, T, C> {
 
     /// After a failure the old values stay, because a site may hide its form from a valid session.
     async fn capture_session_values(&self, client: &Identity, steps: &[Operation], node: u16) {
-        let client_steps = self.protocol.client_steps();
+        let client_steps = self.run.protocol.client_steps();
         for step in steps.iter().filter(|step| client_steps.is_repeated_with_login(step)) {
-            let exchange = self
-                .sender
-                .send_unmeasured_attempt(&self.steps.build_step(step, client), node)
-                .await;
+            let exchange =
+                self.run.send_unmeasured_attempt(&self.steps.build_step(step, client), node).await;
             let mut values = exchange.captured.unwrap_or_default().values;
             values.retain(|(name, _)| client_steps.is_session_value(name));
             drop(self.steps.store_client_values(client, &values));

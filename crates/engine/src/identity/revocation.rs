@@ -4,15 +4,14 @@
 use std::cell::Cell;
 
 use futures_util::future::join_all;
-use fwit_plan::plan::{LoadModel, Plan};
-use fwit_plan::protocol::{OperationKind, Protocol};
+use fwit_plan::plan::LoadModel;
+use fwit_plan::protocol::OperationKind;
 use fwit_run_file::faults::FaultResult;
 use fwit_run_file::timeline::TimelineEventKind;
 use fwit_stats::random::RandomStream;
 
 use super::client_steps::ClientLifecycle;
-use super::state::{Identities, Identity};
-use crate::cluster::fault_state::FaultState;
+use super::state::Identity;
 use crate::environment::{Clock, Transport};
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
@@ -21,12 +20,7 @@ use crate::run_state::observer::RunObserver;
 
 #[derive(Debug)]
 pub(crate) struct ClientRevoker<'a, T, C> {
-    sender: &'a SharedRunState<T, C>,
-    plan: &'a Plan,
-    protocol: &'a Protocol,
-    clock: &'a C,
-    identities: &'a Identities,
-    faults: &'a FaultState,
+    run: &'a SharedRunState<T, C>,
     observer: RunObserver<'a, T, C>,
     clients: ClientLifecycle<'a, T, C>,
     level: LoadLevel<'a, C>,
@@ -35,12 +29,7 @@ pub(crate) struct ClientRevoker<'a, T, C> {
 impl<'a, T: Transport, C: Clock> ClientRevoker<'a, T, C> {
     pub fn new(run: &'a SharedRunState<T, C>) -> Self {
         ClientRevoker {
-            sender: run,
-            plan: &run.plan,
-            protocol: &run.protocol,
-            clock: &run.clock,
-            identities: &run.identities,
-            faults: &run.faults,
+            run,
             observer: RunObserver::new(run),
             clients: ClientLifecycle::new(run),
             level: LoadLevel::new(run),
@@ -51,14 +40,14 @@ impl<'a, T: Transport, C: Clock> ClientRevoker<'a, T, C> {
         let record_failure = |error: String| {
             self.observer
                 .add_timeline_event(TimelineEventKind::Fault, &format!("revoke a client: {error}"));
-            self.faults.results.record(
+            self.run.faults.results.record(
                 rule_text,
                 &FaultResult { failed: 1, error: Some(error), ..FaultResult::default() },
             );
         };
         let Some(client) = self.choose_client_to_revoke(random) else {
             // A repeated fault has simply run out of clients.
-            if !self.identities.clients.iter().any(|client| client.is_revoked()) {
+            if !self.run.identities.clients.iter().any(|client| client.is_revoked()) {
                 record_failure("the first client is never revoked, and no other has created all that its teardown deletes".into());
             }
             return;
@@ -71,8 +60,9 @@ impl<'a, T: Transport, C: Clock> ClientRevoker<'a, T, C> {
             client.cancel_revocation();
             return record_failure(error);
         }
-        client.confirm_revocation(self.clock.now());
-        self.faults
+        client.confirm_revocation(self.run.clock.now());
+        self.run
+            .faults
             .results
             .record(rule_text, &FaultResult { injected: 1, ..FaultResult::default() });
         self.observer.add_timeline_event(
@@ -84,12 +74,12 @@ impl<'a, T: Transport, C: Clock> ClientRevoker<'a, T, C> {
     /// One of the active clients. The first stays, because subscribers and the run use it. So does a
     /// client with a withheld teardown request, because its credentials may rightly stay valid.
     fn choose_client_to_revoke(&self, random: &mut RandomStream) -> Option<&Identity> {
-        let active = match self.plan.load.model {
+        let active = match self.run.plan.load.model {
             LoadModel::Closed { .. } => self.level.target_load().round() as usize,
             LoadModel::Open { .. } => usize::MAX,
         };
-        let teardown_steps = self.protocol.client_steps().teardown.len();
-        let candidates = self.identities.clients.iter().take(active).skip(1).filter(|client| {
+        let teardown_steps = self.run.protocol.client_steps().teardown.len();
+        let candidates = self.run.identities.clients.iter().take(active).skip(1).filter(|client| {
             client.is_usable() && self.clients.due_teardown_steps(client).len() == teardown_steps
         });
         let candidates = Vec::from_iter(candidates);
@@ -101,22 +91,26 @@ impl<'a, T: Transport, C: Clock> ClientRevoker<'a, T, C> {
     /// load alone may not have shown whether all nodes refuse it.
     pub async fn probe_revoked_clients(&self) {
         let grace_end = |client: &Identity| client.revocation()?.end_of_grace_period();
-        let revoked =
-            self.identities.clients.iter().filter_map(|client| Some((client, grace_end(client)?)));
+        let revoked = self
+            .run
+            .identities
+            .clients
+            .iter()
+            .filter_map(|client| Some((client, grace_end(client)?)));
         for (client, at) in revoked.filter(|_| self.find_probe().is_some()) {
-            self.clock.sleep_until(at).await;
+            self.run.clock.sleep_until(at).await;
             self.read_at_every_node(client).await;
         }
     }
 
     /// A read of the mix that needs nothing from other requests.
     fn find_probe(&self) -> Option<usize> {
-        let operations = self.protocol.operations();
+        let operations = self.run.protocol.operations();
         let is_probe = |op: &usize| {
             let operation = &operations[*op];
             operation.kind == OperationKind::Read
-                && (self.plan.has_weight(*op)
-                    || self.plan.steps_in_mix().any(|step| step.op == *op))
+                && (self.run.plan.has_weight(*op)
+                    || self.run.plan.steps_in_mix().any(|step| step.op == *op))
                 && operation.pass_names.is_empty()
                 && (operation.named_pool().is_none() || operation.fills_pool)
         };
@@ -125,16 +119,14 @@ impl<'a, T: Transport, C: Clock> ClientRevoker<'a, T, C> {
 
     async fn read_at_every_node(&self, client: &Identity) {
         let Some(op) = self.find_probe() else { return };
-        let chosen = self.sender.generate_for_client(op, client.index());
-        let request = self.sender.build_unmeasured(
-            &self.protocol.operations()[op],
+        let chosen = self.run.generate_for_client(op, client.index());
+        let request = self.run.build_unmeasured(
+            &self.run.protocol.operations()[op],
             &chosen.as_operation_args(),
             None,
         );
-        let nodes = 0..self.plan.cluster.nodes.len() as u16;
-        join_all(
-            nodes.map(|node| self.sender.send_unmeasured(&request, node, RetryPolicy::SameNode)),
-        )
-        .await;
+        let nodes = 0..self.run.plan.cluster.nodes.len() as u16;
+        join_all(nodes.map(|node| self.run.send_unmeasured(&request, node, RetryPolicy::SameNode)))
+            .await;
     }
 }

@@ -5,18 +5,15 @@ use std::pin::pin;
 use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
-use fwit_plan::plan::Plan;
-use fwit_plan::protocol::{OperationKind, Protocol};
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
 
 use super::{RunStartError, StopHandle};
 use crate::environment::{Clock, ConcurrencyLimits, Transport, TransportRequest, with_timeout};
 use crate::identity::authenticator::Authenticator;
-use crate::identity::state::Identities;
 use crate::load::request_generator::GeneratedRequest;
 use crate::request::error_message::body_excerpt;
-use crate::run_state::{RecordingState, RoutingState, SharedRunState, WorkloadState};
-use crate::workload::session::WorkloadSession;
+use crate::run_state::SharedRunState;
 
 /// Maximum number of characters shown of the node's response.
 const MAX_REJECTION_CHARS: usize = 100;
@@ -26,34 +23,13 @@ const HTTP_VERSION_TIMEOUT: Micros = Micros(1_000_000);
 
 #[derive(Debug)]
 pub(super) struct NodeCheck<'a, T, C> {
-    sender: &'a SharedRunState<T, C>,
+    run: &'a SharedRunState<T, C>,
     auth: Authenticator<'a, T, C>,
-    plan: &'a Plan,
-    protocol: &'a Protocol,
-    transport: &'a T,
-    clock: &'a C,
-    session: &'a WorkloadSession,
-    identities: &'a Identities,
-    routing: &'a RoutingState,
-    workload: &'a WorkloadState,
-    recording: &'a RecordingState,
 }
 
 impl<'a, T: Transport, C: Clock> NodeCheck<'a, T, C> {
     pub fn new(run: &'a SharedRunState<T, C>) -> Self {
-        NodeCheck {
-            sender: run,
-            auth: run.auth(),
-            plan: &run.plan,
-            protocol: &run.protocol,
-            transport: &run.transport,
-            clock: &run.clock,
-            session: &run.session,
-            identities: &run.identities,
-            routing: &run.routing,
-            workload: &run.workload,
-            recording: &run.recording,
-        }
+        NodeCheck { run, auth: run.auth() }
     }
 
     /// Fails if no node responds, or if the nodes reject the API key.
@@ -74,11 +50,11 @@ impl<'a, T: Transport, C: Clock> NodeCheck<'a, T, C> {
             return Err(RunStartError::NoNodeResponds);
         }
 
-        let can_check_key = self.session.api_key.is_some()
-            && self.protocol.sends_status_requests()
-            && self.plan.cluster.sim.is_none()
-            && self.sender.login().is_none()
-            && self.identities.clients.is_empty();
+        let can_check_key = self.run.session.api_key.is_some()
+            && self.run.protocol.sends_status_requests()
+            && self.run.plan.cluster.sim.is_none()
+            && self.run.login().is_none()
+            && self.run.identities.clients.is_empty();
         if can_check_key
             && !stop.is_stop_requested()
             && let Some(rejection) = self.probe_api_key_rejection().await
@@ -90,15 +66,15 @@ impl<'a, T: Transport, C: Clock> NodeCheck<'a, T, C> {
 
     /// Whether no node responds on any of its addresses within the plan's timeout.
     async fn probe_if_all_nodes_unreachable(&self) -> bool {
-        if self.routing.status_responses.has_any_node_responded() {
+        if self.run.routing.status_responses.has_any_node_responded() {
             return false;
         }
-        let request = self.protocol.status_request();
-        let bases = self.routing.topology.borrow().indexed_base_urls();
+        let request = self.run.protocol.status_request();
+        let bases = self.run.routing.topology.borrow().indexed_base_urls();
         let mut probes: FuturesUnordered<_> = bases
             .iter()
             .map(|(address, base)| async {
-                if !self.protocol.sends_status_requests() {
+                if !self.run.protocol.sends_status_requests() {
                     return self.probe_connection(*address, base).await;
                 }
                 let call = TransportRequest::new(*address, base, &request);
@@ -114,24 +90,24 @@ impl<'a, T: Transport, C: Clock> NodeCheck<'a, T, C> {
             false
         };
         let has_response =
-            with_timeout(self.clock, self.plan.load.timeout, any).await == Some(true);
+            with_timeout(&self.run.clock, self.run.plan.load.timeout, any).await == Some(true);
         // How many requests fit into a limited number of connections depends on each node's
         // HTTP version.
-        let is_limited = self.transport.concurrency_limits().per_address
+        let is_limited = self.run.transport.concurrency_limits().per_address
             < ConcurrencyLimits::UNBOUNDED.per_address;
-        if has_response && is_limited && !self.protocol.sends_status_requests() {
-            with_timeout(self.clock, HTTP_VERSION_TIMEOUT, probes.count()).await;
+        if has_response && is_limited && !self.run.protocol.sends_status_requests() {
+            with_timeout(&self.run.clock, HTTP_VERSION_TIMEOUT, probes.count()).await;
         }
         !has_response
     }
 
     /// Whether an address accepts a connection. Records the HTTP version of its node.
     async fn probe_connection(&self, address: usize, base: &str) -> bool {
-        let Ok(version) = self.transport.check_connection(base).await else { return false };
-        let topology = self.routing.topology.borrow();
+        let Ok(version) = self.run.transport.check_connection(base).await else { return false };
+        let topology = self.run.routing.topology.borrow();
         if let Some(node) = topology.nodes.iter().position(|node| node.addresses.contains(&address))
         {
-            self.recording.recorder.borrow_mut().record_http_version(node, version);
+            self.run.recording.recorder.borrow_mut().record_http_version(node, version);
         }
         true
     }
@@ -141,24 +117,23 @@ impl<'a, T: Transport, C: Clock> NodeCheck<'a, T, C> {
     /// Sends one read. If the node responds with 401, returns the text of its response. Nothing is
     /// written, so a plan without reads is not checked.
     async fn probe_api_key_rejection(&self) -> Option<String> {
-        let operations = self.protocol.operations();
+        let operations = self.run.protocol.operations();
         let (op, _) = operations.iter().enumerate().find(|(index, op)| {
-            self.plan.has_weight(*index) && op.kind == OperationKind::Read && !op.is_dynamic()
+            self.run.plan.has_weight(*index) && op.kind == OperationKind::Read && !op.is_dynamic()
         })?;
-        let node = self.routing.leader_cache.cached_leader().unwrap_or(0);
+        let node = self.run.routing.leader_cache.cached_leader().unwrap_or(0);
         let mut chosen = GeneratedRequest::default();
         chosen.op = op;
-        let mut generator = self.sender.request_generator(0);
+        let mut generator = self.run.request_generator(0);
         generator.fill_key_and_value(
             operations,
-            &self.workload.topic,
-            || self.clock.now(),
+            &self.run.workload.topic,
+            || self.run.clock.now(),
             &mut chosen,
         );
-        let request =
-            self.sender.build_unmeasured(&operations[op], &chosen.as_operation_args(), None);
-        let exchange = self.sender.send_unmeasured_attempt(&request, node).await;
+        let request = self.run.build_unmeasured(&operations[op], &chosen.as_operation_args(), None);
+        let exchange = self.run.send_unmeasured_attempt(&request, node).await;
         let rejection = exchange.reply().filter(|reply| reply.status == 401)?;
-        Some(body_excerpt(rejection, MAX_REJECTION_CHARS, &self.session.redactor()))
+        Some(body_excerpt(rejection, MAX_REJECTION_CHARS, &self.run.session.redactor()))
     }
 }

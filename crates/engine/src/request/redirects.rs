@@ -1,7 +1,7 @@
 //! Finds the next node for a request that was redirected, or rejected by a follower.
 
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{HttpMethod, Protocol, ProtocolRequest};
+use fwit_plan::protocol::{HttpMethod, ProtocolRequest};
 use fwit_plan::secret::{ForeignHeaders, ForeignText};
 use fwit_plan::url_parts::{split_origin_and_path, without_query};
 use fwit_quantities::units::Micros;
@@ -12,27 +12,17 @@ use super::redirect_rules::{
 };
 use crate::cluster::leader_search::LeaderSearch;
 use crate::environment::{Clock, Transport, TransportError, TransportResponse};
-use crate::run_state::{RoutingState, SharedRunState};
-use crate::workload::session::WorkloadSession;
+use crate::run_state::SharedRunState;
 
 #[derive(Debug)]
 pub(super) struct RedirectResolver<'a, T, C> {
-    sender: &'a SharedRunState<T, C>,
-    protocol: &'a Protocol,
-    session: &'a WorkloadSession,
-    routing: &'a RoutingState,
+    run: &'a SharedRunState<T, C>,
     leader_search: LeaderSearch<'a, T, C>,
 }
 
 impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
     pub fn new(run: &'a SharedRunState<T, C>) -> Self {
-        RedirectResolver {
-            sender: run,
-            protocol: &run.protocol,
-            session: &run.session,
-            routing: &run.routing,
-            leader_search: LeaderSearch::new(run),
-        }
+        RedirectResolver { run, leader_search: LeaderSearch::new(run) }
     }
 
     /// The next node for a request that a node redirected, or rejected because it is not the
@@ -49,7 +39,7 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         let node = exchange.node;
         let reply = &exchange.response;
         let redirected = matches!(reply, Ok(Some(reply)) if reply.redirect);
-        let name = self.routing.node_name(node);
+        let name = self.run.routing.node_name(node);
         if hop >= MAX_REDIRECTS {
             return Err(Some(format!(
                 "redirected {MAX_REDIRECTS} times, and then again by {name}"
@@ -60,14 +50,14 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         if let Some(leader) = hinted {
             return Ok(leader);
         }
-        if !self.protocol.supports_leader_discovery() {
+        if !self.run.protocol.supports_leader_discovery() {
             let suffix = ", and its protocol names no leader";
             return Err(redirected.then(|| self.unknown_redirect_message(&name, reply, suffix)));
         }
         match self.leader_search.find_leader_after_redirect(node, hop == 0, exchange.sent).await {
             Some(leader) if leader != node => Ok(leader),
             Some(_) if redirected => {
-                let leads = self.routing.topology.borrow().node_leads(node);
+                let leads = self.run.routing.topology.borrow().node_leads(node);
                 Err(Some(if leads == Some(false) {
                     self.unknown_redirect_message(&name, reply, "")
                 } else {
@@ -96,8 +86,8 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
             );
         };
         let base = BaseUrl::parse(to.unmasked());
-        let to = self.session.redactor().redact(to);
-        if base.is_ok_and(|base| self.routing.trust.borrow().is_allowed(&base)) {
+        let to = self.run.session.redactor().redact(to);
+        if base.is_ok_and(|base| self.run.routing.trust.borrow().is_allowed(&base)) {
             return format!("{node_name} redirects to {to}{suffix}");
         }
         format!(
@@ -118,7 +108,8 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
             .as_ref()
             .or(reply.leader_hint.as_ref())
             .map(|url| url.unmasked().to_owned());
-        let hint = named.or_else(|| self.protocol.extract_leader_hint(reply.unmasked_text()))?;
+        let hint =
+            named.or_else(|| self.run.protocol.extract_leader_hint(reply.unmasked_text()))?;
         self.leader_search.leader_node_from_url(&hint, node).filter(|leader| *leader != node)
     }
 
@@ -129,10 +120,10 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         request: &OperationRequest<'_>,
         exchange: &Exchange,
     ) -> Option<String> {
-        let reply = exchange.reply().filter(|_| !self.protocol.supports_leader_discovery())?;
+        let reply = exchange.reply().filter(|_| !self.run.protocol.supports_leader_discovery())?;
         let (problem, statuses) = match reply.status {
             0 if reply.redirect => {
-                let node = self.routing.node_name(exchange.node);
+                let node = self.run.routing.node_name(exchange.node);
                 (
                     format!(
                         "{node} redirects to a location that this browser can't see. Use --native to follow it"
@@ -167,9 +158,9 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         let origin =
             split_origin_and_path(location).and_then(|(origin, _)| BaseUrl::parse(origin).ok());
         let is_untrusted =
-            origin.is_some_and(|origin| !self.routing.trust.borrow().is_allowed(&origin));
+            origin.is_some_and(|origin| !self.run.routing.trust.borrow().is_allowed(&origin));
         let advice = if is_untrusted { ". To follow it, trust its origin (--trust)" } else { "" };
-        let location = self.sender.redactor_for(request).redact(&location.into());
+        let location = self.run.redactor_for(request).redact(&location.into());
         format!("HTTP {} to {location} was not followed{advice}", reply.status)
     }
 
@@ -190,13 +181,13 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
             request,
             reply.status,
             location,
-            first.keeps_cookies(self.protocol),
+            first.keeps_cookies(&self.run.protocol),
         )?;
         let (origin, path) = split_origin_and_path(location)?;
         let keeps_body = method == request.method;
         let is_same_origin = split_origin_and_path(base)?.0 == origin;
         let may_name_leader = !is_same_origin || !keeps_body || ends_with_path(location, request);
-        if self.protocol.supports_leader_discovery() && may_name_leader {
+        if self.run.protocol.supports_leader_discovery() && may_name_leader {
             return None;
         }
         let node = if is_same_origin { node } else { self.node_at_trusted_origin(origin, node)? };
@@ -217,7 +208,7 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
 
     /// An untrusted origin is no leader here, so it is not reported as one.
     fn node_at_trusted_origin(&self, origin: &str, from: u16) -> Option<u16> {
-        let is_trusted = self.routing.trust.borrow().is_allowed(&BaseUrl::parse(origin).ok()?);
+        let is_trusted = self.run.routing.trust.borrow().is_allowed(&BaseUrl::parse(origin).ok()?);
         is_trusted.then(|| self.leader_search.leader_node_from_url(origin, from))?
     }
 
@@ -226,7 +217,7 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
     pub fn may_name_next_node(&self, request: &OperationRequest<'_>, exchange: &Exchange) -> bool {
         let location =
             exchange.reply().and_then(|reply| reply.location.as_ref().map(ForeignText::unmasked));
-        self.protocol.supports_leader_discovery()
+        self.run.protocol.supports_leader_discovery()
             || location.is_none_or(|location| is_same_request(location, &request.http))
     }
 
@@ -240,11 +231,11 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         let is_hidden = exchange.reply().is_some_and(|reply| reply.redirect && reply.status == 0);
         let is_harmless = matches!(request.http.method, HttpMethod::Get | HttpMethod::Head)
             && request.http.headers.simple
-            && !self.session.has_credentials(self.protocol);
+            && !self.run.session.has_credentials(&self.run.protocol);
         is_hidden
             && is_harmless
-            && !self.protocol.supports_leader_discovery()
-            && self.session.followed_in_browser.try_follow(&request.operation.name)
+            && !self.run.protocol.supports_leader_discovery()
+            && self.run.session.followed_in_browser.try_follow(&request.operation.name)
     }
 
     /// Checks where the browser has followed a redirect to.
@@ -264,7 +255,7 @@ impl<'a, T: Transport, C: Clock> RedirectResolver<'a, T, C> {
         // Most other servers fail the CORS check.
         let has_failed_elsewhere = exchange.response.is_err() && exchange.was_redirected;
         if has_left || has_failed_elsewhere {
-            self.session.followed_in_browser.forbid(&request.operation.name);
+            self.run.session.followed_in_browser.forbid(&request.operation.name);
         }
     }
 }

@@ -3,15 +3,15 @@
 use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
-use fwit_plan::plan::{MIN_UNIQUE_VALUE_BYTES, Plan};
-use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, Operation, OperationArgs, Protocol};
+use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, Operation, OperationArgs};
 use fwit_plan::secret::ForeignText;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::text_format::format_count_with_noun;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
 
-use super::session::{UnmeasuredTask, WorkloadSession};
+use super::session::UnmeasuredTask;
 use super::steps::StepSender;
 use super::tracking::{WriteTracker, update_item};
 use super::upsert_check::UpsertCheck;
@@ -24,7 +24,7 @@ use crate::load::request_generator::UNKNOWN_VERSION;
 use crate::records::keys::{CreatedKey, CreatedKeys, KeyToDelete, UndeletableWrite};
 use crate::records::ledger::{Authorization, Change, CreatedItem, Deletion, Refusal};
 use crate::request::unmeasured::RetryPolicy;
-use crate::run_state::{RecordingState, SharedRunState};
+use crate::run_state::SharedRunState;
 use crate::workload::setup_records::SetupRecords;
 
 /// Keys that are not deleted within this time remain.
@@ -37,12 +37,7 @@ const DELETE_MARKER_HEADER: &str = "x-amz-delete-marker";
 
 #[derive(Debug)]
 pub struct Cleanup<'a, T, C> {
-    sender: &'a SharedRunState<T, C>,
-    plan: &'a Plan,
-    protocol: &'a Protocol,
-    clock: &'a C,
-    session: &'a WorkloadSession,
-    recording: &'a RecordingState,
+    run: &'a SharedRunState<T, C>,
     setup_records: SetupRecords<'a>,
     renewal: TokenRenewal<'a, T, C>,
     clients: ClientLifecycle<'a, T, C>,
@@ -56,12 +51,7 @@ pub struct Cleanup<'a, T, C> {
 impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
     pub fn new(run: &'a SharedRunState<T, C>) -> Self {
         Cleanup {
-            sender: run,
-            plan: &run.plan,
-            protocol: &run.protocol,
-            clock: &run.clock,
-            session: &run.session,
-            recording: &run.recording,
+            run,
             setup_records: SetupRecords::new(run),
             renewal: TokenRenewal::new(run),
             clients: ClientLifecycle::new(run),
@@ -75,23 +65,23 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
 
     /// Prevents the cleanup if the verification has found a violation.
     pub(crate) fn keep_evidence_of_violations(&self) {
-        let history = self.recording.history.borrow();
+        let history = self.run.recording.history.borrow();
         let has_finding = history.findings.as_slice().iter().any(|finding| !finding.is_allowed);
-        let has_contradiction = self.plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES
+        let has_contradiction = self.run.plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES
             && !history.has_withdrawn_role
             && history.linearizability.violating_key_count() > 0;
         let has_lost_events = || {
-            self.plan.switches.verify
-                && self.recording.ledger.borrow().has_unexcused_missing_events()
+            self.run.plan.switches.verify
+                && self.run.recording.ledger.borrow().has_unexcused_missing_events()
         };
         if has_finding || has_contradiction || has_lost_events() {
-            self.session.keep_evidence();
+            self.run.session.keep_evidence();
         }
     }
 
     /// Cleans up after the periods of an experiment. `None` if the plan has nothing to clean up.
     pub async fn clean_up_session(&self) -> Option<CleanupResult> {
-        if !self.plan.has_cleanup_or_teardown() || !self.session.setup.has_begun() {
+        if !self.run.plan.has_cleanup_or_teardown() || !self.run.session.setup.has_begun() {
             return None;
         }
         self.renewal.while_logged_in(self.clean_up(), || ()).await
@@ -99,18 +89,18 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
 
     /// The deletes and the teardown. `None` if the plan has neither.
     pub(crate) async fn clean_up(&self) -> Option<CleanupResult> {
-        if !self.plan.has_cleanup_or_teardown() {
+        if !self.run.plan.has_cleanup_or_teardown() {
             return None;
         }
         let mut result = self.delete_created_keys().await;
         Box::pin(self.clients.tear_down_clients(&mut result)).await;
-        let steps = self.protocol.teardown_requests();
+        let steps = self.run.protocol.teardown_requests();
         if steps.is_empty() || result.skipped.is_some() {
             return Some(result);
         }
-        let identity = self.sender.run_identity();
+        let identity = self.run.run_identity();
         let due_steps = self.setup_records.due_steps(steps, identity);
-        if self.session.setup.is_complete() {
+        if self.run.session.setup.is_complete() {
             result.errors.extend(self.setup_records.describe_remains_of_run());
         } else if due_steps.len() < steps.len() {
             let unsent =
@@ -136,17 +126,17 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
     }
 
     pub(crate) async fn delete_created_keys(&self) -> CleanupResult {
-        if self.plan.switches.cleanup == Some(true) && !self.session.keeps_evidence() {
+        if self.run.plan.switches.cleanup == Some(true) && !self.run.session.keeps_evidence() {
             Box::pin(self.upserts.decide_about_created_items()).await;
         }
         let mut result = CleanupResult::default();
         let keys = self.take_deletable_keys(&mut result);
         let mut is_deleted = vec![false; keys.len()];
-        if self.session.keeps_evidence() {
+        if self.run.session.keeps_evidence() {
             result.skipped = Some(CleanupSkipReason::VerificationFailed);
         } else if !keys.is_empty() {
             let deletes = self.delete_keys(&keys, &mut is_deleted, &mut result);
-            if with_timeout(self.clock, CLEANUP_TIMEOUT, deletes).await.is_none() {
+            if with_timeout(&self.run.clock, CLEANUP_TIMEOUT, deletes).await.is_none() {
                 result.errors.push("the time limit of ten minutes was reached".into());
             }
         }
@@ -154,7 +144,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
             self.add_remaining_key(&mut result, key, RemainingReason::NotDeleted);
         }
         result.remaining.sort_by_key(|remaining| remaining.reason);
-        if self.plan.switches.cleanup.is_none() {
+        if self.run.plan.switches.cleanup.is_none() {
             result.own_key_errors = std::mem::take(&mut result.errors);
         }
         result
@@ -168,10 +158,10 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
     ) {
         let is_private = created.item.as_ref().is_some_and(|item| item.borrow().is_private);
         let examples = Vec::from_iter(
-            (!is_private).then(|| self.session.redactor().redact(&key.as_str().into())),
+            (!is_private).then(|| self.run.session.redactor().redact(&key.as_str().into())),
         );
         result.add_remaining(RemainingData {
-            op: self.protocol.operations()[created.op].name.clone(),
+            op: self.run.protocol.operations()[created.op].name.clone(),
             reason,
             count: 1,
             examples,
@@ -180,14 +170,14 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
 
     /// Adds everything else that the run has written to the result.
     fn take_deletable_keys(&self, result: &mut CleanupResult) -> Vec<(KeyToDelete, Authorization)> {
-        let mut written = self.session.created.take();
+        let mut written = self.run.session.created.take();
         let mut keys = written.take_keys();
-        let items = self.session.ledger.borrow_mut().take_items();
+        let items = self.run.session.ledger.borrow_mut().take_items();
         keys.extend(items.filter_map(|item| self.key_of_item(item)));
         keys.sort_unstable_by(|a, b| (a.delete, &a.key).cmp(&(b.delete, &b.key)));
 
         let is_revoked = |key: &mut KeyToDelete| {
-            !self.sender.owner_of(&key.key, key.created.item.as_ref()).is_usable()
+            !self.run.owner_of(&key.key, key.created.item.as_ref()).is_usable()
         };
         for key in keys.extract_if(.., is_revoked) {
             self.add_remaining_key(result, &key, RemainingReason::Revoked);
@@ -201,7 +191,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         }
 
         for (&UndeletableWrite { op, reason }, &count) in written.undeletable_writes() {
-            let op = self.protocol.operations()[op].name.clone();
+            let op = self.run.protocol.operations()[op].name.clone();
             result.add_remaining(RemainingData { op, reason, count, examples: Vec::new() });
         }
         deletable
@@ -210,9 +200,9 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
     /// `None` if the cleanup does not delete it.
     fn key_of_item(&self, item: CreatedItem) -> Option<KeyToDelete> {
         let CreatedItem { item, op, node, deletion } = item;
-        let create = &self.protocol.operations()[op];
+        let create = &self.run.protocol.operations()[op];
         let (CleanupRule::DeleteWith(delete), true) =
-            (create.cleanup, self.plan.cleans_up_after(create))
+            (create.cleanup, self.run.plan.cleans_up_after(create))
         else {
             return None;
         };
@@ -230,7 +220,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
     ) -> Result<Authorization, RemainingReason> {
         let item = created.item.as_ref().map(|item| item.borrow());
         let may_be_old_counter =
-            self.plan.may_find_old_counter(&self.protocol.operations()[created.op]);
+            self.run.plan.may_find_old_counter(&self.run.protocol.operations()[created.op]);
         let change = match &item {
             Some(item) => Change::CleanupItem { item, must_exist: created.must_exist },
             None if may_be_old_counter => {
@@ -238,7 +228,7 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
             }
             None => Change::CleanupKey,
         };
-        self.session.ledger.borrow().authorize(change).map_err(|refusal| match refusal {
+        self.run.session.ledger.borrow().authorize(change).map_err(|refusal| match refusal {
             Refusal::Undecided | Refusal::NotProvenNew | Refusal::Foreign => {
                 RemainingReason::NotProvenNew
             }
@@ -255,18 +245,18 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         is_deleted: &mut [bool],
         result: &mut CleanupResult,
     ) {
-        if self.protocol.supports_leader_discovery() {
-            self.leader_search.find_leader(self.clock.now()).await;
+        if self.run.protocol.supports_leader_discovery() {
+            self.leader_search.find_leader(self.run.clock.now()).await;
         }
-        let visible_at = self.clock.now() + VISIBILITY_DELAY;
+        let visible_at = self.run.clock.now() + VISIBILITY_DELAY;
         let deletes = stream::iter(keys.iter().enumerate())
             .map(|(index, key)| async move { (index, self.delete_key(key, visible_at).await) });
-        let mut deletes = pin!(deletes.buffer_unordered(self.sender.unmeasured_concurrency()));
-        let mut last_success = self.clock.now();
+        let mut deletes = pin!(deletes.buffer_unordered(self.run.unmeasured_concurrency()));
+        let mut last_success = self.run.clock.now();
         while let Some((index, response)) = deletes.next().await {
             let (key, _) = &keys[index];
-            let delete = self.protocol.delete_operation(key.delete);
-            if self.protocol.name() == CUSTOM_PROTOCOL {
+            let delete = self.run.protocol.delete_operation(key.delete);
+            if self.run.protocol.name() == CUSTOM_PROTOCOL {
                 result.requests.insert(delete.name.clone());
             }
             match response {
@@ -296,15 +286,15 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
                 }
                 Err(error) => {
                     result.errors = vec![format!("“{}” failed: {error}", delete.name)];
-                    if self.clock.now().since(last_success) >= self.plan.load.timeout {
+                    if self.run.clock.now().since(last_success) >= self.run.plan.load.timeout {
                         return;
                     }
                     continue;
                 }
             }
             is_deleted[index] = true;
-            last_success = self.clock.now();
-            self.session.progress.report(
+            last_success = self.run.clock.now();
+            self.run.session.progress.report(
                 UnmeasuredTask::Cleanup,
                 result.deleted + result.not_found,
                 keys.len() as u64,
@@ -319,10 +309,10 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         (KeyToDelete { delete, key, created }, _): &(KeyToDelete, Authorization),
         visible_at: Micros,
     ) -> Result<DeleteResult, String> {
-        let operation = self.protocol.delete_operation(*delete);
+        let operation = self.run.protocol.delete_operation(*delete);
         let version = match &created.item {
             Some(item) => Some(item.borrow().version.clone()),
-            None => self.session.preloaded.blob_version(key).as_deref().cloned(),
+            None => self.run.session.preloaded.blob_version(key).as_deref().cloned(),
         };
         let args = OperationArgs {
             key,
@@ -330,25 +320,25 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
             version: version.as_deref().unwrap_or(UNKNOWN_VERSION),
         };
         self.send_reads_before_delete(&args, created).await;
-        let mut request = self.sender.build_unmeasured(operation, &args, created.item.clone());
-        if self.protocol.signs_requests() {
+        let mut request = self.run.build_unmeasured(operation, &args, created.item.clone());
+        if self.run.protocol.signs_requests() {
             request.capture_header(DELETE_MARKER_HEADER);
         }
         if created.pending_writes > 0 {
-            self.clock.sleep_until(visible_at).await;
+            self.run.clock.sleep_until(visible_at).await;
         }
-        let send = || self.sender.send_unmeasured(&request, created.node, RetryPolicy::Idempotent);
+        let send = || self.run.send_unmeasured(&request, created.node, RetryPolicy::Idempotent);
         let mut exchange = send().await;
         if exchange.outcome == RequestOutcome::NotFound
             && created.must_exist
             && !exchange.has_pending_attempt
             && exchange.sent < visible_at
         {
-            self.clock.sleep_until(visible_at).await;
+            self.run.clock.sleep_until(visible_at).await;
             exchange = send().await;
         }
         let mut headers = exchange.reply().into_iter().flat_map(|reply| reply.headers.unmasked());
-        let keeps_versions = self.protocol.delete_keeps_versions(operation)
+        let keeps_versions = self.run.protocol.delete_keeps_versions(operation)
             || headers.any(|(name, value)| name == DELETE_MARKER_HEADER && value == "true");
         self.tracker.record_in_journal(&request, key, &exchange, &[]);
         match exchange.proven_outcome() {
@@ -361,18 +351,20 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
             RequestOutcome::NotFound => {
                 Ok(DeleteResult::NotFound { has_pending_attempt: exchange.has_pending_attempt })
             }
-            _ => Err(self.sender.error_message(&request, &exchange)),
+            _ => Err(self.run.error_message(&request, &exchange)),
         }
     }
 
     /// Captures the values that a flow reads for its delete, such as the token of a confirmation
     /// page. If a read fails, the delete reports the value that it lacks.
     async fn send_reads_before_delete(&self, args: &OperationArgs<'_>, created: &CreatedKey) {
-        let (operations, Some(item)) = (self.protocol.operations(), &created.item) else { return };
+        let (operations, Some(item)) = (self.run.protocol.operations(), &created.item) else {
+            return;
+        };
         for &op in &operations[created.op].create.reads_before_delete {
-            let read = self.sender.build_unmeasured(&operations[op], args, Some(item.clone()));
+            let read = self.run.build_unmeasured(&operations[op], args, Some(item.clone()));
             let exchange =
-                self.sender.send_unmeasured(&read, created.node, RetryPolicy::Idempotent).await;
+                self.run.send_unmeasured(&read, created.node, RetryPolicy::Idempotent).await;
             if let (RequestOutcome::Ok, Ok(captured)) = (exchange.outcome, &exchange.captured) {
                 update_item(&mut item.borrow_mut(), captured, None);
             }
@@ -388,19 +380,17 @@ impl<'a, T: Transport, C: Clock> Cleanup<'a, T, C> {
         page: &ForeignText,
     ) -> Result<DeleteResult, String> {
         let of_pool = delete.key.pool().and_then(|pool| self.reader.read_back_operation(pool));
-        let Some(op) = of_pool.or(self.protocol.operations()[created.op].create.read) else {
+        let Some(op) = of_pool.or(self.run.protocol.operations()[created.op].create.read) else {
             return Ok(DeleteResult::Unconfirmed);
         };
-        let read = self.sender.build_unmeasured(
-            &self.protocol.operations()[op],
+        let read = self.run.build_unmeasured(
+            &self.run.protocol.operations()[op],
             args,
             created.item.clone(),
         );
-        let exchange =
-            self.sender.send_unmeasured(&read, created.node, RetryPolicy::Idempotent).await;
-        let redirected = |rest| {
-            format!("redirected to {}, {rest}", self.sender.redactor_for(&read).redact(page))
-        };
+        let exchange = self.run.send_unmeasured(&read, created.node, RetryPolicy::Idempotent).await;
+        let redirected =
+            |rest| format!("redirected to {}, {rest}", self.run.redactor_for(&read).redact(page));
         match (exchange.other_page(), exchange.outcome) {
             (Some(of_read), _) if of_read == page => Err(redirected("like a read of the record")),
             (Some(_), _) | (None, RequestOutcome::NotFound) => Ok(DeleteResult::Deleted),

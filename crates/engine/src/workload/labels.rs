@@ -1,36 +1,22 @@
 //! Describes a run's keys, their owners and its withheld requests for the result, without secrets.
 
-use fwit_plan::plan::{BaseUrl, Plan, RowOrder};
+use fwit_plan::plan::{BaseUrl, RowOrder};
 use fwit_plan::protocol::Protocol;
 use fwit_run_file::text_format::format_count_with_noun;
 
-use super::session::WorkloadSession;
 use crate::cluster::topology::TopologyNode;
 use crate::environment::{Clock, Transport};
-use crate::identity::state::Identities;
 use crate::records::{PoolItem, SharedPoolItem, WithheldOperation};
-use crate::run_state::{SharedRunState, WorkloadState};
+use crate::run_state::SharedRunState;
 
 #[derive(Debug)]
 pub struct ResultLabels<'a, T, C> {
-    sender: &'a SharedRunState<T, C>,
-    plan: &'a Plan,
-    protocol: &'a Protocol,
-    session: &'a WorkloadSession,
-    identities: &'a Identities,
-    workload: &'a WorkloadState,
+    run: &'a SharedRunState<T, C>,
 }
 
 impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
     pub fn new(run: &'a SharedRunState<T, C>) -> Self {
-        ResultLabels {
-            sender: run,
-            plan: &run.plan,
-            protocol: &run.protocol,
-            session: &run.session,
-            identities: &run.identities,
-            workload: &run.workload,
-        }
+        ResultLabels { run }
     }
 
     /// A verified key as results show it.
@@ -43,16 +29,17 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
     /// share their records. `op` is an operation that reads it.
     pub fn label_for_owner(&self, key: &str, op: u8) -> Option<String> {
         let item = self.find_written_item(key);
-        let inputs = &self.session.inputs;
-        let owner = self.sender.owner_of(key, item.as_ref());
-        if self.sender.key_owners().are_several() {
+        let inputs = &self.run.session.inputs;
+        let owner = self.run.owner_of(key, item.as_ref());
+        if self.run.key_owners().are_several() {
             return Some(format!("client {}", inputs.client_in_whole_run(owner.index())));
         }
         let rows = match item {
             Some(item) => item.borrow().id.rows.clone(),
             None => {
-                let values = self.sender.unmeasured_values(owner, None);
-                values.select_rows_of_key(self.protocol.operations().get(usize::from(op))?, key);
+                let values = self.run.unmeasured_values(owner, None);
+                values
+                    .select_rows_of_key(self.run.protocol.operations().get(usize::from(op))?, key);
                 values.rows.take()
             }
         };
@@ -62,19 +49,19 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
     }
 
     fn find_written_item(&self, key: &str) -> Option<SharedPoolItem> {
-        let items = self.workload.written_items.borrow();
-        self.protocol.key_pools().find_map(|pool| items.get(&(pool, key.into()))).cloned()
+        let items = self.run.workload.written_items.borrow();
+        self.run.protocol.key_pools().find_map(|pool| items.get(&(pool, key.into()))).cloned()
     }
 
     /// An item's key as results show it.
     pub(crate) fn label_for_item(&self, item: &PoolItem) -> String {
-        if item.is_private { "…".into() } else { self.session.redactor().redact(&item.key) }
+        if item.is_private { "…".into() } else { self.run.session.redactor().redact(&item.key) }
     }
 
     /// A node's URL for results. That of a discovered node is text from a server.
     pub fn label_for_url(&self, node: &TopologyNode, url: &BaseUrl) -> String {
         if node.discovered {
-            self.session.redactor().redact(&url.to_string().into())
+            self.run.session.redactor().redact(&url.to_string().into())
         } else {
             url.to_string()
         }
@@ -82,33 +69,33 @@ impl<'a, T: Transport, C: Clock> ResultLabels<'a, T, C> {
 
     /// A warning for each operation whose requests the load has withheld.
     pub fn describe_withheld_requests(&self) -> Vec<String> {
-        let mut texts = self.session.withheld.describe_each(|withheld, count| {
+        let mut texts = self.run.session.withheld.describe_each(|withheld, count| {
             format!(
                 "fwit withheld {} of “{}”: {}.",
                 format_count_with_noun(count, "request"),
-                self.protocol.operations()[withheld.op].name,
-                explain_withheld(self.protocol, withheld)
+                self.run.protocol.operations()[withheld.op].name,
+                explain_withheld(&self.run.protocol, withheld)
             )
         });
-        texts.extend(self.plan.describe_operations_without_ids());
+        texts.extend(self.run.plan.describe_operations_without_ids());
         texts
     }
 
     /// A note for each data file whose rows were used more than once, or by several clients.
     pub fn describe_repeated_rows(&self) -> Vec<String> {
-        let clients = u64::from(self.identities.owner_count());
+        let clients = u64::from(self.run.identities.owner_count());
         let mut notes = Vec::new();
-        for name in self.plan.cluster.protocol.data_file_names() {
-            let Some(file) = self.session.inputs.file(name) else { continue };
+        for name in self.run.plan.cluster.protocol.data_file_names() {
+            let Some(file) = self.run.session.inputs.file(name) else { continue };
             let Some(rows) = file.table.as_ref().map(|table| table.row_count() as u64) else {
                 continue;
             };
-            if self.session.data_usage.has_reused_row(name) {
+            if self.run.session.data_usage.has_reused_row(name) {
                 notes.push(format!(
                     "Rows of “{name}” were used more than once. The file has {}.",
                     format_count_with_noun(file.entry.rows, "row")
                 ));
-            } else if self.plan.row_order(name) == RowOrder::PerClient && rows < clients {
+            } else if self.run.plan.row_order(name) == RowOrder::PerClient && rows < clients {
                 notes.push(format!(
                     "The data file “{name}” has {} for {}, so several clients share a row.",
                     format_count_with_noun(rows, "row"),

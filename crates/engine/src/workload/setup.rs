@@ -3,11 +3,10 @@
 use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
-use fwit_plan::plan::Plan;
-use fwit_plan::protocol::{KeyPool, Protocol};
+use fwit_plan::protocol::KeyPool;
 use fwit_quantities::sample::RequestOutcome;
 
-use super::session::{UnmeasuredTask, WorkloadSession};
+use super::session::UnmeasuredTask;
 use super::steps::StepSender;
 use super::tracking::WriteTracker;
 use crate::cluster::leader_search::LeaderSearch;
@@ -18,10 +17,7 @@ use crate::run_state::SharedRunState;
 
 #[derive(Debug)]
 pub(crate) struct RunSetup<'a, T, C> {
-    sender: &'a SharedRunState<T, C>,
-    plan: &'a Plan,
-    protocol: &'a Protocol,
-    session: &'a WorkloadSession,
+    run: &'a SharedRunState<T, C>,
     leader_search: LeaderSearch<'a, T, C>,
     steps: StepSender<'a, T, C>,
     tracker: WriteTracker<'a, T, C>,
@@ -30,10 +26,7 @@ pub(crate) struct RunSetup<'a, T, C> {
 impl<'a, T: Transport, C: Clock> RunSetup<'a, T, C> {
     pub fn new(run: &'a SharedRunState<T, C>) -> Self {
         RunSetup {
-            sender: run,
-            plan: &run.plan,
-            protocol: &run.protocol,
-            session: &run.session,
+            run,
             leader_search: LeaderSearch::new(run),
             steps: StepSender::new(run),
             tracker: WriteTracker::new(run),
@@ -45,16 +38,16 @@ impl<'a, T: Transport, C: Clock> RunSetup<'a, T, C> {
     /// # Errors
     /// A request failed.
     pub async fn run_setup(&self) -> Result<(), String> {
-        let steps = self.protocol.setup_requests();
-        if !self.session.setup.is_complete() && !steps.is_empty() {
+        let steps = self.run.protocol.setup_requests();
+        if !self.run.session.setup.is_complete() && !steps.is_empty() {
             let node = self.leader_search.find_node_for_writes().await;
             for (index, step) in steps.iter().enumerate() {
                 let Some(error) =
-                    self.steps.send_step(step, self.sender.run_identity(), node).await.error
+                    self.steps.send_step(step, self.run.run_identity(), node).await.error
                 else {
                     continue;
                 };
-                let earlier = if index == 0 || !self.protocol.teardown_requests().is_empty() {
+                let earlier = if index == 0 || !self.run.protocol.teardown_requests().is_empty() {
                     ""
                 } else {
                     " What the earlier setup requests created remains."
@@ -65,34 +58,35 @@ impl<'a, T: Transport, C: Clock> RunSetup<'a, T, C> {
                 ));
             }
         }
-        self.session.setup.mark_complete();
+        self.run.session.setup.mark_complete();
         Ok(())
     }
 
     /// Writes every key of the key space, so that reads find them, if the plan asks for that and no
     /// earlier period has.
     pub async fn preload_keys(&self) -> Result<(), String> {
-        let space = self.sender.key_owners().key_count();
-        let Some((op, pool)) = self.protocol.preload_operation().filter(|_| self.plan.keys.preload)
+        let space = self.run.key_owners().key_count();
+        let Some((op, pool)) =
+            self.run.protocol.preload_operation().filter(|_| self.run.plan.keys.preload)
         else {
             return Ok(());
         };
-        let keys = &self.plan.keys;
-        if self.session.preloaded.covers(keys) {
+        let keys = &self.run.plan.keys;
+        if self.run.session.preloaded.covers(keys) {
             return Ok(());
         }
         let node = self.leader_search.find_node_for_writes().await;
-        let mut generator = self.sender.request_generator(u32::MAX);
+        let mut generator = self.run.request_generator(u32::MAX);
         let writes = stream::iter(0..space)
             .map(|number| self.preload_key(generator.preload_request(op, number), pool, node));
-        let mut writes = pin!(writes.buffer_unordered(self.sender.unmeasured_concurrency()));
+        let mut writes = pin!(writes.buffer_unordered(self.run.unmeasured_concurrency()));
         let mut done = 0;
         while let Some(result) = writes.next().await {
             result?;
             done += 1;
-            self.session.progress.report(UnmeasuredTask::Preloading, done, space.into());
+            self.run.session.progress.report(UnmeasuredTask::Preloading, done, space.into());
         }
-        self.session.preloaded.record_complete(keys);
+        self.run.session.preloaded.record_complete(keys);
         Ok(())
     }
 
@@ -103,8 +97,8 @@ impl<'a, T: Transport, C: Clock> RunSetup<'a, T, C> {
         node: u16,
     ) -> Result<(), String> {
         let (op, key) = (chosen.op, &chosen.key);
-        let operation = &self.protocol.operations()[op];
-        let request = self.sender.build_unmeasured(operation, &chosen.as_operation_args(), None);
+        let operation = &self.run.protocol.operations()[op];
+        let request = self.run.build_unmeasured(operation, &chosen.as_operation_args(), None);
         let (result, _) = self
             .tracker
             .send_unmeasured_operation(&chosen, &request, node, RetryPolicy::Idempotent)
@@ -113,14 +107,15 @@ impl<'a, T: Transport, C: Clock> RunSetup<'a, T, C> {
             return Err(format!(
                 "Preloading failed at the key {key}, with “{}”: {}.",
                 operation.name,
-                self.sender.error_message(&request, &result)
+                self.run.error_message(&request, &result)
             ));
         }
         let version = self
+            .run
             .protocol
             .extract_version(op, result.reply().and_then(|reply| reply.unmasked_text()));
         if let Some(version) = version.filter(|_| pool == KeyPool::Blobs) {
-            self.session.preloaded.record_blob_version(chosen.key, version);
+            self.run.session.preloaded.record_blob_version(chosen.key, version);
         }
         Ok(())
     }

@@ -3,9 +3,8 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use fwit_plan::plan::Plan;
 use fwit_plan::protocol::{
-    CapturedValues, CleanupRule, CreateTraits, Operation, OperationKind, Protocol, ValueText,
+    CapturedValues, CleanupRule, CreateTraits, Operation, OperationKind, ValueText,
 };
 
 use fwit_plan::secret::looks_like_token;
@@ -14,7 +13,7 @@ use fwit_run_file::workload::RemainingReason;
 
 use super::labels::ResultLabels;
 use super::returned_ids::ReturnedIds;
-use super::session::{WorkloadSession, WrittenRecord};
+use super::session::WrittenRecord;
 use crate::consistency::history::{MAX_TRACKED_KEYS, WriteInProgress};
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, Transport};
@@ -24,30 +23,16 @@ use crate::records::{ItemId, ItemOrigin, PoolItem, SharedPoolItem};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
 use crate::request::write_effect::may_have_taken_effect;
-use crate::run_state::{RecordingState, SharedRunState, WorkloadState};
+use crate::run_state::SharedRunState;
 
 #[derive(Debug)]
 pub(crate) struct WriteTracker<'a, T, C> {
-    sender: &'a SharedRunState<T, C>,
-    plan: &'a Plan,
-    protocol: &'a Protocol,
-    clock: &'a C,
-    session: &'a WorkloadSession,
-    workload: &'a WorkloadState,
-    recording: &'a RecordingState,
+    run: &'a SharedRunState<T, C>,
 }
 
 impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
     pub fn new(run: &'a SharedRunState<T, C>) -> Self {
-        WriteTracker {
-            sender: run,
-            plan: &run.plan,
-            protocol: &run.protocol,
-            clock: &run.clock,
-            session: &run.session,
-            workload: &run.workload,
-            recording: &run.recording,
-        }
+        WriteTracker { run }
     }
 
     /// Call it before the request is sent, because its response may never arrive.
@@ -61,11 +46,11 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         if let Some(item) = request.item() {
             self.remember_for_read_back(operation, item);
             if operation.is_delete() {
-                self.session.ledger.borrow_mut().record_delete_start(&item.borrow().id);
+                self.run.session.ledger.borrow_mut().record_delete_start(&item.borrow().id);
             }
         }
-        if self.plan.cleans_up_after(operation) {
-            self.session.created.borrow_mut().record_write_start(
+        if self.run.plan.cleans_up_after(operation) {
+            self.run.session.created.borrow_mut().record_write_start(
                 chosen.op,
                 operation,
                 &chosen.key,
@@ -73,7 +58,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             );
         }
         match operation.key_source() {
-            None => self.recording.history.borrow_mut().record_write_start(
+            None => self.run.recording.history.borrow_mut().record_write_start(
                 operation,
                 chosen.history_key(),
                 &chosen.value,
@@ -94,7 +79,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
     ) -> Vec<SharedPoolItem> {
         if let Err(problem) = &exchange.captured {
             exchange.reject_response(problem.clone());
-        } else if self.sender.is_unexpected_miss(request, exchange) {
+        } else if self.run.is_unexpected_miss(request, exchange) {
             exchange.reject_miss();
         }
         let operation = request.operation;
@@ -102,12 +87,12 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             Some(_) => self.record_items(chosen, request, write, exchange),
             None => Vec::new(),
         };
-        if self.plan.cleans_up_after(operation) {
-            let mut created = self.session.created.borrow_mut();
+        if self.run.plan.cleans_up_after(operation) {
+            let mut created = self.run.session.created.borrow_mut();
             let (outcome, status) = (exchange.write_outcome(), exchange.status());
             created.record_write_end(chosen.op, operation, &chosen.key, outcome, status);
             if exchange.proven_outcome() == RequestOutcome::Ok {
-                created.record_deleted(self.protocol.operations(), chosen.op, &chosen.key);
+                created.record_deleted(self.run.protocol.operations(), chosen.op, &chosen.key);
             }
         }
         items
@@ -122,7 +107,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         exchange: &Exchange,
     ) -> Vec<SharedPoolItem> {
         let operation = request.operation;
-        let mut created = self.session.ledger.borrow_mut();
+        let mut created = self.run.session.ledger.borrow_mut();
         // A list may be on another page, but the ID in the address of a login page is none.
         let outcome = if operation.fills_pool && operation.kind == OperationKind::Read {
             exchange.outcome
@@ -135,9 +120,9 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         };
         if let Some(item) = request.item().filter(|_| operation.is_delete()) {
             created.record_delete_end(&item.borrow().id, outcome);
-            let is_checked = self.plan.switches.cleanup == Some(true);
+            let is_checked = self.run.plan.switches.cleanup == Some(true);
             if operation.is_guessed_delete && is_checked && outcome == RequestOutcome::Ok {
-                let mut written = self.session.created.borrow_mut();
+                let mut written = self.run.session.created.borrow_mut();
                 written.count_write(chosen.op, RemainingReason::GuessedDelete);
             }
         }
@@ -148,19 +133,21 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             );
             if own.is_empty()
                 && !items.is_empty()
-                && self.plan.cleans_up_after(operation)
+                && self.run.plan.cleans_up_after(operation)
                 && matches!(operation.cleanup, CleanupRule::DeleteWith(_))
             {
-                self.session
+                self.run
+                    .session
                     .created
                     .borrow_mut()
                     .count_write(chosen.op, RemainingReason::NotProvenNew);
             }
-            for item in own.iter().filter(|_| self.plan.changes_items_of(operation)) {
+            for item in own.iter().filter(|_| self.run.plan.changes_items_of(operation)) {
                 if !created.try_insert(chosen.op, exchange.node, item)
-                    && self.plan.cleans_up_after(operation)
+                    && self.run.plan.cleans_up_after(operation)
                 {
-                    self.session
+                    self.run
+                        .session
                         .created
                         .borrow_mut()
                         .count_write(chosen.op, RemainingReason::KeyLimit);
@@ -185,11 +172,11 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         {
             self.remember_for_read_back(operation, item);
             if operation.key_source().is_some() {
-                self.recording.history.borrow_mut().record_created_key(
+                self.run.recording.history.borrow_mut().record_created_key(
                     operation,
                     (item.borrow().history_key(), &chosen.value),
                     write,
-                    self.clock.now(),
+                    self.run.clock.now(),
                 );
             }
         }
@@ -198,8 +185,8 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
 
     /// The verification needs the captured values of each key that was written.
     fn remember_for_read_back(&self, operation: &Operation, item: &SharedPoolItem) {
-        let mut items = self.workload.written_items.borrow_mut();
-        let is_needed = self.plan.switches.verify
+        let mut items = self.run.workload.written_items.borrow_mut();
+        let is_needed = self.run.plan.switches.verify
             && operation.kind == OperationKind::Write
             && items.len() < 2 * MAX_TRACKED_KEYS;
         if let Some(pool) = operation.key.pool().filter(|_| is_needed) {
@@ -217,7 +204,8 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         let (Ok(captured), Some(values)) = (&exchange.captured, &request.values) else {
             return Vec::new();
         };
-        let version = self.protocol.extract_version(chosen.op, exchange.unmasked_success_text());
+        let version =
+            self.run.protocol.extract_version(chosen.op, exchange.unmasked_success_text());
         if let Some(item) = request.item() {
             update_item(&mut item.borrow_mut(), captured, version);
             return Vec::new();
@@ -234,7 +222,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         };
         if operation.kind == OperationKind::Read {
             // Of a list, a client remembers only the last keys.
-            keys = &keys[keys.len().saturating_sub(self.plan.keys.known as usize)..];
+            keys = &keys[keys.len().saturating_sub(self.run.plan.keys.known as usize)..];
         }
 
         let mut rows = values.rows.borrow().clone();
@@ -278,13 +266,13 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
         node: u16,
         policy: RetryPolicy,
     ) -> (Exchange, Vec<SharedPoolItem>) {
-        let write = TimedOperation::write(chosen.op as u8, node, 0, self.clock.now());
+        let write = TimedOperation::write(chosen.op as u8, node, 0, self.run.clock.now());
         let started = self.record_operation_start(chosen, request, write);
-        let mut exchange = self.sender.send_unmeasured(request, node, policy).await;
+        let mut exchange = self.run.send_unmeasured(request, node, policy).await;
         let items = self.record_operation_end(chosen, request, write, &mut exchange);
         self.record_in_journal(request, &chosen.key, &exchange, &items);
         if started.is_some() {
-            let mut history = self.recording.history.borrow_mut();
+            let mut history = self.run.recording.history.borrow_mut();
             let outcome = exchange.write_outcome();
             history.record_write_end(
                 request.operation,
@@ -292,7 +280,7 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
                 started,
                 outcome,
                 exchange.node,
-                self.clock.now(),
+                self.run.clock.now(),
             );
             if outcome == RequestOutcome::Ok {
                 history.value_locations.record_write(chosen.history_key(), &chosen.value);
@@ -311,14 +299,14 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
     ) {
         let operation = request.operation;
         let Some(mut journal) =
-            self.session.journal_mut().filter(|_| operation.kind == OperationKind::Write)
+            self.run.session.journal_mut().filter(|_| operation.kind == OperationKind::Write)
         else {
             return;
         };
         *journal.sent.entry(operation.name.clone()).or_default() += 1;
         let outcome = exchange.proven_outcome();
         let pool = operation.named_pool();
-        if operation.is_delete() || self.protocol.is_cleanup_request(operation) {
+        if operation.is_delete() || self.run.protocol.is_cleanup_request(operation) {
             if matches!(outcome, RequestOutcome::Ok | RequestOutcome::NotFound) {
                 journal.records.retain(|record| !record.has_id(pool, key));
             }
@@ -337,11 +325,11 @@ impl<'a, T: Transport, C: Clock> WriteTracker<'a, T, C> {
             let doubt = if may_be_old { " (may have existed before)" } else { "" };
             (
                 item.key.unmasked().to_owned(),
-                ResultLabels::new(self.sender).label_for_item(&item) + doubt,
+                ResultLabels::new(self.run).label_for_item(&item) + doubt,
             )
         }));
         if keys.is_empty() && operation.sends_key() && operation.key_source().is_none() {
-            keys.push((key.into(), self.session.redactor().redact(&key.into())));
+            keys.push((key.into(), self.run.session.redactor().redact(&key.into())));
         }
         if keys.is_empty() {
             *journal.without_key.entry(operation.name.clone()).or_default() += 1;

@@ -3,10 +3,8 @@
 use std::borrow::Cow;
 use std::cell::RefCell;
 
-use fwit_plan::plan::Plan;
-use fwit_plan::protocol::{Protocol, ProtocolRequest};
+use fwit_plan::protocol::ProtocolRequest;
 
-use super::session::WorkloadSession;
 use super::tracking::WriteTracker;
 use crate::cluster::leader_search::LeaderSearch;
 use crate::environment::{Clock, Transport};
@@ -15,7 +13,7 @@ use crate::records::SharedPoolItem;
 use crate::records::ledger::{Change, Ledger, MIN_REFUSALS};
 use crate::request::exchange::OperationRequest;
 use crate::request::unmeasured::RetryPolicy;
-use crate::run_state::{SharedRunState, WorkloadState};
+use crate::run_state::SharedRunState;
 
 /// Ends an operation's repetition, also if it is cancelled.
 struct RepetitionGuard<'a> {
@@ -38,36 +36,24 @@ impl Drop for RepetitionGuard<'_> {
 
 #[derive(Debug)]
 pub(crate) struct UpsertCheck<'a, T, C> {
-    sender: &'a SharedRunState<T, C>,
-    plan: &'a Plan,
-    protocol: &'a Protocol,
-    session: &'a WorkloadSession,
-    workload: &'a WorkloadState,
+    run: &'a SharedRunState<T, C>,
     tracker: WriteTracker<'a, T, C>,
     leader_search: LeaderSearch<'a, T, C>,
 }
 
 impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
     pub fn new(run: &'a SharedRunState<T, C>) -> Self {
-        UpsertCheck {
-            sender: run,
-            plan: &run.plan,
-            protocol: &run.protocol,
-            session: &run.session,
-            workload: &run.workload,
-            tracker: WriteTracker::new(run),
-            leader_search: LeaderSearch::new(run),
-        }
+        UpsertCheck { run, tracker: WriteTracker::new(run), leader_search: LeaderSearch::new(run) }
     }
 
     /// Whether the create that has returned this item must be repeated before any is changed.
     pub fn must_repeat_create(&self, op: usize, item: &SharedPoolItem) -> bool {
-        let operation = &self.protocol.operations()[op];
-        let created = self.session.ledger.borrow();
+        let operation = &self.run.protocol.operations()[op];
+        let created = self.run.session.ledger.borrow();
         created.needs_repetition(operation)
             && created.is_undecided(&item.borrow())
             && !created.is_repeating(op)
-            && self.plan.changes_items_of(operation)
+            && self.run.plan.changes_items_of(operation)
     }
 
     /// Sends the create of an item again, with the same rows and numbers. Returns the new items.
@@ -78,7 +64,7 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
         item: &SharedPoolItem,
         node: u16,
     ) -> Vec<SharedPoolItem> {
-        let _guard = RepetitionGuard::begin(&self.session.ledger, chosen.op);
+        let _guard = RepetitionGuard::begin(&self.run.session.ledger, chosen.op);
         request.repeats = Some(item.clone());
         for _ in 0..MIN_REFUSALS {
             self.renew_unique_values(&mut chosen.key, &mut request);
@@ -97,7 +83,8 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
     /// them, for example in an `Idempotency-Key`.
     fn renew_unique_values(&self, key: &mut String, request: &mut OperationRequest<'_>) {
         // 24 random bits replace the end of each value.
-        let suffix = format!("{:06x}", self.workload.unmeasured_rng.borrow_mut().next_u64() >> 40);
+        let suffix =
+            format!("{:06x}", self.run.workload.unmeasured_rng.borrow_mut().next_u64() >> 40);
         let mut renew = |value: &str| {
             let kept = value.floor_char_boundary(value.len().saturating_sub(suffix.len()));
             let new = format!("{}{suffix}", &value[..kept]);
@@ -113,9 +100,9 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
     /// Sends another create of an operation, and its repetition if that is needed. Returns the new
     /// items.
     pub async fn send_additional_create(&self, op: usize, node: u16) -> Vec<SharedPoolItem> {
-        let mut chosen = self.sender.generate_unmeasured(op);
-        let request = self.sender.build_unmeasured(
-            &self.protocol.operations()[op],
+        let mut chosen = self.run.generate_unmeasured(op);
+        let request = self.run.build_unmeasured(
+            &self.run.protocol.operations()[op],
             &chosen.as_operation_args(),
             None,
         );
@@ -132,17 +119,17 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
     /// Deletes an item that was created only to detect an upsert, if it has proven to be new.
     pub async fn delete_additional_item(&self, op: usize, item: SharedPoolItem, node: u16) {
         let authorization =
-            self.session.ledger.borrow().authorize(Change::AdditionalItem(&item.borrow()));
+            self.run.session.ledger.borrow().authorize(Change::AdditionalItem(&item.borrow()));
         if authorization.is_err() {
             return;
         }
-        let _guard = RepetitionGuard::begin(&self.session.ledger, op);
-        let mut chosen = self.sender.generate_unmeasured(op);
+        let _guard = RepetitionGuard::begin(&self.run.session.ledger, op);
+        let mut chosen = self.run.generate_unmeasured(op);
         chosen.key = item.borrow().key.unmasked().into();
         chosen.tracked_key.clone_from(&item.borrow().tracked_key);
         chosen.version.clone_from(&item.borrow().version);
-        let request = self.sender.build_unmeasured(
-            &self.protocol.operations()[op],
+        let request = self.run.build_unmeasured(
+            &self.run.protocol.operations()[op],
             &chosen.as_operation_args(),
             Some(item),
         );
@@ -154,7 +141,7 @@ impl<'a, T: Transport, C: Clock> UpsertCheck<'a, T, C> {
     /// Gets the missing evidence for the cleanup, for example if the load has sent only one create.
     pub async fn decide_about_created_items(&self) {
         for _ in 0..MIN_REFUSALS {
-            let undecided = self.session.ledger.borrow().undecided_operations();
+            let undecided = self.run.session.ledger.borrow().undecided_operations();
             for op in undecided {
                 self.send_additional_create(op, self.leader_search.find_node_for_writes().await)
                     .await;

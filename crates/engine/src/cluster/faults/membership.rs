@@ -54,7 +54,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     }
 
     fn has_served_load(&self, node: u16) -> bool {
-        let seen = self.state.rolling_observations();
+        let seen = self.run.faults.rolling_observations();
         seen.is_some_and(|seen| seen.nodes[usize::from(node)].has_served)
     }
 

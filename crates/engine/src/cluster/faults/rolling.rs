@@ -45,15 +45,15 @@ struct StepEnd {
 impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     pub(super) async fn run_rolling_fault(&self, rolling: RollingFault<'_>) {
         // Two at once would take two nodes down.
-        while self.state.is_rolling() {
+        while self.run.faults.is_rolling() {
             self.run.clock.sleep_until(self.run.clock.now() + PROBE_INTERVAL).await;
         }
         let nodes = self.run.plan.cluster.nodes.len();
-        self.state.begin_rolling(nodes);
-        self.state.results.record(rolling.rule_text, &FaultResult::default());
+        self.run.faults.begin_rolling(nodes);
+        self.run.faults.results.record(rolling.rule_text, &FaultResult::default());
         let probes = join_all((0..nodes as u16).map(|node| self.probe_continuously(node)));
         select(pin!(self.apply_to_each_node(&rolling)), pin!(probes)).await;
-        self.state.end_rolling();
+        self.run.faults.end_rolling();
     }
 
     async fn apply_to_each_node(&self, rolling: &RollingFault<'_>) {
@@ -100,12 +100,13 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         leader: Option<u16>,
     ) -> StepEnd {
         let step = self.begin_step(node, leader);
-        self.state
+        self.run
+            .faults
             .results
             .update_rolling(rolling.rule_text, &|result| result.steps.push(step.clone()));
         let save_step = |p50_after_us| {
             let step = RollingStep { p50_after_us, ..self.measure_step(node, step.clone()) };
-            self.state.results.update_rolling(rolling.rule_text, &|result| {
+            self.run.faults.results.update_rolling(rolling.rule_text, &|result| {
                 if let Some(last) = result.steps.last_mut() {
                     last.clone_from(&step);
                 }
@@ -134,8 +135,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let mut random = self.manual_fault_rng();
         self.inject_fault(rule_text, fault, FaultTarget::Node(node), duration, &mut random).await;
 
-        let has_failed = self.state.results.has_failed(rule_text);
-        !has_failed && self.state.active.all().iter().all(|active| active.line != rule_text)
+        let has_failed = self.run.faults.results.has_failed(rule_text);
+        !has_failed && self.run.faults.active.all().iter().all(|active| active.line != rule_text)
     }
 
     fn set_rolling_outcome(
@@ -144,18 +145,18 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         outcome: RollingOutcome,
         problem: Option<&Instability>,
     ) {
-        self.state.results.update_rolling(rolling.rule_text, &|result| {
+        self.run.faults.results.update_rolling(rolling.rule_text, &|result| {
             result.outcome = outcome;
             result.problem = problem.map(|problem| problem.describe(rolling.timeout));
         });
     }
 
     fn healthy_median_us(&self) -> Option<u64> {
-        self.state.rolling_observations()?.median_latency_us()
+        self.run.faults.rolling_observations()?.median_latency_us()
     }
 
     fn begin_step(&self, node: u16, leader: Option<u16>) -> RollingStep {
-        self.state.observe_rolling(|seen| seen.begin_step(self.run.clock.now()));
+        self.run.faults.observe_rolling(|seen| seen.begin_step(self.run.clock.now()));
         RollingStep {
             node: self.run.routing.node_name(node),
             was_leader: leader == Some(node),
@@ -166,7 +167,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
 
     /// Adds what was observed since the step began.
     fn measure_step(&self, node: u16, step: RollingStep) -> RollingStep {
-        let seen = self.state.rolling_observations();
+        let seen = self.run.faults.rolling_observations();
         let now = self.run.clock.now();
         let Some(seen) = seen.as_deref() else { return step };
         let downtimes = (0..).zip(&seen.nodes).map(|(index, state)| {
@@ -196,7 +197,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     /// What was missing after the timeout.
     async fn wait_until_stable(&self, timeout: Micros) -> Result<Option<u16>, Instability> {
         let clock = &self.run.clock;
-        self.state.observe_rolling(|seen| seen.healthy_since = None);
+        self.run.faults.observe_rolling(|seen| seen.healthy_since = None);
         let deadline = clock.now() + timeout;
         loop {
             clock.sleep_until(clock.now() + PROBE_INTERVAL).await;
@@ -233,7 +234,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     }
 
     fn healthy_since(&self) -> Option<Micros> {
-        self.state.rolling_observations()?.healthy_since
+        self.run.faults.rolling_observations()?.healthy_since
     }
 
     /// Some clusters never name a leader, such as insi on one host.
@@ -243,7 +244,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     }
 
     fn names_of_down_nodes(&self) -> Vec<String> {
-        let seen = self.state.rolling_observations();
+        let seen = self.run.faults.rolling_observations();
         let nodes = seen.iter().flat_map(|seen| (0..).zip(&seen.nodes));
         let down = nodes.filter(|(_, state)| state.down_since.is_some());
         down.map(|(node, _)| self.run.routing.node_name(node)).collect()
@@ -271,7 +272,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                 interval = (interval + interval).min(MAX_PROBE_INTERVAL);
             }
             let is_up = has_status || is_rate_limited;
-            self.state
+            self.run
+                .faults
                 .observe_rolling(|seen| seen.record_probe(node, is_up, sent, self.run.clock.now()));
             self.run.clock.sleep_until(self.run.clock.now() + interval).await;
         }

@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use futures_util::StreamExt as _;
 use futures_util::future::join_all;
 use futures_util::stream;
-use fwit_plan::plan::Plan;
 use fwit_plan::protocol::KeyPool;
 use fwit_run_file::verification::{ReplicaComparison, ViolationKind};
 
@@ -16,33 +15,21 @@ use crate::cluster::node_probe::NodeProbe;
 use crate::consistency::key_reader::{KeyReadResult, KeyReader};
 use crate::consistency::results::ConsistencyFinding;
 use crate::environment::{Clock, Transport};
-use crate::run_state::{RecordingState, RoutingState, SharedRunState};
+use crate::run_state::SharedRunState;
 
 /// A node is left out for the rest of a round after this many failed reads in a row.
 const MAX_CONSECUTIVE_FAILURES: u32 = 8;
 
 #[derive(Debug)]
 pub(super) struct ReplicaCheck<'a, T, C> {
-    sender: &'a SharedRunState<T, C>,
-    plan: &'a Plan,
-    clock: &'a C,
-    routing: &'a RoutingState,
-    recording: &'a RecordingState,
+    run: &'a SharedRunState<T, C>,
     reader: KeyReader<'a, T, C>,
     probe: NodeProbe<'a, T, C>,
 }
 
 impl<'a, T: Transport, C: Clock> ReplicaCheck<'a, T, C> {
     pub fn new(run: &'a SharedRunState<T, C>) -> Self {
-        ReplicaCheck {
-            sender: run,
-            plan: &run.plan,
-            clock: &run.clock,
-            routing: &run.routing,
-            recording: &run.recording,
-            reader: KeyReader::new(run),
-            probe: NodeProbe::new(run),
-        }
+        ReplicaCheck { run, reader: KeyReader::new(run), probe: NodeProbe::new(run) }
     }
 
     /// `result` stays valid if this is cancelled. The first round reads as many keys as fit into
@@ -64,25 +51,25 @@ impl<'a, T: Transport, C: Clock> ReplicaCheck<'a, T, C> {
         let result = result.get_or_insert_default();
         let mut nodes = self.probe.find_reachable_nodes().await;
         result.unreachable.extend(
-            (0..self.plan.cluster.nodes.len() as u16)
+            (0..self.run.plan.cluster.nodes.len() as u16)
                 .filter(|node| !nodes.contains(node))
-                .map(|node| self.routing.node_name(node)),
+                .map(|node| self.run.routing.node_name(node)),
         );
         // Nodes that are no members have no copy of their own.
-        nodes.retain(|node| self.routing.node_reports.is_member(*node));
-        let settled_at = self.clock.now() + SETTLE_TIME_WITHOUT_LEADER;
+        nodes.retain(|node| self.run.routing.node_reports.is_member(*node));
+        let settled_at = self.run.clock.now() + SETTLE_TIME_WITHOUT_LEADER;
         while nodes.len() > 1 {
-            let is_final = self.clock.now() >= settled_at;
+            let is_final = self.run.clock.now() >= settled_at;
             let failures = &RefCell::new(BTreeMap::from_iter(nodes.iter().map(|node| (*node, 0))));
             let due = std::mem::take(&mut pending)
                 .into_iter()
-                .filter(|item| item.suspect.is_some() || self.clock.now() < settled_at);
+                .filter(|item| item.suspect.is_some() || self.run.clock.now() < settled_at);
             let mut reads = stream::iter(due)
                 .map(|item| async move { (item, self.read_replicas(item, failures).await) })
-                .buffer_unordered(self.sender.unmeasured_concurrency().div_ceil(nodes.len()));
+                .buffer_unordered(self.run.unmeasured_concurrency().div_ceil(nodes.len()));
             while let Some((item, copies)) = reads.next().await {
                 let silent = nodes.iter().filter(|node| !has_copy_of(&copies, **node));
-                result.unreachable.extend(silent.map(|node| self.routing.node_name(*node)));
+                result.unreachable.extend(silent.map(|node| self.run.routing.node_name(*node)));
                 if let Some(suspect) = self.compare_copies(item, &copies, is_final, result) {
                     pending.push(ComparedKey { suspect: Some(suspect), ..item });
                 }
@@ -90,7 +77,7 @@ impl<'a, T: Transport, C: Clock> ReplicaCheck<'a, T, C> {
             if is_final || pending.is_empty() {
                 return;
             }
-            self.clock.sleep_until(self.clock.now() + ROUND_INTERVAL).await;
+            self.run.clock.sleep_until(self.run.clock.now() + ROUND_INTERVAL).await;
         }
     }
 
@@ -156,7 +143,7 @@ impl<'a, T: Transport, C: Clock> ReplicaCheck<'a, T, C> {
 
     /// The node's name, and its value if that is a counter's: `node2 (17)`.
     fn label_for_copy(&self, copy: &KeyReadResult) -> String {
-        let name = self.routing.node_name(copy.node);
+        let name = self.run.routing.node_name(copy.node);
         match copy.text.as_ref().and_then(|text| text.parse::<i32>().ok()) {
             Some(count) => format!("{name} ({count})"),
             None => name,
@@ -166,13 +153,13 @@ impl<'a, T: Transport, C: Clock> ReplicaCheck<'a, T, C> {
     fn record_divergence(&self, item: ComparedKey<'_>, divergence: &Divergence<'_>) {
         let outlier = self.label_for_copy(divergence.outlier);
         let other = self.label_for_copy(divergence.other);
-        self.recording.history.borrow_mut().findings.add_finding(ConsistencyFinding {
+        self.run.recording.history.borrow_mut().findings.add_finding(ConsistencyFinding {
             violation: ViolationKind::Differs,
             key: item.key.into(),
             op: item.op as u8,
             node: divergence.outlier.node,
             client: None,
-            at_us: self.clock.now().since(self.recording.windows.get().start).0,
+            at_us: self.run.clock.now().since(self.run.recording.windows.get().start).0,
             stale_us: None,
             description: format!("{outlier} and {other} still have different values"),
             acknowledged: None,
