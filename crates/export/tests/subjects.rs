@@ -90,10 +90,10 @@ fn the_winner_is_never_dominated_and_depends_on_no_baseline() {
             compare(&order, BuiltTabs::Only(ResultTab::Summary))
         }));
         let best = winners(&documents[0]);
-        for Document { headline, .. } in documents.iter().filter(|it| winners(it) != best) {
-            panic!("{distances_ms:?}: {headline:?} after {:?}", documents[0].headline);
-        }
         let context = format!("{distances_ms:?}: {:?}", documents[0].headline);
+        for document in &documents {
+            assert_eq!(winners(document), best, "{:?} after {context}", document.headline);
+        }
         for run in &runs {
             let mut others = runs.iter().filter(|other| other.file.id != run.file.id);
             let is_best = best.contains(&run.file.name.as_str());

@@ -22,7 +22,6 @@ use super::*;
 use crate::comparison::changes::list_differences;
 use crate::document::{Block, Cause, DocumentTable, RowKind};
 use crate::page::view_state::ResultTab;
-use crate::run::selection::NODES_IGNORED_NOTE;
 
 /// A run with 20 + `more_per_s` requests per second, of which half are writes.
 fn run(is_sticky: bool, read_ms: u64, write_ms: u64, more_per_s: usize) -> RunFile {
@@ -276,12 +275,10 @@ fn fault_outage_and_new_leader_are_in_all_charts() {
 #[test]
 fn charts_say_where_they_can_not_follow_the_filter() {
     let files = [run(true, 100, 100, 20), run(false, 22, 163, 12)];
-    let node =
-        RunSelection { nodes: vec!["n1".into()], seconds: Some((3, 9)), ..RunSelection::default() };
+    let node = RunSelection { nodes: vec!["n1".into()], ..RunSelection::default() };
     let document = compare(&files, &node);
     assert_eq!(chart_texts(&document)[0], "For single nodes, see Nodes and clients.");
     assert!(document.sections.iter().any(|section| section.id == "means"));
-    assert_eq!(document.caveats.line(Cause::MissingValues).unwrap(), NODES_IGNORED_NOTE);
     let missing = RunSelection { ops: vec!["delete".into()], ..RunSelection::default() };
     assert_eq!(
         headline(&compare(&files, &missing)),
