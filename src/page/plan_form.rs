@@ -186,7 +186,13 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
     });
     let key_status = KeyStatus::new(form);
     let has_token = move || key_status.has_pasted_token();
-    Effect::new(move |_| asks_for_key.set(key_status.needs_field(asks_for_key.get_untracked())));
+    Effect::new(move |_| {
+        let needs_field = key_status.needs_field(asks_for_key.get_untracked());
+        // A field that moves loses the focus, and the keys that follow.
+        if !crate::browser::focus::has_focus("f-api-key") {
+            asks_for_key.set(needs_field);
+        }
+    });
     let shows_requests = Memo::new(move |_| {
         let has_text = !target.text.read().trim().is_empty() || target.choice.read().is_active();
         has_text && form.draft.read().protocol == CUSTOM_PROTOCOL
