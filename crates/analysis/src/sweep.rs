@@ -11,7 +11,7 @@ use crate::full_store::describe_full_store;
 use crate::generated_names::states_setting;
 use crate::run::view::{RunEndReason, RunFile};
 
-const MAX_SWEEP_RUNS: usize = 2_000;
+pub const MAX_SWEEP_RUNS: usize = 2_000;
 
 fn too_many_runs() -> String {
     format!("a sweep has at most {MAX_SWEEP_RUNS} runs: use fewer values or repeats")
@@ -28,7 +28,8 @@ pub struct SweepRun {
 /// What the planned run with this index records of its sweep.
 pub fn sweep_membership(sweep_id: &str, planned: &[SweepRun], index: usize) -> SweepMembership {
     let combination = planned[index].combination;
-    SweepMembership { id: sweep_id.into(), combination, runs: planned.len() }
+    let combinations = planned.iter().map(|run| run.combination + 1).max().unwrap_or_default();
+    SweepMembership { id: sweep_id.into(), combination, combinations, runs: planned.len() }
 }
 
 /// Sorts the results of the first planned runs as their values were typed. Repeats keep their order.

@@ -1,8 +1,8 @@
 //! The kind of load that the start screen plans, and the runs that follow from it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_analysis::sweep::{SweepRun, plan_sweep, total_duration};
+use fwit_analysis::sweep::{MAX_SWEEP_RUNS, SweepRun, plan_sweep, total_duration};
 use fwit_engine::load::capacity::{
     CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEARCH_DURATION,
 };
@@ -14,6 +14,7 @@ use fwit_plan::plan::{
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_quantities::units::{format_planned_duration, format_three_significant_digits};
 use fwit_run_file::format::RunFile;
+use fwit_run_file::membership::SweepMembership;
 use fwit_view_model::page::plan_form::{
     DISABLE_STICKINESS_FIELD, automatic_plan_name, has_leader, select_protocol,
 };
@@ -65,6 +66,32 @@ pub enum PlannedLoad {
 }
 
 impl LoadDraft {
+    /// The plan and the load with which the form repeats these runs. `None` unless they are a sweep.
+    pub fn for_sweep(runs: &[&RunFile]) -> Option<(Plan, LoadDraft)> {
+        let sweep = runs.first()?.sweep.as_ref()?;
+        let load = PlannedLoad::repeating(runs)?;
+        let mut plans = load.plans();
+        let level_of = |plan: &Plan| {
+            let draft = PlanDraft::from_plan(plan);
+            draft.field_text(level_field(&draft)).unwrap_or_default().to_owned()
+        };
+        let size_of = |plan: &Plan| level_of(plan).parse::<f64>().unwrap_or_default();
+        plans.sort_by(|a, b| size_of(a).total_cmp(&size_of(b)));
+        let mut levels = Vec::from_iter(plans.iter().map(|plan| level_of(plan)));
+        levels.dedup();
+        let repeats = sweep.runs.checked_div(sweep.combinations)?;
+        let is_steady = levels.len() == 1 && repeats == 1;
+        let stickiness = |run: &&RunFile| run.plan.disable_leader_stickiness;
+        let draft = LoadDraft {
+            kind: if is_steady { LoadKind::Steady } else { LoadKind::Sweep },
+            levels: levels.join(", "),
+            repeats: if is_steady { LoadDraft::default().repeats } else { repeats.to_string() },
+            compares_stickiness: BTreeSet::from_iter(runs.iter().map(stickiness)).len() > 1,
+            ..LoadDraft::default()
+        };
+        Some((Plan { name: common_name(&plans), ..(*plans.last()?).clone() }, draft))
+    }
+
     /// A new sweep has three levels up to the present one.
     pub fn select_kind(&mut self, kind: LoadKind, draft: &PlanDraft) {
         self.kind = kind;
@@ -148,7 +175,8 @@ impl PlannedLoad {
             })
         };
         let [run] = runs else {
-            let planned = runs.iter().enumerate().map(|(combination, run)| {
+            let planned = with_missing_repeats(runs).into_iter().enumerate().map(|(index, run)| {
+                let combination = run.sweep.as_ref().map_or(index, |sweep| sweep.combination);
                 Some(SweepRun { plan: plan_of(run)?, settings: Vec::new(), combination })
             });
             return planned.collect::<Option<_>>().map(PlannedLoad::Sweep);
@@ -200,6 +228,40 @@ impl PlannedLoad {
         };
         format!("{size} {}", describe_traffic(&[plan]))
     }
+}
+
+/// `None` unless the runs are of one sweep, and have each of its settings.
+fn sweep_with_all_settings<'a>(runs: &[&'a RunFile]) -> Option<&'a SweepMembership> {
+    let all: Vec<_> = runs.iter().map(|run| run.sweep.as_ref()).collect::<Option<_>>()?;
+    let first = *all.first()?;
+    let combinations = BTreeSet::from_iter(all.iter().map(|sweep| sweep.combination));
+    let is_one = all.iter().all(|sweep| sweep.id == first.id);
+    (is_one && combinations.len() == first.combinations && first.runs <= MAX_SWEEP_RUNS)
+        .then_some(first)
+}
+
+/// A stopped sweep gets the repeats that it had planned.
+fn with_missing_repeats<'a>(runs: &[&'a RunFile]) -> Vec<&'a RunFile> {
+    let mut all = runs.to_vec();
+    let Some(sweep) = sweep_with_all_settings(runs) else { return all };
+    let combination = |run: &RunFile| run.sweep.as_ref().map(|sweep| sweep.combination);
+    for round in 1..=sweep.runs / sweep.combinations {
+        for run in runs {
+            if all.iter().filter(|other| combination(other) == combination(run)).count() < round {
+                all.push(run);
+            }
+        }
+    }
+    all
+}
+
+/// The parts that the names of all plans have, without the settings that tell them apart.
+pub fn common_name(plans: &[&Plan]) -> String {
+    let Some(first) = plans.first() else { return String::new() };
+    let is_common =
+        |part: &&str| plans.iter().all(|plan| plan.name.split(", ").any(|it| it == *part));
+    let name = Vec::from_iter(first.name.split(", ").filter(is_common)).join(", ");
+    if name.is_empty() || first.has_automatic_name() { first.name.clone() } else { name }
 }
 
 /// Without `max_rate`, the highest rate follows from the plan.
@@ -288,6 +350,31 @@ mod tests {
             assert_eq!(draft.field_text(level_field(&draft)).unwrap(), highest);
             assert_eq!((load.kind, load.level_text(&draft)), (kind, text.into()));
         }
+    }
+
+    #[test]
+    fn a_stopped_sweep_is_repeated_and_edited_as_it_was_planned() {
+        let mut draft = target_with("a:1").draft;
+        draft.set_field_text("name", "Staging");
+        let mut load = LoadDraft::default();
+        load.enter_level(&mut draft, "5, 10");
+        let Ok(PlannedLoad::Sweep(planned)) = load.plan_load(&draft, draft.to_plan().unwrap(), 1)
+        else {
+            panic!()
+        };
+        let finished = [0, 1, 2].map(|index| RunFile {
+            name: planned[index].plan.name.clone(),
+            plan: fwit_plan::plan::serialization::to_result_plan_file(&planned[index].plan),
+            sweep: Some(fwit_analysis::sweep::sweep_membership("s", &planned, index)),
+            ..fwit_analysis::run::sample::sample_run_view("a", 1.0).file
+        });
+        let runs = finished.each_ref();
+        let again = PlannedLoad::repeating(&runs).unwrap();
+        let count =
+            |clients| again.plans().iter().filter(|plan| plan.load.clients == clients).count();
+        assert_eq!([count(5), count(10)], [3, 3]);
+        let (plan, edited) = LoadDraft::for_sweep(&runs).unwrap();
+        assert_eq!((plan.name.as_str(), plan.load.clients, edited), ("Staging", 10, load));
     }
 
     #[test]

@@ -23,6 +23,9 @@ pub struct SweepMembership {
     pub id: String,
     /// The index of the run's settings, in the order in which their values were typed.
     pub combination: usize,
+    /// How many different settings the sweep has planned.
+    #[serde(default)]
+    pub combinations: usize,
     /// How many runs the sweep has planned.
     pub runs: usize,
 }

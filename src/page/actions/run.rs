@@ -7,7 +7,7 @@ use fwit_analysis::experiment::format::{ExperimentFile, PeriodRecord};
 use fwit_analysis::experiment::{self, Experiment, read_experiment};
 use fwit_analysis::run::view::RunEndReason;
 use fwit_analysis::sweep::{SweepProgress, SweepRun, in_typed_order, sweep_membership};
-use fwit_page_forms::load::PlannedLoad;
+use fwit_page_forms::load::{LoadDraft, PlannedLoad};
 use fwit_page_forms::target::is_local_cluster;
 use fwit_plan::plan::serialization::{parse_plan, plan_to_json};
 use fwit_plan::plan::{Plan, PlanDraft};
@@ -516,6 +516,11 @@ impl PageActions {
     }
 
     pub fn edit_last_run(self, runs: Vec<Arc<OpenedRun>>) {
+        let files = Vec::from_iter(runs.iter().map(|run| &run.view.file));
+        if let Some((plan, load)) = LoadDraft::for_sweep(&files).filter(|_| runs.len() > 1) {
+            self.edit_and_compare(Vec::new(), &plan, self.test_id_of_last(&runs));
+            return self.plan_form.load.set(load);
+        }
         let load = runs.last().and_then(|run| PlannedLoad::repeating(&[&run.view.file]));
         let Some(load) = load else { return self.notices.show_error(NO_PLAN) };
         self.edit_and_compare(

@@ -6,7 +6,7 @@ use fwit_view_model::library::edit::LibraryEdit;
 use fwit_view_model::library::test_runs::list_tests;
 use leptos::prelude::*;
 
-use crate::browser::clock::format_local_date;
+use crate::browser::clock::format_local_date_time;
 use crate::browser::dialog;
 use crate::browser::run_id::new_run_id;
 use crate::page::components::render_button;
@@ -30,7 +30,7 @@ fn render_dialog(moved: RwSignal<Vec<String>>) -> AnyView {
             &test_name(&latest.name),
             latest.first_host(),
             &latest.tool,
-            &format_local_date(&latest.started_at),
+            &format_local_date_time(&latest.started_at),
         ];
         let label = Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join(" · ");
         view! { <option value=latest.test.id.clone()>{label}</option> }

@@ -294,7 +294,12 @@ mod tests {
             LibraryCard::from_run(&fwit_analysis::run::sample::sample_run_view("a", 1.0), 0);
         let card = |(id, sweep, combination): (&str, &str, usize)| LibraryCard {
             id: id.into(),
-            sweep: Some(SweepMembership { id: sweep.into(), combination, runs: 3 }),
+            sweep: Some(SweepMembership {
+                id: sweep.into(),
+                combination,
+                combinations: 3,
+                runs: 3,
+            }),
             ..sample.clone()
         };
         let mut cards = [("d", "y", 0), ("c", "x", 1), ("b", "x", 0), ("a", "x", 1)].map(card);

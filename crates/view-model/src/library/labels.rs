@@ -52,7 +52,7 @@ pub fn recovered_run_message(card: &LibraryCard) -> String {
         (LibraryCardKind::Run, s) if s <= 0.0 => "nothing was measured until then".to_string(),
         (LibraryCardKind::Run, s) => {
             format!(
-                "{} that were measured are in Runs",
+                "its first {} can be found in Runs",
                 format_planned_duration(Micros::from_secs(s.round()))
             )
         }
@@ -142,7 +142,7 @@ mod tests {
             LibraryCard::from_run(&fwit_analysis::run::sample::sample_run_view("a", 1.0), 9);
         assert_eq!(
             recovered_run_message(&card),
-            "“run a” was cut off: 20 s that were measured are in Runs."
+            "“run a” was cut off: its first 20 s can be found in Runs."
         );
         card.measured_s = 0.0;
         assert!(recovered_run_message(&card).ends_with("nothing was measured until then."));
