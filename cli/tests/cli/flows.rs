@@ -185,6 +185,21 @@ fn the_short_form_runs_natively_and_leads_with_the_failing_step() {
 }
 
 #[test]
+fn a_comparison_of_flows_leads_with_their_passes() {
+    let folder = TempDir::new().unwrap();
+    for (failing, name) in [(u32::MAX, "before"), (4, "after")] {
+        let _api = start_shop(&folder, failing);
+        run_line(folder.path(), &format!("run short.yaml -c 1 -n 1200 -o {name}.json"));
+    }
+    let text = run_line(folder.path(), "compare before.json after.json").text;
+    assert!(text.contains("% of the passes fail instead of 0 %."), "{text}");
+    assert!(
+        text.contains("fail at “POST /orders/{order}/pay”") && text.contains("passes/s"),
+        "{text}"
+    );
+}
+
+#[test]
 fn an_import_writes_the_short_form() {
     let folder = TempDir::new().unwrap();
     fs::write(folder.path().join("a.sh"), "curl http://a/cart -H 'X-App: 1' -d sku=7\ncurl http://a/upload -H 'X-App: 1' -F scan=@a.pdf").unwrap();

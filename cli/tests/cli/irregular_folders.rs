@@ -434,3 +434,18 @@ fn a_folder_without_results_names_the_tool_and_what_is_missing() {
     let printed = run_line(folder.path(), "compare out");
     assert!(printed.code == 1 && printed.text.contains("or the .jtl file"), "{printed:?}");
 }
+
+#[test]
+fn messages_that_differ_only_in_an_address_count_together() {
+    let folder = TempDir::new().unwrap();
+    let mut text = "RUN\tshop.Browse\tbrowse\t1700000000000\t \t3.6.1\n".to_owned();
+    for index in 0..45_u64 {
+        let timeout = format!("Request timeout to shop/192.0.2.{}:443", index % 3);
+        let error = if index < 30 { &timeout } else { "Premature close" };
+        let time = 1_700_000_000_000 + 100 * index;
+        writeln!(text, "REQUEST\t\thome\t{time}\t{}\tKO\t{error}", time + 20).unwrap();
+    }
+    write(&folder, "simulation.log", &text);
+    let text = run_line(folder.path(), "show out/simulation.log").text;
+    assert!(text.contains("Request timeout") && !text.contains("Premature"), "{text}");
+}

@@ -6,6 +6,7 @@ use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
 use fwit_plan::plan::serialization::parse_plan;
+use fwit_run_file::timeline::{TimelineEvent, TimelineEventKind};
 use fwit_stats::random::RandomStream;
 use fwit_test_support::simulated::simulate_plan;
 use fwit_view_model::comparison::compared_runs::RunStyle;
@@ -116,12 +117,12 @@ fn a_sweep_names_its_winner_and_the_tiles_show_it() {
     let runs = Vec::from_iter(runs);
     let document = compare(&Vec::from_iter(&runs), BuiltTabs::All);
     assert!(
-        document.headline.text.contains("nearest is best throughout"),
+        document.headline.text.contains("nearest nodes is best throughout"),
         "{:?}",
         document.headline
     );
     assert!(
-        tiles(&document).iter().all(|tile| tile.contains("→ nearest")),
+        tiles(&document).iter().all(|tile| tile.contains("→ reads from the nearest")),
         "{:?}",
         tiles(&document)
     );
@@ -140,11 +141,15 @@ fn two_faults_are_compared_by_their_outages() {
     let run = |pause_s: u32| {
         let plan = json!({
             "name": format!("paused for {pause_s} s"),
-            "cluster": { "protocol": "sim", "sim": { "election": { "mean_ms": 20_000, "jitter_ms": 0 } } },
+            "cluster": { "protocol": "sim", "sim": { "nodes": [{}, {}, {}], "election": { "mean_ms": 1_000 * pause_s, "jitter_ms": 0 }, "outages": [{ "node": "n1", "at_s": 5 }] } },
             "load": { "clients": 6, "warmup_s": 0, "duration_s": 20, "think_ms": 50 },
-            "chaos": [format!("at 5s: pause leader for {pause_s}s")],
         });
-        simulate(&plan, &pause_s.to_string())
+        // The simulator has its own outages, and takes no faults.
+        let plan = parse_plan(&plan.to_string()).unwrap();
+        let mut file = simulate_plan(plan, &pause_s.to_string(), None, &Default::default());
+        let (kind, description) = (TimelineEventKind::Fault, "stop n1".into());
+        file.timeline.push(TimelineEvent { at_s: 5.0, until_s: 6.0, kind, description });
+        build_run_view(&file)
     };
     let [long, short] = [6, 3].map(run);
     let document = compare(&[&long, &short], BuiltTabs::All);

@@ -73,7 +73,7 @@ impl LoadDraft {
         let mut plans = load.plans();
         let level_of = |plan: &Plan| {
             let draft = PlanDraft::from_plan(plan);
-            draft.field_text(level_field(&draft)).unwrap_or_default().to_owned()
+            draft.field_text(level_field(&draft)).unwrap_or_default()
         };
         let size_of = |plan: &Plan| level_of(plan).parse::<f64>().unwrap_or_default();
         plans.sort_by(|a, b| size_of(a).total_cmp(&size_of(b)));

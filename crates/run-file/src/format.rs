@@ -509,12 +509,25 @@ impl ErrorGroup {
         groups: impl IntoIterator<Item = &'a ErrorGroup>,
     ) -> Option<&'a ErrorGroup> {
         let groups = Vec::from_iter(groups);
-        let mut counts_by_text = BTreeMap::<&str, u64>::new();
+        let mut counts_by_text = BTreeMap::<String, u64>::new();
         for group in &groups {
-            let count = counts_by_text.entry(&group.text).or_default();
+            let count = counts_by_text.entry(group.text_without_addresses()).or_default();
             *count = count.saturating_add(group.count);
         }
-        groups.into_iter().max_by_key(|group| (counts_by_text[group.text.as_str()], group.count))
+        groups
+            .into_iter()
+            .max_by_key(|group| (counts_by_text[&group.text_without_addresses()], group.count))
+    }
+
+    /// One host may have several IPv4 addresses.
+    fn text_without_addresses(&self) -> String {
+        let parts = self.text.split_inclusive(|c: char| !c.is_ascii_digit() && c != '.');
+        let is_address = |part: &&str| {
+            part.trim_end_matches(|c: char| !c.is_ascii_digit())
+                .parse::<std::net::Ipv4Addr>()
+                .is_ok()
+        };
+        parts.filter(|part| !is_address(part)).collect()
     }
 
     /// The label of its outcome. Failures for which another tool gives no reason are stored as

@@ -222,7 +222,8 @@ pub fn check_fast_failures(
     let original = extract(file, &all);
     let broken = extract(&convert(&broken), &all);
     let Compared { comparison, headline, .. } = compare(&[&original, &broken, &original]);
-    assert!(!headline.contains("best"), "{headline}");
+    let winners = headline.split_once(" best").map_or("", |(winners, _)| winners);
+    assert!(!winners.contains('B'), "{headline}");
     for metric in &comparison.metrics {
         assert!(
             metric.changes[1]
@@ -268,7 +269,7 @@ fn headlines_begin_with_what_makes_runs_unequal() {
         ),
         (
             &[&healthy, &run(&[(0, 4, 200)]), &run(&[(0, 1, 503), (0, 1, 200), (0, 1, 200)])],
-            "B is best: p50 2.0× faster; C is worse (unconfirmed).",
+            "B is best: p50 2.0× faster (unconfirmed).",
         ),
         (
             &[&run(&[(0, 8, 200), (0, 8, 200), (0, 1, 503)]), &run(&[(0, 40, 200)])],

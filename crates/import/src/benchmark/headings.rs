@@ -66,7 +66,7 @@ impl<'a> OutlineReader<'a> {
                 let has_text_below = lines[index + 1..].iter().any(is_prose);
                 self.set(level, title, level >= FIRST_PLAIN_LEVEL && has_text_below);
                 last_heading = Some(line.number);
-            } else if follows_rule && plain_title.matches(line) && is_prose(line) {
+            } else if follows_rule && plain_title.matches(line) && !is_command(line) {
                 self.set(FIRST_PLAIN_LEVEL, &line.text, true);
             } else if is_rule(line) && last_heading.is_none_or(|number| number + 1 < line.number) {
                 self.end_guessed_headings();
@@ -100,10 +100,15 @@ fn is_rule(line: &Line) -> bool {
     line.text.len() >= MIN_RULE_CHARS && line.text.chars().all(|c| "-=*#─━═".contains(c))
 }
 
-/// Whether it is a sentence or a note: it has words, and is no command.
+/// Whether it is a sentence or a note, and neither a command nor a program's logo.
 fn is_prose(line: &Line) -> bool {
-    let is_command = TOOLS.iter().any(|tool| line.arguments_of(tool.name).is_some());
-    line.text.contains(char::is_alphabetic) && !is_command && !is_fence(line)
+    const MIN_WORDS: usize = 3;
+    let words = line.text.split(' ').filter(|word| word.chars().all(char::is_alphabetic));
+    words.count() >= MIN_WORDS && !is_command(line)
+}
+
+fn is_command(line: &Line) -> bool {
+    TOOLS.iter().any(|tool| line.arguments_of(tool.name).is_some())
 }
 
 /// One name per run; empty without a heading. Each list has the lines from the start of the

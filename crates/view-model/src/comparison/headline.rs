@@ -4,6 +4,7 @@ mod subject;
 mod winner;
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::grouping::labels::capitalize_generated;
 use fwit_analysis::grouping::{GroupRow, Grouping, ListReason};
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::failures::has_mostly_failed;
@@ -28,7 +29,7 @@ use fwit_quantities::sides::Sides;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
 use self::subject::subject_answer;
-use self::winner::{describe_rows, winner_answer};
+use self::winner::{list_rows, winner_answer};
 use super::caveats::NOTABLE_ERROR_SHARE;
 use super::change::format_value;
 use super::changes::{SideEffect, side_effects};
@@ -541,7 +542,7 @@ impl Extent {
             Extent::AllRows => " throughout".into(),
             Extent::FromRow(row) => format!(" from {} on", rows[row].label),
             Extent::FacetOfRow(row) => format!(" with {}", rows[row].facet),
-            Extent::Scattered(ref found) => format!(" {}", describe_rows(table.grouping, found)),
+            Extent::Scattered(ref found) => format!(" {}", list_rows(table.grouping, found)),
         }
     }
 }
@@ -586,8 +587,8 @@ fn describe_lack_of_change(table: &GroupTable, group: usize, conclusion: Conclus
         }
         Conclusion::NoValues => {
             format!(
-                "{} and {} have no figure in common.",
-                capitalize(names.baseline),
+                "{} and {} were never measured at the same load.",
+                capitalize_generated(names.baseline),
                 names.candidate
             )
         }

@@ -293,7 +293,10 @@ fn headline_says_from_where_only_if_lower_rows_exclude_the_change() {
     let mut runs = sweep(0, [0.0; 5], [1.0, 1.0, 1.0, 1.3, 1.5]);
     assert_eq!(headline(&group(&runs), &runs), "v2 is up to 50 % slower from 16 clients on.");
     runs[15].total.cluster.at_us[0] *= 2;
-    assert_eq!(headline(&group(&runs), &runs), "v2 is up to 50 % slower in 2 of 5 rows.");
+    assert_eq!(
+        headline(&group(&runs), &runs),
+        "v2 is up to 50 % slower at 16 clients and 32 clients."
+    );
     for run in [16, 21, 26] {
         runs[run].total.outcomes[RequestOutcome::Unavailable.index()] = 10_000;
     }
@@ -338,7 +341,7 @@ fn builds_without_a_common_load_stay_apart() {
             .concat();
         let grouping = Grouping::new(&Vec::from_iter(&runs), &paths, &GroupingChoice::default());
         assert!(
-            headline(&grouping, &runs).starts_with("No row has values of both old"),
+            headline(&grouping, &runs).starts_with("old and new were never measured"),
             "{grouping:?}"
         );
     }

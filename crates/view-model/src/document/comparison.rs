@@ -405,7 +405,8 @@ fn displayed_headline(compared: &Compared) -> Headline {
             runs: runs_by_group[group].iter().map(|run| input.whole_runs[*run]).collect(),
         });
         // The page shows only the first sentence, which a failed check has given to the verdict.
-        let reason = headline.failure().is_none().then(|| std::mem::take(&mut headline.reason));
+        let is_first = compared.shape == Shape::Pair && headline.failure().is_none();
+        let reason = is_first.then(|| std::mem::take(&mut headline.reason));
         headline.add_reason(describe_changes(&sides));
         headline.add_reason(reason.filter(|reason| !reason.is_empty()));
     }

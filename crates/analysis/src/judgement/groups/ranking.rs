@@ -1,18 +1,22 @@
 //! Judges the groups of each row against each other.
 
 use std::cmp::Ordering;
+use std::collections::BTreeSet;
 
 use fwit_quantities::sides::Sides;
 
 use super::{Estimator, GroupCell, GroupTable, correct_p_values, list_profiles};
 use crate::grouping::labels::has_injected_fault;
 use crate::judgement::by_clients::VerdictsByClients;
+use crate::judgement::metric_choice::for_client_groups;
 use crate::judgement::standings::Standings;
 use crate::judgement::work::MIN_ERROR_RISE;
 use crate::judgement::{
-    Basis, ChosenMetric, Conclusion, EvidenceBuilder, Judgement, Policy, Role, judge,
+    Basis, ChosenMetric, Conclusion, EvidenceBuilder, Judgement, Metric, Policy, Role, RunProfile,
+    Scope, Statistic, judge,
 };
-use crate::run::view::{Measure, RunView};
+use crate::run::client_groups::{ClientGroup, Requests};
+use crate::run::view::{Measure, OperationKind, RunView};
 
 impl GroupTable<'_> {
     /// One for each row. `runs` are the selected parts of `whole_runs`.
@@ -27,7 +31,8 @@ impl GroupTable<'_> {
     ) -> Vec<Standings> {
         let profiles = list_profiles(runs, measure);
         let of_all = PairJudge::new(self, runs);
-        let of_clients = self.by_clients.as_deref().map(|table| PairJudge::new(table, runs));
+        let by_home = self.by_home(runs, &profiles).filter(|_| measure == Measure::Cluster);
+        let of_clients = by_home.as_ref().map(|table| PairJudge::new(table, runs));
         let rank = |row: usize| {
             let members = &self.grouping.rows[row].runs;
             let judge_pair = |groups: Sides<usize>| {
@@ -38,10 +43,18 @@ impl GroupTable<'_> {
                 let Some(of_clients) = &of_clients else { return of_all };
                 let of_groups = &of_clients.judge(&builder, row, groups);
                 let clients = groups.map(|group| &self.cells[row][group].clients);
-                VerdictsByClients { of_all: &of_all, of_groups, clients }.without_blended_medians()
+                let mut judgement = VerdictsByClients { of_all: &of_all, of_groups, clients }
+                    .without_blended_medians();
+                judgement.metrics.retain(|judged| judged.estimate.metric.clients.is_none());
+                judgement.metrics.extend_from_slice(&of_groups.metrics);
+                judgement
             };
             let contenders = self.contenders(row, whole_runs);
-            Standings::new(&contenders, &self.best_of_each_metric(row, &contenders), judge_pair)
+            Standings::new(
+                &contenders,
+                &self.best_of_each_metric(by_home.as_ref(), row, &contenders),
+                judge_pair,
+            )
         };
         (0..self.cells.len()).map(rank).collect()
     }
@@ -57,6 +70,33 @@ impl GroupTable<'_> {
         };
         let nameable = Vec::from_iter(all.iter().copied().filter(is_nameable));
         if nameable.is_empty() { all } else { nameable }
+    }
+
+    /// The medians of each home node's clients, so that none of them hides behind faster ones. `None`
+    /// with fewer than two home nodes.
+    fn by_home(&self, runs: &[&RunView], profiles: &[RunProfile]) -> Option<Self> {
+        let homes = runs.iter().flat_map(|run| run.client_groups.homes());
+        let nodes = BTreeSet::from_iter(homes.map(|home| &home.node));
+        let group =
+            |node: &&String| ClientGroup { homes: vec![(*node).clone()], place: (*node).clone() };
+        let groups = Vec::from_iter(nodes.iter().map(group));
+        let mut chosen =
+            for_client_groups(&self.chosen_metrics(), Statistic::Percentile(0.5), &groups);
+        chosen.retain(|chosen| chosen.metric.clients.is_some());
+        // Reads that alternate between nodes have two peaks, and no median shows the slower one.
+        if runs.iter().any(|run| run.client_groups.peaks_us(Requests::READS).is_some()) {
+            chosen.push(Metric::new(Statistic::Mean, Scope::Kind(OperationKind::Read)).into());
+        }
+        (groups.len() > 1 && !chosen.is_empty()).then(|| {
+            GroupTable::build(self.grouping, runs, profiles, Measure::Cluster, &chosen, None)
+        })
+    }
+
+    /// Without the percentile that the reader has selected, which must not change the winner.
+    fn chosen_metrics(&self) -> Vec<ChosenMetric> {
+        let metrics = self.metrics.iter().cloned().zip(self.roles.iter().copied());
+        let chosen = metrics.map(|(metric, role)| ChosenMetric { metric, role });
+        chosen.filter(|chosen| chosen.role != Role::Selected).collect()
     }
 
     /// The groups that have runs in this row, by their first metric and their names. Those with a
@@ -76,13 +116,18 @@ impl GroupTable<'_> {
 
     /// The group with the fewest errors, and the best in each metric of those with about as few.
     /// Whoever is behind any group is behind one of these, so hundreds of groups are ranked quickly.
-    fn best_of_each_metric(&self, row: usize, groups: &[usize]) -> Vec<usize> {
+    fn best_of_each_metric(
+        &self,
+        by_home: Option<&Self>,
+        row: usize,
+        groups: &[usize],
+    ) -> Vec<usize> {
         let errors = |group: &usize| self.cells[row][*group].error_share.unwrap_or_default();
         let soundest = groups.iter().copied().min_by(|a, b| errors(a).total_cmp(&errors(b)));
         let most_errors = soundest.as_ref().map_or(0.0, errors) + MIN_ERROR_RISE;
         let sound = || groups.iter().copied().filter(|group| errors(group) <= most_errors);
         let mut best = Vec::from_iter(soundest);
-        for table in [self].into_iter().chain(self.by_clients.as_deref()) {
+        for table in [self].into_iter().chain(by_home) {
             for metric in (0..table.metrics.len()).filter(|it| table.roles[*it] != Role::Selected) {
                 best.extend(sound().min_by(|a, b| table.compare_in(row, metric, [*a, *b])));
             }
@@ -109,18 +154,15 @@ fn is_undisturbed(run: &RunView) -> bool {
 /// Judges any two groups of a table's row.
 struct PairJudge<'a> {
     table: &'a GroupTable<'a>,
-    /// Without the percentile that the reader has selected, which must not change the winner.
     chosen: Vec<ChosenMetric>,
     estimator: Estimator<'a>,
 }
 
 impl<'a> PairJudge<'a> {
     fn new(table: &'a GroupTable<'a>, runs: &'a [&'a RunView]) -> PairJudge<'a> {
-        let metrics = table.metrics.iter().cloned().zip(table.roles.iter().copied());
-        let chosen = metrics.map(|(metric, role)| ChosenMetric { metric, role });
         PairJudge {
             table,
-            chosen: chosen.filter(|chosen| chosen.role != Role::Selected).collect(),
+            chosen: table.chosen_metrics(),
             estimator: Estimator::new(runs, &table.metrics, &table.cells, None),
         }
     }

@@ -55,10 +55,12 @@ fn describe_outage(candidate: &GroupCell) -> Option<Clauses> {
     };
     let mut findings = Vec::from_iter(outage.verdict.is_change().then(|| outage.clone()));
     let responses = candidate.judgement.responses.iter().filter(|it| it.verdict.is_change());
-    if let Some(errors) = responses.min_by_key(|it| it.estimate.metric.operation().is_some()) {
-        let is_alike = errors.verdict.outcome() == outage.verdict.outcome();
-        text += &format!(", {} {}", if is_alike { "and" } else { "but" }, errors.describe(""));
-        findings.push(errors.clone());
+    let errors = responses.min_by_key(|it| it.estimate.metric.operation().is_some());
+    let cost = || Conclusion::new(&[candidate.shown_judgement()]).cost().filter(|it| *it != outage);
+    if let Some(other) = errors.or_else(cost) {
+        let is_alike = other.verdict.outcome() == outage.verdict.outcome();
+        text += &format!(", {} {}", if is_alike { "and" } else { "but" }, other.describe(""));
+        findings.push(other.clone());
     }
     Some((Headline::new(text), findings))
 }

@@ -116,7 +116,7 @@ fn sweep_answer(input: HeadlineInput, standings: &[Standings]) -> Option<Compari
 }
 
 /// `throughout`, `from 12 clients on`, or `at 3 clients and 12 clients`. `rows` ascend.
-pub(super) fn describe_rows(grouping: &Grouping, rows: &[usize]) -> String {
+fn describe_rows(grouping: &Grouping, rows: &[usize]) -> String {
     let all = &grouping.rows;
     let is_curve = all.iter().all(|row| row.position.is_some() && row.facet.is_empty());
     match *rows {
@@ -125,9 +125,12 @@ pub(super) fn describe_rows(grouping: &Grouping, rows: &[usize]) -> String {
             format!("from {} on", all[first].label)
         }
         [_, .., last] if is_curve && last + 1 == rows.len() => format!("up to {}", all[last].label),
-        _ => {
-            let labels = Vec::from_iter(rows.iter().map(|row| all[*row].label.as_str()));
-            format!("at {}", join_some_with_and(&labels, MAX_NAMED_ROWS))
-        }
+        _ => list_rows(grouping, rows),
     }
+}
+
+/// `at 3 clients and 12 clients`.
+pub(super) fn list_rows(grouping: &Grouping, rows: &[usize]) -> String {
+    let labels = Vec::from_iter(rows.iter().map(|row| grouping.rows[*row].label.as_str()));
+    format!("at {}", join_some_with_and(&labels, MAX_NAMED_ROWS))
 }

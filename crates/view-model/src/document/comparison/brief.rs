@@ -3,7 +3,7 @@
 use fwit_analysis::grouping::{Grouping, RunApart};
 use fwit_analysis::judgement::series::find_series;
 use fwit_analysis::judgement::standings::Standings;
-use fwit_analysis::judgement::{Metric, Scope, Statistic};
+use fwit_analysis::judgement::{FaultFigure, Metric, Scope, Statistic};
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
@@ -42,6 +42,7 @@ fn brief_table(compared: &Compared) -> Option<Block> {
 fn label_with_unit(metric: &Metric) -> String {
     match (metric.statistic, &metric.scope) {
         (Statistic::Throughput, Scope::All) => "requests/s".into(),
+        (Statistic::Fault(FaultFigure::ThroughputAfter), _) => "requests/s after the fault".into(),
         _ if let Some(group) = &metric.clients => {
             let whole = Metric::new(metric.statistic, metric.scope.clone());
             format!("{}, ms, began on {}", whole.name, group.place)
@@ -114,6 +115,7 @@ fn metric_row(compared: &Compared, metric: &Metric) -> Option<Vec<TableCell>> {
     let label = match (name_of_passes(&compared.subject, metric), metric.statistic) {
         (Some(_), Statistic::Throughput) => "passes/s".into(),
         (Some(_), Statistic::Share(_)) => "failed passes, %".into(),
+        (Some(_), statistic) => format!("pass {}, ms", Metric::new(statistic, Scope::All).name),
         _ => label_with_unit(metric),
     };
     let mut cells = vec![label.into()];

@@ -331,7 +331,7 @@ fn a_run_with_an_outage_is_not_ranked_first() {
     let document = compare(&files, &RunSelection::default());
     assert_eq!(headline(&document), "“broken” had an outage of at least 4 s.");
     assert!(
-        reason(&document).starts_with("Run same, not sticky: reads 4.5× faster, but"),
+        reason(&document).starts_with("None is best in everything: run same, not sticky leads"),
         "{}",
         reason(&document)
     );
@@ -354,11 +354,8 @@ fn the_best_variant_must_lead_by_more_than_the_margin() {
         headline(&compare(&files, &RunSelection::default())).to_owned()
     };
     assert_eq!(headline_with(70), "cache is best: reads 2.0× faster (unconfirmed).");
-    assert_eq!(headline_with(51), "cache is among the best: reads 2.0× faster (unconfirmed).");
-    assert_eq!(
-        headline_with(150),
-        "cache is best: reads 2.0× faster; pool is worse (unconfirmed)."
-    );
+    assert_eq!(headline_with(51), "cache and pool are best: reads 2.0× faster (unconfirmed).");
+    assert_eq!(headline_with(150), "cache is best: reads 2.0× faster (unconfirmed).");
 }
 
 #[test]
