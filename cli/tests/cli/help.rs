@@ -144,7 +144,7 @@ fn every_example_runs() {
             let extra = match line.split(' ').next().unwrap() {
                 "serve" => "--page . --port 0",
                 "gateway" => "--page . --port 0 --page-port 0",
-                "open" => "--page . --no-open",
+                "open" => "--page . --no-open --port 0",
                 "demo" => "--page . --no-open --port 0 --cluster-port 27400 -- --peer-port 27420",
                 "run" | "experiment" if line.contains("n1:2379") => "--sim",
                 "experiment" | "ab" => "--pairs 2 --period 2",

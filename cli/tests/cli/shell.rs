@@ -317,11 +317,13 @@ fn open_serves_page_with_required_headers_and_files() {
     fs::write(folder.path().join("index.html"), "the page").unwrap();
     fs::write(folder.path().join("a b.json"), "the run").unwrap();
     let args = ["open", "a b.json", "--page", ".", "--no-open"];
+    let is_usual_port_free = std::net::TcpListener::bind("127.0.0.1:8737").is_ok();
     let mut child = fwit_command(folder.path(), &args).stdout(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
     let line = lines.next().unwrap().unwrap();
     let (origin, link) = line.strip_prefix("open: http://").unwrap().split_once('/').unwrap();
     assert_eq!(link, "#/open?run=.%2Ffiles%2F0%2Fa%20b.json");
+    assert_eq!(origin.ends_with(":8737"), is_usual_port_free, "{origin}");
     let get = |path: &str| {
         let mut stream = TcpStream::connect(origin).unwrap();
         write!(stream, "GET {path} HTTP/1.1\r\nHost: {origin}\r\nConnection: close\r\n\r\n")

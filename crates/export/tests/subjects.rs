@@ -1,10 +1,12 @@
 //! Comparisons of simulated clusters name the true winner, and keep their subject in every output.
 
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
+use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
+use fwit_export::ReportView;
 use fwit_plan::plan::serialization::parse_plan;
 use fwit_run_file::timeline::{TimelineEvent, TimelineEventKind};
 use fwit_stats::random::RandomStream;
@@ -12,7 +14,8 @@ use fwit_test_support::simulated::simulate_plan;
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::document::{BuiltTabs, Document};
-use fwit_view_model::page::view_state::ResultTab;
+use fwit_view_model::page::route::Route;
+use fwit_view_model::page::view_state::{ResultTab, ResultViewState};
 use serde_json::{Value, json};
 
 const ROUTINGS: [&str; 4] = ["leader", "home", "followers", "nearest"];
@@ -126,6 +129,8 @@ fn a_sweep_names_its_winner_and_the_tiles_show_it() {
         "{:?}",
         tiles(&document)
     );
+    let report = fwit_export::render_html_report(&document);
+    assert_eq!(report.matches("✓ reads from the nearest").count(), 3);
 }
 
 fn tiles(document: &Document) -> Vec<String> {
@@ -168,4 +173,34 @@ fn two_faults_are_compared_by_their_outages() {
     ] {
         assert!(text.contains(&clause) && text.contains("s shorter"), "{text}");
     }
+}
+
+#[test]
+fn a_report_has_its_view_and_names_no_other_source() {
+    let address = "#/compare/b,a?names=%22new%22%3C,old&pairs=x,y&baseline=old";
+    let Route::Compare(runs) = Route::parse(&format!("{address}&from=https://other.example/b,"))
+    else {
+        panic!()
+    };
+    let state = ResultViewState { percentile: Percentile::P99, ..ResultViewState::default() };
+    let report =
+        ReportView { state: state.clone(), compared: Some(runs) }.embed_in("<title>a</title>");
+    let opened = ReportView::of_report(&report).unwrap();
+    assert_eq!(
+        (opened.state, Route::Compare(opened.compared.unwrap())),
+        (state, Route::parse(address))
+    );
+}
+
+#[test]
+fn the_csv_has_the_medians_of_the_groups_of_clients() {
+    let runs = ["leader", "home"].map(|routing| run_with_routing([80.0, 20.0, 20.0], 12, routing));
+    let runs = Vec::from_iter(&runs);
+    let grouping = Grouping::new(&runs, &[], &GroupingChoice::default());
+    let table = GroupTable::new(&grouping, &runs, Measure::Cluster, Percentile::P50, None);
+    let csv = fwit_export::render_groups_csv(&table, "reads").unwrap();
+    let line = csv.lines().rfind(|line| line.contains("read p50 on followers,ms,")).unwrap();
+    let typical_ms: f64 =
+        line.split_once(",ms,").unwrap().1.split(',').next().unwrap().parse().unwrap();
+    assert!((19.0..23.0).contains(&typical_ms) && line.ends_with(",reads"), "{line}");
 }

@@ -120,7 +120,7 @@ impl Estimate {
         }
     }
 
-    pub(crate) fn looks_better(&self) -> bool {
+    pub fn looks_better(&self) -> bool {
         self.ratio != 1.0 && (self.ratio > 1.0) == self.metric.is_higher_better()
     }
 

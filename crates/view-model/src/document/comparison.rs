@@ -7,6 +7,7 @@ mod main_table;
 mod metrics;
 mod subject;
 mod tabs;
+mod winners_table;
 
 use fwit_analysis::checks::{CheckKind, CheckStatus};
 use fwit_analysis::grouping::Grouping;

@@ -54,11 +54,15 @@ fn describe_outage(candidate: &GroupCell) -> Option<Clauses> {
         false => format!("no clear change of the outage ({before} → {after})"),
     };
     let mut findings = Vec::from_iter(outage.verdict.is_change().then(|| outage.clone()));
-    let responses = candidate.judgement.responses.iter().filter(|it| it.verdict.is_change());
-    let errors = responses.min_by_key(|it| it.estimate.metric.operation().is_some());
-    let cost = || Conclusion::new(&[candidate.shown_judgement()]).cost().filter(|it| *it != outage);
-    if let Some(other) = errors.or_else(cost) {
-        let is_alike = other.verdict.outcome() == outage.verdict.outcome();
+    // A tail of the whole run only says whether enough requests were sent during the outage.
+    let conclusion = Conclusion::new(&[candidate.shown_judgement()]);
+    let cost = conclusion.cost().filter(|it| *it != outage && !it.estimate.metric.is_tail());
+    let responses = candidate.judgement.responses.iter();
+    if let Some(other) =
+        responses.min_by_key(|it| it.estimate.metric.operation().is_some()).or(cost)
+    {
+        let is_alike = outage.verdict.is_change()
+            && other.estimate.looks_better() == outage.estimate.looks_better();
         text += &format!(", {} {}", if is_alike { "and" } else { "but" }, other.describe(""));
         findings.push(other.clone());
     }

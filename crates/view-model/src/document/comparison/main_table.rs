@@ -475,7 +475,12 @@ fn side_by_side_cells(figures: &Figures, row: usize, metric: &Metric) -> Vec<Tab
     cells
 }
 
-fn row_heading(compared: &Compared, row: usize, text: &str, is_focused: bool) -> TableCell {
+pub(super) fn row_heading(
+    compared: &Compared,
+    row: usize,
+    text: &str,
+    is_focused: bool,
+) -> TableCell {
     let kind = if is_focused { RowKind::Highlighted } else { RowKind::Plain };
     TableCell {
         opens_row: (compared.shape == Shape::Sweep).then_some(row),
@@ -484,7 +489,7 @@ fn row_heading(compared: &Compared, row: usize, text: &str, is_focused: bool) ->
 }
 
 /// Empty unless one of these runs has failed a check.
-fn checks_cell(compared: &Compared, runs: &[usize]) -> TableCell {
+pub(super) fn checks_cell(compared: &Compared, runs: &[usize]) -> TableCell {
     let mut checks = runs.iter().flat_map(|run| &compared.input.whole_runs[*run].file.checks);
     if checks.any(|check| check.status == CheckStatus::Failed) {
         TableCell::passed_if(false)

@@ -12,6 +12,7 @@ use super::client_groups::client_groups_table;
 use super::main_table::{main_table, metrics_table};
 use super::metrics::{board_metrics, tails_of};
 use super::subject::fault_table;
+use super::winners_table::winners_table;
 use super::{Compared, ComparisonInput, Shape, StyledRuns, chart_pages, run_metadata_table};
 use crate::charts::ChartWithNote;
 use crate::charts::distributions::{
@@ -103,7 +104,7 @@ pub(super) fn sections_of(
 fn summary_sections(compared: &Compared, series: Option<&RunTrend>) -> Vec<Section> {
     let table = match series {
         Some(series) => trend::runs_table(series, false),
-        None => main_table(compared),
+        None => winners_table(compared).unwrap_or_else(|| main_table(compared)),
     };
     let by_clients = client_groups_table(compared).filter(|_| series.is_none());
     // The table of groups has neither the errors nor the flows of an API.
