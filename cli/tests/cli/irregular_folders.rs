@@ -249,9 +249,9 @@ fn a_baseline_leaves_the_runs_apart_that_fit_no_group() {
 }
 
 #[test]
-fn a_grid_shows_its_rates_and_names_its_largest_gain_beside_a_loss() {
+fn a_grid_shows_its_rates_and_names_its_winner() {
     let text = compare(&grid_of_servers(), "");
-    assert!(text.contains("fir is up to") && text.contains("oak is up to 3.5× faster"), "{text}");
+    assert!(text.contains("oak is best throughout") && text.contains("p50 3.5× faster"), "{text}");
     assert!(text.contains("8 clients 160 24.0 560"), "{text}");
 }
 

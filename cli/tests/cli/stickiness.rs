@@ -27,18 +27,18 @@ fn every_kind_of_result_has_the_gain_and_the_price() {
         ),
     );
 
-    let trade_off = ["reads even out at", "but throughput", "read p50 on followers", "spread"];
+    let trade_off = ["reads even out at", "but throughput", "on followers", "spread"];
     assert_has("compare a.json b.json", &trade_off);
     assert_has(
         &format!("{LOAD} --vary sticky=false,true --repeat 3 -o repeats"),
-        &["faster for all clients, but split into", "throughput is"],
+        &["reads even out at", "throughput is"],
     );
     assert_has("experiment 'saturated leader' --period 8s -o experiment.json", &trade_off);
     assert_has("compare b.json a.json", &["faster for all clients, but split into"]);
     assert_has("compare a.json b.json c.json", &["of the reads are stale", "not checked"]);
     assert_has(
         &format!("{LOAD} --vary clients=12,24 --vary sticky=false,true -o sweep"),
-        &["reads on followers up to", "but reads less even"],
+        &["some clients' reads up to", "but reads more even"],
     );
 
     let json: Value = serde_json::from_str(&run(&folder, "compare a.json b.json --json")).unwrap();

@@ -17,7 +17,9 @@ pub use self::dimensions::Dimension;
 pub use self::layout::{
     GroupRow, Grouping, GroupingChoice, ListReason, NO_DIMENSION, RunApart, RunList,
 };
-pub use self::names::{GIVEN_FOLDER_END, entry_path, order_of_names, source_path};
+pub use self::names::{
+    GIVEN_FOLDER_END, entry_path, order_of_names, source_path, without_common_words,
+};
 
 /// Maximum length of a run's name in a comparison.
 pub const MAX_NAME_CHARS: usize = 32;

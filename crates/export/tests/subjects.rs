@@ -120,7 +120,7 @@ fn a_sweep_names_its_winner_and_the_tiles_show_it() {
     let runs = Vec::from_iter(runs);
     let document = compare(&Vec::from_iter(&runs), BuiltTabs::All);
     assert!(
-        document.headline.text.contains("nearest nodes is best throughout"),
+        document.headline.text.contains("nearest nodes are best throughout"),
         "{:?}",
         document.headline
     );
@@ -171,7 +171,7 @@ fn two_faults_are_compared_by_their_outages() {
         fwit_export::render_markdown_summary(&document),
         fwit_export::render_html_report(&document),
     ] {
-        assert!(text.contains(&clause) && text.contains("s shorter"), "{text}");
+        assert!(text.contains("the outage lasts") && text.contains("s shorter"), "{text}");
     }
 }
 

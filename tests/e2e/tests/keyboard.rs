@@ -64,7 +64,7 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     keys.press_combination(&[Key::Enter]).unwrap();
     keys.tab_to("Export").unwrap();
     keys.press_combination(&[Key::Enter]).unwrap();
-    keys.tab_to("Markdown").unwrap();
+    keys.tab_to("Save Markdown").unwrap();
     keys.press_combination(&[Key::Enter]).unwrap();
     browser.wait_for("saved.length === 1", RUN_TIMEOUT).unwrap();
 

@@ -72,7 +72,7 @@ fn join(tokens: &[&str]) -> String {
 }
 
 /// Without the first and last words that all share. A number keeps its last word.
-pub(super) fn without_common_words(names: &[String]) -> Vec<String> {
+pub fn without_common_words(names: &[String]) -> Vec<String> {
     let mut all = Vec::from_iter(names.iter().map(|name| tokens(name, Boundary::Separator)));
     let has_letter = |words: &[&str]| words.concat().contains(char::is_alphabetic);
     let Some(mut first) = all.first().cloned() else { return Vec::new() };

@@ -218,11 +218,11 @@ impl Metric {
 
     /// `reads` for their median, and otherwise its name.
     pub fn subject(&self) -> String {
-        if let Some(group) = self.clients.as_ref().filter(|_| self.is_typical_latency()) {
+        // The group's place is only where its clients began, which needs more room than a headline has.
+        if self.clients.is_some() && self.is_typical_latency() {
             return format!(
-                "{} of clients that began on {}",
-                Metric::new(self.statistic, self.scope.clone()).subject(),
-                group.place
+                "some clients' {}",
+                Metric::new(self.statistic, self.scope.clone()).subject()
             );
         }
         match &self.scope {

@@ -82,8 +82,9 @@ impl Standings {
     fn find_lead(&self, order: &[usize]) -> Lead {
         let is_unbeaten = |variant: &usize| self.rivals_ahead_of(*variant).next().is_none();
         let best = Vec::from_iter(order.iter().copied().filter(is_unbeaten));
-        // A variant that is comparable with no other is unbeaten too.
-        if self.advantages.iter().any(|advantage| best.contains(&advantage.variant)) {
+        // A variant that is comparable with no other is unbeaten too, and other responses prove no lead.
+        let is_lead = |it: &Advantage| best.contains(&it.variant) && it.cost.verdict.is_change();
+        if self.advantages.iter().any(is_lead) {
             return Lead::Best(best);
         }
         self.find_trade_off().map_or(Lead::Nobody, Lead::TradeOff)

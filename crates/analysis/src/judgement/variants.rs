@@ -1,6 +1,7 @@
 //! The headline of several variants at one load: the winner, the trade-off, or else the most
 //! important change against the baseline.
 
+use fwit_plan::plan::ReadRouting;
 use fwit_quantities::sides::Sides;
 use fwit_run_file::text_format::{format_percent, join_some_with_and};
 
@@ -50,17 +51,19 @@ impl<'a> Variants<'a> {
     /// `A is best`, or `A and B are best`.
     pub fn describe_best(&self, best: &[usize]) -> String {
         let names = Vec::from_iter(best.iter().map(|variant| self.names[*variant].as_str()));
-        let verb = if best.len() == 1 { "is" } else { "are" };
+        let is_singular =
+            matches!(names[..], [name] if ReadRouting::all_labels().all(|reads| reads != name));
+        let verb = if is_singular { "is" } else { "are" };
         format!("{} {verb} best", join_some_with_and(&names, MAX_NAMED_WINNERS))
     }
 
-    /// `, but 2 % of its reads are stale`. Empty without stale reads.
+    /// `, but 2 % of the reads are stale`. Empty without stale reads.
     pub fn describe_stale_reads(&self, best: &[usize]) -> String {
         let shares =
             best.iter().filter_map(|variant| Some((*variant, *self.stale_shares.get(*variant)?)));
         match shares.filter(|(_, share)| *share > 0.0).max_by(|(_, a), (_, b)| a.total_cmp(b)) {
             Some((_, share)) if best.len() == 1 => {
-                format!(", but {} of its reads are stale", format_percent(share))
+                format!(", but {} of the reads are stale", format_percent(share))
             }
             Some((variant, share)) => {
                 format!(

@@ -124,7 +124,7 @@ fn own_figures_answer(table: &GroupTable) -> Option<ComparisonAnswer> {
     Some(ComparisonAnswer::new(headline, ONLY_ROW, group))
 }
 
-/// The last of three groups, if only it routes its reads. Unless one of them leads, it is
+/// The last of three groups, if only it routes its reads. Unless one of them is best, it is
 /// compared with the first.
 pub(crate) fn added_routing(
     HeadlineInput { table, whole_runs, .. }: HeadlineInput,

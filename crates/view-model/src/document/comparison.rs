@@ -405,8 +405,10 @@ fn displayed_headline(compared: &Compared) -> Headline {
             name: &grouping.names[group],
             runs: runs_by_group[group].iter().map(|run| input.whole_runs[*run]).collect(),
         });
-        // The page shows only the first sentence, which a failed check has given to the verdict.
-        let is_first = compared.shape == Shape::Pair && headline.failure().is_none();
+        // The page shows only the first sentence. Groups of clients and a failed check need it.
+        let is_first = compared.shape == Shape::Pair
+            && compared.subject != Subject::ClientGroups
+            && headline.failure().is_none();
         let reason = is_first.then(|| std::mem::take(&mut headline.reason));
         headline.add_reason(describe_changes(&sides));
         headline.add_reason(reason.filter(|reason| !reason.is_empty()));

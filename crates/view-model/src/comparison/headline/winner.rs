@@ -7,7 +7,7 @@ use fwit_analysis::judgement::standings::{Lead, Standings};
 use fwit_analysis::judgement::variants::{Variants, describe_findings};
 use fwit_quantities::units::capitalize;
 
-use super::{ComparisonAnswer, describe_other_load, is_unfiltered};
+use super::{ComparisonAnswer, added_routing, describe_other_load, is_unfiltered};
 use crate::comparison::input::HeadlineInput;
 use crate::number_format::join_some_with_and;
 use crate::run::read_routing::StaleReads;
@@ -24,6 +24,8 @@ pub(super) fn winner_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
     }
     let standings = table.standings(runs, whole_runs, measure);
     let answer = match &standings[..] {
+        // The trade-off of an added routing is stated against the first run.
+        [only] if only.best().len() != 1 && added_routing(input).is_some() => return None,
         [only] => answer_in_row(input, 0, only)?,
         _ => sweep_answer(input, &standings)?,
     };

@@ -1,6 +1,6 @@
 //! The tables of a comparison in Markdown and the terminal. They fit 80 columns.
 
-use fwit_analysis::grouping::{Grouping, RunApart};
+use fwit_analysis::grouping::{Grouping, RunApart, without_common_words};
 use fwit_analysis::judgement::series::find_series;
 use fwit_analysis::judgement::standings::Standings;
 use fwit_analysis::judgement::{FaultFigure, Metric, Scope, Statistic};
@@ -82,7 +82,8 @@ fn metrics_of(compared: &Compared, further: impl IntoIterator<Item = Metric>) ->
 fn pair_table(compared: &Compared) -> DocumentTable {
     let figures = &compared.figures;
     let has_candidate = figures.styles.len() > CANDIDATE;
-    let mut headers = vec![text_column("")];
+    let is_never_cut = figures.table.by_clients.is_some();
+    let mut headers = vec![ColumnHeader { is_never_cut, ..text_column("") }];
     headers.extend(group_columns(compared));
     headers.push(number_column(if has_candidate { "change" } else { "range" }));
     headers.push(interval_column("95 % CI"));
@@ -91,7 +92,8 @@ fn pair_table(compared: &Compared) -> DocumentTable {
     let flows = compared.input.runs.iter().flat_map(|run| &run.file.flows);
     let durations =
         flows.map(|flow| Metric::new(figures.table.displayed, Scope::Operation(flow.name.clone())));
-    let general = board_metrics(compared.input, figures.table, compared.shape);
+    let mut general = board_metrics(compared.input, figures.table, compared.shape);
+    general.retain(|metric| !compared.board_metrics.contains(metric));
     let metrics = metrics_of(
         compared,
         general.into_iter().chain(tail).chain(durations).chain([error_metric()]),
@@ -132,8 +134,14 @@ fn metric_row(compared: &Compared, metric: &Metric) -> Option<Vec<TableCell>> {
     Some(cells)
 }
 
-fn group_columns<'a>(compared: &'a Compared) -> impl Iterator<Item = ColumnHeader> + 'a {
-    compared.figures.styles.iter().map(|style| number_column(&style.name))
+/// Long names lose the words that all share, so that the terminal need not cut them.
+fn group_columns(compared: &Compared) -> Vec<ColumnHeader> {
+    const MAX_NAMES_CHARS: usize = 45;
+    let mut names = Vec::from_iter(compared.figures.styles.iter().map(|style| style.name.clone()));
+    if names.len() > 1 && names.concat().chars().count() > MAX_NAMES_CHARS {
+        names = without_common_words(&names);
+    }
+    names.iter().map(|name| number_column(name)).collect()
 }
 
 /// One line for each row: every group's value of the headline's metric, and what fits of the others.
