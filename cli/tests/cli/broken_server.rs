@@ -36,7 +36,7 @@ pub enum ServerDefect {
     /// Returns wrong values only in the first second.
     WrongValuesAtFirst,
     WritesConflict,
-    /// Responds with 500 to reads of keys that end with 7.
+    /// Responds with 500 to reads of the key that was written first.
     UnreadableKeys,
     /// Acknowledges every `n`th event without delivering it.
     DropsEvents(u32),
@@ -79,6 +79,8 @@ struct ServerState {
     defect: ServerDefect,
     /// All values of each key, the oldest first.
     items: HashMap<String, Vec<String>>,
+    /// Empty before the first write. Each run draws its own keys.
+    first_key: String,
     /// `None` for an event that was dropped.
     events: Vec<Option<String>>,
     writes: u32,
@@ -125,6 +127,9 @@ impl BrokenServer {
             }
             ("items", defect) if !body.is_empty() => {
                 state.writes += 1;
+                if state.writes == 1 {
+                    state.first_key = key.into();
+                }
                 match defect {
                     ServerDefect::WritesFail(n) if state.writes % 10 < n => return error,
                     ServerDefect::WritesConflict => return (409, "{}".into()),
@@ -134,7 +139,7 @@ impl BrokenServer {
                 "{}".into()
             }
             ("items", defect) => match (state.items.get(key), defect) {
-                (_, ServerDefect::UnreadableKeys) if key.ends_with('7') => return error,
+                (_, ServerDefect::UnreadableKeys) if key == state.first_key => return error,
                 (None, _) | (_, ServerDefect::ReadsFindNothing) => return (404, "{}".into()),
                 (_, ServerDefect::WrongValuesAtFirst) if second == 0 => "corrupted".into(),
                 (_, ServerDefect::WrongValues) => "a value that nobody wrote".into(),
