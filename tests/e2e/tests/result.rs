@@ -82,9 +82,13 @@ fn selection_and_all_exports_match_native_output() {
     browser.eval(catch, &[]).unwrap();
     for (i, export_format) in ExportFormat::ALL.into_iter().enumerate() {
         browser.eval("document.querySelectorAll('.acts .menu:has(.submenu), .submenu').forEach((menu) => menu.open = true);", &[]).unwrap();
+        let item = match export_format {
+            ExportFormat::HtmlReport => "Save report (HTML)",
+            ExportFormat::Markdown => "Save Markdown",
+            other => other.label(),
+        };
         let label = format!(
-            "[...document.querySelectorAll('.menu-item')].find((b) => b.innerText.startsWith({:?}) && !b.disabled)",
-            export_format.label()
+            "[...document.querySelectorAll('.menu-item')].find((b) => b.innerText.startsWith({item:?}) && !b.disabled)",
         );
         browser.wait_for(&label, RUN_TIMEOUT).unwrap();
         browser.eval(&format!("{label}.click();"), &[]).unwrap();
@@ -93,7 +97,9 @@ fn selection_and_all_exports_match_native_output() {
         let expected_export =
             export_run(export_format, &file, &view, &ExportSelection::default()).unwrap();
         println!("{}: {} bytes", expected_export.name, expected_export.text.len());
-        assert!(text.as_str() == Some(&expected_export.text), "{}", export_format.label());
+        // The page's report also has the state of its view, in its data.
+        let shown = |text: &str| text.split("<script").next().map(String::from);
+        assert!(text.as_str().and_then(shown) == shown(&expected_export.text), "{item}");
     }
     assert_hdrhistogram_libraries_agree(&file, &view);
 }

@@ -226,6 +226,10 @@ fn change_form(
             let curl = format!("curl -H 'Authorization: Bearer {TOKEN}' {url}/items");
             fill_field(browser, BOX, &format!("{curl}\n{curl} --json '{{}}'\n{curl}/17 -X DELETE"));
             *token_url = url.into();
+            wait_until_read(browser);
+            let choose = "[...document.querySelectorAll('button')].find((b) => b.innerText.startsWith(args[0]))?.click();";
+            let answer = if change == 2 { "As a mix" } else { "In this order" };
+            browser.eval(choose, &[answer.into()]).unwrap();
         }
         4 => fill_field(browser, BOX, &box_text(browser).replace(other, url)),
         5 => fill_field(
