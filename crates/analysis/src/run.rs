@@ -17,6 +17,7 @@ mod heat_map;
 pub mod intervals;
 pub mod latency_groups;
 pub mod link;
+pub mod live_second;
 pub(crate) mod measured_seconds;
 pub mod memory_growth;
 pub mod merge;

@@ -292,6 +292,9 @@ impl Recorder {
             {
                 home.timeouts = home.timeouts.saturating_add(1);
             }
+            if sample.outcome == RequestOutcome::Timeout {
+                self.record_home_in_second(sample, None);
+            }
             self.record_node_failure(sample.done, sample.first_node);
             if let Some(second) = self.second_tally_mut(sample.done) {
                 let latency = sample.done.since(sample.issued);
@@ -453,6 +456,7 @@ impl Recorder {
             |op| &mut op.cluster,
             cluster_latency.0,
         );
+        self.record_home_in_second(sample, Some(cluster_latency));
         self.record_node_success(sample.done, sample.first_node, cluster_latency);
         self.record_at_responding_node(sample, &parts, wire);
         if let Some(second) = self.second_tally_mut(sample.done) {

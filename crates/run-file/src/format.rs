@@ -40,8 +40,8 @@ use crate::workload::{CleanupResult, LoginResult};
 
 pub use self::homes::{HomeLatency, HomeRecord};
 pub use self::series::{
-    FlowSecondStats, NodeSecondStats, OperationSecondStats, PerSecondRecord, SeriesResolution,
-    TimeSeriesRecord,
+    FlowSecondStats, HomeSecondStats, NodeSecondStats, OperationSecondStats, PerSecondRecord,
+    SeriesResolution, TimeSeriesRecord,
 };
 pub use self::totals::{
     CensoredLatencyRecord, LatencyBreakdownRecord, LatencyRecord, NodeCountsRecord, OutcomeCounts,
@@ -55,6 +55,9 @@ pub const RUN_FORMAT_VERSION: u32 = 5;
 /// The maximum number of buckets for all seconds together: about 130 MB of memory, and at most 110
 /// MB of a run file. A day with 400 requests per second needs fewer.
 pub const MAX_SERIES_BUCKETS: usize = 16_000_000;
+/// The same for the seconds' latencies by home node. They have their own limit, so that they never
+/// shorten the others.
+pub const MAX_HOME_SERIES_BUCKETS: usize = MAX_SERIES_BUCKETS / 4;
 
 /// A run, in the format of its file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use crate::run::fault_phases::FaultPhases;
 use crate::run::flows::{has_only_flows, leading_flow};
-use crate::run::view::RunView;
+use crate::run::view::{RunView, TimelineEventKind};
 
 /// Of several, the first applies.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,6 +28,16 @@ impl Subject {
             Subject::ClientGroups
         } else {
             Subject::Operations
+        }
+    }
+
+    /// The faults of a run in progress have no phases yet.
+    pub fn of_live_run(run: &RunView) -> Subject {
+        let mut events = run.file.timeline.iter();
+        if !run.outages.is_empty() && events.any(|event| event.kind == TimelineEventKind::Fault) {
+            Subject::Outage
+        } else {
+            Subject::of(&[run])
         }
     }
 }

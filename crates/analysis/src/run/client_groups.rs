@@ -13,9 +13,11 @@ use fwit_run_file::format::{EstimatedValues, HomeRecord, OutcomeCounts, RunFile}
 use fwit_run_file::text_format::join_with_and;
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::recorded::{average_homes, recorded_homes};
+pub(crate) use self::recorded::{average_homes, homes_in_seconds, recorded_homes};
 pub use self::sample::{LatencySample, Median, MissingSpread, Requests, Spread};
 pub(super) use self::sample::{has_unlike_operations, list_operations};
+use super::outages::find_outages;
+use super::selection::RunSelection;
 
 /// What a link says if only the medians of its home nodes are exact.
 pub(super) const OMITTED_TAILS_LABEL: &str = "details of latencies by home node";
@@ -59,6 +61,8 @@ pub struct ClientGroups {
     /// The file lacks the homes' own latencies. All clients used one node, so each home has those of all.
     is_assumed: bool,
     has_coarse_tails: bool,
+    /// Seconds are selected, but the file has the homes' latencies only for all its seconds together.
+    ignores_seconds: bool,
     /// Whether each client sends its reads to several nodes in turn.
     alternates_reads: bool,
     /// The kinds whose operations have different latencies. They have no median for a group.
@@ -69,8 +73,12 @@ pub struct ClientGroups {
 
 impl ClientGroups {
     pub fn from_run(file: &RunFile, is_steady: bool) -> ClientGroups {
+        ClientGroups::ungrouped(file, is_steady).with_groups()
+    }
+
+    fn ungrouped(file: &RunFile, is_steady: bool) -> ClientGroups {
         let leader = file.nodes.iter().find(|node| node.leads == Some(true));
-        let ungrouped = ClientGroups {
+        ClientGroups {
             is_assumed: file.estimated.contains(&EstimatedValues::Homes),
             homes: file.homes.clone(),
             leader: leader.map(|node| node.name.clone()),
@@ -78,16 +86,39 @@ impl ClientGroups {
             has_coarse_tails: file.left_out.iter().any(|label| label == OMITTED_TAILS_LABEL),
             alternates_reads: file.plan.read_from.is_some_and(ReadRouting::spreads_reads),
             ..ClientGroups::default()
-        };
-        ungrouped.with_groups()
+        }
+    }
+
+    /// Of the selected operations in the whole run, whichever seconds are selected. Latencies by home
+    /// node are not split by the first hop, so selected nodes have no groups.
+    pub(super) fn of_all_seconds(file: &RunFile, selection: &RunSelection) -> ClientGroups {
+        if file.homes.is_empty() || !selection.nodes.is_empty() {
+            return ClientGroups::default();
+        }
+        let is_steady =
+            has_steady_conditions(file, error_share_of(file)) && find_outages(file).is_empty();
+        let mut clients = ClientGroups::ungrouped(file, is_steady);
+        for home in &mut clients.homes {
+            home.latency.retain(|latency| selection.includes_operation(&latency.op, latency.kind));
+        }
+        clients.with_groups()
+    }
+
+    /// The groups belong to the run, so some of its seconds have the same, however few their
+    /// requests are. Only a run without steady conditions has other groups in each `part`.
+    pub(super) fn in_seconds(self, part: ClientGroups) -> ClientGroups {
+        match (self.is_steady, part.is_known()) {
+            (true, true) => ClientGroups { homes: part.homes, ..self },
+            (true, false) => ClientGroups { ignores_seconds: true, ..self },
+            (false, _) => part,
+        }
     }
 
     /// A period's outages are not analysed, so any fault counts as one.
     pub fn from_period(file: &RunFile) -> ClientGroups {
-        let total: OutcomeCounts = file.counts.iter().map(|record| &record.counts).sum();
         ClientGroups::from_run(
             file,
-            file.faults.is_empty() && has_steady_conditions(file, total.error_share()),
+            file.faults.is_empty() && has_steady_conditions(file, error_share_of(file)),
         )
     }
 
@@ -100,6 +131,7 @@ impl ClientGroups {
             leader: common_leader(repeats).cloned(),
             is_steady: repeats.iter().all(|run| run.is_steady),
             is_assumed: repeats.iter().any(|run| run.is_assumed),
+            ignores_seconds: repeats.iter().any(|run| run.ignores_seconds),
             has_coarse_tails: repeats.iter().any(|run| run.has_coarse_tails),
             alternates_reads: repeats.iter().all(|run| run.alternates_reads),
             ..ClientGroups::default()
@@ -152,9 +184,19 @@ impl ClientGroups {
         matches!(requests, Requests::Kind(kind) if self.unlike_kinds.contains(&kind))
     }
 
-    /// Empty unless they were measured.
+    /// Whether it has the requests of the whole run in place of those of the selected seconds.
+    pub fn ignores_seconds(&self) -> bool {
+        self.ignores_seconds
+    }
+
+    /// Whether some median of all clients is replaced by several.
+    pub fn splits_medians(&self) -> bool {
+        self.has_groups() || self.peaks_us(Requests::READS).is_some()
+    }
+
+    /// Empty unless they were measured, in the selected seconds.
     pub fn homes(&self) -> &[HomeRecord] {
-        if self.is_assumed { &[] } else { &self.homes }
+        if self.is_assumed || self.ignores_seconds { &[] } else { &self.homes }
     }
 
     pub(crate) fn is_steady(&self) -> bool {
@@ -297,6 +339,10 @@ pub fn format_medians_ms(ascending_us: &[f64]) -> String {
         [low, high] => format!("{} or {}", ms(low), ms(high)),
         [low, .., high] => format!("{} to {}", ms(low), ms(high)),
     }
+}
+
+fn error_share_of(file: &RunFile) -> f64 {
+    file.counts.iter().map(|record| &record.counts).sum::<OutcomeCounts>().error_share()
 }
 
 /// Whether a run had one load, one leader and few errors.

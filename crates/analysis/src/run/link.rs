@@ -132,6 +132,13 @@ pub struct LinkOptions {
     pub is_summary: bool,
 }
 
+impl LinkOptions {
+    /// `false` if the whole run is shown.
+    fn selects_second(&self, t_s: u32) -> bool {
+        self.selection.seconds.is_some_and(|(from, to)| (from..to).contains(&t_s))
+    }
+}
+
 impl Default for LinkOptions {
     fn default() -> LinkOptions {
         LinkOptions {

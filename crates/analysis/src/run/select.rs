@@ -15,9 +15,9 @@ use fwit_run_file::measurements::{ALL_NODES, Measurements, RunPhase};
 use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize};
 
-use super::client_groups::ClientGroups;
+use super::client_groups::{ClientGroups, homes_in_seconds};
 use super::flows::select_passes;
-use super::measured_seconds::{end_of_series_s, first_measured_second};
+use super::measured_seconds::{end_of_series_s, first_measured_second, seconds_between};
 use super::operation_aliases::{OperationAliases, applicable_aliases, rename_operations};
 use super::row_figures::add_sparse_to_histogram;
 use super::summary;
@@ -67,6 +67,8 @@ fn extract_selection_with_view(
     }
     if let Some((from, to)) = counted_seconds(file, selection) {
         view.by_node = node_rows_for_time_range(file, selection, from, to);
+        view.client_groups =
+            ClientGroups::of_all_seconds(file, selection).in_seconds(view.client_groups);
     }
     view.buckets = build_time_buckets(file, selection, grid);
     view.faults = super::fault_phases::list_fault_phases(file, selection);
@@ -104,9 +106,12 @@ pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
             second.parts.fill(0);
         }
     }
-    // Latencies by home node are split neither by time nor by the first hop.
-    let has_homes = selection.seconds.is_none() && selection.nodes.is_empty();
-    part.homes = if has_homes { file.homes.clone() } else { Vec::new() };
+    part.homes = match counted_seconds(file, selection) {
+        // Latencies by home node are not split by the first hop.
+        _ if !selection.nodes.is_empty() => Vec::new(),
+        Some((from, to)) => homes_in_seconds(file, seconds_between(file, from, to), selection),
+        None => file.homes.clone(),
+    };
     for home in &mut part.homes {
         home.latency.retain(|latency| selection.includes_operation(&latency.op, latency.kind));
     }

@@ -238,13 +238,8 @@ fn summarize_operation_kind(
 
 /// A second of a run in progress.
 pub fn build_live_second_view(cell: &PerSecondRecord, file: &RunFile) -> PerSecondView {
-    let kind_medians_us = [OperationKind::Read, OperationKind::Write].map(|kind| {
-        let mut latencies = SparseHistogram::default();
-        let ops = file.operations.iter().filter(|op| op.kind == kind);
-        ops.filter_map(|op| cell.ops.get(&op.name)).for_each(|op| latencies.merge(&op.cluster));
-        u32::try_from(latencies.value_at_quantile(0.5)?).ok()
-    });
-    PerSecondView { kind_medians_us, ..build_second_view(cell, &cell.sum_over_operations()) }
+    let live = super::live_second::LiveSecond::new(cell, file);
+    PerSecondView { live, ..build_second_view(cell, &cell.sum_over_operations()) }
 }
 
 /// A second of a run, with the sum of its operations.

@@ -6,11 +6,12 @@ use std::sync::Arc;
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::Measure;
-use fwit_run_file::format::{NodeSecondStats, PerSecondRecord, RunFile};
+use fwit_run_file::format::{HomeRecord, NodeSecondStats, PerSecondRecord, RunFile};
 use fwit_run_file::percentiles::{PERCENTILES, Percentile};
-use fwit_stats::sparse::{SparseHistogram, bucket_index};
+use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize};
 
+use super::client_groups::{ClientGroup, ClientGroups, LatencySample, Requests, homes_in_seconds};
 use super::flows::{PassBucket, build_pass_buckets};
 use super::measured_seconds::{end_of_series_s, seconds_between};
 use super::second_histograms::{SPLIT_KINDS, split_kind_index};
@@ -40,9 +41,9 @@ pub struct TimeBucket {
     response_us: [Option<u32>; 5],
     /// Cluster latencies of reads and of writes at [`PERCENTILES`], µs.
     by_kind_us: [[Option<u32>; 5]; 2],
-    /// The medians below and above [`TimeBuckets::client_gap`], µs.
+    /// One for each of [`TimeBuckets::client_groups`], µs. Empty if the file lacks them.
     #[serde(default)]
-    pub group_medians_us: [Option<u32>; 2],
+    pub group_medians_us: Vec<Option<f64>>,
     /// Mean cluster latency, µs. Only with [`BucketLatency::Mean`].
     pub mean_us: Option<f64>,
     /// Empty unless the latencies are [`BucketLatency::Histograms`].
@@ -96,9 +97,23 @@ pub struct TimeBuckets {
     /// Whether the file lacks the seconds of the selected nodes. The buckets then cover all nodes.
     pub ignores_nodes: bool,
     #[serde(default)]
-    pub client_gap: Option<ClientGap>,
+    pub client_groups: Vec<ChartedGroup>,
     #[serde(default)]
     pub passes: Vec<PassBucket>,
+}
+
+impl TimeBuckets {
+    /// Of the group with this index. It is that of the whole run if the bucket has none of its own.
+    pub fn group_median_us(&self, index: usize, bucket: &TimeBucket) -> Option<f64> {
+        match bucket.group_medians_us.get(index) {
+            Some(own) => *own,
+            None => self.client_groups.get(index)?.median_us,
+        }
+    }
+
+    pub fn lacks_groups_over_time(&self) -> bool {
+        self.list.iter().any(|bucket| bucket.group_medians_us.len() < self.client_groups.len())
+    }
 }
 
 fn percentiles_us(histogram: &SparseHistogram) -> [Option<u32>; 5] {
@@ -165,83 +180,34 @@ impl BucketGrid {
     }
 }
 
-// Separates fast from slow clients, so that a chart can draw a median for each group.
-
-/// Clients are drawn as a fast and a slow group if their means have a gap of this factor.
-const MIN_CLIENT_GAP_RATIO: f64 = 1.5;
-
-/// A latency that separates fast from slow clients.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "(OperationKind, u64)", into = "(OperationKind, u64)")]
-pub struct ClientGap {
-    /// Reads or writes.
-    pub kind: OperationKind,
-    pub cut_us: u64,
+/// A group of clients that has its own line, because a median of all would jump between the groups.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ChartedGroup {
+    /// `None` for all requests.
+    pub kind: Option<OperationKind>,
+    pub group: ClientGroup,
+    /// Of the whole run, µs.
+    pub median_us: Option<f64>,
 }
 
-impl From<(OperationKind, u64)> for ClientGap {
-    fn from((kind, cut_us): (OperationKind, u64)) -> ClientGap {
-        ClientGap { kind, cut_us }
-    }
-}
-
-impl From<ClientGap> for (OperationKind, u64) {
-    fn from(gap: ClientGap) -> (OperationKind, u64) {
-        (gap.kind, gap.cut_us)
-    }
-}
-
-impl ClientGap {
-    /// The gap in the reads, or else that in the writes.
-    fn find(file: &RunFile) -> Option<ClientGap> {
-        SPLIT_KINDS
-            .into_iter()
-            .find_map(|kind| Some(ClientGap { kind, cut_us: widest_client_gap_us(file, kind)? }))
-    }
-
-    /// The medians of the selected requests that took up to `cut_us`, and of the slower ones.
-    fn medians_around_us(
-        self,
-        file: &RunFile,
-        selection: &RunSelection,
-        seconds: &[PerSecondRecord],
-    ) -> [Option<u32>; 2] {
-        let ClientGap { kind, cut_us } = self;
-        let last_fast_bucket = bucket_index(cut_us);
-        let mut fast = SparseHistogram::default();
-        let mut slow = SparseHistogram::default();
-        let of_kind = file.operations.iter().filter(|op| op.kind == kind);
-        for op in of_kind.filter(|op| selection.includes_operation(&op.name, kind)) {
-            let stats = seconds.iter().filter_map(|second| second.ops.get(&op.name));
-            for &(bucket, count) in stats.flat_map(|stats| stats.cluster.bucket_counts()) {
-                let side = if bucket > last_fast_bucket { &mut slow } else { &mut fast };
-                side.add_to_bucket(bucket, count);
+impl ChartedGroup {
+    /// Those of all requests, of reads and of writes.
+    pub fn list(clients: &ClientGroups) -> Vec<ChartedGroup> {
+        let mut list = Vec::new();
+        for kind in [None].into_iter().chain(SPLIT_KINDS.map(Some)) {
+            for group in clients.groups_of(Requests::of_kind(kind)) {
+                let charted = ChartedGroup { kind, group: group.clone(), median_us: None };
+                let median_us = charted.median_among_us(clients.homes());
+                list.push(ChartedGroup { median_us, ..charted });
             }
         }
-        [fast, slow].map(|side| side.value_at_quantile(0.5).and_then(|us| us.try_into().ok()))
+        list
     }
-}
 
-/// The geometric middle of the widest gap between the clients' means, if that is wide enough.
-fn widest_client_gap_us(file: &RunFile, kind: OperationKind) -> Option<u64> {
-    let mut means = Vec::new();
-    for client in &file.clients {
-        let mut sum_us = 0.0;
-        let mut count = 0.0;
-        let of_kind = file.operations.iter().filter(|op| op.kind == kind);
-        for stats in of_kind.filter_map(|op| client.ops.get(&op.name)) {
-            sum_us += stats.mean_us * stats.count as f64;
-            count += stats.count as f64;
-        }
-        let mean_us: f64 = sum_us / count;
-        if mean_us > 0.0 {
-            means.push(mean_us);
-        }
+    fn median_among_us(&self, homes: &[HomeRecord]) -> Option<f64> {
+        let own = homes.iter().filter(|home| self.group.homes.contains(&home.node));
+        LatencySample::new(own, Requests::of_kind(self.kind)).quantile_us(0.5)
     }
-    means.sort_unstable_by(f64::total_cmp);
-    let ratio = |&[fast, slow]: &[f64; 2]| slow / fast;
-    let &[fast, slow] = means.array_windows::<2>().max_by(|a, b| ratio(a).total_cmp(&ratio(b)))?;
-    (slow >= MIN_CLIENT_GAP_RATIO * fast).then(|| (fast * slow).sqrt() as u64)
 }
 
 /// Sums the selected requests. Buckets are aligned with the start of the selected seconds, or else
@@ -264,8 +230,7 @@ pub fn build_time_buckets(
     } else {
         BucketLatency::HighestReported
     };
-    let may_split_clients = latency == BucketLatency::Histograms && selection.ops.is_empty();
-    let client_gap = if may_split_clients { ClientGap::find(file) } else { None };
+    let client_groups = ChartedGroup::list(&ClientGroups::of_all_seconds(file, selection));
 
     let mut list = Vec::new();
     for BucketSpan { from_s, length_s, duration_s, inside } in list_spans(file, selection, &grid) {
@@ -273,8 +238,10 @@ pub fn build_time_buckets(
         if latency == BucketLatency::Histograms {
             bucket.set_histograms(LatencyHistograms::from_seconds(file, inside, ops));
         }
-        if let Some(gap) = client_gap {
-            bucket.group_medians_us = gap.medians_around_us(file, selection, inside);
+        if !client_groups.is_empty() {
+            let homes = homes_in_seconds(file, inside, selection);
+            let known = client_groups.iter().filter(|_| !homes.is_empty());
+            bucket.group_medians_us = known.map(|group| group.median_among_us(&homes)).collect();
         }
         list.push(TimeBucket { from_s, length_s, ..bucket });
     }
@@ -286,7 +253,7 @@ pub fn build_time_buckets(
         grid.width_s,
         selection,
     );
-    TimeBuckets { passes, grid, list, latency, ignores_operations, ignores_nodes, client_gap }
+    TimeBuckets { passes, grid, list, latency, ignores_operations, ignores_nodes, client_groups }
 }
 
 /// Whether these operations have requests, but no second has them separately.

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::fault_phases::FaultPhases;
 use super::intervals::view::RunIntervalEstimates;
+use super::live_second::LiveSecond;
 use super::silent_nodes::SilentNodes;
 
 pub use super::client_groups::ClientGroups;
@@ -371,9 +372,9 @@ pub struct PerSecondView {
     pub waiting: f32,
     /// Cluster latency, µs: p50, p99. `None` without successful requests.
     pub cluster_us: Option<[u32; 2]>,
-    /// The median cluster latency of reads and of writes, µs. Only while the run is live.
+    /// Empty unless the run is in progress.
     #[serde(default)]
-    pub kind_medians_us: [Option<u32>; 2],
+    pub live: LiveSecond,
     /// Response time, µs: p50, p99.
     pub response_us: Option<[u32; 2]>,
     /// Little's law over the five seconds that end with this one; `None` before the run is over.

@@ -2,13 +2,18 @@
 
 use fwit_plan::plan::Plan;
 use fwit_quantities::sample::RequestSample;
-use fwit_run_file::format::{HomeLatency, HomeRecord};
+use fwit_quantities::units::Micros;
+use fwit_run_file::format::{HomeLatency, HomeRecord, MAX_HOME_SERIES_BUCKETS};
+
+use super::{CELLS_PER_NODE_SECOND, Recorder};
 
 #[derive(Debug, Default)]
 pub struct HomeTallies {
     home_of_client: Vec<u16>,
     /// By node, then by operation. Empty for a single node.
     latencies: Vec<Vec<HomeLatency>>,
+    /// Number of buckets in the seconds' histograms by home node.
+    series_cells: usize,
 }
 
 impl HomeTallies {
@@ -23,7 +28,7 @@ impl HomeTallies {
             hist: Default::default(),
             timeouts: 0,
         });
-        HomeTallies { home_of_client, latencies: vec![empty.collect(); nodes] }
+        HomeTallies { home_of_client, latencies: vec![empty.collect(); nodes], series_cells: 0 }
     }
 
     pub(super) fn latency_mut(&mut self, sample: &RequestSample) -> Option<&mut HomeLatency> {
@@ -47,5 +52,32 @@ impl HomeTallies {
             home.clients += 1;
         }
         homes
+    }
+}
+
+impl Recorder {
+    /// Counts a request in the second in which it ended, unless [`MAX_HOME_SERIES_BUCKETS`] is
+    /// reached. `cluster_latency` is `None` for a timeout.
+    pub(super) fn record_home_in_second(
+        &mut self,
+        sample: &RequestSample,
+        cluster_latency: Option<Micros>,
+    ) {
+        let Some(&home) = self.homes.home_of_client.get(sample.client as usize) else { return };
+        if self.homes.series_cells >= MAX_HOME_SERIES_BUCKETS {
+            return;
+        }
+        let Some(op) = self.op_second_stats_mut(sample.done, sample.op) else { return };
+        let home = usize::from(home);
+        let new_homes = (home + 1).saturating_sub(op.homes.len());
+        op.homes.resize_with(op.homes.len() + new_homes, Default::default);
+        let stats = &mut op.homes[home];
+        let known_buckets = stats.hist.bucket_counts().len();
+        match cluster_latency {
+            Some(latency) => stats.hist.record(latency.0),
+            None => stats.timeouts = stats.timeouts.saturating_add(1),
+        }
+        let new_buckets = stats.hist.bucket_counts().len() - known_buckets;
+        self.homes.series_cells += CELLS_PER_NODE_SECOND * new_homes + new_buckets;
     }
 }

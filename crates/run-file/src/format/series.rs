@@ -82,10 +82,10 @@ pub struct PerSecondRecord {
 }
 
 impl PerSecondRecord {
-    /// All operations together.
+    /// All operations together, for all home nodes.
     pub fn sum_over_operations(&self) -> OperationSecondStats {
         self.ops.values().fold(OperationSecondStats::default(), |mut sum, op| {
-            sum.merge(op);
+            sum.merge_without_homes(op);
             sum
         })
     }
@@ -187,6 +187,20 @@ pub struct OperationSecondStats {
     /// Response times.
     #[serde(default, with = "gap_encoding", skip_serializing_if = "SparseHistogram::is_empty")]
     pub response: SparseHistogram,
+    /// By the clients' home node, in the order of the run's nodes, up to the last with a request.
+    /// Absent for a single node, and in older files.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub homes: Vec<HomeSecondStats>,
+}
+
+/// One second of an operation, for the clients of one home node.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HomeSecondStats {
+    /// The cluster latencies of successful requests.
+    #[serde(default, with = "gap_encoding", skip_serializing_if = "SparseHistogram::is_empty")]
+    pub hist: SparseHistogram,
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub timeouts: u32,
 }
 
 impl OperationSecondStats {
@@ -206,6 +220,19 @@ impl OperationSecondStats {
 
     /// Adds other requests of the same second.
     pub fn merge(&mut self, more: &OperationSecondStats) {
+        self.merge_without_homes(more);
+        self.add_homes(&more.homes);
+    }
+
+    pub fn add_homes(&mut self, more: &[HomeSecondStats]) {
+        self.homes.resize_with(self.homes.len().max(more.len()), Default::default);
+        for (sum, more) in self.homes.iter_mut().zip(more) {
+            sum.hist.merge(&more.hist);
+            sum.timeouts = sum.timeouts.saturating_add(more.timeouts);
+        }
+    }
+
+    fn merge_without_homes(&mut self, more: &OperationSecondStats) {
         for (sum, more) in [
             (&mut self.successes, more.successes),
             (&mut self.not_found, more.not_found),

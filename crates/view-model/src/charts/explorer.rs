@@ -59,8 +59,16 @@ pub(crate) struct ExploredSide {
     pub line_style: usize,
     pub is_dashed: bool,
     pub data: SideData,
-    /// The medians of the fast and of the slow clients in each period, µs.
-    pub client_medians: Option<[Vec<f64>; 2]>,
+    /// They take the place of the median of all clients. Empty without groups.
+    pub client_medians: Vec<GroupMedians>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct GroupMedians {
+    /// `on followers`.
+    pub label: String,
+    /// NaN is a gap.
+    pub by_period_us: Vec<f64>,
 }
 
 #[derive(Clone, Debug)]
@@ -85,6 +93,10 @@ pub struct TimeExplorer {
 }
 
 impl ExploredSide {
+    fn has_groups(&self) -> bool {
+        !self.client_medians.is_empty()
+    }
+
     /// How many requests its latencies leave out because they timed out.
     fn timeouts_in(&self, range: Range<usize>) -> u64 {
         let SideData::Histograms { periods, kind, .. } = &self.data else { return 0 };

@@ -1,7 +1,7 @@
 //! The charts of a run in progress.
 
-use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::time_buckets::TimeBucket;
+use fwit_analysis::run::flows::PassBucket;
+use fwit_analysis::run::time_buckets::{ChartedGroup, TimeBucket};
 use fwit_analysis::run::view::{
     Measure, OperationKind, PerSecondView, Percentile, PercentileVisibility, RunView,
     percentile_visibility,
@@ -12,7 +12,7 @@ use fwit_chart::figure::ChartError;
 use fwit_chart::line::{LineChart, LineKind, LineSeries, SeriesStyle};
 use fwit_chart::number::AxisQuantity;
 
-use super::over_time::{TimeCharts, latency_title};
+use super::over_time::latency_title;
 use super::timeline_marks::TimelineMarks;
 use super::value_axis::{extent_of, latency_axis};
 use super::{OptionalChart, some_chart};
@@ -39,23 +39,17 @@ impl<'a> PreviousRun<'a> {
         })
     }
 
-    fn splits_clients(self, kind: Option<OperationKind>) -> bool {
-        let (runs, styles) = (&[self.run], std::slice::from_ref(self.style));
-        TimeCharts::new(
-            runs,
-            runs,
-            styles,
-            &RunSelection::default(),
-            Measure::Cluster,
-            Percentile::P50,
-        )
-        .splits_clients(kind)
+    /// The passes that ended around a bucket.
+    fn passes_at(self, bucket: &TimeBucket) -> Option<&'a PassBucket> {
+        self.run.buckets.passes.iter().rfind(|passes| passes.from_s <= bucket.from_s)
     }
 }
 
 /// The charts of a run in progress. Their time axis has the run's whole length from the start.
 #[derive(Clone, Copy, Debug)]
 pub struct LiveCharts<'a> {
+    /// `None` for the progress of other browsers, which has only its seconds.
+    pub run: Option<&'a RunView>,
     pub seconds: &'a [PerSecondView],
     pub marks: TimelineMarks<'a>,
     pub total_s: f64,
@@ -79,9 +73,9 @@ impl LiveCharts<'_> {
     }
 
     /// Beside a previous run, the run's name takes the place of `label`.
-    fn series(&self, label: &str, value: &dyn Fn(&PerSecondView) -> Option<u32>) -> StyledSeries {
+    fn series(&self, label: &str, value: &dyn Fn(&PerSecondView) -> Option<f64>) -> StyledSeries {
         let y = (0..self.periods().len())
-            .map(|index| self.seconds.get(index).and_then(value).map_or(f64::NAN, f64::from));
+            .map(|index| self.seconds.get(index).and_then(value).unwrap_or(f64::NAN));
         let label = if self.previous.is_some() { &self.style.name } else { label };
         (
             LineSeries {
@@ -92,6 +86,15 @@ impl LiveCharts<'_> {
             },
             SeriesStyle::line(self.style.line_style, false),
         )
+    }
+
+    fn failure_series(
+        &self,
+        label: &str,
+        value: &dyn Fn(&PerSecondView) -> Option<f64>,
+    ) -> StyledSeries {
+        let (series, style) = self.series(label, value);
+        (LineSeries { label: label.into(), color: ColorName::Bad, ..series }, style)
     }
 
     fn previous_series(
@@ -133,14 +136,53 @@ impl LiveCharts<'_> {
             .map(some_chart)
     }
 
-    /// The median of one kind of operations, or of all.
+    /// The median of one kind of operations, or of all. Each group of clients has its own.
     pub fn latency(&self, kind: Option<OperationKind>) -> Result<OptionalChart, ChartError> {
         let mut series = self.previous_medians(kind);
-        series.push(self.series("p50", &|second| match kind {
-            Some(kind) => second.kind_medians_us[usize::from(kind != OperationKind::Read)],
-            None => second.cluster_us.map(|[p50, _]| p50),
-        }));
+        let mut groups =
+            self.run.map(|run| ChartedGroup::list(&run.client_groups)).unwrap_or_default();
+        groups.retain(|charted| charted.kind == kind);
+        if groups.is_empty() {
+            series.push(self.series("p50", &|second| match kind {
+                Some(_) => second.live.median_us(kind),
+                None => second.cluster_us.map(|[p50, _]| p50.into()),
+            }));
+        }
+        for (index, charted) in groups.iter().enumerate() {
+            let (line, _) =
+                self.series("", &|second| second.live.median_of_group_us(charted, &self.run?.file));
+            let place = format!("on {}", charted.group.place);
+            let label =
+                if line.label.is_empty() { place } else { format!("{}, {place}", line.label) };
+            let style = SeriesStyle::line(self.style.line_style, index > 0);
+            series.push((LineSeries { label, ..line }, style));
+        }
         self.latency_chart(latency_title(kind), series)
+    }
+
+    pub fn time_per_pass(&self, flow: &str) -> Result<OptionalChart, ChartError> {
+        let earlier = self.previous_series("", &|bucket| {
+            Some(self.previous?.passes_at(bucket)?.durations_us[Percentile::P50]? as f64)
+        });
+        let current =
+            self.series("p50", &|second| Some(second.live.passes_of(flow)?.median_us? as f64));
+        self.latency_chart("Time per pass", earlier.into_iter().chain([current]).collect())
+    }
+
+    pub fn passes_per_second(&self, flow: &str) -> Result<OptionalChart, ChartError> {
+        let mut series = Vec::from_iter(self.previous_series("", &|bucket| {
+            let passes = self.previous?.passes_at(bucket)?;
+            Some(passes.completed as f64 / f64::from(passes.length_s))
+        }));
+        let completed =
+            |second: &PerSecondView| second.live.passes_of(flow).map_or(0, |it| it.completed);
+        let failed = |second: &PerSecondView| second.live.passes_of(flow).map_or(0, |it| it.failed);
+        series.push(self.series("completed", &|second| Some(completed(second) as f64)));
+        if self.seconds.iter().any(|second| failed(second) > 0) {
+            series.push(self.failure_series("failed", &|second| Some(failed(second) as f64)));
+        }
+        let axis = ChartAxis::linear("passes", AxisQuantity::PerSecond);
+        self.chart("Passes per second", axis, series)
     }
 
     /// The p99 of all requests. A line begins when its run has enough samples.
@@ -153,7 +195,7 @@ impl LiveCharts<'_> {
             self.previous.is_some_and(|previous| has_enough(previous.run.total.cluster.count))
         }));
         if has_enough(self.seconds.iter().map(|second| u64::from(second.successes)).sum()) {
-            series.push(self.series("p99", &|second| second.cluster_us.map(|[_, p99]| p99)));
+            series.push(self.series("p99", &|second| second.cluster_us.map(|[_, p99]| p99.into())));
         }
         if series.is_empty() { Ok(None) } else { self.latency_chart("p99 over time", series) }
     }
@@ -168,15 +210,15 @@ impl LiveCharts<'_> {
     }
 
     fn previous_medians(&self, kind: Option<OperationKind>) -> Vec<StyledSeries> {
-        if self.previous.is_some_and(|previous| previous.splits_clients(kind)) {
-            let sides = [", fast clients", ", slow clients"].into_iter().enumerate();
-            return sides
-                .filter_map(|(side, suffix)| {
-                    self.previous_series(suffix, &|bucket| {
-                        bucket.group_medians_us[side].map(f64::from)
-                    })
-                })
-                .collect();
+        let Some(PreviousRun { run, .. }) = self.previous else { return Vec::new() };
+        let groups = run.buckets.client_groups.iter().enumerate();
+        let of_groups = groups.filter(|(_, it)| it.kind == kind).filter_map(|(index, charted)| {
+            let suffix = format!(", on {}", charted.group.place);
+            self.previous_series(&suffix, &|bucket| run.buckets.group_median_us(index, bucket))
+        });
+        let of_groups = Vec::from_iter(of_groups);
+        if !of_groups.is_empty() {
+            return of_groups;
         }
         let median_us = |bucket: &TimeBucket| match kind {
             Some(kind) => bucket.percentile_of_kind_us(kind, Percentile::P50),
@@ -188,13 +230,9 @@ impl LiveCharts<'_> {
     pub fn throughput(&self) -> Result<OptionalChart, ChartError> {
         let mut series =
             Vec::from_iter(self.previous_series("", &|bucket| Some(bucket.successes_per_s)));
-        series.push(self.series("successful", &|second| Some(second.successes)));
+        series.push(self.series("successful", &|second| Some(second.successes.into())));
         if self.seconds.iter().any(|second| second.errors > 0) {
-            let (errors, style) = self.series("", &|second| Some(second.errors));
-            series.push((
-                LineSeries { label: "errors".into(), color: ColorName::Bad, ..errors },
-                style,
-            ));
+            series.push(self.failure_series("errors", &|second| Some(second.errors.into())));
         }
         self.chart("Throughput", ChartAxis::linear("requests", AxisQuantity::PerSecond), series)
     }
@@ -214,6 +252,7 @@ mod tests {
             }];
             let style = &RunStyle::default_for_index(0);
             let charts = LiveCharts {
+                run: None,
                 seconds,
                 marks: TimelineMarks::default(),
                 total_s: 9.0,

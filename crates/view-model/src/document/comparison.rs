@@ -55,7 +55,7 @@ use crate::page::view_state::{ResultTab, ResultViewState, percentile_label};
 use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{Fact, FactKind};
 use crate::run::read_routing::has_only_fresh_routed_reads;
-use crate::run::stickiness::BLENDED_GROUPS_NOTE;
+use crate::run::stickiness::{BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE};
 use crate::run::table_cells::format_compared_metric;
 use crate::run::{import_source, messages};
 
@@ -349,6 +349,11 @@ fn add_caveats_of_view(caveats: &mut Caveats, input: ComparisonInput, table: &Gr
     };
     if has_lost_groups && input.selection.nodes.len() != 1 {
         caveats.add(Cause::BlendedGroups, BLENDED_GROUPS_NOTE.to_owned());
+    }
+    if cells().any(|cell| cell.clients.ignores_seconds())
+        && cells().any(|cell| cell.clients.splits_medians())
+    {
+        caveats.add(Cause::BlendedGroups, GROUPS_OF_WHOLE_RUN_NOTE.to_owned());
     }
     // The facts say so.
     caveats.remove(Cause::Simulated);

@@ -1,7 +1,9 @@
 //! Builds the document of a run in progress. The previous run is behind its charts.
 
+mod board;
+
 use fwit_analysis::grouping::labels::distinguishing_names;
-use fwit_analysis::judgement::Scope;
+use fwit_analysis::judgement::{Scope, Subject};
 use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::client_groups::format_medians_ms;
 use fwit_analysis::run::view::{
@@ -9,29 +11,25 @@ use fwit_analysis::run::view::{
     Percentile, RunEndReason, RunFile, RunView,
 };
 use fwit_plan::plan::serialization::PlanFile;
-use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
 use super::SectionLayout::{Folded, Main, Titled};
-use super::block::{kind_heading, new_section};
+use super::block::new_section;
 use super::chart_blocks::TAB_CHART_HEIGHT;
 use super::errors::error_messages_table;
 use super::run::board::node_status_blocks;
 use super::run::tabs::{facts_beside_name, latency_breakdown_blocks, summary_sections};
-use super::run::tiles::{errors_tile, percentile_tile};
 use super::run::{self, ShownRun, list_caveats};
 use super::stats_table::latency_table;
 use super::{
-    Block, BoardColumn, BuiltTabs, Cause, Caveats, ChartSync, Document, Headline, MetricTile,
-    RunFilters, Section, charts_block, hint_block, text_block, traffic,
+    Block, BuiltTabs, Cause, Caveats, ChartSync, Document, Headline, RunFilters, Section,
+    charts_block, hint_block, text_block, traffic,
 };
-use crate::charts::ChartWithNote;
 use crate::charts::concurrency::concurrency_chart;
 use crate::charts::errors::errors_by_kind_chart;
-use crate::charts::live::{LiveCharts, PreviousRun};
 use crate::charts::timeline_marks::TimelineMarks;
 use crate::comparison::compared_runs::RunStyle;
 use crate::filter_names::OPERATION_KINDS;
-use crate::number_format::{format_count_with_noun, format_elapsed, format_ms};
+use crate::number_format::{format_count_with_noun, format_elapsed, format_ms, format_percent};
 use crate::page::view_state::ResultTab;
 use crate::run::capacity;
 use crate::run::nodes::describe_leadership;
@@ -69,7 +67,7 @@ pub fn live_document(input: LiveInput, built: BuiltTabs) -> Document {
             .collect(),
         headline: Headline { text: live_headline(input), reason: live_reason(input) },
         caveats,
-        board: live_board(input),
+        board: board::live_board(input),
         ..Document::new(&run.file.name, planned_facts(input), "")
     };
     let tabs = vec![ResultTab::Summary, ResultTab::Nodes, ResultTab::Details];
@@ -125,10 +123,37 @@ fn live_headline(input: LiveInput) -> String {
     if now.errors > now.successes {
         return format!("{phase}: most requests fail.");
     }
-    match describe_medians(&live.view, &charted_kinds(input), "take") {
-        Some(medians) => format!("{phase}: so far, {medians}."),
+    match describe_subject(&live.view, input, "take") {
+        Some(figures) => format!("{phase}: so far, {figures}."),
         None => format!("{phase}."),
     }
+}
+
+/// The figures of `run` on the subject of the run in progress. `verb` is “take” or “took”.
+fn describe_subject(run: &RunView, input: LiveInput, verb: &str) -> Option<String> {
+    match Subject::of_live_run(&input.live.view) {
+        Subject::Outage => {
+            Some(format!("the outage lasted {}", longest_outage(run)?.describe_duration()))
+        }
+        Subject::Passes(flow) => {
+            let passes = run.row(Some(&flow))?;
+            if passes.errors() > 0 {
+                return Some(format!(
+                    "{} of the passes failed",
+                    format_percent(passes.error_share())
+                ));
+            }
+            let median_us = passes.cluster.percentile_us_if_enough_samples(Percentile::P50)?;
+            Some(format!("passes {verb} {} ms", format_ms(median_us as f64)))
+        }
+        Subject::ClientGroups | Subject::Operations => {
+            describe_medians(run, &charted_kinds(input), verb)
+        }
+    }
+}
+
+fn longest_outage(run: &RunView) -> Option<&Outage> {
+    run.outages.iter().max_by_key(|outage| outage.duration())
 }
 
 fn live_reason(input: LiveInput) -> String {
@@ -145,9 +170,8 @@ fn live_reason(input: LiveInput) -> String {
             error.text_and_node()
         );
     }
-    let medians =
-        input.baseline.and_then(|(run, _)| describe_medians(run, &charted_kinds(input), "took"));
-    medians.map(|medians| format!("In the previous run, {medians}.")).unwrap_or_default()
+    let earlier = input.baseline.and_then(|(run, _)| describe_subject(run, input, "took"));
+    earlier.map(|figures| format!("In the previous run, {figures}.")).unwrap_or_default()
 }
 
 /// Reads and writes, or `None` for all requests.
@@ -179,67 +203,6 @@ fn describe_medians(run: &RunView, kinds: &[Option<OperationKind>], verb: &str) 
         return Some(format!("reads {verb} {reads} ms, writes {writes} ms"));
     }
     format_median_ms(run, None).map(|all| format!("requests {verb} {all} ms"))
-}
-
-/// The tiles have the whole run so far, so that they compare with those of the previous run.
-fn live_board(input: LiveInput) -> Vec<BoardColumn> {
-    let run = &input.live.view;
-    let previous = input.baseline.map(|(earlier, style)| PreviousRun {
-        run: earlier,
-        style,
-        offset_s: run.file.plan.load.warmup_s.ceil() - earlier.file.plan.load.warmup_s.ceil(),
-    });
-    let charts = LiveCharts {
-        seconds: input.seconds,
-        marks: TimelineMarks::from_live_run(run),
-        total_s: input.total_s,
-        style: input.style,
-        previous,
-    };
-    let tile = |name, qualifier, unit, value_of: &dyn Fn(&RunView) -> Option<String>| MetricTile {
-        before: previous.and_then(|previous| value_of(previous.run)),
-        ..MetricTile::new(name, qualifier, value_of(run).unwrap_or("–".into()), unit)
-    };
-    let column = |tiles, chart, note: String| {
-        let chart = if input.seconds.is_empty() {
-            ChartWithNote::missing(describe_preparation(input.live))
-        } else {
-            ChartWithNote::new(chart, note)
-        };
-        BoardColumn::new(tiles, ChartSync::Time, chart)
-    };
-    let mut board = Vec::new();
-    for kind in charted_kinds(input) {
-        let median = tile(kind.map_or("Latency", kind_heading), "p50 so far", "ms", &|run| {
-            format_median_ms(run, kind)
-        });
-        board.push(column(vec![median], charts.latency(kind), String::new()));
-    }
-    // One slow endpoint hardly moves the median of all.
-    if board.len() == 1 {
-        let p99 = |run: &RunView| {
-            Some(percentile_tile("", Some(&run.total.cluster), Percentile::P99).value)
-        };
-        let chart = charts.tail_latency();
-        let note = if matches!(chart, Ok(None)) { "Too few requests so far." } else { "" };
-        board.push(column(vec![tile("Latency", "p99 so far", "ms", &p99)], chart, note.into()));
-    }
-    let rate = |run: &RunView| {
-        (run.total.issued > 0).then(|| format_three_significant_digits(run.total.rate_per_s))
-    };
-    let mut tiles = vec![tile("Throughput", "so far", "/s", &rate)];
-    tiles.extend((run.total.errors() > 0).then(|| errors_tile(run)));
-    board.push(column(tiles, charts.throughput(), traffic::describe_node_shares(run)));
-    board
-}
-
-/// What happens before the first second is complete.
-fn describe_preparation(live: &LiveSnapshot) -> String {
-    match (&live.progress, live.phase) {
-        (Some(progress), _) => capitalize(progress),
-        (None, LiveRunPhase::Starting) => "Connecting, and preparing the clients…".into(),
-        (None, _) => "Sending the first requests…".into(),
-    }
 }
 
 /// Whether the plan sends both reads and writes. Early in a run, its figures may lack either.

@@ -55,7 +55,9 @@ use crate::run::faults::describe_rolling_fault;
 use crate::run::flows::FIRST_ERROR_STATUS;
 use crate::run::import_source::{self, unavailable_views};
 use crate::run::nodes::shorten_name;
-use crate::run::stickiness::{BLENDED_GROUPS_NOTE, describe_home_groups, stickiness_note};
+use crate::run::stickiness::{
+    BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE, describe_home_groups, stickiness_note,
+};
 use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict};
 use crate::run::{messages, subscribers, verification};
 use crate::tone::ColorTone;
@@ -126,6 +128,10 @@ pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     let has_groups = shown.selected.client_groups.is_known() && shown.measure == Measure::Cluster;
     if run.client_groups.has_groups() && !has_groups && shown.selection.nodes.len() != 1 {
         caveats.add(Cause::BlendedGroups, BLENDED_GROUPS_NOTE.to_owned());
+    }
+    let clients = &shown.selected.client_groups;
+    if clients.ignores_seconds() && clients.splits_medians() {
+        caveats.add(Cause::BlendedGroups, GROUPS_OF_WHOLE_RUN_NOTE.to_owned());
     }
     Document {
         keys: vec![shown.style.clone()],

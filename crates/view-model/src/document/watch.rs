@@ -35,6 +35,7 @@ pub fn watch_document(
         &format_integer(sum.errors + sum.successes),
     );
     let charts = LiveCharts {
+        run: None,
         seconds: &watched.seconds,
         marks: TimelineMarks::default(),
         total_s: 0.0,

@@ -11,7 +11,9 @@ use crate::filter_names::OPERATION_KINDS;
 use crate::number_format::{format_count_with_noun, join_with_and};
 
 pub(crate) const BLENDED_GROUPS_NOTE: &str = "Some clients are much faster than others, so a median of all says little. Their groups \
-    need the cluster latency of whole runs, by the same home nodes.";
+    need the cluster latency of all nodes, and the same home nodes.";
+pub(crate) const GROUPS_OF_WHOLE_RUN_NOTE: &str = "The medians of the groups of clients are those of the whole run. Older files \
+    and long links don't have them for single seconds.";
 
 pub(super) fn has_known_leader(run: &RunView) -> bool {
     run.file.nodes.iter().any(|node| node.leads == Some(true))

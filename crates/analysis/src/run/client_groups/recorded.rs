@@ -1,10 +1,49 @@
 //! The latencies by home node that runs have recorded.
 
-use fwit_run_file::format::{EstimatedValues, HomeRecord, RunFile};
+use fwit_run_file::format::{EstimatedValues, HomeLatency, HomeRecord, PerSecondRecord, RunFile};
+
+use crate::run::selection::RunSelection;
 
 /// Empty if they are only estimated.
 pub(crate) fn recorded_homes(file: &RunFile) -> &[HomeRecord] {
     if file.estimated.contains(&EstimatedValues::Homes) { &[] } else { &file.homes }
+}
+
+/// The homes with only the selected operations' requests that ended in these seconds. Empty if the
+/// file does not have all of those by home node.
+pub(crate) fn homes_in_seconds(
+    file: &RunFile,
+    seconds: &[PerSecondRecord],
+    selection: &RunSelection,
+) -> Vec<HomeRecord> {
+    let without_requests = |home: &HomeRecord| HomeRecord {
+        node: home.node.clone(),
+        clients: home.clients,
+        latency: Vec::new(),
+    };
+    let mut homes = Vec::from_iter(recorded_homes(file).iter().map(without_requests));
+    if homes.is_empty() {
+        return homes;
+    }
+    for op in file.operations.iter().filter(|op| selection.includes_operation(&op.name, op.kind)) {
+        for stats in seconds.iter().filter_map(|second| second.ops.get(&op.name)) {
+            let count: u64 = stats.homes.iter().map(|home| home.hist.count()).sum();
+            if count < stats.cluster.count() {
+                return Vec::new();
+            }
+            for (node, own) in file.nodes.iter().zip(&stats.homes) {
+                if let Some(home) = homes.iter_mut().find(|home| home.node == node.name) {
+                    home.add_latency(&HomeLatency {
+                        op: op.name.clone(),
+                        kind: op.kind,
+                        hist: own.hist.clone(),
+                        timeouts: own.timeouts,
+                    });
+                }
+            }
+        }
+    }
+    homes
 }
 
 /// The requests of all runs, and the clients of an average one. Empty if a run has no homes.

@@ -24,6 +24,11 @@ pub enum Requests<'a> {
 impl Requests<'_> {
     pub const READS: Requests<'static> = Requests::Kind(OperationKind::Read);
 
+    /// `None` stands for all requests.
+    pub fn of_kind(kind: Option<OperationKind>) -> Requests<'static> {
+        kind.map_or(Requests::All, Requests::Kind)
+    }
+
     pub fn includes(self, operation: &str, its_kind: OperationKind) -> bool {
         match self {
             Requests::All => true,

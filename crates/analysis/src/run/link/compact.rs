@@ -61,8 +61,14 @@ pub(super) fn coarsen_seconds(
             let sum = first.ops.entry(name.clone()).or_default();
             sum.cluster.merge(&std::mem::take(&mut op.cluster));
             sum.response.merge(&std::mem::take(&mut op.response));
+            sum.add_homes(&std::mem::take(&mut op.homes));
         }
+        // The medians of the groups in the selected seconds stay exact.
+        let has_exact_homes = options.selects_second(first.t_s);
         for op in first.ops.values_mut() {
+            for home in op.homes.iter_mut().filter(|_| !has_exact_homes) {
+                home.hist = merge_adjacent_buckets(&home.hist, resolution.bucket_step);
+            }
             op.cluster = merge_adjacent_buckets(&op.cluster, resolution.bucket_step);
             op.response = merge_adjacent_buckets(&op.response, resolution.bucket_step);
         }

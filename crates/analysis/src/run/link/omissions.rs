@@ -6,7 +6,7 @@ use fwit_run_file::format::{PerSecondRecord, RunFile};
 
 use super::LinkOptions;
 use super::compact::{coarsen_homes, coarsen_seconds};
-use crate::run::client_groups::OMITTED_TAILS_LABEL;
+use crate::run::client_groups::{ClientGroups, OMITTED_TAILS_LABEL};
 use crate::run::view::Measure;
 
 /// One kind of data that can be omitted.
@@ -42,6 +42,7 @@ const COARSE_STEP: u16 = 16;
 
 const FINE_STEPS: &str = "fine steps of latencies over time";
 const HOME_LATENCIES: &str = "latencies by home node";
+const HOMES_OVER_TIME: &str = "latencies by home node over time";
 const EXACT_FIGURES: &str = "exact figures and confidence intervals of the shared view";
 
 /// Whether the reader of a link may get other figures than its sender, and so another verdict.
@@ -51,16 +52,20 @@ pub fn lacks_exact_figures(linked: &RunFile) -> bool {
 
 /// All data that can be omitted, in the order of removal. Tables and percentile curves are never
 /// omitted.
-pub(super) const OMISSION_ORDER: [OmittableData; 23] = [
+pub(super) const OMISSION_ORDER: [OmittableData; 25] = [
     omit("the slowest requests", |run, _| remove_slowest_requests(run)),
     omit("the parts of latencies over time", remove_per_second_breakdown),
     omit("the nodes’ metrics", |run, _| run.vitals.take().is_some()),
     omit("samples of errors", |run, _| remove_error_samples(run)),
+    omit(HOMES_OVER_TIME, |run, options| {
+        !ClientGroups::from_period(run).has_groups() && remove_homes_over_time(run, options)
+    }),
     HOME_DETAILS_OMISSION,
     omit(FINE_STEPS, |run, options| coarsen_seconds(run, 1, MEDIUM_STEP, options)),
     omit("service and waiting times", remove_secondary_latencies),
     omit(FINE_STEPS, |run, options| coarsen_seconds(run, 1, COARSE_STEP, options)),
     omit(FINE_STEPS, |run, options| coarsen_seconds(run, 2, COARSE_STEP, options)),
+    omit(HOMES_OVER_TIME, remove_homes_over_time),
     omit("nodes and kinds of errors over time", remove_per_second_nodes_and_outcomes),
     omit("requests in flight over time", |run, _| remove_concurrency(run)),
     // Each number of seconds is a multiple of the one before.
@@ -79,7 +84,7 @@ pub(super) const OMISSION_ORDER: [OmittableData; 23] = [
     omit("browser and machine", |run, _| remove_environment(run)),
     omit("error messages", |run, _| remove_error_groups(run)),
     omit(EXACT_FIGURES, |run, _| run.shared_view.take().is_some()),
-    omit(HOME_LATENCIES, |run, _| clear_if_nonempty(&mut run.homes)),
+    omit(HOME_LATENCIES, |run, _| remove_homes(run)),
 ];
 
 // Removes one kind of data from a run. Each function returns whether there was any.
@@ -99,6 +104,19 @@ fn remove_per_second_breakdown(run: &mut RunFile, options: &LinkOptions) -> bool
         }
     }
     any
+}
+
+/// Those of the selected seconds stay.
+fn remove_homes_over_time(run: &mut RunFile, options: &LinkOptions) -> bool {
+    let others = run.series.seconds.iter_mut().filter(|second| !options.selects_second(second.t_s));
+    let ops = others.flat_map(|second| second.ops.values_mut());
+    ops.fold(false, |any, op| clear_if_nonempty(&mut op.homes) | any)
+}
+
+fn remove_homes(run: &mut RunFile) -> bool {
+    let ops = run.series.seconds.iter_mut().flat_map(|second| second.ops.values_mut());
+    ops.for_each(|op| op.homes.clear());
+    clear_if_nonempty(&mut run.homes)
 }
 
 /// Seconds without a success keep theirs, because it tells an outage from a pause.
@@ -130,8 +148,7 @@ fn remove_per_second_nodes_and_outcomes(run: &mut RunFile, options: &LinkOptions
         if selection.nodes.is_empty() {
             any |= !std::mem::take(&mut second.nodes).is_empty();
         }
-        let is_selected =
-            selection.seconds.is_some_and(|(from, to)| (from..to).contains(&second.t_s));
+        let is_selected = options.selects_second(second.t_s);
         for op in second.ops.values_mut() {
             if !is_selected {
                 any |= std::mem::take(&mut op.not_found) > 0;

@@ -64,9 +64,12 @@ impl Details {
         }
     }
 
-    /// The typical value and, if there is one, the tail.
-    fn readings_at(side: &SideSamples, period: usize) -> impl Iterator<Item = Option<Reading>> {
-        side.typical.get(period).into_iter().chain(side.tail.get(period)).copied()
+    /// The typical value and, if there is one, the tail. A median across groups is left out.
+    fn readings_at(&self, side: usize, period: usize) -> impl Iterator<Item = Option<Reading>> {
+        let has_groups = self.explorer.sides[side].has_groups();
+        let samples = &self.samples.sides[side];
+        let typical = samples.typical.get(period).map(|reading| reading.filter(|_| !has_groups));
+        typical.into_iter().chain(samples.tail.get(period).copied())
     }
 
     fn column_names(&self) -> Vec<String> {
@@ -147,12 +150,13 @@ impl Details {
 
     /// `p50 447 ms, p99 518 ms, 1020 successful requests`, with the highest tail that has enough
     /// samples.
-    fn describe_histogram(&self, histogram: &SparseHistogram) -> String {
+    fn describe_histogram(&self, histogram: &SparseHistogram, has_groups: bool) -> String {
         let figure = |quantile: f64| {
             let reading = Reading::of_histogram(histogram, quantile)?;
             Some(format!("{} {}, ", percentile_name(quantile), self.format(Some(reading))))
         };
-        let figures = figure(0.5).into_iter().chain([0.99, 0.95, 0.9].into_iter().find_map(figure));
+        let median = figure(0.5).filter(|_| !has_groups);
+        let figures = median.into_iter().chain([0.99, 0.95, 0.9].into_iter().find_map(figure));
         String::from_iter(figures)
             + &format_count_with_noun(histogram.count(), "successful request")
     }
@@ -161,7 +165,7 @@ impl Details {
 impl PeriodDetails for Details {
     fn tooltip(&self, period: usize) -> Tooltip {
         let mut rows = Vec::new();
-        for (side, samples) in self.explorer.sides.iter().zip(&self.samples.sides) {
+        for (index, side) in self.explorer.sides.iter().enumerate() {
             let cell = |reading| TooltipCell::plain(self.format(reading));
             rows.push(TooltipRow {
                 key: Some(SeriesKey {
@@ -169,13 +173,11 @@ impl PeriodDetails for Details {
                     color: side.color,
                 }),
                 label: side.label.clone(),
-                cells: Details::readings_at(samples, period).map(cell).collect(),
+                cells: self.readings_at(index, period).map(cell).collect(),
             });
-            for (medians, label) in
-                side.client_medians.iter().flatten().zip(["fast clients", "slow clients"])
-            {
-                let cells = vec![cell(Reading::exact(medians[period]))];
-                rows.push(TooltipRow { key: None, label: label.into(), cells });
+            for group in &side.client_medians {
+                let cells = vec![cell(Reading::exact(group.by_period_us[period]))];
+                rows.push(TooltipRow { key: None, label: group.label.clone(), cells });
             }
             let timeouts = side.timeouts_in(period..period + 1);
             if timeouts > 0 {
@@ -183,10 +185,8 @@ impl PeriodDetails for Details {
                 rows.push(TooltipRow { key: None, label: "timeouts left out".into(), cells });
             }
         }
-        if let ([baseline, candidate], true) = (&self.samples.sides[..], self.explorer.has_change())
-        {
-            let pairs =
-                Details::readings_at(baseline, period).zip(Details::readings_at(candidate, period));
+        if self.samples.sides.len() == 2 && self.explorer.has_change() {
+            let pairs = self.readings_at(0, period).zip(self.readings_at(1, period));
             let cells = pairs.zip([self.limits.typical, self.limits.tail]);
             let cells = cells.map(|((baseline, candidate), limits)| {
                 self.change_cell(Sides { baseline, candidate }, limits)
@@ -221,7 +221,7 @@ impl PeriodDetails for Details {
             };
             let mut figures = match samples.histogram_of(periods.clone()) {
                 _ if !self.is_latency() => self.format(self.mean_rate(samples, periods.clone())),
-                Some(histogram) => self.describe_histogram(&histogram),
+                Some(histogram) => self.describe_histogram(&histogram, side.has_groups()),
                 None => "has no distribution".into(),
             };
             let timeouts = side.timeouts_in(periods.clone());
@@ -245,10 +245,17 @@ impl PeriodDetails for Details {
                 self.column_names().into_iter().map(|name| format!("{}, {name}", side.label));
             headers.extend(names.chain((!self.is_latency()).then(|| side.label.clone())));
         }
+        let groups = || {
+            let sides = self.explorer.sides.iter();
+            sides.flat_map(|side| side.client_medians.iter().map(move |group| (side, group)))
+        };
+        headers
+            .extend(groups().map(|(side, group)| format!("{}, p50 {}", side.label, group.label)));
         ChartTable::new(headers, self.explorer.periods.len(), move |period| {
             let time = self.explorer.x_axis.format_range(self.explorer.periods[period]);
-            let readings =
-                self.samples.sides.iter().flat_map(|side| Details::readings_at(side, period));
+            let readings = (0..self.samples.sides.len())
+                .flat_map(|side| self.readings_at(side, period))
+                .chain(groups().map(|(_, group)| Reading::exact(group.by_period_us[period])));
             [time].into_iter().chain(readings.map(|reading| self.format(reading))).collect()
         })
     }

@@ -6,11 +6,13 @@ use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::{Chart, ChartError};
 use fwit_chart::line::{LineChart, LineSeries, SeriesStyle};
+use fwit_chart::line_decorations::NeutralBand;
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::range_chart::RangeChart;
 use fwit_chart::readout::{LegendEntry, LegendSymbol};
 use fwit_chart::scale::ScaleKind;
 use fwit_chart::scene::DashPattern;
+use fwit_quantities::sides::Sides;
 
 use super::details::Details;
 use super::{
@@ -108,20 +110,23 @@ struct SideLine {
     is_dashed: bool,
 }
 
-/// One line, or one for the fast clients and one for the slow. The first has the band.
+/// One line, or one for each group of clients. The first has the band.
 fn side_lines(side: &ExploredSide, values: &SideSamples) -> Vec<SideLine> {
     let with_band = |label: String, y: Arc<[f64]>| {
         let band = (!values.tail.is_empty()).then(|| band_up_to(&y, &values.tail));
         LineSeries { label, color: side.color, y, band }
     };
-    let Some([fast, slow]) = &side.client_medians else {
+    if !side.has_groups() {
         let series = with_band(side.label.clone(), values_of(&values.typical).collect());
         return vec![SideLine { series, is_dashed: side.is_dashed }];
-    };
-    let fast = with_band(format!("{}, fast clients", side.label), fast[..].into());
-    let label = format!("{}, slow clients", side.label);
-    let slow = LineSeries { label, color: side.color, y: slow[..].into(), band: None };
-    vec![SideLine { series: fast, is_dashed: false }, SideLine { series: slow, is_dashed: true }]
+    }
+    let lines = side.client_medians.iter().enumerate().map(|(index, group)| {
+        let label = format!("{}, {}", side.label, group.label);
+        let series = with_band(label, group.by_period_us[..].into());
+        let band = series.band.filter(|_| index == 0);
+        SideLine { series: LineSeries { band, ..series }, is_dashed: index > 0 }
+    });
+    lines.collect()
 }
 
 /// Both edges have the same gaps. A window's tail may be below the median of one of its periods.
@@ -145,21 +150,48 @@ fn change_lines(
     let mut chart =
         empty_chart(explorer, &title, ChartAxis::linear("change", AxisQuantity::Change))?;
     let [baseline, candidate] = &samples.sides[..] else { return Ok(chart) };
-    let series = |label: String, before: &[Option<Reading>], after: &[Option<Reading>]| {
-        let changes =
-            values_of(before).zip(values_of(after)).map(|(before, after)| after / before - 1.0);
+    let series = |label: String, values: Sides<Vec<f64>>| {
+        let pairs = values.baseline.into_iter().zip(values.candidate);
+        let changes = pairs.map(|(before, after)| after / before - 1.0);
         let y = changes.map(|change| if change.is_finite() { change } else { f64::NAN }).collect();
         LineSeries { label, color: ColorName::Muted, y, band: None }
     };
-    let name = if explorer.quantity == ExploredQuantity::Throughput { "throughput" } else { "p50" };
-    let typical = series(name.into(), &baseline.typical, &candidate.typical);
-    chart = chart.with_styled_series(typical, SeriesStyle::line(0, false))?;
+    let sides = Sides::new(baseline, candidate);
+    let mut band = NeutralBand { limits: Vec::new(), ..limits.to_band() };
+    for (index, (label, values)) in typical_values(explorer, sides).into_iter().enumerate() {
+        chart = chart.with_styled_series(series(label, values), SeriesStyle::line(index, false))?;
+        band.limits.extend(limits.typical);
+    }
     if let Some(windows) = samples.tail {
-        let tail = series(percentile_label(windows.percentile), &baseline.tail, &candidate.tail);
+        let values = sides.map(|side| values_of(&side.tail).collect());
+        let tail = series(percentile_label(windows.percentile), values);
         chart = chart.with_styled_series(tail, SeriesStyle::line(0, true))?;
+        band.limits.extend(limits.tail);
     }
     let extent = limits.typical.unwrap_or(DEFAULT_CHANGE_EXTENT);
-    Ok(chart.with_neutral_band(Some(limits.to_band())).with_y_extent(Some(extent)))
+    Ok(chart.with_neutral_band(Some(band)).with_y_extent(Some(extent)))
+}
+
+/// The rates or the medians of both sides, with their label. Groups of clients have their own. A side
+/// without groups has the same for each.
+fn typical_values(
+    explorer: &TimeExplorer,
+    samples: Sides<&SideSamples>,
+) -> Vec<(String, Sides<Vec<f64>>)> {
+    let of_all = samples.map(|side| Vec::from_iter(values_of(&side.typical)));
+    let Some(grouped) = explorer.sides.iter().find(|side| side.has_groups()) else {
+        let is_rate = explorer.quantity == ExploredQuantity::Throughput;
+        return vec![(if is_rate { "throughput" } else { "p50" }.into(), of_all)];
+    };
+    let of_group = |label: &str| {
+        let sides = Sides::new(&explorer.sides[0], &explorer.sides[1]).zip(of_all.clone());
+        let values = sides.map(|(side, of_all)| {
+            let own = side.client_medians.iter().find(|group| group.label == label);
+            own.map(|own| own.by_period_us.clone()).or((!side.has_groups()).then_some(of_all))
+        });
+        Some((format!("p50, began {label}"), values.transpose()?))
+    };
+    grouped.client_medians.iter().filter_map(|group| of_group(&group.label)).collect()
 }
 
 /// `p99`, or `p99 per 6 s` if several periods share a value.

@@ -11,7 +11,9 @@ use super::{
     ChartedRun, ERRORS_TITLE, Line, Points, THROUGHPUT_TITLE, TimeCharts, median_points,
     merge_repeats,
 };
-use crate::charts::explorer::{ExploredQuantity, ExploredSide, SideData, TimeExplorer};
+use crate::charts::explorer::{
+    ExploredQuantity, ExploredSide, GroupMedians, SideData, TimeExplorer,
+};
 use crate::filter_names::OPERATION_KINDS;
 
 impl TimeCharts<'_> {
@@ -116,17 +118,18 @@ impl TimeCharts<'_> {
     ) -> Option<ExploredSide> {
         let first = repeats.first()?;
         let data = self.latency_data(repeats, kind)?;
-        let medians_of =
-            |group: usize| self.median_by_period(repeats, &|bucket| bucket.group_medians_us[group]);
+        let lines = Vec::from_iter(repeats.iter().flat_map(|run| self.group_lines(run, kind)));
+        let medians_of = |line: Line| GroupMedians {
+            by_period_us: self.values_by_period(&line.points),
+            label: line.label,
+        };
         Some(ExploredSide {
             label: first.style.name.clone(),
             color: first.style.color(),
             line_style: first.style.line_style,
             is_dashed: false,
             data,
-            client_medians: self
-                .shows_client_groups(first, kind)
-                .then(|| std::array::from_fn(medians_of)),
+            client_medians: merge_repeats(&lines).into_iter().map(medians_of).collect(),
         })
     }
 
@@ -174,7 +177,7 @@ impl TimeCharts<'_> {
             color: line.color,
             line_style: line.line_style,
             is_dashed: line.is_secondary,
-            client_medians: None,
+            client_medians: Vec::new(),
         };
         self.explorer(title, quantity, merge_repeats(lines).into_iter().map(side).collect())
     }

@@ -1,10 +1,8 @@
 //! The charts of latency over time.
 
-use fwit_analysis::run::time_buckets::{
-    BucketLatency, ClientGap, TimeBucket, first_measured_second,
-};
+use fwit_analysis::run::time_buckets::{BucketLatency, TimeBucket, first_measured_second};
 use fwit_analysis::run::view::{
-    OperationKind, Percentile, PercentileVisibility, RunView, percentile_visibility,
+    Measure, OperationKind, Percentile, PercentileVisibility, RunView, percentile_visibility,
 };
 use fwit_chart::line::Level;
 
@@ -13,7 +11,6 @@ use crate::charts::value_axis::{extent_of, latency_axis};
 use crate::charts::{ChartWithNote, some_chart};
 use crate::filter_names::OPERATION_KINDS;
 use crate::page::view_state::percentile_label;
-use crate::run::stickiness::{dividing_kind, mean_of_kind_us};
 
 /// The histograms of seconds round a latency by less than this factor.
 const HISTOGRAM_TOLERANCE: f64 = 1.05;
@@ -49,16 +46,10 @@ impl TimeCharts<'_> {
         if percentile_visibility(percentile.quantile(), count) == PercentileVisibility::Hidden {
             return Vec::new();
         }
-        if percentile == Percentile::P50 && self.shows_client_groups(run, kind) {
-            let line = |side: usize, clients| {
-                self.line(run, &format!("{label}, {clients}"), &|bucket| {
-                    bucket.group_medians_us[side].map(f64::from)
-                })
-            };
-            return vec![
-                line(0, "fast clients"),
-                Line { is_secondary: true, ..line(1, "slow clients") },
-            ];
+        let of_groups = self.group_lines(run, kind);
+        if percentile == Percentile::P50 && !of_groups.is_empty() {
+            let named = |line: Line| Line { label: format!("{label}, {}", line.label), ..line };
+            return of_groups.into_iter().map(named).collect();
         }
         let value = |bucket: &TimeBucket| match kind {
             Some(kind) => bucket.percentile_of_kind_us(kind, percentile),
@@ -144,9 +135,18 @@ impl TimeCharts<'_> {
         self.runs.iter().all(|run| has_sent(run.whole) && !has_sent(run.selected))
     }
 
-    /// Whether the first run's median of this kind has a line for each of two groups of clients.
-    pub fn splits_clients(&self, kind: Option<OperationKind>) -> bool {
-        self.runs.first().is_some_and(|run| self.shows_client_groups(run, kind))
+    /// The median of each group of clients, labelled `on followers`. Empty without groups.
+    pub(super) fn group_lines(&self, run: &ChartedRun, kind: Option<OperationKind>) -> Vec<Line> {
+        let buckets = &run.selected.buckets;
+        let mut lines = Vec::new();
+        for (index, charted) in buckets.client_groups.iter().enumerate() {
+            if charted.kind == kind && self.measure == Measure::Cluster {
+                let label = format!("on {}", charted.group.place);
+                let line = self.line(run, &label, &|bucket| buckets.group_median_us(index, bucket));
+                lines.push(Line { is_secondary: !lines.is_empty(), ..line });
+            }
+        }
+        lines
     }
 
     fn has_timeouts(&self, run: &ChartedRun, kind: Option<OperationKind>) -> bool {
@@ -187,6 +187,13 @@ impl TimeCharts<'_> {
             self.has_only_means()
                 .then(|| "Means: files have no percentiles by node over time.".into()),
         );
+        if percentile == Percentile::P50
+            && self.runs.iter().any(|run| run.selected.buckets.lacks_groups_over_time())
+        {
+            notes.push(
+                "A flat line is a group's median of the whole run: the file has no other.".into(),
+            );
+        }
         if has_timeouts {
             notes.push("The lines leave out timeouts.".into());
         }
@@ -198,33 +205,6 @@ impl TimeCharts<'_> {
             notes.join(" "),
         )
     }
-
-    /// More than two runs or groups would have too many lines. All repeats must agree.
-    pub(super) fn shows_client_groups(
-        &self,
-        run: &ChartedRun,
-        kind: Option<OperationKind>,
-    ) -> bool {
-        let mut repeats = self.runs.iter().filter(|other| other.style == run.style);
-        self.groups().count() <= 2
-            && kind.is_some()
-            && repeats.all(|repeat| group_cut(repeat) == kind)
-    }
-}
-
-/// The kind of operations whose requests the buckets split between the run's two groups of clients.
-fn group_cut(run: &ChartedRun) -> Option<OperationKind> {
-    let buckets = &run.selected.buckets;
-    let ClientGap { kind, cut_us } = buckets.client_gap?;
-    let [fast, slow] = &run.whole.latency_groups.groups[..] else { return None };
-    let is_selected = buckets.list.iter().any(|bucket| bucket.group_medians_us != [None; 2]);
-    // With stages, the clients ran at different times.
-    let has_stages = !run.whole.file.plan.load.stages.is_empty();
-    if !is_selected || has_stages || dividing_kind(run.whole)? != kind {
-        return None;
-    }
-    let between_groups_us = mean_of_kind_us(fast, kind)?..mean_of_kind_us(slow, kind)?;
-    between_groups_us.contains(&(cut_us as f64)).then_some(kind)
 }
 
 #[cfg(test)]
@@ -232,7 +212,6 @@ mod tests {
     use fwit_analysis::run::sample::sample_run_file;
     use fwit_analysis::run::select::RunSelection;
     use fwit_analysis::run::summary::build_run_view;
-    use fwit_analysis::run::view::Measure;
 
     use super::*;
     use crate::comparison::compared_runs::RunStyle;
