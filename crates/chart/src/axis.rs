@@ -11,10 +11,10 @@ use crate::ticks::{self, AxisOrientation, NamedTicks, Tick};
 use crate::truncation::truncate_to_width;
 use crate::viewport::Viewport;
 
-const TOP_MARGIN_PX: f64 = 8.0;
+pub(crate) const TOP_MARGIN_PX: f64 = 8.0;
 const BOTTOM_MARGIN_PX: f64 = 24.0;
 pub(crate) const CAPTION_HEIGHT_PX: f64 = 16.0;
-const RIGHT_MARGIN_PX: f64 = 6.0;
+pub(crate) const RIGHT_MARGIN_PX: f64 = 6.0;
 pub(crate) const LABEL_GAP_PX: f64 = 8.0;
 
 /// What an axis shows.
@@ -95,7 +95,7 @@ impl ChartAxis {
         TOP_MARGIN_PX + if self.kind == ScaleKind::Log { CAPTION_HEIGHT_PX } else { 0.0 }
     }
 
-    fn bottom_margin_px(&self) -> f64 {
+    pub(crate) fn bottom_margin_px(&self) -> f64 {
         BOTTOM_MARGIN_PX + self.caption().map_or(0.0, |_| CAPTION_HEIGHT_PX)
     }
 
@@ -424,7 +424,7 @@ pub(crate) fn draw_y_labels(plot: Rect, ticks: Vec<Tick>, items: &mut Vec<SceneI
 }
 
 /// Draws the grid lines of a plot.
-fn draw_grid_lines(items: &mut Vec<SceneItem>, ends: Vec<[PixelPoint; 2]>) {
+pub(crate) fn draw_grid_lines(items: &mut Vec<SceneItem>, ends: Vec<[PixelPoint; 2]>) {
     if !ends.is_empty() {
         items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColorName::Grid) });
     }
@@ -471,7 +471,7 @@ fn x_axis_ticks(
 }
 
 /// Adds the axis below the plot. Returns the positions of its ticks, px.
-fn draw_x_axis(
+pub(crate) fn draw_x_axis(
     frame: &PlotFrame,
     axis: &ChartAxis,
     size: ChartSize,

@@ -1,6 +1,7 @@
 //! A line chart of several series over common x values.
 
 pub(crate) mod drawing;
+mod lanes;
 mod series;
 
 use std::ops::Range;
@@ -23,6 +24,7 @@ use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 use crate::y_domain::ValueExtent;
 
 pub use self::drawing::Level;
+pub use self::lanes::{Lane, LaneChart};
 pub use self::series::{LineKind, LineSeries, SeriesStyle};
 
 /// A chart of values over time.

@@ -118,7 +118,7 @@ impl LineChart {
     }
 
     /// The line of a series, interrupted at the breaks.
-    fn series_points(&self, s: &LineSeries, frame: &PlotFrame) -> Vec<PixelPoint> {
+    pub(super) fn series_points(&self, s: &LineSeries, frame: &PlotFrame) -> Vec<PixelPoint> {
         let mut points = Vec::with_capacity((frame.plot.w as usize * 4).min(s.y.len()) + 2);
         let ends = self.breaks.iter().copied().chain([self.x.len()]);
         let mut from = 0;

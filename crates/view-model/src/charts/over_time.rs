@@ -1,6 +1,7 @@
 //! The common time axis on which results and comparisons draw their charts over time.
 
 mod explore;
+mod lanes;
 mod latency;
 
 use std::collections::BTreeMap;
@@ -31,6 +32,7 @@ use crate::run::time_origin::time_origin_s;
 pub(super) use self::latency::latency_title;
 
 const THROUGHPUT_TITLE: &str = "Throughput";
+const NEW_LEADER_ROW: &str = "New leader";
 const ERRORS_TITLE: &str = "Errors per second";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -509,20 +511,23 @@ fn with_note_on_requests(chart: ChartWithNote) -> ChartWithNote {
     ChartWithNote { note: "Single requests: this result has no passes over time.".into(), ..chart }
 }
 
-/// A comparison has no room for the times of all leaders.
-fn leader_changes(run: &ChartedRun) -> Vec<HighlightedRange> {
+/// When another node became the leader, on the time axis, and its name.
+fn list_new_leaders(run: &ChartedRun) -> Vec<(f64, String)> {
     let elections = run.whole.file.leadership.iter().flat_map(|history| history.elections());
     let changes = elections.filter_map(|election| {
         let leader = election.to.filter(|to| *to != election.from)?;
-        let from = election.at_s + election.no_leader_s - f64::from(run.origin_s);
-        let label = format!("{}: {leader}", run.style.name);
-        Some(HighlightedRange {
-            from,
-            to: from + MIN_MARK_DURATION_S,
-            row: "New leader",
-            label,
-            kind: HighlightKind::Event,
-        })
+        Some((election.at_s + election.no_leader_s - f64::from(run.origin_s), leader))
     });
     changes.collect()
+}
+
+/// A comparison has no room for the times of all leaders.
+fn leader_changes(run: &ChartedRun) -> impl Iterator<Item = HighlightedRange> {
+    list_new_leaders(run).into_iter().map(|(from, leader)| HighlightedRange {
+        from,
+        to: from + MIN_MARK_DURATION_S,
+        row: NEW_LEADER_ROW,
+        label: format!("{}: {leader}", run.style.name),
+        kind: HighlightKind::Event,
+    })
 }

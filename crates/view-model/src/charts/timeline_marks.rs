@@ -93,8 +93,7 @@ impl<'a> TimelineMarks<'a> {
             }
         }
         for outage in self.outages {
-            let scope = outage.scope.plural().map(|it| format!("{it}, ")).unwrap_or_default();
-            let label = format!("{scope}{}", outage.describe_duration());
+            let label = describe_outage(outage);
             add("Outage", [outage.from_s, outage.until_s], &label, HighlightKind::Outage);
         }
         for span in self.annotations.iter().filter(|span| is_marked_in_charts(span)) {
@@ -106,6 +105,12 @@ impl<'a> TimelineMarks<'a> {
         highlights.retain(|range| range.to > f64::from(self.from_s));
         annotations::TimeAnnotations { highlights }
     }
+}
+
+/// `5.17 s`, or `writes, 5.17 s`.
+pub(super) fn describe_outage(outage: &Outage) -> String {
+    let scope = outage.scope.plural().map(|it| format!("{it}, ")).unwrap_or_default();
+    format!("{scope}{}", outage.describe_duration())
 }
 
 const TIMELINE_ROWS: [(TimelineEventKind, &str); 3] = [

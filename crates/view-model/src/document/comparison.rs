@@ -5,6 +5,7 @@ mod brief;
 mod client_groups;
 mod main_table;
 mod metrics;
+mod steps_table;
 mod subject;
 mod tabs;
 mod winners_table;

@@ -14,6 +14,7 @@ use fwit_quantities::units::capitalize;
 use maud::{Markup, PreEscaped, Render, html};
 
 use super::table::PassBar;
+use super::table::TimelineSpan;
 use super::{
     Block, ChartPanel, CheckStatus, ColumnHeader, Document, DocumentTable, IntervalPlot,
     MetricTile, RowKind, StatusNote, TableCell, TextStyle,
@@ -354,6 +355,25 @@ fn render_cell_content(cell: &TableCell) -> Markup {
         @if let Some((share, color)) = cell.bar { (render_inline_bar(share, color)) }
         @if let Some(plot) = cell.plot { (render_interval_plot(plot)) }
         @if let Some(bar) = &cell.pass_bar { (render_pass_bar(bar)) }
+        @if !cell.spans.is_empty() { (render_timeline(&cell.spans)) }
+    }
+}
+
+/// The neighbouring cells have the same figures as text.
+fn render_timeline(spans: &[TimelineSpan]) -> Markup {
+    /// Of the height that each span has.
+    const FILLED_SHARE: f64 = 0.85;
+    let percent = |share: f64| format!("{:.1}%", 100.0 * share);
+    let pitch = 1.0 / spans.len() as f64;
+    html! {
+        svg.timeline aria-hidden="true" {
+            @for (index, span) in spans.iter().enumerate() {
+                @let series = span.color % fwit_chart::color::SERIES_COLOR_COUNT + 1;
+                rect.pale[span.is_pale] x=(percent(span.from)) y=(percent(pitch * index as f64))
+                    width=(percent(span.length)) height=(percent(pitch * FILLED_SHARE)) rx="2"
+                    fill={ "var(--series-" (series) ")" } {}
+            }
+        }
     }
 }
 

@@ -206,6 +206,16 @@ pub struct PassBar {
     pub label: String,
 }
 
+/// The time of a step within a pass of one run. Positions are from 0 to 1 across a cell.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct TimelineSpan {
+    pub from: f64,
+    pub length: f64,
+    /// Zero-based index into the series colours.
+    pub color: usize,
+    pub is_pale: bool,
+}
+
 /// A cell of a table.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TableCell {
@@ -218,6 +228,8 @@ pub struct TableCell {
     pub is_pinned: bool,
     pub plot: Option<IntervalPlot>,
     pub pass_bar: Option<PassBar>,
+    /// From top to bottom.
+    pub spans: Vec<TimelineSpan>,
     /// Lines that the reader can expand.
     pub details: Vec<String>,
     /// An inline bar: its length from 0 to 1, and its colour index.
@@ -275,7 +287,7 @@ impl TableCell {
     }
 
     fn has_drawing(&self) -> bool {
-        self.plot.is_some() || self.pass_bar.is_some()
+        self.plot.is_some() || self.pass_bar.is_some() || !self.spans.is_empty()
     }
 
     /// Whether it has neither a value nor a plot.

@@ -40,7 +40,7 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
     let charts = has_seconds.then(|| compared.input.time_charts(&runs));
     if let Some(charts) = charts.as_ref().filter(|_| compared.subject == Subject::Outage) {
         let tiles = metrics.iter().map(|metric| metric_tile(compared, metric)).collect();
-        let column = BoardColumn::new(tiles, ChartSync::Time, charts.throughput());
+        let column = BoardColumn::new(tiles, ChartSync::Time, charts.outage_lanes());
         return vec![column.with_explorer(charts.explore_throughput())];
     }
     let column = |metric: &Metric| {

@@ -3,14 +3,21 @@
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::{FaultFigure, Metric, Scope, Statistic, Subject};
 use fwit_analysis::run::view::RunView;
+use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
+use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::capitalize;
 
 use super::{BASELINE, CANDIDATE, Compared, ComparisonInput, ONLY_ROW, Shape};
 use crate::comparison::change::unit_label;
 use crate::comparison::figures::{Figures, error_metric};
 use crate::comparison::headline::ComparisonAnswer;
+use crate::document::block::new_section;
+use crate::document::chart_blocks::bars_block;
 use crate::document::table::interval_column;
-use crate::document::{ColumnHeader, DocumentTable, TableCell, number_column, text_column};
+use crate::document::{
+    ColumnHeader, DocumentTable, Section, SectionLayout, TableCell, number_column, text_column,
+};
+use crate::number_format::format_integer;
 use crate::tone::ColorTone;
 
 /// The metrics of the subject that no verdict on the whole rests on.
@@ -118,4 +125,32 @@ fn lost_writes_cell<'a>(runs: impl Iterator<Item = &'a RunView>) -> TableCell {
         Some(0) => "none".into(),
         Some(count) => TableCell::from_failure_count(count),
     }
+}
+
+/// The errors of an average run of each group. `None` without errors, and for another subject.
+pub(super) fn errors_by_kind_section(compared: &Compared) -> Option<Section> {
+    const HEADING: &str = "Errors by kind";
+    let groups = compared.grouping().rows[ONLY_ROW].runs.iter().zip(&compared.figures.styles);
+    let row = |outcome: RequestOutcome| {
+        let bars = Vec::from_iter(groups.clone().map(|(runs, style)| {
+            let counts =
+                runs.iter().map(|run| compared.input.runs[*run].total.outcome_count(outcome));
+            let value = counts.sum::<u64>() as f64 / runs.len().max(1) as f64;
+            Bar {
+                series: style.name.clone(),
+                value,
+                text: format_integer(value.ceil() as u64),
+                note: String::new(),
+                color: style.color(),
+                style: BarStyle::Solid,
+            }
+        }));
+        let has_errors = outcome.is_error() && bars.iter().any(|bar| bar.value > 0.0);
+        has_errors.then(|| BarRow { name: capitalize(outcome.label()), bars })
+    };
+    let rows = Vec::from_iter(RequestOutcome::ALL.into_iter().filter_map(row));
+    (compared.subject == Subject::Outage && !rows.is_empty()).then(|| {
+        let chart = bars_block(BarChart { title: HEADING.into(), rows });
+        new_section(SectionLayout::Aside, "error-kinds", HEADING, vec![chart])
+    })
 }

@@ -11,7 +11,8 @@ use super::brief::runs_apart_blocks;
 use super::client_groups::client_groups_table;
 use super::main_table::{main_table, metrics_table};
 use super::metrics::{board_metrics, tails_of};
-use super::subject::fault_table;
+use super::steps_table::{has_only_one_flow, steps_table};
+use super::subject::{errors_by_kind_section, fault_table};
 use super::winners_table::winners_table;
 use super::{Compared, ComparisonInput, Shape, StyledRuns, chart_pages, run_metadata_table};
 use crate::charts::ChartWithNote;
@@ -107,19 +108,22 @@ fn summary_sections(compared: &Compared, series: Option<&RunTrend>) -> Vec<Secti
         None => winners_table(compared).unwrap_or_else(|| main_table(compared)),
     };
     let by_clients = client_groups_table(compared).filter(|_| series.is_none());
+    let of_steps = steps_table(compared).filter(|_| series.is_none());
+    let has_timeline = of_steps.is_some();
     // The table of groups has neither the errors nor the flows of an API.
-    let is_replaced =
-        by_clients.is_some() && !compared.input.whole_runs.iter().all(|run| is_api(run));
-    let of_fault = fault_table(compared).filter(|_| series.is_none());
-    let tables = of_fault.into_iter().chain((!is_replaced).then_some(table)).chain(by_clients);
+    let is_replaced = has_timeline && has_only_one_flow(compared)
+        || by_clients.is_some() && !compared.input.whole_runs.iter().all(|run| is_api(run));
+    let of_subject = of_steps.or(fault_table(compared).filter(|_| series.is_none()));
+    let tables = of_subject.into_iter().chain((!is_replaced).then_some(table)).chain(by_clients);
     let mut blocks = Vec::from_iter(tables.map(Block::Table));
     blocks.push(Block::Control(PageControl::PairOperations));
     blocks.extend(runs_apart_blocks(compared.grouping(), compared.input.comparison.measure));
     let mut sections = vec![new_section(Main, "summary", "Summary", blocks).in_text_if(true)];
 
-    if compared.is_side_by_side() {
+    if compared.is_side_by_side() && !has_timeline {
         let StyledRuns { selected, styles, .. } = compared.runs_of_first_row();
-        let aside = time_parts_section(&selected, &styles)
+        let aside = errors_by_kind_section(compared)
+            .or_else(|| time_parts_section(&selected, &styles))
             .unwrap_or_else(|| served_section(&selected, &styles, compared.input.selection));
         sections.push(aside);
     }
