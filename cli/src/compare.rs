@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use anyhow::{Result, bail, ensure};
 use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::{
     ComparisonIntervalsJob, PerSecondLatencies, add_intervals_to_comparison,
@@ -86,7 +86,7 @@ fn render_json(runs: &[LoadedRun], grouping: &Grouping) -> String {
 fn render_csv(runs: &[LoadedRun], grouping: &Grouping) -> Result<String> {
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
     let measure = build_run_comparison(&views, &[], Measure::Cluster).measure;
-    let table = GroupTable::new(grouping, &views, measure, Percentile::P50, None);
+    let table = Comparison::new(grouping, &views, measure, Percentile::P50, None);
     Ok(fwit_export::render_groups_csv(&table, "")?)
 }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use anyhow::{Result, anyhow};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::intervals::have_same_settings;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_analysis::sweep::sweep_membership;
@@ -284,7 +284,7 @@ fn json_fields(
     files: &[Option<PathBuf>],
 ) -> serde_json::Value {
     let groups = grouping
-        .map(|grouping| GroupTable::new(grouping, views, Measure::Cluster, Percentile::P50, None));
+        .map(|grouping| Comparison::new(grouping, views, Measure::Cluster, Percentile::P50, None));
     let runs = Vec::from_iter(
         views.iter().zip(files).map(|(run, file)| gate::run_json_fields(run, file.as_deref())),
     );

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use fwit_analysis::experiment::{MAX_VARIANTS, experiment_from_plans};
 use fwit_analysis::grouping::{GroupRow, Grouping, GroupingChoice};
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::compare::{RunComparison, build_run_comparison, have_different_clocks};
 use fwit_analysis::run::intervals::add_intervals_to_comparison;
 use fwit_analysis::run::operation_aliases::{
@@ -380,7 +380,7 @@ impl ComparisonModel {
         }
         let runs = self.filtered.runs.read();
         let runs = grouping.select(&run_views(&runs));
-        let table = GroupTable::new(
+        let table = Comparison::new(
             &grouping,
             &runs,
             self.measure.get(),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use fwit_analysis::grouping::GroupingChoice;
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Measure, Percentile};
 use fwit_plan::plan::PlanDraft;
 use fwit_plan::plan::serialization::to_plan_file;
@@ -161,7 +161,7 @@ fn sweep_progress_blocks(actions: PageActions) -> Vec<Block> {
         .unwrap_or_default();
     let grouping = group_runs(&runs, &GroupingChoice { by, across, ..GroupingChoice::default() });
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
-    vec![sweep_charts_block(&GroupTable::new(
+    vec![sweep_charts_block(&Comparison::new(
         &grouping,
         &views,
         Measure::Cluster,

@@ -5,19 +5,19 @@ use std::path::PathBuf;
 use anyhow::{Result, anyhow, ensure};
 use fwit_analysis::checks::Check;
 use fwit_analysis::experiment::format::ExperimentFile;
-use fwit_analysis::experiment::view::{ExperimentView, MetricComparison};
+use fwit_analysis::experiment::judged::ReportedMetric;
+use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::experiment::{OverallVerdict, analyze_experiments_together};
 use fwit_analysis::full_store::describe_full_store;
 use fwit_analysis::sweep::combinations;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::{Setting, apply_settings, describe_settings, short_name_of_path};
-use fwit_quantities::ratio::format_ratio_range;
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::Micros;
 use fwit_view_model::document::{
     Block, Document, DocumentTable, Headline, TableCell, number_column, text_block, text_column,
 };
-use fwit_view_model::experiment::{experiment_headline, format_metric_change, verdict_tone};
+use fwit_view_model::experiment::{change_cells, experiment_headline};
 use fwit_view_model::run::checks::describe_check;
 use fwit_view_model::run::messages::format_planned_duration;
 use serde_json::json;
@@ -313,34 +313,28 @@ fn changes_table(labels: &[String], views: &[ExperimentView]) -> Block {
     for (label, view) in labels.iter().zip(views) {
         let mut row: Vec<TableCell> = vec![label.into()];
         for name in &names {
-            row.extend(change_cells(primary_metrics(view).find(|metric| metric.name == *name)));
+            let metric = primary_metrics(view).find(|it| it.metric().name == *name);
+            row.extend(metric.map_or(["–".into(), "–".into()], change_cells));
         }
         rows.push(row);
     }
     DocumentTable::new("By value", headers, rows).into_block()
 }
 
-fn primary_metrics(view: &ExperimentView) -> impl Iterator<Item = &MetricComparison> {
-    view.comparisons.iter().flat_map(|comparison| &comparison.primaries)
+fn primary_metrics(view: &ExperimentView) -> impl Iterator<Item = &ReportedMetric> {
+    view.judged.variants.iter().flat_map(|variant| &variant.primaries)
 }
 
 /// The names of the metrics that get a column. Those that have changed come first.
 fn table_metric_names(views: &[ExperimentView]) -> Vec<&str> {
     let mut all = Vec::from_iter(views.iter().flat_map(primary_metrics));
-    all.sort_by_key(|metric| !metric.verdict.is_difference());
+    all.sort_by_key(|metric| !metric.tests.verdict.is_difference());
     let mut names = Vec::new();
     for metric in all {
-        let name = metric.name.as_str();
+        let name = metric.metric().name.as_str();
         if names.len() < MAX_METRIC_COLUMNS && !names.contains(&name) {
             names.push(name);
         }
     }
     names
-}
-
-/// A metric's change, and its confidence interval.
-fn change_cells(metric: Option<&MetricComparison>) -> [TableCell; 2] {
-    let Some(metric) = metric else { return ["–".into(), "–".into()] };
-    let interval = metric.ci95.map_or("–".into(), |[low, high]| format_ratio_range(low, high));
-    [TableCell::with_tone(format_metric_change(metric), verdict_tone(metric)), interval.into()]
 }

@@ -17,6 +17,7 @@ mod combine;
 mod compare;
 mod evidence;
 pub mod format;
+pub mod judged;
 pub(crate) mod merge;
 mod metrics;
 mod model;

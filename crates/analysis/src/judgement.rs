@@ -1,21 +1,21 @@
 //! Decides what results show, by one policy for all comparisons.
 //!
-//! Estimators differ: two runs (`run::compare`), repeats ([`groups`]), pairs of periods
+//! Estimators differ: two runs (`run::compare`), repeats ([`comparison`]), pairs of periods
 //! (`experiment`), a series ([`series`]) and rules against a baseline. They supply only values and
 //! confidence intervals. [`EvidenceBuilder`] asks them for the metrics that `metric_choice` lists,
 //! and attaches the objections. Only [`judge`] constructs a [`Verdict`], and nothing changes it
-//! afterwards. Headlines, cells, checks and JSON are derived from verdicts.
+//! afterwards. A [`comparison::Comparison`] holds the values and the verdicts, whatever their evidence.
 //!
 //! crates/export/tests/agreement passes generated scenarios through all entry points.
 
 mod builder;
 pub mod by_clients;
 pub mod caveat;
+pub mod comparison;
 mod conclusion;
 mod evidence;
 pub mod failures;
 pub mod generator_error;
-pub mod groups;
 pub mod health;
 mod judge;
 mod metric;
@@ -40,7 +40,7 @@ pub use self::judge::{
     Certainty, ChangeAssessment, JudgedMetric, Judgement, Outcome, Policy, RuleEvidence, Verdict,
     judge, judge_metric, judge_rule,
 };
-pub use self::metric::Metric;
+pub use self::metric::{DisplayUnit, Metric};
 pub use self::metric_choice::ChosenMetric;
 pub use self::profile::RunProfile;
 pub use self::statistic::{

@@ -27,6 +27,7 @@ mod plan_fields;
 pub mod recovery;
 pub mod remote_progress;
 mod row_figures;
+pub mod run_counts;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;
 mod second_histograms;

@@ -3,7 +3,9 @@
 
 use fwit_analysis::grouping::{Dimension, Grouping};
 use fwit_analysis::judgement::Metric;
-use fwit_analysis::judgement::groups::{GroupCell, GroupChange, GroupTable, GroupValue};
+use fwit_analysis::judgement::comparison::{
+    Comparison, ComparisonCell, MetricValue, ReportedChange,
+};
 use fwit_analysis::run::columns::ValueUnit;
 
 use crate::control_characters::control_characters_to_symbols;
@@ -16,9 +18,9 @@ struct Line<'a> {
     /// The index of the run from which the dimensions are read.
     first_run: usize,
     run_count: usize,
-    cell: &'a GroupCell,
+    cell: &'a ComparisonCell,
     metric: &'a Metric,
-    value: &'a GroupValue,
+    value: &'a MetricValue,
 }
 
 impl Line<'_> {
@@ -36,7 +38,7 @@ impl Line<'_> {
         number_cell(value.map(|value| value * scale))
     }
 
-    fn change(&self) -> Option<&GroupChange> {
+    fn change(&self) -> Option<&ReportedChange> {
         self.value.change.as_ref().filter(|change| change.comparable)
     }
 
@@ -45,10 +47,10 @@ impl Line<'_> {
     }
 }
 
-/// The groups of clients follow all clients. `filter` is empty if the figures are of whole runs.
-pub fn render_groups_csv(table: &GroupTable, filter: &str) -> Result<String, ExportError> {
+/// The groups of clients and the figures of the subject follow the main metrics. `filter` is empty if the figures are of whole runs.
+pub fn render_groups_csv(table: &Comparison, filter: &str) -> Result<String, ExportError> {
     let mut lines = Vec::new();
-    for table in [table].into_iter().chain(table.by_clients.as_deref()) {
+    for table in table.parts() {
         for (row, cells) in table.grouping.rows.iter().zip(&table.cells) {
             for ((runs, cell), name) in row.runs.iter().zip(cells).zip(&table.grouping.names) {
                 let Some(&first_run) = runs.first() else { continue };

@@ -1,14 +1,15 @@
 //! Comparisons of simulated clusters name the true winner, and keep their subject in every output.
 
+mod views;
+
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
 use fwit_export::ReportView;
 use fwit_plan::plan::serialization::parse_plan;
-use fwit_run_file::timeline::{TimelineEvent, TimelineEventKind};
 use fwit_stats::random::RandomStream;
 use fwit_test_support::simulated::simulate_plan;
 use fwit_view_model::comparison::compared_runs::RunStyle;
@@ -124,11 +125,9 @@ fn a_sweep_names_its_winner_and_the_tiles_show_it() {
         "{:?}",
         document.headline
     );
-    assert!(
-        tiles(&document).iter().all(|tile| tile.contains("→ reads from the nearest")),
-        "{:?}",
-        tiles(&document)
-    );
+    for tile in document.board.iter().flat_map(|column| &column.tiles) {
+        assert!(tile.keys.as_ref().unwrap().candidate.name.contains("nearest"), "{tile:?}");
+    }
     let report = fwit_export::render_html_report(&document);
     assert_eq!(report.matches("✓ reads from the nearest").count(), 3);
 }
@@ -143,20 +142,7 @@ fn tiles(document: &Document) -> Vec<String> {
 
 #[test]
 fn two_faults_are_compared_by_their_outages() {
-    let run = |pause_s: u32| {
-        let plan = json!({
-            "name": format!("paused for {pause_s} s"),
-            "cluster": { "protocol": "sim", "sim": { "nodes": [{}, {}, {}], "election": { "mean_ms": 1_000 * pause_s, "jitter_ms": 0 }, "outages": [{ "node": "n1", "at_s": 5 }] } },
-            "load": { "clients": 6, "warmup_s": 0, "duration_s": 20, "think_ms": 50 },
-        });
-        // The simulator has its own outages, and takes no faults.
-        let plan = parse_plan(&plan.to_string()).unwrap();
-        let mut file = simulate_plan(plan, &pause_s.to_string(), None, &Default::default());
-        let (kind, description) = (TimelineEventKind::Fault, "stop n1".into());
-        file.timeline.push(TimelineEvent { at_s: 5.0, until_s: 6.0, kind, description });
-        build_run_view(&file)
-    };
-    let [long, short] = [6, 3].map(run);
+    let [long, short] = [6, 3].map(|pause_s| build_run_view(&views::run_with_outage(pause_s).file));
     let document = compare(&[&long, &short], BuiltTabs::All);
     let [before, after] =
         [&long, &short].map(|run| format!("{:.2}", run.outages[0].duration().as_secs()));
@@ -197,7 +183,7 @@ fn the_csv_has_the_medians_of_the_groups_of_clients() {
     let runs = ["leader", "home"].map(|routing| run_with_routing([80.0, 20.0, 20.0], 12, routing));
     let runs = Vec::from_iter(&runs);
     let grouping = Grouping::new(&runs, &[], &GroupingChoice::default());
-    let table = GroupTable::new(&grouping, &runs, Measure::Cluster, Percentile::P50, None);
+    let table = Comparison::new(&grouping, &runs, Measure::Cluster, Percentile::P50, None);
     let csv = fwit_export::render_groups_csv(&table, "reads").unwrap();
     let line = csv.lines().rfind(|line| line.contains("read p50 on followers,ms,")).unwrap();
     let typical_ms: f64 =

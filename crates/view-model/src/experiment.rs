@@ -3,61 +3,84 @@
 use std::sync::Arc;
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver};
+use fwit_analysis::experiment::judged::{JudgedVariant, ReportedMetric};
 use fwit_analysis::experiment::view::{
-    ExperimentProgress, ExperimentView, MetricComparison, MetricUnit, PeriodView, ReportedVerdict,
-    VariantComparison,
+    ExperimentProgress, ExperimentView, MetricComparison, PeriodView, ReportedVerdict,
 };
 use fwit_analysis::experiment::{Experiment, STICKINESS_PATHS};
+use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::caveat::Cause;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::sentence::Headline;
+use fwit_analysis::judgement::{Metric, Scope, Statistic};
+use fwit_analysis::run::view::{Measure, OperationKind, RunView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{Curve, CurvePoint, LineChart};
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank};
-use fwit_quantities::ratio::{
-    describe_ratio, describe_ratio_rounded_down, format_ratio_range, format_ratio_short,
-};
+use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_quantities::units::format_three_significant_digits;
 
 use crate::charts::OptionalChart;
 use crate::charts::distributions::MIN_TAIL_SAMPLES;
-use crate::comparison::change::{AT_LEAST, CANT_TELL, NOT_COMPARABLE};
+use crate::comparison::change::{CANT_TELL, ChangeDescription, NOT_COMPARABLE};
 use crate::comparison::compared_runs::RunStyle;
+use crate::comparison::headline::{ComparisonAnswer, subject_answer};
+use crate::comparison::input::HeadlineInput;
+use crate::document::TableCell;
 use crate::run::checks::check_headline;
 use crate::run::duration_format::format_whole_seconds;
-use crate::tone::ColorTone;
+use crate::run::endpoints::EndpointLabels;
 
-/// A value of a metric with its unit.
-pub(crate) fn format_metric_value(unit: MetricUnit, v: f64) -> String {
-    quantity_for_unit(unit).format_value(v)
-}
-
-pub(crate) fn quantity_for_unit(unit: MetricUnit) -> AxisQuantity {
-    match unit {
-        MetricUnit::PerSecond => AxisQuantity::PerSecond,
-        MetricUnit::Micros => AxisQuantity::Micros,
-        MetricUnit::Plain => AxisQuantity::Plain,
+/// The change and its confidence interval. A number that is zero in some periods has a difference in
+/// place of a ratio. The verdict has its own column, so a change that is not comparable stays.
+pub fn change_cells(reported: &ReportedMetric) -> [TableCell; 2] {
+    let ReportedMetric { judged, tests, .. } = reported;
+    let [mut change, mut interval] = ChangeDescription::cells(Some(judged));
+    if let Some(difference) = tests.difference {
+        change.text = tests.unit.format_signed(difference.mean);
+        interval.text = difference.format_interval(tests.unit);
+    } else if !judged.verdict.is_comparable() {
+        change.text = format_ratio_short(judged.estimate.ratio);
+        interval.text =
+            tests.ci95.map_or("–".into(), |[low, high]| format_ratio_range(low, high));
     }
+    [change, interval]
 }
 
-/// In words if it is proven and matters.
-pub fn format_metric_change(m: &MetricComparison) -> String {
-    let timeout_bound = (m.lower_bound && m.is_relevant_difference()).then_some(m.ratio);
-    match m.difference {
-        Some(difference) => m.unit.format_signed(difference.mean),
-        None if let Some(bound) = m.ratio_bound.or(timeout_bound) => {
-            format!("{AT_LEAST}{}", describe_ratio_rounded_down(bound, m.unit.ratio_wording()))
-        }
-        None if m.is_relevant_difference() => describe_ratio(m.ratio, m.unit.ratio_wording()),
-        None => format_ratio_short(m.ratio),
+/// Calls `read` with the comparison of the experiment's variants.
+pub(crate) fn with_comparison<T>(view: &ExperimentView, read: impl FnOnce(&Comparison) -> T) -> T {
+    let names = view.variants.iter().map(|variant| variant.name.clone());
+    read(&Comparison::of_experiment(&Grouping::of_single_runs(names.collect()), view))
+}
+
+/// The periods of each variant together. Empty unless each has some.
+pub(crate) fn variant_runs(view: &ExperimentView) -> Vec<&RunView> {
+    let runs = view.variants.iter().map(|variant| variant.run.as_ref());
+    runs.collect::<Option<_>>().unwrap_or_default()
+}
+
+/// In the words of the subject. `None` unless the corrected tests prove some change, because it
+/// also names figures whose tests are not corrected.
+pub(crate) fn answer_of_subject(
+    view: &ExperimentView,
+    table: &Comparison,
+) -> Option<ComparisonAnswer> {
+    let mut primaries = view.judged.variants.iter().flat_map(|variant| &variant.primaries);
+    let runs = &variant_runs(view);
+    if runs.is_empty() || !primaries.any(|metric| metric.tests.is_relevant_difference()) {
+        return None;
     }
-}
-
-/// Formats a confidence interval of ratios as changes; a dash if there is none.
-pub(crate) fn format_ratio_interval(ci: Option<[f64; 2]>) -> String {
-    ci.map_or_else(|| "–".into(), |[low, high]| format_ratio_range(low, high))
+    let names = &table.grouping.names;
+    subject_answer(HeadlineInput {
+        table,
+        runs,
+        whole_runs: runs,
+        names,
+        measure: Measure::Cluster,
+    })
 }
 
 /// An e-value: `21`, `>1000`; a dash if there is none.
@@ -88,19 +111,6 @@ pub(crate) fn more_pairs_hint(m: &MetricComparison) -> Option<String> {
 
 pub(crate) fn format_p_value(p: f64) -> String {
     if p < 0.001 { "<0.001".into() } else { format!("{p:.3}") }
-}
-
-/// The colour of a verdict. The label conveys the same meaning.
-pub fn verdict_tone(m: &MetricComparison) -> ColorTone {
-    match (m.verdict, m.improves) {
-        (ReportedVerdict::Different | ReportedVerdict::DifferentMarginOpen, true) => {
-            ColorTone::Good
-        }
-        (ReportedVerdict::Different | ReportedVerdict::DifferentMarginOpen, false) => {
-            ColorTone::Bad
-        }
-        _ => ColorTone::Faint,
-    }
 }
 
 /// Includes the direction of a difference.
@@ -194,8 +204,16 @@ pub(crate) fn variant_percentile_chart(
 
 /// Why the experiment ended without a verdict, or its most serious failed check, or else its verdict.
 pub fn experiment_headline(view: &ExperimentView) -> Headline {
-    let mut headline = view.headline.clone();
-    if let [comparison] = &view.comparisons[..] {
+    let of_subject = with_comparison(view, |table| answer_of_subject(view, table));
+    let labels = EndpointLabels::new(&variant_runs(view));
+    let mut headline = of_subject.map_or_else(
+        || view.headline.clone(),
+        |ComparisonAnswer { headline: Headline { text, reason }, .. }| Headline {
+            text: labels.apply_to(&text),
+            reason: labels.apply_to(&reason),
+        },
+    );
+    if let [comparison] = &view.judged.variants[..] {
         let reason = view.caveats.line(Cause::AssumedDirection).map(String::as_str);
         let advice = reason.or(stickiness_recommendation(view, comparison)).unwrap_or_default();
         let open_figures = std::mem::replace(&mut headline.reason, advice.into());
@@ -246,28 +264,26 @@ struct StickinessEffect {
 }
 
 /// `None` unless the two variants differ only in whether clients stick to the leader.
-fn find_stickiness_effect(
-    view: &ExperimentView,
-    c: &VariantComparison,
-) -> Option<StickinessEffect> {
+fn find_stickiness_effect(view: &ExperimentView, c: &JudgedVariant) -> Option<StickinessEffect> {
     // With groups of clients, the headline has both sides of the decision.
-    if c.client_groups.as_ref().is_some_and(|groups| !groups.changed_clients.is_empty()) {
+    if c.primaries.iter().any(|primary| c.is_split_by_clients(primary.metric())) {
         return None;
     }
-    let is_candidate_sticky = is_sticky_variant(view, c.variant as usize)?;
+    let is_candidate_sticky = is_sticky_variant(view, 1)?;
     if is_sticky_variant(view, 0)? == is_candidate_sticky {
         return None;
     }
-    let helps = |id: &str| {
-        let found = c.primaries.iter().find(|m| m.id == id && m.is_relevant_difference());
-        found.map(|m| m.improves == is_candidate_sticky)
-    };
-    Some(StickinessEffect { helps_reads: helps("read.p50"), helps_writes: helps("write.p50") })
+    let [helps_reads, helps_writes] = [OperationKind::Read, OperationKind::Write].map(|kind| {
+        let median = Metric::new(Statistic::Percentile(0.5), Scope::Kind(kind));
+        let tests = &c.primaries.iter().find(|primary| *primary.metric() == median)?.tests;
+        tests.is_relevant_difference().then_some(tests.improves == is_candidate_sticky)
+    });
+    Some(StickinessEffect { helps_reads, helps_writes })
 }
 
 /// It says nothing about a kind of operations without a proven difference, and advises only a
 /// routing that was measured.
-fn stickiness_recommendation(view: &ExperimentView, c: &VariantComparison) -> Option<&'static str> {
+fn stickiness_recommendation(view: &ExperimentView, c: &JudgedVariant) -> Option<&'static str> {
     let effect = find_stickiness_effect(view, c)?;
     Some(match (effect.helps_reads, effect.helps_writes) {
         (Some(true), Some(true)) => "Let clients stick to the leader.",
@@ -328,10 +344,9 @@ pub fn experiment_progress_message(p: &ExperimentProgress, variants: &[String]) 
 
 #[cfg(test)]
 mod tests {
-    use fwit_analysis::experiment::sample::sample_latency_metric;
+    use fwit_analysis::experiment::sample::sample_median;
     use fwit_analysis::experiment::view::{
-        ExperimentView, PercentileCurveView, PeriodView, VariantComparison, VariantPercentileRatio,
-        VariantView,
+        ExperimentView, PercentileCurveView, PeriodView, VariantView,
     };
     use fwit_analysis::experiment::{Experiment, stickiness_experiment};
     use fwit_analysis::judgement::sentence::Headline;
@@ -343,14 +358,6 @@ mod tests {
     use crate::charts::OptionalChart;
 
     fn sample_experiment_view() -> ExperimentView {
-        let shift = |p, ratio| VariantPercentileRatio {
-            p,
-            pairs: 10,
-            ratio: Some(ratio),
-            ci95: Some([ratio - 0.1, ratio + 0.1]),
-            band: None,
-            p_corrected: Some(0.5),
-        };
         let period = |pair: u32, variant: u32, value: Option<f64>| PeriodView {
             pair,
             attempt: 1,
@@ -383,28 +390,9 @@ mod tests {
             extendable: false,
             period_s: 30.0,
             settle_s: 5.0,
-            metrics: vec![("read p50".into(), MetricUnit::Micros)],
-            comparisons: vec![VariantComparison {
-                client_groups: None,
-                a: "plain".into(),
-                b: "sticky".into(),
-                variant: 1,
-                warnings: Vec::new(),
-                headline: String::new(),
-                primaries: vec![sample_latency_metric("read p50", 0.9, ReportedVerdict::Different)],
-                exploratory: vec![],
-                control: vec![sample_latency_metric(
-                    "read p50",
-                    1.0,
-                    ReportedVerdict::Inconclusive,
-                )],
-                orders: [1, 1],
-                excluded: fwit_quantities::sides::Sides::new([0, 2].into(), [0, 1].into()),
-                shift: vec![(
-                    "reads".into(),
-                    vec![shift(0.1, 0.9), shift(0.5, 0.95), shift(0.99, 1.0)],
-                )],
-            }],
+            metrics: Vec::new(),
+            comparisons: Vec::new(),
+            judged: Default::default(),
             periods: vec![period(0, 0, Some(10.0)), period(0, 1, Some(9.0)), period(1, 0, None)],
             drift: vec![],
             curves: vec![PercentileCurveView {
@@ -426,19 +414,10 @@ mod tests {
     fn stickiness_experiment_yields_recommendation() {
         let mut view = sample_experiment_view();
         let decide = |view: &ExperimentView, reads: f64, writes: f64| {
-            let metric_of = |name, ratio: f64| {
-                let verdict = if ratio == 1.0 {
-                    ReportedVerdict::Inconclusive
-                } else {
-                    ReportedVerdict::Different
-                };
-                sample_latency_metric(name, ratio, verdict)
-            };
-            let primaries = vec![metric_of("read p50", reads), metric_of("write p50", writes)];
-            stickiness_recommendation(
-                view,
-                &VariantComparison { primaries, ..view.comparisons[0].clone() },
-            )
+            let medians = [(OperationKind::Read, reads), (OperationKind::Write, writes)];
+            let primaries =
+                medians.map(|(kind, ratio)| sample_median(Scope::Kind(kind), ratio)).into();
+            stickiness_recommendation(view, &JudgedVariant { primaries, ..Default::default() })
         };
         assert_eq!(decide(&view, 0.5, 0.5), None, "the variants differ in something else");
         let sticky = "disable_leader_stickiness".to_string();
@@ -474,18 +453,15 @@ mod tests {
 
     #[test]
     fn formats_changes_verdicts_and_design() {
-        let m = sample_latency_metric("read p50", 0.9, ReportedVerdict::Different);
-        assert_eq!(
-            (format_ratio_short(1.042).as_str(), format_ratio_short(2.0).as_str()),
-            ("+4.2 %", "2.0×")
-        );
-        assert_eq!(format_ratio_interval(None), "–");
-        assert_eq!((verdict_label(&m).as_str(), verdict_tone(&m)), ("better", ColorTone::Good));
-        let worse = sample_latency_metric("throughput", 1.1, ReportedVerdict::Different);
-        assert_eq!(
-            (verdict_label(&worse).as_str(), verdict_tone(&worse)),
-            ("worse", ColorTone::Bad)
-        );
+        let [better, worse] =
+            [0.9, 1.1].map(|it| sample_median(Scope::Kind(OperationKind::Read), it));
+        let described = |metric: &ReportedMetric| {
+            let [change, _] = change_cells(metric);
+            (verdict_label(&metric.tests), change.tone)
+        };
+        assert_eq!(described(&better), ("better".into(), crate::tone::ColorTone::Good));
+        assert_eq!(described(&worse), ("worse".into(), crate::tone::ColorTone::Bad));
+        let m = better.tests;
         assert_eq!(
             (format_e_value(None).as_str(), format_e_value(Some(21.0)).as_str()),
             ("–", "21.0")
@@ -495,17 +471,14 @@ mod tests {
             more_pairs: Some(4),
             more_pairs_at_most: Some(9),
             planned_effect: Some(0.076),
-            ..m.clone()
+            ..m
         };
         let message = more_pairs_hint(&planned).unwrap();
         assert!(
             message.starts_with("read p50: about 4 more pairs would show a difference of 7.60 %"),
             "{message}"
         );
-        assert_eq!(
-            (verdict_tone(&m), format_p_value(0.0001).as_str()),
-            (ColorTone::Good, "<0.001")
-        );
+        assert_eq!(format_p_value(0.0001), "<0.001");
         let experiment =
             Experiment::from_file(&stickiness_experiment(&preset_plan("quick").unwrap())).unwrap();
         let about = describe_experiment_design(&experiment);

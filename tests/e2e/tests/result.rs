@@ -97,9 +97,15 @@ fn selection_and_all_exports_match_native_output() {
         let expected_export =
             export_run(export_format, &file, &view, &ExportSelection::default()).unwrap();
         println!("{}: {} bytes", expected_export.name, expected_export.text.len());
-        // The page's report also has the state of its view, in its data.
-        let shown = |text: &str| text.split("<script").next().map(String::from);
-        assert!(text.as_str().and_then(shown) == shown(&expected_export.text), "{item}");
+        // The page's report also has the state of its view.
+        let without_view = |text: &str| {
+            Vec::from_iter(text.lines().filter(|line| !line.starts_with("<meta name=\"fwit-")))
+                .join("\n")
+        };
+        assert!(
+            without_view(text.as_str().unwrap()) == without_view(&expected_export.text),
+            "{item}"
+        );
     }
     assert_hdrhistogram_libraries_agree(&file, &view);
 }

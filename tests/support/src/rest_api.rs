@@ -76,6 +76,8 @@ pub type Override =
 #[allow(missing_debug_implementations, reason = "holds a closure")]
 #[derive(Default)]
 pub struct ApiState {
+    /// By path: how much longer its responses take in virtual time.
+    pub delays: BTreeMap<String, Micros>,
     /// `None`: requests need no token.
     pub token_lifetime: Option<Micros>,
     pub items: BTreeMap<String, Value>,
@@ -274,6 +276,10 @@ impl Transport for RestApi {
         headers.insert("host".into(), call.base.into());
         let method = request.method.name().into();
         let path = request.path.to_string();
+        let delay = self.state().delays.get(&path).copied();
+        if let Some(delay) = delay {
+            self.clock.sleep_until(self.clock.now() + delay).await;
+        }
         let body = request.body_bytes().into();
         let (status, body) = self.state().handle(ApiRequest {
             at: self.clock.now(),

@@ -13,8 +13,9 @@ use super::benchmark::fill_benchmark_view;
 use super::caveats::exclusion_reason;
 use super::compare::{Analysis, VariantComparisons, compare_variants};
 use super::format::{ExperimentFile, PeriodRecord};
+use super::judged::JudgedExperiment;
 use super::merge::merge_periods;
-use super::metrics::{LatencyDistribution, OperationGroup, PeriodMetricSelector, primary_metrics};
+use super::metrics::{LatencyDistribution, OperationGroup, primary_metrics, unit_of};
 use super::model::min_pairs_for_significance;
 use super::view::{
     DriftView, ExperimentView, MetricComparison, PercentileCurveView, PeriodView, ReportedVerdict,
@@ -23,7 +24,7 @@ use super::view::{
 use crate::checks::{Check, CheckKind, CheckStatus};
 use crate::judgement::sentence::{Headline, describe_open_figures};
 use crate::judgement::variants::Variants;
-use crate::judgement::{Conclusion, OverallFindings, OverallVerdict};
+use crate::judgement::{Conclusion, Metric, OverallFindings, OverallVerdict};
 use crate::run::summary;
 
 /// Computes the view of an experiment.
@@ -49,8 +50,8 @@ pub(super) fn analyze_among_others(
         variants.push(build_variant_view(file, &compared, index));
         curves.extend(variant_percentile_curves(index, &compared));
     }
-    let describe_metric =
-        |metric: &PeriodMetricSelector| (metric.to_metric(&file.margins).name, metric.unit());
+    let metrics = primary_metrics(&file.margins);
+    let (headline, named_variant) = describe_experiment(file, &compared);
     let mut view = ExperimentView {
         checks: Vec::new(),
         is_benchmark: file.benchmark.is_some(),
@@ -69,10 +70,10 @@ pub(super) fn analyze_among_others(
         extendable: file.design.extendable,
         period_s: file.design.period_s,
         settle_s: file.design.settle_s,
-        metrics: primary_metrics().iter().map(describe_metric).collect(),
+        metrics: metrics.iter().map(|metric| (metric.name.clone(), unit_of(metric))).collect(),
         periods: build_period_views(file, &compared),
         drift: detect_drift_in_first_variant(file, &compared),
-        headline: describe_experiment(file, &compared),
+        headline,
         caveats,
         notes,
         environment: Vec::from_iter(file.environment.clone()),
@@ -83,6 +84,11 @@ pub(super) fn analyze_among_others(
             .as_ref()
             .and_then(|cleanup| crate::checks::describe_removal_of_own_keys(cleanup, &file.base)),
         comparisons: compared.comparisons,
+        judged: JudgedExperiment {
+            period_metrics: metrics.into(),
+            variants: compared.judged,
+            named_variant,
+        },
         variants,
         curves,
     };
@@ -115,7 +121,7 @@ fn build_variant_view(
 }
 
 fn build_period_views(file: &ExperimentFile, compared: &VariantComparisons) -> Vec<PeriodView> {
-    let metrics = primary_metrics();
+    let metrics = primary_metrics(&file.margins);
     let mut views = Vec::new();
     for (period, measured) in file.periods.iter().zip(&compared.period_metrics) {
         let [_, leader_at_end] = &period.leader;
@@ -124,7 +130,7 @@ fn build_period_views(file: &ExperimentFile, compared: &VariantComparisons) -> V
             attempt: period.attempt,
             variant: period.variant,
             started_s: period.started_s,
-            values: metrics.iter().map(|metric| metric.value_in_period(measured)).collect(),
+            values: metrics.iter().map(|metric| measured.value_of(metric)).collect(),
             excluded: exclusion_reason(file, compared, period),
             leader: leader_at_end.clone(),
             error_share: measured.error_share,
@@ -134,7 +140,11 @@ fn build_period_views(file: &ExperimentFile, compared: &VariantComparisons) -> V
     views
 }
 
-fn describe_experiment(file: &ExperimentFile, compared: &VariantComparisons) -> Headline {
+/// The headline, and the index of the variant that it names among several.
+fn describe_experiment(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+) -> (Headline, Option<usize>) {
     let VariantComparisons { comparisons, judgements, pairs, .. } = compared;
     match &comparisons[..] {
         [first, ..] if comparisons.len() == 1 || pairs.is_empty() => {
@@ -144,7 +154,7 @@ fn describe_experiment(file: &ExperimentFile, compared: &VariantComparisons) -> 
             let trade_off = compared.trade_offs.first().cloned().flatten();
             let mut headline = trade_off.unwrap_or_else(|| Headline::new(&first.headline));
             headline.add_reason(open);
-            headline
+            (headline, None)
         }
         _ => {
             let variants = Variants {
@@ -153,8 +163,8 @@ fn describe_experiment(file: &ExperimentFile, compared: &VariantComparisons) -> 
                 stale_shares: Vec::new(),
             };
             match variants.answer_with_lead(&compared.standings) {
-                Some(answer) => answer.headline,
-                None => variants.headline_against_baseline(),
+                Some(answer) => (answer.headline, Some(answer.variant)),
+                None => (variants.headline_against_baseline(), None),
             }
         }
     }
@@ -216,21 +226,20 @@ fn detect_drift_in_first_variant(
     let span = start_times_s.last().copied().unwrap_or_default()
         - start_times_s.first().copied().unwrap_or_default();
     let minutes = span / start_times_s.len().saturating_sub(1).max(1) as f64 / 60.0;
-    let drift_view = |metric: PeriodMetricSelector| {
+    let drift_view = |metric: Metric| {
         let values: Option<Vec<f64>> = period_indexes
             .iter()
-            .map(|i| metric.value_in_period(compared.period_metrics.get(*i)?))
+            .map(|i| compared.period_metrics.get(*i)?.value_of(&metric))
             .collect();
         let d = mann_kendall_test(&values?).ok()?;
-        let name = metric.to_metric(&file.margins).name;
         Some(DriftView {
-            name,
+            name: metric.name,
             p: d.p,
             drifts: d.is_significant(),
             per_minute: d.relative_slope / minutes,
         })
     };
-    primary_metrics().into_iter().filter_map(drift_view).collect()
+    primary_metrics(&file.margins).into_iter().filter_map(drift_view).collect()
 }
 
 /// Metadata of an experiment that the caller provides.

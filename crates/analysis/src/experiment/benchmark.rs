@@ -13,6 +13,7 @@ use super::format::{
     BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults, ExperimentFile,
     PeriodCounts,
 };
+use super::judged::{JudgedVariant, ReportedMetric};
 use super::metrics::VariantNames;
 use super::outlier_detection::OutlierLimit;
 use super::paired::{PairTests, PairedValues};
@@ -22,7 +23,7 @@ use crate::checks::{Check, CheckKind, check_with_default_name};
 use crate::judgement::caveat::{Cause, Caveats};
 use crate::judgement::failures::judge_failed_periods;
 use crate::judgement::sentence::Headline;
-use crate::judgement::{EvidenceBuilder, Metric, Policy, Scope, Statistic, judge};
+use crate::judgement::{DisplayUnit, EvidenceBuilder, Metric, Policy, Scope, Statistic, judge};
 use crate::run::columns::{BetterDirection, ValueUnit};
 use crate::run::view::Measure;
 
@@ -55,6 +56,7 @@ pub(super) fn fill_benchmark_view(
         .map_err(|error| stats_error_to_file_error(&error))?;
     view.pairs_used = pairs.len() as u32;
     view.metrics = benchmark.metrics.iter().map(|n| (n.name.clone(), n.unit)).collect();
+    view.judged.period_metrics = benchmark.metrics.iter().map(BenchmarkMetric::to_metric).collect();
     view.periods =
         benchmark.periods.iter().map(|period| build_period_view(period, &pairs)).collect();
     Ok(checks)
@@ -113,7 +115,7 @@ fn compare_benchmark_variants(
     let mut primaries = Vec::new();
     for (metric, judged) in tested.iter().zip(&judgement.metrics) {
         let reported = tests.report(metric, judged.verdict);
-        let check = tests.check(&reported, judged.verdict, view.min_pairs);
+        let check = tests.check(&reported, view.min_pairs);
         checks.push(if is_useless {
             check.with_result(NotChecked, "the numbers can't show a difference")
         } else {
@@ -135,10 +137,15 @@ fn compare_benchmark_variants(
         warnings: caveats.lines(),
         orders: tests.permutations.order_counts(),
         excluded,
-        primaries,
+        primaries: ReportedMetric::to_file(&primaries),
         exploratory: Vec::new(),
         control: Vec::new(),
         shift: Vec::new(),
+    }];
+    view.judged.variants = vec![JudgedVariant {
+        primaries,
+        named_in_headlines: judgement.metrics,
+        ..Default::default()
     }];
     view.caveats.extend(caveats);
     Ok(checks)
@@ -261,22 +268,28 @@ fn list_metric_caveats(
 }
 
 impl BenchmarkMetric {
-    fn to_paired_values(&self, values: Sides<Vec<f64>>) -> PairedValues {
+    fn to_metric(&self) -> Metric {
         let statistic = match self.kind {
             _ if self.higher_is_better => Statistic::Other(BetterDirection::Higher),
             BenchmarkMetricKind::Failures => Statistic::Failures,
             _ => Statistic::Other(BetterDirection::Lower),
         };
-        let unit =
-            if self.unit == MetricUnit::Micros { ValueUnit::Micros } else { ValueUnit::Count };
-        let metric = Metric {
-            clients: None,
-            name: self.name.clone(),
-            unit,
-            statistic,
-            scope: Scope::All,
-            margin: self.margin,
+        let (unit, display_unit) = match self.unit {
+            MetricUnit::Micros => (ValueUnit::Micros, DisplayUnit::Milliseconds),
+            MetricUnit::PerSecond => (ValueUnit::Count, DisplayUnit::PerSecond),
+            MetricUnit::Plain => (ValueUnit::Count, DisplayUnit::None),
         };
+        let (name, margin) = (self.name.clone(), self.margin);
+        Metric { name, unit, display_unit, margin, ..Metric::new(statistic, Scope::All) }
+    }
+
+    fn to_paired_values(&self, values: Sides<Vec<f64>>) -> PairedValues {
+        let mut metric = self.to_metric();
+        // A benchmark may time a function or a whole build.
+        let shortest_us = values.iter().flatten().copied().filter(|us| *us > 0.0).reduce(f64::min);
+        if let Some(us) = shortest_us.filter(|_| metric.is_latency()) {
+            metric.display_unit = DisplayUnit::for_time(us);
+        }
         PairedValues { id: self.name.clone(), metric, unit: self.unit, values }
     }
 }

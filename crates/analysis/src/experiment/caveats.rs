@@ -10,9 +10,10 @@ use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
 
 use super::compare::VariantComparisons;
 use super::format::{ExperimentFile, PeriodRecord};
-use super::metrics::{OperationGroup, PeriodMetricSelector, count_outcomes, primary_metrics};
+use super::metrics::{OperationGroup, count_outcomes, primary_metrics};
 use super::model::min_pairs_for_significance;
 use super::outlier_detection::{carryover_effect_note, outlier_period_note};
+use crate::judgement::Metric;
 use crate::judgement::caveat::{Cause, Caveats};
 use crate::judgement::health::{describe_problems_beside_delays, health_without_caveats};
 use crate::run::silent_nodes::SilentNodes;
@@ -93,23 +94,24 @@ fn describe_missing_metrics(
     compared: &VariantComparisons,
 ) -> Option<String> {
     let periods = || compared.pairs.iter().flatten().map(|index| &compared.period_metrics[*index]);
-    let names_where = |matches: &dyn Fn(&PeriodMetricSelector) -> bool| {
-        let matching = primary_metrics().into_iter().filter(matches);
-        let names = Vec::from_iter(matching.map(|metric| metric.to_metric(&file.margins).name));
+    let names_where = |matches: &dyn Fn(&Metric) -> bool| {
+        let matching = primary_metrics(&file.margins).into_iter().filter(matches);
+        let names = Vec::from_iter(matching.map(|metric| metric.name));
         (!names.is_empty()).then(|| names.join(", "))
     };
     let listed = || {
         compared
-            .comparisons
+            .judged
             .iter()
-            .flat_map(|comparison| comparison.primaries.iter().chain(&comparison.exploratory))
+            .flat_map(|variant| variant.primaries.iter().chain(&variant.exploratory))
     };
     let missing = names_where(&|metric| {
-        listed().all(|pooled| pooled.id != metric.id())
-            && periods().any(|period| metric.applies_to(period))
-            && periods().any(|period| metric.value_in_period(period).is_none())
+        listed().all(|pooled| pooled.metric() != metric)
+            && periods().any(|period| period.has_requests_for(metric))
+            && periods().any(|period| period.value_of(metric).is_none())
     });
-    let bounded = names_where(&|metric| periods().any(|period| metric.is_lower_bound(period)));
+    let bounded =
+        names_where(&|metric| periods().any(|period| period.has_only_lower_bound(metric)));
     let lines = [
         missing.map(|names| format!("A period had too few successful requests for {names}.")),
         bounded.map(|names| {

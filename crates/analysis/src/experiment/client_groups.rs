@@ -5,6 +5,7 @@ use fwit_stats::error::StatsError;
 
 use super::evidence::build_evidence;
 use super::format::{ClientGroupComparison, MetricUnit};
+use super::judged::ReportedMetric;
 use super::paired::{PairTests, PairedValues, TestedMetric};
 use crate::judgement::by_clients::{ChangedClients, VerdictsByClients};
 use crate::judgement::metric_choice::for_client_groups;
@@ -24,6 +25,7 @@ pub(super) struct GroupsOfVariants {
 }
 
 pub(super) struct JudgedGroups {
+    pub metrics: Vec<ReportedMetric>,
     pub report: ClientGroupComparison,
     /// Without medians across groups.
     pub judgement: Judgement,
@@ -88,7 +90,13 @@ impl GroupsOfVariants {
             self.chosen.iter().filter_map(|choice| self.paired_values(&choice.metric, pairs));
         let mut tested: Vec<TestedMetric> = tests.test_family(family.collect())?;
         let of_groups = judge(build_evidence(builder, &self.chosen, &mut tested), Policy::Report);
-        let clients = self.pooled.as_ref();
+        let mut pooled = self.pooled.clone();
+        for estimate in of_groups.metrics.iter().map(|judged| &judged.estimate) {
+            for (clients, us) in pooled.iter_mut().zip(estimate.values) {
+                clients.state_median(&estimate.metric, Some(us));
+            }
+        }
+        let clients = pooled.as_ref();
         let judgement =
             VerdictsByClients { of_all, of_groups: &of_groups, clients }.without_blended_medians();
 
@@ -103,8 +111,9 @@ impl GroupsOfVariants {
             .iter()
             .zip(&of_groups.metrics)
             .map(|(tested, judged)| tests.report(tested, judged.verdict));
+        let metrics = Vec::from_iter(metrics);
         let report = ClientGroupComparison {
-            metrics: metrics.collect(),
+            metrics: ReportedMetric::to_file(&metrics),
             changed_clients: changed_clients.collect(),
         };
         let trade_off = TradeOff {
@@ -116,6 +125,6 @@ impl GroupsOfVariants {
             stale_share: None,
         };
         let trade_off = trade_off.headline().map(|(headline, _)| headline);
-        Ok(JudgedGroups { report, judgement, trade_off })
+        Ok(JudgedGroups { metrics, report, judgement, trade_off })
     }
 }

@@ -19,9 +19,8 @@ use super::client_groups::{GroupsOfVariants, JudgedGroups};
 use super::evidence::{
     PairEstimator, TestedEvidence, VariantPeriods, paired_values, report_without_gate,
 };
-use super::format::{
-    ExperimentFile, MetricComparison, PeriodCounts, PeriodRecord, VariantPercentileRatio,
-};
+use super::format::{ExperimentFile, PeriodCounts, PeriodRecord, VariantPercentileRatio};
+use super::judged::{JudgedVariant, ReportedMetric};
 use super::metrics::{
     ClientDelay, OperationGroup, PeriodMetrics, VariantNames, exploratory_metrics,
     extract_period_metrics, primary_metrics,
@@ -36,7 +35,7 @@ use crate::judgement::standings::Standings;
 use crate::judgement::work::{OutcomeShift, ResponseCounts, RunResponses};
 use crate::judgement::{
     Basis, Conclusion, EvidenceBuilder, JudgedMetric, Judgement, Metric, Outcome, Policy,
-    ResponseClass, Role, Scope, Statistic, Verdict, judge,
+    ResponseClass, Role, Scope, Statistic, judge,
 };
 use crate::run::columns::BetterDirection;
 
@@ -45,6 +44,8 @@ use crate::run::columns::BetterDirection;
 pub struct VariantComparisons {
     /// Each variant compared with the first.
     pub comparisons: Vec<VariantComparison>,
+    /// One for each comparison, which is written from it.
+    pub(super) judged: Vec<JudgedVariant>,
     /// One for each comparison, without medians across groups of clients.
     pub(super) judgements: Vec<Judgement>,
     /// One for each comparison.
@@ -198,50 +199,55 @@ impl VariantComparisons {
             report_metrics(&tests, &tested, &judgement);
         listed.extend(report_main_shift(&tests, &judgement, runs)?);
         let min_pairs = min_pairs_for_significance(file.variants.len());
-        let checks = Vec::from_iter(
-            listed.iter().map(|(metric, verdict)| tests.check(metric, *verdict, min_pairs)),
-        );
+        let checks = Vec::from_iter(listed.iter().map(|metric| tests.check(metric, min_pairs)));
         let warnings = list_warnings(names, runs, periods);
         let mut trade_off = None;
         let mut client_groups = None;
+        let mut judged = JudgedVariant { primaries: listed, ..JudgedVariant::default() };
         if let Some(groups) =
             self.judge_client_groups(file, indexes, analysis, runs, &estimator, &judgement)?
         {
             judgement = groups.judgement;
             trade_off = groups.trade_off;
             client_groups = Some(groups.report);
+            judged.by_clients = groups.metrics;
         }
+        judged.named_in_headlines.clone_from(&judgement.metrics);
+        judged.responses.clone_from(&judgement.responses);
         let headline = match &trade_off {
             Some(headline) => headline.text.clone(),
             None => describe_comparison(file, self.pairs.len(), &judgement, names),
         };
-        let mut comparison = VariantComparison {
+        let orders = tests.permutations.order_counts();
+        let mut shift = Vec::new();
+        if analysis != Analysis::Interim {
+            let tests = PairTests { p_among_experiments: 0.0, ..tests };
+            let metrics = exploratory_metrics(&self.period_metrics, &file.margins);
+            judged.exploratory = estimator.report_each(&tests, &metrics)?;
+            unlisted_tails
+                .retain(|tail| judged.exploratory.iter().all(|it| it.metric() != tail.metric()));
+            judged.exploratory.extend(unlisted_tails);
+            judged.control = compare_with_itself(self, file, variant)?;
+            shift = ratios_by_group(periods, file.seed)?;
+        }
+        let comparison = VariantComparison {
             a: names.baseline.into(),
             b: names.candidate.into(),
             variant: variant as u32,
             headline,
             client_groups,
             warnings: warnings.lines(),
-            orders: tests.permutations.order_counts(),
+            orders,
             excluded: indexes.map(|index| count_periods(file, index)),
-            primaries: listed.into_iter().map(|(metric, _)| metric).collect(),
-            exploratory: Vec::new(),
-            control: Vec::new(),
-            shift: Vec::new(),
+            primaries: ReportedMetric::to_file(&judged.primaries),
+            exploratory: ReportedMetric::to_file(&judged.exploratory),
+            control: ReportedMetric::to_file(&judged.control),
+            shift,
         };
-        if analysis != Analysis::Interim {
-            let tests = PairTests { p_among_experiments: 0.0, ..tests };
-            comparison.exploratory =
-                estimator.report_each(&tests, &exploratory_metrics(&self.period_metrics))?;
-            unlisted_tails
-                .retain(|tail| comparison.exploratory.iter().all(|known| known.id != tail.id));
-            comparison.exploratory.extend(unlisted_tails);
-            comparison.control = compare_with_itself(self, file, variant)?;
-            comparison.shift = ratios_by_group(periods, file.seed)?;
-        }
         self.checks.extend(checks);
         self.caveats.extend(warnings);
         self.comparisons.push(comparison);
+        self.judged.push(judged);
         self.judgements.push(judgement);
         self.trade_offs.push(trade_off);
         Ok(())
@@ -391,9 +397,9 @@ fn period_indexes_of_included_pairs(file: &ExperimentFile) -> Vec<Vec<usize>> {
 #[derive(Default)]
 struct MetricReports {
     /// See [`is_listed`].
-    listed: Vec<(MetricComparison, Verdict)>,
+    listed: Vec<ReportedMetric>,
     /// The other tails of all periods together. They are shown among the exploratory metrics.
-    unlisted_tails: Vec<MetricComparison>,
+    unlisted_tails: Vec<ReportedMetric>,
 }
 
 fn report_metrics(
@@ -405,7 +411,7 @@ fn report_metrics(
     let mut reports = MetricReports::default();
     for (tested, judged) in tested.iter().zip(&judgement.metrics) {
         if is_listed(judged, conclusion) {
-            reports.listed.push((tests.report(tested, judged.verdict), judged.verdict));
+            reports.listed.push(tests.report(tested, judged.verdict));
         } else if matches!(judged.estimate.basis, Basis::PooledPairs { .. }) {
             reports.unlisted_tails.push(tests.report(tested, judged.verdict));
         }
@@ -428,7 +434,7 @@ fn report_main_shift(
     tests: &PairTests,
     judgement: &Judgement,
     periods: Sides<&[&RunFile]>,
-) -> Result<Vec<(MetricComparison, Verdict)>, StatsError> {
+) -> Result<Vec<ReportedMetric>, StatsError> {
     let named = Conclusion::new(&[judgement]).findings().next();
     let index = judgement.responses.iter().position(|judged| Some(judged) == named).unwrap_or(0);
     let Some((shift, judged)) = judgement.work.all_shifts().zip(&judgement.responses).nth(index)
@@ -438,13 +444,14 @@ fn report_main_shift(
     let mut tested = tests.test_family(percentages(shift, periods))?;
     // The headline has the shares of all periods together.
     if let Some(of_shift) = tested.first_mut() {
-        of_shift.estimate.values = shift.shares.map(|share| 100.0 * share);
+        of_shift.means = shift.shares.map(|share| 100.0 * share);
+        of_shift.estimate.values = of_shift.means;
         of_shift.estimate.ratio = judged.estimate.ratio;
     }
     let text = format!("with {}, {}", tests.variants.b, judged.describe(""));
-    let report =
-        |metric| MetricComparison { text: text.clone(), ..tests.report(metric, judged.verdict) };
-    Ok(tested.iter().map(|metric| (report(metric), judged.verdict)).collect())
+    let mut reported = Vec::from_iter(tested.iter().map(|it| tests.report(it, judged.verdict)));
+    reported.iter_mut().for_each(|metric| metric.tests.text.clone_from(&text));
+    Ok(reported)
 }
 
 /// The percentage of a shift's responses in each period, followed by that of the useful responses
@@ -553,7 +560,7 @@ fn compare_with_itself(
     compared: &VariantComparisons,
     file: &ExperimentFile,
     variant: usize,
-) -> Result<Vec<MetricComparison>, StatsError> {
+) -> Result<Vec<ReportedMetric>, StatsError> {
     let mut pairs = neighbouring_periods(compared, 0);
     pairs.extend(neighbouring_periods(compared, variant));
 
@@ -572,8 +579,8 @@ fn compare_with_itself(
         Vec::from_iter(pairs.iter().map(|pair| &compared.period_metrics[pair.candidate]));
     let halves = Sides::new(baseline.as_slice(), candidate.as_slice());
 
-    let selectors = primary_metrics();
-    let family = selectors.iter().filter_map(|selector| paired_values(file, selector, halves));
+    let metrics = primary_metrics(&file.margins);
+    let family = metrics.iter().filter_map(|metric| paired_values(metric, halves));
     let builder = EvidenceBuilder::new([], [], compared_measure(compared.has_different_clocks));
     Ok(report_without_gate(&tests, &builder, tests.test_family(family.collect())?))
 }

@@ -5,10 +5,12 @@ use fwit_quantities::sides::Sides;
 use fwit_stats::error::StatsError;
 use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 
-use super::format::{ExperimentFile, MetricComparison, MetricMargins, PeriodRecord};
+use super::format::{ExperimentFile, MetricMargins, PeriodRecord};
+use super::judged::ReportedMetric;
 use super::merge::merge_periods;
 use super::metrics::{
-    OperationGroup, PeriodMetricSelector, PeriodMetrics, extract_period_metrics, primary_metrics,
+    OperationGroup, PeriodMetrics, extract_period_metrics, id_of, period_metric, primary_metrics,
+    unit_of,
 };
 use super::model::min_pairs_for_significance;
 use super::paired::{PairTests, PairedValues, TestedMetric};
@@ -33,17 +35,16 @@ pub(super) struct TestedEvidence {
 
 /// `None` if a period lacks the metric.
 pub(super) fn paired_values(
-    file: &ExperimentFile,
-    selector: &PeriodMetricSelector,
+    metric: &Metric,
     periods: Sides<&[&PeriodMetrics]>,
 ) -> Option<PairedValues> {
     let Sides { baseline: a, candidate: b } = periods.map(|periods| {
-        periods.iter().map(|period| selector.value_in_period(period)).collect::<Option<Vec<f64>>>()
+        periods.iter().map(|period| period.value_of(metric)).collect::<Option<Vec<f64>>>()
     });
     Some(PairedValues {
-        id: selector.id(),
-        metric: selector.to_metric(&file.margins),
-        unit: selector.unit(),
+        id: id_of(metric),
+        metric: metric.clone(),
+        unit: unit_of(metric),
         values: Sides::new(a.filter(|values| !values.is_empty())?, b?),
     })
 }
@@ -77,25 +78,18 @@ impl<'a> PairEstimator<'a> {
     fn test_family(
         &self,
         tests: &PairTests,
-        selectors: &[PeriodMetricSelector],
+        metrics: &[Metric],
     ) -> Result<Vec<TestedMetric>, StatsError> {
-        let family = selectors
-            .iter()
-            .filter_map(|selector| paired_values(self.file, selector, self.periods()));
+        let family = metrics.iter().filter_map(|metric| paired_values(metric, self.periods()));
         tests.test_family(family.collect())
     }
 
     /// Those that any period has requests for.
-    fn primary_selectors(&self) -> Vec<PeriodMetricSelector> {
+    fn primary_metrics(&self) -> Vec<Metric> {
         let periods = Vec::from_iter(self.periods().into_iter().flatten().copied());
-        let applies = |selector: &PeriodMetricSelector| {
-            periods.iter().any(|period| selector.applies_to(period))
-        };
-        primary_metrics().into_iter().filter(applies).collect()
-    }
-
-    fn choose(&self, selectors: &[PeriodMetricSelector]) -> Vec<ChosenMetric> {
-        selectors.iter().map(|selector| selector.to_metric(&self.file.margins).into()).collect()
+        let applies =
+            |metric: &Metric| periods.iter().any(|period| period.has_requests_for(metric));
+        primary_metrics(&self.file.margins).into_iter().filter(applies).collect()
     }
 
     fn build(&self, chosen: &[ChosenMetric], mut tested: Vec<TestedMetric>) -> TestedEvidence {
@@ -105,8 +99,9 @@ impl<'a> PairEstimator<'a> {
 
     /// For an experiment in progress.
     pub(super) fn primary_evidence(&self, tests: &PairTests) -> Result<TestedEvidence, StatsError> {
-        let selectors = self.primary_selectors();
-        Ok(self.build(&self.choose(&selectors), self.test_family(tests, &selectors)?))
+        let metrics = self.primary_metrics();
+        let tested = self.test_family(tests, &metrics)?;
+        Ok(self.build(&Vec::from_iter(metrics.into_iter().map(ChosenMetric::from)), tested))
     }
 
     /// The primary metrics, each operation, and the tails that only all periods together support.
@@ -114,12 +109,13 @@ impl<'a> PairEstimator<'a> {
         &self,
         tests: &PairTests,
     ) -> Result<TestedEvidence, StatsError> {
-        let selectors = self.primary_selectors();
-        let mut chosen = self.choose(&selectors);
-        let primaries = self.test_family(tests, &selectors)?;
+        let metrics = self.primary_metrics();
+        let mut chosen = Vec::from_iter(metrics.iter().cloned().map(ChosenMetric::from));
+        let primaries = self.test_family(tests, &metrics)?;
 
-        let (of_operations, operation_selectors) = self.choose_operations();
-        let mut operations = self.test_family(tests, &operation_selectors)?;
+        let of_operations = self.choose_operations();
+        let family = Vec::from_iter(of_operations.iter().map(|choice| choice.metric.clone()));
+        let mut operations = self.test_family(tests, &family)?;
         for choice in of_operations {
             let count_before = operations.len();
             operations.retain(|tested| !is_redundant(&choice, &tested.estimate, &primaries));
@@ -128,7 +124,7 @@ impl<'a> PairEstimator<'a> {
             }
         }
 
-        let groups = self.groups_with_untested_tail(&selectors, &primaries);
+        let groups = self.groups_with_untested_tail(&metrics, &primaries);
         let tails =
             test_pooled_tails(tests, &groups, self.variants, self.measure, &self.file.margins)?;
         for tail in &tails {
@@ -143,50 +139,40 @@ impl<'a> PairEstimator<'a> {
     /// too few pairs for any verdict.
     fn groups_with_untested_tail(
         &self,
-        selectors: &[PeriodMetricSelector],
+        metrics: &[Metric],
         tested: &[TestedMetric],
     ) -> Vec<OperationGroup> {
         let min_pairs = min_pairs_for_significance(self.file.variants.len()) as usize;
         if self.variants.baseline.records.len() < min_pairs {
             return Vec::new();
         }
-        let mut groups = Vec::new();
-        for selector in selectors {
-            if let PeriodMetricSelector::Group(group, quantile) = selector
-                && *quantile > 0.5
-                && !tested.iter().any(|metric| metric.paired.id == selector.id())
-            {
-                groups.push(*group);
-            }
-        }
-        groups
+        let is_tested = |metric: &Metric| tested.iter().any(|it| it.paired.metric == *metric);
+        let untested = metrics.iter().filter(|metric| metric.is_tail() && !is_tested(metric));
+        untested.filter_map(|metric| OperationGroup::of_scope(&metric.scope)).collect()
     }
 
     /// With the experiment's names and margins.
-    fn choose_operations(&self) -> (Vec<ChosenMetric>, Vec<PeriodMetricSelector>) {
+    fn choose_operations(&self) -> Vec<ChosenMetric> {
         let periods = Vec::from_iter(self.periods().into_iter().flatten().copied());
         let names = periods.iter().flat_map(|period| period.by_op.keys()).map(String::as_str);
         let names = Vec::from_iter(std::collections::BTreeSet::from_iter(names));
-        let with_selector = |ChosenMetric { metric, role }| {
-            let Statistic::Percentile(p) = metric.statistic else { return None };
-            let selector = PeriodMetricSelector::Op(metric.operation()?.into(), p);
-            Some((ChosenMetric { metric: selector.to_metric(&self.file.margins), role }, selector))
+        let of_experiment = |ChosenMetric { metric, role }| ChosenMetric {
+            metric: period_metric(metric.statistic, metric.scope, &self.file.margins),
+            role,
         };
-        for_operations_of_pairs(&names, self.builder().work().mix_differs)
-            .into_iter()
-            .filter_map(with_selector)
-            .unzip()
+        let chosen = for_operations_of_pairs(&names, self.builder().work().mix_differs);
+        chosen.into_iter().map(of_experiment).collect()
     }
 
-    /// For metrics that no gate or headline rests on. Each is tested alone, without a correction.
+    /// For metrics that no gate rests on. Each is tested alone, without a correction.
     pub(super) fn report_each(
         &self,
         tests: &PairTests,
-        selectors: &[PeriodMetricSelector],
-    ) -> Result<Vec<MetricComparison>, StatsError> {
+        metrics: &[Metric],
+    ) -> Result<Vec<ReportedMetric>, StatsError> {
         let mut tested = Vec::new();
-        for selector in selectors.chunks(1) {
-            tested.extend(self.test_family(tests, selector)?);
+        for metric in metrics.chunks(1) {
+            tested.extend(self.test_family(tests, metric)?);
         }
         Ok(report_without_gate(tests, &self.builder(), tested))
     }
@@ -225,23 +211,24 @@ fn test_pooled_tails(
     };
     let prepare = |group: &OperationGroup| {
         let samples = |pooled: &PeriodMetrics| pooled.group_latencies(*group).sample_count();
-        let selector = PeriodMetricSelector::Group(
-            *group,
-            pooled_tail(samples(&before).min(samples(&after)))?,
-        );
-        let limit_us = selector.value_in_period(&both)?;
+        let quantile = pooled_tail(samples(&before).min(samples(&after)))?;
+        let metric = period_metric(Statistic::Percentile(quantile), group.scope(), margins);
+        let limit_us = both.value_of(&metric)?;
         let slow_share =
             |period: &&PeriodMetrics| period.group_latencies(*group).share_above(limit_us);
         let shares = PairedValues {
-            id: selector.id(),
-            metric: selector.to_metric(margins),
-            unit: selector.unit(),
+            id: id_of(&metric),
+            metric: metric.clone(),
+            unit: unit_of(&metric),
             values: variants.map(|variant| variant.metrics.iter().map(slow_share).collect()),
         };
-        let values =
-            Sides::new(selector.value_in_period(&before)?, selector.value_in_period(&after)?);
+        let values = Sides::new(before.value_of(&metric)?, after.value_of(&metric)?);
         let limits = Sides::new(&before, &after).map(|pooled| {
-            if selector.is_lower_bound(pooled) { ValueLimit::AtLeast } else { ValueLimit::Exact }
+            if pooled.has_only_lower_bound(&metric) {
+                ValueLimit::AtLeast
+            } else {
+                ValueLimit::Exact
+            }
         });
         let pooled = Estimate { limits, ..Estimate::new(shares.metric.clone(), values) };
         Some((shares, pooled))
@@ -252,6 +239,7 @@ fn test_pooled_tails(
         let is_different = matches!(tail.estimate.basis, Basis::Pairs { is_different: true, .. })
             && tests.p_among_experiments <= SIGNIFICANCE_LEVEL
             && tail.estimate.looks_better() == pooled.looks_better();
+        tail.means = pooled.values;
         tail.estimate = Estimate { basis: Basis::PooledPairs { is_different }, ..pooled };
     }
     Ok(tested)
@@ -285,7 +273,7 @@ pub(super) fn report_without_gate(
     tests: &PairTests,
     builder: &EvidenceBuilder,
     mut tested: Vec<TestedMetric>,
-) -> Vec<MetricComparison> {
+) -> Vec<ReportedMetric> {
     let judgement =
         judge(build_evidence(builder, &choose_all(&tested), &mut tested), Policy::Report);
     tested

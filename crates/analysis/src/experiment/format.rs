@@ -280,22 +280,7 @@ pub struct MetricComparison {
     pub latency: bool,
 }
 
-/// The estimated ratio allows for the order of the periods and for outliers, and plain means don't.
-/// These values have that ratio, and the same geometric mean as `means`.
-pub(super) fn fit_to_ratio(means: Sides<f64>, ratio: f64) -> Sides<f64> {
-    let correction = (ratio * means.baseline / means.candidate).sqrt();
-    if !correction.is_normal() {
-        return means;
-    }
-    Sides::new(means.baseline / correction, means.candidate * correction)
-}
-
 impl MetricComparison {
-    /// The figures to show beside its change.
-    pub fn displayed_values(&self) -> Sides<f64> {
-        fit_to_ratio(Sides::new(self.a, self.b), self.ratio)
-    }
-
     /// Whether a difference is proven, and may be larger than the margin.
     pub fn is_relevant_difference(&self) -> bool {
         matches!(self.verdict, ReportedVerdict::Different | ReportedVerdict::DifferentMarginOpen)
@@ -395,26 +380,6 @@ pub struct ClientGroupComparison {
 }
 
 impl VariantComparison {
-    /// The primary metrics, with the groups' own in place of a median across them, and the spread.
-    pub fn primaries_by_clients(&self) -> Vec<&MetricComparison> {
-        let Some(groups) = &self.client_groups else { return self.primaries.iter().collect() };
-        let mut list = Vec::new();
-        for primary in &self.primaries {
-            if groups.changed_clients.contains_key(&primary.name) {
-                list.extend(
-                    groups
-                        .metrics
-                        .iter()
-                        .filter(|part| part.id.split('@').next() == Some(&primary.id)),
-                );
-            } else {
-                list.push(primary);
-            }
-        }
-        list.extend(groups.metrics.iter().filter(|metric| metric.unit == MetricUnit::Plain));
-        list
-    }
-
     /// The metric that a bisection follows. It has a ratio, and is proven to be worse.
     pub fn largest_slowdown(&self, is_benchmark: bool) -> Option<&MetricComparison> {
         let worse = self.primaries.iter().filter(|m| {

@@ -255,7 +255,7 @@ impl OperationGroup {
         }
     }
 
-    fn scope(self) -> Scope {
+    pub(super) fn scope(self) -> Scope {
         match self {
             Self::Reads => Scope::Kind(OperationKind::Read),
             Self::Writes => Scope::Kind(OperationKind::Write),
@@ -263,97 +263,76 @@ impl OperationGroup {
         }
     }
 
-    /// The first part of its metrics' names and identifiers, which never changes.
-    fn metric_prefix(self) -> &'static str {
-        match self {
-            Self::Reads => "read",
-            Self::Writes => "write",
-            Self::All => "all",
-        }
+    pub(super) fn of_scope(scope: &Scope) -> Option<OperationGroup> {
+        Self::IN_ORDER.into_iter().find(|group| group.scope() == *scope)
     }
 }
 
 const PRIMARY_METRIC_COUNT: usize = 5;
 
-#[derive(Clone, Debug, PartialEq)]
-pub(super) enum PeriodMetricSelector {
-    /// Successful requests per second.
-    Throughput,
-    /// A percentile of a group of operations.
-    Group(OperationGroup, f64),
-    /// A percentile of one operation.
-    Op(String, f64),
+impl PeriodMetrics {
+    /// The latencies that a percentile is of, and its quantile.
+    fn latencies_for(&self, metric: &Metric) -> Option<(&LatencyDistribution, f64)> {
+        let Statistic::Percentile(quantile) = metric.statistic else { return None };
+        let latencies = match &metric.scope {
+            Scope::Operation(op) => self.by_op.get(op)?,
+            scope => self.group_latencies(OperationGroup::of_scope(scope)?),
+        };
+        Some((latencies, quantile))
+    }
+
+    /// `None` if the period has too few successful requests.
+    pub(super) fn value_of(&self, metric: &Metric) -> Option<f64> {
+        let value = if metric.statistic == Statistic::Throughput {
+            self.throughput
+        } else {
+            let (latencies, quantile) = self.latencies_for(metric)?;
+            // A clock with coarse steps can measure a latency of 0, which has no ratio.
+            latencies.quantile(quantile)?.max(1.0)
+        };
+        (value.is_finite() && value > 0.0).then_some(value)
+    }
+
+    /// Whether it has any request that the metric is about.
+    pub(super) fn has_requests_for(&self, metric: &Metric) -> bool {
+        !metric.is_latency()
+            || self.latencies_for(metric).is_some_and(|(latencies, _)| latencies.has_requests())
+    }
+
+    pub(super) fn has_only_lower_bound(&self, metric: &Metric) -> bool {
+        self.latencies_for(metric)
+            .is_some_and(|(latencies, quantile)| latencies.is_lower_bound(quantile))
+    }
 }
 
-impl PeriodMetricSelector {
-    /// The metric's value in a period; `None` if the period has too few successful requests.
-    pub(super) fn value_in_period(&self, period: &PeriodMetrics) -> Option<f64> {
-        let value = match self {
-            PeriodMetricSelector::Throughput => Some(period.throughput),
-            PeriodMetricSelector::Group(group, p) => period.group_latencies(*group).quantile(*p),
-            PeriodMetricSelector::Op(op, p) => period.by_op.get(op)?.quantile(*p),
-        };
-        // A clock with coarse steps can measure a latency of 0, which has no ratio.
-        let smallest = if *self == PeriodMetricSelector::Throughput { 0.0 } else { 1.0 };
-        value.map(|value| value.max(smallest)).filter(|value| value.is_finite() && *value > 0.0)
+/// The part of a metric's name and identifier that says which requests it is about.
+fn name_of_scope(scope: &Scope) -> &str {
+    match scope {
+        Scope::All => "all",
+        Scope::Kind(OperationKind::Read) => "read",
+        Scope::Kind(_) => "write",
+        Scope::Operation(op) => op,
     }
+}
 
-    /// Whether a period has any request that the metric is about.
-    pub(super) fn applies_to(&self, period: &PeriodMetrics) -> bool {
-        let PeriodMetricSelector::Group(group, _) = self else { return true };
-        period.group_latencies(*group).has_requests()
-    }
+/// With the name that it has in an experiment's file, and the experiment's margin.
+pub(super) fn period_metric(statistic: Statistic, scope: Scope, margins: &MetricMargins) -> Metric {
+    let name = match statistic {
+        Statistic::Percentile(p) => format!("{} {}", name_of_scope(&scope), percentile_name(p)),
+        _ => Metric::new(statistic, Scope::All).name,
+    };
+    Metric { name, margin: margins.margin_of(statistic), ..Metric::new(statistic, scope) }
+}
 
-    /// Whether its value in a period is only a lower bound.
-    pub(super) fn is_lower_bound(&self, period: &PeriodMetrics) -> bool {
-        match self {
-            PeriodMetricSelector::Throughput => false,
-            PeriodMetricSelector::Group(group, p) => {
-                period.group_latencies(*group).is_lower_bound(*p)
-            }
-            PeriodMetricSelector::Op(op, p) => {
-                period.by_op.get(op).is_some_and(|o| o.is_lower_bound(*p))
-            }
-        }
-    }
+/// Its identifier in JSON, which never changes.
+pub(super) fn id_of(metric: &Metric) -> String {
+    let Statistic::Percentile(p) = metric.statistic else { return metric.name.clone() };
+    let prefix = if metric.operation().is_some() { "op." } else { "" };
+    format!("{prefix}{}.{}", name_of_scope(&metric.scope), percentile_name(p))
+}
 
-    pub(super) fn to_metric(&self, margins: &MetricMargins) -> Metric {
-        let name = match self {
-            PeriodMetricSelector::Throughput => "throughput".into(),
-            PeriodMetricSelector::Group(group, p) => {
-                format!("{} {}", group.metric_prefix(), percentile_name(*p))
-            }
-            PeriodMetricSelector::Op(op, p) => format!("{op} {}", percentile_name(*p)),
-        };
-        let (statistic, scope) = match self {
-            PeriodMetricSelector::Throughput => (Statistic::Throughput, Scope::All),
-            PeriodMetricSelector::Group(group, p) => (Statistic::Percentile(*p), group.scope()),
-            PeriodMetricSelector::Op(op, p) => {
-                (Statistic::Percentile(*p), Scope::Operation(op.clone()))
-            }
-        };
-        Metric { name, margin: margins.margin_of(statistic), ..Metric::new(statistic, scope) }
-    }
-
-    /// Its identifier in JSON, which never changes.
-    pub(super) fn id(&self) -> String {
-        match self {
-            PeriodMetricSelector::Throughput => "throughput".into(),
-            PeriodMetricSelector::Group(group, p) => {
-                let name = group.metric_prefix();
-                format!("{name}.{}", percentile_name(*p))
-            }
-            PeriodMetricSelector::Op(op, p) => format!("op.{op}.{}", percentile_name(*p)),
-        }
-    }
-
-    pub(super) fn unit(&self) -> MetricUnit {
-        if *self == PeriodMetricSelector::Throughput {
-            MetricUnit::PerSecond
-        } else {
-            MetricUnit::Micros
-        }
-    }
+pub(super) fn unit_of(metric: &Metric) -> MetricUnit {
+    if metric.is_latency() { MetricUnit::Micros } else { MetricUnit::PerSecond }
 }
 
 /// The names of the primary metrics, in the order of tables.
@@ -361,35 +340,36 @@ pub const PRIMARY_METRIC_NAMES: [&str; PRIMARY_METRIC_COUNT] =
     ["throughput", "read p50", "read p99", "write p50", "write p99"];
 
 /// The primary metrics, in the order of tables.
-pub(super) fn primary_metrics() -> [PeriodMetricSelector; PRIMARY_METRIC_COUNT] {
-    use PeriodMetricSelector::{Group, Throughput};
+pub(super) fn primary_metrics(margins: &MetricMargins) -> [Metric; PRIMARY_METRIC_COUNT] {
+    use OperationGroup::{All, Reads, Writes};
+    use Statistic::{Percentile, Throughput};
     [
-        Throughput,
-        Group(OperationGroup::Reads, 0.5),
-        Group(OperationGroup::Reads, 0.99),
-        Group(OperationGroup::Writes, 0.5),
-        Group(OperationGroup::Writes, 0.99),
+        (Throughput, All),
+        (Percentile(0.5), Reads),
+        (Percentile(0.99), Reads),
+        (Percentile(0.5), Writes),
+        (Percentile(0.99), Writes),
     ]
+    .map(|(statistic, group)| period_metric(statistic, group.scope(), margins))
 }
 
 /// Further, exploratory metrics. Their p-values are not corrected.
-pub(super) fn exploratory_metrics(periods: &[PeriodMetrics]) -> Vec<PeriodMetricSelector> {
-    let mut list = vec![
-        PeriodMetricSelector::Group(OperationGroup::Reads, 0.9),
-        PeriodMetricSelector::Group(OperationGroup::Writes, 0.9),
-        PeriodMetricSelector::Group(OperationGroup::All, 0.5),
-        PeriodMetricSelector::Group(OperationGroup::All, 0.99),
-    ];
+pub(super) fn exploratory_metrics(
+    periods: &[PeriodMetrics],
+    margins: &MetricMargins,
+) -> Vec<Metric> {
+    use OperationGroup::{All, Reads, Writes};
+    let of_groups = [(0.9, Reads), (0.9, Writes), (0.5, All), (0.99, All)];
+    let mut list = Vec::from(of_groups.map(|(p, group)| (p, group.scope())));
     let mut names: Vec<&String> = Vec::new();
     for name in periods.iter().flat_map(|p| p.by_op.keys()) {
         if !names.contains(&name) {
             names.push(name);
+            list.extend([0.5, 0.99].map(|p| (p, Scope::Operation(name.clone()))));
         }
     }
-    for name in names {
-        list.extend([0.5, 0.99].map(|p| PeriodMetricSelector::Op(name.clone(), p)));
-    }
-    list
+    let metric = |(p, scope)| period_metric(Statistic::Percentile(p), scope, margins);
+    list.into_iter().map(metric).collect()
 }
 
 /// The names of the two variants. Ratios are `b` / `a`.

@@ -9,7 +9,8 @@ use fwit_stats::descriptive::{arithmetic_mean, sample_variance, upper_median};
 
 use super::compare::VariantComparisons;
 use super::format::{ExperimentFile, MetricMargins};
-use super::metrics::{PeriodMetricSelector, primary_metrics};
+use super::metrics::primary_metrics;
+use crate::judgement::Metric;
 
 /// A period is an outlier if its value is worse than the variant's median by more than this many
 /// standard deviations (estimated from the median absolute deviation) …
@@ -29,13 +30,13 @@ struct PeriodBadness {
 /// For each included period of a variant that has the metric.
 fn list_badness(
     compared: &VariantComparisons,
-    selector: &PeriodMetricSelector,
+    metric: &Metric,
     variant: usize,
 ) -> Vec<PeriodBadness> {
-    let sign = if *selector == PeriodMetricSelector::Throughput { -1.0 } else { 1.0 };
+    let sign = if metric.is_higher_better() { -1.0 } else { 1.0 };
     let of_pair = |pair: &Vec<usize>| {
         let period = *pair.get(variant)?;
-        let value = selector.value_in_period(compared.period_metrics.get(period)?)?;
+        let value = compared.period_metrics.get(period)?.value_of(metric)?;
         Some(PeriodBadness { period, badness: sign * libm::log(value) })
     };
     compared.pairs.iter().filter_map(of_pair).collect()
@@ -63,7 +64,7 @@ impl OutlierLimit {
 
 /// The first metric in which a period is much worse than the others of its variant.
 struct Outlier {
-    metric: PeriodMetricSelector,
+    metric: Metric,
     badness: f64,
     usual_badness: f64,
 }
@@ -71,13 +72,13 @@ struct Outlier {
 impl Outlier {
     /// `read p50 300 ms instead of 41.0 ms`.
     fn describe(&self) -> String {
-        let format_badness = |badness: f64| match self.metric {
-            PeriodMetricSelector::Throughput => {
+        let format_badness = |badness: f64| match self.metric.is_higher_better() {
+            true => {
                 format!("{}/s", format_three_significant_digits(libm::exp(-badness)))
             }
-            _ => Micros(libm::exp(badness) as u64).to_string(),
+            false => Micros(libm::exp(badness) as u64).to_string(),
         };
-        let name = self.metric.to_metric(&MetricMargins::default()).name;
+        let name = &self.metric.name;
         let value = format_badness(self.badness);
         let usual = format_badness(self.usual_badness);
         format!("{name} {value} instead of {usual}")
@@ -93,12 +94,9 @@ struct VariantOutliers {
 
 fn find_outliers(compared: &VariantComparisons, variant: usize) -> VariantOutliers {
     let mut found = VariantOutliers::default();
-    for metric in primary_metrics() {
+    for metric in primary_metrics(&MetricMargins::default()) {
         // A median across groups of clients jumps between them from one period to the next.
-        let name = metric.to_metric(&MetricMargins::default()).name;
-        let mut groups =
-            compared.comparisons.iter().flat_map(|comparison| &comparison.client_groups);
-        if groups.any(|groups| groups.changed_clients.contains_key(&name)) {
+        if compared.judged.iter().any(|variant| variant.is_split_by_clients(&metric)) {
             continue;
         }
         let periods = list_badness(compared, &metric, variant);
@@ -151,10 +149,9 @@ pub(super) fn carryover_effect_note(
     file: &ExperimentFile,
     compared: &VariantComparisons,
 ) -> Option<String> {
-    for selector in primary_metrics() {
-        let metric = selector.to_metric(&file.margins);
+    for metric in primary_metrics(&file.margins) {
         for variant in 1..file.variants.len() {
-            let residuals = residuals_by_predecessor(file, compared, &selector, variant);
+            let residuals = residuals_by_predecessor(file, compared, &metric, variant);
             let Some(effect) = significant_carryover(&residuals, metric.log_margin()) else {
                 continue;
             };
@@ -176,14 +173,14 @@ pub(super) fn carryover_effect_note(
 fn residuals_by_predecessor(
     file: &ExperimentFile,
     compared: &VariantComparisons,
-    selector: &PeriodMetricSelector,
+    metric: &Metric,
     variant: usize,
 ) -> Sides<Vec<f64>> {
     let variant_before =
         |index: usize| Some(file.periods.get(index.checked_sub(1)?)?.variant as usize);
     let mut residuals = Sides::<Vec<f64>>::default();
     for follower in [0, variant] {
-        let periods = list_badness(compared, selector, follower);
+        let periods = list_badness(compared, metric, follower);
         let center = upper_median(periods.iter().map(|period| period.badness)).unwrap_or_default();
         for PeriodBadness { period, badness } in periods {
             match variant_before(period) {

@@ -8,7 +8,7 @@ use fwit_stats::paired::{LogRatioInterval, paired_log_ratios};
 use fwit_stats::randomization::{PairedComparison, RandomizationTest};
 use fwit_stats::repeats::geometric_mean;
 
-use super::format::fit_to_ratio;
+use super::judged::ReportedMetric;
 use super::metrics::{VariantNames, describe_verdict};
 use super::view::{AbsoluteDifference, MetricComparison, MetricUnit, ReportedVerdict};
 use crate::checks::{Check, CheckKind, CheckStatus};
@@ -27,6 +27,8 @@ pub(super) struct PairedValues {
 
 pub(super) struct TestedMetric {
     pub paired: PairedValues,
+    /// The plain means of the periods, which the file has.
+    pub means: Sides<f64>,
     pub estimate: Estimate,
     comparison: PairedComparison,
     result: MetricTests,
@@ -45,6 +47,16 @@ fn mean(values: &[f64]) -> f64 {
     values.iter().sum::<f64>() / values.len().max(1) as f64
 }
 
+/// The estimated ratio allows for the order of the periods and for outliers, and plain means don't.
+/// These values have that ratio, and the same geometric mean as `means`.
+fn fit_to_ratio(means: Sides<f64>, ratio: f64) -> Sides<f64> {
+    let correction = (ratio * means.baseline / means.candidate).sqrt();
+    if !correction.is_normal() {
+        return means;
+    }
+    Sides::new(means.baseline / correction, means.candidate * correction)
+}
+
 pub(super) fn to_ratios(interval: LogRatioInterval) -> [f64; 2] {
     [libm::exp(interval.low), libm::exp(interval.high)]
 }
@@ -57,6 +69,14 @@ impl PairedValues {
         let Sides { baseline: a, candidate: b } = &self.values;
         let has_zero = a.contains(&0.0) || b.contains(&0.0);
         has_zero.then(|| mean(a).max(mean(b)).max(f64::MIN_POSITIVE))
+    }
+
+    fn means(&self) -> Sides<f64> {
+        self.values.as_ref().map(|values| {
+            geometric_mean(values)
+                .filter(|_| self.scale().is_none())
+                .unwrap_or_else(|| mean(values))
+        })
     }
 
     fn changes(&self) -> Result<Vec<f64>, StatsError> {
@@ -78,6 +98,7 @@ impl PairTests<'_> {
         let results = evaluate_metric_family(&self.permutations, &each, self.design)?;
         let tested = family.into_iter().zip(compared).zip(results);
         Ok(Vec::from_iter(tested.map(|((paired, comparison), result)| TestedMetric {
+            means: paired.means(),
             estimate: self.estimate(&paired, &comparison, &result),
             paired,
             comparison,
@@ -92,9 +113,6 @@ impl PairTests<'_> {
         result: &MetricTests,
     ) -> Estimate {
         let has_ratios = paired.scale().is_none();
-        let values = paired.values.as_ref().map(|values| {
-            geometric_mean(values).filter(|_| has_ratios).unwrap_or_else(|| mean(values))
-        });
         let basis = Basis::Pairs {
             is_different: result.is_different,
             p_among_experiments: self.p_among_experiments,
@@ -104,19 +122,29 @@ impl PairTests<'_> {
                 .filter(|_| has_ratios && !self.design.is_sequential)
                 .map(to_ratios),
         };
-        let estimate = Estimate::new(paired.metric.clone(), values);
+        let estimate = Estimate::new(paired.metric.clone(), paired.means());
+        let ratio = if has_ratios { comparison.ratio() } else { estimate.ratio };
         Estimate {
-            ratio: if has_ratios { comparison.ratio() } else { estimate.ratio },
+            ratio,
+            values: fit_to_ratio(estimate.values, ratio),
             interval: result.interval.map(to_ratios),
             basis,
             ..estimate
         }
     }
 
+    pub fn report(&self, tested: &TestedMetric, verdict: Verdict) -> ReportedMetric {
+        ReportedMetric {
+            judged: JudgedMetric { estimate: tested.estimate.clone(), verdict },
+            tests: self.to_file(tested, verdict),
+            values: tested.paired.values.clone(),
+        }
+    }
+
     /// Writes a tested metric into the fields of an experiment's file.
-    pub fn report(&self, tested: &TestedMetric, verdict: Verdict) -> MetricComparison {
-        let TestedMetric { paired, estimate, comparison, result } = tested;
-        let Sides { baseline: a, candidate: b } = estimate.values;
+    fn to_file(&self, tested: &TestedMetric, verdict: Verdict) -> MetricComparison {
+        let TestedMetric { paired, means, estimate, comparison, result } = tested;
+        let Sides { baseline: a, candidate: b } = *means;
         // The tests of a pooled tail are of shares, whose sizes say nothing about the latency.
         let is_pooled = matches!(estimate.basis, Basis::PooledPairs { .. });
         let difference = paired.scale().filter(|_| !is_pooled).map(|scale| AbsoluteDifference {
@@ -172,8 +200,6 @@ impl PairTests<'_> {
         difference: Option<AbsoluteDifference>,
     ) -> String {
         let name = &paired.metric.name;
-        let estimate =
-            &Estimate { values: fit_to_ratio(estimate.values, estimate.ratio), ..estimate.clone() };
         if let Some(reason) = verdict.masked_by() {
             return format!("{name}: can't tell, because {}", reason.describe());
         }
@@ -225,7 +251,8 @@ impl PairTests<'_> {
         Check::new(CheckKind::Comparison, format!("{metric} of {b} against {a}"))
     }
 
-    pub fn check(&self, metric: &MetricComparison, verdict: Verdict, min_pairs: u32) -> Check {
+    pub fn check(&self, reported: &ReportedMetric, min_pairs: u32) -> Check {
+        let (metric, verdict) = (&reported.tests, reported.judged.verdict);
         let status =
             if metric.pairs < min_pairs { CheckStatus::NotChecked } else { verdict.check_status() };
         let detail = match (status, verdict.outcome()) {

@@ -1,9 +1,26 @@
 //! An example metric for tests, also for those of other crates (feature `sample`).
 
-use super::view::{MetricComparison, MetricUnit, ReportedVerdict};
+use fwit_quantities::sides::Sides;
 
-/// A latency that is 1 ms for A, and `ratio` times as long for B.
-pub fn sample_latency_metric(name: &str, ratio: f64, verdict: ReportedVerdict) -> MetricComparison {
+use super::judged::ReportedMetric;
+use super::view::{MetricComparison, MetricUnit, ReportedVerdict};
+use crate::judgement::work::WorkDifference;
+use crate::judgement::{Estimate, JudgedMetric, Metric, Policy, Scope, Statistic, judge_metric};
+
+/// A median that is 1 ms for A, and `ratio` times as long for B. Any change is proven.
+pub fn sample_median(scope: Scope, ratio: f64) -> ReportedMetric {
+    let metric = Metric::new(Statistic::Percentile(0.5), scope);
+    let verdict =
+        if ratio == 1.0 { ReportedVerdict::Inconclusive } else { ReportedVerdict::Different };
+    let tests = sample_tests(&metric.name, ratio, verdict);
+    let values = Sides::new(tests.a, tests.b);
+    let estimate = Estimate { interval: tests.ci95, ..Estimate::new(metric, values) };
+    let verdict = judge_metric(&estimate, &WorkDifference::default(), Policy::Gate);
+    let values = values.map(|value| vec![value]);
+    ReportedMetric { judged: JudgedMetric { estimate, verdict }, tests, values }
+}
+
+fn sample_tests(name: &str, ratio: f64, verdict: ReportedVerdict) -> MetricComparison {
     MetricComparison {
         id: name.replace(' ', "."),
         difference: None,

@@ -9,6 +9,7 @@ use fwit_run_file::labels::{EditTimes, UserLabels};
 use fwit_run_file::membership::TestMembership;
 use serde::{Deserialize, Serialize};
 
+use super::judged::{JudgedExperiment, only_between_threads};
 use crate::environment::marks_simulation;
 use crate::judgement::caveat::{Cause, Caveats};
 use crate::judgement::sentence::Headline;
@@ -120,6 +121,8 @@ pub struct ExperimentView {
     pub metrics: Vec<(String, MetricUnit)>,
     /// Each variant compared with the first.
     pub comparisons: Vec<VariantComparison>,
+    #[serde(default, with = "only_between_threads")]
+    pub judged: JudgedExperiment,
     /// The plan's checks for each variant, and the comparisons.
     #[serde(with = "fwit_plan::json::as_json_string")]
     pub checks: Vec<Check>,

@@ -85,6 +85,15 @@ pub struct Dimension {
 }
 
 impl Dimension {
+    pub fn is_load_level(&self) -> bool {
+        [CLIENTS, RATE].contains(&self.name.as_str())
+    }
+
+    /// Whether it is the path that the requests were sent to.
+    pub fn is_request_path(&self) -> bool {
+        self.name == PATH
+    }
+
     pub(super) fn new(kind: DimensionKind, name: &str, values: Vec<String>) -> Dimension {
         let values = Vec::from_iter(
             values.into_iter().map(|value| if value.is_empty() { MISSING.into() } else { value }),

@@ -55,6 +55,8 @@ const MAX_SHORT_VALUE_CHARS: usize = 20;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DifferingSetting {
     pub label: String,
+    /// Its path in a plan. `None` if it is taken from the measurements, or from another tool.
+    pub field: Option<String>,
     pub values: Vec<String>,
     /// The value in a run's name: `20 clients`, `not sticky`. Empty if it does not name the run.
     pub phrases: Vec<String>,
@@ -74,10 +76,19 @@ impl DifferingSetting {
         self.values.iter().all(|value| value.chars().count() <= MAX_SHORT_VALUE_CHARS)
     }
 
+    pub fn is_seed(&self) -> bool {
+        self.field.as_deref() == Some(SEED_PATH)
+    }
+
+    /// The operation whose weight it is.
+    pub fn weighted_operation(&self) -> Option<&str> {
+        self.field.as_deref()?.strip_prefix(MIX_PREFIX)
+    }
+
     fn new(label: String, runs: Vec<RunSetting>) -> DifferingSetting {
         let (values, phrases) =
             runs.into_iter().map(|run| (run.value, run.phrase.unwrap_or_default())).unzip();
-        DifferingSetting { label, values, phrases, is_basic: false }
+        DifferingSetting { label, field: None, values, phrases, is_basic: false }
     }
 
     /// `None` if all values are equal.
@@ -101,6 +112,7 @@ impl DifferingSetting {
             RunSetting { phrase, value }
         }));
         DifferingSetting {
+            field: Some(field.clone()),
             is_basic: field == STICKINESS_PATH,
             ..DifferingSetting::new(label, runs)
         }
@@ -145,6 +157,7 @@ const STICKINESS_PATH: &str = "disable_leader_stickiness";
 const IGNORED_PATHS: [&str; 4] =
     ["load.entities", "load.duration_s", "version", "cluster.sim.leader"];
 const SEED_PATH: &str = "seed";
+const MIX_PREFIX: &str = "mix.";
 const FAULTS_PREFIX: &str = "chaos";
 const CLUSTER_PREFIX: &str = "cluster.";
 const SIMULATION_PREFIX: &str = "cluster.sim";

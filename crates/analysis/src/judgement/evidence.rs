@@ -1,6 +1,7 @@
 //! What an estimator has measured, before it is judged.
 
 use fwit_quantities::sides::Sides;
+use serde::{Deserialize, Serialize};
 
 use super::generator_error::{GeneratorError, LoadGenerator};
 use super::metric::Metric;
@@ -19,7 +20,7 @@ pub struct Evidence {
 
 /// Why a metric is in the evidence. The p-values of each role are corrected separately, so that the
 /// others don't make the main metrics harder to prove.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Role {
     Main,
     /// The reader has selected its percentile.
@@ -30,7 +31,7 @@ pub enum Role {
 }
 
 /// What is known of an estimate's noise.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Basis {
     /// Fewer than ten samples are above the percentile.
     TooFewSamples,
@@ -55,7 +56,7 @@ pub enum Basis {
 }
 
 /// Why a change may say nothing about the system.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Reason {
     Responses(ResponseClass),
     Mix,
@@ -79,7 +80,7 @@ impl Reason {
     }
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Estimate {
     pub metric: Metric,
     /// Of A and of B.

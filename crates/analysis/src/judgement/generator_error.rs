@@ -22,7 +22,7 @@ const MAX_NATIVE_DELAY_SHARE: f64 = 0.9;
 const SAME_CONCURRENCY_FACTOR: f64 = 1.15;
 
 /// The released names for why a browser left a figure undecided.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum BrowserLimit {
     /// It was busy, or had too few connections.
@@ -62,7 +62,7 @@ fn had_fewer_connections(side: Side, other: Side) -> bool {
 /// How far the true ratio of an estimate may be from the measured one.
 ///
 /// It works on costs, of which less is better: latencies, and the inverse of a throughput.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct GeneratorError {
     /// The largest delay in each side's cost, as a share of the baseline's cost.
     baseline_delay: f64,

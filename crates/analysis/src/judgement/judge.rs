@@ -3,7 +3,7 @@
 use fwit_quantities::sides::Sides;
 use fwit_run_file::checks::CheckStatus;
 use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::evidence::{Basis, Estimate, Evidence, Reason, Role};
 use super::generator_error::LoadGenerator;
@@ -27,7 +27,7 @@ pub enum Policy {
     Gate,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
     Better,
     Worse,
@@ -38,7 +38,7 @@ pub enum Outcome {
 }
 
 /// How a change compares with the noise.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Certainty {
     BeyondNoise,
     WithinNoise,
@@ -46,7 +46,7 @@ pub enum Certainty {
     Unconfirmed,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Verdict {
     outcome: Outcome,
     certainty: Certainty,
@@ -97,7 +97,7 @@ impl Verdict {
     }
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct JudgedMetric {
     pub estimate: Estimate,
     pub verdict: Verdict,

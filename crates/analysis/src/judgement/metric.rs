@@ -4,7 +4,7 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::import_source::LATENCY_STEP_US;
 use fwit_run_file::leadership::MIN_OUTAGE;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::failures::{are_most_requests, has_mostly_failed};
 use super::statistic::{FaultFigure, Scope, Statistic, ValueLimit};
@@ -17,21 +17,77 @@ use crate::run::view::{
     StatsRow,
 };
 
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Metric {
     /// `p50`, `write p50`, `throughput`.
     pub name: String,
     pub unit: ValueUnit,
-    #[serde(skip)]
+    pub display_unit: DisplayUnit,
     pub statistic: Statistic,
-    #[serde(skip)]
     pub scope: Scope,
     /// `None` for all clients.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub clients: Option<ClientGroup>,
     /// The smallest ratio that matters, minus 1.
-    #[serde(skip)]
     pub margin: f64,
+}
+
+/// Whether they are the same figure. An experiment has its own names and margins for it.
+impl PartialEq for Metric {
+    fn eq(&self, other: &Metric) -> bool {
+        self.statistic == other.statistic
+            && self.scope == other.scope
+            && self.clients == other.clients
+            && (!self.is_known_by_name() || self.name == other.name)
+    }
+}
+
+/// The unit in which the values of a metric are shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum DisplayUnit {
+    Nanoseconds,
+    Microseconds,
+    Milliseconds,
+    Seconds,
+    PerSecond,
+    Percent,
+    Factor,
+    None,
+}
+
+impl DisplayUnit {
+    /// The one in which this time has one to three digits before the point.
+    pub(crate) fn for_time(us: f64) -> DisplayUnit {
+        match us {
+            1e6.. => DisplayUnit::Seconds,
+            1e3.. => DisplayUnit::Milliseconds,
+            1.0.. => DisplayUnit::Microseconds,
+            _ => DisplayUnit::Nanoseconds,
+        }
+    }
+
+    /// From µs, from a share, or from a value that has this unit.
+    pub fn convert(self, value: f64) -> f64 {
+        match self {
+            DisplayUnit::Nanoseconds => value * 1e3,
+            DisplayUnit::Milliseconds => value / 1e3,
+            DisplayUnit::Seconds => value / 1e6,
+            DisplayUnit::Percent => value * 100.0,
+            _ => value,
+        }
+    }
+
+    pub fn label(self) -> &'static str {
+        match self {
+            DisplayUnit::Nanoseconds => "ns",
+            DisplayUnit::Microseconds => "µs",
+            DisplayUnit::Milliseconds => "ms",
+            DisplayUnit::Seconds => "s",
+            DisplayUnit::PerSecond => "/s",
+            DisplayUnit::Percent => "%",
+            DisplayUnit::Factor => "×",
+            DisplayUnit::None => "",
+        }
+    }
 }
 
 impl Metric {
@@ -58,7 +114,21 @@ impl Metric {
             Scope::Kind(_) => format!("write {name}"),
             Scope::Operation(op) => format!("“{op}” {name}"),
         };
-        Metric { name, unit, statistic, scope, clients: None, margin: statistic.default_margin() }
+        let display_unit = match (statistic, unit) {
+            (Statistic::Fault(_), ValueUnit::Micros) => DisplayUnit::Seconds,
+            (Statistic::Spread, _) => DisplayUnit::Factor,
+            (_, ValueUnit::Micros) => DisplayUnit::Milliseconds,
+            (_, ValueUnit::PerSecond) => DisplayUnit::PerSecond,
+            (_, ValueUnit::Share) => DisplayUnit::Percent,
+            (_, ValueUnit::Count) => DisplayUnit::None,
+        };
+        let margin = statistic.default_margin();
+        Metric { name, unit, display_unit, statistic, scope, clients: None, margin }
+    }
+
+    /// Whether only its name says what it is, as for a number that a benchmark prints.
+    pub fn is_known_by_name(&self) -> bool {
+        matches!(self.statistic, Statistic::Failures | Statistic::Other(_))
     }
 
     pub fn spread() -> Metric {

@@ -8,7 +8,7 @@ use crate::run::client_groups::Requests;
 /// Tails are noisy, so only a change by this factor is worth stating without a confidence interval.
 pub(super) const LARGE_TAIL_FACTOR: f64 = 2.0;
 
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Statistic {
     Mean,
     /// 0 to 1.
@@ -26,7 +26,7 @@ pub enum Statistic {
 }
 
 /// A figure of a run's main fault. Times are in µs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FaultFigure {
     Outage,
     /// From the fault until a node reported that it is the new leader.
@@ -89,7 +89,7 @@ impl Scope {
 }
 
 /// Responses that are usually cheaper than a success.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ResponseClass {
     Errors,
@@ -108,7 +108,7 @@ impl ResponseClass {
 }
 
 /// How a true value relates to the one in an estimate.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ValueLimit {
     #[default]
     Exact,
@@ -119,7 +119,7 @@ pub enum ValueLimit {
 }
 
 /// Which direction is better.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum BetterDirection {
     /// More is better.

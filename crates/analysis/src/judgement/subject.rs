@@ -1,5 +1,7 @@
 //! Chooses what a result is about. The subject chooses its headline and its tiles.
 
+use super::metric::Metric;
+use super::statistic::{FaultFigure, Scope, Statistic};
 use crate::run::fault_phases::FaultPhases;
 use crate::run::flows::{has_only_flows, leading_flow};
 use crate::run::view::{RunView, TimelineEventKind};
@@ -28,6 +30,17 @@ impl Subject {
             Subject::ClientGroups
         } else {
             Subject::Operations
+        }
+    }
+
+    /// Its figures besides those that the verdict on the whole rests on.
+    pub(super) fn metrics(&self, displayed: Statistic) -> Vec<Metric> {
+        match self {
+            Subject::Outage => FaultFigure::ALL.map(Metric::of_fault).into(),
+            Subject::Passes(flow) => [displayed, Statistic::Throughput]
+                .map(|statistic| Metric::new(statistic, Scope::Operation(flow.clone())))
+                .into(),
+            Subject::ClientGroups | Subject::Operations => Vec::new(),
         }
     }
 

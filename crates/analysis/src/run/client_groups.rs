@@ -18,6 +18,7 @@ pub use self::sample::{LatencySample, Median, MissingSpread, Requests, Spread};
 pub(super) use self::sample::{has_unlike_operations, list_operations};
 use super::outages::find_outages;
 use super::selection::RunSelection;
+use crate::judgement::{Metric, Scope, Statistic};
 
 /// What a link says if only the medians of its home nodes are exact.
 pub(super) const OMITTED_TAILS_LABEL: &str = "details of latencies by home node";
@@ -69,6 +70,16 @@ pub struct ClientGroups {
     unlike_kinds: Vec<OperationKind>,
     /// Reads come first, and within a kind the operation whose groups differ most.
     divisions: Vec<Division>,
+    stated_medians: Vec<StatedMedian>,
+}
+
+/// The median of a group as a comparison has it. That of several runs or periods differs a little
+/// from the median of all their requests together.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct StatedMedian {
+    homes: Vec<String>,
+    scope: Scope,
+    us: f64,
 }
 
 impl ClientGroups {
@@ -275,13 +286,29 @@ impl ClientGroups {
         let mut medians = Vec::new();
         for unit in units {
             let own = self.groups_of(unit);
-            medians.extend(own.iter().filter_map(|it| self.sample_of(it, unit).quantile_us(0.5)));
+            medians.extend(own.iter().filter_map(|group| self.median_us(group, unit)));
             if own.is_empty() && !groups.is_empty() {
                 medians.extend(LatencySample::new(self.homes.iter(), unit).quantile_us(0.5));
             }
         }
         medians.sort_unstable_by(f64::total_cmp);
         medians
+    }
+
+    /// Makes headlines and tiles show the value that a table has, if the metric is a group's median.
+    pub(crate) fn state_median(&mut self, metric: &Metric, us: Option<f64>) {
+        if let (Some(group), Some(us)) = (&metric.clients, us)
+            && metric.statistic == Statistic::Percentile(0.5)
+        {
+            let (homes, scope) = (group.homes.clone(), metric.scope.clone());
+            self.stated_medians.push(StatedMedian { homes, scope, us });
+        }
+    }
+
+    fn median_us(&self, group: &ClientGroup, requests: Requests) -> Option<f64> {
+        let mut stated = self.stated_medians.iter();
+        let own = stated.find(|it| it.homes == group.homes && it.scope.requests() == requests);
+        own.map(|own| own.us).or_else(|| self.sample_of(group, requests).quantile_us(0.5))
     }
 
     fn homes_of(&self, group: &ClientGroup) -> impl Iterator<Item = &HomeRecord> + Clone {

@@ -4,7 +4,7 @@
 use super::view::{Measure, Percentile, PercentileVisibility, StatsRow, percentile_visibility};
 pub use crate::judgement::BetterDirection;
 use fwit_quantities::ratio::ChangeWording;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// A number that every row has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -154,7 +154,7 @@ impl StatColumn {
 }
 
 /// The unit of a value.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ValueUnit {
     /// Events per second.

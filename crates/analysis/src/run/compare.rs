@@ -1,6 +1,5 @@
-//! Compares two or more runs: the differences between their plans, and between their metrics.
-//!
-//! Every run is compared with the first. Confidence intervals come from `run::intervals`.
+//! Single runs against the first: the evidence that a comparison takes its intervals from, and the
+//! documented JSON of their metrics and plans. The intervals come from `run::intervals`.
 
 use fwit_quantities::ratio::{describe_ratio, format_percentage_points};
 use fwit_quantities::sides::Sides;
@@ -10,9 +9,8 @@ use serde_json::Value;
 use super::columns::{BetterDirection, StatColumn, ValueUnit};
 use super::intervals::{OperationIntervals, have_same_settings, interval_quantile_index};
 use super::plan_fields::PlanFields;
-use super::view::{
-    LatencyGroupsView, Measure, Percentile, RunView, StatsRow, SubscriberResults, TimeSourceCounts,
-};
+use super::run_counts::RunCount;
+use super::view::{LatencyGroupsView, Measure, Percentile, RunView, StatsRow, TimeSourceCounts};
 use crate::judgement::work::WorkDifference;
 use crate::judgement::{
     Basis, ChosenMetric, Estimate, Evidence, EvidenceBuilder, JudgedMetric, Metric, Outcome,
@@ -384,8 +382,7 @@ impl MetricBuilder<'_> {
         columns.retain(|column| has_imported || *column != StatColumn::Mean);
 
         let mut metrics = Vec::from_iter(columns.iter().map(|column| self.column(None, *column)));
-        metrics.extend(self.concurrency_metrics());
-        metrics.extend(self.event_metrics());
+        metrics.extend(RunCount::ALL.into_iter().filter_map(|count| self.count(count)));
 
         columns.retain(|column| *column != StatColumn::Redirected);
         for op in all_operation_names(self.runs) {
@@ -398,45 +395,13 @@ impl MetricBuilder<'_> {
         metrics
     }
 
-    fn concurrency_metrics(&self) -> Vec<MetricAcrossRuns> {
-        let effective = |run: &RunView| Some(run.file.concurrency.effective);
-        let waiting =
-            |run: &RunView| run.file.source.is_none().then_some(run.file.concurrency.waiting);
-        let in_browsers =
-            self.runs.iter().any(|run| run.file.source.is_none() && run.is_browser_run());
-        let waiting_name =
-            if in_browsers { "waiting in the browser" } else { "waiting for a slot" };
-        let metrics = [
-            self.count("concurrency", "effective concurrency", BetterDirection::Neither, effective),
-            self.count("waiting", waiting_name, BetterDirection::Lower, waiting),
-        ];
-        metrics.into_iter().flatten().collect()
-    }
-
-    fn event_metrics(&self) -> impl Iterator<Item = MetricAcrossRuns> {
-        fn events(run: &RunView) -> Option<&SubscriberResults> {
-            let events = &run.file.subscribers;
-            (run.file.source.is_none() && events.published > 0 && !events.list.is_empty())
-                .then_some(events)
-        }
-        let delivered = |run: &RunView| Some(events(run)?.total_delivered() as f64);
-        let lost = |run: &RunView| Some(events(run)?.total_lost() as f64);
-        let metrics = [
-            self.count("events_delivered", "events delivered", BetterDirection::Neither, delivered),
-            self.count("events_lost", "events lost", BetterDirection::Lower, lost),
-        ];
-        metrics.into_iter().flatten()
-    }
-
     /// `None` if no run has it.
-    fn count(
-        &self,
-        id: &str,
-        name: &str,
-        better: BetterDirection,
-        value_in: fn(&RunView) -> Option<f64>,
-    ) -> Option<MetricAcrossRuns> {
-        let values = Vec::from_iter(self.runs.iter().map(|run| value_in(run)));
+    fn count(&self, count: RunCount) -> Option<MetricAcrossRuns> {
+        let has_browser_run =
+            self.runs.iter().any(|run| run.file.source.is_none() && run.is_browser_run());
+        let [id, name] = count.json_names(has_browser_run);
+        let better = count.better_direction();
+        let values = Vec::from_iter(self.runs.iter().map(|run| count.value_in(run)));
         let metric = Metric::new(Statistic::Other(better), Scope::All);
         // These counts are what they are, whatever work the runs have done.
         let change = |run: usize| {
@@ -520,7 +485,7 @@ fn statistic_of(column: StatColumn) -> Statistic {
 }
 
 /// All operations and then all flows of all runs, in the order of the first run that has them.
-fn all_operation_names(runs: &[&RunView]) -> Vec<String> {
+pub fn all_operation_names(runs: &[&RunView]) -> Vec<String> {
     let mut ops: Vec<String> = Vec::new();
     for row in runs.iter().flat_map(|r| &r.by_op).chain(runs.iter().flat_map(|r| &r.flows)) {
         if let Some(op) = row.op.as_ref().filter(|op| !ops.contains(op)) {

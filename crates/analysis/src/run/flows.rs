@@ -93,7 +93,7 @@ fn sum_passes<'a>(
     sum
 }
 
-/// Links have no passes per second, and older files have only the completed ones.
+/// Long links have no passes per second, and older files have only the completed ones.
 fn has_passes_per_second(file: &RunFile) -> bool {
     file.flows.iter().all(|flow| {
         let seconds = file.series.seconds.iter().filter_map(|second| second.flows.get(&flow.name));

@@ -235,7 +235,6 @@ fn strip_undisplayed_data(run: &mut RunFile) {
     }
     run.parts = parts;
     run.edited = Default::default();
-    run.series.seconds.iter_mut().for_each(|second| second.flows.clear());
     // These results are computed again when the link is opened.
     run.checks.iter_mut().for_each(|check| check.detail.clear());
     // Only merging needs these histograms.

@@ -10,7 +10,7 @@ use fwit_analysis::experiment::{
     OverallVerdict, analyze_experiment, analyze_experiments_together, stickiness_experiment,
 };
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::{JudgedMetric, Outcome};
 use fwit_analysis::run::intervals::regression::{
     RunWithView, evaluate_baseline_rules, parse_baseline_rule,
@@ -108,7 +108,7 @@ pub fn groups(sides: &[Vec<Run>; 2]) -> Statement {
     );
     let grouping = Grouping::new(&runs, &paths, &GroupingChoice::default());
     assert_eq!(grouping.names, ["old", "new"]);
-    let table = GroupTable::new(&grouping, &runs, Measure::Cluster, Percentile::P50, None);
+    let table = Comparison::new(&grouping, &runs, Measure::Cluster, Percentile::P50, None);
     let (headline, findings) = headline_of(&table, &runs);
     Statement::of_judged(Some(headline), findings.iter())
 }

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::ResponseClass;
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::{JudgedMetric, Outcome, Scope, Statistic};
 use fwit_analysis::run::compare::{ChangeAssessment, RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::{
@@ -15,7 +15,6 @@ use fwit_analysis::run::view::{Measure, Percentile, RunView, ThresholdResult};
 use fwit_view_model::comparison::change::ChangeDescription;
 use fwit_view_model::comparison::headline::comparison_answer;
 use fwit_view_model::comparison::input::HeadlineInput;
-use fwit_view_model::run::table_cells::format_compared_metric;
 
 use super::reference::Request;
 use super::*;
@@ -48,7 +47,7 @@ pub fn compare(parts: &[&(RunFile, RunView)]) -> Compared {
     let names = Vec::from_iter(comparison.runs.iter().map(|run| run.label.clone()));
     let grouping = Grouping::of_single_runs(names);
     let table =
-        GroupTable::new(&grouping, &runs, Measure::Cluster, Percentile::P50, Some(&comparison));
+        Comparison::new(&grouping, &runs, Measure::Cluster, Percentile::P50, Some(&comparison));
     let (headline, findings) = headline_of(&table, &runs);
     Compared {
         judged: table.cells[0][1].judgement.all().cloned().collect(),
@@ -58,7 +57,7 @@ pub fn compare(parts: &[&(RunFile, RunView)]) -> Compared {
     }
 }
 
-pub fn headline_of(table: &GroupTable, runs: &[&RunView]) -> (String, Vec<JudgedMetric>) {
+pub fn headline_of(table: &Comparison, runs: &[&RunView]) -> (String, Vec<JudgedMetric>) {
     let names = &Vec::from_iter((0..runs.len()).map(fwit_analysis::run::compare::run_letter));
     let input = HeadlineInput { table, runs, whole_runs: runs, names, measure: Measure::Cluster };
     let answer = comparison_answer(input, &mut Default::default());
@@ -79,7 +78,14 @@ fn table_texts(comparison: &RunComparison) -> Vec<String> {
                 "{:?} {} {:?} {change:?}",
                 metric.op,
                 metric.id,
-                [0, 1].map(|run| format_compared_metric(metric, run))
+                [0, 1].map(|run| {
+                    let value = metric.values[run].map(|value| format!("{value:.2e}"));
+                    (
+                        value,
+                        metric.is_lower_bound[run],
+                        metric.is_approximate || !metric.reliable[run],
+                    )
+                })
             )
         })
         .collect()

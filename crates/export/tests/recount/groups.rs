@@ -1,7 +1,7 @@
 //! Recounts a sweep of two builds, two sizes and three repeats, with one file missing.
 
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_view_model::charts::groups::ChartedGroups;
 use fwit_view_model::comparison::compared_runs::RunStyle;
@@ -52,14 +52,14 @@ pub fn check(
         let runs = Vec::from_iter(&views);
         let grouping = Grouping::new(&runs, &[], &GroupingChoice::default());
         assert_eq!(grouping.names, ["old", "new"]);
-        let table = GroupTable::new(&grouping, &runs, Measure::Cluster, Percentile::P50, None);
+        let table = Comparison::new(&grouping, &runs, Measure::Cluster, Percentile::P50, None);
         (0..table.metrics.len()).for_each(|metric| check_metric(&table, metric, &logs, filter));
         headline_of(&table, &runs).0
     });
     assert_eq!(sent, received, "{filter:?}");
 }
 
-fn check_metric(table: &GroupTable, index: usize, logs: &[Log], filter: &Filter) {
+fn check_metric(table: &Comparison, index: usize, logs: &[Log], filter: &Filter) {
     let metric = &table.metrics[index];
     let value = |log: &Log| recount(metric, log, filter);
     let styles = RunStyle::for_names(&table.grouping.names);

@@ -1,7 +1,7 @@
 //! A result claims a role, or that followers served the reads, only with evidence.
 
 use fwit_analysis::grouping::Grouping;
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_plan::plan::ReadRouting;
@@ -81,7 +81,7 @@ fn a_comparison_pairs_the_local_read_with_the_earlier_one() {
 
     let runs = [&before, &after];
     let grouping = Grouping::new(&runs, &["a".into(), "b".into()], &Default::default());
-    let table = GroupTable::new(&grouping, &runs, Measure::Cluster, Percentile::P50, None);
+    let table = Comparison::new(&grouping, &runs, Measure::Cluster, Percentile::P50, None);
     assert!(table.cells.iter().flatten().all(|cell| !cell.judgement.work.mix_differs));
 }
 

@@ -1,7 +1,7 @@
 //! Charts of grouped runs: curves across a number, latency against throughput, and capacity steps.
 
 use fwit_analysis::judgement::Metric;
-use fwit_analysis::judgement::groups::{GroupTable, GroupValue};
+use fwit_analysis::judgement::comparison::{Comparison, MetricValue};
 use fwit_analysis::run::columns::ValueUnit;
 use fwit_analysis::run::view::RunView;
 use fwit_chart::axis::ChartAxis;
@@ -24,7 +24,7 @@ pub struct ChartedGroups<'a> {
 }
 
 impl ChartedGroups<'_> {
-    fn table(&self) -> &GroupTable<'_> {
+    fn table(&self) -> &Comparison<'_> {
         self.figures.table
     }
 
@@ -61,7 +61,7 @@ impl ChartedGroups<'_> {
                         label,
                     });
                 }
-                let value: GroupValue = self.figures.value(*row, *group, metric);
+                let value: MetricValue = self.figures.value(*row, *group, metric);
                 let range = value.range().filter(|_| value.values.len() > 1);
                 Some(CurvePoint { x, y: value.typical.unwrap_or(f64::NAN), range, label })
             };

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::by_clients::blends_groups;
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
+use fwit_analysis::judgement::comparison::{Comparison, ComparisonCell};
 use fwit_analysis::judgement::generator_error::LoadGenerator;
-use fwit_analysis::judgement::groups::{GroupCell, GroupTable};
 use fwit_analysis::judgement::single_run::median_client_delay;
 use fwit_analysis::judgement::{Basis, JudgedMetric, Reason, ResponseClass, Statistic};
 use fwit_analysis::run::compare::have_different_clocks;
@@ -377,8 +377,9 @@ fn find_other_durations(runs: &[&RunView]) -> Option<SetupFinding> {
 }
 
 fn find_other_load(input: HeadlineInput) -> Option<SetupFinding> {
-    let effect = side_effects(input.table.grouping).find(SideEffect::changes_load_or_path)?;
-    Some(SetupFinding::OtherLoad { dimension: effect.name.into(), values: effect.values })
+    let SideEffect { dimension, values } = side_effects(input.table.grouping)
+        .find(|it| it.dimension.is_load_level() || it.dimension.is_request_path())?;
+    Some(SetupFinding::OtherLoad { dimension: dimension.name.clone(), values })
 }
 
 /// Caveats about compared runs that did different work.
@@ -482,13 +483,13 @@ fn cell_name(grouping: &Grouping, row: usize, group: usize) -> String {
 }
 
 /// The lowest and the highest value of the first metric, if the cell's repeats disagree.
-fn disagreeing_range(cell: &GroupCell) -> Option<[f64; 2]> {
+fn disagreeing_range(cell: &ComparisonCell) -> Option<[f64; 2]> {
     let [low, high] = cell.metrics[0].range()?;
     (cell.is_disturbed || high > MAX_REPEAT_RATIO * low).then_some([low, high])
 }
 
 /// Names only the first such cell. A median across groups of clients differs even between good repeats.
-fn describe_disagreeing_repeats(table: &GroupTable) -> Option<String> {
+fn describe_disagreeing_repeats(table: &Comparison) -> Option<String> {
     for (row, cells) in table.cells.iter().enumerate() {
         for (group, cell) in cells.iter().enumerate() {
             let metric = &table.metrics[0];
@@ -525,7 +526,7 @@ fn describe_empty_cells(grouping: &Grouping) -> Option<String> {
     }
 }
 
-fn describe_too_few_samples(table: &GroupTable) -> Option<String> {
+fn describe_too_few_samples(table: &Comparison) -> Option<String> {
     let displayed = table.metrics.iter().find(|metric| metric.statistic == table.displayed);
     let main = displayed.unwrap_or(&table.metrics[0]);
     let mut changes = table.cells.iter().flatten().filter_map(|cell| cell.judged(main));

@@ -2,7 +2,7 @@
 //! never the only cue.
 
 use fwit_analysis::judgement::by_clients::ChangedClients;
-use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome, Statistic};
+use fwit_analysis::judgement::{DisplayUnit, JudgedMetric, Metric, Outcome, Statistic};
 use fwit_analysis::run::columns::ValueUnit;
 use fwit_quantities::ratio::{format_percentage_points, format_ratio_range, format_ratio_short};
 use fwit_quantities::sides::Sides;
@@ -22,28 +22,27 @@ pub(crate) const AT_LEAST: &str = "≥\u{202f}";
 
 /// A value without its unit, which is [`unit_label`].
 pub(crate) fn format_number(metric: &Metric, value: f64) -> String {
-    match metric.unit {
+    match metric.display_unit {
         _ if metric.statistic == Statistic::Capacity => format_sustained_rate(value),
-        _ if metric.statistic == Statistic::Spread => format!("{value:.1}"),
-        _ if metric.is_duration_of_fault() => format_three_significant_digits(value / 1e6),
-        ValueUnit::Micros => format_ms(value),
-        ValueUnit::Share => format_three_significant_digits(100.0 * value),
-        _ => format_three_significant_digits(value),
+        DisplayUnit::Factor => format!("{value:.1}"),
+        DisplayUnit::Milliseconds => format_ms(value),
+        unit => format_three_significant_digits(unit.convert(value)),
     }
 }
 
 pub(crate) fn unit_label(metric: &Metric) -> &'static str {
-    match metric.unit {
-        _ if metric.statistic == Statistic::Spread => "×",
-        _ if metric.is_duration_of_fault() => "s",
-        ValueUnit::Micros => "ms",
-        ValueUnit::Share => "%",
-        _ => "/s",
-    }
+    metric.display_unit.label()
 }
 
 pub(crate) fn format_value(metric: &Metric, value: f64) -> String {
-    format!("{} {}", format_number(metric, value), unit_label(metric)).replace(" /", "/")
+    add_unit(metric, &format_number(metric, value))
+}
+
+pub(crate) fn add_unit(metric: &Metric, number: &str) -> String {
+    let unit = metric.display_unit;
+    let is_attached =
+        matches!(unit, DisplayUnit::PerSecond | DisplayUnit::Factor | DisplayUnit::None);
+    format!("{number}{}{}", if is_attached { "" } else { " " }, unit.label())
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

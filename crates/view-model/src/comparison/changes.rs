@@ -9,7 +9,6 @@ use fwit_analysis::grouping::settings::{
 use fwit_analysis::grouping::{Dimension, Grouping};
 use fwit_analysis::run::view::{RunView, UserLabels};
 use fwit_plan::plan::READ_FROM_FIELD;
-use fwit_plan::plan::fields::field_label;
 use fwit_plan::plan::name::is_stickiness_label;
 use fwit_quantities::sides::Sides;
 use fwit_run_file::text_format::join_sentences;
@@ -96,12 +95,13 @@ fn changed_settings(sides: &Sides<ChangedSide>, runs: &[&RunView]) -> Vec<String
     // The names say where the clients go.
     let names_routing = sides.iter().all(|side| side.name.split(", ").any(is_stickiness_label))
         && runs.windows(2).any(|pair| pair[0].is_sticky() != pair[1].is_sticky());
-    let routing_labels =
-        Vec::from_iter(STICKINESS_PATHS.into_iter().chain([READ_FROM_FIELD]).map(field_label));
-    let is_implied =
-        |setting: &DifferingSetting| names_routing && routing_labels.contains(&setting.label);
+    let is_routing = |field: &str| STICKINESS_PATHS.contains(&field) || field == READ_FROM_FIELD;
+    let is_implied = |setting: &DifferingSetting| {
+        names_routing && setting.field.as_deref().is_some_and(is_routing)
+    };
     let mut changes = Vec::new();
-    for setting in listed_settings(runs).filter(|setting| !is_seed(setting) && !is_implied(setting))
+    for setting in
+        listed_settings(runs).filter(|setting| !setting.is_seed() && !is_implied(setting))
     {
         let Some(values) = values_by_side(sides, &setting.values) else { continue };
         let phrases = values_by_side(sides, &setting.phrases);
@@ -153,41 +153,9 @@ pub(crate) fn commit_of(labels: &UserLabels) -> Option<String> {
     tags_by_key(labels).remove(COMMIT)
 }
 
-// Interprets the label of a differing setting. The settings come from plans, measurements and other
-// tools, so a label is the only identity that all of them have.
-
-fn is_seed(setting: &DifferingSetting) -> bool {
-    setting.label == "Seed"
-}
-
 /// The label of such a field is only a path, such as `outages.0.at_s`.
 fn is_field_of_list_entry(setting: &DifferingSetting) -> bool {
     setting.label.split('.').any(|part| part.parse::<usize>().is_ok())
-}
-
-/// What a setting is about, in words that fit within a sentence.
-enum Subject {
-    WeightOf { operation: String },
-    Other(String),
-}
-
-const WEIGHT_PREFIX: &str = "weight of ";
-
-impl Subject {
-    fn of(setting: &DifferingSetting) -> Subject {
-        let label = label_within_sentence(&setting.label);
-        match label.strip_prefix(WEIGHT_PREFIX) {
-            Some(operation) => Subject::WeightOf { operation: operation.into() },
-            None => Subject::Other(label),
-        }
-    }
-
-    fn label(&self) -> String {
-        match self {
-            Subject::WeightOf { operation } => format!("{WEIGHT_PREFIX}{operation}"),
-            Subject::Other(label) => label.clone(),
-        }
-    }
 }
 
 /// An abbreviation such as `RTT` keeps its capital.
@@ -210,11 +178,10 @@ const ON: &str = "yes";
 /// Words the change of one setting.
 fn describe_changed_setting(setting: &DifferingSetting, values: Sides<&str>) -> String {
     let Sides { baseline: before, candidate: after } = values;
-    let subject = Subject::of(setting);
-    let label = subject.label();
-    match (subject, before, after) {
-        (Subject::WeightOf { operation }, OMITTED, _) => format!("“{operation}” added"),
-        (Subject::WeightOf { operation }, _, OMITTED) => format!("“{operation}” removed"),
+    let label = label_within_sentence(&setting.label);
+    match (setting.weighted_operation(), before, after) {
+        (Some(operation), OMITTED, _) => format!("“{operation}” added"),
+        (Some(operation), _, OMITTED) => format!("“{operation}” removed"),
         (_, OMITTED, ON) => format!("{label} no → yes"),
         (_, ON, OMITTED) => format!("{label} yes → no"),
         _ if setting.has_short_values() => format!("{label} {before} → {after}"),
@@ -226,20 +193,9 @@ fn describe_changed_setting(setting: &DifferingSetting, values: Sides<&str>) -> 
 const MAX_VALUES_BYTES: usize = 70;
 
 pub(super) struct SideEffect<'a> {
-    /// The dimension's name, which is also its identity in a grouping.
-    pub name: &'a str,
+    pub dimension: &'a Dimension,
     /// `50 → 20`.
     pub values: String,
-}
-
-impl SideEffect<'_> {
-    pub fn changes_load_level(&self) -> bool {
-        matches!(self.name, "clients" | "rate")
-    }
-
-    pub fn changes_load_or_path(&self) -> bool {
-        self.changes_load_level() || self.name == "path"
-    }
 }
 
 pub(super) fn side_effects(grouping: &Grouping) -> impl Iterator<Item = SideEffect<'_>> {
@@ -247,7 +203,7 @@ pub(super) fn side_effects(grouping: &Grouping) -> impl Iterator<Item = SideEffe
     dimensions.filter(|dimension| dimension.name != grouping.by).filter_map(|dimension| {
         let text = join_values(&differing_values(grouping, dimension)?);
         let values = if text.len() <= MAX_VALUES_BYTES { text } else { "differs".into() };
-        Some(SideEffect { name: &dimension.name, values })
+        Some(SideEffect { dimension, values })
     })
 }
 

@@ -1,22 +1,28 @@
 //! The values and judged changes that tiles, charts and tables of a comparison all read.
 
 use fwit_analysis::judgement::by_clients::ChangedClients;
-use fwit_analysis::judgement::groups::{GroupTable, GroupValue};
+use fwit_analysis::judgement::comparison::{Comparison, MetricValue};
 use fwit_analysis::judgement::{JudgedMetric, Metric, ResponseClass, Scope, Statistic};
 use fwit_analysis::run::client_groups::format_medians_ms;
-use fwit_analysis::run::view::OperationKind;
+use fwit_analysis::run::select::RunSelection;
+use fwit_analysis::run::view::{OperationKind, RunView};
+use fwit_quantities::sides::Sides;
 
-use super::change::{CANT_TELL, ChangeDescription, describe_changed_clients, format_number};
+use super::change::{
+    CANT_TELL, ChangeDescription, add_unit, describe_changed_clients, format_number,
+};
 use super::compared_runs::RunStyle;
-use crate::document::TableCell;
+use crate::charts::ChartWithNote;
+use crate::charts::client_groups::{DottedRuns, client_groups_chart};
+use crate::document::{MetricTile, TableCell};
 use crate::tone::ColorTone;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Figures<'a> {
     /// The table that the headline is drawn from. It takes precedence.
-    pub table: &'a GroupTable<'a>,
+    pub table: &'a Comparison<'a>,
     /// The same groups, with the metrics that only tiles and tables show.
-    pub details: Vec<GroupTable<'a>>,
+    pub details: Vec<Comparison<'a>>,
     /// If a filter leaves only reads or writes, their metrics are those of all operations.
     pub only_kind: Option<OperationKind>,
     /// One for each group.
@@ -63,6 +69,39 @@ impl Figures<'_> {
             .map(describe_changed_clients)
     }
 
+    /// The baseline's value, and that of `group` with its change.
+    pub(crate) fn tile(&self, row: usize, group: usize, metric: &Metric) -> MetricTile {
+        let has_value = self.has_value(row, 0, metric) || self.has_value(row, group, metric);
+        let has_sides = group > 0 && self.styles.len() > 2;
+        MetricTile {
+            before: (group > 0 && has_value).then(|| self.text(row, 0, metric)),
+            value: self.text(row, group, metric),
+            change: self.tile_change(row, group, metric),
+            keys: has_sides.then(|| Sides::new(0, group).map(|side| self.styles[side].clone())),
+            ..MetricTile::from_metric(metric)
+        }
+    }
+
+    /// `None` unless the metric would blend groups of clients, or files have only each client's mean.
+    /// `whole_runs` are those of each group of the first row.
+    pub(crate) fn dots_chart(
+        &self,
+        metric: &Metric,
+        whole_runs: Vec<Vec<&RunView>>,
+        selection: &RunSelection,
+    ) -> Option<ChartWithNote> {
+        if !metric.is_median_of_all_clients() && metric.statistic != Statistic::Mean {
+            return None;
+        }
+        let groups = whole_runs.into_iter().zip(&self.styles).zip(&self.table.cells[0]);
+        let sides = groups.map(|((whole_runs, style), cell)| DottedRuns {
+            style,
+            groups: &cell.clients,
+            whole_runs,
+        });
+        client_groups_chart(&Vec::from_iter(sides), metric.scope.requests(), selection)
+    }
+
     pub(crate) fn tile_change(
         &self,
         row: usize,
@@ -74,20 +113,19 @@ impl Figures<'_> {
         })
     }
 
-    fn find(&self, metric: &Metric) -> Option<(&GroupTable<'_>, usize)> {
+    fn find(&self, metric: &Metric) -> Option<(&Comparison<'_>, usize)> {
         let metric = &self.resolve(metric);
-        let mut tables =
-            [self.table].into_iter().chain(self.table.by_clients.as_deref()).chain(&self.details);
+        let mut tables = self.table.parts().chain(&self.details);
         tables.find_map(|table| {
             Some((table, table.metrics.iter().position(|known| known == metric)?))
         })
     }
 
-    pub(crate) fn value(&self, row: usize, group: usize, metric: &Metric) -> GroupValue {
+    pub(crate) fn value(&self, row: usize, group: usize, metric: &Metric) -> MetricValue {
         if *metric == error_metric() {
             let cell = &self.table.cells[row][group];
             let typical = cell.errors.unless_unknown(cell.error_share).flatten();
-            return GroupValue { typical, has_enough_samples: true, ..GroupValue::default() };
+            return MetricValue { typical, has_enough_samples: true, ..MetricValue::default() };
         }
         match self.find(metric) {
             Some((table, index)) => table.cells[row][group].metrics[index].clone(),
@@ -97,7 +135,7 @@ impl Figures<'_> {
                 let counted =
                     name.and_then(|name| self.table.cells[row][group].failed_shares.get(name));
                 let typical = counted.copied().or_else(|| self.judged_share(row, group, metric));
-                GroupValue { typical, has_enough_samples: true, ..GroupValue::default() }
+                MetricValue { typical, has_enough_samples: true, ..MetricValue::default() }
             }
         }
     }
@@ -147,19 +185,32 @@ impl Figures<'_> {
             return if value.is_rounded_to_zero { "≈0" } else { "–" }.into();
         };
         let mark = match value {
-            GroupValue { is_lower_bound: true, .. } => ">",
-            GroupValue { is_approximate: true, .. } if metric.is_latency() => "≈",
-            GroupValue { has_enough_samples: false, .. } => "≈",
+            MetricValue { is_lower_bound: true, .. } => ">",
+            MetricValue { is_approximate: true, .. } if metric.is_latency() => "≈",
+            MetricValue { has_enough_samples: false, .. } => "≈",
             _ => "",
         };
         format!("{mark}{}", format_number(metric, typical))
     }
 
     pub(crate) fn value_cell(&self, row: usize, group: usize, metric: &Metric) -> TableCell {
-        let GroupValue { typical, values, .. } = self.value(row, group, metric);
+        let MetricValue { typical, values, .. } = self.value(row, group, metric);
         let each = Vec::from_iter(values.iter().map(|value| format_number(metric, *value)));
         let tooltip = (each.len() > 1).then(|| format!("Each run: {}", each.join(", ")));
         TableCell { tooltip, value: typical, ..self.text(row, group, metric).into() }
+    }
+
+    pub(crate) fn value_cell_with_unit(
+        &self,
+        row: usize,
+        group: usize,
+        metric: &Metric,
+    ) -> TableCell {
+        let mut cell = self.value_cell(row, group, metric);
+        if self.has_value(row, group, metric) {
+            cell.text = add_unit(metric, &cell.text);
+        }
+        cell
     }
 
     /// The change and its confidence interval.

@@ -7,8 +7,8 @@ use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::grouping::labels::capitalize_generated;
 use fwit_analysis::grouping::{GroupRow, Grouping, ListReason};
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::failures::has_mostly_failed;
-use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::sentence::{
     Headline, describe_conclusion, describe_open_figures, describe_variant, sentence_end,
 };
@@ -28,7 +28,7 @@ use fwit_analysis::run::view::{Outage, RunView};
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
-use self::subject::subject_answer;
+pub(crate) use self::subject::subject_answer;
 use self::winner::{list_rows, winner_answer};
 use super::caveats::NOTABLE_ERROR_SHARE;
 use super::change::format_value;
@@ -99,7 +99,7 @@ pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> Compari
 }
 
 /// Against a baseline that has failed, all others would only be better in their errors.
-fn own_figures_answer(table: &GroupTable) -> Option<ComparisonAnswer> {
+fn own_figures_answer(table: &Comparison) -> Option<ComparisonAnswer> {
     let ([cells], [row]) = (&table.cells[..], &table.grouping.rows[..]) else { return None };
     let has_failed = |group: usize| cells[group].failed_runs == row.runs[group].len();
     let successful = Vec::from_iter((0..cells.len()).filter(|group| !has_failed(*group)));
@@ -177,9 +177,9 @@ fn is_unfiltered(HeadlineInput { runs, whole_runs, .. }: HeadlineInput) -> bool 
 }
 
 fn describe_other_load(grouping: &Grouping) -> Option<String> {
-    let SideEffect { name, values } =
-        side_effects(grouping).find(SideEffect::changes_load_level)?;
-    Some(format!("Changed: {name} {values}."))
+    let SideEffect { dimension, values } =
+        side_effects(grouping).find(|effect| effect.dimension.is_load_level())?;
+    Some(format!("Changed: {} {values}.", dimension.name))
 }
 
 /// The most important change against the baseline.
@@ -226,7 +226,7 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
 }
 
 /// Compares these groups of a table's only row with the baseline.
-fn variants_headline(table: &GroupTable, groups: &[usize]) -> Headline {
+fn variants_headline(table: &Comparison, groups: &[usize]) -> Headline {
     let judged = |group: &usize| (*group, table.cells[ONLY_ROW][*group].shown_judgement());
     let judgements = groups.iter().map(judged).collect();
     Variants { names: &table.grouping.names, judgements, stale_shares: Vec::new() }
@@ -248,7 +248,7 @@ fn explain_conclusion(
     }
 }
 
-fn row_of(table: &GroupTable, group: usize, finding: &JudgedMetric) -> Option<usize> {
+fn row_of(table: &Comparison, group: usize, finding: &JudgedMetric) -> Option<usize> {
     table
         .cells
         .iter()
@@ -383,12 +383,12 @@ const ONLY_GROUP: usize = 0;
 const TYPICAL_LATENCY: usize = 0;
 
 /// The index of the throughput or the capacity among the metrics.
-fn rate_metric(table: &GroupTable) -> usize {
+fn rate_metric(table: &Comparison) -> usize {
     table.metrics.iter().position(|metric| !metric.is_latency()).unwrap_or_default()
 }
 
 /// The row with the highest throughput or capacity.
-fn peak_row(table: &GroupTable) -> usize {
+fn peak_row(table: &Comparison) -> usize {
     let rate = rate_metric(table);
     let rate_in =
         |row: &usize| table.cells[*row][ONLY_GROUP].metrics[rate].typical.unwrap_or_default();
@@ -396,27 +396,27 @@ fn peak_row(table: &GroupTable) -> usize {
 }
 
 /// The row with the highest load on the curve through `peak`. `None` if rows have no position.
-fn last_row_of_curve(table: &GroupTable, peak: usize) -> Option<usize> {
+fn last_row_of_curve(table: &Comparison, peak: usize) -> Option<usize> {
     let rows = &table.grouping.rows;
     rows.iter().rposition(|row| row.position.is_some() && row.facet == rows[peak].facet)
 }
 
 /// Whether another row differs from this one only in a number. Otherwise there is no peak.
-fn is_on_curve(table: &GroupTable, row: usize) -> bool {
+fn is_on_curve(table: &Comparison, row: usize) -> bool {
     let rows = &table.grouping.rows;
     rows.iter().filter(|other| other.position.is_some() && other.facet == rows[row].facet).count()
         > 1
 }
 
 /// The row with the highest share of errors, and that share if it is notable.
-fn find_most_errors(table: &GroupTable) -> Option<(usize, f64)> {
+fn find_most_errors(table: &Comparison) -> Option<(usize, f64)> {
     let rows = table.cells.iter().enumerate();
     let shares = rows.filter_map(|(row, cells)| Some((row, cells[ONLY_GROUP].error_share?)));
     let (row, share) = shares.max_by(|(_, a), (_, b)| a.total_cmp(b))?;
     (share > NOTABLE_ERROR_SHARE).then_some((row, share))
 }
 
-fn curve_headline(table: &GroupTable) -> Headline {
+fn curve_headline(table: &Comparison) -> Headline {
     let errors = find_most_errors(table).map(|(row, share)| {
         format!("{} of the requests failed{}.", format_percent(share), at_row(table, row))
     });
@@ -461,7 +461,7 @@ fn curve_headline(table: &GroupTable) -> Headline {
 }
 
 /// `None` if only the row `highest` has a throughput or capacity.
-fn describe_range(table: &GroupTable, highest: usize) -> Option<String> {
+fn describe_range(table: &Comparison, highest: usize) -> Option<String> {
     let rate = rate_metric(table);
     let rate_in = |row: usize| Some((row, table.cells[row][ONLY_GROUP].metrics[rate].typical?));
     let others = (0..table.cells.len()).filter(|row| *row != highest).filter_map(rate_in);
@@ -474,12 +474,12 @@ fn describe_range(table: &GroupTable, highest: usize) -> Option<String> {
 }
 
 /// ` at 48 clients`. Empty for the only row.
-fn at_row(table: &GroupTable, row: usize) -> String {
+fn at_row(table: &Comparison, row: usize) -> String {
     let rows = &table.grouping.rows;
     if rows.len() > 1 { format!(" at {}", rows[row].label) } else { String::new() }
 }
 
-fn describe_value(table: &GroupTable, row: usize, metric: usize) -> Option<String> {
+fn describe_value(table: &Comparison, row: usize, metric: usize) -> Option<String> {
     let medians =
         table.cells[row][ONLY_GROUP].clients.medians_us(table.metrics[metric].scope.requests());
     if medians.len() > 1 && table.metrics[metric].is_median_of_all_clients() {
@@ -504,7 +504,7 @@ enum Extent {
 }
 
 impl Extent {
-    fn find(table: &GroupTable, group: usize, finding: &JudgedMetric) -> Extent {
+    fn find(table: &Comparison, group: usize, finding: &JudgedMetric) -> Extent {
         let rows = &table.grouping.rows;
         let found = table.rows_with(group, finding);
         let metric = &finding.estimate.metric;
@@ -534,7 +534,7 @@ impl Extent {
     }
 
     /// Follows the change, and begins with a space unless it is empty.
-    fn describe(&self, table: &GroupTable) -> String {
+    fn describe(&self, table: &Comparison) -> String {
         let rows = &table.grouping.rows;
         match *self {
             Extent::OneRow(None) => String::new(),
@@ -548,7 +548,7 @@ impl Extent {
 }
 
 /// The headline of a sweep: how one group differs from the baseline, and in which rows.
-fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> Headline {
+fn sweep_headline(table: &Comparison, group: usize, conclusion: Conclusion) -> Headline {
     let Conclusion::Changed { first, second } = conclusion else {
         return Headline::new(describe_lack_of_change(table, group, conclusion));
     };
@@ -576,7 +576,7 @@ fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> H
     headline
 }
 
-fn describe_lack_of_change(table: &GroupTable, group: usize, conclusion: Conclusion) -> String {
+fn describe_lack_of_change(table: &Comparison, group: usize, conclusion: Conclusion) -> String {
     let all_names = &table.grouping.names;
     let names = Sides::new(all_names[BASELINE].as_str(), all_names[group].as_str());
     match conclusion {
@@ -602,7 +602,7 @@ fn describe_lack_of_change(table: &GroupTable, group: usize, conclusion: Conclus
 
 /// `, but slower elsewhere`, for a second finding that points the other way.
 fn describe_trade_off(
-    table: &GroupTable,
+    table: &Comparison,
     group: usize,
     first: &JudgedMetric,
     second: &JudgedMetric,

@@ -1,7 +1,7 @@
 //! The JSON of `fwit compare --json` and `window.fwit.compare`. docs/reference/automation.md describes it.
 
 use fwit_analysis::grouping::Grouping;
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::run::compare::RunComparison;
 use fwit_analysis::run::view::{Percentile, RunView};
 use serde::Serialize;
@@ -16,7 +16,7 @@ struct ComparisonJson<'a> {
     #[serde(flatten)]
     comparison: &'a RunComparison,
     notes: Vec<String>,
-    groups: &'a GroupTable<'a>,
+    groups: &'a Comparison<'a>,
 }
 
 pub fn comparison_json(
@@ -27,7 +27,7 @@ pub fn comparison_json(
     let measure = comparison.measure;
     let names = &grouping.run_names(runs);
     let table_of =
-        |grouping| GroupTable::new(grouping, runs, measure, Percentile::P50, Some(comparison));
+        |grouping| Comparison::new(grouping, runs, measure, Percentile::P50, Some(comparison));
     let groups = &table_of(grouping);
     // Headlines call single runs by their own names.
     let single_runs = grouping.with_run_names(names.clone());

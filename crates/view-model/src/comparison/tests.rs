@@ -2,7 +2,7 @@
 
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::sentence::Headline;
 use fwit_analysis::run::sample::sample_run_with_lost_node;
 use fwit_analysis::run::summary::build_run_view;
@@ -218,7 +218,7 @@ fn group(runs: &[RunView]) -> Grouping {
 fn answer(grouping: &Grouping, runs: &[&RunView]) -> (Headline, Caveats) {
     let measure = Measure::Cluster;
     let names = &grouping.run_names(runs);
-    let table = &GroupTable::new(grouping, runs, measure, Percentile::P50, None);
+    let table = &Comparison::new(grouping, runs, measure, Percentile::P50, None);
     let input = HeadlineInput { table, runs, whole_runs: runs, names, measure };
     let mut caveats = list_caveats(input);
     (comparison_answer(input, &mut caveats).headline, caveats)

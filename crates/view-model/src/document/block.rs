@@ -166,7 +166,7 @@ pub struct MetricTile {
     pub unit: String,
     pub tone: ColorTone,
     pub change: Option<(ColorTone, String)>,
-    /// The runs of `before` and of `value`, if the charts have a further one.
+    /// The runs of `before` and of `value`, if the comparison has a further one.
     pub keys: Option<Sides<RunStyle>>,
 }
 
@@ -186,10 +186,12 @@ impl MetricTile {
     }
 
     /// Without a value yet.
-    pub(super) fn from_metric(metric: &Metric) -> MetricTile {
+    pub(crate) fn from_metric(metric: &Metric) -> MetricTile {
         let statistic = Metric::new(metric.statistic, Scope::All).name;
         let (name, qualifier) = match &metric.scope {
-            Scope::All if !metric.is_latency() => (capitalize(&metric.name), ""),
+            Scope::All if !metric.is_latency() || metric.is_known_by_name() => {
+                (capitalize(&metric.name), "")
+            }
             Scope::All => ("Latency".into(), &*statistic),
             Scope::Kind(kind) => (kind_heading(*kind).into(), &*statistic),
             Scope::Operation(op) => (op.clone(), &*statistic),

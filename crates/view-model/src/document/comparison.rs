@@ -1,20 +1,21 @@
 //! Builds the document that compares runs: a pair, repeats, a ranking, a sweep or a series.
 
+mod all_metrics;
 mod board;
 mod brief;
 mod client_groups;
 mod main_table;
 mod metrics;
 mod steps_table;
-mod subject;
+pub(super) mod subject;
 mod tabs;
 mod winners_table;
 
 use fwit_analysis::checks::{CheckKind, CheckStatus};
 use fwit_analysis::grouping::Grouping;
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::{Metric, Scope, Statistic, Subject};
-use fwit_analysis::run::compare::{MetricAcrossRuns, RunComparison};
+use fwit_analysis::run::compare::RunComparison;
 use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::operation_aliases::unmatched_operations;
 use fwit_analysis::run::select::RunSelection;
@@ -34,14 +35,12 @@ use super::table::table_row;
 use super::text_layout::VERSUS;
 use super::{
     Block, BoardColumn, BuiltTabs, Cause, Caveats, ChartSync, Document, DocumentTable, Headline,
-    Legend, MetricTile, SectionLayout, TableCell, charts_block, hint_block, number_column,
-    text_column, trend,
+    Legend, MetricTile, SectionLayout, charts_block, hint_block, text_column, trend,
 };
 use crate::charts::client_groups::{DottedRuns, client_groups_chart};
 use crate::charts::groups::ChartedGroups;
 use crate::charts::over_time::TimeCharts;
 use crate::comparison::caveats::{caveats_of_list, list_caveats};
-use crate::comparison::change::ChangeDescription;
 use crate::comparison::changes::{ChangedSide, describe_changes, describe_other_leaders};
 use crate::comparison::compared_runs::{MAX_COMPARED_RUNS, MAX_NAMED_GROUPS, RunStyle};
 use crate::comparison::figures::{Figures, error_metric};
@@ -57,7 +56,6 @@ use crate::run::endpoints::EndpointLabels;
 use crate::run::facts::{Fact, FactKind};
 use crate::run::read_routing::has_only_fresh_routed_reads;
 use crate::run::stickiness::{BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE};
-use crate::run::table_cells::format_compared_metric;
 use crate::run::{import_source, messages};
 
 /// The index of the baseline among the groups.
@@ -70,7 +68,7 @@ const ONLY_ROW: usize = 0;
 /// The lists have one entry per run, the baseline first.
 #[derive(Clone, Copy, Debug)]
 pub struct ComparisonInput<'a> {
-    /// Computed from `runs`.
+    /// Computed from `runs`. It is the evidence of single runs, and no view reads a figure from it.
     pub comparison: &'a RunComparison,
     /// The selected part of each of `whole_runs`. Their time buckets must have the same width.
     pub runs: &'a [&'a RunView],
@@ -117,7 +115,7 @@ enum Shape {
 }
 
 impl Shape {
-    fn from_table(table: &GroupTable) -> Shape {
+    fn from_table(table: &Comparison) -> Shape {
         if table.cells.len() > 1 {
             Shape::Sweep
         } else if table.grouping.names.len() > 2 {
@@ -195,7 +193,7 @@ fn build_document(mut input: ComparisonInput) -> Document {
         .with_run_names(names.clone());
     let grouping = input.groups().unwrap_or(&single_runs);
     let table =
-        GroupTable::new(grouping, input.runs, measure, input.percentile, Some(input.comparison));
+        Comparison::new(grouping, input.runs, measure, input.percentile, Some(input.comparison));
 
     let headline_input = HeadlineInput {
         table: &table,
@@ -210,10 +208,10 @@ fn build_document(mut input: ComparisonInput) -> Document {
 
     let shape = Shape::from_table(&table);
     let subject = Subject::of(input.runs);
-    let figures = figures_of(input, &table, shape, &subject);
+    let figures = figures_of(input, &table, shape);
     let compared = Compared {
         input,
-        board_metrics: subject::board_metrics(&subject, input, &figures, &answer)
+        board_metrics: subject::board_metrics(&subject, input.runs, &figures, &answer.findings)
             .unwrap_or_else(|| board_metrics(input, &table, shape)),
         figures,
         subject,
@@ -234,17 +232,15 @@ fn build_document(mut input: ComparisonInput) -> Document {
 
 fn figures_of<'a>(
     input: ComparisonInput<'a>,
-    table: &'a GroupTable<'a>,
+    table: &'a Comparison<'a>,
     shape: Shape,
-    subject: &Subject,
 ) -> Figures<'a> {
     let grouping = table.grouping;
     let measure = input.comparison.measure;
     let mut details = Vec::new();
     if !input.are_capacity_searches() {
-        let of_subject = subject::detail_metrics(subject, table);
-        for metrics in detail_metrics(input, table, shape).into_iter().chain(of_subject) {
-            details.push(GroupTable::with_metrics(
+        for metrics in detail_metrics(input, table, shape) {
+            details.push(Comparison::with_metrics(
                 grouping,
                 input.runs,
                 measure,
@@ -315,7 +311,7 @@ impl<'a> StyledRuns<'a> {
 }
 
 /// The caveats of a comparison that follow from the reader's filters or from the layout.
-fn add_caveats_of_view(caveats: &mut Caveats, input: ComparisonInput, table: &GroupTable) {
+fn add_caveats_of_view(caveats: &mut Caveats, input: ComparisonInput, table: &Comparison) {
     let has_percentile = |run: &&RunView| {
         run.total.latency(input.comparison.measure).has_percentile(input.percentile)
     };
@@ -422,7 +418,7 @@ fn displayed_headline(compared: &Compared) -> Headline {
     headline
 }
 
-fn legend_of(table: &GroupTable) -> Legend {
+fn legend_of(table: &Comparison) -> Legend {
     let mut cells = table.cells.iter().flatten();
     if table.grouping.names.len() <= 1 {
         Legend::None
@@ -579,7 +575,7 @@ pub fn preview_board(
 }
 
 /// The curves of a sweep in progress.
-pub fn sweep_charts_block(table: &GroupTable) -> Block {
+pub fn sweep_charts_block(table: &Comparison) -> Block {
     let figures = Figures {
         table,
         details: Vec::new(),
@@ -622,36 +618,6 @@ fn focused_groups<'a>(Compared { figures, answer, .. }: &'a Compared) -> Charted
         rows: vec![0],
         groups: vec![0],
     })
-}
-
-/// Each run after the first has its change and that change's confidence interval.
-fn metrics_table(
-    c: &RunComparison,
-    label: &str,
-    should_include: impl Fn(&MetricAcrossRuns) -> bool,
-) -> Block {
-    let mut heads = vec![text_column("metric")];
-    for (index, run) in c.runs.iter().enumerate() {
-        heads.push(number_column(&run.label));
-        heads.extend(["change", "95 % CI"].map(number_column).into_iter().filter(|_| index > 0));
-    }
-    let rows = c.metrics.iter().filter(|metric| should_include(metric)).map(|metric| {
-        let op = metric.op.as_ref().map(|op| format!("{op} ")).unwrap_or_default();
-        // Programs read these metrics' names from JSON, so they can't be renamed there.
-        let name = match metric.id.as_str() {
-            "concurrency" => "requests in flight",
-            "waiting" => "waiting for a connection",
-            _ => &metric.name,
-        };
-        let cells = (0..c.runs.len()).flat_map(|run| {
-            let judged =
-                metric.changes.get(run).and_then(Option::as_ref).map(|change| &change.judged);
-            let changes = ChangeDescription::cells(judged).into_iter().filter(move |_| run > 0);
-            [format_compared_metric(metric, run).into()].into_iter().chain(changes)
-        });
-        [TableCell::from(op + name)].into_iter().chain(cells).collect()
-    });
-    DocumentTable::new(label, heads, rows.collect()).into_block()
 }
 
 /// The table that identifies the compared runs.

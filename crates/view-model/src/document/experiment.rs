@@ -1,22 +1,18 @@
 //! Builds the document of an experiment.
 
+mod board;
+
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::experiment::format::ReportedVerdict;
-use fwit_analysis::experiment::view::{
-    ExperimentView, MetricComparison, MetricUnit, PeriodView, VariantComparison, VariantView,
-};
+use fwit_analysis::experiment::judged::{JudgedVariant, ReportedMetric};
+use fwit_analysis::experiment::view::{ExperimentView, VariantView};
 use fwit_analysis::judgement::caveat::Cause;
-use fwit_analysis::run::client_groups::{Requests, format_medians_ms};
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{Percentile, RunEndReason};
-use fwit_chart::axis::ChartAxis;
-use fwit_chart::figure::ChartError;
-use fwit_chart::number::AxisQuantity;
-use fwit_plan::protocol::OperationKind;
 use fwit_quantities::ratio::format_ratio_short;
 use fwit_quantities::sides::Sides;
-use fwit_quantities::units::capitalize;
 
+pub use self::board::{pair_charts_block, tested_percentiles};
 use super::SectionLayout::{self, Folded, Main, Titled};
 use super::block::new_section;
 use super::chart_blocks::{TAB_CHART_HEIGHT, chart_block};
@@ -26,37 +22,78 @@ use super::run::checks_summary_note;
 use super::table::{interval_column, table_row};
 use super::traffic::served_section;
 use super::{
-    Block, BoardColumn, BuiltTabs, ChartSync, ColumnHeader, Document, DocumentTable, IntervalPlot,
-    Legend, MetricTile, PageControl, Section, TableCell, TextStyle, charts_block, hint_block,
-    latency_groups, number_column, text_block, text_column,
+    Block, BuiltTabs, ColumnHeader, Document, DocumentTable, IntervalPlot, Legend, PageControl,
+    Section, TableCell, TextStyle, hint_block, latency_groups, number_column, text_block,
+    text_column,
 };
-use crate::charts::client_groups::{DottedRuns, client_groups_chart};
-use crate::charts::value_axis::{extent_of, latency_axis};
-use crate::charts::{ChartWithNote, OptionalChart};
-use crate::comparison::change::{CANT_TELL, describe_changed_clients, format_number};
-use crate::comparison::figures::error_metric;
+use crate::comparison::change::{ChangeDescription, format_value};
+use crate::comparison::figures::Figures;
 use crate::experiment::{
-    experiment_headline, format_e_value, format_metric_change, format_metric_value, format_p_value,
-    format_ratio_interval, more_pairs_hint, pairs_chart, quantity_for_unit,
-    variant_percentile_chart, variant_styles, verdict_label, verdict_tone,
+    change_cells, experiment_headline, format_e_value, format_p_value, more_pairs_hint,
+    variant_percentile_chart, variant_styles, verdict_label, with_comparison,
 };
 use crate::number_format::{format_elapsed, format_percent};
-use crate::page::view_state::{ResultTab, percentile_label};
+use crate::page::view_state::ResultTab;
 use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
 use crate::run::messages;
 use crate::run::read_routing::{StaleReads, describe_stale_reads, has_only_fresh_routed_reads};
 use crate::statistical_methods;
 use crate::tone::ColorTone;
 
+/// An experiment has one load.
+const ONLY_ROW: usize = 0;
+
+/// A variant against the first.
+#[derive(Clone, Copy)]
+struct ComparedVariant<'a> {
+    figures: &'a Figures<'a>,
+    index: usize,
+    judged: &'a JudgedVariant,
+}
+
+impl<'a> ComparedVariant<'a> {
+    fn list(view: &'a ExperimentView, figures: &'a Figures<'a>) -> Vec<ComparedVariant<'a>> {
+        let variants = (1..).zip(&view.judged.variants);
+        variants.map(|(index, judged)| ComparedVariant { figures, index, judged }).collect()
+    }
+
+    fn names(self) -> Sides<&'a str> {
+        Sides::new(0, self.index).map(|side| self.figures.styles[side].name.as_str())
+    }
+
+    fn label(self) -> String {
+        format!("{} against {}", self.names().candidate, self.names().baseline)
+    }
+
+    fn value_cells(self, reported: &ReportedMetric) -> Sides<TableCell> {
+        Sides::new(0, self.index)
+            .map(|side| self.figures.value_cell_with_unit(ONLY_ROW, side, reported.metric()))
+    }
+}
+
 pub fn experiment_document(
     view: &ExperimentView,
     percentile: Percentile,
     built: BuiltTabs,
 ) -> Document {
+    with_comparison(view, |table| {
+        let styles = variant_styles(view);
+        let figures = Figures { table, details: Vec::new(), only_kind: None, styles };
+        build_document(view, &figures, percentile, built)
+    })
+}
+
+fn build_document(
+    view: &ExperimentView,
+    figures: &Figures,
+    percentile: Percentile,
+    built: BuiltTabs,
+) -> Document {
+    let compared = ComparedVariant::list(view, figures);
     let runs = || view.variants.iter().filter_map(|variant| variant.run.as_ref());
     let tabs = [
         Some(ResultTab::Summary),
-        (!view.comparisons.is_empty()).then_some(ResultTab::Statistics),
+        (!compared.is_empty()).then_some(ResultTab::Statistics),
         runs().any(|run| !run.clients.is_empty()).then_some(ResultTab::Nodes),
         Some(ResultTab::Details),
     ];
@@ -66,17 +103,17 @@ pub fn experiment_document(
         keys: variant_styles(view),
         headline: experiment_headline(view),
         caveats,
-        board: experiment_board(view, percentile),
+        board: board::experiment_board(view, figures, percentile),
         is_limited_by_browser: view.is_limited_by_browser(),
         legend: Legend::Margins,
         ..Document::new(&view.name, facts_of(view), &view.started_at)
     };
     document.with_tabs(tabs.into_iter().flatten().collect(), built, &|tab| match tab {
-        ResultTab::Statistics => statistics_sections(view),
+        ResultTab::Statistics => statistics_sections(view, &compared),
         ResultTab::Nodes => node_sections(view),
         ResultTab::Details => detail_sections(view),
         _ => vec![
-            new_section(SectionLayout::Main, "summary", "Summary", summary_blocks(view))
+            new_section(SectionLayout::Main, "summary", "Summary", summary_blocks(view, &compared))
                 .in_text_if(true),
         ],
     })
@@ -118,237 +155,10 @@ fn facts_of(view: &ExperimentView) -> Vec<String> {
     facts
 }
 
-// The board of an experiment. Its charts show pairs instead of time.
-
-fn metric_chart(view: &ExperimentView, index: usize) -> Result<OptionalChart, ChartError> {
-    let value_of = |period: &PeriodView| period.values.get(index).copied().flatten();
-    let (name, unit) = &view.metrics[index];
-    let included = view.periods.iter().filter(|period| period.excluded.is_none());
-    let extent = extent_of(included.filter_map(value_of));
-    let axis = if *unit == MetricUnit::Micros {
-        latency_axis(extent)
-    } else {
-        ChartAxis::linear("", quantity_for_unit(*unit))
-    };
-    pairs_chart(view, name, axis, &value_of)
-}
-
-/// The charts of the pairs that are finished so far.
-pub fn pair_charts_block(view: &ExperimentView) -> Block {
-    let shown = shown_metrics(view, None, Percentile::P50);
-    charts_block(
-        TAB_CHART_HEIGHT,
-        ChartSync::None,
-        shown.iter().map(|index| metric_chart(view, *index)).collect(),
-    )
-}
-
-fn experiment_board(view: &ExperimentView, percentile: Percentile) -> Vec<BoardColumn> {
-    let Some(focus) = most_relevant_comparison(view) else { return Vec::new() };
-    let variants = if view.comparisons.len() > 1 {
-        format!("({} → {})", focus.a, focus.b)
-    } else {
-        String::new()
-    };
-    let column = |tile: MetricTile, chart| {
-        BoardColumn::new(
-            vec![tile.qualified(&variants)],
-            ChartSync::None,
-            ChartWithNote::without_note(chart),
-        )
-    };
-
-    let mut columns = Vec::new();
-    for index in shown_metrics(view, Some(focus), percentile) {
-        if let Some(metric) = primary_of(view, focus, index) {
-            let tile = with_client_groups(metric_tile(metric), view, focus, metric);
-            columns.push(
-                column(tile, metric_chart(view, index)).with_dots(dots_chart(view, focus, metric)),
-            );
-        }
-    }
-    if let Some(tile) = error_share_tile(view, focus) {
-        let axis = ChartAxis::linear("errors", AxisQuantity::Fraction);
-        let chart = pairs_chart(view, "Errors", axis, &|period| Some(period.error_share));
-        columns.push(column(tile, chart));
-    }
-    columns
-}
-
-/// `None` if no period had errors, or if a variant has no figures.
-fn error_share_tile(view: &ExperimentView, focus: &VariantComparison) -> Option<MetricTile> {
-    if !view.periods.iter().any(|period| period.error_share > 0.0) {
-        return None;
-    }
-    let metric = error_metric();
-    let share_of = |variant: &VariantView| {
-        Some(format_number(&metric, variant.run.as_ref()?.total.error_share()))
-    };
-    let before = share_of(view.variants.first()?)?;
-    let value = share_of(view.variants.get(focus.variant as usize)?)?;
-    Some(MetricTile { before: Some(before), value, ..MetricTile::from_metric(&metric) })
-}
-
-fn metric_tile(metric: &MetricComparison) -> MetricTile {
-    let Sides { baseline: before, candidate: after } =
-        metric.displayed_values().map(|value| format_metric_value(metric.unit, value));
-    // The formatter chooses a unit for each value, and returns the two only as one text.
-    let (value, unit) = after.split_at(after.find([' ', '/']).unwrap_or(after.len()));
-    let change =
-        if metric.masked_by_delay { CANT_TELL.into() } else { format_metric_change(metric) };
-    let TileTitle { name, qualifier } = tile_title(&metric.name);
-    MetricTile {
-        before: Some(before.strip_suffix(unit).unwrap_or(&before).into()),
-        change: Some((verdict_tone(metric), change)),
-        ..MetricTile::new(&name, qualifier, value.into(), unit.trim())
-    }
-}
-
-/// The requests whose median a primary metric is, if the clients fall into groups.
-fn grouped_requests(
-    focus: &VariantComparison,
-    metric: &MetricComparison,
-) -> Option<Requests<'static>> {
-    focus.client_groups.as_ref()?;
-    match metric.id.as_str() {
-        "read.p50" => Some(Requests::READS),
-        "write.p50" => Some(Requests::Kind(OperationKind::Write)),
-        _ => None,
-    }
-}
-
-fn with_client_groups(
-    tile: MetricTile,
-    view: &ExperimentView,
-    focus: &VariantComparison,
-    metric: &MetricComparison,
-) -> MetricTile {
-    let Some(requests) = grouped_requests(focus, metric) else { return tile };
-    let changed =
-        focus.client_groups.iter().find_map(|groups| groups.changed_clients.get(&metric.name));
-    let of_all =
-        if changed.is_some() { Sides::new(metric.a, metric.b) } else { metric.displayed_values() };
-    let figures = Sides::new(0, focus.variant as usize).zip(of_all).map(|(variant, of_all)| {
-        let run = view.variants.get(variant).and_then(|variant| variant.run.as_ref());
-        let medians = run
-            .map(|run| run.client_groups.medians_us(requests))
-            .filter(|medians| medians.len() > 1);
-        format_medians_ms(&medians.unwrap_or(vec![of_all]))
-    });
-    MetricTile {
-        before: Some(figures.baseline),
-        value: figures.candidate,
-        unit: "ms".into(),
-        change: changed.copied().map(describe_changed_clients).or(tile.change),
-        ..tile
-    }
-}
-
-/// Each period's clients have their own dots.
-fn dots_chart(
-    view: &ExperimentView,
-    focus: &VariantComparison,
-    metric: &MetricComparison,
-) -> Option<ChartWithNote> {
-    let styles = variant_styles(view);
-    let sides = view.variants.iter().zip(&styles).filter_map(|(variant, style)| {
-        let run = variant.run.as_ref()?;
-        Some(DottedRuns { style, groups: &run.client_groups, whole_runs: vec![run] })
-    });
-    client_groups_chart(
-        &Vec::from_iter(sides),
-        grouped_requests(focus, metric)?,
-        &RunSelection::default(),
-    )
-}
-
-const MAX_METRIC_COLUMNS: usize = 3;
-
-pub fn tested_percentiles(view: &ExperimentView) -> Vec<Percentile> {
-    let is_tested = |percentile: &Percentile| {
-        view.metrics.iter().any(|(name, _)| percentile_of(name) == Some(*percentile))
-    };
-    Percentile::ALL.into_iter().filter(is_tested).collect()
-}
-
-/// The size of the largest difference that matters, or 0.
-fn relevance(metric: &MetricComparison) -> f64 {
-    if metric.is_relevant_difference() { metric.ratio.ln().abs() } else { 0.0 }
-}
-
-/// Indexes of metrics, latencies first. Of too many, those with the largest differences are shown.
-fn shown_metrics(
-    view: &ExperimentView,
-    focus: Option<&VariantComparison>,
-    percentile: Percentile,
-) -> Vec<usize> {
-    let tested = tested_percentiles(view);
-    let chosen =
-        Some(percentile).filter(|chosen| tested.contains(chosen)).or(tested.first().copied());
-    let is_chosen = |index: &usize| {
-        let (name, _) = &view.metrics[*index];
-        percentile_of(name).is_none_or(|other| Some(other) == chosen)
-    };
-    let size =
-        |index: &usize| focus.and_then(|c| primary_of(view, c, *index)).map_or(0.0, relevance);
-    let mut shown = Vec::from_iter((0..view.metrics.len()).filter(is_chosen));
-    shown.sort_by(|a, b| size(b).total_cmp(&size(a)));
-    shown.truncate(MAX_METRIC_COLUMNS);
-    shown.sort_by_key(|index| {
-        let (_, unit) = &view.metrics[*index];
-        (*unit != MetricUnit::Micros, *index)
-    });
-    shown
-}
-
-fn primary_of<'a>(
-    view: &ExperimentView,
-    c: &'a VariantComparison,
-    index: usize,
-) -> Option<&'a MetricComparison> {
-    let (name, _) = &view.metrics[index];
-    c.primaries.iter().find(|metric| metric.name == *name)
-}
-
-/// The comparison with the largest difference that matters. Of equal ones, it is the first.
-fn most_relevant_comparison(view: &ExperimentView) -> Option<&VariantComparison> {
-    let largest = |c: &VariantComparison| c.primaries.iter().map(relevance).fold(0.0, f64::max);
-    view.comparisons.iter().rev().max_by(|a, b| largest(a).total_cmp(&largest(b)))
-}
-
-// Interprets the names of an experiment's metrics.
-//
-// An experiment's view lists a metric only by its name and unit, and a benchmark command may
-// report any name.
-
-/// The percentile that a name such as `read p50` ends with.
-fn percentile_of(metric_name: &str) -> Option<Percentile> {
-    Percentile::ALL
-        .into_iter()
-        .find(|percentile| metric_name.rsplit(' ').next() == Some(&percentile_label(*percentile)))
-}
-
-struct TileTitle<'a> {
-    name: String,
-    qualifier: &'a str,
-}
-
-/// `read p50` becomes `Reads` and `p50`, as on the board of a run. Other names stay whole.
-fn tile_title(metric_name: &str) -> TileTitle<'_> {
-    let is_percentile = percentile_of(metric_name).is_some();
-    match metric_name.rsplit_once(' ') {
-        Some((kind @ ("read" | "write"), qualifier)) if is_percentile => {
-            TileTitle { name: capitalize(kind) + "s", qualifier }
-        }
-        None if is_percentile => TileTitle { name: "Latency".into(), qualifier: metric_name },
-        _ => TileTitle { name: capitalize(metric_name), qualifier: "" },
-    }
-}
-
 /// The tab Statistics of an experiment.
-fn statistics_sections(view: &ExperimentView) -> Vec<Section> {
-    let per_comparison = |blocks: fn(&VariantComparison) -> Vec<Block>| {
-        let named = view.comparisons.iter().map(|c| (comparison_label(c), blocks(c)));
+fn statistics_sections(view: &ExperimentView, compared: &[ComparedVariant]) -> Vec<Section> {
+    let per_comparison = |blocks: fn(ComparedVariant) -> Vec<Block>| {
+        let named = compared.iter().map(|variant| (variant.label(), blocks(*variant)));
         vec![Block::Alternatives("Variants", named.collect())]
     };
     vec![
@@ -378,14 +188,18 @@ fn statistics_sections(view: &ExperimentView) -> Vec<Section> {
 fn statistics_table(
     label: String,
     variant_names: Sides<&str>,
-    metrics: &[MetricComparison],
+    metrics: &[ReportedMetric],
+    values_of: &dyn Fn(&ReportedMetric) -> Sides<TableCell>,
     has_corrected_p_values: bool,
 ) -> Block {
     let with_method = |text: String, method: statistical_methods::StatisticalMethod| TableCell {
         tooltip: Some(method.tooltip_text()),
         ..text.into()
     };
-    let rows = metrics.iter().map(|m| {
+    let rows = metrics.iter().map(|reported| {
+        let m = &reported.tests;
+        let Sides { baseline, candidate } = values_of(reported);
+        let [change, interval] = change_cells(reported);
         let p = match has_corrected_p_values {
             _ if !m.p_valid => "no longer valid".into(),
             true => with_method(format_p_value(m.p_corrected), statistical_methods::WESTFALL_YOUNG),
@@ -394,17 +208,17 @@ fn statistics_table(
         let equivalence = m.p_equivalence.filter(|_| m.p_valid).map_or("–".into(), format_p_value);
         table_row![
             &m.name,
-            format_metric_value(m.unit, m.displayed_values().baseline),
-            format_metric_value(m.unit, m.displayed_values().candidate),
-            format_metric_change(m),
-            format_metric_interval(m),
+            baseline,
+            candidate,
+            change.text,
+            interval.text,
             p,
             with_method(format_e_value(m.e), statistical_methods::E_VALUES),
             with_method(
                 format!("±{} ({equivalence})", format_percent(m.margin)),
                 statistical_methods::TOST
             ),
-            verdict_cell(m),
+            verdict_cell(reported),
         ]
     });
     let mut heads = vec![
@@ -419,40 +233,41 @@ fn statistics_table(
     DocumentTable::new(label, heads, rows.collect()).into_block()
 }
 
-fn primary_test_blocks(c: &VariantComparison) -> Vec<Block> {
-    let label = format!("Primary metrics, {}", comparison_label(c));
-    let names = Sides::new(c.a.as_str(), &c.b);
-    let of_groups = c.client_groups.iter().map(|groups| {
-        statistics_table(
-            format!("Groups of clients, {}", comparison_label(c)),
-            names,
-            &groups.metrics,
-            true,
-        )
-    });
-    [statistics_table(label, names, &c.primaries, true)].into_iter().chain(of_groups).collect()
+fn primary_test_blocks(variant: ComparedVariant) -> Vec<Block> {
+    let JudgedVariant { primaries, by_clients, .. } = variant.judged;
+    let tables = [("Primary metrics", primaries), ("Groups of clients", by_clients)];
+    let blocks =
+        tables.into_iter().filter(|(_, metrics)| !metrics.is_empty()).map(|(name, metrics)| {
+            let label = format!("{name}, {}", variant.label());
+            statistics_table(label, variant.names(), metrics, &|it| variant.value_cells(it), true)
+        });
+    blocks.collect()
 }
 
-fn aa_control_blocks(c: &VariantComparison) -> Vec<Block> {
-    if c.control.is_empty() {
+fn aa_control_blocks(variant: ComparedVariant) -> Vec<Block> {
+    if variant.judged.control.is_empty() {
         return Vec::new();
     }
+    let values_of = |reported: &ReportedMetric| {
+        reported.judged.estimate.values.map(|it| format_value(reported.metric(), it).into())
+    };
     vec![
         hint_block(
             "Neighbouring periods of one variant, analyzed in the same way. A difference here \
               shows how much the cluster varies by itself.",
         ),
         statistics_table(
-            format!("A-A control, {}", comparison_label(c)),
+            format!("A-A control, {}", variant.label()),
             Sides::new("one half", "the other half"),
-            &c.control,
+            &variant.judged.control,
+            &values_of,
             true,
         ),
     ]
 }
 
-fn exploratory_metric_blocks(c: &VariantComparison) -> Vec<Block> {
-    if c.exploratory.is_empty() {
+fn exploratory_metric_blocks(variant: ComparedVariant) -> Vec<Block> {
+    if variant.judged.exploratory.is_empty() {
         return Vec::new();
     }
     vec![
@@ -461,9 +276,10 @@ fn exploratory_metric_blocks(c: &VariantComparison) -> Vec<Block> {
              difference by chance.",
         ),
         statistics_table(
-            format!("Further metrics, {}", comparison_label(c)),
-            Sides::new(&c.a, &c.b),
-            &c.exploratory,
+            format!("Further metrics, {}", variant.label()),
+            variant.names(),
+            &variant.judged.exploratory,
+            &|reported| variant.value_cells(reported),
             false,
         ),
     ]
@@ -573,21 +389,17 @@ fn setup_blocks(view: &ExperimentView) -> Vec<Block> {
 }
 
 /// The tab Summary of an experiment.
-fn summary_blocks(view: &ExperimentView) -> Vec<Block> {
+fn summary_blocks(view: &ExperimentView, compared: &[ComparedVariant]) -> Vec<Block> {
     let mut blocks = Vec::new();
     if view.periods.is_empty() && view.ended.is_none() {
         blocks.push(text_block("It did not run yet: `fwit experiment FILE` runs it."));
     }
-    for c in &view.comparisons {
-        blocks.extend(
-            (view.comparisons.len() > 1)
-                .then(|| Block::Text(TextStyle::Heading, comparison_label(c))),
-        );
-        blocks.push(primary_table(view, c).into_block());
-        let undecided = c
-            .primaries_by_clients()
-            .into_iter()
-            .filter(|m| m.verdict == ReportedVerdict::Inconclusive);
+    for variant in compared {
+        blocks
+            .extend((compared.len() > 1).then(|| Block::Text(TextStyle::Heading, variant.label())));
+        blocks.push(primary_table(*variant).into_block());
+        let tests = variant.judged.primaries_by_clients().into_iter().map(|it| &it.tests);
+        let undecided = tests.filter(|tests| tests.verdict == ReportedVerdict::Inconclusive);
         blocks.extend(undecided.filter_map(more_pairs_hint).map(hint_block));
     }
     // The tables above cover the comparisons. Only a gate makes a difference a failure.
@@ -607,16 +419,15 @@ fn summary_blocks(view: &ExperimentView) -> Vec<Block> {
 }
 
 /// Each interval is drawn over its margin, all on one logarithmic scale.
-fn primary_table(view: &ExperimentView, c: &VariantComparison) -> DocumentTable {
-    let styles = variant_styles(view);
-    let variant_column = |name, variant: u32| ColumnHeader {
-        color: styles.get(variant as usize).map(|style| style.color()),
-        ..number_column(name)
+fn primary_table(variant: ComparedVariant) -> DocumentTable {
+    let variant_column = |side: usize| {
+        let style = &variant.figures.styles[side];
+        ColumnHeader { color: Some(style.color()), ..number_column(&style.name) }
     };
     let headers = vec![
         text_column("Metric"),
-        variant_column(&c.a, 0),
-        variant_column(&c.b, c.variant),
+        variant_column(0),
+        variant_column(variant.index),
         number_column("change"),
         ColumnHeader { is_number: false, ..interval_column("interval and margin") },
         interval_column("95 % CI"),
@@ -625,58 +436,56 @@ fn primary_table(view: &ExperimentView, c: &VariantComparison) -> DocumentTable 
     ];
 
     // A pooled tail without a verdict has no check, but it is the only figure of the tail.
-    let metrics = Vec::from_iter(
-        c.primaries_by_clients().into_iter().chain(c.exploratory.iter().filter(|m| m.pooled)),
-    );
+    let mut metrics = variant.judged.primaries_by_clients();
+    metrics.extend(variant.judged.exploratory.iter().filter(|it| it.tests.pooled));
     let extent = plot_extent(&metrics);
-    let rows = metrics.iter().map(|metric| primary_row(metric, extent));
-    DocumentTable::new(comparison_label(c), headers, rows.collect()).without_empty_columns()
+    let rows = metrics.iter().map(|metric| primary_row(variant, metric, extent));
+    DocumentTable::new(variant.label(), headers, rows.collect()).without_empty_columns()
 }
 
 /// The logarithms of a metric's ratios, divided by `extent`. `None` without an interval of ratios.
-fn log_plot(metric: &MetricComparison, extent: f64) -> Option<IntervalPlot> {
-    let interval = metric.ci95.filter(|_| metric.difference.is_none())?;
+fn log_plot(reported: &ReportedMetric, extent: f64) -> Option<IntervalPlot> {
+    let estimate = &reported.judged.estimate;
+    let interval = estimate.interval.filter(|_| reported.tests.difference.is_none())?;
     Some(IntervalPlot {
-        estimate: metric.ratio.ln() / extent,
+        estimate: estimate.ratio.ln() / extent,
         interval: interval.map(|end| end.ln() / extent),
-        margin: metric.margin.ln_1p() / extent,
+        margin: estimate.metric.log_margin() / extent,
     })
 }
 
 /// The largest finite distance of an interval's end or a margin from no change. It is positive.
-fn plot_extent(metrics: &[&MetricComparison]) -> f64 {
+fn plot_extent(metrics: &[&ReportedMetric]) -> f64 {
     let plots = metrics.iter().filter_map(|metric| log_plot(metric, 1.0));
     let positions =
         plots.flat_map(|IntervalPlot { interval: [low, high], margin, .. }| [low, high, margin]);
     positions.map(f64::abs).filter(|extent| extent.is_finite()).fold(f64::MIN_POSITIVE, f64::max)
 }
 
-fn primary_row(metric: &MetricComparison, extent: f64) -> Vec<TableCell> {
-    let tone = verdict_tone(metric);
+fn primary_row(variant: ComparedVariant, reported: &ReportedMetric, extent: f64) -> Vec<TableCell> {
+    let metric = reported.metric();
+    let Sides { baseline, candidate } = variant.value_cells(reported);
+    let [change, interval] = change_cells(reported);
+    let plot =
+        TableCell { plot: log_plot(reported, extent), ..TableCell::with_tone("", change.tone) };
     let margin_percent = (1e3 * metric.margin).round() / 10.0;
     table_row![
         &metric.name,
-        format_metric_value(metric.unit, metric.displayed_values().baseline),
-        format_metric_value(metric.unit, metric.displayed_values().candidate),
-        TableCell::with_tone(format_metric_change(metric), tone),
-        TableCell { plot: log_plot(metric, extent), ..TableCell::with_tone("", tone) },
-        format_metric_interval(metric),
+        baseline,
+        candidate,
+        change,
+        plot,
+        interval.text,
         TableCell::with_tone(format!("±{margin_percent}\u{202f}%"), ColorTone::Faint),
-        verdict_cell(metric),
+        verdict_cell(reported),
     ]
 }
 
-fn comparison_label(c: &VariantComparison) -> String {
-    format!("{} against {}", c.b, c.a)
-}
-
-fn format_metric_interval(m: &MetricComparison) -> String {
-    m.difference.map_or_else(|| format_ratio_interval(m.ci95), |d| d.format_interval(m.unit))
-}
-
-fn verdict_cell(m: &MetricComparison) -> TableCell {
+fn verdict_cell(ReportedMetric { judged, tests, .. }: &ReportedMetric) -> TableCell {
+    let is_proven = tests.is_relevant_difference();
+    let tone = if is_proven { ChangeDescription::new(judged).tone } else { ColorTone::Faint };
     TableCell {
-        tooltip: Some(m.text.clone()),
-        ..TableCell::with_tone(verdict_label(m), verdict_tone(m))
+        tooltip: Some(tests.text.clone()),
+        ..TableCell::with_tone(verdict_label(tests), tone)
     }
 }

@@ -1,8 +1,6 @@
 //! Formats a run's statistics for the cells of tables.
 
 pub use fwit_analysis::run::columns::StatColumn;
-use fwit_analysis::run::columns::ValueUnit;
-use fwit_analysis::run::compare::MetricAcrossRuns;
 use fwit_analysis::run::view::{Measure, PercentileVisibility, StatsRow};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::format_three_significant_digits;
@@ -34,26 +32,6 @@ pub fn latency_table_cell(column: StatColumn, row: &StatsRow, measure: Measure) 
         StatColumn::Redirected => {
             FormattedValue::without_caveat(number_format::format_integer(row.redirected))
         }
-    }
-}
-
-/// A metric's value in the `run_index`-th compared run, with its unit. It is prefixed with “≈” if
-/// there are too few samples.
-pub fn format_compared_metric(metric: &MetricAcrossRuns, run_index: usize) -> String {
-    let Some(v) = metric.values.get(run_index).copied().flatten() else { return "–".into() };
-    let text = match metric.unit {
-        ValueUnit::PerSecond => format!("{}/s", format_three_significant_digits(v)),
-        ValueUnit::Micros if metric.is_lower_bound.get(run_index) == Some(&true) => {
-            format!("> {} ms", number_format::format_ms(v))
-        }
-        ValueUnit::Micros => format!("{} ms", number_format::format_ms(v)),
-        ValueUnit::Share => number_format::format_percent(v),
-        ValueUnit::Count => format_three_significant_digits(v),
-    };
-    if metric.is_approximate || metric.reliable.get(run_index) == Some(&false) {
-        format!("≈{text}")
-    } else {
-        text
     }
 }
 

@@ -73,6 +73,10 @@ pub(super) fn coarsen_seconds(
             op.response = merge_adjacent_buckets(&op.response, resolution.bucket_step);
         }
     }
+    let unselected = run.series.seconds.iter_mut().filter(|it| !options.selects_second(it.t_s));
+    for passes in unselected.flat_map(|second| second.flows.values_mut()) {
+        passes.durations = merge_adjacent_buckets(&passes.durations, resolution.bucket_step);
+    }
     run.series.coarse = Some(resolution);
     true
 }

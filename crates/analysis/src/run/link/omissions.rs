@@ -43,6 +43,7 @@ const COARSE_STEP: u16 = 16;
 const FINE_STEPS: &str = "fine steps of latencies over time";
 const HOME_LATENCIES: &str = "latencies by home node";
 const HOMES_OVER_TIME: &str = "latencies by home node over time";
+const PASSES_OVER_TIME: &str = "passes over time";
 const EXACT_FIGURES: &str = "exact figures and confidence intervals of the shared view";
 
 /// Whether the reader of a link may get other figures than its sender, and so another verdict.
@@ -52,7 +53,7 @@ pub fn lacks_exact_figures(linked: &RunFile) -> bool {
 
 /// All data that can be omitted, in the order of removal. Tables and percentile curves are never
 /// omitted.
-pub(super) const OMISSION_ORDER: [OmittableData; 25] = [
+pub(super) const OMISSION_ORDER: [OmittableData; 27] = [
     omit("the slowest requests", |run, _| remove_slowest_requests(run)),
     omit("the parts of latencies over time", remove_per_second_breakdown),
     omit("the nodes’ metrics", |run, _| run.vitals.take().is_some()),
@@ -66,6 +67,10 @@ pub(super) const OMISSION_ORDER: [OmittableData; 25] = [
     omit(FINE_STEPS, |run, options| coarsen_seconds(run, 1, COARSE_STEP, options)),
     omit(FINE_STEPS, |run, options| coarsen_seconds(run, 2, COARSE_STEP, options)),
     omit(HOMES_OVER_TIME, remove_homes_over_time),
+    // The passes of selected seconds are known only if the file has those of all.
+    omit(PASSES_OVER_TIME, |run, options| {
+        options.selection.seconds.is_none() && remove_passes(run)
+    }),
     omit("nodes and kinds of errors over time", remove_per_second_nodes_and_outcomes),
     omit("requests in flight over time", |run, _| remove_concurrency(run)),
     // Each number of seconds is a multiple of the one before.
@@ -83,6 +88,7 @@ pub(super) const OMISSION_ORDER: [OmittableData; 25] = [
     omit("events", |run, options| !options.is_for_comparison && remove_events(run)),
     omit("browser and machine", |run, _| remove_environment(run)),
     omit("error messages", |run, _| remove_error_groups(run)),
+    omit(PASSES_OVER_TIME, |run, _| remove_passes(run)),
     omit(EXACT_FIGURES, |run, _| run.shared_view.take().is_some()),
     omit(HOME_LATENCIES, |run, _| remove_homes(run)),
 ];
@@ -111,6 +117,11 @@ fn remove_homes_over_time(run: &mut RunFile, options: &LinkOptions) -> bool {
     let others = run.series.seconds.iter_mut().filter(|second| !options.selects_second(second.t_s));
     let ops = others.flat_map(|second| second.ops.values_mut());
     ops.fold(false, |any, op| clear_if_nonempty(&mut op.homes) | any)
+}
+
+fn remove_passes(run: &mut RunFile) -> bool {
+    let seconds = run.series.seconds.iter_mut();
+    seconds.fold(false, |any, second| !std::mem::take(&mut second.flows).is_empty() | any)
 }
 
 fn remove_homes(run: &mut RunFile) -> bool {
@@ -211,6 +222,7 @@ fn reduce_to_summary(run: &mut RunFile, options: &LinkOptions) -> bool {
     coarsen_seconds(run, 60, COARSE_STEP, options);
     remove_per_second_nodes_and_outcomes(run, options);
     remove_secondary_latencies(run, options);
+    remove_passes(run);
     run.clients.clear();
     run.parts.clear();
     run.environment.retain(|name, _| {

@@ -1,7 +1,7 @@
 //! The headline of two groups whose subject is an outage, or the passes of a flow.
 
 use fwit_analysis::grouping::labels::capitalize_generated;
-use fwit_analysis::judgement::groups::GroupCell;
+use fwit_analysis::judgement::comparison::ComparisonCell;
 use fwit_analysis::judgement::sentence::{Headline, sentence_end};
 use fwit_analysis::judgement::{
     Conclusion, Estimate, FaultFigure, JudgedMetric, Metric, Outcome, ResponseClass, Scope,
@@ -19,7 +19,7 @@ const CANDIDATE: usize = 1;
 const MAX_FURTHER_STEPS: usize = 3;
 
 /// `None` for other subjects, and if the subject's own figures are unknown or have not changed.
-pub(super) fn subject_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
+pub(crate) fn subject_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
     let [cells] = &input.table.cells[..] else { return None };
     let [baseline, candidate] = &cells[..] else { return None };
     let cells = Sides::new(baseline, candidate);
@@ -39,7 +39,7 @@ pub(super) fn subject_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
 /// A headline without its name and its full stop, and the findings that it names.
 type Clauses = (Headline, Vec<JudgedMetric>);
 
-fn describe_outage(candidate: &GroupCell) -> Option<Clauses> {
+fn describe_outage(candidate: &ComparisonCell) -> Option<Clauses> {
     let outage = candidate.judged(&Metric::of_fault(FaultFigure::Outage))?;
     let Estimate { metric, values, limits, .. } = &outage.estimate;
     let Sides { baseline: before, candidate: after } =
@@ -73,14 +73,18 @@ struct Passes<'a> {
     flow: &'a str,
     /// The operations of its steps, each once.
     steps: Vec<&'a str>,
-    cells: Sides<&'a GroupCell>,
+    cells: Sides<&'a ComparisonCell>,
     candidate_runs: Vec<&'a RunView>,
     /// The median, or the mean if a file has none.
     typical: Statistic,
 }
 
 impl<'a> Passes<'a> {
-    fn new(input: HeadlineInput<'a>, flow: &'a str, cells: Sides<&'a GroupCell>) -> Passes<'a> {
+    fn new(
+        input: HeadlineInput<'a>,
+        flow: &'a str,
+        cells: Sides<&'a ComparisonCell>,
+    ) -> Passes<'a> {
         let members = &input.table.grouping.rows[ONLY_ROW].runs[CANDIDATE];
         let candidate_runs = Vec::from_iter(members.iter().map(|run| input.runs[*run]));
         let flows = candidate_runs.iter().flat_map(|run| &run.file.flows);

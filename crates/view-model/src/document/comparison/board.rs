@@ -1,16 +1,14 @@
 //! The board of a comparison: lines over time for a pair, curves for a sweep, and otherwise bars.
 
-use fwit_analysis::judgement::groups::GroupValue;
-use fwit_analysis::judgement::{Metric, Statistic, Subject};
+use fwit_analysis::judgement::comparison::MetricValue;
+use fwit_analysis::judgement::{Metric, Subject};
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::color::ColorName;
-use fwit_quantities::sides::Sides;
 
 use super::brief::ranked_groups;
-use super::subject::name_of_passes;
+use super::subject::{name_of_passes, named_tile};
 use super::tabs::{explorer_of, time_chart};
 use super::{BASELINE, Compared, ONLY_ROW, Shape, focused_groups};
-use crate::charts::client_groups::{DottedRuns, client_groups_chart};
 use crate::charts::groups::ChartedGroups;
 use crate::charts::over_time::TimeCharts;
 use crate::charts::{ChartWithNote, some_chart};
@@ -56,21 +54,12 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
     metrics.iter().map(column).collect()
 }
 
-/// `None` unless the metric would blend groups of clients, or files have only each client's mean.
 fn dots_chart(compared: &Compared, metric: &Metric) -> Option<ChartWithNote> {
-    let is_typical = metric.is_median_of_all_clients() || metric.statistic == Statistic::Mean;
-    if compared.shape == Shape::Sweep || !is_typical {
-        return None;
-    }
     let Compared { figures, input, .. } = compared;
-    let sides = compared.grouping().rows[ONLY_ROW].runs.iter().enumerate().map(|(group, runs)| {
-        DottedRuns {
-            style: &figures.styles[group],
-            groups: &figures.table.cells[ONLY_ROW][group].clients,
-            whole_runs: runs.iter().map(|run| input.whole_runs[*run]).collect(),
-        }
-    });
-    client_groups_chart(&Vec::from_iter(sides), metric.scope.requests(), input.selection)
+    let groups = compared.grouping().rows[ONLY_ROW].runs.iter();
+    let whole_runs = groups.map(|runs| runs.iter().map(|run| input.whole_runs[*run]).collect());
+    let has_dots = compared.shape != Shape::Sweep;
+    has_dots.then(|| figures.dots_chart(metric, whole_runs.collect(), input.selection))?
 }
 
 fn time_column(compared: &Compared, charts: &TimeCharts, metric: &Metric) -> BoardColumn {
@@ -121,22 +110,8 @@ fn metric_tile(compared: &Compared, metric: &Metric) -> MetricTile {
             .unwrap_or_default(),
         _ => compared.answer.group,
     };
-    let has_value =
-        figures.has_value(row, BASELINE, metric) || figures.has_value(row, group, metric);
-    let mut tile = MetricTile {
-        before: (group != BASELINE && has_value).then(|| figures.text(row, BASELINE, metric)),
-        value: figures.text(row, group, metric),
-        change: figures.tile_change(row, group, metric),
-        ..MetricTile::from_metric(metric)
-    };
-    if let Some(name) = name_of_passes(&compared.subject, metric) {
-        tile.name = name.into();
-        if !metric.is_latency() {
-            tile.qualifier.clear();
-        }
-    } else if let Some(op) = metric.operation() {
-        tile.name = compared.labels.step_label_of(op).into();
-    }
+    let mut tile =
+        named_tile(figures.tile(row, group, metric), &compared.subject, &compared.labels, metric);
     if let Some(named) = compared.answer.findings.iter().find(|it| it.estimate.metric == *metric) {
         tile.change.get_or_insert_with(|| ChangeDescription::new(named).tone_and_text());
     }
@@ -146,16 +121,12 @@ fn metric_tile(compared: &Compared, metric: &Metric) -> MetricTile {
     if compared.shape == Shape::Sweep {
         tile = tile.qualified(&format!("at {}", compared.grouping().rows[row].label));
     }
-    if compared.has_added_routing {
-        MetricTile {
-            keys: Some(Sides::new(BASELINE, group).map(|side| figures.styles[side].clone())),
-            ..tile
-        }
-    } else if names.len() > 2 {
-        tile.qualified(&format!("({} → {})", names[BASELINE], names[group]))
-    } else {
-        tile
+    // The colours of many groups are shared, so only their names tell them apart.
+    if names.len() > MAX_NAMED_GROUPS {
+        tile.keys = None;
+        tile = tile.qualified(&format!("({} → {})", names[BASELINE], names[group]));
     }
+    tile
 }
 
 /// A sweep has a row of bars for each of its rows. Otherwise each group has a row with one bar.
@@ -203,7 +174,7 @@ fn group_bar(compared: &Compared, row: usize, group: usize, metric: &Metric) -> 
         figures.styles[group].color()
     };
     let slowest_clients = figures.group_medians(row, group, metric).pop();
-    let GroupValue { typical, of_failed_runs, .. } = figures.value(row, group, metric);
+    let MetricValue { typical, of_failed_runs, .. } = figures.value(row, group, metric);
     let value = slowest_clients.or(typical).or(of_failed_runs).unwrap_or_default();
     Bar {
         note: String::new(),

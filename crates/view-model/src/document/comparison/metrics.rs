@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::{Metric, Scope, Statistic};
 use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
@@ -39,7 +39,7 @@ pub(super) fn only_kind_of(runs: &[&RunView]) -> Option<OperationKind> {
 
 /// The high percentiles of all operations besides the chosen one. Of two, the last has enough
 /// samples for a verdict.
-pub(super) fn tails_of<'a>(table: &'a GroupTable) -> impl DoubleEndedIterator<Item = &'a Metric> {
+pub(super) fn tails_of<'a>(table: &'a Comparison) -> impl DoubleEndedIterator<Item = &'a Metric> {
     let is_tail = |metric: &&Metric| metric.is_tail() && metric.scope == Scope::All;
     table.metrics.iter().filter(is_tail).filter(|metric| metric.statistic != table.displayed)
 }
@@ -72,7 +72,7 @@ fn latencies_by_kind(
 
 pub(super) fn board_metrics(
     input: ComparisonInput,
-    table: &GroupTable,
+    table: &Comparison,
     shape: Shape,
 ) -> Vec<Metric> {
     if table.is_of_capacities() {
@@ -127,7 +127,7 @@ fn second_percentile(
 /// second has the further percentiles of a pair.
 pub(super) fn detail_metrics(
     input: ComparisonInput,
-    table: &GroupTable,
+    table: &Comparison,
     shape: Shape,
 ) -> Vec<Vec<Metric>> {
     let mut scopes =

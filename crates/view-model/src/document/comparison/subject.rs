@@ -1,46 +1,35 @@
 //! The tiles and the table of a comparison whose subject is an outage, or the passes of a flow.
 
-use fwit_analysis::judgement::groups::GroupTable;
-use fwit_analysis::judgement::{FaultFigure, Metric, Scope, Statistic, Subject};
+use fwit_analysis::judgement::{FaultFigure, JudgedMetric, Metric, Scope, Statistic, Subject};
 use fwit_analysis::run::view::RunView;
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::capitalize;
 
-use super::{BASELINE, CANDIDATE, Compared, ComparisonInput, ONLY_ROW, Shape};
+use super::{BASELINE, CANDIDATE, Compared, ONLY_ROW, Shape};
 use crate::comparison::change::unit_label;
 use crate::comparison::figures::{Figures, error_metric};
-use crate::comparison::headline::ComparisonAnswer;
 use crate::document::block::new_section;
 use crate::document::chart_blocks::bars_block;
 use crate::document::table::interval_column;
 use crate::document::{
-    ColumnHeader, DocumentTable, Section, SectionLayout, TableCell, number_column, text_column,
+    ColumnHeader, DocumentTable, MetricTile, Section, SectionLayout, TableCell, number_column,
+    text_column,
 };
 use crate::number_format::format_integer;
+use crate::run::endpoints::EndpointLabels;
 use crate::tone::ColorTone;
-
-/// The metrics of the subject that no verdict on the whole rests on.
-pub(super) fn detail_metrics(subject: &Subject, table: &GroupTable) -> Option<Vec<Metric>> {
-    match subject {
-        Subject::Outage => Some(FaultFigure::ALL.map(Metric::of_fault).into()),
-        Subject::Passes(flow) => {
-            Some([table.displayed, Statistic::Throughput].map(|it| of_operation(it, flow)).into())
-        }
-        Subject::ClientGroups | Subject::Operations => None,
-    }
-}
 
 fn of_operation(statistic: Statistic, name: &str) -> Metric {
     Metric::new(statistic, Scope::Operation(name.into()))
 }
 
 /// `None` for a subject without its own tiles.
-pub(super) fn board_metrics(
+pub(in crate::document) fn board_metrics(
     subject: &Subject,
-    input: ComparisonInput,
+    runs: &[&RunView],
     figures: &Figures,
-    answer: &ComparisonAnswer,
+    findings: &[JudgedMetric],
 ) -> Option<Vec<Metric>> {
     let flow = match subject {
         Subject::Outage => {
@@ -52,7 +41,7 @@ pub(super) fn board_metrics(
         Subject::ClientGroups | Subject::Operations => return None,
     };
     let displayed = figures.table.displayed;
-    let named = answer.findings.iter().map(|finding| &finding.estimate.metric);
+    let named = findings.iter().map(|finding| &finding.estimate.metric);
     let mut others = named.filter(|it| it.is_latency() && it.operation() != Some(flow));
     let mut metrics = vec![of_operation(displayed, flow)];
     metrics.extend(others.next().map(|named| match named.is_tail() {
@@ -60,7 +49,7 @@ pub(super) fn board_metrics(
         false => Metric::new(displayed, named.scope.clone()),
     }));
     metrics.push(of_operation(Statistic::Throughput, flow));
-    let mut flows = input.runs.iter().flat_map(|run| &run.file.flows);
+    let mut flows = runs.iter().flat_map(|run| &run.file.flows);
     let has_failures = flows.any(|own| own.name == *flow && own.failed() > 0);
     metrics.extend(has_failures.then(|| of_operation(error_metric().statistic, flow)));
     Some(metrics)
@@ -74,6 +63,24 @@ pub(super) fn name_of_passes(subject: &Subject, metric: &Metric) -> Option<&'sta
         Statistic::Share(_) => "Failed passes",
         _ => "Time per pass",
     })
+}
+
+/// Names the tile of a flow or of an endpoint.
+pub(in crate::document) fn named_tile(
+    mut tile: MetricTile,
+    subject: &Subject,
+    labels: &EndpointLabels,
+    metric: &Metric,
+) -> MetricTile {
+    if let Some(name) = name_of_passes(subject, metric) {
+        tile.name = name.into();
+        if !metric.is_latency() {
+            tile.qualifier.clear();
+        }
+    } else if let Some(op) = metric.operation() {
+        tile.name = labels.step_label_of(op).into();
+    }
+    tile
 }
 
 /// `None` unless two groups are compared by their outages.

@@ -3,10 +3,11 @@
 use fwit_analysis::grouping::settings::is_generated_field;
 use fwit_analysis::judgement::{Metric, Scope, Statistic};
 use fwit_analysis::run::api::is_api;
-use fwit_analysis::run::compare::{MetricAcrossRuns, PlanDifference, RunComparison};
+use fwit_analysis::run::compare::{PlanDifference, RunComparison};
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
 use fwit_plan::plan::fields::{field_label, format_field_value_with_unit};
 
+use super::all_metrics::AllMetrics;
 use super::brief::runs_apart_blocks;
 use super::client_groups::client_groups_table;
 use super::main_table::{main_table, metrics_table};
@@ -222,7 +223,7 @@ fn detail_sections(compared: &Compared) -> Vec<Section> {
     ];
 
     if is_by_single_run {
-        sections.extend(single_run_sections(input));
+        sections.extend(single_run_sections(compared));
     } else if compared.shape == Shape::Ranking {
         let tables = vec![operation_tables(compared)];
         sections.push(new_section(Folded, "operations", "By operation", tables));
@@ -300,15 +301,12 @@ fn collapsed_and_visible_differences(
     c.plan_differences.iter().partition(|d| both && d.field.starts_with(SIMULATION_FIELDS))
 }
 
-/// The stable IDs of the metrics in the table of confidence intervals.
-const INTERVAL_METRIC_IDS: [&str; 3] = ["throughput", "p50", "p99"];
-
 /// The details that have a column or a bar for each run.
-fn single_run_sections(input: ComparisonInput) -> Vec<Section> {
-    let ComparisonInput { comparison, runs, whole_runs, .. } = input;
+fn single_run_sections(compared: &Compared) -> Vec<Section> {
+    let input @ ComparisonInput { runs, whole_runs, .. } = compared.input;
     let names = input.names();
-    let of_all = super::metrics_table(comparison, "All operations", |metric| metric.op.is_none());
-    let of_each = super::metrics_table(comparison, "Each operation", |metric| metric.op.is_some());
+    let metrics = AllMetrics::new(compared);
+    let [of_all, of_each] = [metrics.of_all_operations(), metrics.of_each_operation()];
     let named_runs = names.iter().cloned().zip(runs.iter().copied());
     let bars = Block::LatencyBreakdown(latency_breakdown::run_breakdown_bars(named_runs));
     let note = hint_block(if bars.is_empty() { "" } else { latency_breakdown::TOTAL_NOTE });
@@ -317,7 +315,7 @@ fn single_run_sections(input: ComparisonInput) -> Vec<Section> {
         groups.extend(latency_groups::group_blocks_with_heading(name, run));
     }
     vec![
-        new_section(Folded, "says", "Confidence intervals", interval_blocks(input))
+        new_section(Folded, "says", "Confidence intervals", interval_blocks(input, &metrics))
             .with_method(statistical_methods::SECTIONS)
             .in_text_if(true),
         new_section(Folded, "numbers", "All metrics", vec![of_all])
@@ -330,23 +328,15 @@ fn single_run_sections(input: ComparisonInput) -> Vec<Section> {
     ]
 }
 
-fn interval_blocks(input: ComparisonInput) -> Vec<Block> {
+fn interval_blocks(input: ComparisonInput, metrics: &AllMetrics) -> Vec<Block> {
     let ComparisonInput { comparison, selection, .. } = input;
     if !selection.nodes.is_empty() {
         return vec![text_block(
             "There are none for single nodes, because files have no distribution by node and second.",
         )];
     }
-    let label = "Changes with 95 % confidence intervals";
-    let table = super::metrics_table(comparison, label, is_in_interval_table);
     let lines = comparison.interval_problems.iter().chain(&comparison.control_findings);
-    [table].into_iter().chain(lines.map(text_block)).collect()
-}
-
-fn is_in_interval_table(metric: &MetricAcrossRuns) -> bool {
-    metric.op.is_none()
-        && INTERVAL_METRIC_IDS.contains(&metric.id.as_str())
-        && metric.changes.iter().flatten().any(|change| change.interval.is_some())
+    [metrics.with_intervals()].into_iter().chain(lines.map(text_block)).collect()
 }
 
 fn operation_metrics<'a>(compared: &'a Compared) -> impl Iterator<Item = &'a Metric> {

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use fwit_analysis::grouping::Grouping;
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::{JudgedMetric, Outcome, Statistic};
 use fwit_analysis::run::read_run_with_view;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
@@ -193,7 +193,7 @@ struct Findings {
 
 fn evaluate(case: Case, runs: [&RunView; 2]) -> Findings {
     let grouping = Grouping::of_single_runs(vec!["A".into(), "B".into()]);
-    let table = GroupTable::new(&grouping, &runs, Measure::Cluster, Percentile::P50, None);
+    let table = Comparison::new(&grouping, &runs, Measure::Cluster, Percentile::P50, None);
     let mut findings = Findings::default();
     for JudgedMetric { estimate, verdict } in &table.cells[0][1].judgement.metrics {
         let statistic = estimate.metric.statistic;

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use fwit_analysis::grouping::Grouping;
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::comparison::Comparison;
 use fwit_analysis::judgement::{Metric, Scope, Statistic};
 use fwit_analysis::run::read_run_with_view;
 use fwit_analysis::run::view::{Measure, RunView};
@@ -88,7 +88,7 @@ fn compare_with_native_run(follower_ms: u64, cases: &[(Route, u32)]) {
         let grouping = Grouping::of_single_runs(vec!["sticky".into(), "not sticky".into()]);
         let mean = vec![Metric::new(Statistic::Mean, Scope::All)];
         let table =
-            GroupTable::with_metrics(&grouping, &runs.each_ref(), Measure::Cluster, mean, None);
+            Comparison::with_metrics(&grouping, &runs.each_ref(), Measure::Cluster, mean, None);
         let ratio = mean_ratio(&runs);
         let verdict = table.cells[0][1].judgement.metrics[0].verdict;
         let result = format!(

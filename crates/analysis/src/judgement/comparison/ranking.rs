@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use fwit_quantities::sides::Sides;
 
-use super::{Estimator, GroupCell, GroupTable, correct_p_values, list_profiles};
+use super::{Comparison, ComparisonCell, Estimator, correct_p_values, list_profiles};
 use crate::grouping::labels::has_injected_fault;
 use crate::judgement::by_clients::VerdictsByClients;
 use crate::judgement::metric_choice::for_client_groups;
@@ -18,7 +18,7 @@ use crate::judgement::{
 use crate::run::client_groups::{ClientGroup, Requests};
 use crate::run::view::{Measure, OperationKind, RunView};
 
-impl GroupTable<'_> {
+impl Comparison<'_> {
     /// One for each row. `runs` are the selected parts of `whole_runs`.
     ///
     /// Single runs are separated only by large changes, because the noise within runs is known only
@@ -88,7 +88,7 @@ impl GroupTable<'_> {
             chosen.push(Metric::new(Statistic::Mean, Scope::Kind(OperationKind::Read)).into());
         }
         (groups.len() > 1 && !chosen.is_empty()).then(|| {
-            GroupTable::build(self.grouping, runs, profiles, Measure::Cluster, &chosen, None)
+            Comparison::build(self.grouping, runs, profiles, Measure::Cluster, &chosen, None)
         })
     }
 
@@ -153,13 +153,13 @@ fn is_undisturbed(run: &RunView) -> bool {
 
 /// Judges any two groups of a table's row.
 struct PairJudge<'a> {
-    table: &'a GroupTable<'a>,
+    table: &'a Comparison<'a>,
     chosen: Vec<ChosenMetric>,
     estimator: Estimator<'a>,
 }
 
 impl<'a> PairJudge<'a> {
-    fn new(table: &'a GroupTable<'a>, runs: &'a [&'a RunView]) -> PairJudge<'a> {
+    fn new(table: &'a Comparison<'a>, runs: &'a [&'a RunView]) -> PairJudge<'a> {
         PairJudge {
             table,
             chosen: table.chosen_metrics(),
@@ -168,9 +168,9 @@ impl<'a> PairJudge<'a> {
     }
 
     fn judge(&self, builder: &EvidenceBuilder, row: usize, groups: Sides<usize>) -> Judgement {
-        let GroupTable { grouping, cells, .. } = self.table;
+        let Comparison { grouping, cells, .. } = self.table;
         let members = groups.map(|group| &grouping.rows[row].runs[group][..]);
-        let values: Sides<&GroupCell> = groups.map(|group| &cells[row][group]);
+        let values: Sides<&ComparisonCell> = groups.map(|group| &cells[row][group]);
         let mut evidence =
             builder.build(&self.chosen, |metric| self.estimator.estimate(metric, members, values));
         correct_p_values(std::slice::from_mut(&mut evidence));

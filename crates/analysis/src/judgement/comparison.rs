@@ -1,40 +1,49 @@
-//! A table of groups of runs, each judged against the baseline of its row.
+//! The one model of a comparison: variants at one or more loads, with judged metrics.
+//!
+//! Each load is a row, and each variant a group of runs or periods. It is judged against the baseline
+//! of its row. Only the evidence differs: [`runs`] estimates it, and [`pairs`] takes an experiment's.
 
+mod pairs;
 mod ranking;
+mod runs;
 
 use std::collections::BTreeMap;
 
 use fwit_quantities::sample::error_share;
 use fwit_quantities::sides::Sides;
 use fwit_stats::multiplicity::hochberg_adjust;
-use fwit_stats::repeats::{PooledVariance, RatioTest, find_disturbed_groups, geometric_mean};
+use fwit_stats::repeats::{find_disturbed_groups, geometric_mean};
 use serde::Serialize;
 
+use self::runs::Estimator;
 use super::builder::EvidenceBuilder;
 use super::by_clients::VerdictsByClients;
-use super::evidence::{Basis, Estimate, Evidence, Role};
+use super::evidence::{Basis, Evidence, Role};
 use super::failures::has_mostly_failed;
 use super::judge::{Certainty, JudgedMetric, Judgement, Policy, judge};
 use super::metric::{Metric, RunValue};
 use super::metric_choice::{self, ChosenMetric};
 use super::profile::RunProfile;
 use super::statistic::{Statistic, ValueLimit};
+use super::subject::Subject;
 use crate::grouping::Grouping;
 use crate::run::client_groups::{ClientGroup, ClientGroups};
+use crate::run::columns::ValueUnit;
 use crate::run::compare::RunComparison;
 use crate::run::view::{ErrorCount, Measure, Percentile, RunView};
 
 /// docs/reference/automation.md describes its JSON.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct GroupTable<'a> {
+pub struct Comparison<'a> {
     #[serde(flatten)]
     pub grouping: &'a Grouping,
+    #[serde(serialize_with = "serialize_metrics")]
     pub metrics: Vec<Metric>,
     /// One for each metric.
     #[serde(skip)]
     roles: Vec<Role>,
     /// By row and group.
-    pub cells: Vec<Vec<GroupCell>>,
+    pub cells: Vec<Vec<ComparisonCell>>,
     /// Of the latencies in tiles and charts: the selected percentile, or the mean if a file has no
     /// median.
     #[serde(skip)]
@@ -45,18 +54,37 @@ pub struct GroupTable<'a> {
         skip_serializing_if = "Option::is_none",
         serialize_with = "serialize_figures"
     )]
-    pub by_clients: Option<Box<GroupTable<'a>>>,
+    pub by_clients: Option<Box<Comparison<'a>>>,
+    /// The same rows and groups, with the further figures of an outage or of a flow's passes.
+    #[serde(skip)]
+    of_subject: Option<Box<Comparison<'a>>>,
+}
+
+fn serialize_metrics<S: serde::Serializer>(metrics: &[Metric], to: S) -> Result<S::Ok, S::Error> {
+    #[derive(Serialize)]
+    struct Fields<'m> {
+        name: &'m str,
+        unit: ValueUnit,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        clients: Option<&'m ClientGroup>,
+    }
+    to.collect_seq(metrics.iter().map(|Metric { name, unit, clients, .. }| Fields {
+        name,
+        unit: *unit,
+        clients: clients.as_ref(),
+    }))
 }
 
 #[allow(clippy::ref_option, reason = "serde asks so")]
 fn serialize_figures<S: serde::Serializer>(
-    table: &Option<Box<GroupTable>>,
+    table: &Option<Box<Comparison>>,
     to: S,
 ) -> Result<S::Ok, S::Error> {
     #[derive(Serialize)]
     struct Figures<'t> {
+        #[serde(serialize_with = "serialize_metrics")]
         metrics: &'t [Metric],
-        cells: &'t [Vec<GroupCell>],
+        cells: &'t [Vec<ComparisonCell>],
     }
     table
         .as_ref()
@@ -64,7 +92,7 @@ fn serialize_figures<S: serde::Serializer>(
         .serialize(to)
 }
 
-impl<'a> GroupTable<'a> {
+impl<'a> Comparison<'a> {
     /// `runs` are the selected parts of the grouped runs. If each is compared with the first,
     /// `single_runs` may have the intervals from the noise within them.
     pub fn new(
@@ -73,18 +101,26 @@ impl<'a> GroupTable<'a> {
         measure: Measure,
         percentile: Percentile,
         single_runs: Option<&RunComparison>,
-    ) -> GroupTable<'a> {
+    ) -> Comparison<'a> {
         let profiles = list_profiles(runs, measure);
         let mix_differs = profiles.iter().any(|other| {
             EvidenceBuilder::new(profiles.first(), [other], measure).work().mix_differs
         });
         let displayed = metric_choice::displayed_statistic(runs, measure, percentile);
         let chosen = metric_choice::for_groups(runs, measure, displayed, mix_differs);
-        let mut table = GroupTable::build(grouping, runs, &profiles, measure, &chosen, single_runs);
+        let mut table = Comparison::build(grouping, runs, &profiles, measure, &chosen, single_runs);
         if measure == Measure::Cluster {
             table.add_client_groups(runs, &profiles, &chosen, displayed);
         }
-        GroupTable {
+        let further = Subject::of(runs).metrics(displayed).into_iter();
+        let further = further.filter(|metric| !table.metrics.contains(metric));
+        let further = Vec::from_iter(further.map(ChosenMetric::from));
+        if !further.is_empty() && !table.is_of_capacities() {
+            let built =
+                Comparison::build(grouping, runs, &profiles, measure, &further, single_runs);
+            table.of_subject = Some(Box::new(built));
+        }
+        Comparison {
             displayed: if table.is_of_capacities() { Statistic::Capacity } else { displayed },
             ..table
         }
@@ -97,9 +133,9 @@ impl<'a> GroupTable<'a> {
         measure: Measure,
         metrics: Vec<Metric>,
         single_runs: Option<&RunComparison>,
-    ) -> GroupTable<'a> {
+    ) -> Comparison<'a> {
         let chosen = Vec::from_iter(metrics.into_iter().map(ChosenMetric::from));
-        GroupTable::build(
+        Comparison::build(
             grouping,
             runs,
             &list_profiles(runs, measure),
@@ -116,13 +152,13 @@ impl<'a> GroupTable<'a> {
         measure: Measure,
         chosen: &[ChosenMetric],
         single_runs: Option<&RunComparison>,
-    ) -> GroupTable<'a> {
+    ) -> Comparison<'a> {
         let metrics = Vec::from_iter(chosen.iter().map(|chosen| chosen.metric.clone()));
         let cell = |group: &Vec<usize>| {
             let members = Vec::from_iter(group.iter().map(|run| runs[*run]));
-            GroupCell::new(&members, &metrics, measure)
+            ComparisonCell::new(&members, &metrics, measure)
         };
-        let mut cells: Vec<Vec<GroupCell>> =
+        let mut cells: Vec<Vec<ComparisonCell>> =
             grouping.rows.iter().map(|row| row.runs.iter().map(cell).collect()).collect();
 
         let disturbed = find_disturbed_groups(&exact_values(&cells, 0));
@@ -139,13 +175,14 @@ impl<'a> GroupTable<'a> {
             cell.set_judgement(judge(evidence, Policy::Report), &metrics);
         }
         let roles = chosen.iter().map(|chosen| chosen.role).collect();
-        GroupTable {
+        Comparison {
             grouping,
             displayed: metrics[0].statistic,
             metrics,
             roles,
             cells,
             by_clients: None,
+            of_subject: None,
         }
     }
 
@@ -170,7 +207,7 @@ impl<'a> GroupTable<'a> {
         }
         let chosen = metric_choice::for_client_groups(chosen, displayed, &groups);
         let by_clients =
-            GroupTable::build(self.grouping, runs, profiles, Measure::Cluster, &chosen, None);
+            Comparison::build(self.grouping, runs, profiles, Measure::Cluster, &chosen, None);
         for (cells, of_groups) in self.cells.iter_mut().zip(&by_clients.cells) {
             let Some((baseline, others)) = cells.split_first_mut() else { continue };
             for (cell, of_groups) in others.iter_mut().zip(&of_groups[1..]) {
@@ -182,7 +219,22 @@ impl<'a> GroupTable<'a> {
                 cell.unblended = Some(verdicts.without_blended_medians());
             }
         }
+        self.set_by_clients(by_clients);
+    }
+
+    fn set_by_clients(&mut self, by_clients: Comparison<'a>) {
+        let cells = self.cells.iter_mut().flatten();
+        for (cell, of_groups) in cells.zip(by_clients.cells.iter().flatten()) {
+            for (metric, value) in by_clients.metrics.iter().zip(&of_groups.metrics) {
+                cell.clients.state_median(metric, value.typical);
+            }
+        }
         self.by_clients = Some(Box::new(by_clients));
+    }
+
+    /// Itself, and the lists of metrics that are tested apart from it.
+    pub fn parts(&self) -> impl Iterator<Item = &Comparison<'a>> {
+        [self].into_iter().chain(self.by_clients.as_deref()).chain(self.of_subject.as_deref())
     }
 
     pub fn is_of_capacities(&self) -> bool {
@@ -202,7 +254,7 @@ fn list_profiles(runs: &[&RunView], measure: Measure) -> Vec<RunProfile> {
 /// One for each cell. That of a baseline is empty.
 fn collect_evidence(
     grouping: &Grouping,
-    cells: &[Vec<GroupCell>],
+    cells: &[Vec<ComparisonCell>],
     profiles: &[RunProfile],
     measure: Measure,
     chosen: &[ChosenMetric],
@@ -225,7 +277,7 @@ fn collect_evidence(
 }
 
 /// The values of each cell's repeats.
-fn exact_values(cells: &[Vec<GroupCell>], metric: usize) -> Vec<&[f64]> {
+fn exact_values(cells: &[Vec<ComparisonCell>], metric: usize) -> Vec<&[f64]> {
     cells.iter().flatten().map(|cell| cell.metrics[metric].exact_values()).collect()
 }
 
@@ -245,8 +297,8 @@ fn correct_p_values(evidence: &mut [Evidence]) {
 
 /// The figures of one group in one row.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct GroupCell {
-    pub metrics: Vec<GroupValue>,
+pub struct ComparisonCell {
+    pub metrics: Vec<MetricValue>,
     /// Of the requests of all repeats. `None` without requests.
     pub error_share: Option<f64>,
     #[serde(rename = "errors_known", serialize_with = "serialize_is_exact")]
@@ -299,12 +351,12 @@ fn failed_shares(runs: &[&RunView]) -> BTreeMap<String, f64> {
     ended.map(|(name, (failed, completed))| (name.clone(), failed / (failed + completed))).collect()
 }
 
-impl GroupCell {
-    fn new(runs: &[&RunView], metrics: &[Metric], measure: Measure) -> GroupCell {
+impl ComparisonCell {
+    fn new(runs: &[&RunView], metrics: &[Metric], measure: Measure) -> ComparisonCell {
         let errors = runs.iter().map(|run| run.total.errors()).fold(0, u64::saturating_add);
         let successes = runs.iter().map(|run| run.total.successes()).fold(0, u64::saturating_add);
-        GroupCell {
-            metrics: metrics.iter().map(|metric| GroupValue::new(metric, runs, measure)).collect(),
+        ComparisonCell {
+            metrics: metrics.iter().map(|metric| MetricValue::new(metric, runs, measure)).collect(),
             error_share: has_load(runs).then(|| error_share(errors, successes)),
             errors: ErrorCount::new(errors, runs.iter().find_map(|run| run.total.missing_failures)),
             failed_shares: failed_shares(runs),
@@ -321,7 +373,7 @@ impl GroupCell {
         self.judgement = judgement;
         for (index, metric) in metrics.iter().enumerate() {
             let with_ratio = self.judged(metric).filter(|judged| !judged.estimate.is_lower_bound);
-            self.metrics[index].change = with_ratio.map(GroupChange::new);
+            self.metrics[index].change = with_ratio.map(ReportedChange::new);
         }
     }
 
@@ -338,7 +390,7 @@ impl GroupCell {
 
 /// One metric of a group.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub struct GroupValue {
+pub struct MetricValue {
     /// The geometric mean.
     pub typical: Option<f64>,
     /// Of the repeats that have the metric, ascending.
@@ -354,15 +406,15 @@ pub struct GroupValue {
     /// Like `values`, with the tool's resolution in place of 0.
     #[serde(skip)]
     pub positive_values: Vec<f64>,
-    pub change: Option<GroupChange>,
+    pub change: Option<ReportedChange>,
     /// Without a typical value: that of the runs in which most requests failed. It is shown, but
     /// not judged.
     #[serde(skip)]
     pub of_failed_runs: Option<f64>,
 }
 
-impl GroupValue {
-    fn new(metric: &Metric, runs: &[&RunView], measure: Measure) -> GroupValue {
+impl MetricValue {
+    fn new(metric: &Metric, runs: &[&RunView], measure: Measure) -> MetricValue {
         let found = Vec::from_iter(runs.iter().filter_map(|run| metric.value_in(run, measure)));
         let mut positive_values = Vec::from_iter(found.iter().map(|found| found.value));
         positive_values.sort_by(f64::total_cmp);
@@ -376,7 +428,7 @@ impl GroupValue {
             if found.is_empty() { values_of_failures(metric, runs, measure) } else { Vec::new() };
         let shown = if found.is_empty() { &of_failures } else { &found };
         let reliable = shown.iter().filter(|value| value.has_enough_samples).count();
-        GroupValue {
+        MetricValue {
             of_failed_runs: typical_of_failures(metric, &of_failures),
             typical: geometric_mean(&positive_values).filter(|_| !is_rounded_to_zero),
             values,
@@ -422,7 +474,7 @@ fn typical_of_failures(metric: &Metric, found: &[RunValue]) -> Option<f64> {
 
 /// A verdict in the released fields.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct GroupChange {
+pub struct ReportedChange {
     pub ratio: f64,
     /// The 95 % confidence interval of this ratio alone, from the noise between repeats.
     pub interval: Option<[f64; 2]>,
@@ -432,10 +484,10 @@ pub struct GroupChange {
     pub comparable: bool,
 }
 
-impl GroupChange {
-    fn new(JudgedMetric { estimate, verdict }: &JudgedMetric) -> GroupChange {
+impl ReportedChange {
+    fn new(JudgedMetric { estimate, verdict }: &JudgedMetric) -> ReportedChange {
         let p = if let Basis::Repeats { p } = estimate.basis { Some(p) } else { None };
-        GroupChange {
+        ReportedChange {
             ratio: estimate.ratio,
             interval: p.and(estimate.interval),
             p,
@@ -447,148 +499,7 @@ impl GroupChange {
     }
 }
 
-/// Estimates the ratio of two groups, with an interval from their repeats if possible.
-struct Estimator<'a> {
-    runs: &'a [&'a RunView],
-    metrics: &'a [Metric],
-    /// One for each metric.
-    variances: Vec<PooledVariance>,
-    /// Has the intervals from the noise within runs, if each run is compared with the first.
-    single_runs: Option<&'a RunComparison>,
-}
-
-impl<'a> Estimator<'a> {
-    fn new(
-        runs: &'a [&'a RunView],
-        metrics: &'a [Metric],
-        cells: &[Vec<GroupCell>],
-        single_runs: Option<&'a RunComparison>,
-    ) -> Estimator<'a> {
-        let variance = |metric| PooledVariance::of_typical_groups(&exact_values(cells, metric));
-        Estimator {
-            runs,
-            metrics,
-            variances: (0..metrics.len()).map(variance).collect(),
-            single_runs,
-        }
-    }
-
-    /// `groups` has the indexes of each side's runs.
-    fn estimate(
-        &self,
-        metric: &Metric,
-        groups: Sides<&[usize]>,
-        cells: Sides<&GroupCell>,
-    ) -> Option<Estimate> {
-        let index = self.metrics.iter().position(|known| known == metric)?;
-        let Sides { baseline: before, candidate: after } = cells.map(|cell| &cell.metrics[index]);
-        if before.is_rounded_to_zero && after.is_rounded_to_zero {
-            return None;
-        }
-        let values = Sides::new(
-            geometric_mean(&before.positive_values)?,
-            geometric_mean(&after.positive_values)?,
-        );
-        let mut estimate = Estimate {
-            limits: Sides::new(before.limit(), after.limit()),
-            is_approximate: before.is_approximate || after.is_approximate,
-            ..Estimate::new(metric.clone(), values)
-        };
-
-        let mut test =
-            self.variances[index].test_ratio(before.exact_values(), after.exact_values());
-        if test.is_none() && metric.statistic == Statistic::Capacity {
-            test = self.test_capacities(groups);
-        }
-        let needs_samples = metric.is_tail() || test.is_none();
-        let has_enough_samples = match &metric.clients {
-            Some(clients) if needs_samples && !metric.is_tail() => {
-                self.are_medians_apart(clients, metric, groups)
-            }
-            _ => {
-                before.has_enough_samples && after.has_enough_samples
-                    || !metric.is_tail() && self.are_samples_of_step_disjoint(metric, groups)
-            }
-        };
-        if needs_samples && !has_enough_samples {
-            estimate.basis = Basis::TooFewSamples;
-        } else if let Some(test) = test {
-            estimate.basis = Basis::Repeats { p: test.p };
-            estimate.interval = Some(test.interval);
-        } else if let Some(single_runs) = self.single_runs
-            && !estimate.limits.contains(&ValueLimit::AtMost)
-        {
-            estimate.interval = single_runs.interval_of(&estimate, groups.candidate[0]);
-        }
-        Some(estimate)
-    }
-
-    /// A step of a long flow has few requests. They are enough if all of one side were faster.
-    fn are_samples_of_step_disjoint(&self, metric: &Metric, groups: Sides<&[usize]>) -> bool {
-        const MIN_SAMPLES: u64 = 16;
-        let range_us = |run: &RunView| {
-            let op = metric.operation()?;
-            let latency = run.row(Some(op))?.cluster;
-            let is_step =
-                run.file.flows.iter().flat_map(|flow| &flow.steps).any(|step| step.op == op);
-            (is_step && latency.count >= MIN_SAMPLES).then_some(latency.min_us..latency.max_us)
-        };
-        let (&[before], &[after]) = (groups.baseline, groups.candidate) else { return false };
-        range_us(self.runs[before])
-            .zip(range_us(self.runs[after]))
-            .is_some_and(|(a, b)| a.end < b.start || b.end < a.start)
-    }
-
-    /// Slow clients send few requests. Those are enough if their scatter can't explain the change.
-    fn are_medians_apart(
-        &self,
-        clients: &ClientGroup,
-        metric: &Metric,
-        groups: Sides<&[usize]>,
-    ) -> bool {
-        let medians = groups.map(|runs| {
-            Vec::from_iter(runs.iter().filter_map(|run| {
-                self.runs[*run]
-                    .client_groups
-                    .sample_of(clients, metric.scope.requests())
-                    .median_among(2)
-            }))
-        });
-        let Sides { baseline, candidate } = &medians;
-        !baseline.is_empty()
-            && !candidate.is_empty()
-            && baseline
-                .iter()
-                .all(|before| candidate.iter().all(|after| before.is_apart_from(after)))
-    }
-
-    /// Without enough repeats, capacities differ if the confidence intervals of their searches are
-    /// disjoint.
-    fn test_capacities(&self, groups: Sides<&[usize]>) -> Option<RatioTest> {
-        /// The most that two equally wide 95 % intervals are disjoint by chance.
-        const P_IF_DISJOINT: f64 = 0.006;
-        let [lowest_before, highest_before] = self.capacity_range(groups.baseline)?;
-        let [lowest_after, highest_after] = self.capacity_range(groups.candidate)?;
-        let low = lowest_after / highest_before;
-        let high = highest_after / lowest_before;
-        let are_disjoint = low > 1.0 || high < 1.0;
-        Some(RatioTest { interval: [low, high], p: if are_disjoint { P_IF_DISJOINT } else { 1.0 } })
-    }
-
-    /// Encloses the intervals of a group's searches. `None` if a run has none.
-    fn capacity_range(&self, group: &[usize]) -> Option<[f64; 2]> {
-        let mut lowest = f64::MAX;
-        let mut highest = 0.0_f64;
-        for run in group {
-            let [low, high] = self.runs[*run].file.capacity.as_ref()?.interval_per_s?;
-            lowest = lowest.min(low);
-            highest = highest.max(high);
-        }
-        Some([lowest, highest])
-    }
-}
-
-impl GroupTable<'_> {
+impl Comparison<'_> {
     /// The rows in which a group has this finding's outcome in its metric.
     pub fn rows_with(&self, group: usize, finding: &JudgedMetric) -> Vec<usize> {
         let is_alike = |judged: &JudgedMetric| {

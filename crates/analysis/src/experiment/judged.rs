@@ -1,0 +1,91 @@
+//! The typed results of an experiment. Views read these, and its file is written from them.
+
+use fwit_quantities::sides::Sides;
+use serde::{Deserialize, Serialize};
+
+use super::format::MetricComparison;
+use crate::judgement::{JudgedMetric, Metric, Statistic};
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct JudgedExperiment {
+    /// In the order of [`super::view::PeriodView::values`].
+    pub period_metrics: Vec<Metric>,
+    /// One for each variant after the first.
+    pub variants: Vec<JudgedVariant>,
+    /// The index of the variant that the headline names among several.
+    pub named_variant: Option<usize>,
+}
+
+/// A variant against the first.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct JudgedVariant {
+    /// Each has a check.
+    pub primaries: Vec<ReportedMetric>,
+    /// Their p-values are not corrected.
+    pub exploratory: Vec<ReportedMetric>,
+    /// Neighbouring periods of the same variant.
+    pub control: Vec<ReportedMetric>,
+    /// The medians of each group of clients, and the spread.
+    pub by_clients: Vec<ReportedMetric>,
+    /// They have no median that hides a group of clients.
+    pub named_in_headlines: Vec<JudgedMetric>,
+    /// The shares of errors and other cheap responses that have changed.
+    pub responses: Vec<JudgedMetric>,
+}
+
+impl JudgedVariant {
+    /// Whether the groups of clients have changed differently in this metric of all clients.
+    pub fn is_split_by_clients(&self, whole: &Metric) -> bool {
+        self.named_in_headlines.iter().any(|judged| judged.estimate.metric.is_part_of(whole))
+    }
+
+    /// The primary metrics, with the groups' own in place of a median across them, and the spread.
+    pub fn primaries_by_clients(&self) -> Vec<&ReportedMetric> {
+        let mut list = Vec::new();
+        for primary in &self.primaries {
+            let whole = primary.metric();
+            if self.is_split_by_clients(whole) {
+                list.extend(self.by_clients.iter().filter(|part| part.metric().is_part_of(whole)));
+            } else {
+                list.push(primary);
+            }
+        }
+        list.extend(self.by_clients.iter().filter(|it| it.metric().statistic == Statistic::Spread));
+        list
+    }
+}
+
+/// A judged metric with its evidence.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ReportedMetric {
+    pub judged: JudgedMetric,
+    /// The results of its tests, as the file has them.
+    pub tests: MetricComparison,
+    /// One for each pair that was tested.
+    pub values: Sides<Vec<f64>>,
+}
+
+impl ReportedMetric {
+    pub fn metric(&self) -> &Metric {
+        &self.judged.estimate.metric
+    }
+
+    pub(super) fn to_file(metrics: &[ReportedMetric]) -> Vec<MetricComparison> {
+        metrics.iter().map(|metric| metric.tests.clone()).collect()
+    }
+}
+
+/// The documented JSON of a view has the same results in the form of the file.
+pub(super) mod only_between_threads {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use super::JudgedExperiment;
+
+    pub fn serialize<S: Serializer>(judged: &JudgedExperiment, to: S) -> Result<S::Ok, S::Error> {
+        (!to.is_human_readable()).then_some(judged).serialize(to)
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<JudgedExperiment, D::Error> {
+        Ok(Option::deserialize(from)?.unwrap_or_default())
+    }
+}

@@ -1,0 +1,151 @@
+//! The evidence of runs: of their repeats, or else of the noise within single runs.
+
+use fwit_quantities::sides::Sides;
+use fwit_stats::repeats::{PooledVariance, RatioTest, geometric_mean};
+
+use super::{ComparisonCell, exact_values};
+use crate::judgement::{Basis, Estimate, Metric, Statistic, ValueLimit};
+use crate::run::client_groups::ClientGroup;
+use crate::run::compare::RunComparison;
+use crate::run::view::RunView;
+
+/// Estimates the ratio of two groups, with an interval from their repeats if possible.
+pub(super) struct Estimator<'a> {
+    runs: &'a [&'a RunView],
+    metrics: &'a [Metric],
+    /// One for each metric.
+    variances: Vec<PooledVariance>,
+    /// Has the intervals from the noise within runs, if each run is compared with the first.
+    single_runs: Option<&'a RunComparison>,
+}
+
+impl<'a> Estimator<'a> {
+    pub fn new(
+        runs: &'a [&'a RunView],
+        metrics: &'a [Metric],
+        cells: &[Vec<ComparisonCell>],
+        single_runs: Option<&'a RunComparison>,
+    ) -> Estimator<'a> {
+        let variance = |metric| PooledVariance::of_typical_groups(&exact_values(cells, metric));
+        Estimator {
+            runs,
+            metrics,
+            variances: (0..metrics.len()).map(variance).collect(),
+            single_runs,
+        }
+    }
+
+    /// `groups` has the indexes of each side's runs.
+    pub fn estimate(
+        &self,
+        metric: &Metric,
+        groups: Sides<&[usize]>,
+        cells: Sides<&ComparisonCell>,
+    ) -> Option<Estimate> {
+        let index = self.metrics.iter().position(|known| known == metric)?;
+        let Sides { baseline: before, candidate: after } = cells.map(|cell| &cell.metrics[index]);
+        if before.is_rounded_to_zero && after.is_rounded_to_zero {
+            return None;
+        }
+        let values = Sides::new(
+            geometric_mean(&before.positive_values)?,
+            geometric_mean(&after.positive_values)?,
+        );
+        let mut estimate = Estimate {
+            limits: Sides::new(before.limit(), after.limit()),
+            is_approximate: before.is_approximate || after.is_approximate,
+            ..Estimate::new(metric.clone(), values)
+        };
+
+        let mut test =
+            self.variances[index].test_ratio(before.exact_values(), after.exact_values());
+        if test.is_none() && metric.statistic == Statistic::Capacity {
+            test = self.test_capacities(groups);
+        }
+        let needs_samples = metric.is_tail() || test.is_none();
+        let has_enough_samples = match &metric.clients {
+            Some(clients) if needs_samples && !metric.is_tail() => {
+                self.are_medians_apart(clients, metric, groups)
+            }
+            _ => {
+                before.has_enough_samples && after.has_enough_samples
+                    || !metric.is_tail() && self.are_samples_of_step_disjoint(metric, groups)
+            }
+        };
+        if needs_samples && !has_enough_samples {
+            estimate.basis = Basis::TooFewSamples;
+        } else if let Some(test) = test {
+            estimate.basis = Basis::Repeats { p: test.p };
+            estimate.interval = Some(test.interval);
+        } else if let Some(single_runs) = self.single_runs
+            && !estimate.limits.contains(&ValueLimit::AtMost)
+        {
+            estimate.interval = single_runs.interval_of(&estimate, groups.candidate[0]);
+        }
+        Some(estimate)
+    }
+
+    /// A step of a long flow has few requests. They are enough if all of one side were faster.
+    fn are_samples_of_step_disjoint(&self, metric: &Metric, groups: Sides<&[usize]>) -> bool {
+        const MIN_SAMPLES: u64 = 16;
+        let range_us = |run: &RunView| {
+            let op = metric.operation()?;
+            let latency = run.row(Some(op))?.cluster;
+            let is_step =
+                run.file.flows.iter().flat_map(|flow| &flow.steps).any(|step| step.op == op);
+            (is_step && latency.count >= MIN_SAMPLES).then_some(latency.min_us..latency.max_us)
+        };
+        let (&[before], &[after]) = (groups.baseline, groups.candidate) else { return false };
+        range_us(self.runs[before])
+            .zip(range_us(self.runs[after]))
+            .is_some_and(|(a, b)| a.end < b.start || b.end < a.start)
+    }
+
+    /// Slow clients send few requests. Those are enough if their scatter can't explain the change.
+    fn are_medians_apart(
+        &self,
+        clients: &ClientGroup,
+        metric: &Metric,
+        groups: Sides<&[usize]>,
+    ) -> bool {
+        let medians = groups.map(|runs| {
+            Vec::from_iter(runs.iter().filter_map(|run| {
+                self.runs[*run]
+                    .client_groups
+                    .sample_of(clients, metric.scope.requests())
+                    .median_among(2)
+            }))
+        });
+        let Sides { baseline, candidate } = &medians;
+        !baseline.is_empty()
+            && !candidate.is_empty()
+            && baseline
+                .iter()
+                .all(|before| candidate.iter().all(|after| before.is_apart_from(after)))
+    }
+
+    /// Without enough repeats, capacities differ if the confidence intervals of their searches are
+    /// disjoint.
+    fn test_capacities(&self, groups: Sides<&[usize]>) -> Option<RatioTest> {
+        /// The most that two equally wide 95 % intervals are disjoint by chance.
+        const P_IF_DISJOINT: f64 = 0.006;
+        let [lowest_before, highest_before] = self.capacity_range(groups.baseline)?;
+        let [lowest_after, highest_after] = self.capacity_range(groups.candidate)?;
+        let low = lowest_after / highest_before;
+        let high = highest_after / lowest_before;
+        let are_disjoint = low > 1.0 || high < 1.0;
+        Some(RatioTest { interval: [low, high], p: if are_disjoint { P_IF_DISJOINT } else { 1.0 } })
+    }
+
+    /// Encloses the intervals of a group's searches. `None` if a run has none.
+    fn capacity_range(&self, group: &[usize]) -> Option<[f64; 2]> {
+        let mut lowest = f64::MAX;
+        let mut highest = 0.0_f64;
+        for run in group {
+            let [low, high] = self.runs[*run].file.capacity.as_ref()?.interval_per_s?;
+            lowest = lowest.min(low);
+            highest = highest.max(high);
+        }
+        Some([lowest, highest])
+    }
+}
