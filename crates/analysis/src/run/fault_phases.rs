@@ -34,19 +34,19 @@ pub struct FaultPhases {
     pub outage: Option<Outage>,
 }
 
-/// Empty for a selection of seconds or nodes, and if a fault was not injected, because its apparent
-/// effect would be coincidence.
+/// Those that begin and end in the selected seconds. Empty for a selection of nodes, and if a fault was
+/// not injected, because its apparent effect would be coincidence.
 pub fn list_fault_phases(file: &RunFile, selection: &RunSelection) -> Vec<FaultPhases> {
     let has_faults = file.timeline.iter().any(|event| event.kind == TimelineEventKind::Fault);
     let has_failed = file.faults.iter().any(|fault| fault.failed > 0);
-    let is_whole = selection.seconds.is_none() && selection.nodes.is_empty();
     let were_all_injected = has_faults && !has_failed;
-    let has_whole_series = is_whole && !file.series.seconds.is_empty();
+    let has_whole_series = selection.nodes.is_empty() && !file.series.seconds.is_empty();
     if !(were_all_injected && has_whole_series) {
         return Vec::new();
     }
-    let start_s = first_measured_second(file);
-    let end_s = end_of_complete_seconds(file);
+    let (selected_from_s, selected_to_s) = selection.seconds.unwrap_or((0, u32::MAX));
+    let start_s = first_measured_second(file).max(selected_from_s);
+    let end_s = end_of_complete_seconds(file).min(selected_to_s);
     let ops = selection.selected_operations(file);
     let phase = |from_s: u32, to_s: u32| {
         Phase::new(file, ops.as_deref(), from_s.max(start_s), to_s.min(end_s))
@@ -64,7 +64,10 @@ pub fn list_fault_phases(file: &RunFile, selection: &RunSelection) -> Vec<FaultP
             outage: span.outages.iter().max_by_key(|outage| outage.duration()).cloned(),
         })
     };
-    spans.iter().enumerate().filter_map(phases_of).take(MAX_FAULTS).collect()
+    let is_selected =
+        |span: &FaultSpan| span.from_s >= selected_from_s && span.to_s <= selected_to_s;
+    let selected = spans.iter().enumerate().filter(|(_, span)| is_selected(span));
+    selected.filter_map(phases_of).take(MAX_FAULTS).collect()
 }
 
 /// A phase is divided into this many sections, whose spread shows its noise. If two phases have the

@@ -160,5 +160,5 @@ fn the_table_of_an_experiment_shows_what_timeouts_do_to_its_figures() {
         _ => request.latency_ms /= 2,
     });
     assert!(table_row(&summary, "read p50").contains("not comparable"), "{summary}");
-    assert!(table_row(&summary, "read p9").contains('≥'), "{summary}");
+    assert!(table_row(&summary, "read p9").contains("&gt;38× slower"), "{summary}");
 }

@@ -222,8 +222,11 @@ impl MetricTile {
         let change = self.change.as_ref().map(|(_, text)| format!(" ({text})")).unwrap_or_default();
         let unit = if self.value == "–" { "" } else { &self.unit };
         let value = format!("{before}{} {unit}", self.value).replace(" /", "/");
-        let label = format!("{} {}", self.name, self.qualifier);
-        (label.trim_end().into(), value.trim_end().to_owned() + &change)
+        let mut label = format!("{} {}", self.name, self.qualifier).trim_end().to_owned();
+        if let Some(Sides { baseline, candidate }) = &self.keys {
+            label += &format!(" ({} → {})", baseline.name, candidate.name);
+        }
+        (label, value.trim_end().to_owned() + &change)
     }
 }
 

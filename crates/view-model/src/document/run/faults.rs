@@ -70,7 +70,8 @@ pub(super) fn phase_tiles(shown: &ShownRun) -> Option<(Vec<MetricTile>, Vec<Metr
         .map(|(name, figure)| tile(name, &percentile, figure, "ms"));
     let outage = fault.outage.as_ref().map(outage_tile);
     let throughput = tile("Throughput", "", PhaseFigure::Throughput, "/s");
-    let errors = MetricTile { qualifier: "whole run".into(), ..errors_tile(shown.selected) };
+    let scope = if shown.selection.seconds.is_some() { "whole range" } else { "whole run" };
+    let errors = MetricTile { qualifier: scope.into(), ..errors_tile(shown.selected) };
     Some((latencies.chain(outage).collect(), vec![throughput, errors]))
 }
 
