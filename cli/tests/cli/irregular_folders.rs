@@ -425,6 +425,9 @@ fn the_statistics_of_jmeter_are_read_unless_their_samples_are_there() {
     write(&folder, "after/run.jtl", &jmeter_samples(&["Login"]));
     assert_eq!(compare_json(&folder)["runs"].as_array().unwrap().len(), 2);
     assert!(!compare(&folder, "").contains("80.0"));
+
+    write(&folder, "before.jtl", &jmeter_samples(&["Logout"]));
+    assert_eq!(compare_json(&folder)["runs"].as_array().unwrap().len(), 2);
 }
 
 #[test]

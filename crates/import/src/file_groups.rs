@@ -31,21 +31,17 @@ pub fn group_files_by_run(paths: &[&str]) -> Vec<Vec<usize>> {
     groups
 }
 
-/// The statistics of JMeter's dashboards that have a `.jtl` file in their folder, or in the folder
-/// above if that has no other dashboard.
+/// The statistics of JMeter's dashboards that have a `.jtl` file in their folder, or beside it.
 fn find_redundant_statistics<'a>(paths: &[&'a str]) -> Vec<&'a str> {
     let parent = |path: &'a str| path.rsplit_once('/').map_or("", |(folder, _)| folder);
     let is_jtl =
         |path: &&str| path.rsplit('.').next().is_some_and(|it| it.eq_ignore_ascii_case("jtl"));
     let with_samples = HashSet::<&str>::from_iter(paths.iter().copied().filter(is_jtl).map(parent));
     let is_statistics = |path: &&str| path.rsplit('/').next() == Some(JMETER_STATISTICS_FILE);
-    let all = Vec::from_iter(paths.iter().copied().filter(is_statistics));
-    let is_redundant = |path: &&'a str| {
-        let above = parent(parent(path));
-        let is_alone = || all.iter().filter(|other| parent(parent(other)) == above).count() == 1;
-        with_samples.contains(parent(path)) || with_samples.contains(above) && is_alone()
+    let has_samples = |path: &&'a str| {
+        [parent(path), parent(parent(path))].iter().any(|it| with_samples.contains(it))
     };
-    all.iter().copied().filter(is_redundant).collect()
+    paths.iter().copied().filter(is_statistics).filter(has_samples).collect()
 }
 
 /// Whether other files may have more of this file's run.
