@@ -452,3 +452,16 @@ fn messages_that_differ_only_in_an_address_count_together() {
     let text = run_line(folder.path(), "show out/simulation.log").text;
     assert!(text.contains("Request timeout") && !text.contains("Premature"), "{text}");
 }
+
+#[test]
+fn a_comparison_names_each_file_that_is_cut_off() {
+    let folder = TempDir::new().unwrap();
+    let samples = |label| jmeter_samples(&[label]);
+    write(&folder, "whole.jtl", &samples("Login"));
+    for (name, label) in [("first.jtl", "Search"), ("second.jtl", "Order")] {
+        let text = samples(label);
+        write(&folder, name, &text[..text.trim_end().rfind('\n').unwrap() + 6]);
+    }
+    let text = compare(&folder, "").replace("\n  ", " ");
+    assert!(text.contains("In “first” and “second”: The file is cut off"), "{text}");
+}

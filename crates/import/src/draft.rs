@@ -349,11 +349,14 @@ impl RunDraft {
         }
     }
 
-    /// Warns that the run lacks or overrules a part of the file. Comparisons show the first such warning.
+    /// Warns that the run lacks or overrules a part of the file. Comparisons show these warnings too.
     pub(crate) fn warn_of_loss(&mut self, text: impl Into<String>) {
         let text = text.into();
-        if self.environment.iter().all(|(name, _)| name != UNREAD_DATA) {
-            self.environment.push((UNREAD_DATA.into(), text.as_str().into()));
+        let is_new = !self.warnings.contains_key(&text) && self.warnings.len() < MAX_WARNINGS;
+        match self.environment.iter_mut().find(|(name, _)| name == UNREAD_DATA) {
+            Some((_, known)) if is_new => *known = format!("{} {text}", known.unmasked()).into(),
+            Some(_) => {}
+            None => self.environment.push((UNREAD_DATA.into(), text.as_str().into())),
         }
         self.warn(text);
     }

@@ -1,6 +1,6 @@
 //! Tells the user which of several files were not opened.
 
-use fwit_run_file::text_format::format_count_with_noun;
+use fwit_run_file::text_format::{format_count_with_noun, join_with_and};
 
 use crate::error::ImportError;
 
@@ -16,7 +16,11 @@ pub fn describe_skipped_files(skipped: &[SkippedFile]) -> (Option<String>, Vec<S
         skipped.iter().partition(|(_, error)| ImportError::is_unrelated_message(error));
     let summary = unrelated.first().map(|(name, _)| {
         let count = format_count_with_noun(unrelated.len() as u64, "file");
-        format!("Skipped {count} without results that fwit reads, such as “{name}”.")
+        if !(2..=MAX_LISTED_ERRORS).contains(&unrelated.len()) {
+            return format!("Skipped {count} without results that fwit reads, such as “{name}”.");
+        }
+        let names = Vec::from_iter(unrelated.iter().map(|(name, _)| format!("“{name}”")));
+        format!("Skipped {count} without results that fwit reads: {}.", join_with_and(&names))
     });
     (summary, describe_errors(others.into_iter()))
 }

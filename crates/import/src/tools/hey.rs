@@ -58,7 +58,7 @@ fn parse_hey_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
     };
     skipped.warn_with_reason(&mut draft, "it has no time or no status");
     if stats.is_truncated {
-        draft.warn("The file is cut off in its last line.");
+        draft.warn_of_loss("The file is cut off in its last line.");
     }
     if stats.rows >= 1_000_000 {
         draft.warn("hey lists a million requests at most: there may have been more.");

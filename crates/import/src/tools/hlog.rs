@@ -164,7 +164,7 @@ impl LogParser {
 
     fn into_drafts(mut self) -> Result<Vec<RunDraft>, ImportError> {
         if self.last_line_failed && self.run.has_intervals() {
-            self.run.draft.warn("It ends within an interval: it may be cut off.");
+            self.run.draft.warn_of_loss("It ends within an interval: it may be cut off.");
         }
         self.finished.extend(self.run.into_draft());
         if !self.finished.is_empty() {

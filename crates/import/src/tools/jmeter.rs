@@ -159,7 +159,7 @@ fn read_csv_rows(
     report_server_readings(&mut runs, server_readings)?;
     if let Some(run) = runs.last_mut() {
         if short_rows.take_truncated_last_line(line) {
-            run.draft.warn("The file is cut off in its last row: the run may be longer.");
+            run.draft.warn_of_loss("The file is cut off in its last row: the run may be longer.");
         }
         short_rows.warn_with_subject(&mut run.draft, "Rows with too few columns", "line");
     }

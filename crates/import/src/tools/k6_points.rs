@@ -197,7 +197,7 @@ fn parse_k6_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
     }
 
     if malformed.take_truncated_last_line(line_number) {
-        runs.current.warn("The file is cut off in its last line: the run may be longer.");
+        runs.current.warn_of_loss("The file is cut off in its last line: the run may be longer.");
     }
     malformed.warn_with_subject(&mut runs.current, "Lines that are not k6's JSON", "line");
     invalid.warn_with_subject(&mut runs.current, "Requests without a valid time", "line");
@@ -575,7 +575,7 @@ fn parse_k6_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErro
         }
     }
     if short_rows.take_truncated_last_line(last) {
-        runs.current.warn("The file is cut off in its last row: the run may be longer.");
+        runs.current.warn_of_loss("The file is cut off in its last row: the run may be longer.");
     }
     short_rows.warn_with_subject(&mut runs.current, "Rows with too few columns", "line");
     invalid.warn_with_subject(&mut runs.current, "Requests without a valid time", "line");

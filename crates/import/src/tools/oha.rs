@@ -151,7 +151,7 @@ fn parse_oha_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
         return Err(ImportError::malformed_at_line("oha CSV", 1, reason));
     };
     if stats.is_truncated {
-        draft.warn("The file is cut off in its last line.");
+        draft.warn_of_loss("The file is cut off in its last line.");
     }
     draft.mark_only_responses_listed();
     Ok(vec![draft])

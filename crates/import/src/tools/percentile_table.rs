@@ -168,7 +168,8 @@ impl PercentileTable {
         );
         self.skipped.warn_with_reason(draft, "it is not a row of percentiles, or it does not rise");
         if !self.is_complete {
-            draft.warn("It is cut off before its last percentile: the slowest are missing.");
+            draft
+                .warn_of_loss("It is cut off before its last percentile: the slowest are missing.");
         } else if self.footer_total.is_some_and(|total| (total - self.total as f64).abs() > 0.5) {
             draft.warn("Its rows and its footer differ in how many were counted.");
         }

@@ -146,7 +146,7 @@ impl VegetaResultCollector {
 
     fn into_drafts(mut self, is_truncated: bool) -> Vec<RunDraft> {
         if is_truncated {
-            self.draft.warn("The file is cut off in its last line.");
+            self.draft.warn_of_loss("The file is cut off in its last line.");
         }
         if self.has_several_attacks {
             self.draft

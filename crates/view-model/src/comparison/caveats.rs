@@ -19,6 +19,8 @@ use fwit_run_file::format::ErrorGroup;
 use fwit_run_file::import_source::{
     ASSUMED_DURATION, LATENCY_STEP_US, UNCOUNTED_FAILURES, UNREAD_DATA,
 };
+use fwit_run_file::text_format::join_sentences;
+use fwit_run_file::text_format::join_some_with_and;
 use fwit_run_file::traffic_notes::describe_redirects;
 use fwit_stats::repeats::MIN_REPEATS_FOR_INTERVAL;
 
@@ -54,10 +56,8 @@ pub(crate) fn list_caveats(input: HeadlineInput) -> Caveats {
 pub(crate) fn caveats_of_list(grouping: &Grouping, runs: &[&RunView]) -> Caveats {
     let mut caveats = Caveats::default();
     add_runs_left_out(&mut caveats, grouping);
-    for (run, name) in grouping.rows.iter().flat_map(|row| &row.runs).flatten().zip(&grouping.names)
-    {
-        caveats.add(Cause::UnreadData, describe_unread_data(name, runs[*run]));
-    }
+    let listed = grouping.rows.iter().flat_map(|row| &row.runs).flatten().map(|run| runs[*run]);
+    caveats.add(Cause::UnreadData, describe_unread_data(grouping.names.iter().zip(listed)));
     let count = runs.iter().filter(|run| run.latencies_include_failures()).count();
     let affected = format_count_with_noun(count as u64, "run");
     caveats.add(
@@ -85,6 +85,8 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
         Cause::FailuresInLatency,
         sentence("Latencies include failed requests in", RunView::latencies_include_failures),
     );
+    let named_runs = input.names.iter().zip(input.whole_runs.iter().copied());
+    caveats.add(Cause::UnreadData, describe_unread_data(named_runs));
     caveats.add(Cause::IncompleteFiles, describe_imprecise_files(input));
     caveats.add(Cause::Browser, describe_browser_limit(input.whole_runs));
 
@@ -182,7 +184,6 @@ fn add_notes_of_run(caveats: &mut Caveats, name: &str, run: &RunView) {
     let in_run = |note: String| format!("In “{name}”: {note}");
     caveats.add(Cause::Stickiness, stickiness_note(run).map(in_run));
     caveats.add(Cause::LateResponses, late_responses_note(run).map(in_run));
-    caveats.add(Cause::UnreadData, describe_unread_data(name, run));
     caveats.add(Cause::Redirects, describe_redirects(name, &[file]));
     if !file.left_out.is_empty() {
         let omitted = omitted_data_message(&file.left_out);
@@ -190,9 +191,26 @@ fn add_notes_of_run(caveats: &mut Caveats, name: &str, run: &RunView) {
     }
 }
 
-fn describe_unread_data(name: &str, run: &RunView) -> Option<String> {
-    let loss = run.file.environment.get(UNREAD_DATA)?;
-    Some(format!("In “{name}”: {loss}"))
+/// Names each file that has lost something. Those with the same loss are named together.
+fn describe_unread_data<'a>(
+    runs: impl Iterator<Item = (&'a String, &'a RunView)>,
+) -> Option<String> {
+    const MAX_NAMED_RUNS: usize = 5;
+    const MAX_LOSSES: usize = 3;
+    let mut losses = Vec::<(&String, Vec<String>)>::new();
+    for (name, run) in runs {
+        let Some(loss) = run.file.environment.get(UNREAD_DATA) else { continue };
+        match losses.iter_mut().find(|(known, _)| *known == loss) {
+            Some((_, names)) => names.push(format!("“{name}”")),
+            None => losses.push((loss, vec![format!("“{name}”")])),
+        }
+    }
+    let others = losses.split_off(losses.len().min(MAX_LOSSES));
+    let others = Vec::from_iter(others.into_iter().flat_map(|(_, names)| names));
+    let list = |names: &[String]| join_some_with_and(names, MAX_NAMED_RUNS);
+    let named = losses.iter().map(|(loss, names)| format!("In {}: {loss}", list(names)));
+    let rest = (!others.is_empty()).then(|| format!("Data is also missing in {}.", list(&others)));
+    join_sentences(named.chain(rest))
 }
 
 fn names_where(input: HeadlineInput, matches: impl Fn(&RunView) -> bool) -> Option<String> {

@@ -113,7 +113,7 @@ impl ClientTable {
         }
         let counts = |row: &RowTotals| (row.ops.map(OperationCallTotals::count), row.failures);
         match &self.totals {
-            None if !self.names.is_empty() => draft.warn(
+            None if !self.names.is_empty() => draft.warn_of_loss(
                 "The table ends before its totals: the text may be cut off. Its rows are counted.",
             ),
             Some(totals) if counts(totals) != counts(&self.row_sums) => {

@@ -158,7 +158,7 @@ fn parse_binary_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
             Ok(true) => {}
             Ok(false) => break,
             Err(RecordError::Truncated) => {
-                draft.warn("The file is cut off: what it has until then was read.");
+                draft.warn_of_loss("The file is cut off: what it has until then was read.");
                 break;
             }
             Err(RecordError::Invalid(reason)) => {

@@ -147,7 +147,7 @@ fn parse_jtl_xml(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
         (Some(reason), _) if !any => {
             return Err(ImportError::malformed(FORMAT_NAME, format!("byte {byte}"), reason));
         }
-        (Some(reason), Some(run)) => run.draft.warn(format!(
+        (Some(reason), Some(run)) => run.draft.warn_of_loss(format!(
             "The file is cut off or damaged at byte {byte} ({reason}): what was whole before it \
              counts."
         )),

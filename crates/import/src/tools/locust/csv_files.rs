@@ -72,7 +72,7 @@ fn parse_chronological_history(input: &mut ImportInput<'_>) -> Result<Vec<RunDra
     )?;
     skipped.warn_with_reason(&mut draft, INVALID_ROW_REASON);
     if is_truncated {
-        draft.warn("It ends within a row: it is cut off.");
+        draft.warn_of_loss("It ends within a row: it is cut off.");
     }
     finish_history(&mut draft, seconds, names, all);
     Ok(vec![draft])
@@ -202,7 +202,7 @@ fn parse_stats_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportE
     let all = all.map(|all| all.stats);
     skipped.warn_with_reason(&mut draft, INVALID_ROW_REASON);
     if is_truncated {
-        draft.warn("It ends within a row: it is cut off.");
+        draft.warn_of_loss("It ends within a row: it is cut off.");
     }
     draft.duration_s = rate.zip(all.as_ref()).map(|(rate, all)| all.requests as f64 / rate);
     draft.warn_routinely(NO_START_TIME_WARNING);
@@ -222,7 +222,7 @@ fn add_totals_to_draft(
             "Its names have {sum} requests together, its row “{AGGREGATE_NAME}” has {}.",
             all.requests
         )),
-        None => draft.warn(format!("It has no row “{AGGREGATE_NAME}”: it may be cut off.")),
+        None => draft.warn_of_loss(format!("It has no row “{AGGREGATE_NAME}”: it may be cut off.")),
         Some(_) => {}
     }
     if let (Some(all), true) = (&all, by_op.is_empty()) {
