@@ -355,6 +355,7 @@ async fn shareable_run(
     let options = LinkOptions {
         selection: state.selection.clone(),
         measure: state.measure,
+        percentile: state.percentile,
         chart_range_s: chart_range_s(state, 0),
         ..LinkOptions::default()
     };
@@ -409,6 +410,7 @@ async fn shareable_comparison(
             max_chars: chars_left / (pending.len() + 1),
             selection,
             measure: state.measure,
+            percentile: state.percentile,
             chart_range_s: chart_range_s(state, origin_s),
             is_for_comparison: true,
             is_summary,

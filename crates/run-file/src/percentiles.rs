@@ -10,7 +10,7 @@ pub use fwit_stats::buckets::{PercentileVisibility, percentile_visibility};
 pub const PERCENTILES: [f64; 5] = [0.5, 0.9, 0.95, 0.99, 0.999];
 
 /// One of [`PERCENTILES`]. It indexes the arrays that have one value per percentile.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Percentile {
     P50,
     P90,

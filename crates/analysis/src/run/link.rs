@@ -29,7 +29,7 @@ use super::intervals::PerSecondLatencies;
 use super::select::{RunSelection, extract_selection};
 use super::shared_scope::{resolve_selection, scope_of_operation, visit_latencies};
 use super::summary;
-use super::view::{Measure, RunView};
+use super::view::{Measure, Percentile, RunView};
 use crate::judgement::Scope;
 
 pub use self::omissions::lacks_exact_figures;
@@ -121,9 +121,10 @@ pub const MAX_COMPARISON_LINK_CHARS: usize = 2 * MAX_LINK_CHARS;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct LinkOptions {
     pub max_chars: usize,
-    /// The data for this selection and this kind of latency is kept as long as possible.
+    /// The data for this selection, this kind of latency and this percentile is kept as long as possible.
     pub selection: RunSelection,
     pub measure: Measure,
+    pub percentile: Percentile,
     /// The seconds that are selected in an enlarged chart, from the start of the run.
     pub chart_range_s: Option<(u32, u32)>,
     /// A comparison needs the seconds and events, but not the details of single requests.
@@ -145,6 +146,7 @@ impl Default for LinkOptions {
             max_chars: MAX_LINK_CHARS,
             selection: RunSelection::default(),
             measure: Measure::Cluster,
+            percentile: Percentile::P50,
             chart_range_s: None,
             is_for_comparison: false,
             is_summary: false,

@@ -302,3 +302,21 @@ fn a_zoom_has_the_medians_of_its_own_seconds_for_each_group_of_clients() {
     assert!(document.caveats.lines().concat().contains("those of the whole run"));
     assert_eq!(line_labels(&document)[..2], ["reads, on followers", "reads, on the leader"]);
 }
+
+#[test]
+fn a_long_link_has_the_exact_tails_of_the_groups_if_they_are_shown() {
+    let mut plan = cluster_plan("a", FAR_LEADER_MS, false);
+    plan["load"]["duration_s"] = json!(300);
+    let file = record_simulation(&plan).file;
+    let tails_us = |file: &RunFile| {
+        let clients = build_run_view(file).client_groups;
+        let groups = clients.groups_of(Requests::READS).iter();
+        Vec::from_iter(groups.map(|it| clients.sample_of(it, Requests::READS).quantile_us(0.99)))
+    };
+    let linked = |percentile| {
+        let options = LinkOptions { percentile, ..LinkOptions::default() };
+        tails_us(&decode_run_link(&encode_run_link(&file, &options).unwrap()).unwrap())
+    };
+    assert_eq!(linked(Percentile::P99), tails_us(&file));
+    assert_ne!(linked(Percentile::P50), tails_us(&file));
+}

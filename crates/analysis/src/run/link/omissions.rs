@@ -7,7 +7,7 @@ use fwit_run_file::format::{PerSecondRecord, RunFile};
 use super::LinkOptions;
 use super::compact::{coarsen_homes, coarsen_seconds};
 use crate::run::client_groups::{ClientGroups, OMITTED_TAILS_LABEL};
-use crate::run::view::Measure;
+use crate::run::view::{Measure, Percentile};
 
 /// One kind of data that can be omitted.
 pub(super) struct OmittableData {
@@ -53,7 +53,7 @@ pub fn lacks_exact_figures(linked: &RunFile) -> bool {
 
 /// All data that can be omitted, in the order of removal. Tables and percentile curves are never
 /// omitted.
-pub(super) const OMISSION_ORDER: [OmittableData; 27] = [
+pub(super) const OMISSION_ORDER: [OmittableData; 28] = [
     omit("the slowest requests", |run, _| remove_slowest_requests(run)),
     omit("the parts of latencies over time", remove_per_second_breakdown),
     omit("the nodes’ metrics", |run, _| run.vitals.take().is_some()),
@@ -61,7 +61,10 @@ pub(super) const OMISSION_ORDER: [OmittableData; 27] = [
     omit(HOMES_OVER_TIME, |run, options| {
         !ClientGroups::from_period(run).has_groups() && remove_homes_over_time(run, options)
     }),
-    HOME_DETAILS_OMISSION,
+    // Only the medians of the groups stay exact.
+    omit(OMITTED_TAILS_LABEL, |run, options| {
+        options.percentile == Percentile::P50 && (HOME_DETAILS_OMISSION.remove)(run, options)
+    }),
     omit(FINE_STEPS, |run, options| coarsen_seconds(run, 1, MEDIUM_STEP, options)),
     omit("service and waiting times", remove_secondary_latencies),
     omit(FINE_STEPS, |run, options| coarsen_seconds(run, 1, COARSE_STEP, options)),
@@ -88,6 +91,7 @@ pub(super) const OMISSION_ORDER: [OmittableData; 27] = [
     omit("events", |run, options| !options.is_for_comparison && remove_events(run)),
     omit("browser and machine", |run, _| remove_environment(run)),
     omit("error messages", |run, _| remove_error_groups(run)),
+    HOME_DETAILS_OMISSION,
     omit(PASSES_OVER_TIME, |run, _| remove_passes(run)),
     omit(EXACT_FIGURES, |run, _| run.shared_view.take().is_some()),
     omit(HOME_LATENCIES, |run, _| remove_homes(run)),
