@@ -6,6 +6,7 @@ use fwit_chart::readout::LegendEntry;
 use fwit_chart::scene::{ChartSize, Scene};
 use fwit_chart::viewport::Viewport;
 use fwit_view_model::charts::explorer::explore;
+use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::document::{
     BoardColumn, ChartSync, Document, Headline, MetricTile, caveats_line,
 };
@@ -166,6 +167,8 @@ struct Font {
 
 const HEADLINE: Font = Font { weight: 700, size: 30.0 };
 
+const LONG_VALUE: Font = Font { weight: 700, size: 22.0 };
+
 const EARLIER_VALUE: Font = Font { weight: 400, size: 20.0 };
 
 const REASON: Font = Font { weight: 400, size: 16.0 };
@@ -311,8 +314,16 @@ fn write_tile(
     )?;
     let before = tile.before.as_ref().map(|before| format!("{before} → ")).unwrap_or_default();
     let y = top + TILE_VALUE_BASELINE;
-    let mut end = pen.write(EARLIER_VALUE, ColorName::Muted, &before, x, y)?;
-    end = pen.write(HEADLINE, color_of(tile.tone), &tile.value, end, y)?;
+    let [earlier_font, font] =
+        if tile.has_long_figures() { [PLAIN, LONG_VALUE] } else { [EARLIER_VALUE, HEADLINE] };
+    let write_key = |key: Option<&RunStyle>, x: f64| match key {
+        Some(style) => pen.write(PLAIN, style.color(), "● ", x, y),
+        None => Ok(x),
+    };
+    let mut end = write_key(tile.keys.as_ref().map(|keys| &keys.baseline), x)?;
+    end = pen.write(earlier_font, ColorName::Muted, &before, end, y)?;
+    end = write_key(tile.keys.as_ref().map(|keys| &keys.candidate), end)?;
+    end = pen.write(font, color_of(tile.tone), &tile.value, end, y)?;
     end = pen.write(PLAIN, ColorName::Muted, &tile.unit, end + UNIT_GAP, y)?;
     if let Some((tone, change)) = &tile.change {
         let fits = end + pen.width(STRONG, change) + 2.0 * CHANGE_GAP <= right;

@@ -84,13 +84,26 @@ impl ChartedGroups<'_> {
                 .iter()
                 .any(|row| self.figures.group_medians(*row, *group, metric).len() > 1)
             {
-                let label = format!("{}, fast clients", curves[index].label);
-                curves[index].label += ", slow clients";
+                let [fastest, slowest] = self.labels_of_clients(*group, metric);
+                let label = format!("{}, {fastest}", curves[index].label);
+                curves[index].label += &format!(", {slowest}");
                 curves.push(Curve { label, is_dashed: true, ..curve(group, true) });
             }
         }
         let chart = LineChart::from_curves(title, x_axis, y_axis, curves)?;
         Ok(some_chart(chart))
+    }
+
+    /// Of the fastest and of the slowest, by their places if those are the same in all rows.
+    fn labels_of_clients(&self, group: usize, metric: &Metric) -> [String; 2] {
+        let mut places = self.rows.iter().filter_map(|row| {
+            let groups = self.table().cells[*row][group].clients.groups_of(metric.scope.requests());
+            Some([&groups.first()?.place, &groups.last()?.place])
+        });
+        match places.next().filter(|first| places.all(|other| other == *first)) {
+            Some(common) => common.map(|place| format!("on {place}")),
+            None => ["fastest".into(), "slowest".into()],
+        }
     }
 
     pub fn across_number(&self, metric: &Metric) -> Result<OptionalChart, ChartError> {

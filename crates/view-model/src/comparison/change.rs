@@ -2,7 +2,7 @@
 //! never the only cue.
 
 use fwit_analysis::judgement::by_clients::ChangedClients;
-use fwit_analysis::judgement::{DisplayUnit, JudgedMetric, Metric, Outcome, Statistic};
+use fwit_analysis::judgement::{DisplayUnit, JudgedMetric, Metric, Outcome, Scope, Statistic};
 use fwit_analysis::run::columns::ValueUnit;
 use fwit_quantities::ratio::{format_percentage_points, format_ratio_range, format_ratio_short};
 use fwit_quantities::sides::Sides;
@@ -145,13 +145,18 @@ fn describe_certainty(judged: &JudgedMetric, confidence_interval: Option<&str>) 
     format!("Measured: {measured}. The bound allows for the load generator's error. {interval}")
 }
 
+/// Its name in a table whose sides may send a group's requests to different nodes.
+pub(crate) fn label_of_metric(metric: &Metric) -> String {
+    let Some(group) = &metric.clients else { return metric.name.clone() };
+    let whole = Metric::new(metric.statistic, metric.scope.clone());
+    format!("{}, began on {}", whole.name, group.place)
+}
+
 /// `Read p50`, but `p99`.
 pub(crate) fn capitalize_metric(metric: &Metric) -> String {
-    if metric.is_latency() && metric.name.starts_with('p') {
-        metric.name.clone()
-    } else {
-        capitalize(&metric.name)
-    }
+    let label = label_of_metric(metric);
+    let is_percentile = matches!(metric.statistic, Statistic::Percentile(_));
+    if is_percentile && metric.scope == Scope::All { label } else { capitalize(&label) }
 }
 
 /// In place of the change of a median across groups: `all slower`, `5 of 12 faster`.
@@ -175,7 +180,7 @@ pub(crate) fn describe_changed_clients(counts: ChangedClients) -> (ColorTone, St
 
 #[cfg(test)]
 mod tests {
-    use fwit_analysis::judgement::{Estimate, Evidence, Policy, Scope, judge};
+    use fwit_analysis::judgement::{Estimate, Evidence, Policy, judge};
 
     use super::*;
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::judgement::caveat::Cause;
-use fwit_analysis::judgement::{JudgedMetric, Metric, Scope};
+use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
 use fwit_analysis::run::view::OperationKind;
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::capitalize;
@@ -189,6 +189,8 @@ impl MetricTile {
     pub(crate) fn from_metric(metric: &Metric) -> MetricTile {
         let statistic = Metric::new(metric.statistic, Scope::All).name;
         let (name, qualifier) = match &metric.scope {
+            // A search's own headline has the highest rate that passed.
+            _ if metric.statistic == Statistic::Capacity => (capitalize(&metric.name), "estimate"),
             Scope::All if !metric.is_latency() || metric.is_known_by_name() => {
                 (capitalize(&metric.name), "")
             }
@@ -197,7 +199,7 @@ impl MetricTile {
             Scope::Operation(op) => (op.clone(), &*statistic),
         };
         let name = match &metric.clients {
-            Some(group) => format!("{name} on {}", group.place),
+            Some(group) => format!("{name}, began on {}", group.place),
             None => name,
         };
         MetricTile::new(&name, qualifier, "–".into(), unit_label(metric))
@@ -214,6 +216,13 @@ impl MetricTile {
     #[must_use]
     pub(super) fn qualified(self, text: &str) -> MetricTile {
         MetricTile { qualifier: format!("{} {text}", self.qualifier).trim().into(), ..self }
+    }
+
+    /// The medians of groups are set smaller, so that they stay on one line with their change.
+    pub fn has_long_figures(&self) -> bool {
+        const MAX_CHARS: usize = 14;
+        let texts = self.before.iter().chain([&self.value]);
+        self.change.is_some() && texts.map(|text| text.chars().count()).sum::<usize>() >= MAX_CHARS
     }
 
     /// `Reads p50` and `424 → 42.6 ms (10× faster)`.

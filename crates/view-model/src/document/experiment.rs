@@ -26,7 +26,7 @@ use super::{
     Section, TableCell, TextStyle, hint_block, latency_groups, number_column, text_block,
     text_column,
 };
-use crate::comparison::change::{ChangeDescription, format_value};
+use crate::comparison::change::{ChangeDescription, format_value, label_of_metric};
 use crate::comparison::figures::Figures;
 use crate::experiment::{
     change_cells, experiment_headline, format_e_value, format_p_value, more_pairs_hint,
@@ -207,7 +207,7 @@ fn statistics_table(
         };
         let equivalence = m.p_equivalence.filter(|_| m.p_valid).map_or("–".into(), format_p_value);
         table_row![
-            &m.name,
+            label_of_metric(reported.metric()),
             baseline,
             candidate,
             change.text,
@@ -470,7 +470,7 @@ fn primary_row(variant: ComparedVariant, reported: &ReportedMetric, extent: f64)
         TableCell { plot: log_plot(reported, extent), ..TableCell::with_tone("", change.tone) };
     let margin_percent = (1e3 * metric.margin).round() / 10.0;
     table_row![
-        &metric.name,
+        label_of_metric(metric),
         baseline,
         candidate,
         change,

@@ -92,7 +92,7 @@ pub fn render_tiles(tiles: &[MetricTile]) -> Markup {
     html! {
         dl.tiles {
             @for tile in tiles {
-                div.tile.is-long[has_long_figures(tile)] data-tone=(tile.tone.css_name()) {
+                div.tile.is-long[tile.has_long_figures()] data-tone=(tile.tone.css_name()) {
                     dt data-chart-note=[Some(tile.chart_note).filter(|note| !note.is_empty())] { (UntrustedText(&tile.name)) " " (render_span("tile-qualifier", &tile.qualifier)) }
                     dd {
                         @if let Some(keys) = &tile.keys { (render_tile_key(&keys.baseline)) }
@@ -108,14 +108,6 @@ pub fn render_tiles(tiles: &[MetricTile]) -> Markup {
             }
         }
     }
-}
-
-/// The medians of groups are set smaller, so that they stay on one line with their change.
-fn has_long_figures(tile: &MetricTile) -> bool {
-    const MAX_CHARS: usize = 14;
-    tile.change.is_some()
-        && tile.before.iter().chain([&tile.value]).map(|text| text.chars().count()).sum::<usize>()
-            >= MAX_CHARS
 }
 
 fn key_css_class(key: &RunStyle) -> String {

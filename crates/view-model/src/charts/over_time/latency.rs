@@ -199,6 +199,7 @@ impl TimeCharts<'_> {
         }
         notes.dedup();
         let axis = latency_axis(extent_of(lines.iter().flat_map(Line::values)));
+        let title = if self.has_only_means() { "Mean latency over time" } else { title };
         let chart = self.build_chart(title, ChartedQuantity::Latency, axis, lines);
         ChartWithNote::new(
             chart.map(|chart| some_chart(chart.with_level(level.cloned()))),

@@ -34,7 +34,9 @@ pub(super) fn main_table(compared: &Compared) -> DocumentTable {
     let tail = tails_of(table).next_back().filter(|_| compared.shape == Shape::Ranking);
     let named = compared
         .named_metrics()
-        .filter(|metric| !metric.counts_failures() && metric.statistic != Statistic::Spread);
+        .filter(|metric| !metric.counts_failures() && metric.statistic != Statistic::Spread)
+        // The cells of the board's medians list those of the groups.
+        .filter(|metric| !compared.board_metrics.iter().any(|whole| metric.is_part_of(whole)));
     for metric in tail.into_iter().chain(named) {
         if !metrics.contains(metric) {
             metrics.insert(metrics.partition_point(Metric::is_latency), metric.clone());
@@ -388,6 +390,7 @@ fn group_headers(compared: &Compared, metrics: &[Metric]) -> Vec<ColumnHeader> {
         let hide_priority = u8::from(is_spare);
         let value = match unit_label(metric) {
             PER_SECOND if !table.is_of_capacities() => number_column(PER_SECOND_IN_WORDS),
+            unit if table.is_of_capacities() => number_column("estimated capacity").with_unit(unit),
             unit => number_column(&metric.name).with_unit(unit),
         };
         let is_sortable = compared.shape == Shape::Ranking;

@@ -46,7 +46,7 @@ pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
     }
 
     let is_split = has_reads_and_writes(whole, *measure);
-    let (latency_tiles, mut rate_tiles) = super::faults::phase_tiles(shown)
+    let (mut latency_tiles, mut rate_tiles) = super::faults::phase_tiles(shown)
         .unwrap_or_else(|| (latency_tiles(shown, is_split), rate_tiles(shown)));
     rate_tiles.extend(lost_writes_tile(whole).into_iter().chain(rollback_tile(whole)));
     let rate_column = |tiles| {
@@ -67,6 +67,9 @@ pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
         ));
         let rate = BoardColumn { tiles: rate_tiles, ..BoardColumn::default() };
         return vec![BoardColumn::new(latency_tiles, ChartSync::None, curve), rate];
+    }
+    if let Some(tile) = latency_tiles.first_mut().filter(|_| charts.has_only_means()) {
+        tile.chart_note = "the chart has the mean";
     }
     let latency = BoardColumn::new(
         latency_tiles,
