@@ -11,7 +11,7 @@ use crate::ticks::{self, AxisOrientation, NamedTicks, Tick};
 use crate::truncation::truncate_to_width;
 use crate::viewport::Viewport;
 
-pub(crate) const TOP_MARGIN_PX: f64 = 8.0;
+const TOP_MARGIN_PX: f64 = 8.0;
 const BOTTOM_MARGIN_PX: f64 = 24.0;
 pub(crate) const CAPTION_HEIGHT_PX: f64 = 16.0;
 pub(crate) const RIGHT_MARGIN_PX: f64 = 6.0;

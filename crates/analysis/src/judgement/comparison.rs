@@ -520,7 +520,7 @@ impl Comparison<'_> {
         let Some(change) = self.cells[first][group].judged(metric) else { return false };
         let ratio = change.estimate.ratio;
         let excludes_change = |row: usize| {
-            let lower = self.cells[row][group].judged(metric);
+            let lower = self.parts().find_map(|part| part.cells[row][group].judged(metric));
             let interval = lower.filter(|lower| lower.verdict.is_comparable());
             interval
                 .and_then(|lower| lower.estimate.interval)

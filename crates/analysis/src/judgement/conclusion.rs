@@ -335,23 +335,21 @@ impl Judgement {
     }
 }
 
-/// Among a sweep's rows and operations, one stands out by chance. If other operations share its
-/// change of latency, this is the same change of a whole kind of operations, or of all.
+/// Among a sweep's rows and operations, one stands out by chance. A change of a whole kind of
+/// operations, or of all, stands for it if that is at least half as large.
 fn broaden_in_sweep<'a>(
     finding: &JudgedMetric,
     rows: &[&'a Judgement],
 ) -> Option<&'a JudgedMetric> {
     let metric = &finding.estimate.metric;
-    let op = metric.operation().filter(|_| rows.len() > 1 && metric.is_latency())?;
-    let alike = || {
-        rows.iter().flat_map(|row| row.nameable()).filter(|other| {
-            other.estimate.metric.is_latency()
-                && other.verdict.outcome() == finding.verdict.outcome()
-        })
-    };
-    let is_shared =
-        alike().any(|other| other.estimate.metric.operation().is_some_and(|other| other != op));
-    most_important(alike().filter(|other| is_shared && other.estimate.metric.operation().is_none()))
+    metric.operation().filter(|_| rows.len() > 1 && metric.is_latency())?;
+    most_important(rows.iter().flat_map(|row| row.nameable()).filter(|other| {
+        let metric = &other.estimate.metric;
+        metric.is_latency()
+            && metric.operation().is_none()
+            && other.verdict.outcome() == finding.verdict.outcome()
+            && 2.0 * other.estimate.size() >= finding.estimate.size()
+    }))
 }
 
 pub(super) fn most_important<'a>(

@@ -1,13 +1,17 @@
 //! The figures of flows, in which passes take the place of requests.
 
+use std::collections::BTreeMap;
+
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::flows::{FlowResult, FlowStepResult};
 use fwit_run_file::format::{FlowSecondStats, PerSecondRecord, RunFile};
 use fwit_run_file::latencies::EncodedHistogram;
 
 use fwit_stats::histogram::new_latency_histogram;
+use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize};
 
+use super::measured_seconds::seconds_between;
 use super::row_figures::{add_sparse_to_histogram, rate_per_second, summarize_with_censored};
 use super::select::RunSelection;
 use super::view::{PERCENTILES, RunView, StatsRow};
@@ -151,6 +155,8 @@ pub struct PassBucket {
     pub failed: u64,
     /// Of the completed passes, at [`PERCENTILES`].
     pub durations_us: [Option<u64>; 5],
+    /// The cluster latencies of the operations of its steps, at [`PERCENTILES`].
+    pub steps_us: BTreeMap<String, [Option<u64>; 5]>,
 }
 
 /// Passes are rarer than requests, so their buckets may be wider than `min_width_s`.
@@ -171,18 +177,22 @@ pub(super) fn build_pass_buckets(
     };
     let wanted_s = (WANTED_PASSES * file.window.measured_s / flow.ended() as f64).ceil() as u32;
     let width_s = wanted_s.min(range.len() as u32 / MIN_BUCKETS).max(min_width_s).max(1);
-    let seconds = &file.series.seconds;
     let buckets = range.clone().step_by(width_s as usize).map(|from_s| {
         let length_s = width_s.min(range.end - from_s);
-        let later = &seconds[seconds.partition_point(|second| second.t_s < from_s)..];
-        let sum =
-            sum_passes(flow, later.iter().take_while(|second| second.t_s < from_s + length_s));
+        let inside = seconds_between(file, from_s, from_s + length_s);
+        let sum = sum_passes(flow, inside);
+        let steps_us = flow.steps.iter().map(|step| {
+            let own = Vec::from_iter(inside.iter().filter_map(|second| second.ops.get(&step.op)));
+            let latencies = SparseHistogram::sum(own.iter().map(|op| &op.cluster));
+            (step.op.clone(), PERCENTILES.map(|p| latencies.value_at_quantile(p)))
+        });
         PassBucket {
             from_s,
             length_s,
             completed: sum.completed(),
             failed: sum.failed(),
             durations_us: PERCENTILES.map(|p| sum.durations.value_at_quantile(p)),
+            steps_us: steps_us.collect(),
         }
     });
     buckets.collect()

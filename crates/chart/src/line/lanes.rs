@@ -2,7 +2,7 @@
 
 use super::{LineChart, LineSeries};
 use crate::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
-use crate::axis::{self, LABEL_GAP_PX, RIGHT_MARGIN_PX, TOP_MARGIN_PX};
+use crate::axis::{self, LABEL_GAP_PX, RIGHT_MARGIN_PX};
 use crate::color::{ColorName, Fill};
 use crate::event_track::EventTrack;
 use crate::figure::{Chart, ChartError, ChartTable, DrawnChart};
@@ -19,7 +19,9 @@ use crate::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 /// The height that each lane adds to a chart with one.
 const LANE_HEIGHT_PX: f64 = 56.0;
 /// Above a lane, for its name and the labels of its events.
-const CAPTION_HEIGHT_PX: f64 = 20.0;
+const CAPTION_HEIGHT_PX: f64 = 26.0;
+/// From a lane to the middle of the texts above it.
+const CAPTION_RISE_PX: f64 = 9.0;
 const MAX_ERROR_BAR_WIDTH_PX: f64 = 10.0;
 /// Keeps single errors visible.
 const MIN_ERROR_BAR_SIZE_PX: f64 = 3.0;
@@ -134,7 +136,7 @@ fn event_labels(
     mut free_from: f64,
     measure: MeasureText<'_>,
 ) -> Vec<SceneItem> {
-    let y = frame.plot.y - CAPTION_HEIGHT_PX / 2.0;
+    let y = frame.plot.y - CAPTION_RISE_PX;
     let mut items = Vec::new();
     for event in &lane.events {
         let Some(rect) = event.rect_in(frame) else { continue };
@@ -217,10 +219,10 @@ impl Chart for LaneChart {
     }
 
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        let LineChart { x_axis, y_axis, annotations, .. } = &self.lines;
+        let LineChart { x_axis, annotations, .. } = &self.lines;
         let track = EventTrack::new(annotations);
         let highest = self.highest_rate();
-        let highest_label = y_axis.format_value(highest);
+        let highest_label = format!("{highest}/s");
         let has_names_beside = size.width >= MIN_WIDTH_FOR_NAMES_BESIDE_PX;
         let max_name_width = size.width * if has_names_beside { MAX_NAME_WIDTH_SHARE } else { 0.5 };
         let names = Vec::from_iter(self.lanes.iter().map(|lane| {
@@ -232,8 +234,7 @@ impl Chart for LaneChart {
         let left = (names_width.fold(0.0, f64::max) + scale_width).max(track.name_width(measure));
 
         let bottom = size.height - track.height() - x_axis.bottom_margin_px();
-        let top = TOP_MARGIN_PX / 2.0;
-        let plot = Rect::new(left.ceil(), top, size.width - left - RIGHT_MARGIN_PX, bottom - top);
+        let plot = Rect::new(left.ceil(), 0.0, size.width - left - RIGHT_MARGIN_PX, bottom);
         let x_domain = view.visible_domain(self.x_domain());
         let frame_of = |plot: Rect| PlotFrame {
             plot,
@@ -252,7 +253,7 @@ impl Chart for LaneChart {
             let (name_at, free_from) = if has_names_beside {
                 (PixelPoint::new(0.0, y + own.plot.h / 2.0), plot.x)
             } else {
-                (PixelPoint::new(plot.x, y - CAPTION_HEIGHT_PX / 2.0), plot.x + name_width(&name))
+                (PixelPoint::new(plot.x, y - CAPTION_RISE_PX), plot.x + name_width(&name))
             };
             scene.items.extend(scale_items(own.plot, &highest_label));
             scene.items.push(self.draw_lane(lane, &own, view));

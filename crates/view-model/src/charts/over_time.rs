@@ -418,6 +418,29 @@ impl TimeCharts<'_> {
         self.pass_chart("Time per pass", latency_axis(extent_of(values)), lines)
     }
 
+    /// A line for each run, with the latency of a step of its flow. `None` if a run has no such line.
+    pub fn step_of_each_run(&self, metric: &Metric, label: &str) -> Option<ChartWithNote> {
+        let Statistic::Percentile(quantile) = metric.statistic else { return None };
+        let (op, percentile) = (metric.operation()?, Percentile::from_quantile(quantile)?);
+        let lines = Vec::from_iter(self.runs.iter().map(|run| {
+            self.pass_line(run, &|passes| Some(passes.steps_us.get(op)?[percentile]? as f64))
+        }));
+        if self.measure != Measure::Cluster || lines.iter().any(|line| line.points.is_empty()) {
+            return None;
+        }
+        let axis = latency_axis(extent_of(lines.iter().flat_map(Line::values)));
+        let chart = self.build_chart(label, ChartedQuantity::Latency, axis, &lines);
+        Some(ChartWithNote::without_note(chart.map(some_chart)))
+    }
+
+    /// Passes have wider buckets than requests, and each run has its own width.
+    fn pass_line(&self, run: &ChartedRun, value: &dyn Fn(&PassBucket) -> Option<f64>) -> Line {
+        let all = &run.selected.buckets.passes;
+        self.line(run, &run.style.name, &|bucket| {
+            all.iter().rfind(|passes| passes.from_s <= bucket.from_s).and_then(value)
+        })
+    }
+
     /// A line for each run, with the time, the rate or the failures of the passes of `metric`.
     pub fn passes_of_each_run(&self, metric: &Metric) -> ChartWithNote {
         let value = |passes: &PassBucket| match metric.statistic {
@@ -428,11 +451,7 @@ impl TimeCharts<'_> {
         let line = |run: &ChartedRun| {
             let file = &run.selected.file;
             let flow = leading_flow(file).map(|index| file.flows[index].name.as_str());
-            let all = run.selected.buckets.passes.iter().filter(|_| flow == metric.operation());
-            // Passes have wider buckets than requests, and each run has its own width.
-            self.line(run, &run.style.name, &|bucket| {
-                all.clone().rfind(|passes| passes.from_s <= bucket.from_s).and_then(value)
-            })
+            self.pass_line(run, &|passes| value(passes).filter(|_| flow == metric.operation()))
         };
         let lines = Vec::from_iter(self.runs.iter().map(line));
         if lines.iter().all(|line| line.points.is_empty()) {

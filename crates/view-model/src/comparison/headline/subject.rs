@@ -56,11 +56,13 @@ fn describe_outage(candidate: &ComparisonCell) -> Option<Clauses> {
     let mut findings = Vec::from_iter(outage.verdict.is_change().then(|| outage.clone()));
     // A tail of the whole run only says whether enough requests were sent during the outage.
     let conclusion = Conclusion::new(&[candidate.shown_judgement()]);
-    let cost = conclusion.cost().filter(|it| *it != outage && !it.estimate.metric.is_tail());
-    let responses = candidate.judgement.responses.iter();
-    if let Some(other) =
-        responses.min_by_key(|it| it.estimate.metric.operation().is_some()).or(cost)
-    {
+    let cost = conclusion.cost().filter(|it| {
+        let metric = &it.estimate.metric;
+        *it != outage && !metric.is_tail() && !metric.counts_failures()
+    });
+    // Which operations are in flight during a fault is chance.
+    let mut responses = candidate.judgement.responses.iter();
+    if let Some(other) = responses.find(|it| it.estimate.metric.operation().is_none()).or(cost) {
         let is_alike = outage.verdict.is_change()
             && other.estimate.looks_better() == outage.estimate.looks_better();
         text += &format!(", {} {}", if is_alike { "and" } else { "but" }, other.describe(""));

@@ -42,13 +42,18 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
         return vec![column.with_explorer(charts.explore_throughput())];
     }
     let column = |metric: &Metric| {
-        // Files have no figures of single steps over time.
-        let has_line =
-            metric.operation().is_none() || name_of_passes(&compared.subject, metric).is_some();
-        let column = match charts.as_ref().filter(|_| has_line) {
-            Some(charts) => time_column(compared, charts, metric),
-            None => groups_column(compared, &charted, metric),
+        let step =
+            metric.operation().filter(|_| name_of_passes(&compared.subject, metric).is_none());
+        let column = match (&charts, step) {
+            (Some(charts), None) => Some(time_column(compared, charts, metric)),
+            (Some(charts), Some(op)) => {
+                let chart = charts.step_of_each_run(metric, compared.labels.step_label_of(op));
+                let tiles = vec![metric_tile(compared, metric)];
+                chart.map(|chart| BoardColumn::new(tiles, ChartSync::Time, chart))
+            }
+            (None, _) => None,
         };
+        let column = column.unwrap_or_else(|| groups_column(compared, &charted, metric));
         column.with_dots(dots_chart(compared, metric))
     };
     metrics.iter().map(column).collect()
@@ -58,7 +63,8 @@ fn dots_chart(compared: &Compared, metric: &Metric) -> Option<ChartWithNote> {
     let Compared { figures, input, .. } = compared;
     let groups = compared.grouping().rows[ONLY_ROW].runs.iter();
     let whole_runs = groups.map(|runs| runs.iter().map(|run| input.whole_runs[*run]).collect());
-    let has_dots = compared.shape != Shape::Sweep;
+    // A client has only its mean of the whole run.
+    let has_dots = compared.shape != Shape::Sweep && input.selection.seconds.is_none();
     has_dots.then(|| figures.dots_chart(metric, whole_runs.collect(), input.selection))?
 }
 
