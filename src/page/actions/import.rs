@@ -118,7 +118,7 @@ impl PageActions {
             // baseline.
             if files.len() > 1 {
                 opened.routes.sort_by_cached_key(|route| {
-                    (opened.folders.get(&route.to_string()).cloned(), self.start_time_of(route))
+                    (opened.folders.get(&route.to_string()).cloned(), self.order_of(route))
                 });
             }
             let Some(route) = self.report_import_outcome(opened) else { return };
@@ -155,13 +155,20 @@ impl PageActions {
         })
     }
 
-    fn start_time_of(self, route: &Route) -> Option<String> {
+    /// A sort key: the start time. A sweep runs its settings in a shuffled order, so its runs share
+    /// the sweep's start time and follow the order in which the values were typed.
+    fn order_of(self, route: &Route) -> Option<(String, usize, String)> {
         let cards = self.library.cards.read_untracked();
-        let card = cards
-            .iter()
-            .flatten()
-            .find(|card| matches!(route, Route::Result(id) if *id == card.id))?;
-        Some(card.started_at.clone())
+        let cards = cards.as_ref()?;
+        let card =
+            cards.iter().find(|card| matches!(route, Route::Result(id) if *id == card.id))?;
+        let Some(sweep) = &card.sweep else {
+            return Some((card.started_at.clone(), 0, String::new()));
+        };
+        let members =
+            cards.iter().filter(|it| it.sweep.as_ref().is_some_and(|it| it.id == sweep.id));
+        let sweep_start = members.map(|it| &it.started_at).min()?;
+        Some((sweep_start.clone(), sweep.combination, card.started_at.clone()))
     }
 
     /// Downloads, imports and shows the files at these URLs. `titles` may give a name for each.
