@@ -11,7 +11,9 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::format::{
     ConcurrencyStats, NodeRecord, PerSecondRecord, RunFile, TimeSeriesRecord, WindowDurations,
 };
-use fwit_run_file::import_source::{IMPORTED_PROTOCOL, ImportSource, ReportedSummary, file_stem};
+use fwit_run_file::import_source::{
+    IMPORTED_PROTOCOL, ImportSource, ReportedSummary, UNREAD_DATA, file_stem,
+};
 use fwit_run_file::measurements::Measurements;
 
 use super::{MAX_SERIES_SECONDS, RunDraft};
@@ -32,7 +34,9 @@ impl RunDraft {
         self.finalize_start_time();
         if self.is_empty() {
             let format = format!("{} {}", self.source_info.tool, self.source_info.format);
-            return Err(ImportError::no_requests(&format, "it counts none"));
+            let loss = self.environment.iter().find(|(name, _)| name == UNREAD_DATA);
+            let reason = if loss.is_some() { "it is cut off or damaged" } else { "it counts none" };
+            return Err(ImportError::no_requests(&format, reason));
         }
         self.warn_about_implausible_data();
 
