@@ -6,7 +6,7 @@ use crate::scene::{
     ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, TextAnchor, TextBaseline,
     TextLabel, TextSize, text_item,
 };
-use crate::truncation::truncate_to_width;
+use crate::truncation::{drop_common_start, truncate_to_width};
 use crate::viewport::{CursorNavigation, Viewport};
 
 /// In a high chart, rows and bars grow up to this factor.
@@ -137,8 +137,13 @@ impl Chart for BarChart {
     }
 
     fn draw(&self, _: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        let name_widths = self.rows.iter().map(|row| measure(&row.name, TextSize::Normal));
-        let name_width = name_widths.fold(0.0, f64::max).min(MAX_NAME_WIDTH_SHARE * size.width);
+        let widest = |names: &[&str]| {
+            names.iter().map(|name| measure(name, TextSize::Normal)).fold(0.0, f64::max)
+        };
+        let max_name_width = MAX_NAME_WIDTH_SHARE * size.width;
+        let names = self.rows.iter().map(|row| row.name.as_str()).collect();
+        let names = drop_common_start(names, |names| widest(names) <= max_name_width);
+        let name_width = widest(&names).min(max_name_width);
         let text_widths = self.named_bars().map(|(_, bar)| measure(&bar.text, TextSize::Small));
         let left = name_width + 2.0 * GAP_PX;
         let note_widths = self
@@ -164,7 +169,7 @@ impl Chart for BarChart {
 
         for (index, row) in self.rows.iter().enumerate() {
             let middle = row_height * (index as f64 + 0.5);
-            let name = truncate_to_width(&row.name, TextSize::Normal, name_width, measure);
+            let name = truncate_to_width(names[index], TextSize::Normal, name_width, measure);
             let start = PixelPoint::new(0.0, middle);
             scene.items.push(SceneItem::Text(TextLabel::starting_at(
                 start,

@@ -10,7 +10,7 @@ use crate::scene::{
     ChartSize, MarkerShape, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor,
     TextBaseline, TextLabel, TextSize,
 };
-use crate::truncation::truncate_to_width;
+use crate::truncation::{drop_common_start, truncate_to_width};
 use crate::viewport::{CursorNavigation, Viewport};
 
 const MAX_DOT_PITCH_PX: f64 = 10.5;
@@ -174,12 +174,12 @@ impl DotChart {
         measure: MeasureText<'_>,
         items: &mut Vec<SceneItem>,
     ) {
-        let width_from = |index: usize| -> f64 {
-            self.columns[index..]
-                .iter()
-                .map(|column| measure(&column.name, TextSize::Strong) + 2.0 * GAP_PX)
-                .sum()
+        let width_of = |names: &[&str]| -> f64 {
+            names.iter().map(|name| measure(name, TextSize::Strong) + 2.0 * GAP_PX).sum()
         };
+        let names = self.columns.iter().map(|column| column.name.as_str()).collect();
+        let names = drop_common_start(names, |names| width_of(names) <= size.width);
+        let width_from = |index: usize| width_of(&names[index..]);
         let mut free_from = 0.0;
         for (index, column) in self.columns.iter().enumerate() {
             let is_last = index + 1 == self.columns.len();
@@ -189,7 +189,7 @@ impl DotChart {
                 frame.x.to_px(index as f64 + 1.0)
             };
             let text =
-                truncate_to_width(&column.name, TextSize::Strong, free_to - free_from, measure);
+                truncate_to_width(names[index], TextSize::Strong, free_to - free_from, measure);
             let half = measure(&text, TextSize::Strong) / 2.0;
             let x = frame.x.to_px(index as f64 + 0.5).min(free_to - half).max(free_from + half);
             let position = PixelPoint::new(x, frame.plot.bottom() + 2.0 * GAP_PX);

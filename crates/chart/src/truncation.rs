@@ -65,6 +65,19 @@ pub(crate) fn truncate_distinctly<'a>(
     }
 }
 
+/// The names without the words that all begin with, if `fit` says that the whole ones are too wide.
+pub(crate) fn drop_common_start<'a>(
+    names: Vec<&'a str>,
+    fit: impl Fn(&[&str]) -> bool,
+) -> Vec<&'a str> {
+    let [first, others @ ..] = &names[..] else { return names };
+    let starts = others.iter().map(|other| first_differing_word(first, other).unwrap_or_default());
+    match starts.min().filter(|start| !fit(&names) && names.iter().all(|it| it.len() > *start)) {
+        Some(start) => names.iter().map(|name| &name[start..]).collect(),
+        None => names,
+    }
+}
+
 /// The byte offset of the word in which `text` begins to differ from `other`. `None` if that is the
 /// first word.
 fn first_differing_word(text: &str, other: &str) -> Option<usize> {
@@ -98,6 +111,14 @@ mod tests {
         };
         let long = truncate_to_width(&"i".repeat(100_000), TextSize::Small, 60.0, &counting);
         assert!(long.ends_with('…') && measured.get() < 110_000, "{}", measured.get());
+    }
+
+    #[test]
+    fn names_lose_their_common_start_only_if_they_do_not_fit() {
+        let names = vec!["pool size 10", "pool size 100", "pool size 40"];
+        assert_eq!(drop_common_start(names.clone(), |_| false), ["10", "100", "40"]);
+        assert_eq!(drop_common_start(names.clone(), |_| true), names);
+        assert_eq!(drop_common_start(vec!["pool 1", "cache 1"], |_| false), ["pool 1", "cache 1"]);
     }
 
     #[test]
