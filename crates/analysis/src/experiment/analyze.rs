@@ -23,7 +23,7 @@ use super::view::{
 };
 use crate::checks::{Check, CheckKind, CheckStatus};
 use crate::judgement::sentence::{Headline, describe_open_figures};
-use crate::judgement::variants::Variants;
+use crate::judgement::variants::{Variants, VariantsAnswer};
 use crate::judgement::{Conclusion, Metric, OverallFindings, OverallVerdict};
 use crate::run::summary;
 
@@ -51,7 +51,7 @@ pub(super) fn analyze_among_others(
         curves.extend(variant_percentile_curves(index, &compared));
     }
     let metrics = primary_metrics(&file.margins);
-    let (headline, named_variant) = describe_experiment(file, &compared);
+    let (headline, answer) = describe_experiment(file, &compared);
     let mut view = ExperimentView {
         checks: Vec::new(),
         is_benchmark: file.benchmark.is_some(),
@@ -87,7 +87,8 @@ pub(super) fn analyze_among_others(
         judged: JudgedExperiment {
             period_metrics: metrics.into(),
             variants: compared.judged,
-            named_variant,
+            named_variant: answer.as_ref().map(|answer| answer.variant),
+            named_findings: answer.map(|answer| answer.findings).unwrap_or_default(),
         },
         variants,
         curves,
@@ -140,11 +141,11 @@ fn build_period_views(file: &ExperimentFile, compared: &VariantComparisons) -> V
     views
 }
 
-/// The headline, and the index of the variant that it names among several.
+/// The headline, and what it names among several variants.
 fn describe_experiment(
     file: &ExperimentFile,
     compared: &VariantComparisons,
-) -> (Headline, Option<usize>) {
+) -> (Headline, Option<VariantsAnswer>) {
     let VariantComparisons { comparisons, judgements, pairs, .. } = compared;
     match &comparisons[..] {
         [first, ..] if comparisons.len() == 1 || pairs.is_empty() => {
@@ -163,7 +164,7 @@ fn describe_experiment(
                 stale_shares: Vec::new(),
             };
             match variants.answer_with_lead(&compared.standings) {
-                Some(answer) => (answer.headline, Some(answer.variant)),
+                Some(answer) => (answer.headline.clone(), Some(answer)),
                 None => (variants.headline_against_baseline(), None),
             }
         }

@@ -14,6 +14,8 @@ pub struct JudgedExperiment {
     pub variants: Vec<JudgedVariant>,
     /// The index of the variant that the headline names among several.
     pub named_variant: Option<usize>,
+    /// The figures of that variant that the headline names.
+    pub named_findings: Vec<JudgedMetric>,
 }
 
 /// A variant against the first.

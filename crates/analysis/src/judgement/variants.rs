@@ -11,7 +11,7 @@ use super::judge::{JudgedMetric, Judgement, Outcome};
 use super::metric::Metric;
 use super::sentence::{Headline, describe_conclusion, describe_scope, sentence_end};
 use super::standings::{Advantage, Lead, Standings};
-use super::statistic::{ResponseClass, Statistic};
+use super::statistic::{ResponseClass, Scope, Statistic};
 use crate::grouping::labels::capitalize_generated;
 
 const BASELINE: usize = 0;
@@ -51,9 +51,7 @@ impl<'a> Variants<'a> {
     /// `A is best`, or `A and B are best`.
     pub fn describe_best(&self, best: &[usize]) -> String {
         let names = Vec::from_iter(best.iter().map(|variant| self.names[*variant].as_str()));
-        let is_singular =
-            matches!(names[..], [name] if ReadRouting::all_labels().all(|reads| reads != name));
-        let verb = if is_singular { "is" } else { "are" };
+        let verb = if let [name] = names[..] { is_or_are(name) } else { "are" };
         format!("{} {verb} best", join_some_with_and(&names, MAX_NAMED_WINNERS))
     }
 
@@ -106,12 +104,13 @@ impl<'a> Variants<'a> {
         let proven = findings.iter().filter(|judged| judged.verdict.is_change());
         let mut headline = Headline::new(text + sentence_end(proven));
         headline.add_reason(self.describe_next(standings, BASELINE));
-        if let Some((worst, cost)) = self.worst_against_baseline(best) {
+        if let Some((worst, cost)) = self.worst_against_baseline(standings) {
             let (worst, baseline) = (&self.names[worst], &self.names[BASELINE]);
             let cost = describe_for_all_clients(cost);
             headline.add_reason(Some(format!(
-                "{} is worse than {baseline}: {cost}.",
-                capitalize_generated(worst)
+                "{} {} worse than {baseline}: {cost}.",
+                capitalize_generated(worst),
+                is_or_are(worst)
             )));
         }
         Some(VariantsAnswer { headline, variant, findings })
@@ -121,12 +120,13 @@ impl<'a> Variants<'a> {
     fn answer_for_baseline(&self, standings: &Standings) -> Option<VariantsAnswer> {
         let best = standings.best();
         let of_next = standings.lead_over_next().map(|next| (next.over, &*next.cost));
-        let (variant, cost) = self.worst_against_baseline(best).or(of_next)?;
+        let (variant, cost) = self.worst_against_baseline(standings).or(of_next)?;
         let mut headline = Headline::new(format!(
-            "{}{}; {} is behind: {}{}",
+            "{}{}; {} {} behind: {}{}",
             capitalize_generated(&self.describe_best(best)),
             self.describe_stale_reads(best),
             self.names[variant],
+            is_or_are(&self.names[variant]),
             describe_for_all_clients(cost),
             sentence_end([cost].into_iter())
         ));
@@ -171,16 +171,24 @@ impl<'a> Variants<'a> {
         }
         let Advantage { over, cost, .. } =
             standings.lead_over_next().filter(|it| it.over != named)?;
-        Some(format!("The next is {}: {}.", self.names[*over], describe_for_all_clients(cost)))
+        let name = &self.names[*over];
+        Some(format!("The next {} {name}: {}.", is_or_are(name), describe_for_all_clients(cost)))
     }
 
-    /// The variant with the most important cost, of those that are not `best`.
-    fn worst_against_baseline(&self, best: &[usize]) -> Option<(usize, &'a JudgedMetric)> {
-        let others = self.judgements.iter().filter(|(variant, _)| !best.contains(variant));
+    /// Of the variants that have a cost and are not best: the one with most failures, or else the last
+    /// in the standings.
+    fn worst_against_baseline(&self, standings: &Standings) -> Option<(usize, &'a JudgedMetric)> {
+        let others = self.judgements.iter().filter(|(it, _)| !standings.best().contains(it));
         let (variants, conclusions): (Vec<_>, Vec<_>) =
             others.map(|(variant, judgement)| (*variant, Conclusion::new(&[judgement]))).unzip();
-        let worst = most_important_conclusion(&conclusions);
-        Some((*variants.get(worst)?, conclusions[worst].cost()?))
+        let cost_of = |index: usize| Some((*variants.get(index)?, conclusions[index].cost()?));
+        let largest @ (variant, cost) = cost_of(most_important_conclusion(&conclusions))?;
+        // A variant with a fault is not in the standings.
+        if cost.estimate.metric.counts_failures() || !standings.order.contains(&variant) {
+            return Some(largest);
+        }
+        let mut from_last = standings.order.iter().rev();
+        from_last.find_map(|variant| cost_of(variants.iter().position(|it| it == variant)?))
     }
 
     /// Names no winner.
@@ -240,6 +248,11 @@ impl<'a> Variants<'a> {
     }
 }
 
+/// The name of a routing begins with “reads”.
+fn is_or_are(name: &str) -> &'static str {
+    if ReadRouting::all_labels().any(|reads| reads == name) { "are" } else { "is" }
+}
+
 fn of_all_clients(metric: &Metric) -> Metric {
     match metric.clients {
         Some(_) => Metric::new(metric.statistic, metric.scope.clone()),
@@ -253,6 +266,8 @@ fn describe_for_all_clients(judged: &JudgedMetric) -> String {
     let qualifier = match judged.verdict.outcome() {
         Outcome::Undecided => "may be ",
         _ if metric.clients.is_some() && judged.verdict.bound().is_none() => "up to ",
+        // Reads that alternate between two nodes are ranked by their mean, which no table shows.
+        _ if metric.statistic == Statistic::Mean && metric.scope != Scope::All => "on average ",
         _ => return judged.describe(""),
     };
     let mut of_all = judged.clone();

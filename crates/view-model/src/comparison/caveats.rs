@@ -506,25 +506,30 @@ fn disagreeing_range(cell: &ComparisonCell) -> Option<[f64; 2]> {
     (cell.is_disturbed || high > MAX_REPEAT_RATIO * low).then_some([low, high])
 }
 
-/// Names only the first such cell. A median across groups of clients differs even between good repeats.
 fn describe_disagreeing_repeats(table: &Comparison) -> Option<String> {
-    for (row, cells) in table.cells.iter().enumerate() {
-        for (group, cell) in cells.iter().enumerate() {
-            let metric = &table.metrics[0];
-            if blends_groups(metric, Sides::new(&cell.clients, &cell.clients)) {
-                continue;
+    for part in [table].into_iter().chain(table.by_clients.as_deref()) {
+        let metric = &part.metrics[0];
+        for (row, cells) in part.cells.iter().enumerate() {
+            for (group, cell) in cells.iter().enumerate() {
+                // A median between two groups or two peaks is at either of them, by chance.
+                let clients = &table.cells[row][group].clients;
+                if blends_groups(metric, Sides::new(clients, clients))
+                    || clients.peaks_us(metric.scope.requests()).is_some()
+                {
+                    continue;
+                }
+                let Some([low, high]) = disagreeing_range(cell) else { continue };
+                return Some(format!(
+                    "The repeats of {} disagree, with {} from {} to {}.",
+                    cell_name(table.grouping, row, group),
+                    metric.name,
+                    format_number(metric, low),
+                    format_value(metric, high)
+                ));
             }
-            let Some([low, high]) = disagreeing_range(cell) else { continue };
-            return Some(format!(
-                "The repeats of {} disagree, with {} from {} to {}.",
-                cell_name(table.grouping, row, group),
-                metric.name,
-                format_number(metric, low),
-                format_value(metric, high)
-            ));
         }
     }
-    describe_disagreeing_repeats(table.by_clients.as_deref()?)
+    None
 }
 
 fn describe_stale_groups(input: HeadlineInput) -> Option<String> {

@@ -25,7 +25,9 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::import_source::UNCOUNTED_FAILURES;
 
 use self::brief::brief_blocks;
-use self::metrics::{board_metrics, detail_metrics, only_kind_of, pair_latencies};
+use self::metrics::{
+    board_metrics, detail_metrics, only_kind_of, pair_latencies, with_named_operation,
+};
 use self::tabs::time_charts;
 use super::block::new_section;
 use super::chart_blocks::TAB_CHART_HEIGHT;
@@ -135,7 +137,7 @@ struct Compared<'a> {
     shape: Shape,
     /// Whether a third run tries a routing of reads.
     has_added_routing: bool,
-    /// One for each column of the board. The whole runs decide them, so that a filter moves none.
+    /// One for each column of the board. The whole runs decide their number, so that a filter moves none.
     board_metrics: Vec<Metric>,
     labels: EndpointLabels,
 }
@@ -212,7 +214,9 @@ fn build_document(mut input: ComparisonInput) -> Document {
     let compared = Compared {
         input,
         board_metrics: subject::board_metrics(&subject, input.runs, &figures, &answer.findings)
-            .unwrap_or_else(|| board_metrics(input, &table, shape)),
+            .unwrap_or_else(|| {
+                with_named_operation(board_metrics(input, &table, shape), &answer.findings)
+            }),
         figures,
         subject,
         answer,

@@ -7,6 +7,7 @@ use fwit_analysis::experiment::format::ReportedVerdict;
 use fwit_analysis::experiment::judged::{JudgedVariant, ReportedMetric};
 use fwit_analysis::experiment::view::{ExperimentView, VariantView};
 use fwit_analysis::judgement::caveat::Cause;
+use fwit_analysis::judgement::{Metric, Scope, Statistic, Subject};
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{Percentile, RunEndReason};
 use fwit_quantities::ratio::format_ratio_short;
@@ -17,6 +18,7 @@ use super::SectionLayout::{self, Folded, Main, Titled};
 use super::block::new_section;
 use super::chart_blocks::{TAB_CHART_HEIGHT, chart_block};
 use super::client_dots::clients_block;
+use super::comparison::subject::name_of_passes;
 use super::plan_block::plan_json_block;
 use super::run::checks_summary_note;
 use super::table::{interval_column, table_row};
@@ -30,7 +32,7 @@ use crate::comparison::change::{ChangeDescription, format_value, label_of_metric
 use crate::comparison::figures::Figures;
 use crate::experiment::{
     change_cells, experiment_headline, format_e_value, format_p_value, more_pairs_hint,
-    variant_percentile_chart, variant_styles, verdict_label, with_comparison,
+    variant_percentile_chart, variant_runs, variant_styles, verdict_label, with_comparison,
 };
 use crate::number_format::{format_elapsed, format_percent};
 use crate::page::view_state::ResultTab;
@@ -394,10 +396,13 @@ fn summary_blocks(view: &ExperimentView, compared: &[ComparedVariant]) -> Vec<Bl
     if view.periods.is_empty() && view.ended.is_none() {
         blocks.push(text_block("It did not run yet: `fwit experiment FILE` runs it."));
     }
-    for variant in compared {
+    let mut variants = compared.to_vec();
+    variants.sort_by_key(|variant| Some(variant.index) != board::shown_variant(view));
+    let subject = Subject::of(&variant_runs(view));
+    for variant in variants {
         blocks
             .extend((compared.len() > 1).then(|| Block::Text(TextStyle::Heading, variant.label())));
-        blocks.push(primary_table(*variant).into_block());
+        blocks.push(primary_table(variant, &subject).into_block());
         let tests = variant.judged.primaries_by_clients().into_iter().map(|it| &it.tests);
         let undecided = tests.filter(|tests| tests.verdict == ReportedVerdict::Inconclusive);
         blocks.extend(undecided.filter_map(more_pairs_hint).map(hint_block));
@@ -419,7 +424,7 @@ fn summary_blocks(view: &ExperimentView, compared: &[ComparedVariant]) -> Vec<Bl
 }
 
 /// Each interval is drawn over its margin, all on one logarithmic scale.
-fn primary_table(variant: ComparedVariant) -> DocumentTable {
+fn primary_table(variant: ComparedVariant, subject: &Subject) -> DocumentTable {
     let variant_column = |side: usize| {
         let style = &variant.figures.styles[side];
         ColumnHeader { color: Some(style.color()), ..number_column(&style.name) }
@@ -438,8 +443,15 @@ fn primary_table(variant: ComparedVariant) -> DocumentTable {
     // A pooled tail without a verdict has no check, but it is the only figure of the tail.
     let mut metrics = variant.judged.primaries_by_clients();
     metrics.extend(variant.judged.exploratory.iter().filter(|it| it.tests.pooled));
+    if let Subject::Passes(flow) = subject {
+        let pass = Metric::new(Statistic::Percentile(0.5), Scope::Operation(flow.clone()));
+        let is_listed = metrics.iter().any(|it| *it.metric() == pass);
+        metrics.extend(
+            variant.judged.exploratory.iter().find(|it| !is_listed && *it.metric() == pass),
+        );
+    }
     let extent = plot_extent(&metrics);
-    let rows = metrics.iter().map(|metric| primary_row(variant, metric, extent));
+    let rows = metrics.iter().map(|metric| primary_row(variant, subject, metric, extent));
     DocumentTable::new(variant.label(), headers, rows.collect()).without_empty_columns()
 }
 
@@ -462,15 +474,22 @@ fn plot_extent(metrics: &[&ReportedMetric]) -> f64 {
     positions.map(f64::abs).filter(|extent| extent.is_finite()).fold(f64::MIN_POSITIVE, f64::max)
 }
 
-fn primary_row(variant: ComparedVariant, reported: &ReportedMetric, extent: f64) -> Vec<TableCell> {
+fn primary_row(
+    variant: ComparedVariant,
+    subject: &Subject,
+    reported: &ReportedMetric,
+    extent: f64,
+) -> Vec<TableCell> {
     let metric = reported.metric();
     let Sides { baseline, candidate } = variant.value_cells(reported);
     let [change, interval] = change_cells(reported);
     let plot =
         TableCell { plot: log_plot(reported, extent), ..TableCell::with_tone("", change.tone) };
     let margin_percent = (1e3 * metric.margin).round() / 10.0;
+    let of_passes = name_of_passes(subject, metric)
+        .map(|_| format!("pass {}", Metric::new(metric.statistic, Scope::All).name));
     table_row![
-        label_of_metric(metric),
+        of_passes.unwrap_or_else(|| label_of_metric(metric)),
         baseline,
         candidate,
         change,

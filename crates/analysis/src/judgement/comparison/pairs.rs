@@ -14,9 +14,15 @@ const MEDIAN: Statistic = Statistic::Percentile(0.5);
 impl<'a> Comparison<'a> {
     /// `grouping` has one row, with a group for each variant.
     pub fn of_experiment(grouping: &'a Grouping, view: &ExperimentView) -> Comparison<'a> {
+        // Of two tests of one metric, the first counts, and that is the corrected one.
         let of_all = |variant: &JudgedVariant| {
-            let own = [&variant.primaries, &variant.exploratory];
-            Vec::from_iter(own.into_iter().flatten().map(|reported| reported.judged.clone()))
+            let [primaries, exploratory] = [&variant.primaries, &variant.exploratory]
+                .map(|list| list.iter().map(|reported| &reported.judged));
+            let of_operations = variant
+                .named_in_headlines
+                .iter()
+                .filter(|it| it.estimate.metric.operation().is_some());
+            primaries.chain(of_operations).chain(exploratory).cloned().collect()
         };
         let mut comparison = Comparison::of_judged(grouping, view, &of_all);
         let cells = &mut comparison.cells[0];

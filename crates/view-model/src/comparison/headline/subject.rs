@@ -127,10 +127,12 @@ impl<'a> Passes<'a> {
         let Sides { baseline: before, candidate: after } = shares.map(format_percent);
         let mut headline = Headline::new(format!("{after} of the passes fail instead of {before}"));
         let flows = self.candidate_runs.iter().flat_map(|run| &run.file.flows);
-        let failing =
-            flows.filter(|it| it.name == self.flow).filter_map(|it| it.most_failing_step());
-        let step = failing.map(|(_, step)| step).max_by_key(|step| step.failed);
-        headline.add_reason(step.map(|step| format!("Most of them fail at “{}”.", step.op)));
+        let steps = flows.filter(|it| it.name == self.flow).flat_map(|flow| &flow.steps);
+        let failing = steps.filter(|step| step.failed > 0);
+        if let Some(step) = failing.clone().max_by_key(|step| step.failed) {
+            let extent = if failing.clone().all(|it| it.op == step.op) { "All" } else { "Most" };
+            headline.reason = format!("{extent} of them fail at “{}”.", step.op);
+        }
         Some((headline, vec![passes]))
     }
 

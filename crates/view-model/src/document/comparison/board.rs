@@ -153,7 +153,7 @@ fn bar_chart(compared: &Compared, charted: &ChartedGroups, metric: &Metric) -> B
             rows.push(BarRow { name: grouping.names[group].clone(), bars });
         }
     }
-    BarChart { title: capitalize_metric(metric), rows }
+    BarChart { title: compared.labels.apply_to(&capitalize_metric(metric)), rows }
 }
 
 fn group_bar(compared: &Compared, row: usize, group: usize, metric: &Metric) -> Bar {

@@ -3,7 +3,7 @@
 use fwit_analysis::grouping::{Grouping, RunApart, without_common_words};
 use fwit_analysis::judgement::series::find_series;
 use fwit_analysis::judgement::standings::Standings;
-use fwit_analysis::judgement::{FaultFigure, Metric, Scope, Statistic};
+use fwit_analysis::judgement::{FaultFigure, Metric, Scope, Statistic, Subject};
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
@@ -88,7 +88,11 @@ fn pair_table(compared: &Compared) -> DocumentTable {
     headers.push(number_column(if has_candidate { "change" } else { "range" }));
     headers.push(interval_column("95 % CI"));
 
-    let tail = tails_of(figures.table).next_back().cloned();
+    // With a fault, a tail only says how many requests were sent during the outage.
+    let tail = match compared.subject {
+        Subject::Outage => Some(Metric::of_fault(FaultFigure::LongestWait)),
+        _ => tails_of(figures.table).next_back().cloned(),
+    };
     let flows = compared.input.runs.iter().flat_map(|run| &run.file.flows);
     let durations =
         flows.map(|flow| Metric::new(figures.table.displayed, Scope::Operation(flow.name.clone())));
@@ -370,6 +374,7 @@ pub(super) fn ranked_groups(compared: &Compared, row: usize) -> Vec<usize> {
     let is_of_focus = |metric: &&Metric| {
         let judged = figures.judged(row, compared.answer.group, metric);
         !metric.counts_failures()
+            && metric.clients.is_none()
             && judged.is_some_and(|judged| compared.answer.findings.contains(judged))
     };
     let metric = compared.named_metrics().find(is_of_focus).unwrap_or(&compared.board_metrics[0]);

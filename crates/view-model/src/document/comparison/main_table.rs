@@ -6,7 +6,7 @@ use fwit_analysis::run::view::{OperationKind, Percentile};
 use fwit_quantities::units::capitalize;
 
 use super::brief::ranked_groups;
-use super::metrics::{operations_of, tails_of};
+use super::metrics::{board_metrics, operations_of, tails_of};
 use super::{BASELINE, CANDIDATE, Compared, ONLY_ROW, Shape};
 use crate::comparison::change::unit_label;
 use crate::comparison::figures::{Figures, error_metric};
@@ -163,7 +163,8 @@ impl<'a> PairColumns<'a> {
     fn rows_by_kind(&self, mut operations: Vec<(String, OperationKind)>) -> Vec<Vec<TableCell>> {
         let is_grouped = operations.len() != 1;
         let mut rows = Vec::new();
-        for metric in self.compared.board_metrics.iter().filter(|_| is_grouped) {
+        let Compared { input, figures, shape, .. } = self.compared;
+        for metric in board_metrics(*input, figures.table, *shape).iter().filter(|_| is_grouped) {
             let Scope::Kind(kind) = metric.scope else { continue };
             let of_kind = Vec::from_iter(operations.extract_if(.., |(_, other)| *other == kind));
             if of_kind.is_empty() {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use fwit_analysis::judgement::comparison::Comparison;
-use fwit_analysis::judgement::{Metric, Scope, Statistic};
+use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
 use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
 
@@ -83,6 +83,22 @@ pub(super) fn board_metrics(
         latencies(input.runs, input.whole_runs, input.comparison.measure, table.displayed);
     metrics.push(Metric::new(Statistic::Throughput, Scope::All));
     metrics.extend(input.whole_runs.iter().any(|run| run.total.errors() > 0).then(error_metric));
+    metrics
+}
+
+/// If the headline begins with the latency of one operation, that takes the place of the last of
+/// several latencies that it does not name.
+pub(super) fn with_named_operation(
+    mut metrics: Vec<Metric>,
+    findings: &[JudgedMetric],
+) -> Vec<Metric> {
+    let named = Vec::from_iter(findings.iter().map(|finding| &finding.estimate.metric));
+    let first = named.first().filter(|it| it.is_latency() && it.operation().is_some());
+    let spare = metrics.iter().rposition(|it| it.is_latency() && !named.contains(&it));
+    let has_several = metrics.iter().filter(|metric| metric.is_latency()).count() > 1;
+    if let (Some(first), Some(spare), true) = (first, spare, has_several) {
+        metrics[spare] = Metric::new(first.statistic, first.scope.clone());
+    }
     metrics
 }
 

@@ -56,7 +56,10 @@ pub(in crate::document) fn board_metrics(
 }
 
 /// The name of a tile or a row that is about the passes of the subject's flow.
-pub(super) fn name_of_passes(subject: &Subject, metric: &Metric) -> Option<&'static str> {
+pub(in crate::document) fn name_of_passes(
+    subject: &Subject,
+    metric: &Metric,
+) -> Option<&'static str> {
     let Subject::Passes(flow) = subject else { return None };
     (metric.operation() == Some(flow)).then_some(match metric.statistic {
         Statistic::Throughput => "Passes",

@@ -28,8 +28,9 @@ pub(super) fn experiment_board(
 ) -> Vec<BoardColumn> {
     let Some(variant) = shown_variant(view) else { return Vec::new() };
     let runs = variant_runs(view);
-    let subject = if runs.is_empty() { Subject::Operations } else { Subject::of(&runs) };
-    let findings = answer_of_subject(view, figures.table).map(|it| it.findings).unwrap_or_default();
+    let subject = Subject::of(&runs);
+    let findings = answer_of_subject(view, figures.table)
+        .map_or_else(|| view.judged.named_findings.clone(), |answer| answer.findings);
     let mut metrics = board_metrics(&subject, &runs, figures, &findings).unwrap_or_default();
     metrics.retain(|metric| metric.is_latency());
     let is_known = |metric: &Metric| figures.has_value(ONLY_ROW, variant, metric);
@@ -138,7 +139,7 @@ fn shown_metrics(
 
 /// The index of the variant that the headline names, or else of the first with the largest
 /// difference that matters.
-fn shown_variant(view: &ExperimentView) -> Option<usize> {
+pub(super) fn shown_variant(view: &ExperimentView) -> Option<usize> {
     let largest = |it: &JudgedVariant| it.primaries.iter().map(relevance).fold(0.0, f64::max);
     let variants = view.judged.variants.iter().enumerate().rev();
     let (index, _) = variants.max_by(|(_, a), (_, b)| largest(a).total_cmp(&largest(b)))?;
