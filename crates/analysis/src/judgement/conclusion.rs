@@ -336,19 +336,24 @@ impl Judgement {
 }
 
 /// Among a sweep's rows and operations, one stands out by chance. A change of a whole kind of
-/// operations, or of all, stands for it if that is at least half as large.
+/// operations, or of all, stands for it if other operations share it, or it is half as large.
 fn broaden_in_sweep<'a>(
     finding: &JudgedMetric,
     rows: &[&'a Judgement],
 ) -> Option<&'a JudgedMetric> {
     let metric = &finding.estimate.metric;
-    metric.operation().filter(|_| rows.len() > 1 && metric.is_latency())?;
-    most_important(rows.iter().flat_map(|row| row.nameable()).filter(|other| {
-        let metric = &other.estimate.metric;
-        metric.is_latency()
-            && metric.operation().is_none()
-            && other.verdict.outcome() == finding.verdict.outcome()
-            && 2.0 * other.estimate.size() >= finding.estimate.size()
+    let op = metric.operation().filter(|_| rows.len() > 1 && metric.is_latency())?;
+    let alike = || {
+        rows.iter().flat_map(|row| row.nameable()).filter(|other| {
+            other.estimate.metric.is_latency()
+                && other.verdict.outcome() == finding.verdict.outcome()
+        })
+    };
+    let is_shared =
+        alike().any(|other| other.estimate.metric.operation().is_some_and(|other| other != op));
+    most_important(alike().filter(|other| {
+        other.estimate.metric.operation().is_none()
+            && (is_shared || 2.0 * other.estimate.size() >= finding.estimate.size())
     }))
 }
 
