@@ -458,9 +458,10 @@ fn a_comparison_names_each_file_that_is_cut_off() {
     let folder = TempDir::new().unwrap();
     let samples = |label| jmeter_samples(&[label]);
     write(&folder, "whole.jtl", &samples("Login"));
-    for (name, label) in [("first.jtl", "Search"), ("second.jtl", "Order")] {
-        let text = samples(label);
-        write(&folder, name, &text[..text.trim_end().rfind('\n').unwrap() + 6]);
+    for (name, rows) in [("first.jtl", 50), ("second.jtl", 55)] {
+        let text = samples("Login");
+        let end_of_rows = text.match_indices('\n').nth(rows).unwrap().0;
+        write(&folder, name, &text[..end_of_rows + 6]);
     }
     let text = compare(&folder, "").replace("\n  ", " ");
     assert!(text.contains("In “first” and “second”: The file is cut off"), "{text}");
