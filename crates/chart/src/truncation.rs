@@ -66,10 +66,7 @@ pub(crate) fn truncate_distinctly<'a>(
 }
 
 /// The names without the words that all begin with, if `fit` says that the whole ones are too wide.
-pub(crate) fn drop_common_start<'a>(
-    names: Vec<&'a str>,
-    fit: impl Fn(&[&str]) -> bool,
-) -> Vec<&'a str> {
+pub(crate) fn drop_common_start(names: Vec<&str>, fit: impl Fn(&[&str]) -> bool) -> Vec<&str> {
     let [first, others @ ..] = &names[..] else { return names };
     let starts = others.iter().map(|other| first_differing_word(first, other).unwrap_or_default());
     match starts.min().filter(|start| !fit(&names) && names.iter().all(|it| it.len() > *start)) {

@@ -3,6 +3,7 @@
 mod card;
 pub mod copies;
 pub mod edit;
+mod experiment_card;
 mod file_name;
 pub mod groups;
 pub mod key_figure;

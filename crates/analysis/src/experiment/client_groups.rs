@@ -93,7 +93,7 @@ impl GroupsOfVariants {
         let mut pooled = self.pooled.clone();
         for estimate in of_groups.metrics.iter().map(|judged| &judged.estimate) {
             for (clients, us) in pooled.iter_mut().zip(estimate.values) {
-                clients.state_median(&estimate.metric, Some(us));
+                estimate.metric.state_median_in(clients, Some(us));
             }
         }
         let clients = pooled.as_ref();

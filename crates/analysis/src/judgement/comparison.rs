@@ -226,7 +226,7 @@ impl<'a> Comparison<'a> {
         let cells = self.cells.iter_mut().flatten();
         for (cell, of_groups) in cells.zip(by_clients.cells.iter().flatten()) {
             for (metric, value) in by_clients.metrics.iter().zip(&of_groups.metrics) {
-                cell.clients.state_median(metric, value.typical);
+                metric.state_median_in(&mut cell.clients, value.typical);
             }
         }
         self.by_clients = Some(Box::new(by_clients));

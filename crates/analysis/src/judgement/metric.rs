@@ -8,10 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use super::failures::{are_most_requests, has_mostly_failed};
 use super::statistic::{FaultFigure, Scope, Statistic, ValueLimit};
-use super::subject::main_fault;
 use crate::run::client_groups::{ClientGroup, ClientGroups, Requests, Spread};
 use crate::run::columns::{BetterDirection, StatColumn, ValueUnit};
-use crate::run::fault_phases::PhaseFigure;
+use crate::run::fault_phases::{FaultPhases, PhaseFigure};
 use crate::run::view::{
     CapacityFinding, Measure, OperationKind, Percentile, PercentileVisibility, RunFile, RunView,
     StatsRow,
@@ -213,6 +212,15 @@ impl Metric {
         matches!(self.statistic, Statistic::Share(_) | Statistic::Failures)
     }
 
+    /// Gives the groups the value that a table has, if this is the median of one of them.
+    pub(crate) fn state_median_in(&self, groups: &mut ClientGroups, us: Option<f64>) {
+        if let (Some(group), Some(us)) = (&self.clients, us)
+            && self.statistic == Statistic::Percentile(0.5)
+        {
+            groups.state_median(group, self.scope.clone(), us);
+        }
+    }
+
     pub fn is_higher_better(&self) -> bool {
         matches!(
             self.statistic,
@@ -365,4 +373,9 @@ fn capacity_of(run: &RunView) -> Option<RunValue> {
 
 pub(super) fn latency_step_us(file: &RunFile) -> Option<f64> {
     file.environment.get(LATENCY_STEP_US)?.parse().ok()
+}
+
+/// The fault with the longest outage, or else the first.
+fn main_fault(run: &RunView) -> Option<&FaultPhases> {
+    run.faults.iter().rev().max_by_key(|fault| fault.outage.map(|outage| outage.duration()))
 }

@@ -2,7 +2,6 @@
 
 use super::metric::Metric;
 use super::statistic::{FaultFigure, Scope, Statistic};
-use crate::run::fault_phases::FaultPhases;
 use crate::run::flows::{has_only_flows, leading_flow};
 use crate::run::view::{RunView, TimelineEventKind};
 
@@ -65,9 +64,4 @@ fn common_flow(runs: &[&RunView]) -> Option<String> {
             && run.file.flows.iter().any(|own| own.name == flow.name)
     };
     runs.iter().all(has_flow).then(|| flow.name.clone())
-}
-
-/// The fault with the longest outage, or else the first.
-pub(super) fn main_fault(run: &RunView) -> Option<&FaultPhases> {
-    run.faults.iter().rev().max_by_key(|fault| fault.outage.map(|outage| outage.duration()))
 }

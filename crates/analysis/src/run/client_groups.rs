@@ -18,7 +18,7 @@ pub use self::sample::{LatencySample, Median, MissingSpread, Requests, Spread};
 pub(super) use self::sample::{has_unlike_operations, list_operations};
 use super::outages::find_outages;
 use super::selection::RunSelection;
-use crate::judgement::{Metric, Scope, Statistic};
+use crate::judgement::Scope;
 
 /// What a link says if only the medians of its home nodes are exact.
 pub(super) const OMITTED_TAILS_LABEL: &str = "details of latencies by home node";
@@ -295,14 +295,9 @@ impl ClientGroups {
         medians
     }
 
-    /// Makes headlines and tiles show the value that a table has, if the metric is a group's median.
-    pub(crate) fn state_median(&mut self, metric: &Metric, us: Option<f64>) {
-        if let (Some(group), Some(us)) = (&metric.clients, us)
-            && metric.statistic == Statistic::Percentile(0.5)
-        {
-            let (homes, scope) = (group.homes.clone(), metric.scope.clone());
-            self.stated_medians.push(StatedMedian { homes, scope, us });
-        }
+    /// Makes headlines and tiles show the median that a table has for the group.
+    pub(crate) fn state_median(&mut self, group: &ClientGroup, scope: Scope, us: f64) {
+        self.stated_medians.push(StatedMedian { homes: group.homes.clone(), scope, us });
     }
 
     fn median_us(&self, group: &ClientGroup, requests: Requests) -> Option<f64> {

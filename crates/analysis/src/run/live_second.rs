@@ -6,8 +6,7 @@ use fwit_stats::descriptive::upper_median;
 use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize};
 
-use super::client_groups::Requests;
-use super::time_buckets::ChartedGroup;
+use super::client_groups::{ClientGroup, Requests};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct LiveSecond {
@@ -79,10 +78,15 @@ impl LiveSecond {
 
     /// The middle one of its home nodes' medians, which are alike. A second is reported before the
     /// groups are known, so it can't have their own medians.
-    pub fn median_of_group_us(&self, charted: &ChartedGroup, file: &RunFile) -> Option<f64> {
+    pub fn median_of_group_us(
+        &self,
+        group: &ClientGroup,
+        kind: Option<OperationKind>,
+        file: &RunFile,
+    ) -> Option<f64> {
         let homes = file.nodes.iter().zip(&self.by_home);
-        let own = homes.filter(|(node, _)| charted.group.homes.contains(&node.name));
-        upper_median(own.filter_map(|(_, medians)| medians.of_kind_us(charted.kind)))
+        let own = homes.filter(|(node, _)| group.homes.contains(&node.name));
+        upper_median(own.filter_map(|(_, medians)| medians.of_kind_us(kind)))
     }
 
     /// `None` if no pass ended.

@@ -149,8 +149,9 @@ impl LiveCharts<'_> {
             }));
         }
         for (index, charted) in groups.iter().enumerate() {
-            let (line, _) =
-                self.series("", &|second| second.live.median_of_group_us(charted, &self.run?.file));
+            let (line, _) = self.series("", &|second| {
+                second.live.median_of_group_us(&charted.group, charted.kind, &self.run?.file)
+            });
             let place = format!("on {}", charted.group.place);
             let label =
                 if line.label.is_empty() { place } else { format!("{}, {place}", line.label) };
