@@ -135,7 +135,9 @@ fn runs_are_named_by_their_files_and_two_sweeps_are_repeats_only_on_request() {
     assert!(text.starts_with("before → after "), "{text}");
     let sweep = format!("{load} --vary requests=5,6 --repeat 2 -o sweep");
     run(&folder, &sweep);
-    let first = fs::read_dir(folder.path().join("sweep")).unwrap().next().unwrap().unwrap().path();
+    // The listing of the folder then begins with a run of the second sweep.
+    let files = fs::read_dir(folder.path().join("sweep")).unwrap();
+    let first = files.map(|file| file.unwrap().path()).min().unwrap();
     fs::rename(&first, first.with_file_name("renamed.json")).unwrap();
     let text = run(&folder, "compare sweep");
     assert!(text.contains("2 repeats each") && !text.contains("renamed"), "{text}");

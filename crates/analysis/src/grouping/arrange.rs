@@ -175,6 +175,9 @@ fn order_groups(by: &Dimension) -> Vec<usize> {
     if let Some(numbers) = by.numbers.as_ref().filter(|_| !by.kind.is_label()) {
         first_runs.sort_by(|a, b| numbers[*a].total_cmp(&numbers[*b]));
     }
+    if by.numbers_sweeps() {
+        first_runs.sort_by_key(|run| &by.values[*run]);
+    }
     let names = Vec::from_iter(first_runs.iter().map(|run| by.phrases[*run].clone()));
     order_of_names(&names).into_iter().map(|index| first_runs[index]).collect()
 }

@@ -89,6 +89,11 @@ impl Dimension {
         [CLIENTS, RATE].contains(&self.name.as_str())
     }
 
+    /// Whether its values are sweeps, which are numbered by their starts.
+    pub(super) fn numbers_sweeps(&self) -> bool {
+        self.name == SWEEP && self.kind == DimensionKind::Name
+    }
+
     /// Whether it is the path that the requests were sent to.
     pub fn is_request_path(&self) -> bool {
         self.name == PATH
