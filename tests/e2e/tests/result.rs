@@ -4,9 +4,12 @@
 use std::process::Command;
 
 use fwit_analysis::run::select::{RunSelection, build_selection_view};
-use fwit_analysis::run::view::RunView;
+use fwit_analysis::run::view::{Measure, RunView};
 use fwit_e2e::{Browser, PageServer, PythonEnv, npm};
-use fwit_export::{ExportFormat, ExportSelection, export_run};
+use fwit_export::{
+    ExportFormat, ExportSelection, embed_files_in_report, export_run, pack_file_for_report,
+    render_html_report,
+};
 use fwit_plan::plan::{preset_plan, serialization};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
@@ -94,20 +97,28 @@ fn selection_and_all_exports_match_native_output() {
         browser.eval(&format!("{label}.click();"), &[]).unwrap();
         browser.wait_for(&format!("saved.length === {}", i + 1), RUN_TIMEOUT).unwrap();
         let text = browser.eval(&format!("return await saved[{i}].text();"), &[]).unwrap();
-        let expected_export =
+        let mut expected_export =
             export_run(export_format, &file, &view, &ExportSelection::default()).unwrap();
+        if export_format == ExportFormat::HtmlReport {
+            expected_export.text = report_of_shown_latency(&file, &view);
+        }
         println!("{}: {} bytes", expected_export.name, expected_export.text.len());
         // The page's report also has the state of its view.
-        let without_view = |text: &str| {
-            Vec::from_iter(text.lines().filter(|line| !line.starts_with("<meta name=\"fwit-")))
-                .join("\n")
-        };
-        assert!(
-            without_view(text.as_str().unwrap()) == without_view(&expected_export.text),
-            "{item}"
-        );
+        let mut lines =
+            text.as_str().unwrap().lines().filter(|line| !line.starts_with("<meta name=\"fwit-"));
+        for expected in expected_export.text.lines() {
+            assert_eq!(lines.next(), Some(expected), "{item}");
+        }
+        assert_eq!(lines.next(), None, "{item}");
     }
     assert_hdrhistogram_libraries_agree(&file, &view);
+}
+
+/// The page's report has the kind of latency that is shown, and the CLI's has all of them.
+fn report_of_shown_latency(file: &RunFile, view: &RunView) -> String {
+    let filters = RunFilters { measure: Some(Measure::Cluster), ..RunFilters::default() };
+    let packed = pack_file_for_report(&fwit_plan::json::to_compact_string(file));
+    embed_files_in_report(&render_html_report(&run_document(view, filters)), &[packed])
 }
 
 /// The HdrHistogram libraries from PyPI and npm read the run's counts from the log, and the one
