@@ -8,7 +8,8 @@ const LATENCY_FLAGS: [&str; 5] =
 /// Each is slow enough that even a weak browser on the same machine shows its effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DemoLatency {
-    /// Reads are costly, so the leader serves far fewer requests if it gets them all.
+    /// Reads are costly, so the leader serves far fewer requests if it gets them all. Some
+    /// reads from followers are stale.
     SaturatedLeader,
     DistantLeader,
     /// One node serves 25 requests/s.
@@ -57,7 +58,9 @@ impl DemoLatency {
             )
         });
         let service_times: &[&str] = match self {
-            DemoLatency::SaturatedLeader => &["--read-ms=50", "--write-ms=40", "--hop-ms=5"],
+            DemoLatency::SaturatedLeader => {
+                &["--read-ms=50", "--write-ms=40", "--hop-ms=5", "--lag-ms=100"]
+            }
             DemoLatency::BusyLeader => &["--read-ms=40", "--write-ms=40"],
             DemoLatency::DistantLeader | DemoLatency::SetByUser => &[],
         };

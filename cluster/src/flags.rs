@@ -173,6 +173,9 @@ pub struct ClusterFlags {
     /// One-way delay between two nodes, in milliseconds.
     #[arg(long, default_value = "0", value_parser = parse_millis)]
     pub hop_ms: f64,
+    /// How far the local reads of followers lag behind the writes, in milliseconds.
+    #[arg(long, default_value = "0", value_parser = parse_millis)]
+    pub lag_ms: f64,
     /// Round-trip time between a client and each node, in milliseconds: `a,b,c`. Half of it passes
     /// before the node gets the request, half after its response. Missing values are 0.
     #[arg(long, value_delimiter = ',', value_parser = parse_millis)]
@@ -312,6 +315,7 @@ impl ClusterFlags {
             format!("--rate={}", self.rate),
             format!("--event-rate={}", self.event_rate),
             format!("--hop-ms={}", self.hop_ms),
+            format!("--lag-ms={}", self.lag_ms),
             format!("--read-ms={}", self.read_ms),
             format!("--write-ms={}", self.write_ms),
             format!("--redirect-ms={}", self.redirect_ms),

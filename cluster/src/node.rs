@@ -9,7 +9,7 @@ use axum::http::HeaderValue;
 use openraft::{BasicNode, Config, SnapshotPolicy};
 use tokio::sync::watch;
 
-use crate::flags::{ClusterFlags, NodeFlags, duration_from_millis};
+use crate::flags::{ClusterFlags, FollowerReadMode, NodeFlags, duration_from_millis};
 use crate::metrics::NodeMetrics;
 use crate::raft::batch::CommandSubmitter;
 use crate::raft::leader::{LeadershipView, spawn_leadership_watcher};
@@ -112,7 +112,10 @@ impl ClusterNode {
         let log_path = folder.join("log.redb");
         let log = LogStore::open(&log_path)
             .with_context(|| format!("cannot open {}", log_path.display()))?;
-        let machine = StateMachine::open(&folder)?;
+        // The other kinds of reads promise the newest value.
+        let lag_ms = if cluster.reads == FollowerReadMode::Local { cluster.lag_ms } else { 0.0 };
+        let machine =
+            StateMachine::open(&folder)?.with_read_lag(flags.id, duration_from_millis(lag_ms));
 
         let timer = PreciseTimer::start()?;
         let addresses =

@@ -8,6 +8,7 @@ pub mod batch;
 pub mod leader;
 pub mod log;
 pub mod network;
+mod read_lag;
 pub mod state;
 pub mod state_machine;
 

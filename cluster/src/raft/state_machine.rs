@@ -4,7 +4,8 @@
 
 use std::io::{self, Cursor, Write};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::{Arc, Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::time::{Duration, Instant};
 
 use openraft::storage::{RaftStateMachine, Snapshot};
 use openraft::{
@@ -14,6 +15,7 @@ use openraft::{
 use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
 
+use super::read_lag::ReadLag;
 use super::state::{ReplicatedState, WriteCommand};
 use super::{BatchOutcomes, NodeId, TypeConfig};
 
@@ -62,6 +64,8 @@ pub(crate) struct StateMachine {
     data: Arc<RwLock<AppliedStateWithBacklogSize>>,
     snapshot_file: SnapshotFile,
     events: broadcast::Sender<PublishedEvent>,
+    /// With the ID of this node. It is locked only while `data` is.
+    read_lag: Option<(NodeId, Arc<Mutex<ReadLag<ReplicatedState>>>)>,
 }
 
 impl StateMachine {
@@ -77,7 +81,13 @@ impl StateMachine {
         };
         let (events, _) = broadcast::channel(MAX_SUBSCRIBER_LAG_EVENTS);
         let inner = AppliedStateWithBacklogSize { applied, backlog: LogBacklogSize::default() };
-        Ok(Self { data: Arc::new(RwLock::new(inner)), snapshot_file, events })
+        Ok(Self { data: Arc::new(RwLock::new(inner)), snapshot_file, events, read_lag: None })
+    }
+
+    /// While the node `id` follows, its reads see the state of `lag` ago.
+    pub fn with_read_lag(self, id: NodeId, lag: Duration) -> Self {
+        let read_lag = (!lag.is_zero()).then(|| (id, Arc::new(Mutex::new(ReadLag::new(lag)))));
+        Self { read_lag, ..self }
     }
 
     /// The events that this node applies from now on.
@@ -93,7 +103,10 @@ impl StateMachine {
     /// Reads from the state without copying it. `read_state` must be fast, because writes wait for
     /// it.
     pub fn with_state<T>(&self, read_state: impl FnOnce(&ReplicatedState) -> T) -> T {
-        read_state(&self.read_lock().applied.state)
+        let data = self.read_lock();
+        let lag = self.read_lag.as_ref().and_then(|(_, lag)| lag.lock().ok());
+        let earlier = lag.as_ref().and_then(|lag| lag.visible_state(Instant::now()));
+        read_state(earlier.unwrap_or(&data.applied.state))
     }
 
     /// What a restart would have to replay without a new snapshot.
@@ -116,6 +129,12 @@ impl StateMachine {
         inner: &mut AppliedStateWithBacklogSize,
         entry: Entry<TypeConfig>,
     ) -> BatchOutcomes {
+        if let Some((id, lag)) = &self.read_lag
+            && let Ok(mut lag) = lag.lock()
+        {
+            let is_leading = entry.log_id.leader_id.node_id == *id;
+            lag.record_change(&inner.applied.state, is_leading, Instant::now());
+        }
         inner.applied.last = Some(entry.log_id);
         inner.backlog.entries += 1;
         match entry.payload {
