@@ -25,6 +25,13 @@ pub fn replace_hash(hash: &str) {
     }
 }
 
+/// Like [`navigate_to_hash`], without a `hashchange` event.
+pub fn push_hash(hash: &str) {
+    if let Some(history) = window().and_then(|w| w.history().ok()) {
+        let _ = history.push_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(hash));
+    }
+}
+
 /// False in a tab that a link has opened.
 pub fn can_go_back() -> bool {
     window().and_then(|w| w.history().ok()?.length().ok()) > Some(1)

@@ -8,7 +8,7 @@ use fwit_chart::viewport::Viewport;
 use fwit_view_model::charts::explorer::explore;
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::document::{
-    BoardColumn, ChartSync, Document, Headline, MetricTile, caveats_line,
+    BoardColumn, ChartPanel, ChartSync, Document, Headline, MetricTile, caveats_line,
 };
 use fwit_view_model::page::view_state::EnlargedView;
 use fwit_view_model::tone::ColorTone;
@@ -69,16 +69,54 @@ pub fn draw_first_screen(
     let board_height =
         TILES_HEIGHT + charts.map(|scene| scene.height + LINE_GAP).fold(0.0, f64::max);
 
-    let background = Scene::new(ChartSize::new(WIDTH, top + board_height + MARGIN));
+    let clusters =
+        draw_clusters(document, &painter).filter(|_| enlarged.is_none()).unwrap_or_default();
+    let clusters_top = top + board_height + COLUMN_PADDING;
+    let bottom =
+        clusters.iter().map(|scene| clusters_top + scene.height).fold(top + board_height, f64::max);
+
+    let background = Scene::new(ChartSize::new(WIDTH, bottom + MARGIN));
     painter.paint_opaque(&sheet, &background, PIXEL_RATIO);
     for line in &lines {
         write_line(&pen, line)?;
     }
     paint_board(&pen, &scratch, &columns, top, board_height)?;
+    for (index, scene) in clusters.iter().enumerate() {
+        paint_scene(&pen, &scratch, scene, MARGIN + scene.width * index as f64, clusters_top)?;
+    }
     Ok(sheet.canvas().clone())
 }
 
-/// Each chart is painted on `scratch` first, because painting a scene clears its canvas.
+/// The pictures of the cluster, to be placed side by side. `None` if one is missing.
+fn draw_clusters(document: &Document, painter: &CanvasPainter) -> Option<Vec<Scene>> {
+    let panels = document.cluster_panels();
+    let width = (WIDTH - 2.0 * MARGIN) / panels.len() as f64;
+    let measure = |text: &str, size| painter.measure_text_width(text, size);
+    let draw = |panel: &ChartPanel| {
+        let chart = panel.chart.as_ref().ok()?.as_ref()?;
+        Some(chart.draw(&Viewport::default(), ChartSize::new(width, panel.height), &measure).scene)
+    };
+    panels.iter().map(draw).collect()
+}
+
+/// It is painted on `scratch` first, because painting a scene clears its canvas.
+fn paint_scene(
+    pen: &Pen<'_>,
+    scratch: &CanvasSurface,
+    scene: &Scene,
+    x: f64,
+    y: f64,
+) -> Result<(), JsValue> {
+    pen.painter.paint(scratch, scene, PIXEL_RATIO);
+    pen.context.draw_image_with_html_canvas_element_and_dw_and_dh(
+        scratch.canvas(),
+        x,
+        y,
+        scene.width,
+        scene.height,
+    )
+}
+
 fn paint_board(
     pen: &Pen<'_>,
     scratch: &CanvasSurface,
@@ -93,14 +131,7 @@ fn paint_board(
         let x = left + COLUMN_PADDING;
         write_tiles(pen, &column.tiles, x, top, left + column.width)?;
         if let Some(scene) = &column.chart {
-            pen.painter.paint(scratch, scene, PIXEL_RATIO);
-            pen.context.draw_image_with_html_canvas_element_and_dw_and_dh(
-                scratch.canvas(),
-                x,
-                top + TILES_HEIGHT,
-                scene.width,
-                scene.height,
-            )?;
+            paint_scene(pen, scratch, scene, x, top + TILES_HEIGHT)?;
         }
         left += column.width;
     }

@@ -246,6 +246,10 @@ impl PageActions {
             Ok(()) => {
                 self.library.delete_checkpoint(id).await;
                 let route = item.route();
+                let is_idle = !self.engine.status.read_untracked().is_busy();
+                if is_idle && self.route.get_untracked() == Route::Live {
+                    self.route.replace_route(route.clone());
+                }
                 let show = Callback::new(move |()| navigate_to(&route));
                 self.notices.show_info(
                     labels::recovered_run_message(&item.summary_card()),

@@ -2,7 +2,10 @@
 
 use fwit_view_model::comparison::compared_runs::ComparedRuns;
 use fwit_view_model::page::route::{PlanPrefill, Route, TrendQuery};
+use fwit_view_model::page::simulated_example::ExampleSettings;
 use leptos::prelude::*;
+
+use super::load_times::LoadTimes;
 
 use super::actions::PageActions;
 use super::components::{FilePicker, Icon, IconName, ManualLink};
@@ -195,6 +198,7 @@ fn current_view_title() -> Memo<String> {
     Memo::new(move |_| match route.get() {
         Route::Plan(_) => "New run".to_string(),
         Route::Live | Route::Watch => "Run in progress".to_string(),
+        Route::Simulation(_) => "Simulated example".to_string(),
         Route::Published => "Published results".to_string(),
         Route::Library(_) => "Runs".to_string(),
         Route::Result(id) | Route::Experiment(Some(id)) => library
@@ -230,10 +234,13 @@ fn sync_title_theme_and_status(view_title: Memo<String>) {
         );
         prefs::set_preference("theme", theme);
     });
+    let actions = expect_context::<PageActions>();
     let title = Memo::new(move |_| {
         let view_title = view_title.get();
-        let running = engine.status.with(EngineStatus::is_busy);
-        if running { format!("▶ {view_title} · fwit") } else { format!("{view_title} · fwit") }
+        if !engine.status.with(EngineStatus::is_busy) {
+            return format!("{view_title} · fwit");
+        }
+        format!("▶ {} % · {view_title} · fwit", LoadTimes::current(actions).permille_done() / 10)
     });
     Effect::new(move |_| document::set_title(&title.get()));
 }
@@ -244,6 +251,7 @@ fn without_tracked_parameters(route: Route) -> Route {
         Route::Library(_) => Route::LIBRARY,
         Route::Compare(_) => Route::Compare(ComparedRuns::default()),
         Route::Trend(_) => Route::Trend(TrendQuery::default()),
+        Route::Simulation(_) => Route::Simulation(ExampleSettings::default()),
         other => other,
     }
 }

@@ -7,6 +7,7 @@ mod run_list;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
+use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::{MAX_VARIANTS, experiment_from_plans};
 use fwit_analysis::grouping::{GroupRow, Grouping, GroupingChoice};
 use fwit_analysis::judgement::comparison::Comparison;
@@ -17,6 +18,7 @@ use fwit_analysis::run::operation_aliases::{
 };
 use fwit_analysis::run::select::{ComparedPart, RunSelection};
 use fwit_analysis::run::view::{Measure, RunView};
+use fwit_page_forms::load::LoadDraft;
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource, RunStyle};
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::document::html::render_keys;
@@ -40,7 +42,7 @@ use super::blocks::DocumentInteraction;
 use super::browser_remedy::browser_remedy_button;
 use super::chart::HiddenSeries;
 use super::components::{DropdownMenu, ExportSubmenu, MenuItem, Popover, render_button};
-use super::experiment::RepeatToConfirmButton;
+use super::experiment::RepeatDialog;
 use super::filter_bar::FilterBar;
 use super::frame::{DocumentSource, FrameParts, render_frame};
 use super::intervals::{
@@ -186,15 +188,16 @@ fn ComparisonBody(
     let model = ComparisonModel::new(runs.clone(), styles, grouping, filters);
     let ComparisonModel { filtered, is_partial, measure, styles, grouping, intervals, .. } = model;
     // Set whenever the document is built.
-    let is_limited_by_browser = RwSignal::new(false);
+    let remedy = RwSignal::new(RemedyPlace::None);
     let source = Callback::new(move |tabs| {
         let document = model.build_document(tabs);
-        if is_limited_by_browser.get_untracked() != document.is_limited_by_browser {
-            is_limited_by_browser.set(document.is_limited_by_browser);
+        if remedy.get_untracked() != RemedyPlace::of(&document) {
+            remedy.set(RemedyPlace::of(&document));
         }
         document
     });
-    let control = move |control| render_control(model, control, is_limited_by_browser);
+    let repeat = RepeatDialog::new(experiment_of(&runs, model.names));
+    let control = move |control| render_control(model, control, remedy, repeat);
     let interaction = DocumentInteraction {
         control: Some(Callback::new(control)),
         cursor: Some(filters.cursor),
@@ -209,10 +212,15 @@ fn ComparisonBody(
     let grouping_menu = (runs.len() > 2).then(|| grouping_menu(grouping));
     let comparison = Some(LinkedComparison { styles, grouping });
     let link = RunLink { runs, filters, measure: measure.into(), comparison };
-    let actions = render_actions(model, link, source, is_limited_by_browser);
-    let filter_bar = view! { <FilterBar filters options>{grouping_menu}</FilterBar> {render_run_links(styles)}
+    let actions = render_actions(model, link, source, remedy, repeat);
+    let filter_bar = view! { <FilterBar filters options>{grouping_menu}</FilterBar>
     {computation_status(filtered, intervals)} };
-    let parts = FrameParts { keys: Some(().into_any()), actions, filters: filter_bar.into_any() };
+    let parts = FrameParts {
+        lead: None,
+        keys: Some(().into_any()),
+        actions,
+        filters: filter_bar.into_any(),
+    };
     view! {
         <div
             class="dashboard"
@@ -226,15 +234,42 @@ fn ComparisonBody(
     }
 }
 
+/// Where the page offers to repeat runs that the browser has slowed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RemedyPlace {
+    None,
+    Caveat(Cause),
+    /// The caveat has become the reason below the headline.
+    Actions,
+}
+
+impl RemedyPlace {
+    fn of(document: &Document) -> RemedyPlace {
+        let has_caveat = |cause| document.caveats.line(cause).is_some();
+        match document.is_limited_by_browser {
+            _ if has_caveat(Cause::Browser) => RemedyPlace::Caveat(Cause::Browser),
+            true if has_caveat(Cause::ClientDelay) => RemedyPlace::Caveat(Cause::ClientDelay),
+            true => RemedyPlace::Actions,
+            false => RemedyPlace::None,
+        }
+    }
+}
+
 fn render_control(
     model: ComparisonModel,
     control: PageControl,
-    is_limited_by_browser: RwSignal<bool>,
+    remedy: RwSignal<RemedyPlace>,
+    repeat: RepeatDialog,
 ) -> AnyView {
     match control {
-        // If the browser has limited the runs, the remedy is among the actions instead.
-        PageControl::Remedy(Cause::Browser) if !is_limited_by_browser.get_untracked() => {
-            render_remedy(model, "button-link lighter-load")
+        PageControl::Remedy(Cause::SingleRuns)
+            if model.grouping.read_untracked().is_by_single_run =>
+        {
+            repeat.render_button()
+        }
+        PageControl::Remedy(cause) => {
+            let is_here = move || remedy.get() == RemedyPlace::Caveat(cause);
+            (move || is_here().then(|| render_remedy(model, "button-link lighter-load"))).into_any()
         }
         PageControl::PairOperations => operation_pairing_menus(&model.whole.get_value()),
         _ => ().into_any(),
@@ -517,17 +552,20 @@ fn render_actions(
     model: ComparisonModel,
     link: RunLink,
     source: DocumentSource,
-    is_limited_by_browser: RwSignal<bool>,
+    remedy: RwSignal<RemedyPlace>,
+    repeat: RepeatDialog,
 ) -> AnyView {
-    let ComparisonModel { whole, names, choice, grouping, .. } = model;
+    let ComparisonModel { whole, choice, grouping, .. } = model;
     let csv = Callback::new(move |()| untrack(|| model.groups_csv()));
     let is_row_of_sweep = move || !choice.read().row.is_empty();
     view! {
         <ComparisonActions link source csv>
             {move || (is_row_of_sweep() && location::can_go_back()).then(all_rows_button)}
-            {move || is_limited_by_browser.get().then(|| render_remedy(model, "button"))}
+            {move || (remedy.get() == RemedyPlace::Actions).then(|| render_remedy(model, "button"))}
             {reads_from_followers_button(whole.get_value())}
-            {move || grouping.read().is_by_single_run.then(|| repeat_button(&whole.read_value(), names))}
+            {other_loads_button(whole.get_value())}
+            {move || grouping.read().is_by_single_run.then(|| run_again_button(&whole.read_value(), repeat))}
+            {repeat.render_dialog()}
         </ComparisonActions>
     }
     .into_any()
@@ -601,32 +639,26 @@ fn reads_from_followers_button(runs: OpenedComparisonRuns) -> Option<AnyView> {
     Some(button.into_any())
 }
 
-/// The latest run of one test can run again. Different settings can become an experiment.
-fn repeat_button(runs: &OpenedComparisonRuns, names: Memo<Vec<String>>) -> AnyView {
+/// `None` unless the runs compare routings at one load.
+fn other_loads_button(runs: OpenedComparisonRuns) -> Option<AnyView> {
+    let (plan, load) = LoadDraft::for_other_loads(&run_views(&runs))?;
     let actions = expect_context::<PageActions>();
-    let experiment = repeat_as_experiment_button(runs, names);
+    let open = move || actions.edit_follow_up(&runs, &plan, load.clone());
+    Some(render_button("button", "Try at other loads", open).into_any())
+}
+
+/// The latest run of one test can run again. Different settings become an experiment instead.
+fn run_again_button(runs: &OpenedComparisonRuns, repeat: RepeatDialog) -> Option<AnyView> {
+    let actions = expect_context::<PageActions>();
     let have_one_name =
         runs.windows(2).all(|pair| pair[0].view.file.name == pair[1].view.file.name);
     let latest = runs.iter().max_by_key(|run| &run.view.file.started_at).cloned();
-    let latest = latest
-        .filter(|run| run.view.file.source.is_none() && (have_one_name || experiment.is_none()));
-    let again = latest.map(|run| {
+    let run = latest
+        .filter(|run| run.view.file.source.is_none() && (have_one_name || !repeat.is_offered()))?;
+    Some(
         render_button("button", "Run again", move || actions.run_again(vec![run.clone()]))
-    });
-    (experiment, again).into_any()
-}
-
-/// With more runs, each row of the table opens its own.
-fn render_run_links(styles: Memo<Vec<RunStyle>>) -> Option<AnyView> {
-    const MAX_LINKED_RUNS: usize = 3;
-    let route = expect_context::<CurrentRoute>();
-    let runs = Some(untrack(|| route.compared_runs()).locations())
-        .filter(|runs| runs.len() <= MAX_LINKED_RUNS)?;
-    let links = runs.into_iter().enumerate().map(|(index, (id, source))| {
-        let name = move || styles.read().get(index).map(|style| style.name.clone());
-        view! { <a href=route_of_run(&id, &source).to_string()>{name}</a> }
-    });
-    Some(view! { <p class="run-links">"Open" {links.collect_view()}</p> }.into_any())
+            .into_any(),
+    )
 }
 
 fn route_of_run(id: &str, source: &RunSource) -> Route {
@@ -637,17 +669,17 @@ fn route_of_run(id: &str, source: &RunSource) -> Route {
 }
 
 /// `None` if the plan of a run is unknown, or if fwit does not control their difference.
-fn repeat_as_experiment_button(
+fn experiment_of(
     runs: &OpenedComparisonRuns,
     names: Memo<Vec<String>>,
-) -> Option<impl IntoView + use<>> {
+) -> Option<Callback<(), Option<ExperimentFile>>> {
     let plans = plans_of(&run_views(runs)).filter(|_| runs.len() <= MAX_VARIANTS)?;
     let test_id = expect_context::<RunLibrary>().test_id_of(&runs.last()?.view.file);
     let experiment = Callback::new(move |()| {
         let named = Vec::from_iter(names.get_untracked().into_iter().zip(plans.clone()));
         Some(experiment_from_plans(&named)?.in_test(test_id.clone()))
     });
-    experiment.run(()).map(|_| view! { <RepeatToConfirmButton experiment /> })
+    experiment.run(()).map(|_| experiment)
 }
 
 /// Errors of the filter and the confidence intervals, and the progress of the latter.

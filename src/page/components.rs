@@ -55,7 +55,8 @@ pub fn Popover(class: &'static str, summary: AnyView, children: Children) -> imp
             prop:open=move || open.get()
             on:toggle:target=move |event| open.set(event.target().open())
             on:keydown=move |event| {
-                if event.key() == "Escape" {
+                if event.key() == "Escape" && open.get_untracked() {
+                    event.prevent_default();
                     close();
                 }
             }

@@ -94,7 +94,7 @@ fn ExperimentResultBody(opened: Arc<OpenedExperiment>) -> impl IntoView {
         DocumentInteraction { control: Some(control), ..DocumentInteraction::default() };
     let switch = percentile_switch(filters.percentile, tested_percentiles(&opened.view));
     let actions = view! { <ExperimentActions opened source /> }.into_any();
-    let parts = FrameParts { keys: None, actions, filters: switch.into_any() };
+    let parts = FrameParts { lead: None, keys: None, actions, filters: switch.into_any() };
     view! { <article class="frame result experiment">{render_frame(source, filters, interaction, parts)}</article> }
 }
 
@@ -286,33 +286,55 @@ impl PairsOffer {
     }
 }
 
-/// `experiment` alternates between the settings of compared runs.
-#[component]
-pub fn RepeatToConfirmButton(experiment: Callback<(), Option<ExperimentFile>>) -> impl IntoView {
-    let actions = expect_context::<PageActions>();
-    let dialog = NodeRef::<leptos::html::Dialog>::new();
-    let is_open = RwSignal::new(false);
-    let open = move |_| {
-        let Some(file) = experiment.run(()) else { return };
-        actions.set_up_experiment(&file);
-        is_open.set(true);
-        request_animation_frame(|| dialog::show_modal_dialog("repeat"));
-    };
-    // Questions before the start appear outside of the dialog.
-    let close =
-        Callback::new(move |()| dialog.get_untracked().iter().for_each(|dialog| dialog.close()));
-    view! {
-        <button type="button" class="button" on:click=open>"Repeat to confirm"</button>
-        <dialog id="repeat" class="dialog repeat" aria-label="Repeat to confirm" node_ref=dialog on:close=move |_: web_sys::Event| is_open.set(false)>
-            <Show when=move || is_open.get()>
-                <div class="row">
-                    <h2>"Repeat to confirm"</h2>
-                    <span class="spacer"></span>
-                    <button type="button" class="button-quiet" on:click=move |_| close.run(())>"Close"</button>
-                </div>
-                <p class="hint">"Runs these settings in turn. Differences within the margins do not matter."</p>
-                <ExperimentSetup shows_text=false on_start=close />
-            </Show>
-        </dialog>
+/// **Repeat to confirm**. Its button is in a menu, so its dialog has another place.
+#[derive(Clone, Copy)]
+pub struct RepeatDialog {
+    /// It alternates between the settings of compared runs. `None` if they can't be repeated so.
+    experiment: Option<Callback<(), Option<ExperimentFile>>>,
+    is_open: RwSignal<bool>,
+}
+
+impl RepeatDialog {
+    pub fn new(experiment: Option<Callback<(), Option<ExperimentFile>>>) -> RepeatDialog {
+        RepeatDialog { experiment, is_open: RwSignal::new(false) }
+    }
+
+    pub fn is_offered(self) -> bool {
+        self.experiment.is_some()
+    }
+
+    pub fn render_button(self) -> AnyView {
+        let Some(experiment) = self.experiment else { return ().into_any() };
+        let actions = expect_context::<PageActions>();
+        let open = move |_| {
+            let Some(file) = experiment.run(()) else { return };
+            actions.set_up_experiment(&file);
+            self.is_open.set(true);
+            request_animation_frame(|| dialog::show_modal_dialog("repeat"));
+        };
+        view! { <button type="button" class="menu-item remedy" on:click=open>"Repeat to confirm"</button> }.into_any()
+    }
+
+    pub fn render_dialog(self) -> AnyView {
+        let is_open = self.is_open;
+        let dialog = NodeRef::<leptos::html::Dialog>::new();
+        // Questions before the start appear outside of the dialog.
+        let close = Callback::new(move |()| {
+            dialog.get_untracked().iter().for_each(|dialog| dialog.close())
+        });
+        view! {
+            <dialog id="repeat" class="dialog repeat" aria-label="Repeat to confirm" node_ref=dialog on:close=move |_: web_sys::Event| is_open.set(false)>
+                <Show when=move || is_open.get()>
+                    <div class="row">
+                        <h2>"Repeat to confirm"</h2>
+                        <span class="spacer"></span>
+                        <button type="button" class="button-quiet" on:click=move |_| close.run(())>"Close"</button>
+                    </div>
+                    <p class="hint">"Runs these settings in turn. Differences within the margins do not matter."</p>
+                    <ExperimentSetup shows_text=false on_start=close />
+                </Show>
+            </dialog>
+        }
+        .into_any()
     }
 }

@@ -20,7 +20,6 @@ use crate::browser::focus;
 pub fn FilterBar(
     filters: ResultFilters,
     options: FilterOptions,
-    #[prop(optional)] is_disabled: bool,
     children: Children,
 ) -> impl IntoView {
     let FilterOptions {
@@ -58,7 +57,7 @@ pub fn FilterBar(
         filters.measure.set(Measure::Cluster);
     };
     view! {
-        <div class="filter-bar" role="group" aria-label="Filter" inert=is_disabled>
+        <div class="filter-bar" role="group" aria-label="Filter">
             {children()}
             {operation_menu(filters, kinds, operations, endpoints)}
             {percentile_switch(filters.percentile, percentiles)}

@@ -12,14 +12,15 @@ use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 
 use super::blocks::{DocumentInteraction, render_blocks};
-use super::board::{pick_button_id, render_board};
+use super::board::{enlarge_button_id, pick_button_id, render_board};
 use super::components::{Popover, StatisticalMethodLink};
 use super::memo::memo_without_eq;
 use super::printing::watch_printing;
 use super::select_menu::select_menu;
 use super::stage::render_stage;
 use super::state::ResultFilters;
-use crate::browser::focus::focus_when_rendered;
+use crate::browser::dialog;
+use crate::browser::focus::{focus_when_rendered, is_typing};
 use crate::browser::frame_scheduler::FrameScheduler;
 use crate::browser::listener::EventListener;
 
@@ -32,6 +33,8 @@ pub struct FrameParts {
     pub keys: Option<AnyView>,
     pub actions: AnyView,
     pub filters: AnyView,
+    /// Above the board.
+    pub lead: Option<AnyView>,
 }
 
 /// The children of an element with the class `frame`. Only the open tab is built, except for
@@ -58,6 +61,7 @@ pub fn render_frame(
         filters.enlarged.set(Some(EnlargedView { column, ..EnlargedView::default() }));
         focus_when_rendered(&pick_button_id(column));
     });
+    leave_details_on_escape(filters);
     let actions = NodeRef::new();
     measure_needed_height(actions, document, filters);
     view! {
@@ -65,6 +69,7 @@ pub fn render_frame(
         {render_headline(document)}
         <div class="acts" node_ref=actions>{parts.actions}</div>
         <div class="filter-row">{parts.filters} {render_fault_menu(document, filters.fault)} {render_caveats(document, interaction)}</div>
+        {parts.lead}
         {move || match is_enlarged.get() {
             true => render_stage(document, filters.enlarged, interaction),
             false => render_board(document, interaction, enlarge),
@@ -72,6 +77,24 @@ pub fn render_frame(
         {render_tabs(document, filters, is_printing, interaction)}
     }
     .into_any()
+}
+
+/// Escape closes the enlarged chart, or else ends the zoom, unless a control has used the key.
+fn leave_details_on_escape(filters: ResultFilters) {
+    let listener = window_event_listener(leptos::ev::keydown, move |event| {
+        let is_used = event.default_prevented() || is_typing() || dialog::has_open_dialog();
+        if event.key() != "Escape" || is_used {
+            return;
+        }
+        match filters.enlarged.get_untracked() {
+            Some(view) => {
+                focus_when_rendered(&enlarge_button_id(view.column));
+                filters.enlarged.set(None);
+            }
+            None => filters.time_range.maybe_update(|range| range.take().is_some()),
+        }
+    });
+    on_cleanup(move || listener.remove());
 }
 
 /// With the context before it, and the reason after it.

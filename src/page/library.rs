@@ -77,7 +77,7 @@ pub fn LibraryView() -> impl IntoView {
             <StorageWarnings />
             <Show when=move || count.get().is_some() fallback=|| view! { <p class="busy">"Reading the library…"</p> }>
                 <Show when=move || count.get() != Some(0) fallback=|| view! { <EmptyLibraryMessage /> }>
-                    <div class="row library-tools"><LibrarySearchBar search /><BulkActionBar visible_ids /></div>
+                    <div class="row library-tools"><LibrarySearchBar search /><table::SortMenu /><BulkActionBar visible_ids /></div>
                     <Show when=move || !visible_ids.read().is_empty() fallback=|| view! { <NoSearchResults /> }>
                         <LibraryTable entries visible_ids labelling />
                     </Show>

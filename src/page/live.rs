@@ -10,9 +10,10 @@ use fwit_plan::plan::serialization::to_plan_file;
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::document::Block;
 use fwit_view_model::document::comparison::sweep_charts_block;
-use fwit_view_model::document::live::{LiveInput, live_document, style_rerun};
+use fwit_view_model::document::live::{
+    LiveInput, leads_with_cluster, live_document, style_planned_pair, style_rerun,
+};
 use fwit_view_model::number_format;
-use fwit_view_model::page::filter_options::{FilterOptions, MAIN_PERCENTILES};
 use fwit_view_model::page::view_state::ResultTab;
 use fwit_view_model::run::messages;
 use fwit_view_model::run::simulated::{self, SimulationProgress};
@@ -23,9 +24,10 @@ use super::actions::PageActions;
 use super::blocks::DocumentInteraction;
 use super::compare::group_runs;
 use super::components::{Icon, IconName, render_error_list};
-use super::filter_bar::FilterBar;
 use super::frame::{FrameParts, render_frame};
+use super::live_cluster::LiveCluster;
 use super::live_controls::{LiveControls, ManualSteps};
+use super::load_times::LoadTimes;
 use super::memo::memo_without_eq;
 use super::state::{EngineClient, EngineStatus, PlanFormState, ResultFilters};
 
@@ -184,6 +186,15 @@ fn watch_baseline(actions: PageActions) -> Memo<Option<(Arc<OpenedRun>, Vec<RunS
     })
 }
 
+/// The styles of both runs, while the first of two is in progress.
+fn style_first_of_pair(actions: PageActions) -> Option<Vec<RunStyle>> {
+    let sweep = actions.sweep.read();
+    let [first, second] = &sweep.as_ref().filter(|it| it.finished_count() == 0)?.planned[..] else {
+        return None;
+    };
+    Some(style_planned_pair([first, second].map(|run| to_plan_file(&run.plan))))
+}
+
 /// `findings` are those of a sweep or an experiment so far.
 pub fn render_live_frame(
     engine: EngineClient,
@@ -196,24 +207,31 @@ pub fn render_live_frame(
     let baseline = watch_baseline(actions);
     let is_alone =
         actions.sweep.read_untracked().is_none() && engine.experiment.read_untracked().is_none();
-    let is_cluster = plan.as_ref().is_some_and(|plan| plan.cluster.nodes.len() > 1);
     let view_state = ResultFilters::unset();
-    view_state.tab.set(if is_alone && is_cluster { ResultTab::Nodes } else { ResultTab::Summary });
-    let last_two = Memo::new(move |before: Option<&[LiveSnapshot; 2]>| {
-        [before.map(|[_, last]| last.clone()).unwrap_or_default(), engine.live.get()]
+    let has_picture = Memo::new(move |_| {
+        engine.plan.read().as_ref().map(to_plan_file).as_ref().is_some_and(leads_with_cluster)
+    });
+    let has_several_nodes = plan.as_ref().is_some_and(|plan| plan.cluster.nodes.len() > 1);
+    if is_alone && has_several_nodes && !has_picture.get_untracked() {
+        view_state.tab.set(ResultTab::Nodes);
+    }
+    let pair = Memo::new(move |_| style_first_of_pair(actions));
+    let style = Memo::new(move |_| match (&*baseline.read(), pair.get()) {
+        (Some((_, styles)), _) => styles[1].clone(),
+        (None, Some(pair)) => pair[0].clone(),
+        (None, None) => style.get(),
     });
     let source = Callback::new(move |tabs| {
-        let [previous, live] = &*last_two.read();
+        let (live, style, pair) = (engine.live.read(), style.read(), pair.read());
         let total_s =
             engine.plan.read().as_ref().map_or(0.0, |plan| plan.load.total_duration().as_secs());
         let seconds = engine.history.read();
         let baseline = baseline.read();
-        let style = baseline.as_ref().map_or_else(|| style.get(), |(_, styles)| styles[1].clone());
         let findings = findings.read();
         live_document(
             LiveInput {
-                live,
-                previous,
+                live: &live,
+                next: pair.as_ref().map(|pair| &pair[1]),
                 seconds: &seconds,
                 total_s,
                 style: &style,
@@ -223,19 +241,17 @@ pub fn render_live_frame(
             tabs,
         )
     });
-    // The filters wait for the result, in the place that they will have there.
-    let options = FilterOptions {
-        operations: vec!["…".into()],
-        percentiles: MAIN_PERCENTILES.into(),
-        ..FilterOptions::default()
-    };
-    let filters = view! {
-        <FilterBar filters=ResultFilters::unset() options is_disabled=true>""</FilterBar>
-        {(is_alone && !engine.is_simulated()).then(|| view! { <LiveControls engine /> })}
-    };
+    let controls = (is_alone && !engine.is_simulated()).then(|| view! { <LiveControls engine /> });
+    let is_compared = Signal::derive(move || !is_alone || baseline.read().is_some());
+    let picture = view! { <Show when=move || has_picture.get()><LiveCluster engine style is_compared /></Show> };
     let interaction =
         DocumentInteraction { cursor: Some(RwSignal::new(None)), ..DocumentInteraction::default() };
-    let parts = FrameParts { keys: None, actions: progress, filters: filters.into_any() };
+    let parts = FrameParts {
+        keys: None,
+        actions: progress,
+        filters: controls.into_any(),
+        lead: Some(picture.into_any()),
+    };
     view! {
         <UnresponsiveWorkerWarning engine />
         <ManualSteps engine />
@@ -275,7 +291,7 @@ fn RunProgressBar(engine: EngineClient) -> impl IntoView {
     let label = move || match (actions.sweep.read().as_ref(), phase.get()) {
         _ if stopping.get() => "stopping".into(),
         (Some(sweep), _) => {
-            format!("Run {} of {}", sweep.finished_runs().len() + 1, sweep.planned.len())
+            format!("Run {} of {}", sweep.finished_count() + 1, sweep.planned.len())
         }
         (None, LiveRunPhase::Warmup | LiveRunPhase::Measuring) => String::new(),
         (None, phase) => {
@@ -283,45 +299,37 @@ fn RunProgressBar(engine: EngineClient) -> impl IntoView {
         }
     };
     let is_simulated = engine.is_simulated();
-    // In a simulated experiment, do not show the remaining time of a single period: it says little
-    // about the total.
-    let is_experiment = engine.experiment.with_untracked(Option::is_some);
     let time_left = Memo::new(move |_| {
-        engine.live.with(|live| match (is_simulated, is_experiment) {
-            (true, true) => String::new(),
-            (true, false) => describe_simulation_time_left(live, engine.elapsed_s()),
-            (false, _) => describe_time_left(live),
-        })
+        let times = LoadTimes::current(actions);
+        match is_simulated {
+            true => describe_simulation_time_left(times, engine.elapsed_s()),
+            false => describe_time_left(&engine.live.read(), times),
+        }
     });
-    let progress_permille = Memo::new(move |_| {
-        engine.live.with(|l| {
-            (1_000 * l.elapsed_us.min(l.total_us)).checked_div(l.total_us).unwrap_or(0) as u32
-        })
-    });
+    let progress_permille = Memo::new(move |_| LoadTimes::current(actions).permille_done());
     // For screen readers: a message that changes after each tenth of the run.
     let announcement = Memo::new(move |_| engine.live.with(messages::accessible_progress_message));
     let label = view! { <span class="progress-phase" data-phase=move || phase_attribute(phase.get())>{label}</span> };
     render_progress(engine, label.into_any(), progress_permille, time_left, announcement)
 }
 
-fn describe_simulation_time_left(live: &LiveSnapshot, wall_time_s: f64) -> String {
-    let progress =
-        SimulationProgress { elapsed_us: live.elapsed_us, total_us: live.total_us, wall_time_s };
+/// `wall_time_s` is that of the current run.
+fn describe_simulation_time_left(times: LoadTimes, wall_time_s: f64) -> String {
+    let total_us = times.in_run_us.saturating_add(times.remaining_us);
+    let progress = SimulationProgress { elapsed_us: times.in_run_us, total_us, wall_time_s };
     simulated::describe_time_remaining(progress).unwrap_or_default()
 }
 
-fn describe_time_left(live: &LiveSnapshot) -> String {
-    if let Some(progress) = &live.progress {
-        return progress.clone();
-    }
-    match live.phase {
-        LiveRunPhase::Starting => String::new(),
-        LiveRunPhase::Warmup | LiveRunPhase::Measuring => {
-            let left_us = live.total_us.saturating_sub(live.elapsed_us);
-            format!("{} left", number_format::format_stopwatch_time(left_us))
-        }
-        LiveRunPhase::Draining if live.view.file.plan.verify => "up to two minutes left".into(),
-        LiveRunPhase::Draining => "a few seconds left".into(),
+/// One timer covers all runs.
+fn describe_time_left(live: &LiveSnapshot, times: LoadTimes) -> String {
+    let is_between_runs = times.remaining_us > 0 && times.elapsed_us > 0;
+    match (&live.progress, live.phase) {
+        (Some(progress), _) if !is_between_runs => progress.clone(),
+        (None, LiveRunPhase::Draining) if !is_between_runs => match live.view.file.plan.verify {
+            true => "up to two minutes left".into(),
+            false => "a few seconds left".into(),
+        },
+        _ => format!("{} left", number_format::format_stopwatch_time(times.remaining_us)),
     }
 }
 

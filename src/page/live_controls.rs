@@ -1,5 +1,6 @@
 //! The popover with the controls of a run in progress. The run records each use of them.
 
+use fwit_analysis::run::view::LiveRunPhase;
 use fwit_engine::load::controls::RunControl;
 use fwit_plan::plan::duration::parse_duration_to_seconds;
 use fwit_plan::plan::{LoadModel, NativeFaults, Plan};
@@ -116,7 +117,27 @@ fn RunNoteForm(engine: EngineClient) -> impl IntoView {
 }
 
 /// How long a fault lasts unless the user chooses otherwise.
-const DEFAULT_FAULT_S: u32 = 5;
+pub(super) const DEFAULT_FAULT_S: u32 = 5;
+
+/// The first fault that works at any of the run's nodes, and can be undone. Tracks the run.
+pub(super) fn reversible_fault(engine: EngineClient) -> Option<String> {
+    let plan = engine.plan.read();
+    let plan = plan
+        .as_ref()
+        .filter(|plan| plan.cluster.sim.is_none() && engine.experiment.read().is_none())?;
+    let is_offered = engine.live.with(|live| {
+        !live.lacks_faults && matches!(live.phase, LiveRunPhase::Warmup | LiveRunPhase::Measuring)
+    });
+    let own = plan
+        .cluster
+        .protocol
+        .faults()
+        .iter()
+        .filter(|it| is_offered && it.has_undo() && !it.at_leader);
+    let commands =
+        native_fault_commands(engine, plan).into_iter().filter(|(_, has_undo)| *has_undo);
+    own.map(|fault| fault.name.clone()).chain(commands.map(|(name, _)| name)).next()
+}
 
 /// A button that injects the protocol's first reversible fault into the leader for a short time.
 #[component]
@@ -138,7 +159,7 @@ fn LeaderFaultButton(engine: EngineClient) -> impl IntoView {
 }
 
 /// A double click injects one fault.
-fn is_repeated_click(event: &leptos::ev::MouseEvent) -> bool {
+pub(super) fn is_repeated_click(event: &leptos::ev::MouseEvent) -> bool {
     event.detail() > 1
 }
 

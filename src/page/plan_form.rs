@@ -13,12 +13,10 @@ mod step_list;
 mod step_row;
 mod trial;
 
-use fwit_analysis::sweep::plan_sweep;
-use fwit_page_forms::load::{PlannedLoad, count_changed_settings, plan_capacity_search};
+use fwit_page_forms::load::plan_capacity_search;
 use fwit_page_forms::node_list::NodeLabel;
 use fwit_page_forms::target::has_requests;
 use fwit_page_forms::undo::Direction;
-use fwit_plan::plan::settings::Setting;
 use fwit_plan::plan::{
     CLOSED_MODEL, OPEN_MODEL, PLAN_PRESETS, Plan, PlanDraft, SECTION_KEYS, SECTION_LOAD,
     SECTION_LOAD_MODEL, SIM_PRESETS, preset_plan, serialization,
@@ -28,7 +26,8 @@ use fwit_quantities::units::Micros;
 use fwit_view_model::page::plan_form::{
     apply_preset, control_id, has_leader, matches_preset, simulated_cluster_preset_name,
 };
-use fwit_view_model::page::route::PlanPrefill;
+use fwit_view_model::page::route::{PlanPrefill, Route};
+use fwit_view_model::page::simulated_example::ExampleSettings;
 use fwit_view_model::run::{browser, messages};
 use fwit_worker_protocol::{ExportK6Script, TextPurpose};
 use leptos::prelude::*;
@@ -43,7 +42,7 @@ use super::actions::{PageActions, RunOptions};
 use super::components::{DropdownMenu, FilePicker, MenuItem, render_button};
 use super::state::{
     BOX_FIELD, BoxStatus, ConnectionCheckState, EngineClient, NoticeQueue, PlanFormState,
-    TrialState,
+    TrialState, navigate_to,
 };
 use crate::browser::click_guard::after_click;
 use crate::browser::{dialog, files, focus, location};
@@ -82,11 +81,11 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
     on_cleanup(move || key_listener.remove());
     let pending = expect_context::<PageActions>().pending_baseline;
     let baseline = Memo::new(move |_| starter.baseline.read().describe());
-    let is_demo = move || {
+    let is_demo = Memo::new(move |_| {
         let slow = form.slow_demo_node.get();
         let draft = form.draft.read();
         has_leader(&draft) && draft.nodes.iter().any(|node| Some(&node.url) == slow.as_ref())
-    };
+    });
     let lead = move || {
         match baseline.get() {
         Some(baseline) => view! {
@@ -94,7 +93,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
             <button type="button" class="button-link" on:click=move |_| pending.set(Some(Vec::new()))>"Don't compare"</button>
         }
         .into_any(),
-        None if is_demo() => "In this demo, the nodes are slowed on purpose. Should clients stick to the leader?".into_any(),
+        None if is_demo.get() => "In this demo, the nodes are slowed on purpose. Should clients stick to the leader, which takes the writes?".into_any(),
         None => "Measure the latency and throughput of an API or a cluster.".into_any(),
     }
     };
@@ -123,7 +122,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
             </form>
             <nodes::ConnectionCheckReport />
             <Show when=move || !has_own_requests(form)><trial::TrialSummary in_rows=Vec::new().into() /></Show>
-            {move || (!has_list.get()).then(Examples)}
+            {move || (!has_list.get() && !is_demo.get()).then(Examples)}
         </div>
     }
 }
@@ -221,7 +220,7 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
                 {nodes}
                 <Show when=has_token><li data-tone="good"><b>"Token"</b>" kept in memory, never saved"</li></Show>
             </ul>
-            <ProtocolMenu form />
+            <Show when=move || !has_list.get()><ProtocolMenu form /></Show>
             {move || has_test.get().then(|| render_button("button-quiet", "New test", begin_new_test))}
             {[Direction::Undo, Direction::Redo].map(|direction| render_undo_button(form, direction))}
         </div>
@@ -234,7 +233,7 @@ fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoV
                 {move || target.notes.get().into_iter().map(|note| view! { <p class="hint">{note}</p> }).collect_view()}
             </div>
             <Show when=move || asks_for_key.get()><ApiKeyField drafts=own_drafts(form) /></Show>
-            <Show when=move || shows_requests.get()><StepList />{move || has_list.get().then(AddBox)}<HttpApiInputs draft=form.draft /></Show>
+            <Show when=move || shows_requests.get()><StepList />{move || has_list.get().then(AddBox)}</Show>
         </div>
     }
 }
@@ -346,15 +345,12 @@ fn TextBox(form: PlanFormState) -> impl IntoView {
 /// More settings: all fields that are not on the first screen.
 #[component]
 fn MoreSettings(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl IntoView {
-    let changed = move || match form.draft.with(count_changed_settings) {
-        0 => String::new(),
-        count => format!(" ({count} changed)"),
-    };
     view! {
         <details class="menu more">
-            <summary>"More settings"{changed}</summary>
+            <summary>"More settings"</summary>
             <div class="more-body">
                 <PlanActions />
+                <Show when=move || form.has_list()><ProtocolMenu form /></Show>
                 <fieldset><legend>"Run"</legend>{render_section_fields(form, SECTION_LOAD)}</fieldset>
                 <NodeSettings form asks_for_key />
                 <Show when=move || !has_own_requests(form)><PresetButtons form /></Show>
@@ -596,9 +592,12 @@ static EXAMPLES: [Example; 3] = [
         ],
     },
     Example {
-        question: "At what load does stickiness stop paying?",
-        cluster: "busy leader",
-        start: start_example_sweep,
+        question: "When does stickiness pay? Explore it with sliders.",
+        cluster: "saturated leader",
+        start: |_, _| {
+            navigate_to(&Route::Simulation(ExampleSettings::default()));
+            Ok(())
+        },
         lines: [
             ("series-2", "0,36 25,36 50,33 75,24 100,2"),
             ("series-1", "0,38 25,38 50,38 75,37 100,38"),
@@ -619,22 +618,6 @@ fn start_without_and_with_stickiness(actions: PageActions, mut sticky: Plan) -> 
     sticky.load.duration = Micros::from_secs(60.0);
     let sticky = sticky.with_generated_name_if_unnamed();
     actions.run_both_and_compare(sticky.clone().with_stickiness_toggled(), sticky, None)
-}
-
-fn start_example_sweep(actions: PageActions, mut plan: Plan) -> Result<(), String> {
-    plan.name = "Busy leader".into();
-    plan.load.warmup = Micros::from_secs(1.0);
-    plan.load.duration = Micros::from_secs(10.0);
-    actions.start_load(
-        PlannedLoad::Sweep(plan_sweep(
-            &plan,
-            None,
-            &[Setting::new("clients", "3,6,12,24,48"), Setting::new("sticky", "false,true")],
-            3,
-            1,
-        )?),
-        RunOptions::default(),
-    )
 }
 
 #[component]

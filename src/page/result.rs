@@ -153,6 +153,7 @@ fn RunResultBody(run: Arc<OpenedRun>) -> impl IntoView {
     };
     let options = FilterOptions::for_run(&run.read_value().view);
     let parts = FrameParts {
+        lead: None,
         keys: Some(view! { <EditableRunName run=run.get_value() /> }.into_any()),
         actions: view! { <RunActionButtons run=run.get_value() source /> }.into_any(),
         filters: view! { <FilterBar filters options>""</FilterBar> }.into_any(),

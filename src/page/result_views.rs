@@ -13,6 +13,7 @@ use super::live::LiveView;
 use super::published::PublishedView;
 use super::result::{LinkEncodedRunView, RunResultView};
 use super::result_code::ResultCode;
+use super::simulated_example::SimulatedExampleView;
 use super::state::RunLibrary;
 use super::trend::TrendView;
 use super::watch::WatchView;
@@ -39,6 +40,7 @@ fn render_route(route: Route) -> AnyView {
     match route {
         Route::Plan(_) => ().into_any(),
         Route::Published => view! { <PublishedView /> }.into_any(),
+        Route::Simulation(_) => view! { <SimulatedExampleView /> }.into_any(),
         Route::Live => view! { <LiveView /> }.into_any(),
         Route::Watch => view! { <WatchView /> }.into_any(),
         Route::Library(_) => view! { <LibraryView /> }.into_any(),

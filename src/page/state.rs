@@ -22,6 +22,7 @@ mod plan_form;
 mod published_urls;
 mod result_filters;
 mod theme;
+mod view_address;
 mod without_worker;
 
 pub use self::analysis::{ComparisonHandle, ComparisonUpdate};

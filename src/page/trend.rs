@@ -95,7 +95,7 @@ fn TrendFrame(trend: Memo<RunTrend>, query: Memo<TrendQuery>) -> impl IntoView {
         <RadioSwitch name="spread" legend="Spacing of runs" labels chosen on_choice />
     };
     let actions = view! { <ShareButton source name="trend" is_primary=true /> }.into_any();
-    let parts = FrameParts { keys: None, actions, filters: switches.into_any() };
+    let parts = FrameParts { lead: None, keys: None, actions, filters: switches.into_any() };
     let interaction =
         DocumentInteraction { open_run: Some(open_run), ..DocumentInteraction::default() };
     view! { <article class="frame trend">{render_frame(source, filters, interaction, parts)}</article> }

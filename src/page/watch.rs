@@ -51,7 +51,8 @@ fn WatchedRunView(watched: Signal<RemoteProgressWithHistory>, is_over: bool) -> 
     };
     let source = Callback::new(move |tabs| watch_document(&watched.read(), is_over, tabs));
     let actions = view! { <div class="progress"><progress max="1000" prop:value=permille aria-label="Progress"></progress></div> };
-    let parts = FrameParts { keys: None, actions: actions.into_any(), filters: ().into_any() };
+    let parts =
+        FrameParts { lead: None, keys: None, actions: actions.into_any(), filters: ().into_any() };
     let frame = render_frame(
         source,
         super::state::ResultFilters::unset(),

@@ -49,14 +49,32 @@ pub fn plan_sweep(
     repeats: u32,
     order_seed: u64,
 ) -> Result<Vec<SweepRun>, String> {
+    repeat_round(plan_round(plan, duration, varied)?, repeats, order_seed)
+}
+
+/// One run for each combination of the values.
+pub fn plan_round(
+    plan: &Plan,
+    duration: Option<&Setting>,
+    varied: &[Setting],
+) -> Result<Vec<SweepRun>, String> {
     let mut round = Vec::new();
-    let mut runs = Vec::new();
     for (combination, settings) in combinations(varied)?.into_iter().enumerate() {
         let mut changed =
             apply_settings(plan, &Vec::from_iter(duration.into_iter().chain(&settings).cloned()))?;
         changed.name = name_with_settings(&changed, &settings);
         round.push(SweepRun { plan: changed, settings, combination });
     }
+    Ok(round)
+}
+
+/// See [`plan_sweep`].
+pub fn repeat_round(
+    mut round: Vec<SweepRun>,
+    repeats: u32,
+    order_seed: u64,
+) -> Result<Vec<SweepRun>, String> {
+    let mut runs = Vec::new();
     if round.len().saturating_mul(repeats as usize) > MAX_SWEEP_RUNS {
         return Err(too_many_runs());
     }

@@ -296,6 +296,8 @@ pub enum TextSize {
     Strong,
     /// A key figure, in bold.
     Large,
+    /// The key figure of a picture that fills the window, in bold.
+    Huge,
 }
 
 impl TextSize {
@@ -305,11 +307,12 @@ impl TextSize {
             Self::Small => 12.0,
             Self::Normal | Self::Strong => 13.0,
             Self::Large => 20.0,
+            Self::Huge => 30.0,
         }
     }
 
     pub const fn font_weight(self) -> u16 {
-        if matches!(self, Self::Strong | Self::Large) { 600 } else { 400 }
+        if matches!(self, Self::Strong | Self::Large | Self::Huge) { 600 } else { 400 }
     }
 }
 

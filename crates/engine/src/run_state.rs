@@ -284,6 +284,11 @@ impl RoutingState {
         }
     }
 
+    /// Whether a request to it has failed since its last status.
+    pub fn is_down(&self, node: u16) -> bool {
+        self.node_health.is_down(node)
+    }
+
     pub fn node_name(&self, node: u16) -> String {
         let topology = self.topology.borrow();
         topology.nodes.get(usize::from(node)).map_or_else(String::new, |node| node.name.clone())

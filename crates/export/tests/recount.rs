@@ -2,6 +2,7 @@
 //! number.
 
 mod client_groups;
+mod cluster;
 pub mod comparisons;
 pub mod formats;
 mod groups;

@@ -20,7 +20,7 @@ pub(crate) fn node_addresses(draft: &PlanDraft) -> Vec<BaseUrl> {
     addresses
 }
 
-/// `api.example`, `10.0.0.1:8080`, `127.0.0.1 (ports 7101, 7102)`.
+/// `api.example`, `10.0.0.1:8080`, or `127.0.0.1` for several of its ports.
 pub(crate) fn describe_hosts(plan: &Plan) -> String {
     let nodes = Vec::from_iter(plan.cluster.nodes.iter().map(|node| node.url.clone()));
     let mut hosts = Vec::<(String, Vec<BaseUrl>)>::new();
@@ -32,12 +32,8 @@ pub(crate) fn describe_hosts(plan: &Plan) -> String {
         }
     }
     let describe = |(host, urls): (String, Vec<BaseUrl>)| {
-        let mut ports = Vec::from_iter(urls.iter().map(|url| url.port().to_string()));
-        ports.dedup();
-        match ports.len() {
-            1 => host_and_port(&urls[0]),
-            _ => format!("{host} (ports {})", ports.join(", ")),
-        }
+        let has_one_port = urls.iter().all(|url| url.port() == urls[0].port());
+        if has_one_port { host_and_port(&urls[0]) } else { host }
     };
     join_with_and(&Vec::from_iter(hosts.into_iter().map(describe)))
 }

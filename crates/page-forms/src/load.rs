@@ -2,23 +2,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_analysis::sweep::{MAX_SWEEP_RUNS, SweepRun, plan_sweep, total_duration};
+use fwit_analysis::run::view::{OperationKind, RunView};
+use fwit_analysis::sweep::{MAX_SWEEP_RUNS, SweepRun, plan_round, repeat_round, total_duration};
 use fwit_engine::load::capacity::{
     CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEARCH_DURATION,
 };
-use fwit_plan::plan::settings::Setting;
+use fwit_plan::plan::settings::{Setting, change_plan};
 use fwit_plan::plan::{
-    DataFileEntry, Plan, PlanDraft, PlanField, SECTION_KEYS, SECTION_LOAD, SECTION_LOAD_MODEL,
-    fields_in_section, preset_plan, validate_plan,
+    DataFileEntry, LoadModel, Plan, PlanDraft, PlanField, ReadRouting, validate_plan,
 };
-use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_quantities::units::{format_planned_duration, format_three_significant_digits};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::membership::SweepMembership;
-use fwit_view_model::page::plan_form::{
-    DISABLE_STICKINESS_FIELD, automatic_plan_name, has_leader, select_protocol,
-};
-use fwit_view_model::run::browser::with_default_browser_load;
+use fwit_view_model::page::plan_form::{DISABLE_STICKINESS_FIELD, has_leader};
+use fwit_view_model::run::browser::plans_of;
+use fwit_view_model::run::read_routing::checking_stale_reads;
+use fwit_view_model::run::routing::differ_in_routing;
 use serde::{Deserialize, Serialize};
 
 use crate::sentence::{describe_size, describe_traffic};
@@ -41,6 +40,9 @@ pub struct LoadDraft {
     levels: String,
     pub repeats: String,
     pub compares_stickiness: bool,
+    /// Each adds a variant whose reads go there.
+    #[serde(default)]
+    pub read_routings: Vec<ReadRouting>,
     pub limit: String,
     pub max_rate: String,
 }
@@ -52,6 +54,7 @@ impl Default for LoadDraft {
             levels: String::new(),
             repeats: "3".into(),
             compares_stickiness: false,
+            read_routings: Vec::new(),
             limit: DEFAULT_CAPACITY_LIMIT.into(),
             max_rate: String::new(),
         }
@@ -82,14 +85,56 @@ impl LoadDraft {
         let repeats = sweep.runs.checked_div(sweep.combinations)?;
         let is_steady = levels.len() == 1 && repeats == 1;
         let stickiness = |run: &&RunFile| run.plan.disable_leader_stickiness;
+        let routings = Vec::from_iter(plans.iter().map(|plan| plan.switches.read_from));
+        // The form's plan is the highest one without an added routing.
+        let own = routings.iter().rposition(Option::is_none).unwrap_or(plans.len() - 1);
+        let mut read_routings = Vec::from(ReadRouting::ALL);
+        read_routings.retain(|it| routings.contains(&Some(*it)) && routings[own] != Some(*it));
         let draft = LoadDraft {
+            read_routings,
             kind: if is_steady { LoadKind::Steady } else { LoadKind::Sweep },
             levels: levels.join(", "),
             repeats: if is_steady { LoadDraft::default().repeats } else { repeats.to_string() },
             compares_stickiness: BTreeSet::from_iter(runs.iter().map(stickiness)).len() > 1,
             ..LoadDraft::default()
         };
-        Some((Plan { name: common_name(&plans), ..(*plans.last()?).clone() }, draft))
+        Some((Plan { name: common_name(&plans), ..plans[own].clone() }, draft))
+    }
+
+    /// The plan and the load of a sweep that tries the routings at a quarter of the runs' load, at
+    /// that load, and at four times as much. `None` unless they compare routings at one constant load.
+    pub fn for_other_loads(runs: &[&RunView]) -> Option<(Plan, LoadDraft)> {
+        // With their warm-ups, 18 runs take under three minutes, which leaves two for their checks.
+        const REPEATS: &str = "2";
+        const TIMES: [(&str, &str); 2] = [("duration", "7s"), ("warmup", "2s")];
+        let plans = plans_of(runs).filter(|_| differ_in_routing(runs))?;
+        let level = constant_level(plans.first()?)?;
+        if plans.iter().any(|plan| constant_level(plan) != Some(level) || !plan.chaos.is_empty()) {
+            return None;
+        }
+
+        let plan = plans.iter().find(|plan| plan.switches.read_from.is_none())?;
+        let mut levels = vec![(level / 4.0).ceil().min(level), level, 4.0 * level];
+        levels.dedup();
+        let name =
+            if matches!(plan.load.model, LoadModel::Open { .. }) { "rate" } else { "clients" };
+        let highest = (4.0 * level).to_string();
+        let settings = [(name, &*highest), ("sticky", "true")].into_iter().chain(TIMES);
+        let settings = Vec::from_iter(settings.map(|(name, value)| Setting::new(name, value)));
+        let plan = change_plan(plan, &settings).ok()?;
+
+        let added = plans.iter().filter_map(|plan| plan.switches.read_from);
+        let routing = added.into_iter().next_back().unwrap_or(ReadRouting::Followers);
+        let has_reads = runs.iter().all(|run| run.summary_of_kind(OperationKind::Read).is_some());
+        let draft = LoadDraft {
+            kind: LoadKind::Sweep,
+            levels: Vec::from_iter(levels.iter().map(f64::to_string)).join(", "),
+            repeats: REPEATS.into(),
+            compares_stickiness: true,
+            read_routings: Vec::from_iter(has_reads.then_some(routing)),
+            ..LoadDraft::default()
+        };
+        Some((checking_stale_reads(plan), draft))
     }
 
     /// A new sweep has three levels up to the present one.
@@ -133,28 +178,52 @@ impl LoadDraft {
         plan: Plan,
         order_seed: u64,
     ) -> Result<PlannedLoad, String> {
-        let mut varied =
-            Vec::from_iter(self.runs_both(draft).then(|| Setting::new("sticky", "false,true")));
+        let is_compared = self.runs_both(draft) || !self.added_routings(draft, &plan).is_empty();
         match self.kind {
             LoadKind::Capacity => plan_capacity_search(plan, &self.limit, &self.max_rate),
-            LoadKind::Steady if varied.is_empty() => Ok(PlannedLoad::Run(plan)),
-            LoadKind::Steady => {
-                let mut runs = plan_sweep(&plan, None, &varied, 1, order_seed)?;
-                runs.sort_by_key(|run| run.combination);
-                Ok(PlannedLoad::Sweep(runs))
-            }
+            LoadKind::Steady if !is_compared => Ok(PlannedLoad::Run(plan)),
+            LoadKind::Steady => self.plan_variants(draft, &plan, &[]).map(PlannedLoad::Sweep),
             LoadKind::Sweep => {
                 let repeats = self.repeats.trim().parse().ok().filter(|count| *count > 0);
                 let repeats = repeats.ok_or("Repeats must be a whole number, 1 or more.")?;
                 let name = if draft.is_open_model() { "rate" } else { "clients" };
                 let text = self.level_text(draft);
                 let levels = split_levels(draft, &text);
-                if levels.len() > 1 {
-                    varied.insert(0, Setting::new(name, &levels.join(",")));
-                }
-                plan_sweep(&plan, None, &varied, repeats, order_seed).map(PlannedLoad::Sweep)
+                let levels = (levels.len() > 1).then(|| Setting::new(name, &levels.join(",")));
+                let round = self.plan_variants(draft, &plan, levels.as_slice())?;
+                repeat_round(round, repeats, order_seed).map(PlannedLoad::Sweep)
             }
         }
+    }
+
+    /// Whether the first screen offers further routings of reads.
+    pub fn offers_routings(&self, draft: &PlanDraft) -> bool {
+        has_leader(draft)
+            && (self.kind == LoadKind::Sweep
+                || self.kind == LoadKind::Steady && !self.read_routings.is_empty())
+    }
+
+    /// Without the plan's own routing.
+    fn added_routings(&self, draft: &PlanDraft, plan: &Plan) -> Vec<ReadRouting> {
+        let mut routings = self.read_routings.clone();
+        routings.retain(|it| self.offers_routings(draft) && plan.switches.read_from != Some(*it));
+        routings
+    }
+
+    /// One run of each variant at each of the `levels`.
+    fn plan_variants(
+        &self,
+        draft: &PlanDraft,
+        plan: &Plan,
+        levels: &[Setting],
+    ) -> Result<Vec<SweepRun>, String> {
+        let stickiness = self.runs_both(draft).then(|| Setting::new("sticky", "false,true"));
+        let mut round = plan_round(plan, None, &[levels, stickiness.as_slice()].concat())?;
+        for routing in self.added_routings(draft, plan) {
+            round.extend(plan_round(&plan.clone().with_read_routing(routing), None, levels)?);
+        }
+        round.iter_mut().enumerate().for_each(|(index, run)| run.combination = index);
+        Ok(round)
     }
 
     /// Whether a field is on the first screen, and not under More settings.
@@ -218,7 +287,8 @@ impl PlannedLoad {
             PlannedLoad::Run(plan) => (describe_size(plan, 1, plan.load.total_duration()), plan),
             PlannedLoad::Sweep(runs) => {
                 let Some(first) = runs.first() else { return String::new() };
-                (describe_size(&first.plan, runs.len(), total_duration(runs)), &first.plan)
+                let size = describe_size(&first.plan, runs.len(), total_duration(runs));
+                (size + &describe_highest_level(runs).unwrap_or_default(), &first.plan)
             }
             PlannedLoad::Capacity(plan, options) => {
                 let rate = format_three_significant_digits(options.at_most.unwrap_or_default());
@@ -228,6 +298,26 @@ impl PlannedLoad {
         };
         format!("{size} {}", describe_traffic(&[plan]))
     }
+}
+
+/// The clients, or the requests per second. `None` for stages, and for a number of requests.
+fn constant_level(plan: &Plan) -> Option<f64> {
+    let draft = PlanDraft::from_plan(plan);
+    let is_constant = draft.stages.trim().is_empty() && plan.load.requests.is_none();
+    draft.field_text(level_field(&draft))?.parse().ok().filter(|_| is_constant)
+}
+
+/// A sentence with a leading space. `None` if all runs have the same load.
+fn describe_highest_level(runs: &[SweepRun]) -> Option<String> {
+    let mut combinations = Vec::from_iter(runs);
+    combinations.sort_by_key(|run| run.combination);
+    combinations.dedup_by_key(|run| run.combination);
+    let levels: Vec<f64> =
+        combinations.iter().map(|run| constant_level(&run.plan)).collect::<Option<_>>()?;
+    let highest = levels.iter().copied().reduce(f64::max)?;
+    let is_open = matches!(runs.first()?.plan.load.model, LoadModel::Open { .. });
+    let unit = if is_open { "requests/s" } else { "clients" };
+    levels.iter().any(|level| *level < highest).then(|| format!(" Up to {highest} {unit}."))
 }
 
 /// `None` unless the runs are of one sweep, and have each of its settings.
@@ -279,31 +369,6 @@ pub fn plan_capacity_search(
     Ok(PlannedLoad::Capacity(plan, CapacityOptions { at_most: Some(search.max_rate()), ..options }))
 }
 
-/// How many of the settings under More settings differ from their defaults. The form and links
-/// begin with different think times, and both count as defaults.
-pub fn count_changed_settings(draft: &PlanDraft) -> usize {
-    let Some(quick) = preset_plan("quick") else { return 0 };
-    let defaults = [with_default_browser_load(quick.clone()), quick].map(|plan| {
-        let mut default = PlanDraft::from_plan(&plan);
-        default.custom.clone_from(&draft.custom);
-        select_protocol(&mut default, &draft.protocol);
-        default.name = automatic_plan_name(draft);
-        default
-    });
-    let fields = [SECTION_LOAD, SECTION_LOAD_MODEL, SECTION_KEYS]
-        .into_iter()
-        .flat_map(|section| fields_in_section(section, draft.load_model()));
-    let shown_first = [level_field(draft), DURATION_FIELD, DISABLE_STICKINESS_FIELD];
-    let paths = fields.map(|field| &*field.path).filter(|path| !shown_first.contains(path));
-    let is_changed = |path: &&str| {
-        defaults.iter().all(|default| default.field_text(path) != draft.field_text(path))
-    };
-    let texts = [&draft.stages, &draft.thresholds, &draft.chaos, &draft.trusted_origins];
-    paths.chain(["load.model"]).filter(is_changed).count()
-        + texts.iter().filter(|text| !text.trim().is_empty()).count()
-        + usize::from(draft.protocol != CUSTOM_PROTOCOL && draft.mix != defaults[0].mix)
-}
-
 /// The path of the field that sets the size of the load.
 pub fn level_field(draft: &PlanDraft) -> &'static str {
     if draft.is_open_model() { "load.rate_per_s" } else { "load.entities" }
@@ -331,7 +396,8 @@ fn highest_level<'a>(draft: &PlanDraft, text: &'a str) -> &'a str {
 mod tests {
     use super::*;
     use crate::target::tests::target_with;
-    use fwit_view_model::page::plan_form::automatic_plan_name;
+    use fwit_run_file::format::NodeRecord;
+    use fwit_view_model::page::simulated_example::ExampleSettings;
 
     #[test]
     fn only_a_list_of_levels_makes_a_sweep() {
@@ -378,13 +444,39 @@ mod tests {
     }
 
     #[test]
-    fn counts_the_changed_settings() {
-        let mut draft = target_with("a:1").draft;
-        draft.set_field_text("load.entities", "3");
-        draft.name = automatic_plan_name(&draft);
-        assert_eq!(count_changed_settings(&draft), 0);
-        draft.set_field_text("cleanup", "true");
-        draft.thresholds = "errors < 1%".into();
-        assert_eq!(count_changed_settings(&draft), 2);
+    fn routings_are_tried_at_other_loads_within_five_minutes_and_can_be_edited() {
+        let [not_sticky, sticky] = ExampleSettings::default().plans().unwrap();
+        let run_of = |plan: &Plan| {
+            let mut run = fwit_analysis::run::sample::sample_run_view(&plan.name, 1.0);
+            run.file.plan = fwit_plan::plan::serialization::to_result_plan_file(plan);
+            run.file.nodes = vec![NodeRecord { leads: Some(true), ..NodeRecord::default() }];
+            run.by_kind = vec![(OperationKind::Read, run.total.cluster)];
+            run
+        };
+        let runs = [&not_sticky, &sticky].map(run_of);
+        assert!(LoadDraft::for_other_loads(&[&runs[1], &runs[1]]).is_none());
+        let (plan, load) = LoadDraft::for_other_loads(&runs.each_ref()).unwrap();
+        let planned = load.plan_load(&PlanDraft::from_plan(&plan), plan, 1).unwrap();
+        assert_eq!(
+            planned.describe(),
+            "18 runs, 2 min 42 s of load. Up to 48 clients. Simulated: nothing is sent."
+        );
+
+        let PlannedLoad::Sweep(planned) = planned else { panic!() };
+        let variant = |SweepRun { plan, .. }: &SweepRun| {
+            assert!(plan.switches.verify);
+            (plan.load.clients, plan.switches.disable_leader_stickiness, plan.routing_label())
+        };
+        let routings = [(true, None), (false, None), (false, Some("reads from followers"))];
+        let expected =
+            [3, 12, 48].into_iter().flat_map(|level| routings.map(|(a, b)| (level, a, b)));
+        assert_eq!(BTreeSet::from_iter(planned.iter().map(variant)), expected.collect());
+
+        let finished = Vec::from_iter(planned.iter().enumerate().map(|(index, run)| RunFile {
+            sweep: Some(fwit_analysis::sweep::sweep_membership("s", &planned, index)),
+            ..run_of(&run.plan).file
+        }));
+        let (plan, edited) = LoadDraft::for_sweep(&Vec::from_iter(&finished)).unwrap();
+        assert_eq!((plan.load.clients, plan.switches.read_from, edited), (48, None, load));
     }
 }

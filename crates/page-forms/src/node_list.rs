@@ -78,7 +78,10 @@ impl NodeProbeResults {
     }
 
     pub fn asks_for_key(&self, draft: &PlanDraft) -> bool {
-        self.nodes(draft).any(|node| node.probe.is_some_and(NodeProbe::asks_for_key))
+        // A probe is sent without the requests that log a client in.
+        let logs_in = parse_draft_protocol(draft)
+            .is_some_and(|file| draft.protocol == CUSTOM_PROTOCOL && !file.client_setup.is_empty());
+        !logs_in && self.nodes(draft).any(|node| node.probe.is_some_and(NodeProbe::asks_for_key))
     }
 
     /// One line for each cause, with the nodes that it affects. `None` if all can be used.

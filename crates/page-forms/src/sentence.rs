@@ -169,11 +169,11 @@ mod tests {
         };
         assert_eq!(
             describe("127.0.0.1:7101, 127.0.0.1:7102", LoadKind::Steady, &[("cleanup", "true")]),
-            "Two runs, 44 s of load. Writes test keys to 127.0.0.1 (ports 7101, 7102), then deletes them."
+            "Two runs, 44 s of load. Writes test keys to 127.0.0.1, then deletes them."
         );
         assert_eq!(
             describe("https://a/x b:1/x", LoadKind::Sweep, &[]),
-            "9 runs, 3 min 18 s of load. Sends GET to a and b:1."
+            "9 runs, 3 min 18 s of load. Up to 50 clients. Sends GET to a and b:1."
         );
         let api = "curl a:1/items --json '{}'\ncurl a:1/items/17\ncurl -X DELETE a:1/items/17";
         let no_delete = ("mix.delete_items", "0");

@@ -95,6 +95,11 @@ pub struct WindowedGauge {
 }
 
 impl WindowedGauge {
+    /// The current value.
+    pub fn value(&self) -> u32 {
+        self.value
+    }
+
     /// Over `from..to`.
     pub fn new(from: Micros, to: Micros) -> WindowedGauge {
         WindowedGauge { value: 0, last_update: from, from, to, area: 0.0 }

@@ -5,6 +5,7 @@
 
 pub(crate) mod capacity;
 pub(crate) mod client_groups;
+pub mod cluster;
 pub(crate) mod concurrency;
 pub mod distributions;
 pub(crate) mod errors;

@@ -10,6 +10,7 @@ mod block;
 mod caveats_line;
 mod chart_blocks;
 mod client_dots;
+mod cluster;
 pub mod comparison;
 mod correctness;
 mod errors;
@@ -131,8 +132,8 @@ impl Document {
         }
     }
 
-    /// The page has the caveats one click away. So they take the place of “(unconfirmed)”, and of all but
-    /// the first sentence below the headline.
+    /// The page has the caveats one click away, so they take the place of “(unconfirmed)”. It has room
+    /// for one sentence below the headline, and the others end the summary.
     #[must_use]
     pub fn shortened_for_page(mut self) -> Document {
         let Headline { text, reason } = &mut self.headline;
@@ -145,7 +146,11 @@ impl Document {
             }
         }
         if let Some(end) = end_of_first_sentence(reason) {
-            self.caveats.add(Cause::FurtherFindings, reason.split_off(end).trim_start().to_owned());
+            let blocks = vec![text_block(reason.split_off(end).trim_start())];
+            let section =
+                block::new_section(SectionLayout::Titled, "further", "Further findings", blocks);
+            self.sections
+                .push(Section { tab: self.tabs.first().copied().unwrap_or_default(), ..section });
         }
         self
     }

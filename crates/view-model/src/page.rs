@@ -8,6 +8,7 @@ mod query;
 mod result_tab;
 pub mod route;
 pub mod share_link_messages;
+pub mod simulated_example;
 pub mod snapshot_buffer;
 pub mod view_state;
 pub mod watch;

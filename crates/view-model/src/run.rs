@@ -16,6 +16,7 @@ pub(crate) mod latency_choice;
 pub mod messages;
 pub(crate) mod nodes;
 pub mod read_routing;
+pub mod routing;
 pub mod selection;
 pub mod server_metrics;
 pub mod simulated;

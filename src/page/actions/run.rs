@@ -518,8 +518,7 @@ impl PageActions {
     pub fn edit_last_run(self, runs: Vec<Arc<OpenedRun>>) {
         let files = Vec::from_iter(runs.iter().map(|run| &run.view.file));
         if let Some((plan, load)) = LoadDraft::for_sweep(&files).filter(|_| runs.len() > 1) {
-            self.edit_and_compare(Vec::new(), &plan, self.test_id_of_last(&runs));
-            return self.plan_form.load.set(load);
+            return self.edit_follow_up(&runs, &plan, load);
         }
         let load = runs.last().and_then(|run| PlannedLoad::repeating(&[&run.view.file]));
         let Some(load) = load else { return self.notices.show_error(NO_PLAN) };
@@ -528,6 +527,12 @@ impl PageActions {
             load.plans()[0],
             self.test_id_of_last(&runs),
         );
+    }
+
+    /// Opens the form with a load that follows up these runs.
+    pub fn edit_follow_up(self, runs: &[Arc<OpenedRun>], plan: &Plan, load: LoadDraft) {
+        self.edit_and_compare(Vec::new(), plan, self.test_id_of_last(runs));
+        self.plan_form.load.set(load);
     }
 
     /// Opens the form. The `earlier` runs are saved first, if they are from a link. Without any, the
@@ -747,6 +752,10 @@ impl RunningSweep {
     /// In the order in which the values were typed.
     pub fn finished_runs(&self) -> Vec<Arc<OpenedRun>> {
         in_typed_order(&self.planned, self.finished.iter().cloned())
+    }
+
+    pub fn finished_count(&self) -> usize {
+        self.finished.len()
     }
 
     pub fn latest_run(&self) -> Option<Arc<OpenedRun>> {

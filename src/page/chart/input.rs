@@ -2,7 +2,7 @@
 
 use fwit_chart::readout::CursorReadout;
 use fwit_chart::scene::PixelPoint;
-use fwit_chart::viewport::{ChartInput, ChartKeyboardKey};
+use fwit_chart::viewport::{ChartInput, ChartKeyboardKey, Viewport};
 use gloo_timers::callback::Timeout;
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;
@@ -123,7 +123,15 @@ impl PlotInput {
             return;
         }
         let Some(key) = ChartKeyboardKey::parse(&event.key()) else { return };
-        event.prevent_default();
+        let has_something_to_end = |view: &Viewport| {
+            view.selection.is_some() || view.range.is_some() || view.x_range.is_some()
+        };
+        // Otherwise Escape also closes an enlarged chart.
+        if key != ChartKeyboardKey::Escape
+            || self.state.signals.view.with_untracked(has_something_to_end)
+        {
+            event.prevent_default();
+        }
         if key == ChartKeyboardKey::Enter
             && self.state.signals.view.with_untracked(|view| view.selection.is_none())
         {

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use fwit_analysis::experiment::view::ExperimentView;
-use fwit_analysis::run::view::LiveRunPhase;
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::document::experiment::pair_charts_block;
 use fwit_view_model::document::{hint_block, text_block};
@@ -11,7 +10,9 @@ use fwit_view_model::run::simulated::{self, SimulationProgress};
 use fwit_view_model::{experiment as experiment_text, number_format};
 use leptos::prelude::*;
 
+use crate::page::actions::PageActions;
 use crate::page::live::{render_live_frame, render_progress};
+use crate::page::load_times::LoadTimes;
 use crate::page::memo::memo_without_eq;
 use crate::page::state::EngineClient;
 
@@ -73,50 +74,15 @@ fn ExperimentProgressBar(engine: EngineClient) -> impl IntoView {
             None => String::new(),
         })
     });
-    let progress_permille = Memo::new(move |_| ExperimentTimes::current(engine).permille_done());
-    let time_left =
-        Memo::new(move |_| describe_time_left(engine, ExperimentTimes::current(engine)));
+    let actions = expect_context::<PageActions>();
+    let progress_permille = Memo::new(move |_| LoadTimes::current(actions).permille_done());
+    let time_left = Memo::new(move |_| describe_time_left(engine, LoadTimes::current(actions)));
     let label = view! { <span class="progress-phase">{text}</span> }.into_any();
     render_progress(engine, label, progress_permille, time_left, text)
 }
 
-/// How far an experiment is, µs. All are 0 before its first period.
-#[derive(Clone, Copy, Default)]
-struct ExperimentTimes {
-    elapsed_us: u64,
-    remaining_us: u64,
-    planned_us: u64,
-}
-
-impl ExperimentTimes {
-    /// Tracks the experiment and the live snapshot.
-    fn current(engine: EngineClient) -> ExperimentTimes {
-        // The snapshot is more up to date about the current period than the experiment's progress.
-        let in_period_us = engine.live.with(|live| match live.phase {
-            LiveRunPhase::Starting => 0,
-            LiveRunPhase::Draining => live.total_us,
-            _ => live.elapsed_us.min(live.total_us),
-        });
-        let experiment = engine.experiment.read();
-        let Some(progress) = experiment.as_ref().and_then(|running| running.progress.as_ref())
-        else {
-            return ExperimentTimes::default();
-        };
-        ExperimentTimes {
-            elapsed_us: progress.elapsed_us.saturating_add(in_period_us),
-            remaining_us: progress.left_us.saturating_sub(in_period_us),
-            planned_us: progress.elapsed_us.saturating_add(progress.left_us),
-        }
-    }
-
-    fn permille_done(self) -> u32 {
-        let permille = self.elapsed_us.saturating_mul(1_000).checked_div(self.planned_us);
-        permille.unwrap_or(0).min(1_000) as u32
-    }
-}
-
-fn describe_time_left(engine: EngineClient, times: ExperimentTimes) -> String {
-    let ExperimentTimes { elapsed_us, remaining_us, .. } = times;
+fn describe_time_left(engine: EngineClient, times: LoadTimes) -> String {
+    let LoadTimes { elapsed_us, remaining_us, .. } = times;
     if engine.is_simulated() {
         let total_us = elapsed_us.saturating_add(remaining_us);
         let done = SimulationProgress { elapsed_us, total_us, wall_time_s: engine.elapsed_s() };

@@ -1,4 +1,4 @@
-//! The library's table of runs. Its header sorts the rows and selects all of them.
+//! The library's table of runs. Its header selects all rows.
 //!
 //! Narrow windows show each row as a block (style/library.css), so that no metric is hidden. The
 //! `role` attributes preserve the table semantics in that layout.
@@ -46,12 +46,9 @@ pub(super) fn LibraryTable(
                     <th scope="col" role="columnheader" class="choose">
                         <SelectAllCheckbox ids=visible_ids.into() label="Choose all that are shown".into() />
                     </th>
-                    <SortableColumnHeader column=LibrarySortColumn::Name name="Name" />
-
-                    <SortableColumnHeader column=LibrarySortColumn::Rate name="throughput" />
-                    <SortableColumnHeader column=LibrarySortColumn::P50 name="p50" />
-                    <SortableColumnHeader column=LibrarySortColumn::Errors name="errors" />
-                    <SortableColumnHeader column=LibrarySortColumn::StartTime name="when" />
+                    <th scope="col" role="columnheader">"Name"</th>
+                    <th scope="col" role="columnheader" colspan="3"><span class="visually-hidden">"figures"</span></th>
+                    <th scope="col" role="columnheader"><span class="visually-hidden">"when"</span></th>
                     <th scope="col" role="columnheader" class="row-acts"><span class="visually-hidden">"actions"</span></th>
                 </tr>
             </thead>
@@ -68,22 +65,25 @@ pub(super) fn LibraryTable(
     }
 }
 
-/// A column header that sorts the table by its column.
+/// Choosing the current order again reverses it.
 #[component]
-fn SortableColumnHeader(column: LibrarySortColumn, name: &'static str) -> impl IntoView {
+pub(super) fn SortMenu() -> impl IntoView {
+    const COLUMNS: [(LibrarySortColumn, &str); 5] = [
+        (LibrarySortColumn::StartTime, "Time"),
+        (LibrarySortColumn::Name, "Name"),
+        (LibrarySortColumn::Rate, "Throughput"),
+        (LibrarySortColumn::P50, "p50"),
+        (LibrarySortColumn::Errors, "Errors"),
+    ];
     let list = expect_context::<LibraryListState>();
-    let sorted = move || list.order.get().aria_sort(column);
-    view! {
-        <th scope="col" role="columnheader" class:number=column != LibrarySortColumn::Name aria-sort=sorted>
-            <button
-                type="button"
-                class="sort"
-                on:click=move |_| list.order.update(|order| *order = order.after_header_click(column))
-            >
-                {name}
-            </button>
-        </th>
-    }
+    let item = move |(column, label): (LibrarySortColumn, &'static str)| {
+        let sort = move |_| list.order.update(|order| *order = order.after_header_click(column));
+        move || {
+            let about = list.order.get().aria_sort(column).unwrap_or_default();
+            view! { <MenuItem label about on_click=sort /> }
+        }
+    };
+    view! { <DropdownMenu label="Sort">{COLUMNS.map(item)}</DropdownMenu> }
 }
 
 /// The row of a test or a group, and those of its runs while it is open.

@@ -3,7 +3,9 @@
 use fwit_page_forms::applicable_fields::is_field_applicable;
 use fwit_page_forms::load::{DURATION_FIELD, LoadDraft, LoadKind, level_field};
 use fwit_plan::plan::fields::NO_CHOICE;
-use fwit_plan::plan::{PlanDraft, PlanField, PlanFieldKind, READ_FROM_FIELD, fields_in_section};
+use fwit_plan::plan::{
+    PlanDraft, PlanField, PlanFieldKind, READ_FROM_FIELD, ReadRouting, fields_in_section,
+};
 use fwit_view_model::page::plan_form::{
     DISABLE_STICKINESS_FIELD, control_id, has_leader, input_mode,
 };
@@ -74,6 +76,7 @@ pub fn LoadFields(form: PlanFormState) -> impl IntoView {
             </Show>
             {move || (kind.get() == LoadKind::Sweep).then(|| own_field("repeats", "Repeats", "", |load| &mut load.repeats))}
             <StickinessSwitch form kind />
+            <Show when=move || form.load.read().offers_routings(&form.draft.read())><AddedRoutings form /></Show>
             <EngineSwitch form />
         </div>
     }
@@ -109,6 +112,31 @@ fn StickinessSwitch(form: PlanFormState, kind: Memo<LoadKind>) -> impl IntoView 
         <div class="field" hidden=move || !form.draft.with(has_leader)>
             <span aria-hidden="true">"Stick to the leader"</span>
             {move || view! { <RadioSwitch name="sticky" legend="Stick to the leader" labels=labels() chosen on_choice=choose /> }}
+        </div>
+    }
+}
+
+/// Each routing that is ticked becomes a further variant.
+#[component]
+fn AddedRoutings(form: PlanFormState) -> impl IntoView {
+    const CHOICES: [(ReadRouting, &str); 3] = [
+        (ReadRouting::Followers, "Followers"),
+        (ReadRouting::Home, "Home nodes"),
+        (ReadRouting::Nearest, "Nearest nodes"),
+    ];
+    let choice = move |(routing, label): (ReadRouting, &'static str)| {
+        let set = move |is_added: bool| {
+            let routings = &mut form.load.write().read_routings;
+            routings.retain(|known| *known != routing);
+            routings.extend(is_added.then_some(routing));
+        };
+        let is_added = move || form.load.read().read_routings.contains(&routing);
+        view! { <label><input type="checkbox" prop:checked=is_added on:change:target=move |event| set(event.target().checked()) />{label}</label> }
+    };
+    view! {
+        <div class="field">
+            <span id="added-routings">"Also read from"</span>
+            <div class="added-routings" role="group" aria-labelledby="added-routings">{CHOICES.map(choice)}</div>
         </div>
     }
 }

@@ -2,10 +2,12 @@
 
 use fwit_page_forms::request_list::RequestList;
 use fwit_page_forms::request_rows::{RequestRow, list_rows, match_trial_results};
+use fwit_page_forms::row_id::RequestRole;
 use fwit_plan::plan::fields::field_label;
 use fwit_worker_protocol::TextPurpose;
 use leptos::prelude::*;
 
+use super::inputs::HttpApiInputs;
 use super::step_row::{RowHandle, StepListState, render_row};
 use super::trial::{TrialSummary, has_same_requests, has_same_target, paragraph, start_trial};
 use crate::browser::focus;
@@ -53,6 +55,19 @@ pub(super) fn StepList() -> impl IntoView {
             paragraph("", format!("{} {}", field_label(&problem.field), problem.message))
         }))
     };
+    let login_row = Memo::new(move |_| {
+        let logs_in = |row: &&RequestRow| {
+            matches!(row.id.role(), RequestRole::Login | RequestRole::ClientSetup)
+        };
+        rows.read().iter().find(logs_in).map(|row| row.id)
+    });
+    let row_with_inputs = move |row: RequestRow| {
+        let id = row.id;
+        view! {
+            {render_row(RowHandle::new(list, row))}
+            <Show when=move || login_row.get() == Some(id)><div class="login-inputs"><HttpApiInputs draft=form.draft /></div></Show>
+        }
+    };
     view! {
         <section class="requests" id="f-cluster-custom" tabindex="-1" aria-labelledby="f-mix">
             <div class="row">
@@ -71,7 +86,8 @@ pub(super) fn StepList() -> impl IntoView {
                     {move || if results.read().is_empty() { "Send one of each" } else { "Repeat the trial" }}
                 </button>
             </div>
-            <For each=move || rows.get() key=|row| row.id children=move |row: RequestRow| render_row(RowHandle::new(list, row)) />
+            <For each=move || rows.get() key=|row| row.id children=row_with_inputs />
+            <Show when=move || login_row.read().is_none()><HttpApiInputs draft=form.draft /></Show>
             <div class="problems" role="alert">{other_problems}</div>
             <p class="visually-hidden" role="status">{list.announcement}</p>
         </section>

@@ -232,6 +232,11 @@ impl PlanFormState {
             self.remember_for_undo("opening the link");
         }
         self.load.set(LoadDraft::default());
+        if prefill.has_demo_mix {
+            self.load.write().compares_stickiness = true;
+            self.slow_demo_node
+                .set(self.draft.read_untracked().nodes.first().map(|it| it.url.clone()));
+        }
         match prefill.plan.as_deref().map(decode_plan_link) {
             Some(Ok(plan)) => self.fill_from_plan(&plan, None),
             Some(Err(problems)) => {
@@ -286,7 +291,8 @@ impl PlanFormState {
                 node.extra_addresses = lines.join("\n");
             }
         }
-        let is_demo = prefill.demo_rtt_ms.is_some() || is_local_cluster(&draft);
+        let is_demo =
+            prefill.demo_rtt_ms.is_some() || prefill.has_demo_mix || is_local_cluster(&draft);
         self.load.write().compares_stickiness = is_demo && prefill.plan.is_none();
         let slow_node = draft.nodes.first().filter(|_| prefill.demo_rtt_ms > Some(0));
         self.slow_demo_node.set(slow_node.map(|node| node.url.clone()));
@@ -922,6 +928,9 @@ fn default_draft() -> PlanDraft {
         if is_linked || has_native_engine { plan } else { with_default_browser_load(plan) };
     if prefill.has_demo_mix {
         demonstrate_stickiness(&mut plan);
+        plan.switches.verify = true;
+        // With their verification, two runs take less than a minute.
+        plan.load.duration = fwit_quantities::units::Micros::from_secs(18.0);
     }
     let mut draft = PlanDraft::from_plan(&plan);
     draft.send_sticky_clients_to_leader();

@@ -182,8 +182,12 @@ fn an_edited_test_runs_again_after_a_reload_and_names_the_slowed_endpoint() {
         headline.contains("POST /orders/{order}/pay") && headline.contains("slower"),
         "{headline}"
     );
-    assert!(!text_of(&browser, ".acts").contains("Repeat to confirm"));
-    click(&browser, ".run-links a");
+    assert_eq!(
+        browser.eval("return !document.querySelector('.caveats .remedy');", &[]).unwrap(),
+        true
+    );
+    click(&browser, ".edit-runs > summary");
+    click(&browser, ".side-run a");
     wait(&browser, "document.querySelector('.result')");
 
     browser.eval("location.hash = '#/runs';", &[]).unwrap();

@@ -246,10 +246,7 @@ fn assert_sample_runs_open(browser: &Browser, isolated: bool) {
         .wait_for("document.querySelectorAll('#summary tbody tr').length > 1", RUN_TIMEOUT)
         .unwrap();
     let caveats = "return [...document.querySelectorAll('.caveats strong')].map((title) => title.textContent);";
-    assert_eq!(
-        browser.eval(caveats, &[]).unwrap(),
-        json!(["Client-side delay", "Single runs", "Further findings"])
-    );
+    assert_eq!(browser.eval(caveats, &[]).unwrap(), json!(["Client-side delay", "Single runs"]));
     // The address names the published files, so it works in a browser without the runs.
     crate::clicks::click_button(browser, "Share");
     let link =

@@ -164,14 +164,18 @@ fn runs_are_found_labelled_sorted_and_renamed() {
 
     // Names are sorted from A to Z, then in reverse. Numbers begin with the largest.
     let head = |name: &str| {
-        let button = format!(
-            "[...document.querySelectorAll('.table-runs thead .sort')]
-                .find((b) => b.innerText.includes('{name}'))"
+        let item = format!(
+            "[...document.querySelectorAll('.library-tools .menu-item')]
+                .find((b) => b.textContent.startsWith('{name}'))"
         );
-        browser.eval(&format!("({button}).click();"), &[]).unwrap();
-        let sort = format!("return ({button}).closest('th').ariaSort;");
-        browser.wait_for(&format!("({button}).closest('th').ariaSort"), WAIT_TIMEOUT).unwrap();
-        browser.eval(&sort, &[]).unwrap()
+        let before =
+            browser.eval(&format!("const it = {item}; it.click(); return it.textContent;"), &[]);
+        let order = format!(
+            "{item}.textContent !== {} && {item}.textContent.slice({})",
+            before.unwrap(),
+            name.len()
+        );
+        browser.wait_for(&order, WAIT_TIMEOUT).unwrap()
     };
     assert_eq!(head("Name"), json!("ascending"));
     let names = wait_for_run_names(&browser, 3);

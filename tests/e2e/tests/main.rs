@@ -17,6 +17,7 @@ mod chaos;
 mod cli_run;
 mod clicks;
 mod cluster;
+mod cluster_picture;
 mod compare;
 mod correctness;
 mod current_facts;

@@ -59,13 +59,13 @@ fn one_click_in_the_demo_gives_a_comparison_that_is_one_row_and_can_be_repeated(
         const menu = document.getElementById('f-cluster-dialect');
         return count(document.body) - count(menu) + count(menu.selectedOptions[0]);";
     assert!(browser.eval(words, &[]).unwrap().as_u64().unwrap() <= 150);
-    assert_eq!(is_on_first_screen(&browser, &[".examples"]), json!([true]));
+    assert_eq!(browser.eval("return !document.querySelector('.examples');", &[]).unwrap(), true);
     assert!(
         text_of(&browser, "#start-sentence")
             .starts_with("Two runs, 44 s of load. Writes test keys to 127.0.0.1")
     );
     shorten_load(&browser);
-    wait(&browser, "document.querySelector('.more > summary').innerText.includes('(1 changed)')");
+    wait(&browser, "document.getElementById('start-sentence').innerText.includes('2 s of load')");
     click_button(&browser, "Start");
     wait(
         &browser,
@@ -106,11 +106,12 @@ fn the_first_example_shows_the_trade_off_and_a_third_run_reads_from_followers() 
         headline.starts_with("Sticky: reads even out at") && headline.ends_with("% lower."),
         "{headline}"
     );
-    assert_eq!(text_of(&browser, ".outcome"), "More even, but no client's reads are faster.");
+    assert!(text_of(&browser, ".outcome").starts_with("The leader is saturated at 50."));
+    assert!(text_of(&browser, "#further").contains("More even, but no client's reads are faster."));
     assert!(text_of(&browser, ".caveats").starts_with("Single runs"));
     let tile = text_of(&browser, ".tile");
     assert!(tile.contains(" or ") && tile.contains("all slower"), "{tile}");
-    assert_eq!(is_on_first_screen(&browser, &["#summary table", "#served"]), json!([true, true]));
+    assert_eq!(is_on_first_screen(&browser, &[".tabs"]), json!([true]));
 
     click_button(&browser, "Try reads from followers");
     wait(

@@ -140,8 +140,6 @@ pub enum Cause {
     Unrepeated,
     SingleRuns,
     Link,
-    /// What the page has no room for below the headline.
-    FurtherFindings,
 }
 
 impl Cause {
@@ -216,7 +214,6 @@ impl Cause {
             Cause::Link => "from a link",
             Cause::SingleRuns => "single runs",
             Cause::BlendedGroups => "medians blend groups of clients",
-            Cause::FurtherFindings => "further findings",
         }
     }
 

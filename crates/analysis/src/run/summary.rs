@@ -106,10 +106,7 @@ fn build_overview(
         !file.operations.iter().any(|op| op.is_kind_unknown && file.totals.contains_key(&op.name));
     let by_op = Vec::from_iter(used.iter().map(|(op, _)| row(Some(op), None)));
     let mut view = RunView {
-        reads_by_node: nodes
-            .iter()
-            .map(|node| summarize_operation_kind(measured, &used, OperationKind::Read, Some(node)))
-            .collect(),
+        reads_by_node: summarize_reads_by_node(measured, &used, file),
         by_kind: if has_kinds { summarize_kinds(measured, &used) } else { Vec::new() },
         total,
         flow_steps: super::flows::build_step_rows(file, &by_op),
@@ -218,6 +215,16 @@ pub fn build_stats_row(
         );
     }
     row
+}
+
+/// See [`RunView::reads_by_node`].
+pub fn summarize_reads_by_node(
+    measured: &Measurements,
+    ops: &[(String, OperationKind)],
+    file: &RunFile,
+) -> Vec<LatencySummary> {
+    let of_node = |node| summarize_operation_kind(measured, ops, OperationKind::Read, Some(node));
+    node_names(file).into_iter().map(of_node).collect()
 }
 
 /// Latencies at the cluster for all reads, or for all writes.

@@ -496,6 +496,18 @@ impl RecentFigures {
     }
 }
 
+/// A node at the moment of a snapshot.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LiveNode {
+    /// Those that send their reads to it.
+    pub clients: u32,
+    pub in_flight: u32,
+    /// Whether a request has failed since its last status.
+    pub is_down: bool,
+    /// The name of a fault of the protocol that is in effect there.
+    pub fault: Option<String>,
+}
+
 /// A run in progress, sent about once a second: its view so far, with the seconds that were
 /// completed since the last snapshot.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -514,9 +526,9 @@ pub struct LiveSnapshot {
     pub in_flight: u32,
     /// Requests waiting for a connection now.
     pub waiting: u32,
-    /// All clients, by the node that they contact first.
+    /// In the order of the run's nodes.
     #[serde(default)]
-    pub clients_by_node: Vec<(String, u32)>,
+    pub nodes: Vec<LiveNode>,
     /// Events received by all subscribers.
     pub events_received: u64,
     /// Actions that the user is asked to perform, each with its index and text. Finished ones are

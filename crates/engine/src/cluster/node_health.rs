@@ -43,6 +43,11 @@ impl NodeHealth {
         self.0.borrow().get(&node).is_some_and(|node| node.is_up)
     }
 
+    /// A node that refuses status requests, or was never asked, is neither up nor down.
+    pub(crate) fn is_down(&self, node: u16) -> bool {
+        self.0.borrow().get(&node).is_some_and(|node| !node.is_up && node.refusal.is_none())
+    }
+
     pub(crate) fn refusal_of(&self, node: u16) -> Option<u16> {
         self.0.borrow().get(&node)?.refusal
     }

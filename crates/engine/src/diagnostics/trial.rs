@@ -304,10 +304,8 @@ fn describe_writes(journal: &WriteJournal, shown: impl Fn(&str) -> u64) -> Vec<S
         let records = format_count_with_noun(labels.len() as u64, "record");
         format!("Left behind: {records} of “{op}”: {}.", labels.join(", "))
     }));
-    notes.extend(journal.without_key.iter().map(|(op, count)| {
-        let requests = format_count_with_noun(*count, "request");
-        format!("May be left behind: whatever {requests} of “{op}” stored without a known ID.")
-    }));
+    let unknown = journal.without_key.keys();
+    notes.extend(unknown.map(|op| format!("fwit can't remove what “{op}” may have stored.")));
     notes
 }
 

@@ -224,7 +224,7 @@ fn the_live_view_has_the_subject_of_its_run() {
         let seconds = &live.view.seconds;
         let input = LiveInput {
             live,
-            previous: live,
+            next: None,
             seconds,
             total_s: 20.0,
             style,
@@ -237,7 +237,7 @@ fn the_live_view_has_the_subject_of_its_run() {
     assert_eq!(line_labels(&groups), ["on followers", "on the leader"]);
 
     let passes = document_of(&run_of_shop("a", 120, None));
-    assert_eq!(passes.headline.text, "Running: so far, passes take 154 ms.");
+    assert_eq!(passes.headline.text, "So far, passes take 154 ms.");
     assert_eq!(
         tiles(&passes)[..2],
         ["Time per pass p50 so far: 154 ms", "GET /pay p50 so far: 122 ms"]

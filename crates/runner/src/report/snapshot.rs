@@ -8,12 +8,13 @@ use fwit_analysis::run::headline_warnings::build_headline_warnings;
 use fwit_analysis::run::outages::{Outage, SecondActivity, find_outages_in};
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{
-    LiveRunPhase, LiveSnapshot, PercentileVisibility, RecentFigures, RunFile, RunView,
+    LiveNode, LiveRunPhase, LiveSnapshot, PercentileVisibility, RecentFigures, RunFile, RunView,
     SubscriberResults, percentile_visibility,
 };
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::recorder::Recorder;
 use fwit_engine::run_state::load_level::LoadLevel;
+use fwit_engine::run_state::observer::RunObserver;
 use fwit_plan::plan::LoadModel;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{NodeRecord, OperationSecondStats};
@@ -64,10 +65,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         };
         let (in_flight, waiting) = (recorder.in_flight_gauge(), recorder.waiting_gauge());
         LiveSnapshot {
-            clients_by_node: (0..)
-                .zip(&view.file.nodes)
-                .map(|(index, node)| (node.name.clone(), self.active_clients_at(index)))
-                .collect(),
+            nodes: self.live_nodes(&recorder, &view.file.nodes),
             view,
             phase,
             elapsed_us,
@@ -84,11 +82,13 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         }
     }
 
-    /// Those of reads and writes, and of each group of clients.
+    /// Those of reads and writes, of the reads at each node, and of each group of clients.
     fn add_medians(&self, recorder: &Recorder, view: &mut RunView) {
         let ops = Vec::from_iter(view.file.operations.iter().map(|op| (op.name.clone(), op.kind)));
         view.by_kind = summary::summarize_kinds(recorder.measurements(), &ops);
         if view.file.nodes.len() > 1 {
+            view.reads_by_node =
+                summary::summarize_reads_by_node(recorder.measurements(), &ops, &view.file);
             view.file.homes = self.home_records(recorder);
             view.client_groups = ClientGroups::from_run(&view.file, view.is_steady());
             view.file.homes.clear();
@@ -103,6 +103,23 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         for (index, node) in nodes.iter_mut().enumerate() {
             node.leads = Some(index == usize::from(leader));
         }
+    }
+
+    fn live_nodes(&self, recorder: &Recorder, nodes: &[NodeRecord]) -> Vec<LiveNode> {
+        let shared = &self.run.shared;
+        let faults = RunObserver::new(shared).active_faults();
+        let node = |(index, node): (u16, &NodeRecord)| {
+            let tally = recorder.node_tallies().get(usize::from(index));
+            LiveNode {
+                clients: self.active_clients_at(index),
+                in_flight: tally.map_or(0, |tally| tally.in_flight.value()),
+                // Otherwise no status would end it.
+                is_down: shared.protocol.supports_leader_discovery()
+                    && shared.routing.is_down(index),
+                fault: faults.iter().find(|it| it.node == node.name).map(|it| it.fault.clone()),
+            }
+        };
+        (0..).zip(nodes).map(node).collect()
     }
 
     fn active_clients_at(&self, node: u16) -> u32 {

@@ -108,8 +108,7 @@ fn live_snapshots_count_only_the_active_clients() {
         StopHandle::default(),
     );
     let count = run.execute(|run| {
-        counted
-            .set(run.live_snapshot(0).clients_by_node.iter().map(|(_, count)| count).sum::<u32>());
+        counted.set(run.live_snapshot(0).nodes.iter().map(|node| node.clients).sum::<u32>());
     });
     cluster.clock.block_on(count).unwrap().unwrap();
     assert_eq!(counted.get(), clients);

@@ -1,5 +1,6 @@
 //! Chooses the headline of a comparison.
 
+mod cause;
 mod subject;
 mod winner;
 
@@ -15,7 +16,6 @@ use fwit_analysis::judgement::sentence::{
 use fwit_analysis::judgement::series::{
     JudgedStep, RunFigures, find_series, judge_steps, main_step,
 };
-use fwit_analysis::judgement::single_run::saturated_leader_rate;
 use fwit_analysis::judgement::standings::Standings;
 use fwit_analysis::judgement::trade_off::{TradeOff, is_throughput_apart};
 use fwit_analysis::judgement::variants::Variants;
@@ -26,8 +26,9 @@ use fwit_analysis::judgement::{
 use fwit_analysis::run::client_groups::format_medians_ms;
 use fwit_analysis::run::view::{Outage, RunView};
 use fwit_quantities::sides::Sides;
-use fwit_quantities::units::{capitalize, format_three_significant_digits};
+use fwit_quantities::units::capitalize;
 
+use self::cause::{describe_routing_cause, describe_saturated_leader};
 pub(crate) use self::subject::subject_answer;
 use self::winner::{list_rows, winner_answer};
 use super::caveats::NOTABLE_ERROR_SHARE;
@@ -38,6 +39,7 @@ use crate::library::trend::RunTrend;
 use crate::number_format::{format_percent, join_some_with_and};
 use crate::run::checks::check_headline;
 use crate::run::read_routing::StaleReads;
+use crate::run::routing::differ_in_routing;
 use crate::run::stickiness::{
     describe_cause, describe_client_groups, describe_home_groups, dividing_kind, nothing_redirects,
 };
@@ -84,6 +86,10 @@ pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> Compari
         .or_else(|| subject_answer(input))
         .or_else(|| trade_off_answer(input))
         .unwrap_or_else(|| table_answer(input, caveats));
+    if let Some(cause) = describe_routing_cause(input, &answer) {
+        let findings = std::mem::replace(&mut answer.headline.reason, cause);
+        answer.headline.add_reason(Some(findings).filter(|findings| !findings.is_empty()));
+    }
     let problem = describe_worst_problem(input, &answer.findings);
     if problem.is_some() {
         // The problem displaces the second line.
@@ -678,18 +684,12 @@ fn describe_stickiness(input: HeadlineInput) -> Option<String> {
     Some(explain_groups(input).map_or(groups.clone(), |cause| format!("{groups} {cause}")))
 }
 
+/// `None` for different routings, whose cause comes first in any answer.
 fn explain_groups(input: HeadlineInput) -> Option<String> {
-    let pair = whole_pair(input)?;
-    describe_saturated_leader(pair)
+    let pair = whole_pair(input).filter(|it| !differ_in_routing(&[it.baseline, it.candidate]))?;
+    describe_saturated_leader(pair, "more clients there only wait longer")
         .or_else(|| describe_cause(pair.candidate))
         .or_else(|| describe_cause(pair.baseline))
-}
-
-fn describe_saturated_leader(runs: Sides<&RunView>) -> Option<String> {
-    let rate = format_three_significant_digits(saturated_leader_rate(runs)?);
-    Some(format!(
-        "The leader is saturated at {rate} requests/s, so more clients there only wait longer."
-    ))
 }
 
 /// It names no winner.

@@ -18,11 +18,11 @@ use super::SectionLayout::{self, Folded, Main, Titled};
 use super::block::new_section;
 use super::chart_blocks::{TAB_CHART_HEIGHT, chart_block};
 use super::client_dots::clients_block;
+use super::cluster::cluster_section;
 use super::comparison::subject::name_of_passes;
 use super::plan_block::plan_json_block;
 use super::run::checks_summary_note;
 use super::table::{interval_column, table_row};
-use super::traffic::served_section;
 use super::{
     Block, BuiltTabs, ColumnHeader, Document, DocumentTable, IntervalPlot, Legend, PageControl,
     Section, TableCell, TextStyle, hint_block, latency_groups, number_column, text_block,
@@ -320,10 +320,12 @@ fn node_sections(view: &ExperimentView) -> Vec<Section> {
         .iter()
         .zip(&styles)
         .flat_map(|(run, style)| latency_groups::group_blocks_with_heading(&style.name, run));
+    let mut pictures = crate::charts::cluster::cluster_charts(&runs, &styles);
+    // A variant's run has the clients of all its periods, so a picture would count them repeatedly.
+    pictures.iter_mut().for_each(fwit_chart::cluster::ClusterChart::hide_clients);
     vec![
-        // A variant's run has the clients of all its periods, so a diagram would count them repeatedly.
+        cluster_section(Main, pictures),
         new_section(Main, "entities", "Clients", vec![clients_block(&runs, &styles, &all)]),
-        served_section(&runs, &styles, &all),
         new_section(Folded, "camps", "Latency groups", groups.collect())
             .with_method(statistical_methods::GROUPS),
     ]

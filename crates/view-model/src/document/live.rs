@@ -5,7 +5,7 @@ mod board;
 use fwit_analysis::grouping::labels::distinguishing_names;
 use fwit_analysis::judgement::{Scope, Subject};
 use fwit_analysis::run::api::is_api;
-use fwit_analysis::run::client_groups::format_medians_ms;
+use fwit_analysis::run::client_groups::{Requests, format_medians_ms};
 use fwit_analysis::run::view::{
     ErrorGroup, LiveRunPhase, LiveSnapshot, Measure, OperationKind, Outage, PerSecondView,
     Percentile, RunEndReason, RunFile, RunView,
@@ -15,15 +15,19 @@ use fwit_plan::plan::serialization::PlanFile;
 use super::SectionLayout::{Folded, Main, Titled};
 use super::block::new_section;
 use super::chart_blocks::TAB_CHART_HEIGHT;
+use super::cluster::cluster_section;
 use super::errors::error_messages_table;
 use super::run::board::node_status_blocks;
-use super::run::tabs::{facts_beside_name, latency_breakdown_blocks, summary_sections};
+use super::run::tabs::{
+    context_facts, facts_beside_name, latency_breakdown_blocks, summary_sections,
+};
 use super::run::{self, ShownRun, list_caveats};
 use super::stats_table::latency_table;
 use super::{
     Block, BuiltTabs, Cause, Caveats, ChartSync, Document, Headline, RunFilters, Section,
-    charts_block, hint_block, text_block, traffic,
+    charts_block, hint_block, text_block,
 };
+use crate::charts::cluster::live_cluster_chart;
 use crate::charts::concurrency::concurrency_chart;
 use crate::charts::errors::errors_by_kind_chart;
 use crate::charts::timeline_marks::TimelineMarks;
@@ -32,12 +36,13 @@ use crate::filter_names::OPERATION_KINDS;
 use crate::number_format::{format_count_with_noun, format_elapsed, format_ms, format_percent};
 use crate::page::view_state::ResultTab;
 use crate::run::capacity;
+use crate::run::facts::FactKind;
 use crate::run::nodes::describe_leadership;
+use crate::run::routing::describe_routing;
 
 #[derive(Clone, Copy, Debug)]
 pub struct LiveInput<'a> {
     pub live: &'a LiveSnapshot,
-    pub previous: &'a LiveSnapshot,
     /// Every second so far.
     pub seconds: &'a [PerSecondView],
     /// The planned duration, including the warm-up.
@@ -45,11 +50,14 @@ pub struct LiveInput<'a> {
     pub style: &'a RunStyle,
     /// The run that it will be compared with.
     pub baseline: Option<(&'a RunView, &'a RunStyle)>,
+    /// The run that follows, and will be compared with it.
+    pub next: Option<&'a RunStyle>,
     /// What a sweep or an experiment has found so far. It takes the place of the main table.
     pub findings: &'a [Block],
 }
 
 pub fn live_document(input: LiveInput, built: BuiltTabs) -> Document {
+    let input = LiveInput { seconds: complete_seconds(input), ..input };
     let run = &input.live.view;
     let mut caveats = list_caveats(run);
     // Checks are decided when the run ends.
@@ -63,6 +71,7 @@ pub fn live_document(input: LiveInput, built: BuiltTabs) -> Document {
             .map(|(_, style)| style)
             .into_iter()
             .chain([input.style])
+            .chain(input.next)
             .cloned()
             .collect(),
         headline: Headline { text: live_headline(input), reason: live_reason(input) },
@@ -75,10 +84,35 @@ pub fn live_document(input: LiveInput, built: BuiltTabs) -> Document {
         ResultTab::Nodes => node_sections(input),
         ResultTab::Details => detail_sections(input),
         _ if input.findings.is_empty() => {
-            summary_sections(&ShownRun::new(run, RunFilters::default()), built)
+            let mut sections = summary_sections(&ShownRun::new(run, RunFilters::default()), built);
+            sections.retain(|section| !section.is_cluster());
+            sections
         }
         _ => vec![new_section(Main, "findings", "So far", input.findings.to_vec())],
     })
+}
+
+/// The responses that arrive after the end of the load make a second that would look like a drop.
+fn complete_seconds(LiveInput { live, seconds, .. }: LiveInput<'_>) -> &[PerSecondView] {
+    let window = &live.view.file.window;
+    let is_complete = |second: &PerSecondView| {
+        live.phase != LiveRunPhase::Draining
+            || f64::from(second.t_s) + 1.0 <= window.warmup_s + window.measured_s
+    };
+    &seconds[..seconds.partition_point(is_complete)]
+}
+
+/// Whether the picture of the cluster is above the charts, and not in the tab of the nodes.
+pub fn leads_with_cluster(plan: &PlanFile) -> bool {
+    let simulated_nodes = plan.cluster.sim.as_ref().map_or(0, |cluster| cluster.nodes.len());
+    plan.has_leader() && plan.cluster.nodes.len().max(simulated_nodes) > 1
+}
+
+/// The styles of two runs that follow each other.
+pub fn style_planned_pair(plans: [PlanFile; 2]) -> Vec<RunStyle> {
+    let runs =
+        plans.map(|plan| RunView::new(RunFile { name: plan.name.clone(), ..RunFile::new(plan) }));
+    RunStyle::for_names(&distinguishing_names(&runs.each_ref()))
 }
 
 /// The styles of the previous run, and of the one that executes `plan`.
@@ -99,7 +133,15 @@ fn planned_facts(input: LiveInput) -> Vec<String> {
     let mut planned = input.live.view.file.clone();
     planned.window.measured_s = input.total_s - planned.plan.load.warmup_s;
     planned.ended = RunEndReason::Completed;
-    if planned.nodes.is_empty() { Vec::new() } else { facts_beside_name(&RunView::new(planned)) }
+    match RunView::new(planned) {
+        run if run.file.nodes.is_empty() => Vec::new(),
+        // The names of two runs say only how they differ.
+        run if input.baseline.is_some() || input.next.is_some() => {
+            let facts = context_facts(&run).into_iter();
+            facts.filter(|fact| fact.kind != FactKind::Stickiness).map(|fact| fact.text).collect()
+        }
+        run => facts_beside_name(&run),
+    }
 }
 
 /// The headline of a run in progress.
@@ -123,10 +165,25 @@ fn live_headline(input: LiveInput) -> String {
     if now.errors > now.successes {
         return format!("{phase}: most requests fail.");
     }
-    match describe_subject(&live.view, input, "take") {
+    match describe_reads_of_groups(&live.view)
+        .or_else(|| describe_subject(&live.view, input, "take"))
+    {
+        Some(figures) if live.phase == LiveRunPhase::Measuring => format!("So far, {figures}."),
         Some(figures) => format!("{phase}: so far, {figures}."),
         None => format!("{phase}."),
     }
+}
+
+/// `reads take 66 ms on followers and 300 ms on the leader`. `None` unless there are two groups.
+fn describe_reads_of_groups(run: &RunView) -> Option<String> {
+    let clients = &run.client_groups;
+    let [fast, slow] = clients.groups_of(Requests::READS) else { return None };
+    let describe = |group| {
+        let median_us = clients.sample_of(group, Requests::READS).quantile_us(0.5)?;
+        Some(format!("{} ms on {}", format_ms(median_us), group.place))
+    };
+    let text = format!("reads take {} and {}", describe(fast)?, describe(slow)?);
+    (Subject::of_live_run(run) == Subject::ClientGroups).then_some(text)
 }
 
 /// The figures of `run` on the subject of the run in progress. `verb` is “take” or “took”.
@@ -169,6 +226,9 @@ fn live_reason(input: LiveInput) -> String {
             format_count_with_noun(run.total.errors(), "request"),
             error.text_and_node()
         );
+    }
+    if let Some(routing) = describe_routing(run) {
+        return routing;
     }
     let earlier = input.baseline.and_then(|(run, _)| describe_subject(run, input, "took"));
     earlier.map(|figures| format!("In the previous run, {figures}.")).unwrap_or_default()
@@ -215,21 +275,18 @@ fn sends_reads_and_writes(file: &RunFile) -> bool {
 /// The most recent events are listed first.
 const MAX_LISTED_EVENTS: usize = 20;
 
-fn node_sections(LiveInput { live, previous, style, .. }: LiveInput) -> Vec<Section> {
+fn node_sections(LiveInput { live, style, .. }: LiveInput) -> Vec<Section> {
     let is_starting = (live.elapsed_us as f64) < 1e3 * live.view.file.plan.load.timeout_ms;
     let mut nodes = node_status_blocks(&live.view, is_starting);
     nodes.push(
         latency_table(&live.view, &["node"], &live.view.by_node, Measure::Cluster).into_block(),
     );
+    let picture =
+        live_cluster_chart(live, style).filter(|_| !leads_with_cluster(&live.view.file.plan));
     vec![
+        cluster_section(Main, Vec::from_iter(picture.clone())),
         new_section(
-            Main,
-            "traffic",
-            "Traffic",
-            Vec::from_iter(traffic::live_traffic_block(live, previous, style)),
-        ),
-        new_section(
-            if live.view.file.nodes.len() > 1 { Folded } else { Main },
+            if picture.is_some() { Folded } else { Main },
             "nodes",
             "Latency by node",
             nodes,
@@ -294,7 +351,7 @@ mod tests {
                 &LiveSnapshot { view, phase: LiveRunPhase::Measuring, ..LiveSnapshot::default() };
             live_headline(LiveInput {
                 live,
-                previous: live,
+                next: None,
                 seconds: &[PerSecondView::default()],
                 total_s: 10.0,
                 style: &RunStyle::default_for_index(0),
@@ -302,7 +359,7 @@ mod tests {
                 findings: &[],
             })
         };
-        assert_eq!(headline(false), "Running: so far, requests take 4.00 ms.");
+        assert_eq!(headline(false), "So far, requests take 4.00 ms.");
         assert_eq!(headline(true), "Running: no request has succeeded for 1 s.");
     }
 }

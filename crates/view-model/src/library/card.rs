@@ -22,6 +22,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::document::run::run_headline;
 use crate::run::capacity::step_near_capacity;
+use crate::run::verdict::without_client_delay;
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
 pub const CARD_VERSION: u32 = 15;
@@ -201,7 +202,7 @@ impl LibraryCard {
         let card = LibraryCard {
             kind: LibraryCardKind::Run,
             about: String::new(),
-            headline: run_headline(view),
+            headline: without_client_delay(view, run_headline(view)),
             version: CARD_VERSION,
             id: view.file.id.clone(),
             name: view.file.name.clone(),

@@ -151,8 +151,9 @@ pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
         new.nodes.clone_from(&draft.nodes);
     }
     new.trusted_origins.clone_from(&draft.trusted_origins);
-    // A preset for a simulated cluster has its own protocol and parameters.
-    if !new.is_simulated() {
+    // A preset for a simulated cluster has its own protocol and parameters. An empty form has none.
+    let is_empty = draft.protocol == CUSTOM_PROTOCOL && draft.custom.trim().is_empty();
+    if !new.is_simulated() && !is_empty {
         new.protocol = draft.protocol.clone();
         new.sim = draft.sim.clone();
         new.custom.clone_from(&draft.custom);

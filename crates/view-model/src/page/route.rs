@@ -11,6 +11,7 @@ use fwit_plan::protocol::{encode_query_value, percent_decode};
 use fwit_plan::url_parts::has_scheme;
 
 use super::query::{query_list_values, query_values};
+use super::simulated_example::ExampleSettings;
 use crate::comparison::compared_runs::ComparedRuns;
 
 /// A view of the page.
@@ -20,6 +21,8 @@ pub enum Route {
     Plan(PlanPrefill),
     /// `#/published`: the results that are published with the page.
     Published,
+    /// `#/simulate?clients=…`: the simulated example with sliders.
+    Simulation(ExampleSettings),
     /// `#/run`: the current run.
     Live,
     /// `#/watch`: a run in other browsers, which this page's server coordinates.
@@ -77,6 +80,7 @@ impl fmt::Display for Route {
         match self {
             Route::Plan(prefill) => write!(f, "#/{}", format_prefill_query(prefill)),
             Route::Published => write!(f, "#/published"),
+            Route::Simulation(settings) => write!(f, "#/simulate?{}", settings.to_query()),
             Route::Live => write!(f, "#/run"),
             Route::Watch => write!(f, "#/watch"),
             Route::Library(search) if search.is_empty() => write!(f, "#/runs"),
@@ -120,6 +124,7 @@ fn parse_known_route(hash: &str) -> Option<Route> {
     Some(match parts[..] {
         [] => Route::Plan(parse_prefill(query)),
         ["published"] => Route::Published,
+        ["simulate"] => Route::Simulation(ExampleSettings::from_query(query)),
         ["run"] => Route::Live,
         ["run", id] if is_valid_run_id(id) => Route::Result(id.into()),
         ["watch"] => Route::Watch,
@@ -207,7 +212,7 @@ pub struct PlanPrefill {
     pub demo_rtt_ms: Option<u32>,
     /// `load=light`: the load that the form has without a link, instead of the preset's.
     pub has_light_load: bool,
-    /// `mix=demo`: more reads, of fewer keys.
+    /// `mix=demo`: more reads, of fewer keys, which are checked, with and without stickiness.
     pub has_demo_mix: bool,
 }
 

@@ -1,6 +1,5 @@
 //! Describes a run's nodes: their status, traffic, speed and leadership.
 
-use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{
     LeaderElection, LeadershipHistory, NodeRecord, OperationKind, Percentile, RunView, StatsRow,
     WriteGap,
@@ -202,46 +201,18 @@ fn knows_last_hops(run: &RunView) -> bool {
     run.by_node.iter().any(|row| row.last_hop_outcomes.is_some())
 }
 
-/// The successful requests of one node.
-#[derive(Clone, Copy)]
-pub(crate) struct NodeTraffic {
-    /// Those that were sent to it first.
-    pub contacted: f64,
-    pub served: f64,
-}
-
-impl NodeTraffic {
-    pub fn from_row(row: &StatsRow) -> NodeTraffic {
-        NodeTraffic {
-            contacted: row.successes() as f64,
-            served: row.at_last_hop().successes() as f64,
-        }
-    }
-
-    pub fn since(self, earlier: NodeTraffic) -> NodeTraffic {
-        NodeTraffic {
-            contacted: (self.contacted - earlier.contacted).max(0.0),
-            served: (self.served - earlier.served).max(0.0),
-        }
-    }
-}
-
-/// In the order of the run's nodes. `None` if the file does not show where redirects went.
-pub(crate) fn traffic_by_node(run: &RunView) -> Option<Vec<NodeTraffic>> {
+/// The successful requests that ended at each of the run's nodes. `None` if the file does not show
+/// where redirects went.
+pub(crate) fn served_by_node(run: &RunView) -> Option<Vec<f64>> {
     let has_redirects_to_leader = run.total.redirected > 0 && run.file.plan.has_leader();
-    let traffic =
-        run.file.nodes.iter().map(|node| NodeTraffic::from_row(&contacted_row(run, node)));
-    (!has_redirects_to_leader || knows_last_hops(run)).then(|| traffic.collect())
+    let served = |node| contacted_row(run, node).at_last_hop().successes() as f64;
+    (!has_redirects_to_leader || knows_last_hops(run))
+        .then(|| run.file.nodes.iter().map(served).collect())
 }
 
 /// Whether followers accepted writes. Clients can't see what those pass on to the leader.
 pub(crate) fn may_forward(run: &RunView) -> bool {
     nothing_redirects(run) && run.by_kind.iter().any(|(kind, _)| *kind == OperationKind::Write)
-}
-
-/// Files have the last hops of requests only for whole runs, by operation.
-pub(crate) fn has_last_hops(selection: &RunSelection) -> bool {
-    selection.seconds.is_none() && selection.nodes.is_empty()
 }
 
 /// A node counts as slow or distant if its time is at least this multiple of the best node's, and

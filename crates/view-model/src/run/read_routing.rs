@@ -23,12 +23,18 @@ pub fn plan_with_reads_from_followers(runs: &[&RunView]) -> Option<Plan> {
         return None;
     }
     let sticky = if first.is_sticky() { first } else { second };
-    let plan = plans_of(&[sticky])?.pop()?.with_read_routing(ReadRouting::Followers);
+    Some(checking_stale_reads(
+        plans_of(&[sticky])?.pop()?.with_read_routing(ReadRouting::Followers),
+    ))
+}
+
+/// The plan with verification, if that counts its stale reads.
+pub fn checking_stale_reads(plan: Plan) -> Plan {
     let mut verifying = plan.clone();
     verifying.switches.verify = true;
     let counts_stale_reads =
         planned_checks(&verifying).iter().any(|check| check.kind == CheckKind::ReadsAreFresh);
-    Some(if counts_stale_reads { verifying } else { plan })
+    if counts_stale_reads { verifying } else { plan }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -82,15 +88,18 @@ pub(crate) fn describe_stale_reads(mut groups: Vec<(String, StaleReads)>) -> Opt
     ))
 }
 
-/// Whether a run routes its reads, and the checked reads of every run returned the newest value. That
-/// says nothing about followers if they may have forwarded the reads, or have not got them.
+/// Whether its checked reads all returned the newest value. That says nothing about followers if they
+/// may have forwarded the reads, or have not got them.
+pub(crate) fn proves_fresh_reads(run: &RunView) -> bool {
+    StaleReads::count([run]).is_some_and(|stale| stale.share == 0.0)
+        && run.file.plan.routed_forwarded_read().is_none()
+        && run.file.describe_missed_routing().is_none()
+}
+
+/// Whether a run routes its reads, and every run proves that its reads were fresh.
 pub(crate) fn has_only_fresh_routed_reads(runs: &[&RunView]) -> bool {
-    let is_fresh = |run: &&RunView| {
-        StaleReads::count([*run]).is_some_and(|stale| stale.share == 0.0)
-            && run.file.plan.routed_forwarded_read().is_none()
-            && run.file.describe_missed_routing().is_none()
-    };
-    runs.iter().any(|run| run.file.plan.routes_reads_separately()) && runs.iter().all(is_fresh)
+    runs.iter().any(|run| run.file.plan.routes_reads_separately())
+        && runs.iter().all(|run| proves_fresh_reads(run))
 }
 
 #[cfg(test)]

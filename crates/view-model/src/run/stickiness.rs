@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::client_groups::{ClientGroups, Requests};
 use fwit_analysis::run::latency_groups::view::LatencyGroup;
-use fwit_analysis::run::view::{OperationKind, RunView, VirtualClientView};
+use fwit_analysis::run::view::{OperationKind, RunView, StatsRow, VirtualClientView};
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
 
@@ -128,7 +128,18 @@ fn list_figures(groups: &[GroupFigure], kind: OperationKind) -> String {
 
 /// Why the slowest clients are slow: their nodes' distance, a redirect, or the nodes themselves.
 pub(crate) fn describe_cause(run: &RunView) -> Option<String> {
+    describe_slowness(run, find_slowness_cause(run, dividing_kind(run)?)?)
+}
+
+/// Like [`describe_cause`], unless that only repeats that the leader's clients are slow.
+pub(crate) fn describe_cause_besides_leader(run: &RunView) -> Option<String> {
     let cause = find_slowness_cause(run, dividing_kind(run)?)?;
+    let is_unexplained = matches!(cause, SlownessCause::SlowNodes)
+        && is_on_leader(run.latency_groups.groups.last()?);
+    describe_slowness(run, cause).filter(|_| !is_unexplained)
+}
+
+fn describe_slowness(run: &RunView, cause: SlownessCause) -> Option<String> {
     let slow = run.latency_groups.groups.last()?;
     let (subject, bound) = match &slow.nodes[..] {
         _ if is_on_leader(slow) => ("The leader".into(), ""),
@@ -148,10 +159,9 @@ pub(crate) fn describe_cause(run: &RunView) -> Option<String> {
         SlownessCause::DistanceOfSomeNodes => {
             "Only some of the slow clients' nodes are farther away.".into()
         }
-        SlownessCause::SlowNodes(rtts) => format!(
-            "{subject} responds more slowly; distance does not explain it. Its {}.",
-            compare(rtts)
-        ),
+        SlownessCause::SlowNodes => {
+            format!("{subject} responds more slowly; distance does not explain it.")
+        }
     })
 }
 
@@ -207,13 +217,14 @@ impl<'a> Place<'a> {
 }
 
 /// Why the slowest clients are slow.
+#[derive(Clone, Copy)]
 enum SlownessCause {
     RedirectToLeader,
     /// All their nodes are far away.
     Distance(RoundTrips),
     DistanceOfSomeNodes,
     /// None of their nodes is far away.
-    SlowNodes(RoundTrips),
+    SlowNodes,
 }
 
 #[derive(Clone, Copy)]
@@ -233,8 +244,12 @@ fn round_trips_of(run: &RunView, group: &LatencyGroup) -> Option<Vec<Micros>> {
 }
 
 pub(crate) fn is_often_redirected(run: &RunView, kind: OperationKind) -> bool {
-    let mut operations = run.by_op.iter().zip(&run.ops);
-    operations.any(|(row, (_, op_kind))| *op_kind == kind && row.is_often_redirected())
+    // Only the file of a run in progress has its operations.
+    let planned = run.file.operations.iter().map(|op| (&op.name, op.kind));
+    let operations = run.ops.iter().map(|(name, kind)| (name, *kind)).chain(planned);
+    let mut rows =
+        operations.filter(|(_, own)| *own == kind).filter_map(|(name, _)| run.row(Some(name)));
+    rows.any(StatsRow::is_often_redirected)
 }
 
 fn find_slowness_cause(run: &RunView, kind: OperationKind) -> Option<SlownessCause> {
@@ -266,7 +281,7 @@ fn find_slowness_cause(run: &RunView, kind: OperationKind) -> Option<SlownessCau
     } else if is_redirected {
         None
     } else {
-        Some(SlownessCause::SlowNodes(round_trips))
+        Some(SlownessCause::SlowNodes)
     }
 }
 

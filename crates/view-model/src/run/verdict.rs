@@ -138,6 +138,13 @@ fn has_nearer_nodes(explanation: &LatencyExplanation) -> bool {
     matches!(explanation, LatencyExplanation::DistantLeader(leader) if !leader.nearer_nodes.is_empty())
 }
 
+/// Lists of runs have no room for the load generator's delay, which a headline about speed may name.
+pub(crate) fn without_client_delay(run: &RunView, headline: String) -> String {
+    let speed = |delay| describe_speed(run, LatencyShift::find(run), delay);
+    let delay = single_run::large_client_delay(run);
+    if delay.is_some() && headline == speed(delay) { speed(None) } else { headline }
+}
+
 /// `client_delay` is that of a request, µs.
 fn describe_speed(
     run: &RunView,

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use fwit_plan::plan::READ_FROM_FIELD;
 use fwit_plan::plan::fields::format_field_value;
 use fwit_plan::plan::settings::short_name_of_path;
 use fwit_run_file::text_format::format_count_with_noun;
 
 use super::{
-    CLIENTS, Dimension, DimensionKind, MISSING, PATH, RATE, SWEEP, TOOL, URL, joint_levels,
+    CLIENTS, Dimension, DimensionKind, MISSING, PATH, RATE, SEND_TO_LEADER, STICKINESS, SWEEP,
+    TOOL, URL, joint_levels,
 };
 use crate::grouping::MAX_NAME_CHARS;
 use crate::grouping::settings::{
@@ -103,7 +105,31 @@ pub(super) fn plan_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
         !IGNORED_PLAN_FIELDS.contains(&field.as_str()) && !is_generated_field(field)
     });
     differences.sort_by_key(|difference| difference.field.starts_with("cluster."));
-    differences.iter().map(|difference| plan_dimension(runs, difference)).collect()
+    let mut dimensions = differences.iter().map(|it| plan_dimension(runs, it)).collect();
+    join_routings(&mut dimensions);
+    dimensions
+}
+
+/// Only sticky clients route their reads, so if both settings differ, they are one choice.
+fn join_routings(dimensions: &mut Vec<Dimension>) {
+    let named = |name: &str| dimensions.iter().position(|known| known.name == name);
+    let Some((stickiness, reads)) = named(STICKINESS).zip(named(READ_FROM_FIELD)) else { return };
+    let (own, reads) = (&dimensions[stickiness], &dimensions[reads]);
+    let source_of = |run: usize| if reads.values[run] == MISSING { own } else { reads };
+    let runs = 0..own.values.len();
+    let values = runs.clone().map(|run| source_of(run).values[run].clone()).collect();
+    let joined = Dimension {
+        phrases: runs.map(|run| source_of(run).phrases[run].clone()).collect(),
+        aliases: vec![READ_FROM_FIELD.into()],
+        ..Dimension::new(own.kind, STICKINESS, values)
+    };
+    // A routing may replace the reads in the mix by local ones.
+    let is_part = |other: &Dimension| {
+        let may_follow = other.name == SEND_TO_LEADER || other.name.starts_with("mix.");
+        may_follow && other.levels != joined.levels && other.is_determined_by(&joined.levels)
+    };
+    dimensions[stickiness] = joined.clone();
+    dimensions.retain(|other| other.name != READ_FROM_FIELD && !is_part(other));
 }
 
 /// `difference` has values only for those `runs` that are not imported.

@@ -31,7 +31,13 @@ pub(super) fn client_groups_table(compared: &Compared) -> Option<DocumentTable> 
         let of_kind = Vec::from_iter(
             operations.iter().filter(|(_, other)| *other == kind).map(|(name, _)| name),
         );
-        if of_kind.is_empty() {
+        let of_all = Metric::new(statistic, Scope::Kind(kind));
+        let repeats_its_tile = kind == OperationKind::Write
+            && of_kind.len() == 1
+            && figures.styles.len() == 2
+            && compared.board_metrics.contains(&of_all)
+            && split_by_clients(compared, &of_all).len() == 1;
+        if of_kind.is_empty() || repeats_its_tile {
             continue;
         }
         lines.add_kind(kind, &of_kind);

@@ -1,7 +1,7 @@
 //! The tabs of a comparison.
 
 use fwit_analysis::grouping::settings::is_generated_field;
-use fwit_analysis::judgement::{Metric, Scope, Statistic};
+use fwit_analysis::judgement::{Metric, Scope, Statistic, Subject};
 use fwit_analysis::run::api::is_api;
 use fwit_analysis::run::compare::{PlanDifference, RunComparison};
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
@@ -24,20 +24,20 @@ use crate::charts::explorer::TimeExplorer;
 use crate::charts::groups::ChartedGroups;
 use crate::charts::over_time::TimeCharts;
 use crate::comparison::changes::list_differences;
-use crate::comparison::compared_runs::MAX_COMPARED_RUNS;
+use crate::comparison::compared_runs::{MAX_COMPARED_RUNS, MAX_NAMED_GROUPS};
 use crate::document::SectionLayout::{Folded, Main, Titled};
 use crate::document::block::new_section;
 use crate::document::chart_blocks::{TAB_CHART_HEIGHT, annotated_charts_block};
 use crate::document::client_dots::clients_block;
 use crate::document::errors::error_messages_table;
 use crate::document::stats_table::time_parts_section;
-use crate::document::traffic::{self, served_section};
 use crate::document::{
     Block, ChartSync, DocumentTable, PageControl, Section, TableCell, TextStyle, charts_block,
-    hint_block, latency_groups, text_block, text_column, trend,
+    cluster, hint_block, latency_groups, text_block, text_column, trend,
 };
 use crate::library::trend::RunTrend;
 use crate::page::view_state::ResultTab;
+use crate::run::routing::differ_in_routing;
 use crate::run::time_origin::time_origin_s;
 use crate::run::{checks, latency_breakdown};
 use crate::statistical_methods;
@@ -119,16 +119,35 @@ fn summary_sections(compared: &Compared, series: Option<&RunTrend>) -> Vec<Secti
     let mut blocks = Vec::from_iter(tables.map(Block::Table));
     blocks.push(Block::Control(PageControl::PairOperations));
     blocks.extend(runs_apart_blocks(compared.grouping(), compared.input.comparison.measure));
-    let mut sections = vec![new_section(Main, "summary", "Summary", blocks).in_text_if(true)];
+    let mut sections =
+        Vec::from_iter(leads_with_cluster(compared).then(|| cluster_section(compared)));
+    sections.push(new_section(Main, "summary", "Summary", blocks).in_text_if(true));
 
     if compared.is_side_by_side() && !has_timeline {
         let StyledRuns { selected, styles, .. } = compared.runs_of_first_row();
-        let aside = errors_by_kind_section(compared)
-            .or_else(|| time_parts_section(&selected, &styles))
-            .unwrap_or_else(|| served_section(&selected, &styles, compared.input.selection));
-        sections.push(aside);
+        sections.extend(
+            errors_by_kind_section(compared).or_else(|| time_parts_section(&selected, &styles)),
+        );
     }
     sections
+}
+
+/// Whether the summary begins with the pictures of the cluster, which show what the routings change.
+fn leads_with_cluster(compared: &Compared) -> bool {
+    compared.shape != Shape::Sweep
+        && compared.figures.styles.len() <= MAX_NAMED_GROUPS
+        && matches!(compared.subject, Subject::ClientGroups | Subject::Operations)
+        && differ_in_routing(&compared.runs_of_first_row().without_repeats().whole)
+}
+
+/// Repeats have other home nodes, so each group shows its first run.
+fn cluster_section(compared: &Compared) -> Section {
+    let runs = compared.runs_of_first_row();
+    let StyledRuns { whole, mut styles, .. } = runs.without_repeats();
+    if whole.len() < runs.whole.len() {
+        styles.iter_mut().for_each(|style| style.name += ", first run");
+    }
+    cluster::section_of_runs(&whole, &styles)
 }
 
 fn distribution_sections(compared: &Compared) -> Vec<Section> {
@@ -143,13 +162,10 @@ fn distribution_sections(compared: &Compared) -> Vec<Section> {
 
 fn node_sections(compared: &Compared) -> Vec<Section> {
     let runs = compared.runs_of_first_row();
-    let StyledRuns { selected, whole, styles } = runs.without_repeats();
-    let diagrams = traffic::traffic_blocks(&selected, &whole, &styles, compared.input.selection);
-    vec![
-        new_section(Main, "means", "Selected nodes", vec![node_means_block(compared, &runs)]),
-        new_section(Main, "traffic", "Traffic", diagrams),
-        clients_section(compared, &runs),
-    ]
+    let means =
+        new_section(Main, "means", "Selected nodes", vec![node_means_block(compared, &runs)]);
+    let pictures = (!leads_with_cluster(compared)).then(|| cluster_section(compared));
+    [means].into_iter().chain(pictures).chain([clients_section(compared, &runs)]).collect()
 }
 
 fn clients_section(compared: &Compared, runs: &StyledRuns) -> Section {

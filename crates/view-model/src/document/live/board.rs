@@ -6,7 +6,7 @@ use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Percentile, RunView};
 use fwit_chart::figure::ChartError;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
-use super::{LiveInput, charted_kinds, format_median_ms, longest_outage};
+use super::{LiveInput, charted_kinds, format_median_ms, leads_with_cluster, longest_outage};
 use crate::charts::live::{LiveCharts, PreviousRun};
 use crate::charts::timeline_marks::TimelineMarks;
 use crate::charts::{ChartWithNote, OptionalChart};
@@ -109,7 +109,9 @@ impl LiveBoard<'_> {
             })
         }];
         tiles.extend((run.total.errors() > 0).then(|| errors_tile(run)));
-        self.column(tiles, self.charts.throughput(), traffic::describe_node_shares(run))
+        let has_picture = leads_with_cluster(&run.file.plan);
+        let shares = if has_picture { String::new() } else { traffic::describe_node_shares(run) };
+        self.column(tiles, self.charts.throughput(), shares)
     }
 
     fn pass_columns(&self, flow: &str) -> Vec<BoardColumn> {

@@ -31,11 +31,11 @@ use crate::document::stats_table::{
     by_node_blocks, by_operation_blocks, time_parts_section, value_cell,
 };
 use crate::document::table::table_row;
-use crate::document::traffic::{self, browser_blocks, bytes_transferred_blocks, served_section};
+use crate::document::traffic::{browser_blocks, bytes_transferred_blocks};
 use crate::document::{
     Block, BuiltTabs, ChartSync, ColumnHeader, DocumentTable, PageControl, RowKind, RunFilters,
-    Section, StatusNote, TableCell, TextStyle, charts_block, errors, hint_block, latency_groups,
-    number_column, part_blocks, text_block, text_column,
+    Section, StatusNote, TableCell, TextStyle, charts_block, cluster, errors, hint_block,
+    latency_groups, number_column, part_blocks, text_block, text_column,
 };
 use crate::filter_names::OPERATION_KINDS;
 use crate::name_parts::is_part_of_name;
@@ -159,20 +159,15 @@ fn health_note(run: &RunView) -> Block {
 
 /// The tab “Nodes and clients” of a run.
 pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
-    let ShownRun { whole, selected, selection, measure, style, .. } = shown;
+    let ShownRun { whole, selection, measure, style, .. } = shown;
     let styles = std::slice::from_ref(style);
     let mut by_node = by_node_blocks(whole, *measure);
     by_node.extend((whole.file.nodes.len() > 1).then(|| {
         chart_block(TAB_CHART_HEIGHT, run_percentile_chart(whole, *measure, CurveGrouping::Node))
     }));
     let server_metrics = server_metrics_block(whole, shown.timeline_marks());
-    vec![
-        new_section(
-            Main,
-            "traffic",
-            "Traffic",
-            traffic::traffic_blocks(&[selected], &[whole], styles, selection),
-        ),
+    let picture = (!has_cluster_aside(whole)).then(|| cluster::section_of_run(Main, whole, style));
+    let others = [
         new_section(Main, "entities", "Clients", vec![clients_block(&[whole], styles, selection)]),
         new_section(Main, "struggling-clients", CLIENTS_HEADING, struggling_client_blocks(whole))
             .in_text_if(true)
@@ -186,7 +181,8 @@ pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
             .with_method(statistical_methods::GROUPS)
             .ignoring_selection(),
         new_section(Folded, "nodes", "Addresses and connections", vec![connections_table(whole)]),
-    ]
+    ];
+    picture.into_iter().chain(others).collect()
 }
 
 fn server_metrics_block(run: &RunView, marks: TimelineMarks) -> Block {
@@ -300,8 +296,7 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun, built: BuiltTabs) 
         || whole.file.faults.iter().any(|fault| fault.rolling.is_some());
     let main =
         new_section(SectionLayout::Main, "summary", "Summary", blocks).in_text_if(is_in_text);
-    // The steps of a flow have their own bars.
-    [main].into_iter().chain((!has_only_flows(selected)).then(|| aside_section(shown))).collect()
+    [main].into_iter().chain(aside_section(shown)).collect()
 }
 
 /// The table that replaces that of the operations: the steps of a search or of a rolling fault, or
@@ -314,17 +309,27 @@ fn special_table(ShownRun { whole, selection, .. }: &ShownRun) -> Option<Block> 
     rolling_table(whole).filter(|_| is_whole_run).or_else(|| checks_table(whole))
 }
 
-/// Bars of the errors, or else of the parts of the latency, or of the nodes' shares.
-fn aside_section(shown: &ShownRun) -> Section {
-    let ShownRun { whole, selected, selection, style, .. } = shown;
+/// Whether the picture of the cluster is beside the main table, and not in the tab of the nodes.
+fn has_cluster_aside(whole: &RunView) -> bool {
+    whole.total.errors() == 0 && !is_api(whole) && !has_only_flows(whole)
+}
+
+/// The picture of the cluster, or else bars of the errors or of the parts of the latency.
+fn aside_section(shown: &ShownRun) -> Option<Section> {
+    let ShownRun { whole, selected, style, .. } = shown;
+    if has_cluster_aside(whole) {
+        return Some(cluster::section_of_run(SectionLayout::Aside, whole, style));
+    }
+    // The steps of a flow have their own bars.
+    if has_only_flows(selected) {
+        return None;
+    }
     let errors = counted_errors(shown);
     if !errors.is_empty() {
         let bars = error_bars(&errors, whole.file.nodes.len() > 1);
-        return new_section(SectionLayout::Aside, "error-bars", "Errors", vec![bars]);
+        return Some(new_section(SectionLayout::Aside, "error-bars", "Errors", vec![bars]));
     }
-    let styles = std::slice::from_ref(style);
-    time_parts_section(&[selected], styles)
-        .unwrap_or_else(|| served_section(&[selected], styles, selection))
+    time_parts_section(&[selected], std::slice::from_ref(style))
 }
 
 /// The main table of a run: the endpoints of an API, or else reads and writes with their single

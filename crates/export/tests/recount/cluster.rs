@@ -1,0 +1,219 @@
+//! The picture of the cluster, and the cause below a headline.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use fwit_analysis::run::compare::build_run_comparison;
+use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
+use fwit_analysis::run::select::RunSelection;
+use fwit_analysis::run::summary::build_run_view;
+use fwit_analysis::run::view::{Measure, Percentile, RunFile, RunView};
+use fwit_chart::cluster::{ClusterChart, NodeReads, NodeRole};
+use fwit_engine::environment::Clock as _;
+use fwit_engine::live_run::StopHandle;
+use fwit_engine::load::request_log::{LoggedRequest, RequestLog};
+use fwit_engine::sim::clock::VirtualClock;
+use fwit_engine::sim::transport::SimTransport;
+use fwit_export::render_html_report;
+use fwit_plan::plan::{Plan, ReadRouting, SimOutage};
+use fwit_test_support::simulated::{simulate_plan, simulate_with_log};
+use fwit_test_support::test_run::TestRun;
+use fwit_view_model::charts::cluster::{cluster_chart, live_cluster_chart};
+use fwit_view_model::comparison::compared_runs::RunStyle;
+use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
+use fwit_view_model::document::{BuiltTabs, Document};
+use fwit_view_model::page::simulated_example::ExampleSettings;
+
+#[derive(Debug)]
+struct Request {
+    client: u32,
+    is_read: bool,
+    first_node: String,
+    /// `None` unless it succeeded.
+    served_by: Option<String>,
+    latency_us: u64,
+}
+
+/// The measured requests.
+#[derive(Debug, Default)]
+struct Log(RefCell<Vec<Request>>);
+
+impl RequestLog for Log {
+    fn record(&self, request: &LoggedRequest<'_>) {
+        let served_by = request.responding_node.filter(|_| request.outcome.is_success());
+        self.0.borrow_mut().extend((!request.is_warmup).then(|| Request {
+            client: request.client,
+            is_read: request.operation == "get",
+            first_node: request.node.into(),
+            served_by: served_by.map(Into::into),
+            latency_us: request.latency.0,
+        }));
+    }
+}
+
+/// Not sticky, sticky, and with reads from followers.
+fn routings(settings: ExampleSettings) -> [Plan; 3] {
+    let [not_sticky, sticky] = settings.plans().unwrap();
+    [not_sticky, sticky.clone(), sticky.with_read_routing(ReadRouting::Followers)]
+}
+
+fn with_election(mut plan: Plan) -> Plan {
+    let outage = SimOutage { node: "n1".into(), at_s: 12.0, back_s: Some(20.0) };
+    plan.cluster.sim.as_mut().unwrap().outages = vec![outage];
+    plan
+}
+
+fn picture_of(file: &RunFile) -> ClusterChart {
+    cluster_chart(&build_run_view(file), &RunStyle::default_for_index(0)).unwrap()
+}
+
+fn assert_recount(chart: &ClusterChart, file: &RunFile, log: &[Request], case: &str) {
+    let served_by =
+        |name: &String| log.iter().filter(|it| it.served_by.as_ref() == Some(name)).count();
+    let served: usize = chart.nodes.iter().map(|node| served_by(&node.name)).sum();
+    let last_reads = BTreeMap::from_iter(
+        log.iter().filter(|it| it.is_read).map(|it| (it.client, &it.first_node)),
+    );
+    for node in &chart.nodes {
+        let case = format!("{case}, {}", node.name);
+        assert!((node.share - served_by(&node.name) as f64 / served as f64).abs() < 1e-9, "{case}");
+
+        let reads = log
+            .iter()
+            .filter(|it| it.is_read && it.first_node == node.name && it.served_by.is_some());
+        let mut reads = Vec::from_iter(reads.map(|it| it.latency_us as f64));
+        reads.sort_by(f64::total_cmp);
+        match node.reads {
+            NodeReads::MedianUs(us) => {
+                assert!((us / reads[(reads.len() - 1) / 2] - 1.0).abs() < 0.01, "{case}");
+            }
+            NodeReads::None => assert!(reads.is_empty(), "{case}"),
+            NodeReads::Unknown => assert!(reads.len() < 20, "{case}"),
+        }
+        if file.plan.read_from.is_none() {
+            let clients = last_reads.values().filter(|name| ***name == node.name).count();
+            assert_eq!(node.clients, Some(clients as u32), "{case}");
+        }
+    }
+    assert_eq!(chart.nodes.iter().filter_map(|node| node.clients).sum::<u32>(), 12, "{case}");
+}
+
+#[test]
+fn its_figures_are_those_of_the_request_log_also_across_an_election() {
+    for forwards_reads in [false, true] {
+        let plans = routings(ExampleSettings { forwards_reads, ..ExampleSettings::default() });
+        for plan in plans.into_iter().flat_map(|plan| [with_election(plan.clone()), plan]) {
+            let has_election = !plan.cluster.sim.as_ref().unwrap().outages.is_empty();
+            let case =
+                format!("{}, forwards: {forwards_reads}, election: {has_election}", plan.name);
+            let log = Rc::new(Log::default());
+            let file = simulate_with_log(plan, "a", log.clone());
+            let (chart, log) = (picture_of(&file), log.0.borrow());
+            assert_recount(&chart, &file, &log, &case);
+            assert_eq!(chart.first_leader, Some(0), "{case}");
+            assert_eq!(chart.nodes[0].role == NodeRole::Leader, !has_election, "{case}");
+
+            // Little's law. A latency during an election includes the search for the leader.
+            let in_progress: f64 = chart.nodes.iter().filter_map(|node| node.in_progress).sum();
+            let busy_s = log.iter().map(|it| it.latency_us as f64 / 1e6).sum::<f64>();
+            assert!(
+                has_election || (in_progress * file.window.measured_s / busy_s - 1.0).abs() < 0.02,
+                "{case}"
+            );
+
+            let link = encode_run_link(&file, &LinkOptions::default()).unwrap();
+            assert_recount(&picture_of(&decode_run_link(&link).unwrap()), &file, &log, &case);
+        }
+    }
+}
+
+#[test]
+fn only_measured_redirects_and_known_forwarding_get_arrows() {
+    let arrows = |forwards_reads| {
+        routings(ExampleSettings { forwards_reads, ..ExampleSettings::default() }).map(|plan| {
+            let chart = picture_of(&simulate_plan(plan, "a", None, &Default::default()));
+            let redirecting = chart.nodes.iter().filter(|node| node.redirects_per_s > 0.0).count();
+            (redirecting, chart.nodes.iter().filter(|node| node.forwards).count())
+        })
+    };
+    assert_eq!(arrows(false), [(2, 0), (0, 0), (0, 0)]);
+    assert_eq!(arrows(true), [(2, 2), (0, 0), (0, 2)]);
+}
+
+#[test]
+fn the_live_picture_follows_an_election() {
+    let [_, sticky, _] = routings(ExampleSettings::default());
+    let plan = with_election(sticky);
+    let clock = VirtualClock::default();
+    let transport = SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, clock.clone());
+    let run = TestRun::new(plan, transport, clock.clone(), "a".into(), None, StopHandle::default());
+    let pictures = RefCell::new(Vec::new());
+    let observe = |run: &TestRun| {
+        let live = run.live_snapshot(0);
+        let chart = live_cluster_chart(&live, &RunStyle::default_for_index(0)).unwrap();
+        let in_progress: f64 = chart.nodes.iter().filter_map(|node| node.in_progress).sum();
+        assert_eq!(in_progress as u32, live.in_flight);
+        pictures.borrow_mut().push((clock.now().as_secs(), chart));
+    };
+    clock.block_on(run.execute(observe)).unwrap().unwrap();
+
+    let pictures = pictures.into_inner();
+    let at = |t_s: f64| &pictures.iter().find(|(at_s, _)| *at_s >= t_s).unwrap().1;
+    let leader_of =
+        |chart: &ClusterChart| chart.nodes.iter().position(|it| it.role == NodeRole::Leader);
+    assert_eq!((leader_of(at(10.0)), at(10.0).nodes[0].clients), (Some(0), Some(12)));
+    assert!(
+        pictures.iter().any(|(_, it)| it.alert.starts_with("no leader") && leader_of(it).is_none())
+    );
+    let after = at(18.0);
+    assert_eq!(after.nodes[0].problem, "no response");
+    assert_eq!(
+        (after.first_leader, after.nodes[leader_of(after).unwrap()].clients),
+        (Some(0), Some(12))
+    );
+}
+
+fn compare(plans: &[Plan]) -> Document {
+    let view_of = |plan: &Plan| {
+        build_run_view(&simulate_plan(plan.clone(), &plan.name, None, &Default::default()))
+    };
+    let views = Vec::from_iter(plans.iter().map(view_of));
+    let runs: Vec<&RunView> = views.iter().collect();
+    let names = fwit_analysis::grouping::labels::distinguishing_names(&runs);
+    comparison_document(ComparisonInput {
+        comparison: &build_run_comparison(&runs, &names, Measure::Cluster),
+        runs: &runs,
+        whole_runs: &runs,
+        styles: &RunStyle::for_names(&names),
+        intervals: None,
+        selection: &RunSelection::default(),
+        percentile: Percentile::P50,
+        grouping: None,
+        tabs: BuiltTabs::All,
+    })
+}
+
+#[test]
+fn a_comparison_of_routings_shows_them_side_by_side_and_names_the_cause_that_was_simulated() {
+    for (values, forwards_reads, cause) in [
+        ([12, 40, 30, 20], false, Some("The leader is saturated at 50.")),
+        ([12, 60, 25, 2], true, Some("Followers forward reads to the leader")),
+        ([12, 60, 150, 1], false, Some("The leader is farther away")),
+        ([1, 95, 20, 20], false, None),
+    ] {
+        let plans = routings(ExampleSettings { values, forwards_reads });
+        for plans in [&plans[..2], &plans[..]] {
+            let document = compare(plans).shortened_for_page();
+            let reason = &document.headline.reason;
+            match cause {
+                Some(cause) => {
+                    assert!(reason.starts_with(cause), "{values:?}: {:?}", document.headline);
+                }
+                None => assert!(!reason.starts_with("The leader"), "{values:?}: {reason}"),
+            }
+            assert_eq!(document.cluster_panels().len(), plans.len());
+            assert_eq!(render_html_report(&document).matches("n1: leader, ").count(), plans.len());
+        }
+    }
+}

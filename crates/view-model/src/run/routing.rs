@@ -1,0 +1,86 @@
+//! Where a run's clients sent their requests, and what the nodes did with them.
+
+use fwit_analysis::run::view::{OperationKind, RunView};
+use fwit_plan::plan::FollowerReadMode;
+use fwit_plan::plan::ReadRouting;
+use fwit_plan::plan::serialization::PlanFile;
+
+use super::nodes::may_forward;
+use super::stickiness::{has_known_leader, is_often_redirected};
+
+/// Whether the plans differ in where clients send their requests.
+pub fn differ_in_routing(runs: &[&RunView]) -> bool {
+    let routing_of = |run: &RunView| (run.is_sticky(), run.file.plan.read_from);
+    runs.iter().all(|run| run.file.source.is_none() && has_known_leader(run))
+        && runs.windows(2).any(|pair| routing_of(pair[0]) != routing_of(pair[1]))
+}
+
+/// The kinds of requests that followers hand over to the leader.
+pub(crate) struct NodeHandOvers {
+    /// Clients have measured these.
+    pub redirected: Vec<OperationKind>,
+    /// Clients can't see these. They follow from the protocol.
+    pub forwarded: Vec<OperationKind>,
+}
+
+impl NodeHandOvers {
+    pub fn find(run: &RunView) -> NodeHandOvers {
+        if !has_known_leader(run) {
+            return NodeHandOvers { redirected: Vec::new(), forwarded: Vec::new() };
+        }
+        let mut redirected = vec![OperationKind::Read, OperationKind::Write];
+        redirected.retain(|kind| is_often_redirected(run, *kind));
+        let mut forwarded = Vec::new();
+        if followers_forward_reads(&run.file.plan) && !redirected.contains(&OperationKind::Read) {
+            forwarded.extend(run.summary_of_kind(OperationKind::Read).map(|_| OperationKind::Read));
+        }
+        forwarded.extend(may_forward(run).then_some(OperationKind::Write));
+        NodeHandOvers { redirected, forwarded }
+    }
+}
+
+fn followers_forward_reads(plan: &PlanFile) -> bool {
+    match &plan.cluster.sim {
+        Some(cluster) => cluster.reads == FollowerReadMode::Forward,
+        None => plan.forwarded_reads().iter().any(|read| plan.sends(read.name)),
+    }
+}
+
+/// The mean number of cores that the leader has reported in the measured time.
+pub(crate) fn leader_cpu_cores(run: &RunView) -> Option<f64> {
+    let leader = run.file.nodes.iter().find(|node| node.leads == Some(true))?;
+    let metrics = run.file.vitals.as_ref()?;
+    let readings = &metrics.nodes.iter().find(|series| series.node == leader.name)?.cpu;
+    let window = &run.file.window;
+    let is_measured =
+        |t_s: f64| t_s > window.warmup_s && t_s <= window.warmup_s + window.measured_s;
+    let readings = metrics.t_s.iter().zip(readings).filter(|(t_s, _)| is_measured(**t_s));
+    let cores = Vec::from_iter(readings.filter_map(|(_, cores)| *cores));
+    (!cores.is_empty()).then(|| cores.iter().sum::<f64>() / cores.len() as f64)
+}
+
+/// One sentence about a run in progress. `None` unless its nodes have a leader.
+pub(crate) fn describe_routing(run: &RunView) -> Option<String> {
+    let plan = &run.file.plan;
+    if run.file.nodes.len() < 2 || !plan.has_leader() {
+        return None;
+    }
+    let readers = match plan.read_from {
+        Some(ReadRouting::Followers) => Some("the followers in turn"),
+        Some(ReadRouting::Home) => Some("its own node"),
+        Some(ReadRouting::Nearest) => Some("the nearest nodes"),
+        Some(ReadRouting::Leader) | None => None,
+    };
+    let hand_overs = NodeHandOvers::find(run);
+    let course = match readers {
+        Some(nodes) => format!("sends its writes to the leader, and its reads to {nodes}"),
+        None if run.is_sticky() => {
+            "sticks to the leader, and sends it both its writes and its reads".into()
+        }
+        None if hand_overs.redirected == [OperationKind::Write] => {
+            "keeps reading from its own node, and only writes are redirected to the leader".into()
+        }
+        None => "keeps its own node, whether that is the leader or a follower".into(),
+    };
+    Some(format!("In this run, each client {course}."))
+}
