@@ -320,7 +320,7 @@ impl RepeatDialog {
         let dialog = NodeRef::<leptos::html::Dialog>::new();
         // Questions before the start appear outside of the dialog.
         let close = Callback::new(move |()| {
-            dialog.get_untracked().iter().for_each(|dialog| dialog.close())
+            dialog.get_untracked().iter().for_each(|dialog| dialog.close());
         });
         view! {
             <dialog id="repeat" class="dialog repeat" aria-label="Repeat to confirm" node_ref=dialog on:close=move |_: web_sys::Event| is_open.set(false)>

@@ -162,7 +162,7 @@ fn render_controls(settings: RwSignal<ExampleSettings>) -> impl IntoView {
         let value = move || settings.get().values[index];
         let text = move || format!("{} {unit}", value()).trim_end().to_owned();
         let set = move |text: String| {
-            settings.write().values[index] = text.parse().unwrap_or(min).clamp(min, max)
+            settings.write().values[index] = text.parse().unwrap_or(min).clamp(min, max);
         };
         view! {
             <div>

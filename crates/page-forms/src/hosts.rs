@@ -1,6 +1,7 @@
 //! The hosts that a plan's load goes to.
 
 use fwit_plan::plan::{BaseUrl, Plan, PlanDraft};
+use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_plan::url_parts::without_scheme;
 use fwit_view_model::number_format::join_with_and;
 
@@ -20,7 +21,8 @@ pub(crate) fn node_addresses(draft: &PlanDraft) -> Vec<BaseUrl> {
     addresses
 }
 
-/// `api.example`, `10.0.0.1:8080`, or `127.0.0.1` for several of its ports.
+/// `api.example`, `10.0.0.1:8080`, or `127.0.0.1` for the nodes of a cluster. The user's own requests
+/// may go to different applications, so their ports are listed.
 pub(crate) fn describe_hosts(plan: &Plan) -> String {
     let nodes = Vec::from_iter(plan.cluster.nodes.iter().map(|node| node.url.clone()));
     let mut hosts = Vec::<(String, Vec<BaseUrl>)>::new();
@@ -32,8 +34,13 @@ pub(crate) fn describe_hosts(plan: &Plan) -> String {
         }
     }
     let describe = |(host, urls): (String, Vec<BaseUrl>)| {
-        let has_one_port = urls.iter().all(|url| url.port() == urls[0].port());
-        if has_one_port { host_and_port(&urls[0]) } else { host }
+        let mut ports = Vec::from_iter(urls.iter().map(|url| url.port().to_string()));
+        ports.dedup();
+        match ports.len() {
+            1 => host_and_port(&urls[0]),
+            _ if plan.cluster.protocol.name() != CUSTOM_PROTOCOL => host,
+            _ => format!("{host} (ports {})", ports.join(", ")),
+        }
     };
     join_with_and(&Vec::from_iter(hosts.into_iter().map(describe)))
 }

@@ -41,11 +41,11 @@ fn both_versions_pass_the_stickiness_experiment_and_a_killed_leader() {
         browser.eval("fwit.start(args[0]).then((run) => window.run = run);", &[plan]).unwrap();
         wait(
             &browser,
-            "/n1, leader/.test(document.body.textContent) \
+            "/n1: leader/.test(document.body.textContent) \
                 && ![...document.querySelectorAll('.live-controls button')].some((b) => !b.hidden && b.textContent.includes('Pause leader'))",
         );
         std::fs::write(folder.path().join("n1"), "").unwrap();
-        wait(&browser, "/n2, leader/.test(document.body.textContent)");
+        wait(&browser, "/n2: leader/.test(document.body.textContent)");
         let run = wait(&browser, "window.run");
         for kind in ["writes_kept", "counters", "nodes_agree"] {
             assert!(

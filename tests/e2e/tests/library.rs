@@ -185,7 +185,7 @@ fn runs_are_found_labelled_sorted_and_renamed() {
     assert_eq!(head("Name"), json!("descending"));
     sorted.reverse();
     assert_eq!(wait_for_run_names(&browser, 3), sorted);
-    assert_eq!(head("throughput"), json!("descending"));
+    assert_eq!(head("Throughput"), json!("descending"));
 
     // F2 renames a row. Escape cancels, then another name is saved. The result's header shows the
     // name, with tags and note.

@@ -133,10 +133,12 @@ fn summary_sections(compared: &Compared, series: Option<&RunTrend>) -> Vec<Secti
 }
 
 /// Whether the summary begins with the pictures of the cluster, which show what the routings change.
+/// Their means would hide an outage.
 fn leads_with_cluster(compared: &Compared) -> bool {
     compared.shape != Shape::Sweep
         && compared.figures.styles.len() <= MAX_NAMED_GROUPS
         && matches!(compared.subject, Subject::ClientGroups | Subject::Operations)
+        && compared.input.whole_runs.iter().all(|run| run.outages.is_empty())
         && differ_in_routing(&compared.runs_of_first_row().without_repeats().whole)
 }
 
