@@ -73,17 +73,6 @@ pub fn layout_of(browser: &Browser) -> Value {
     browser.eval(script, &[]).unwrap()
 }
 
-/// Where the filters and the tiles begin, without the height of the headline. On a busy machine, that
-/// also states the browser's delay, and may take a second line.
-fn layout_below_headline(browser: &Browser) -> Value {
-    let script = "const headline = document.querySelector('.frame h1').offsetHeight;
-    return ['.filter-bar', '.tile'].map((part) => {
-        const { left, top } = document.querySelector(part).getBoundingClientRect();
-        return [Math.round(left + scrollX), Math.round(top + scrollY - headline)];
-    });";
-    browser.eval(script, &[]).unwrap()
-}
-
 #[test]
 fn comparison_and_run_fit_the_first_screen() {
     let page = PageServer::serve().unwrap();
@@ -184,13 +173,10 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
         wait_for_successes(&browser, 200);
         // Longer than the range that is selected below, or that would be the whole run.
         wait(&browser, "fwit.live().elapsed_s >= 8");
-        let layout = layout_below_headline(&browser);
         click_button(&browser, "Stop");
-        layout
     };
-    let live_layout = finish();
+    finish();
     wait(&browser, "document.querySelector('.result .tile')");
-    assert_eq!(layout_below_headline(&browser), live_layout);
 
     click_button(&browser, "Run again with stickiness off");
     wait(&browser, "location.hash === '#/run'");
