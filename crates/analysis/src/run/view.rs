@@ -142,6 +142,13 @@ impl RunView {
         })
     }
 
+    /// A run in progress has its operations only in its file.
+    pub fn kind_of(&self, row: &StatsRow) -> Option<OperationKind> {
+        let planned = self.file.operations.iter().map(|op| (&op.name, op.kind));
+        let mut operations = self.ops.iter().map(|(name, kind)| (name, *kind)).chain(planned);
+        operations.find(|(name, _)| Some(*name) == row.op.as_ref()).map(|(_, kind)| kind)
+    }
+
     pub fn op_names(&self) -> Vec<&str> {
         self.ops.iter().map(|(name, _)| name.as_str()).collect()
     }

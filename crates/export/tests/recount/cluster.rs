@@ -154,6 +154,8 @@ fn the_live_picture_follows_an_election() {
         let chart = live_cluster_chart(&live, &RunStyle::default_for_index(0)).unwrap();
         let in_progress: f64 = chart.nodes.iter().filter_map(|node| node.in_progress).sum();
         assert_eq!(in_progress as u32, live.in_flight);
+        let kinds = live.view.by_op.iter().filter_map(|row| live.view.kind_of(row));
+        assert_eq!(kinds.count(), live.view.by_op.len());
         pictures.borrow_mut().push((clock.now().as_secs(), chart));
     };
     clock.block_on(run.execute(observe)).unwrap().unwrap();

@@ -46,6 +46,8 @@ pub fn cluster_chart(run: &RunView, style: &RunStyle) -> Option<ClusterChart> {
         }
     };
     let nodes = Vec::from_iter(run.file.nodes.iter().enumerate().map(node));
+    let forwarded =
+        if nodes.iter().any(|node| node.forwards) { &hand_overs.forwarded[..] } else { &[] };
     Some(ClusterChart {
         title: format!("Cluster in “{}”", style.name),
         heading: None,
@@ -53,7 +55,7 @@ pub fn cluster_chart(run: &RunView, style: &RunStyle) -> Option<ClusterChart> {
         marker: style.marker(),
         first_leader: first_leader(run),
         redirect_label: label_arrow(&hand_overs.redirected, "redirected"),
-        forward_label: label_arrow(&hand_overs.forwarded, "forwarded"),
+        forward_label: label_arrow(forwarded, "forwarded"),
         alert: String::new(),
         scale: ClusterScale::fitting([&nodes[..]].into_iter()),
         nodes,

@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::client_groups::{ClientGroups, Requests};
 use fwit_analysis::run::latency_groups::view::LatencyGroup;
-use fwit_analysis::run::view::{OperationKind, RunView, StatsRow, VirtualClientView};
+use fwit_analysis::run::view::{OperationKind, RunView, VirtualClientView};
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
 
@@ -244,12 +244,7 @@ fn round_trips_of(run: &RunView, group: &LatencyGroup) -> Option<Vec<Micros>> {
 }
 
 pub(crate) fn is_often_redirected(run: &RunView, kind: OperationKind) -> bool {
-    // Only the file of a run in progress has its operations.
-    let planned = run.file.operations.iter().map(|op| (&op.name, op.kind));
-    let operations = run.ops.iter().map(|(name, kind)| (name, *kind)).chain(planned);
-    let mut rows =
-        operations.filter(|(_, own)| *own == kind).filter_map(|(name, _)| run.row(Some(name)));
-    rows.any(StatsRow::is_often_redirected)
+    run.by_op.iter().any(|row| run.kind_of(row) == Some(kind) && row.is_often_redirected())
 }
 
 fn find_slowness_cause(run: &RunView, kind: OperationKind) -> Option<SlownessCause> {

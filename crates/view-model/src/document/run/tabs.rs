@@ -349,9 +349,8 @@ pub(super) fn operations_table(shown: &ShownRun) -> DocumentTable {
     if ungrouped.len() > 1 && has_reads_and_writes(whole, measure) {
         for (kind, _) in OPERATION_KINDS {
             let Some(latency) = selected.summary_of_kind(kind) else { continue };
-            let of_kind = Vec::from_iter(
-                ungrouped.extract_if(.., |row| selected.ops.contains(&(name_of(row), kind))),
-            );
+            let of_kind =
+                Vec::from_iter(ungrouped.extract_if(.., |row| selected.kind_of(row) == Some(kind)));
             let heading =
                 TableCell::heading(kind_heading(kind), RowKind::Parent { is_open: false });
             rows.push(line(heading, &sum_rows(&of_kind, latency)));
