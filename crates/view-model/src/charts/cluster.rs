@@ -86,7 +86,10 @@ pub fn live_cluster_chart(live: &LiveSnapshot, style: &RunStyle) -> Option<Clust
     for (node, now) in chart.nodes.iter_mut().zip(&live.nodes) {
         node.clients = Some(now.clients);
         node.in_progress = Some(now.in_flight.into());
-        node.problem = describe_current_problem(now).unwrap_or(std::mem::take(&mut node.problem));
+        if let Some(problem) = describe_current_problem(now) {
+            // Its latency so far would read as that of the present.
+            (node.problem, node.reads) = (problem, NodeReads::Unknown);
+        }
     }
     let spans = run.file.leadership.as_ref().map_or(&[][..], |history| &history.spans);
     if let [_, .., now] = spans

@@ -93,11 +93,11 @@ pub fn live_document(input: LiveInput, built: BuiltTabs) -> Document {
 }
 
 /// The responses that arrive after the end of the load make a second that would look like a drop.
-fn complete_seconds(LiveInput { live, seconds, .. }: LiveInput<'_>) -> &[PerSecondView] {
+fn complete_seconds(LiveInput { live, seconds, total_s, .. }: LiveInput<'_>) -> &[PerSecondView] {
     let window = &live.view.file.window;
     let is_complete = |second: &PerSecondView| {
         live.phase != LiveRunPhase::Draining
-            || f64::from(second.t_s) + 1.0 <= window.warmup_s + window.measured_s
+            || f64::from(second.t_s) + 1.0 <= total_s.min(window.warmup_s + window.measured_s)
     };
     &seconds[..seconds.partition_point(is_complete)]
 }

@@ -34,9 +34,23 @@ impl NodeHandOvers {
         if followers_forward_reads(&run.file.plan) && !redirected.contains(&OperationKind::Read) {
             forwarded.extend(run.summary_of_kind(OperationKind::Read).map(|_| OperationKind::Read));
         }
-        forwarded.extend(may_forward(run).then_some(OperationKind::Write));
+        let forwards_writes = may_forward(run) || followers_accept_writes_so_far(run);
+        forwarded.extend(forwards_writes.then_some(OperationKind::Write));
         NodeHandOvers { redirected, forwarded }
     }
+}
+
+/// For a run in progress, whose view has no clients. Each of them may have a write in flight that is
+/// yet to be redirected.
+fn followers_accept_writes_so_far(run: &RunView) -> bool {
+    let history = run.file.leadership.as_ref();
+    run.clients.is_empty()
+        && !run.is_sticky()
+        && run.total.redirected == 0
+        && run.summary_of_kind(OperationKind::Write).is_some()
+        && history.is_some_and(|history| {
+            history.writes > history.to_leader + u64::from(run.file.plan.load.clients)
+        })
 }
 
 fn followers_forward_reads(plan: &PlanFile) -> bool {
