@@ -83,14 +83,17 @@ fn list_outcomes(standings: &[Standings]) -> Vec<Outcome> {
     outcomes
 }
 
-/// The winner at the highest load that has one. The figures are those of the first load that it wins.
+/// The winner at the highest load that has one. The figures are those of the first load at which it
+/// wins and differs from the baseline, so that the tiles prove the headline.
 fn sweep_answer(input: HeadlineInput, standings: &[Standings]) -> Option<ComparisonAnswer> {
     let grouping = input.table.grouping;
     let mut outcomes = list_outcomes(standings);
     let with_winner = outcomes.iter().rposition(|outcome| !outcome.best.is_empty());
     let main = outcomes.remove(with_winner.or(outcomes.iter().rposition(|it| it.is_trade_off))?);
-    let row = *main.rows.first()?;
-    let mut answer = answer_in_row(input, row, &standings[row])?;
+    let answers =
+        || main.rows.iter().filter_map(|row| answer_in_row(input, *row, &standings[*row]));
+    let mut answer = answers().find(|it| !it.findings.is_empty()).or_else(|| answers().next())?;
+    let row = answer.row;
     let variants = variants_in_row(input, row);
     let describe = |outcome: &Outcome| {
         let place = describe_rows(grouping, &outcome.rows);
