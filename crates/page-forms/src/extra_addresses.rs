@@ -128,6 +128,19 @@ pub fn adjust_found_address_count(
     changed
 }
 
+/// Adds addresses for a higher load to the nodes whose extra addresses the page has generated.
+pub(crate) fn extend_generated_addresses(plan: &mut Plan) {
+    let (before, needed) = (plan.clone(), addresses_needed_per_node(plan));
+    for node in &mut plan.cluster.nodes {
+        let (states, trigger) = (AddressSearchOutcomes::new(), AddressSearchTrigger::UserRequest);
+        if !node.extra_addresses.is_empty()
+            && may_get_extra_addresses(&before, node, &states, trigger)
+        {
+            node.extra_addresses = candidate_addresses(&before, node, needed);
+        }
+    }
+}
+
 /// Leaves one address for every node. For a node on this machine, that address is written into the
 /// form, so that the page does not search for others, now or when the plan is used again.
 pub fn remove_extra_addresses(draft: &mut PlanDraft, states: &mut AddressSearchOutcomes) {

@@ -20,6 +20,7 @@ use fwit_view_model::run::read_routing::checking_stale_reads;
 use fwit_view_model::run::routing::differ_in_routing;
 use serde::{Deserialize, Serialize};
 
+use crate::extra_addresses::extend_generated_addresses;
 use crate::sentence::{describe_size, describe_traffic};
 
 pub const DURATION_FIELD: &str = "load.duration_s";
@@ -121,7 +122,8 @@ impl LoadDraft {
         let highest = (4.0 * level).to_string();
         let settings = [(name, &*highest), ("sticky", "true")].into_iter().chain(TIMES);
         let settings = Vec::from_iter(settings.map(|(name, value)| Setting::new(name, value)));
-        let plan = change_plan(plan, &settings).ok()?;
+        let mut plan = change_plan(plan, &settings).ok()?;
+        extend_generated_addresses(&mut plan);
 
         let added = plans.iter().filter_map(|plan| plan.switches.read_from);
         let routing = added.into_iter().next_back().unwrap_or(ReadRouting::Followers);

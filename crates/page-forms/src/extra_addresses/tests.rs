@@ -215,3 +215,15 @@ fn formats_name_lists() {
     assert_eq!(join_some_with_and(&["a", "b", "c"], 5), "a, b and c");
     assert_eq!(join_some_with_and(&["a", "b", "c", "d", "e", "f"], 5), "a, b, c, d and 2 more");
 }
+
+#[test]
+fn a_higher_load_extends_only_generated_addresses() {
+    let mut plan = fwit_plan::plan::preset_plan("quick").unwrap();
+    plan.load.clients = 48;
+    plan.cluster.nodes[0].extra_addresses = candidate_addresses(&plan, &plan.cluster.nodes[0], 2);
+    plan.cluster.nodes[1].extra_addresses = vec![BaseUrl::parse("http://127.0.0.1:9").unwrap()];
+    extend_generated_addresses(&mut plan);
+    let counts = Vec::from_iter(plan.cluster.nodes.iter().map(|node| node.extra_addresses.len()));
+    assert_eq!(counts, [addresses_needed_per_node(&plan), 1, 0]);
+    assert!(counts[0] >= 8);
+}
