@@ -128,8 +128,12 @@ async fn compare(library: RunLibrary, runs: &[Arc<OpenedRun>]) -> Result<Documen
     let names = grouping.run_names(&views);
     let (comparison, intervals) = compare_with_intervals(library, runs, &names).await?;
     let styles = RunStyle::for_names(&names);
-    Ok(summary_document(&comparison, Some(&intervals), &views, &styles, &grouping)
-        .shortened_for_page())
+    let whole = summary_document(&comparison, Some(&intervals), &views, &styles, &grouping);
+    // The example has no tab for the sentences after the first.
+    let reason = whole.headline.reason.clone();
+    let mut document = whole.shortened_for_page();
+    document.headline.reason = reason;
+    Ok(document)
 }
 
 fn render_save_button(

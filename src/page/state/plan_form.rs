@@ -232,7 +232,15 @@ impl PlanFormState {
             self.remember_for_undo("opening the link");
         }
         self.load.set(LoadDraft::default());
-        if prefill.has_demo_mix {
+        // Trunk opens such a link each time, which must not replace a plan for the user's own nodes.
+        let has_own_nodes =
+            self.draft.with_untracked(|it| !it.nodes.is_empty() && !is_local_cluster(it));
+        if prefill.has_demo_mix && (!has_own_nodes || !prefill.nodes.is_empty()) {
+            if !untrack(|| self.has_list()) && has_own_nodes {
+                self.remember_for_undo("opening the link");
+            }
+            self.replace_draft(default_draft());
+            self.show_nodes_in_box();
             self.load.write().compares_stickiness = true;
             self.slow_demo_node
                 .set(self.draft.read_untracked().nodes.first().map(|it| it.url.clone()));

@@ -28,8 +28,12 @@ fn press_escape(browser: &Browser) {
 }
 
 fn start_both(page: &PageServer, cluster: &TestCluster) -> Browser {
-    let browser =
-        open(page, &format!("#/?nodes={}&load=light&mix=demo", cluster.nodes_link_param()));
+    // The demo's link also works after an earlier visit.
+    let browser = open(page, "#/runs");
+    wait(&browser, "window.fwit");
+    let link = format!("#/?nodes={}&load=light&mix=demo", cluster.nodes_link_param());
+    browser.eval("location.hash = args[0];", &[link.into()]).unwrap();
+    wait(&browser, "document.getElementById('f-load-duration_s')?.value === '18'");
     wait(&browser, "document.querySelector('.node-states')?.innerText.includes('leader')");
     fill_field(&browser, "f-load-duration_s", "300");
     fill_field(&browser, "f-load-warmup_s", "0");
