@@ -49,7 +49,8 @@ fn the_live_view_explains_the_run_and_pauses_a_node_after_a_question() {
     let cluster = TestCluster::start(3, &["--faults", "--page-origin", &origin]).unwrap();
     let browser = start_both(&page, &cluster);
     assert!(text_of(&browser, ".outcome").contains("keeps reading from its own node"));
-    assert!(text_of(&browser, ".progress-left").starts_with("9:"), "one timer covers both runs");
+    // One timer covers both runs, and counts down from 10:00.
+    wait(&browser, "document.querySelector('.progress-left').textContent.startsWith('9:')");
     assert!(is_true(&browser, "/^▶ \\d+ % · /.test(document.title)"));
     assert!(!is_true(&browser, "document.querySelector('.filter-bar')"));
     wait(&browser, "document.querySelectorAll('.node-fault').length === 3");
