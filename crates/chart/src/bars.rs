@@ -3,8 +3,7 @@
 use crate::color::{ColorName, Fill};
 use crate::figure::{Chart, ChartTable, DrawnChart};
 use crate::scene::{
-    ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, TextAnchor, TextBaseline,
-    TextLabel, TextSize, text_item,
+    ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, TextLabel, TextSize,
 };
 use crate::truncation::{drop_common_start, truncate_to_width};
 use crate::viewport::{CursorNavigation, Viewport};
@@ -37,21 +36,11 @@ pub struct Bar {
     pub series: String,
     pub value: f64,
     pub text: String,
-    /// A further figure at the right edge. It may be empty.
-    pub note: String,
     pub color: ColorName,
     pub style: BarStyle,
 }
 
 impl Bar {
-    fn describe(&self) -> String {
-        if self.note.is_empty() {
-            self.text.clone()
-        } else {
-            format!("{}, {}", self.text, self.note)
-        }
-    }
-
     fn draw(&self, rect: Rect) -> SceneItem {
         let rects = vec![rect];
         match self.style {
@@ -132,7 +121,7 @@ impl Chart for BarChart {
     }
 
     fn summary_text(&self) -> String {
-        let values = self.named_bars().map(|(name, bar)| format!(" {name}: {}.", bar.describe()));
+        let values = self.named_bars().map(|(name, bar)| format!(" {name}: {}.", bar.text));
         format!("{}.{}", self.title, String::from_iter(values))
     }
 
@@ -146,12 +135,7 @@ impl Chart for BarChart {
         let name_width = widest(&names).min(max_name_width);
         let text_widths = self.named_bars().map(|(_, bar)| measure(&bar.text, TextSize::Small));
         let left = name_width + 2.0 * GAP_PX;
-        let note_widths = self
-            .named_bars()
-            .filter(|(_, bar)| !bar.note.is_empty())
-            .map(|(_, bar)| measure(&bar.note, TextSize::Small) + GAP_PX);
-        let right = size.width - note_widths.fold(0.0, f64::max);
-        let full_length = (right - left - GAP_PX - text_widths.fold(0.0, f64::max)).max(0.0);
+        let full_length = (size.width - left - GAP_PX - text_widths.fold(0.0, f64::max)).max(0.0);
         let largest = self.named_bars().map(|(_, bar)| bar.value).fold(f64::MIN_POSITIVE, f64::max);
         let roomy_height = self.roomy_row_height();
         let row_height =
@@ -185,15 +169,6 @@ impl Chart for BarChart {
                     0.0
                 };
                 scene.items.push(bar.draw(Rect::new(left, y - thickness / 2.0, length, thickness)));
-                if !bar.note.is_empty() {
-                    scene.items.push(text_item(
-                        PixelPoint::new(size.width, y),
-                        bar.note.clone(),
-                        TextAnchor::End,
-                        TextBaseline::Middle,
-                        bar.color,
-                    ));
-                }
                 let end = PixelPoint::new(left + length + GAP_PX, y);
                 scene.items.push(SceneItem::Text(TextLabel::starting_at(
                     end,
@@ -207,7 +182,8 @@ impl Chart for BarChart {
     }
 
     fn data_table(&self) -> ChartTable<'_> {
-        let rows = Vec::from_iter(self.named_bars().map(|(name, bar)| vec![name, bar.describe()]));
+        let rows =
+            Vec::from_iter(self.named_bars().map(|(name, bar)| vec![name, bar.text.clone()]));
         ChartTable::new(vec!["name".into(), "value".into()], rows.len(), move |row| {
             rows[row].clone()
         })
@@ -224,14 +200,7 @@ mod tests {
         let row = |(name, value): (&str, f64)| {
             let text = value.to_string();
             let style = BarStyle::Solid;
-            let bar = Bar {
-                note: String::new(),
-                series: String::new(),
-                value,
-                text,
-                color: ColorName::Text,
-                style,
-            };
+            let bar = Bar { series: String::new(), value, text, color: ColorName::Text, style };
             BarRow { name: name.into(), bars: vec![bar] }
         };
         let rows = [("a", 3_000.0), (&*"long".repeat(30), 1_000.0), ("none", f64::NAN)].map(row);
@@ -252,7 +221,6 @@ mod tests {
     #[test]
     fn rows_fill_any_height_up_to_the_maximum() {
         let bar = Bar {
-            note: String::new(),
             series: String::new(),
             value: 1.0,
             text: "1".into(),

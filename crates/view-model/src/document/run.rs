@@ -615,7 +615,6 @@ fn error_bars(groups: &[&ErrorGroup], names_nodes: bool) -> Block {
         BarRow {
             name,
             bars: vec![Bar {
-                note: String::new(),
                 series: String::new(),
                 value,
                 text,

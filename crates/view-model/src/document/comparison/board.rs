@@ -182,12 +182,5 @@ fn group_bar(compared: &Compared, row: usize, group: usize, metric: &Metric) -> 
     let slowest_clients = figures.group_medians(row, group, metric).pop();
     let MetricValue { typical, of_failed_runs, .. } = figures.value(row, group, metric);
     let value = slowest_clients.or(typical).or(of_failed_runs).unwrap_or_default();
-    Bar {
-        note: String::new(),
-        series: String::new(),
-        value,
-        text: figures.text(row, group, metric),
-        color,
-        style,
-    }
+    Bar { series: String::new(), value, text: figures.text(row, group, metric), color, style }
 }

@@ -150,7 +150,6 @@ pub(super) fn errors_by_kind_section(compared: &Compared) -> Option<Section> {
                 series: style.name.clone(),
                 value,
                 text: format_integer(value.ceil() as u64),
-                note: String::new(),
                 color: style.color(),
                 style: BarStyle::Solid,
             }
