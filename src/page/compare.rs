@@ -191,8 +191,9 @@ fn ComparisonBody(
     let remedy = RwSignal::new(RemedyPlace::None);
     let source = Callback::new(move |tabs| {
         let document = model.build_document(tabs);
-        if remedy.get_untracked() != RemedyPlace::of(&document) {
-            remedy.set(RemedyPlace::of(&document));
+        let place = RemedyPlace::from_document(&document);
+        if remedy.get_untracked() != place {
+            remedy.set(place);
         }
         document
     });
@@ -244,7 +245,7 @@ enum RemedyPlace {
 }
 
 impl RemedyPlace {
-    fn of(document: &Document) -> RemedyPlace {
+    fn from_document(document: &Document) -> RemedyPlace {
         let has_caveat = |cause| document.caveats.line(cause).is_some();
         match document.is_limited_by_browser {
             _ if has_caveat(Cause::Browser) => RemedyPlace::Caveat(Cause::Browser),

@@ -28,7 +28,7 @@ pub fn LiveCluster(
         let chart = live_cluster_chart(&engine.live.read(), &style.read())?;
         Some(ClusterChart { has_buttons: fault.read().is_some(), ..chart })
     });
-    let panel = memo_without_eq(move || chart.get().map(ChartPanel::of_cluster));
+    let panel = memo_without_eq(move || chart.get().map(ChartPanel::from_cluster));
 
     let area = NodeRef::<Div>::new();
     let width = RwSignal::new(0.0);

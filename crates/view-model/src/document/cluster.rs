@@ -12,7 +12,7 @@ use crate::comparison::compared_runs::RunStyle;
 const SECTION_ID: &str = "traffic";
 
 impl ChartPanel {
-    pub fn of_cluster(chart: ClusterChart) -> ChartPanel {
+    pub fn from_cluster(chart: ClusterChart) -> ChartPanel {
         let height = chart.height();
         ChartPanel::new(height, ChartSync::None, ChartWithNote::without_note(Ok(some_chart(chart))))
     }
@@ -37,7 +37,7 @@ impl Document {
 
 /// The requests in progress are known only for whole runs, so no filter applies.
 pub(super) fn cluster_section(layout: SectionLayout, charts: Vec<ClusterChart>) -> Section {
-    let panels = charts.into_iter().map(ChartPanel::of_cluster).collect();
+    let panels = charts.into_iter().map(ChartPanel::from_cluster).collect();
     new_section(layout, SECTION_ID, "Cluster", vec![Block::Charts(panels)]).ignoring_selection()
 }
 

@@ -281,16 +281,12 @@ fn node_sections(LiveInput { live, style, .. }: LiveInput) -> Vec<Section> {
     nodes.push(
         latency_table(&live.view, &["node"], &live.view.by_node, Measure::Cluster).into_block(),
     );
-    let picture =
-        live_cluster_chart(live, style).filter(|_| !leads_with_cluster(&live.view.file.plan));
+    let is_above_charts = leads_with_cluster(&live.view.file.plan);
+    let picture = if is_above_charts { None } else { live_cluster_chart(live, style) };
+    let nodes_layout = if picture.is_some() { Folded } else { Main };
     vec![
-        cluster_section(Main, Vec::from_iter(picture.clone())),
-        new_section(
-            if picture.is_some() { Folded } else { Main },
-            "nodes",
-            "Latency by node",
-            nodes,
-        ),
+        cluster_section(Main, Vec::from_iter(picture)),
+        new_section(nodes_layout, "nodes", "Latency by node", nodes),
     ]
 }
 
