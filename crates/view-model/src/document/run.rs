@@ -58,7 +58,7 @@ use crate::run::nodes::shorten_name;
 use crate::run::stickiness::{
     BLENDED_GROUPS_NOTE, GROUPS_OF_WHOLE_RUN_NOTE, describe_home_groups, stickiness_note,
 };
-use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict};
+use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict, verdict_naming_delay};
 use crate::run::{messages, subscribers, verification};
 use crate::tone::ColorTone;
 
@@ -118,7 +118,7 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
 /// The document without its tabs.
 pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     let shown = ShownRun::new(run, filters);
-    let mut sentences = answer_sentences(&shown).into_iter();
+    let mut sentences = answer_sentences(&shown, run_verdict(shown.selected)).into_iter();
     let labels = EndpointLabels::new(&[run]);
     let text = sentences.next().unwrap_or_default();
     let reason = sentences.next().unwrap_or_default();
@@ -287,9 +287,9 @@ fn steps_table(search: &CapacityResult) -> DocumentTable {
     DocumentTable::new("Steps of the search", headers, rows)
 }
 
-/// The first sentence of the document.
+/// The first sentence of the document, for a list of runs. It leaves out the load generator's delay.
 pub fn run_headline(run: &RunView) -> String {
-    answer_sentences(&ShownRun::new(run, RunFilters::default()))
+    answer_sentences(&ShownRun::new(run, RunFilters::default()), verdict_naming_delay(run, None))
         .into_iter()
         .next()
         .unwrap_or_default()
@@ -297,9 +297,8 @@ pub fn run_headline(run: &RunView) -> String {
 
 /// What there is to say, the most important first: a failed check, the verdict, problems, and the
 /// verdict's cause.
-fn answer_sentences(shown: &ShownRun) -> Vec<String> {
+fn answer_sentences(shown: &ShownRun, verdict: RunVerdict) -> Vec<String> {
     let whole = shown.whole;
-    let verdict = run_verdict(shown.selected);
     let mut sentences = Vec::new();
     if let Some(mut failure) = describe_failed_check(whole) {
         failure.add_reason(describe_home_groups(&whole.client_groups).map(|groups| groups + "."));

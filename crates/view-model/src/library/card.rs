@@ -22,10 +22,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::document::run::run_headline;
 use crate::run::capacity::step_near_capacity;
-use crate::run::verdict::without_client_delay;
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
-pub const CARD_VERSION: u32 = 15;
+pub const CARD_VERSION: u32 = 16;
 
 /// The [`LibraryCard::setting`] that matches no other, such as that of an experiment.
 pub(super) const UNKNOWN_SETTINGS: u64 = 0;
@@ -202,7 +201,7 @@ impl LibraryCard {
         let card = LibraryCard {
             kind: LibraryCardKind::Run,
             about: String::new(),
-            headline: without_client_delay(view, run_headline(view)),
+            headline: run_headline(view),
             version: CARD_VERSION,
             id: view.file.id.clone(),
             name: view.file.name.clone(),

@@ -52,8 +52,13 @@ impl RunVerdict {
 
 /// Summarizes a run in a headline and its likely cause.
 pub fn run_verdict(run: &RunView) -> RunVerdict {
-    let verdict =
-        unusual_findings(run).map_or_else(|| verdict_on_speed(run), RunVerdict::from_sentences);
+    verdict_naming_delay(run, single_run::large_client_delay(run))
+}
+
+/// `delay` is what the load generator has added to a request, µs.
+pub(crate) fn verdict_naming_delay(run: &RunView, delay: Option<(LoadGenerator, f64)>) -> RunVerdict {
+    let verdict = unusual_findings(run)
+        .map_or_else(|| verdict_on_speed(run, delay), RunVerdict::from_sentences);
     let cause = describe_likely_cors_errors(run).into_iter().chain(verdict.cause);
     RunVerdict { cause: join_sentences(cause.chain(describe_preflights(run))), ..verdict }
 }
@@ -93,9 +98,8 @@ fn unusual_findings(run: &RunView) -> Option<Vec<String>> {
 }
 
 /// Chooses the findings for a run whose main result is its latency.
-fn verdict_on_speed(run: &RunView) -> RunVerdict {
+fn verdict_on_speed(run: &RunView, delay: Option<(LoadGenerator, f64)>) -> RunVerdict {
     let shift = LatencyShift::find(run);
-    let delay = single_run::large_client_delay(run);
     let speed = describe_speed(run, shift, delay);
     let failing_nodes = describe_failing_nodes(run);
     let lost_nodes = run.silent_nodes.describe_lost();
@@ -136,13 +140,6 @@ fn verdict_on_speed(run: &RunView) -> RunVerdict {
 
 fn has_nearer_nodes(explanation: &LatencyExplanation) -> bool {
     matches!(explanation, LatencyExplanation::DistantLeader(leader) if !leader.nearer_nodes.is_empty())
-}
-
-/// Lists of runs have no room for the load generator's delay, which a headline about speed may name.
-pub(crate) fn without_client_delay(run: &RunView, headline: String) -> String {
-    let speed = |delay| describe_speed(run, LatencyShift::find(run), delay);
-    let delay = single_run::large_client_delay(run);
-    if delay.is_some() && headline == speed(delay) { speed(None) } else { headline }
 }
 
 /// `client_delay` is that of a request, µs.
