@@ -70,7 +70,7 @@ pub fn draw_first_screen(
         TILES_HEIGHT + charts.map(|scene| scene.height + LINE_GAP).fold(0.0, f64::max);
 
     let clusters =
-        draw_clusters(document, &painter).filter(|_| enlarged.is_none()).unwrap_or_default();
+        enlarged.map_or_else(|| draw_clusters(document, &painter), |_| None).unwrap_or_default();
     let clusters_top = top + board_height + COLUMN_PADDING;
     let bottom =
         clusters.iter().map(|scene| clusters_top + scene.height).fold(top + board_height, f64::max);

@@ -128,23 +128,22 @@ pub(super) fn reversible_fault(engine: EngineClient) -> Option<String> {
     let is_offered = engine.live.with(|live| {
         !live.lacks_faults && matches!(live.phase, LiveRunPhase::Warmup | LiveRunPhase::Measuring)
     });
-    let own = plan
-        .cluster
-        .protocol
-        .faults()
-        .iter()
-        .filter(|it| is_offered && it.has_undo() && !it.at_leader);
+    let own = own_reversible_fault(plan).filter(|_| is_offered);
     let commands =
         native_fault_commands(engine, plan).into_iter().filter(|(_, has_undo)| *has_undo);
-    own.map(|fault| fault.name.clone()).chain(commands.map(|(name, _)| name)).next()
+    own.into_iter().chain(commands.map(|(name, _)| name)).next()
+}
+
+fn own_reversible_fault(plan: &Plan) -> Option<String> {
+    let mut faults = plan.cluster.protocol.faults().iter();
+    faults.find(|fault| fault.has_undo() && !fault.at_leader).map(|fault| fault.name.clone())
 }
 
 /// A button that injects the protocol's first reversible fault into the leader for a short time.
 #[component]
 fn LeaderFaultButton(engine: EngineClient) -> impl IntoView {
-    let protocol = engine.plan.get_untracked()?.cluster.protocol;
-    let fault = protocol.faults().iter().find(|fault| fault.has_undo() && !fault.at_leader);
-    let name = &fault.filter(|_| protocol.supports_leader_discovery())?.name;
+    let plan = engine.plan.get_untracked()?;
+    let name = &own_reversible_fault(&plan).filter(|_| plan.cluster.protocol.supports_leader_discovery())?;
     let command = format!("{name} leader for {DEFAULT_FAULT_S}s");
     let inject = move |event: leptos::ev::MouseEvent| {
         if !is_repeated_click(&event) {

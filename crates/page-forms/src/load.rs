@@ -75,10 +75,7 @@ impl LoadDraft {
         let sweep = runs.first()?.sweep.as_ref()?;
         let load = PlannedLoad::repeating(runs)?;
         let mut plans = load.plans();
-        let level_of = |plan: &Plan| {
-            let draft = PlanDraft::from_plan(plan);
-            draft.field_text(level_field(&draft)).unwrap_or_default()
-        };
+        let level_of = |plan: &Plan| level_text(&PlanDraft::from_plan(plan));
         let size_of = |plan: &Plan| level_of(plan).parse::<f64>().unwrap_or_default();
         plans.sort_by(|a, b| size_of(a).total_cmp(&size_of(b)));
         let mut levels = Vec::from_iter(plans.iter().map(|plan| level_of(plan)));
@@ -306,7 +303,7 @@ impl PlannedLoad {
 fn constant_level(plan: &Plan) -> Option<f64> {
     let draft = PlanDraft::from_plan(plan);
     let is_constant = draft.stages.trim().is_empty() && plan.load.requests.is_none();
-    draft.field_text(level_field(&draft))?.parse().ok().filter(|_| is_constant)
+    level_text(&draft).parse().ok().filter(|_| is_constant)
 }
 
 /// A sentence with a leading space. `None` if all runs have the same load.
@@ -374,6 +371,10 @@ pub fn plan_capacity_search(
 /// The path of the field that sets the size of the load.
 pub fn level_field(draft: &PlanDraft) -> &'static str {
     if draft.is_open_model() { "load.rate_per_s" } else { "load.entities" }
+}
+
+fn level_text(draft: &PlanDraft) -> String {
+    draft.field_text(level_field(draft)).unwrap_or_default()
 }
 
 /// The rate `2,5` and the number `1,000` are single values.

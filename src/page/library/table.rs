@@ -77,9 +77,9 @@ pub(super) fn SortMenu() -> impl IntoView {
     ];
     let list = expect_context::<LibraryListState>();
     let item = move |(column, label): (LibrarySortColumn, &'static str)| {
-        let sort = move |_| list.order.update(|order| *order = order.after_header_click(column));
+        let sort = move |_| list.order.update(|order| *order = order.after_choosing(column));
         move || {
-            let about = list.order.get().aria_sort(column).unwrap_or_default();
+            let about = list.order.get().direction_of(column).unwrap_or_default();
             view! { <MenuItem label about on_click=sort /> }
         }
     };

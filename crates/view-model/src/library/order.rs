@@ -34,9 +34,9 @@ impl Default for LibrarySortOrder {
 }
 
 impl LibrarySortOrder {
-    /// The order after a click on a column's heading. If it was sorted by this column, the order is
+    /// The order after a column is chosen in the menu. If it was sorted by this column, the order is
     /// reversed. Otherwise the largest comes first, but names are sorted from A to Z.
-    pub fn after_header_click(self, column: LibrarySortColumn) -> LibrarySortOrder {
+    pub fn after_choosing(self, column: LibrarySortColumn) -> LibrarySortOrder {
         let descending = if self.column == column {
             !self.descending
         } else {
@@ -45,9 +45,8 @@ impl LibrarySortOrder {
         LibrarySortOrder { column, descending }
     }
 
-    /// The value of `aria-sort` for a column's heading. `None` if the list is not sorted by this
-    /// column.
-    pub fn aria_sort(self, column: LibrarySortColumn) -> Option<&'static str> {
+    /// `None` if the list is not sorted by this column.
+    pub fn direction_of(self, column: LibrarySortColumn) -> Option<&'static str> {
         let direction = if self.descending { "descending" } else { "ascending" };
         (self.column == column).then_some(direction)
     }
@@ -162,21 +161,21 @@ mod tests {
     #[test]
     fn click_sorts_descending_and_second_click_reverses() {
         let order = LibrarySortOrder::default();
-        let rate = order.after_header_click(LibrarySortColumn::Rate);
-        assert_eq!(rate.aria_sort(LibrarySortColumn::Rate), Some("descending"));
+        let rate = order.after_choosing(LibrarySortColumn::Rate);
+        assert_eq!(rate.direction_of(LibrarySortColumn::Rate), Some("descending"));
         assert_eq!(
-            rate.after_header_click(LibrarySortColumn::Rate).aria_sort(LibrarySortColumn::Rate),
+            rate.after_choosing(LibrarySortColumn::Rate).direction_of(LibrarySortColumn::Rate),
             Some("ascending")
         );
-        assert_eq!(rate.aria_sort(LibrarySortColumn::StartTime), None);
+        assert_eq!(rate.direction_of(LibrarySortColumn::StartTime), None);
         assert_eq!(
-            rate.after_header_click(LibrarySortColumn::Name).aria_sort(LibrarySortColumn::Name),
+            rate.after_choosing(LibrarySortColumn::Name).direction_of(LibrarySortColumn::Name),
             Some("ascending")
         );
         assert_eq!(
             order
-                .after_header_click(LibrarySortColumn::StartTime)
-                .aria_sort(LibrarySortColumn::StartTime),
+                .after_choosing(LibrarySortColumn::StartTime)
+                .direction_of(LibrarySortColumn::StartTime),
             Some("ascending")
         );
     }
