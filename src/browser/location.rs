@@ -37,9 +37,9 @@ pub fn can_go_back() -> bool {
     window().and_then(|w| w.history().ok()?.length().ok()) > Some(1)
 }
 
-pub fn go_back() {
+pub fn go_back(entries: usize) {
     if let Some(history) = window().and_then(|w| w.history().ok()) {
-        let _ = history.back();
+        let _ = history.go_with_delta(-(entries as i32));
     }
 }
 

@@ -51,7 +51,7 @@ use super::intervals::{
 use super::latest::compute_latest;
 use super::resource::run_to_completion_resource;
 use super::share::{LinkedComparison, RunLink, SaveDocumentItems, ShareButton, with_file_paths};
-use super::state::{
+use super::state::{ViewAddress, 
     CurrentRoute, NoticeQueue, ResultFilters, RunLibrary, file_path, navigate_to,
     with_current_filters,
 };
@@ -623,7 +623,8 @@ fn render_remedy(model: ComparisonModel, class: &'static str) -> AnyView {
 
 /// Returns to the sweep whose row this is.
 fn all_rows_button() -> impl IntoView {
-    view! { <button type="button" class="button" on:click=|_| location::go_back()>"All rows"</button> }
+    let address = expect_context::<ViewAddress>();
+    render_button("button", "All rows", move || address.leave_view())
 }
 
 /// `None` unless the runs compare stickiness.

@@ -23,6 +23,7 @@ mod published_urls;
 mod result_filters;
 mod theme;
 mod view_address;
+pub use view_address::ViewAddress;
 mod without_worker;
 
 pub use self::analysis::{ComparisonHandle, ComparisonUpdate};

@@ -119,6 +119,7 @@ impl ResultFilters {
         let filters = ResultFilters::unset();
         filters.apply_view_state(ResultViewState::from_fragment(&location::location_hash()));
         let address = ViewAddress::new();
+        provide_context(address);
         let hash_listener = EventListener::on_window("hashchange", move |_| {
             let Some(current) = filters.view_state_untracked() else { return };
             if let Some(state) = address.read_change(&current) {

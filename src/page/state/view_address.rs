@@ -13,7 +13,7 @@ use crate::browser::location;
 const URL_DEBOUNCE_MS: u32 = 250;
 
 #[derive(Clone, Copy)]
-pub(super) struct ViewAddress(StoredValue<Inner, LocalStorage>);
+pub struct ViewAddress(StoredValue<Inner, LocalStorage>);
 
 struct Inner {
     view_path: String,
@@ -50,12 +50,17 @@ impl ViewAddress {
         } else if depth_of(&state) < depth_in_url && inner.own_entries > 0 {
             // Otherwise Back would lead to the same view again.
             inner.is_going_back = true;
-            location::go_back();
+            location::go_back(1);
         } else {
             let view_path = inner.view_path.clone();
             inner.pending_write =
                 Some(Timeout::new(URL_DEBOUNCE_MS, move || replace_state(&view_path, &state)));
         }
+    }
+
+    /// Goes back to the view before this one, past its enlarged chart and its zoom.
+    pub fn leave_view(self) {
+        location::go_back(self.0.read_value().own_entries + 1);
     }
 
     /// After the URL has changed, returns its state if that must replace the `current` one.

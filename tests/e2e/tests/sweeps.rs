@@ -132,6 +132,9 @@ fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
     browser.eval("document.querySelector('#summary tbody td').click();", &[]).unwrap();
     wait(&browser, "document.querySelector('.answer')?.innerText.startsWith('At 2 clients: ')");
     assert!(text_of(&browser, ".context").contains("3 repeats each"));
+    // The enlarged chart has its own entry in the history.
+    browser.eval("document.querySelector('.board [id^=enlarge]').click();", &[]).unwrap();
+    wait(&browser, "document.querySelector('.stage')");
     click_button(&browser, "All rows");
     wait(&browser, "document.querySelector('.grouping summary')?.innerText === 'By clients'");
 
