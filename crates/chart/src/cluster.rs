@@ -37,9 +37,11 @@ impl NodeRole {
 /// The reads that were sent to a node first.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub enum NodeReads {
-    /// The run has no reads, or too few for a median.
+    /// The run has no reads, or its file does not have them by node.
     #[default]
     Unknown,
+    /// For a median.
+    TooFew,
     /// Only other nodes got reads.
     None,
     MedianUs(f64),
@@ -201,6 +203,7 @@ impl ClusterChart {
         match reads {
             NodeReads::Unknown => String::new(),
             NodeReads::None => "no reads".into(),
+            NodeReads::TooFew => "too few reads".into(),
             NodeReads::MedianUs(us) => format!("reads in {} ms", (self.format_ms)(us)),
         }
     }
@@ -259,6 +262,11 @@ impl Chart for ClusterChart {
         Some(self.height())
     }
 
+    fn static_width(&self) -> Option<f64> {
+        const COLUMN_WIDTH: f64 = 116.0;
+        Some(COLUMN_WIDTH * self.nodes.len().max(3) as f64)
+    }
+
     fn draw(&self, _: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
         DrawnChart::without_plot(Drawing::new(self, size, measure).finish())
     }
@@ -269,7 +277,7 @@ impl Chart for ClusterChart {
             let node = &self.nodes[row];
             let reads = match node.reads {
                 NodeReads::MedianUs(us) => (self.format_ms)(us),
-                NodeReads::Unknown | NodeReads::None => String::new(),
+                NodeReads::Unknown | NodeReads::TooFew | NodeReads::None => String::new(),
             };
             vec![
                 node.name.clone(),

@@ -47,6 +47,11 @@ pub trait Chart: CursorNavigation + Send + Sync {
         None
     }
 
+    /// The most that it fills in a report, which narrow screens can only scale down, px.
+    fn static_width(&self) -> Option<f64> {
+        None
+    }
+
     /// The height that it needs beyond that of a plain chart, px.
     fn extra_height(&self) -> f64 {
         0.0

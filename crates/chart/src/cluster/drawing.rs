@@ -115,9 +115,9 @@ impl<'a> Drawing<'a> {
             (column.sum.reads, column.slowest_reads)
         else {
             let is_idle = column.sum.share == 0.0 && count.is_none();
-            let lacks_reads = column.sum.reads == NodeReads::None && !is_idle;
+            let note = self.chart.describe_reads(column.sum.reads);
             self.write_centred(TextLine::default().muted(clients), x, top + 8.0);
-            let note = TextLine::default().muted(if lacks_reads { "no reads" } else { "" });
+            let note = TextLine::default().muted(if is_idle { "" } else { &note });
             self.write_centred(note, x, top + 30.0);
             return;
         };

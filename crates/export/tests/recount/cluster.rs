@@ -89,7 +89,8 @@ fn assert_recount(chart: &ClusterChart, file: &RunFile, log: &[Request], case: &
                 assert!((us / reads[(reads.len() - 1) / 2] - 1.0).abs() < 0.01, "{case}");
             }
             NodeReads::None => assert!(reads.is_empty(), "{case}"),
-            NodeReads::Unknown => assert!(reads.len() < 20, "{case}"),
+            NodeReads::TooFew => assert!(reads.len() < 20, "{case}"),
+            NodeReads::Unknown => panic!("{case}"),
         }
         if file.plan.read_from.is_none() {
             let clients = last_reads.values().filter(|name| ***name == node.name).count();
@@ -169,7 +170,7 @@ fn the_live_picture_follows_an_election() {
         pictures.iter().any(|(_, it)| it.alert.starts_with("no leader") && leader_of(it).is_none())
     );
     let after = at(18.0);
-    assert_eq!(after.nodes[0].problem, "no response");
+    assert_eq!((&*after.nodes[0].problem, after.nodes[0].reads), ("no response", NodeReads::Unknown));
     assert_eq!(
         (after.first_leader, after.nodes[leader_of(after).unwrap()].clients),
         (Some(0), Some(12))

@@ -149,7 +149,7 @@ fn reads_at(run: &RunView, node: usize) -> NodeReads {
     match own.percentile_us_if_enough_samples(Percentile::P50) {
         Some(us) => NodeReads::MedianUs(us as f64),
         None if own.count == 0 => NodeReads::None,
-        None => NodeReads::Unknown,
+        None => NodeReads::TooFew,
     }
 }
 

@@ -166,7 +166,7 @@ pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
         chart_block(TAB_CHART_HEIGHT, run_percentile_chart(whole, *measure, CurveGrouping::Node))
     }));
     let server_metrics = server_metrics_block(whole, shown.timeline_marks());
-    let picture = (!has_cluster_aside(whole)).then(|| cluster::section_of_run(Main, whole, style));
+    let picture = (!has_cluster_in_summary(whole)).then(|| cluster::section_of_run(Main, whole, style));
     let others = [
         new_section(Main, "entities", "Clients", vec![clients_block(&[whole], styles, selection)]),
         new_section(Main, "struggling-clients", CLIENTS_HEADING, struggling_client_blocks(whole))
@@ -309,16 +309,19 @@ fn special_table(ShownRun { whole, selection, .. }: &ShownRun) -> Option<Block> 
     rolling_table(whole).filter(|_| is_whole_run).or_else(|| checks_table(whole))
 }
 
-/// Whether the picture of the cluster is beside the main table, and not in the tab of the nodes.
-fn has_cluster_aside(whole: &RunView) -> bool {
+/// Whether the picture of the cluster is with the main table, and not in the tab of the nodes.
+fn has_cluster_in_summary(whole: &RunView) -> bool {
     whole.total.errors() == 0 && !is_api(whole) && !has_only_flows(whole)
 }
 
 /// The picture of the cluster, or else bars of the errors or of the parts of the latency.
 fn aside_section(shown: &ShownRun) -> Option<Section> {
     let ShownRun { whole, selected, style, .. } = shown;
-    if has_cluster_aside(whole) {
-        return Some(cluster::section_of_run(SectionLayout::Aside, whole, style));
+    if has_cluster_in_summary(whole) {
+        const MAX_NODES_ASIDE: usize = 3;
+        let fits = whole.file.nodes.len() <= MAX_NODES_ASIDE;
+        let layout = if fits { SectionLayout::Aside } else { SectionLayout::Main };
+        return Some(cluster::section_of_run(layout, whole, style));
     }
     // The steps of a flow have their own bars.
     if has_only_flows(selected) {
