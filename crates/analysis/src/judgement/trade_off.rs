@@ -68,6 +68,12 @@ impl<'a> TradeOff<'a> {
         self.add_other_findings(&mut clauses, first);
         let evenness = self.add_evenness(&mut clauses);
 
+        // Without a price, the headline has room for the throughput.
+        if clauses.iter().all(|clause| clause.is_gain) {
+            for (index, clause) in clauses.iter_mut().enumerate() {
+                clause.is_required |= index == 0 || clause.is_throughput();
+            }
+        }
         // Each side of the sentence gets its first clause, unless it has a required one.
         for is_gain in [true, false] {
             if !clauses.iter().any(|clause| clause.is_gain == is_gain && clause.is_required)
@@ -244,13 +250,7 @@ impl<'a> TradeOff<'a> {
         let level = format_medians_ms(&[self.median_of_candidate_us(&metric.scope)?]);
         let mut predicate = format!("even out at {level} ms");
         let is_nobody_faster = groups.iter().all(|group| group.estimate.ratio > 1.0);
-        let is_lower_throughput = |clause: &Clause| {
-            !clause.is_gain
-                && clause
-                    .findings
-                    .iter()
-                    .any(|judged| judged.estimate.metric.statistic == Statistic::Throughput)
-        };
+        let is_lower_throughput = |clause: &Clause| !clause.is_gain && clause.is_throughput();
         let is_each_slower = groups.iter().all(|group| group.estimate.ratio > 1.0 + metric.margin);
         if is_each_slower
             && let Some(throughput) = clauses.iter_mut().find(|clause| is_lower_throughput(clause))
@@ -276,6 +276,10 @@ impl<'a> TradeOff<'a> {
 }
 
 impl<'a> Clause<'a> {
+    fn is_throughput(&self) -> bool {
+        self.findings.iter().any(|it| it.estimate.metric.statistic == Statistic::Throughput)
+    }
+
     fn from_finding(judged: &'a JudgedMetric, verb: &str) -> Clause<'a> {
         Clause {
             subject: judged.estimate.metric.subject(),
