@@ -51,8 +51,8 @@ use super::intervals::{
 use super::latest::compute_latest;
 use super::resource::run_to_completion_resource;
 use super::share::{LinkedComparison, RunLink, SaveDocumentItems, ShareButton, with_file_paths};
-use super::state::{ViewAddress, 
-    CurrentRoute, NoticeQueue, ResultFilters, RunLibrary, file_path, navigate_to,
+use super::state::{
+    CurrentRoute, NoticeQueue, ResultFilters, RunLibrary, ViewAddress, file_path, navigate_to,
     with_current_filters,
 };
 use crate::browser::{document, files, location};

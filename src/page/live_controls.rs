@@ -143,7 +143,8 @@ fn own_reversible_fault(plan: &Plan) -> Option<String> {
 #[component]
 fn LeaderFaultButton(engine: EngineClient) -> impl IntoView {
     let plan = engine.plan.get_untracked()?;
-    let name = &own_reversible_fault(&plan).filter(|_| plan.cluster.protocol.supports_leader_discovery())?;
+    let name = &own_reversible_fault(&plan)
+        .filter(|_| plan.cluster.protocol.supports_leader_discovery())?;
     let command = format!("{name} leader for {DEFAULT_FAULT_S}s");
     let inject = move |event: leptos::ev::MouseEvent| {
         if !is_repeated_click(&event) {

@@ -23,7 +23,6 @@ mod published_urls;
 mod result_filters;
 mod theme;
 mod view_address;
-pub use view_address::ViewAddress;
 mod without_worker;
 
 pub use self::analysis::{ComparisonHandle, ComparisonUpdate};
@@ -44,3 +43,4 @@ pub use self::plan_form::{BOX_FIELD, BoxStatus, PlanFormState, RowText};
 pub use self::published_urls::{published_url, remember_published_url};
 pub use self::result_filters::ResultFilters;
 pub use self::theme::{Theme, ThemeSetting};
+pub use self::view_address::ViewAddress;

@@ -185,7 +185,8 @@ impl HtmlRenderer {
             Err(error) => return render_paragraph(Some("wrong"), error),
         };
         self.chart_count += 1;
-        let size = ChartSize::new(chart.static_width().map_or(width, |own| own.min(width)), panel.height);
+        let size =
+            ChartSize::new(chart.static_width().map_or(width, |own| own.min(width)), panel.height);
         let x_range = self.time_range.filter(|_| panel.link == ChartSync::Time);
         let scene = chart
             .draw(&Viewport { x_range, ..Viewport::default() }, size, &estimate_text_width)

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
 use fwit_analysis::run::select::RunSelection;
@@ -17,6 +18,7 @@ use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_export::render_html_report;
 use fwit_plan::plan::{Plan, ReadRouting, SimOutage};
+use fwit_run_file::faults::FaultResult;
 use fwit_test_support::simulated::{simulate_plan, simulate_with_log};
 use fwit_test_support::test_run::TestRun;
 use fwit_view_model::charts::cluster::{cluster_chart, live_cluster_chart};
@@ -170,18 +172,26 @@ fn the_live_picture_follows_an_election() {
         pictures.iter().any(|(_, it)| it.alert.starts_with("no leader") && leader_of(it).is_none())
     );
     let after = at(18.0);
-    assert_eq!((&*after.nodes[0].problem, after.nodes[0].reads), ("no response", NodeReads::Unknown));
+    assert_eq!(
+        (&*after.nodes[0].problem, after.nodes[0].reads),
+        ("no response", NodeReads::Unknown)
+    );
     assert_eq!(
         (after.first_leader, after.nodes[leader_of(after).unwrap()].clients),
         (Some(0), Some(12))
     );
 }
 
+fn simulate(plan: &Plan) -> RunFile {
+    simulate_plan(plan.clone(), &plan.name, None, &Default::default())
+}
+
 fn compare(plans: &[Plan]) -> Document {
-    let view_of = |plan: &Plan| {
-        build_run_view(&simulate_plan(plan.clone(), &plan.name, None, &Default::default()))
-    };
-    let views = Vec::from_iter(plans.iter().map(view_of));
+    compare_files(&Vec::from_iter(plans.iter().map(simulate)))
+}
+
+fn compare_files(files: &[RunFile]) -> Document {
+    let views = Vec::from_iter(files.iter().map(build_run_view));
     let runs: Vec<&RunView> = views.iter().collect();
     let names = fwit_analysis::grouping::labels::distinguishing_names(&runs);
     comparison_document(ComparisonInput {
@@ -202,6 +212,7 @@ fn a_comparison_of_routings_shows_them_side_by_side_and_names_the_cause_that_was
     for (values, forwards_reads, cause) in [
         ([12, 40, 30, 20], false, Some("The leader is saturated at 50.")),
         ([12, 60, 25, 2], true, Some("Followers forward reads to the leader")),
+        ([12, 40, 100, 2], true, Some("Followers forward reads to the leader")),
         ([12, 60, 150, 1], false, Some("The leader is farther away")),
         ([1, 95, 20, 20], false, None),
     ] {
@@ -219,4 +230,26 @@ fn a_comparison_of_routings_shows_them_side_by_side_and_names_the_cause_that_was
             assert_eq!(render_html_report(&document).matches("n1: leader, ").count(), plans.len());
         }
     }
+}
+
+#[test]
+fn a_headline_without_a_price_names_the_higher_throughput() {
+    let plans = routings(ExampleSettings { values: [12, 40, 2, 1], forwards_reads: false });
+    let headline = compare(&plans[..2]).headline;
+    assert!(
+        headline.text.contains("even out") && headline.text.contains("throughput"),
+        "{headline:?}"
+    );
+}
+
+#[test]
+fn a_fault_by_hand_in_one_run_is_a_caveat_and_leaves_the_cause_open() {
+    let mut files = routings(ExampleSettings::default()).map(|plan| simulate(&plan));
+    let caveat = |document: &Document| document.caveats.line(Cause::UnplannedFaults).cloned();
+    assert_eq!(caveat(&compare_files(&files[..2])), None);
+    let text = "pause n2 for 5s".to_owned();
+    files[1].faults.push(FaultResult { text, injected: 1, ..FaultResult::default() });
+    let document = compare_files(&files[..2]);
+    assert_eq!(caveat(&document).unwrap(), "A fault was injected by hand only in “sticky”.");
+    assert!(!document.headline.reason.contains("saturated"), "{:?}", document.headline);
 }

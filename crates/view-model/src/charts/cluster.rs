@@ -29,7 +29,8 @@ pub fn cluster_chart(run: &RunView, style: &RunStyle) -> Option<ClusterChart> {
     let is_measured = run.file.nodes.iter().any(|node| node.in_flight > 0.0);
     let node = |(index, node): (usize, &NodeRecord)| {
         let is_redirecting = !hand_overs.redirected.is_empty();
-        let redirects = if is_redirecting { contacted_row(run, node).redirected as f64 } else { 0.0 };
+        let redirects =
+            if is_redirecting { contacted_row(run, node).redirected as f64 } else { 0.0 };
         ClusterNode {
             name: shorten_name(&node.name),
             role: role_of(run, node),

@@ -77,6 +77,10 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
         names_where(input, has_problem).map(|names| format!("{start} {names}."))
     };
     caveats.add(Cause::EndedEarly, sentence("The load ended early in", has_ended_early));
+    if differ_in(input, |run| Some(has_unplanned_fault(run))) {
+        let line = sentence("A fault was injected by hand only in", has_unplanned_fault);
+        caveats.add(Cause::UnplannedFaults, line);
+    }
     caveats.add(
         Cause::UselessResponses,
         sentence("Nearly all responses to an operation were useless in", has_useless_responses),
@@ -136,6 +140,11 @@ fn warnings_of(run: &RunView) -> Caveats {
 
 fn has_ended_early(run: &RunView) -> bool {
     run.file.ended != RunEndReason::Completed && run.file.capacity.is_none()
+}
+
+pub(super) fn has_unplanned_fault(run: &RunView) -> bool {
+    let planned = run.file.plan.chaos.as_deref().unwrap_or_default();
+    run.file.faults.iter().any(|fault| fault.injected > 0 && !planned.contains(&fault.text))
 }
 
 fn has_useless_responses(run: &RunView) -> bool {

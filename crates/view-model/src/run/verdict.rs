@@ -56,7 +56,10 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
 }
 
 /// `delay` is what the load generator has added to a request, µs.
-pub(crate) fn verdict_naming_delay(run: &RunView, delay: Option<(LoadGenerator, f64)>) -> RunVerdict {
+pub(crate) fn verdict_naming_delay(
+    run: &RunView,
+    delay: Option<(LoadGenerator, f64)>,
+) -> RunVerdict {
     let verdict = unusual_findings(run)
         .map_or_else(|| verdict_on_speed(run, delay), RunVerdict::from_sentences);
     let cause = describe_likely_cors_errors(run).into_iter().chain(verdict.cause);

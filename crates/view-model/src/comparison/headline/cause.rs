@@ -2,12 +2,12 @@
 
 use fwit_analysis::judgement::Subject;
 use fwit_analysis::judgement::single_run::saturated_leader_rate;
-use fwit_analysis::run::client_groups::Requests;
-use fwit_analysis::run::view::{OperationKind, RunView};
+use fwit_analysis::run::view::{OperationKind, Percentile, RunView};
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::format_three_significant_digits;
 
 use super::{ComparisonAnswer, is_unfiltered};
+use crate::comparison::caveats::has_unplanned_fault;
 use crate::comparison::input::HeadlineInput;
 use crate::run::routing::{NodeHandOvers, differ_in_routing};
 use crate::run::stickiness::describe_cause_besides_leader;
@@ -21,7 +21,9 @@ pub(super) fn describe_routing_cause(
     let runs =
         Vec::from_iter(groups.iter().filter_map(|runs| Some(input.whole_runs[*runs.first()?])));
     let has_change = answer.findings.iter().any(|finding| finding.verdict.is_change());
-    let is_about_routing = differ_in_routing(&runs) && Subject::of(input.runs) != Subject::Outage;
+    let is_about_routing = differ_in_routing(&runs)
+        && Subject::of(input.runs) != Subject::Outage
+        && !runs.iter().any(|run| has_unplanned_fault(run));
     if !has_change || !is_about_routing || !is_unfiltered(input) {
         return None;
     }
@@ -49,9 +51,10 @@ pub(super) fn describe_routing_cause(
 }
 
 fn has_fastest_reads_at_leader(run: &RunView) -> bool {
-    let leader = run.file.nodes.iter().find(|node| node.leads == Some(true));
-    let fastest = run.client_groups.groups_of(Requests::READS).first();
-    leader.zip(fastest).is_some_and(|(leader, group)| group.homes == [leader.name.as_str()])
+    let medians = run.file.nodes.iter().zip(&run.reads_by_node).filter_map(|(node, reads)| {
+        Some((reads.percentile_us_if_enough_samples(Percentile::P50)?, node.leads == Some(true)))
+    });
+    medians.clone().count() > 1 && medians.min().is_some_and(|(_, leads)| leads)
 }
 
 pub(super) fn describe_saturated_leader(

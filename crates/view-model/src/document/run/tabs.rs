@@ -166,7 +166,8 @@ pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
         chart_block(TAB_CHART_HEIGHT, run_percentile_chart(whole, *measure, CurveGrouping::Node))
     }));
     let server_metrics = server_metrics_block(whole, shown.timeline_marks());
-    let picture = (!has_cluster_in_summary(whole)).then(|| cluster::section_of_run(Main, whole, style));
+    let picture =
+        (!has_cluster_in_summary(whole)).then(|| cluster::section_of_run(Main, whole, style));
     let others = [
         new_section(Main, "entities", "Clients", vec![clients_block(&[whole], styles, selection)]),
         new_section(Main, "struggling-clients", CLIENTS_HEADING, struggling_client_blocks(whole))
