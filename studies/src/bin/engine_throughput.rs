@@ -1,6 +1,7 @@
 //! Prints the completed requests per second of the engine and of a hand-written loop, for each
 //! round. Started by `cargo xtask bench`, which sets the environment variables. Arguments: ROUNDS
-//! SECONDS LANES WRITES (1 for as many writes as reads, 0 for reads only).
+//! SECONDS LANES WRITES (1 for as many writes as reads, 0 for reads only). With FWIT_BEFORE, that build
+//! is measured too.
 
 use anyhow::{Context as _, Result, bail};
 use fwit_e2e::bench::{BenchConfig, BenchRoundRates, median, run_rounds};
@@ -39,5 +40,13 @@ fn main() -> Result<()> {
         config.concurrency,
         if writes { "reads and writes" } else { "reads" },
     );
+    let to_baseline = results.iter().filter_map(|it| Some(it.engine_rate / it.baseline_rate?));
+    let to_baseline = Vec::from_iter(to_baseline);
+    if !to_baseline.is_empty() {
+        println!(
+            "against FWIT_BEFORE: {:.3}, the median of {to_baseline:.2?}",
+            median(to_baseline.clone())
+        );
+    }
     Ok(())
 }

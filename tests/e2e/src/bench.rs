@@ -37,6 +37,8 @@ pub struct BenchRoundRates {
     pub engine_rate: f64,
     /// The hand-written loop.
     pub loop_rate: f64,
+    /// The engine of the build in `FWIT_BEFORE`, if there is one.
+    pub baseline_rate: Option<f64>,
 }
 
 impl BenchRoundRates {
@@ -46,31 +48,45 @@ impl BenchRoundRates {
     }
 }
 
+enum Sender {
+    Engine,
+    Loop,
+    Baseline,
+}
+
 /// Runs all rounds, and calls `on_round` with the result of each.
 pub fn run_rounds(
     config: &BenchConfig,
     mut on_round: impl FnMut(u32, BenchRoundRates),
 ) -> Result<Vec<BenchRoundRates>> {
     let page = PageServer::serve()?;
+    let baseline = PageServer::baseline_dist_folder();
+    let baseline = baseline.as_deref().map(PageServer::serve_folder).transpose()?;
+    let mut senders = vec![(Sender::Engine, &page), (Sender::Loop, &page)];
+    senders.extend(baseline.iter().map(|page| (Sender::Baseline, page)));
     let server = MockServer::start(MockServerOptions::with_latency(LatencyProfile::Immediate))?;
     let browser = Browser::start()?;
     let mut rounds = Vec::new();
     for number in 0..config.rounds {
-        // The engine and the loop take turns in going first.
-        let mut round = BenchRoundRates { engine_rate: 0.0, loop_rate: 0.0 };
-        for engine in [number % 2 == 0, number % 2 == 1] {
-            // Both start on a page that was just opened and is idle.
+        let mut round = BenchRoundRates { engine_rate: 0.0, loop_rate: 0.0, baseline_rate: None };
+        for (sender, page) in &senders {
+            // All start on a page that was just opened and is idle.
             browser.open(&page.url(""))?;
             browser.wait_for("window.fwit", PAGE_READY_TIMEOUT)?;
             browser
                 .eval("return new Promise((done) => requestIdleCallback(() => done(0)));", &[])?;
             server.clear_records_and_counts();
-            if engine {
-                round.engine_rate = measure_engine_rate(&browser, &server, config)?;
-            } else {
-                round.loop_rate = measure_reference_loop_rate(&browser, &server, config)?;
+            let engine_rate = || measure_engine_rate(&browser, &server, config);
+            match sender {
+                Sender::Engine => round.engine_rate = engine_rate()?,
+                Sender::Baseline => round.baseline_rate = Some(engine_rate()?),
+                Sender::Loop => {
+                    round.loop_rate = measure_reference_loop_rate(&browser, &server, config)?;
+                }
             }
         }
+        // They take turns in going first.
+        senders.rotate_left(1);
         on_round(number + 1, round);
         rounds.push(round);
     }
@@ -86,11 +102,16 @@ fn measure_engine_rate(
     server: &MockServer,
     config: &BenchConfig,
 ) -> Result<f64> {
-    let node =
-        json!({ "name": "n1", "url": server.url("127.0.0.1"), "lanes": base_urls(server, config) });
+    // With several nodes, the live view draws the picture of the cluster.
+    const ADDRESSES_PER_NODE: usize = 3;
+    let urls = base_urls(server, config);
+    let nodes = urls.chunks(ADDRESSES_PER_NODE).zip(1..).map(|(addresses, number)| {
+        let name = format!("n{number}");
+        json!({ "url": server.url(&format!("{name}.localhost")), "name": name, "lanes": addresses })
+    });
     let plan = json!({
         "name": "bench",
-        "cluster": { "dialect": "insi", "nodes": [node] },
+        "cluster": { "dialect": "insi", "nodes": Vec::from_iter(nodes) },
         "load": { "entities": config.concurrency, "think_ms": 0, "think_jitter_ms": 0,
             "warmup_s": config.warmup_s, "duration_s": config.measured_s },
         "mix": if config.writes { json!({ "get": 1, "set": 1 }) } else { json!({ "get": 1 }) },
