@@ -180,9 +180,9 @@ const KEYWORDS: [&str; 9] =
 
 /// `get.cluster.p95` for `get.p95`. k6's `p(95)`, `avg` and `med` are accepted too.
 fn expand_latency_shorthand(text: &str, ops: &[&str]) -> Option<String> {
-    let is_operation = |name: &str| {
-        name == "all" || ops.contains(&name) && Measure::ALL.iter().all(|m| m.name() != name)
-    };
+    // The expansion of `p95` must not be expanded again.
+    let is_operation =
+        |name: &str| name == "all" || ops.contains(&name) && name != Measure::Cluster.name();
     let (op, statistic) = match text.split_once('.') {
         Some((op, rest)) if is_operation(op) => (format!("{op}."), rest),
         _ => (String::new(), text),
