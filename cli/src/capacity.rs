@@ -78,8 +78,12 @@ fn search_natively(
     progress: &ProgressReporter,
 ) -> Result<RunFile> {
     let nodes: Vec<&str> = plan.cluster.nodes.iter().map(|node| node.name.as_str()).collect();
-    let warning =
-        capacity::capacity_search_load_warning(search.max_rate(), &nodes, search_length(flags));
+    let warning = capacity::capacity_search_load_warning(
+        search.max_rate(),
+        search.unit(),
+        &nodes,
+        search_length(flags),
+    );
     progress.print_line(&warning);
 
     // Taken, because the data files in them can be large.

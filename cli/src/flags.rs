@@ -602,7 +602,7 @@ mod tests {
         assert!(error("fwit compare -n 5 http://a:1/x http://a:1/y").contains("fwit experiment"));
         assert!(error("fwit compare a.json b.json --threshold 10%").contains("--fail-on"));
         assert!(error("fwit --runs 5 http://a:1/x http://a:1/y").contains("fwit experiment"));
-        assert!(!error("fwit --stage 2s:10 http://a:1/").contains("fwit experiment"));
+        assert!(!error("fwit --stages 2s:10 http://a:1/").contains("fwit experiment"));
         assert!(error("fwit report a.json --html r.html").contains("-o FILE"));
         assert!(error("fwit -c -5 http://a:1/").contains("'-5' for '--clients"));
         assert!(error("fwit -h2 http://a:1/").contains("HTTP/2"));

@@ -12,6 +12,7 @@ use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::run::client_groups::{ClientGroups, Requests, Spread};
 use fwit_analysis::run::columns::StatColumn;
+use fwit_analysis::run::flows::build_step_row;
 use fwit_analysis::run::intervals::regression::{self, BaselineRule, RunWithView};
 use fwit_analysis::run::intervals::{MIN_SECONDS_FOR_INTERVAL, settings_hash};
 use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
@@ -254,10 +255,15 @@ fn client_groups_json(clients: &ClientGroups) -> Value {
 }
 
 fn flow_json(flow: &FlowResult, row: &StatsRow) -> Value {
-    let steps = flow
-        .steps
-        .iter()
-        .map(|step| json!({ "op": step.op, "failed": step.failed, "reached": step.reached }));
+    let steps = flow.steps.iter().map(|step| {
+        let failed = step.failed.saturating_add(step.failed_later);
+        let mut json = json!({ "op": step.op, "failed": failed, "reached": step.reached });
+        if let Some((tries, times)) = step.tries.zip(step.times.as_ref()) {
+            json["tries"] = tries.into();
+            json["duration_ms"] = figures_json(&build_step_row(times))["latency_ms"].take();
+        }
+        json
+    });
     json!({
         "completed": flow.completed,
         "completed_late": flow.completed_late,

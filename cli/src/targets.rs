@@ -495,6 +495,15 @@ fn settings_from_flags(thresholds: &[Threshold], flags: &TargetFlags) -> Result<
     add("--rate", "rate", flags.rate.clone());
     add("--requests", "requests", number(flags.requests));
     add("--duration", "duration", flags.duration.clone());
+    if let Some(first) = flags.stage.first() {
+        // At a rate, `--clients` is the number of sessions.
+        let is_open = first.rate_per_s.is_some();
+        ensure!(
+            is_open || flags.clients.is_none(),
+            "--stage sets the clients: leave out --clients"
+        );
+        add("--stage", "load.stages", Some(json::to_compact_string(&flags.stage)));
+    }
     add("--timeout", "timeout", flags.timeout.clone());
     add("--verify", "verify", switch(flags.verify));
     add("--cleanup", "cleanup", switch(flags.cleanup));

@@ -3,7 +3,7 @@
 use fwit_analysis::run::view::LiveRunPhase;
 use fwit_engine::load::controls::RunControl;
 use fwit_plan::plan::duration::parse_duration_to_seconds;
-use fwit_plan::plan::{LoadModel, NativeFaults, Plan};
+use fwit_plan::plan::{NativeFaults, Plan};
 use fwit_plan::protocol::ProtocolFault;
 use fwit_quantities::units::{format_three_significant_digits, parse_decimal};
 use leptos::prelude::*;
@@ -19,7 +19,7 @@ pub fn LiveControls(engine: EngineClient) -> impl IntoView {
         <Popover class="live-controls" summary="Load, faults and markers".into_any()>
             <LeaderFaultButton engine />
             {plan.map(|plan| view! {
-                <LoadLevelControl engine open=matches!(plan.load.model, LoadModel::Open { .. }) />
+                {(plan.load.clients > 0).then(|| view! { <LoadLevelControl engine open=plan.load.model.is_open() /> })}
                 {move || view! { <FaultInjectionForm engine plan=plan.clone() lacks_faults=lacks_faults.get() /> }}
             })}
             <RunNoteForm engine />

@@ -100,8 +100,8 @@ const EVERYDAY_FLAGS: [(&str, &[&str]); 9] = [
 
 /// Flags that a command shares with `run`, but refuses or skips.
 const UNUSED_FLAGS: [(&str, &[&str]); 2] = [
-    ("capacity", &["duration", "requests", "threshold"]),
-    ("experiment", &["duration", "requests"]),
+    ("capacity", &["duration", "requests", "stage", "threshold"]),
+    ("experiment", &["duration", "requests", "stage"]),
 ];
 
 /// `list` has the form of [`EVERYDAY_FLAGS`].
@@ -219,8 +219,8 @@ pub(super) const HINTS: &[(&[&str], &str)] = &[
         "write --json, as in `--json | jq .summary.latency_ms.p99`; a p99 needs -n 300 or more. For CSV, write -o run.json, then run `fwit convert run.json -o run.csv`; --to seconds-csv gives a row per second. --log FILE writes a row per request",
     ),
     (
-        &["-s", "--script", "--stage", "--stages"],
-        "write --set 'load.stages=[{\"duration\":\"30s\",\"clients\":20}]' for stages. fwit runs no scripts: for several requests, see `fwit protocol --help`",
+        &["-s", "--script", "--stages"],
+        "write --stage 30s:20 for each stage. fwit runs no scripts: for several requests, see `fwit protocol --help`",
     ),
     (&["--compare", "--reference"], COMPARE_URLS_HINT),
     (

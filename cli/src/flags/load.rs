@@ -7,7 +7,8 @@ use clap::Args;
 use fwit_gateway::tls::ClientCertificateFlags;
 use fwit_native_transport::options::{ConnectionOptions, HttpVersionChoice, ResolveRule};
 use fwit_plan::data::SuppliedInputs;
-use fwit_plan::plan::duration::parse_rate_per_second;
+use fwit_plan::plan::duration::{parse_duration_to_seconds, parse_rate_per_second};
+use fwit_plan::plan::serialization::StageEntry;
 use fwit_plan::plan::settings::Setting;
 use fwit_plan::plan::split::MAX_PARTS;
 use fwit_plan::protocol::HttpMethod;
@@ -133,6 +134,19 @@ fn parse_rate(text: &str) -> Result<f64, &'static str> {
     parse_rate_per_second(text).ok_or("write requests per second, such as 500 or 60/m")
 }
 
+fn parse_stage(text: &str) -> Result<StageEntry, &'static str> {
+    let advice = "write a time and a level, such as 30s:100 for clients or 30s:500/s for a rate";
+    let (time, level) = text.split_once(':').ok_or(advice)?;
+    let is_rate = level.contains('/');
+    let level = parse_rate_per_second(level).ok_or(advice)?;
+    Ok(StageEntry {
+        duration_s: parse_duration_to_seconds(time.trim()).ok_or(advice)?,
+        clients: (!is_rate).then_some(level),
+        rate_per_s: is_rate.then_some(level),
+        ramp: "linear".into(),
+    })
+}
+
 #[derive(Clone, Debug, Default, Args)]
 #[command(next_help_heading = "Load")]
 pub struct TargetFlags {
@@ -149,6 +163,10 @@ pub struct TargetFlags {
     /// response
     #[arg(long, value_name = "PER_SECOND")]
     pub rate: Option<String>,
+    /// Change the load evenly to this level within this time: 30s:100 for clients, 30s:500/s for a
+    /// rate. It begins at 0. May be repeated
+    #[arg(long, value_name = "TIME:LEVEL", value_parser = parse_stage, conflicts_with_all = ["rate", "duration"])]
+    pub stage: Vec<StageEntry>,
     /// A request without a response fails after this time: 500ms, 5s [default: 10s]
     #[arg(long, value_name = "TIME")]
     pub timeout: Option<String>,

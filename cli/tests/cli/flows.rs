@@ -204,8 +204,11 @@ fn an_import_writes_the_short_form() {
     let folder = TempDir::new().unwrap();
     fs::write(folder.path().join("a.sh"), "curl http://a/cart -H 'X-App: 1' -d sku=7\ncurl http://a/upload -H 'X-App: 1' -F scan=@a.pdf").unwrap();
     let printed = run_line(folder.path(), "protocol a.sh --flow --yaml");
-    for part in ["url: http://a steps: - post: /cart", r#"form: {sku: "7"}"#, "${file(file_a_pdf)}"]
-    {
+    for part in [
+        r#"url: http://a headers: X-App: "1" steps: - post: /cart"#,
+        r#"form: {sku: "7"}"#,
+        "${file(file_a_pdf)}",
+    ] {
         assert!(printed.text.contains(part), "{printed:?}");
     }
 }

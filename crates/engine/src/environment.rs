@@ -373,6 +373,12 @@ impl<'a> TransportRequest<'a> {
         self.redirects == RedirectMode::Any
     }
 
+    /// Whether a key, a token or a cookie may be added. Redirects that the transport follows may
+    /// lead anywhere.
+    pub fn takes_credentials(&self) -> bool {
+        !self.follows_any_redirect() && !self.request.headers.is_anonymous
+    }
+
     /// The start of the lowest status class (200, 300, 400 or 500) with a status whose body text is
     /// needed. 600 if there is none.
     pub fn min_status_needing_text(&self) -> u16 {

@@ -9,11 +9,11 @@ use std::pin::{Pin, pin};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use futures_util::future::{Either, join, select};
+use futures_util::StreamExt;
+use futures_util::future::{Either, join, join_all, select};
 use futures_util::stream::FuturesUnordered;
-use futures_util::{FutureExt as _, StreamExt};
+use fwit_plan::plan::Plan;
 use fwit_plan::plan::split::check_rate_per_part;
-use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::timeline::RunEndReason;
 use fwit_run_file::workload::CleanupResult;
@@ -29,14 +29,12 @@ use crate::consistency::results::ReadBackResult;
 use crate::environment::{Clock, Transport, with_timeout};
 use crate::events::placement::SubscriberPlacement;
 use crate::events::subscriber;
-use crate::future_list::next_or_never;
 use crate::identity::client_steps::ClientLifecycle;
 use crate::identity::renewal::TokenRenewal;
 use crate::identity::revocation::ClientRevoker;
-use crate::load::arrivals::ArrivalSchedule;
-use crate::load::client::{MixEntry, VirtualClient};
-use crate::load::client_queue::{Arrival, ClientQueue};
+use crate::load::client::VirtualClient;
 use crate::load::controls::UserActions;
+use crate::load::open_load::OpenLoad;
 use crate::load::unfinished_passes::{FINISH_TIMEOUT, UnfinishedPass};
 use crate::monitoring::disturbance_monitor::HEARTBEAT_INTERVAL;
 use crate::monitoring::metrics_scraper::MetricsScraper;
@@ -325,7 +323,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             self.drain_requests(load, ended).await;
             (ended, ended_at)
         };
-        if ended == RunEndReason::Completed && shared.workload.request_limit.allows_more() {
+        if ended == RunEndReason::Completed && shared.workload.limit.allows_later_request() {
             self.finish_passes(ended_at + FINISH_TIMEOUT).await?;
         }
 
@@ -356,7 +354,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         windows
     }
 
-    /// Waits until the time is over, the request limit is reached, a capacity search has finished,
+    /// Waits until the time is over, the count limit is reached, a capacity search has finished,
     /// or the run is stopped.
     async fn wait_for_load_end(&self, windows: RunWindows) -> RunEndReason {
         let shared = &self.shared;
@@ -365,7 +363,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             self.phase.end_warmup();
             select(
                 pin!(shared.clock.sleep_until(windows.measured_to)),
-                pin!(shared.workload.request_limit.reached.wait()),
+                pin!(shared.workload.limit.reached.wait()),
             )
             .await;
         };
@@ -434,17 +432,19 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
 
     /// The load. Never returns.
     async fn run_load(&self) {
-        match self.shared.plan.load.model {
-            LoadModel::Closed { .. } => {
-                let mut clients: FuturesUnordered<_> =
-                    self.clients.iter().map(|c| c.run_closed_loop()).collect();
-                while clients.next().await.is_some() {}
-            }
-            LoadModel::Open { rate_per_s, arrivals } => {
-                let Plan { seed, load, .. } = &self.shared.plan;
-                self.run_open_load(ArrivalSchedule::new(*seed, rate_per_s, arrivals, &load.stages))
-                    .await;
-            }
+        let closed = self.clients.iter().filter(|client| !client.population.model.is_open());
+        let mut closed: FuturesUnordered<_> = closed.map(|it| it.run_closed_loop()).collect();
+        let closed = async { while closed.next().await.is_some() {} };
+        let open = self
+            .shared
+            .plan
+            .populations()
+            .filter_map(|population| OpenLoad::new(&self.shared, population, &self.clients));
+        let open = Vec::from_iter(open.map(OpenLoad::run));
+        if open.is_empty() {
+            closed.await;
+        } else {
+            join(closed, join_all(open)).await;
         }
         std::future::pending::<()>().await;
     }
@@ -570,62 +570,6 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         }
     }
 
-    /// The clients send the requests in turn. If the queue is full, a request is dropped, which
-    /// limits the memory.
-    async fn run_open_load(&self, schedule: ArrivalSchedule) {
-        let shared = &self.shared;
-        let RunWindows { start, measured_from, measured_to } = shared.recording.windows.get();
-        let queue = ClientQueue::new(shared, &self.clients);
-        let mut in_flight: FuturesUnordered<BoxedTask> = FuturesUnordered::new();
-        let mut arrivals = UpcomingArrivals::new(schedule, start, None);
-        let mut clients = self.clients.iter().cycle();
-        loop {
-            let now = shared.clock.now();
-            arrivals.follow_rate(shared.workload.load_override.get(), &shared.plan, now);
-            let due = arrivals.next_due(measured_to);
-            if now < due {
-                // Wait for at most a tick, because the rate may change in the meantime.
-                let mut wait = pin!(shared.clock.sleep_until(due.min(now + TICK_INTERVAL)));
-                loop {
-                    // Requests in flight continue during the wait.
-                    let work = pin!(next_or_never(&mut in_flight));
-                    if let Either::Left(_) = select(wait.as_mut(), work).await {
-                        break;
-                    }
-                }
-                continue;
-            }
-
-            if due >= measured_to || !shared.workload.request_limit.allows_more() {
-                break;
-            }
-            let Some(client) = clients.next() else { break };
-            arrivals.advance();
-            let is_measured = due >= measured_from;
-            shared.workload.due.increment(is_measured);
-            if self.is_queue_full(
-                in_flight.len() + queue.as_ref().map_or(0, ClientQueue::waiting_count),
-            ) {
-                shared.workload.dropped.increment(is_measured);
-                continue;
-            }
-            shared.workload.request_limit.record_begin();
-            in_flight.push(match (client.pick_from_mix(), &queue) {
-                (MixEntry::Flow(flow), Some(queue)) => Box::pin(queue.serve(Arrival { flow, due })),
-                (picked, _) => {
-                    Box::pin(client.execute_pass(picked, due, shared.clock.now()).map(drop))
-                }
-            });
-        }
-        while in_flight.next().await.is_some() {}
-    }
-
-    /// Of the unfinished requests, those without a permit are in the queue.
-    fn is_queue_full(&self, unfinished: usize) -> bool {
-        let sending = self.shared.routing.permits.permits_in_use() as usize;
-        unfinished.saturating_sub(sending) >= self.shared.plan.load.queue_max as usize
-    }
-
     /// Excuses the subscribers of nodes that do not respond after the load. Their streams may look
     /// open, and it is not known since when these nodes are down.
     async fn excuse_losses_at_unreachable_nodes(&self) {
@@ -701,42 +645,5 @@ impl StopHandle {
 
     async fn wait_for_stop_request(&self) {
         self.inner.request.wait().await;
-    }
-}
-
-/// The position in the current schedule.
-struct UpcomingArrivals {
-    schedule: ArrivalSchedule,
-    /// The schedule's times count from here.
-    origin: Micros,
-    next: Option<Micros>,
-    /// The rate that has replaced the plan's, requests per second.
-    rate_override: Option<f64>,
-}
-
-impl UpcomingArrivals {
-    fn new(mut schedule: ArrivalSchedule, origin: Micros, rate_override: Option<f64>) -> Self {
-        let next = schedule.next();
-        UpcomingArrivals { schedule, origin, next, rate_override }
-    }
-
-    /// Begins a new schedule at `now` if the user or a capacity search has set another rate.
-    fn follow_rate(&mut self, rate_override: Option<f64>, plan: &Plan, now: Micros) {
-        if rate_override != self.rate_override
-            && let Some(rate) = rate_override
-            && let LoadModel::Open { arrivals, .. } = plan.load.model
-        {
-            let schedule = ArrivalSchedule::new(plan.seed.wrapping_add(now.0), rate, arrivals, &[]);
-            *self = UpcomingArrivals::new(schedule, now, rate_override);
-        }
-    }
-
-    /// When the next request is due, or `end` if none is due before it.
-    fn next_due(&self, end: Micros) -> Micros {
-        self.next.map_or(end, |offset| self.origin + offset).min(end)
-    }
-
-    fn advance(&mut self) {
-        self.next = self.schedule.next();
     }
 }

@@ -39,7 +39,7 @@ use self::tallies::EarlierHop;
 use crate::run_windows::RunWindows;
 
 pub use self::homes::HomeTallies;
-pub use self::passes::{PassSample, StepPlace, StepSample};
+pub(crate) use self::passes::{PassSample, StepPlace};
 pub use self::tallies::{
     ClientTally, HopOverhead, NodeConnectionTally, SecondTally, SlowestSample,
 };

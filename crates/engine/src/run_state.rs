@@ -6,13 +6,13 @@
 pub mod load_level;
 pub mod observer;
 
-use std::cell::{Cell, Ref, RefCell};
+use std::cell::{Cell, Ref, RefCell, RefMut};
 use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 use std::sync::Arc;
 
 use fwit_plan::data::PROXY_AUTHORIZATION;
-use fwit_plan::plan::{ClusterConfig, Plan};
+use fwit_plan::plan::{ClusterConfig, Plan, Population};
 use fwit_plan::protocol::{KeyPool, Login, Protocol};
 use fwit_quantities::units::Micros;
 use fwit_run_file::text_format::join_with_and;
@@ -36,10 +36,10 @@ use crate::identity::authenticator::Authenticator;
 use crate::identity::state::{Identities, Identity};
 use crate::load::arrivals::ArrivalCount;
 use crate::load::client_demand::ClientDemand;
+use crate::load::count_limit::LimitCounter;
 use crate::load::parking::ClientParking;
 use crate::load::permits::PermitPool;
 use crate::load::request_generator::RequestGenerator;
-use crate::load::request_limit::RequestLimit;
 use crate::load::route::UnreachableNodes;
 use crate::load::unfinished_passes::UnfinishedPasses;
 use crate::monitoring::disturbance_monitor::DisturbanceMonitor;
@@ -307,8 +307,9 @@ pub struct WorkloadState {
     pub(crate) written_items: RefCell<HashMap<(KeyPool, String), SharedPoolItem>>,
     /// Pauses the clients that the load does not need at the moment.
     pub parking: ClientParking,
-    pub request_limit: RequestLimit,
-    pub client_demand: RefCell<ClientDemand>,
+    pub limit: LimitCounter,
+    /// By the flow that has its own clients. `None` stands for the shared ones.
+    pub client_demand: RefCell<BTreeMap<Option<usize>, ClientDemand>>,
     pub unfinished_passes: UnfinishedPasses,
     /// The number of clients, or the rate, that the user has set.
     pub load_override: Cell<Option<f64>>,
@@ -319,6 +320,10 @@ pub struct WorkloadState {
 }
 
 impl WorkloadState {
+    pub(crate) fn demand_of(&self, population: &Population) -> RefMut<'_, ClientDemand> {
+        RefMut::map(self.client_demand.borrow_mut(), |all| all.entry(population.flow).or_default())
+    }
+
     fn new(plan: &Plan, run_id: &str, seeds: ValueSeeds) -> WorkloadState {
         WorkloadState {
             topic: format!("fwit-{run_id}"),
@@ -326,7 +331,7 @@ impl WorkloadState {
             unmeasured_rng: RefCell::new(RandomStream::new(seeds.load_seed, "unmeasured", 0)),
             written_items: RefCell::default(),
             parking: ClientParking::default(),
-            request_limit: RequestLimit::new(plan.load.requests),
+            limit: LimitCounter::new(plan.load.limit),
             client_demand: RefCell::default(),
             unfinished_passes: UnfinishedPasses::default(),
             load_override: Cell::default(),

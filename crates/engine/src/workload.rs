@@ -7,6 +7,7 @@ pub(crate) mod client_keys;
 pub(crate) mod key_owners;
 pub mod labels;
 pub(crate) mod pass;
+pub(crate) mod pass_cursor;
 pub(crate) mod request_values;
 mod returned_ids;
 pub mod session;

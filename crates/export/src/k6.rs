@@ -17,7 +17,8 @@ use fwit_analysis::judgement::failures::MOSTLY_FAILED_SHARE;
 use fwit_plan::json;
 use fwit_plan::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
 use fwit_plan::plan::{
-    ArrivalDistribution, LoadConfig, LoadModel, Plan, StageRamp, Threshold, serialization,
+    ArrivalDistribution, CountUnit, LoadConfig, LoadModel, Plan, StageRamp, Threshold,
+    serialization,
 };
 use fwit_plan::protocol::file::{ProtocolFile, RequestSpec};
 use fwit_plan::protocol::{OperationKind, ProtocolFeature};
@@ -74,7 +75,10 @@ pub fn export_k6_script(plan: &Plan) -> Result<K6Script, K6ExportError> {
     let unsupported: Vec<&str> = features
         .chain(plan.keys.preload.then_some("preloaded keys"))
         .chain(plan.switches.read_from.map(|_| "read routing (read_from)"))
-        .chain(plan.load.requests.map(|_| "a number of requests"))
+        .chain(plan.load.limit.map(|limit| match limit.unit {
+            CountUnit::Requests => "a number of requests",
+            CountUnit::Passes => "a number of passes",
+        }))
         .collect();
     if !unsupported.is_empty() {
         return Err(K6ExportError::Unsupported(unsupported.join(", ")));

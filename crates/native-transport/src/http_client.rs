@@ -134,7 +134,7 @@ impl ThreadHttpClient {
             origin,
             path,
             request: call.request,
-            with_key: !call.follows_any_redirect(),
+            with_key: call.takes_credentials(),
             is_single_use: includes_connect || asks_to_close,
             trace,
         };

@@ -292,17 +292,19 @@ impl PlannedLoad {
             PlannedLoad::Capacity(plan, options) => {
                 let rate = format_three_significant_digits(options.at_most.unwrap_or_default());
                 let length = format_planned_duration(options.length);
-                (format!("Up to {rate} requests/s, for at most {length}."), plan)
+                let has_flows = plan.flows_of(&plan.shared_population()).next().is_some();
+                let unit = if has_flows { "passes" } else { "requests" };
+                (format!("Up to {rate} {unit}/s, for at most {length}."), plan)
             }
         };
         format!("{size} {}", describe_traffic(&[plan]))
     }
 }
 
-/// The clients, or the requests per second. `None` for stages, and for a number of requests.
+/// The clients, or the requests per second. `None` for stages, and for a number of requests or passes.
 fn constant_level(plan: &Plan) -> Option<f64> {
     let draft = PlanDraft::from_plan(plan);
-    let is_constant = draft.stages.trim().is_empty() && plan.load.requests.is_none();
+    let is_constant = draft.stages.trim().is_empty() && plan.load.limit.is_none();
     level_text(&draft).parse().ok().filter(|_| is_constant)
 }
 

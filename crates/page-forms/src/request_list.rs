@@ -10,8 +10,8 @@ use fwit_plan::protocol::edit::{
     FLOW_NAME, set_login, take_key_from_response, unique_operation_name, update_key_selection,
 };
 use fwit_plan::protocol::file::{
-    CaptureSpec, ExpectationSpec, FlowStepOptions, FlowStepSpec, KeySelectionSpec, OperationSpec,
-    ProtocolFile, RequestSpec, StepSpec,
+    CaptureSpec, ExpectationList, ExpectationSpec, FlowStepOptions, FlowStepSpec, KeySelectionSpec,
+    OperationSpec, ProtocolFile, RequestSpec, StepSpec,
 };
 use fwit_plan::protocol::{HttpMethod, OperationKind, StepState, switch_steps};
 
@@ -280,11 +280,17 @@ impl RequestList {
             }
             RowEdit::Switch(is_on) => self.set_sent(&operation?, is_on),
             RowEdit::ExpectedStatus(text) => {
-                self.parts_mut(row)?.edit_expectation(|expect| expect.status = parse_status(&text));
+                self.parts_mut(row)?.edit_expectation(
+                    |it| it.status.is_some(),
+                    |expect| expect.status = parse_status(&text),
+                );
             }
-            RowEdit::ExpectedText(text) => self.parts_mut(row)?.edit_expectation(|expect| {
-                expect.condition.contains = Some(text).filter(|text| !text.is_empty());
-            }),
+            RowEdit::ExpectedText(text) => self.parts_mut(row)?.edit_expectation(
+                |it| it.condition.contains.is_some(),
+                |expect| {
+                    expect.condition.contains = Some(text).filter(|text| !text.is_empty());
+                },
+            ),
             RowEdit::KeyPlace(text) => set_key_place(&mut self.file, (role, index), text.trim()),
             RowEdit::Pick(field) if row.has_named_captures() => {
                 self.add_capture(row, field.place)?;
@@ -349,6 +355,10 @@ impl RequestList {
             steps.retain(|step| step.operation() != name);
             is_empty || !steps.is_empty()
         });
+        let flows = &self.file.flows;
+        self.file
+            .client_setup
+            .retain(|it| it.flow.as_ref().is_none_or(|flow| flows.contains_key(flow)));
         for spec in &mut self.file.operations {
             spec.deleted_by.take_if(|delete| *delete == name);
         }
@@ -362,7 +372,11 @@ impl RequestList {
         }
         let step = self.remove_request(row)?;
         if let Some(steps) = role.steps_mut(&mut self.file) {
-            steps.push(step);
+            // The requests of a flow's own clients stay together.
+            steps.insert(
+                steps.iter().rposition(|it| it.flow.is_none()).map_or(0, |last| last + 1),
+                step,
+            );
         } else {
             self.add_operation(&step);
         }
@@ -426,14 +440,24 @@ fn rename_in_threshold(line: &str, old: &str, new: &str) -> String {
 /// What operations, setups and teardowns have in common.
 struct RequestParts<'a> {
     request: &'a mut RequestSpec,
-    expect: &'a mut Option<ExpectationSpec>,
+    expect: &'a mut ExpectationList,
     capture: &'a mut BTreeMap<String, CaptureSpec>,
 }
 
 impl RequestParts<'_> {
-    fn edit_expectation(self, edit: impl FnOnce(&mut ExpectationSpec)) {
-        edit(self.expect.get_or_insert_default());
-        self.expect.take_if(|expect| *expect == ExpectationSpec::default());
+    /// Edits the first item of the list that `is_shown` in the field, or else the first one.
+    fn edit_expectation(
+        self,
+        is_shown: fn(&ExpectationSpec) -> bool,
+        edit: impl FnOnce(&mut ExpectationSpec),
+    ) {
+        let list = &mut self.expect.0;
+        if list.is_empty() {
+            list.push(ExpectationSpec::default());
+        }
+        let index = list.iter().position(is_shown).unwrap_or_default();
+        edit(&mut list[index]);
+        list.retain(|expect| *expect != ExpectationSpec::default());
     }
 }
 

@@ -4,7 +4,8 @@ use fwit_engine::diagnostics::trial::{TrialRequestResult, TrialRole};
 use fwit_plan::plan::fields::field_label;
 use fwit_plan::plan::{BaseUrl, PlanDraft, ValidationProblem};
 use fwit_plan::protocol::file::{
-    CaptureSpec, ExpectationSpec, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
+    CaptureSpec, ExpectationSpec, FailureAction, FlowStepOptions, OperationSpec, ProtocolFile,
+    RequestSpec, StepSpec,
 };
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, OperationKind, StepState};
 
@@ -44,9 +45,8 @@ impl RequestRow {
         role: RequestRole,
         index: usize,
         request: &RequestSpec,
-        expect: Option<&ExpectationSpec>,
+        expect: &[ExpectationSpec],
     ) -> RequestRow {
-        let expect = expect.cloned().unwrap_or_default();
         let item = if role == RequestRole::Login { String::new() } else { format!(".{index}") };
         RequestRow {
             id: RowId::Request(role, index),
@@ -58,8 +58,11 @@ impl RequestRow {
             needs_consent: false,
             weight: String::new(),
             pause: String::new(),
-            expected_status: expect.status_text().unwrap_or_default(),
-            expected_text: expected_text(&expect),
+            expected_status: expect
+                .iter()
+                .find_map(ExpectationSpec::status_text)
+                .unwrap_or_default(),
+            expected_text: expected_text(expect),
             key_place: String::new(),
             captures: Vec::new(),
             summary: String::new(),
@@ -81,7 +84,7 @@ impl RequestRow {
             is_read: spec.kind == OperationKind::Read,
             key_place: spec.key_from.as_ref().map(format_capture).unwrap_or_default(),
             captures: spec.capture.clone().into_iter().collect(),
-            ..RequestRow::new(RequestRole::Operation, index, &spec.request, spec.expect.as_ref())
+            ..RequestRow::new(RequestRole::Operation, index, &spec.request, &spec.expect.0)
         };
         row.with_summary(vec![usage, describe_key(file, spec)])
     }
@@ -146,14 +149,14 @@ pub fn list_rows(draft: &PlanDraft) -> Vec<RequestRow> {
             .token
             .as_ref()
             .map_or("Login".into(), |place| format!("Login. Token from {place}")),
-        ..RequestRow::new(RequestRole::Login, 0, &login.request, None)
+        ..RequestRow::new(RequestRole::Login, 0, &login.request, &[])
     });
     [
         login.collect(),
         rows_outside_load(RequestRole::Setup, &file.setup, "Before the load"),
         rows_outside_load(RequestRole::ClientSetup, &file.client_setup, "Once per client"),
         rows_of_mix(draft, &list),
-        rows_of_flows(&list),
+        rows_of_flows(draft, &list),
         rows_outside_load(
             RequestRole::ClientTeardown,
             &file.client_teardown,
@@ -167,15 +170,17 @@ pub fn list_rows(draft: &PlanDraft) -> Vec<RequestRow> {
 fn rows_outside_load(role: RequestRole, steps: &[StepSpec], usage: &str) -> Vec<RequestRow> {
     let rows = steps.iter().enumerate().map(|(index, step)| {
         let captures = step.capture.clone().into_iter().collect();
-        RequestRow { captures, ..RequestRow::new(role, index, &step.request, step.expect.as_ref()) }
-            .with_summary(vec![usage.into()])
+        let usage = step.flow.as_ref().map_or(usage.into(), |flow| format!("{usage} of {flow}"));
+        RequestRow { captures, ..RequestRow::new(role, index, &step.request, &step.expect.0) }
+            .with_summary(vec![usage])
     });
     rows.collect()
 }
 
 fn rows_of_mix(draft: &PlanDraft, list: &RequestList) -> Vec<RequestRow> {
     let number = |weight: &str| weight.trim().parse::<f64>().unwrap_or_default();
-    let total: f64 = list.weights.values().map(|weight| number(weight)).sum();
+    let shared = list.weights.iter().filter(|(name, _)| !draft.flow_loads.contains_key(*name));
+    let total: f64 = shared.map(|(_, weight)| number(weight)).sum();
     let plan = std::cell::LazyCell::new(|| draft.to_plan().ok());
     let mut rows = Vec::new();
     for (index, spec) in list.file.operations.iter().enumerate() {
@@ -203,10 +208,11 @@ fn rows_of_mix(draft: &PlanDraft, list: &RequestList) -> Vec<RequestRow> {
     rows
 }
 
-fn rows_of_flows(list: &RequestList) -> Vec<RequestRow> {
+fn rows_of_flows(draft: &PlanDraft, list: &RequestList) -> Vec<RequestRow> {
     let file = &list.file;
-    let is_only_flow =
-        file.flows.len() == 1 && file.operations.iter().all(|spec| !list.has_weight(&spec.name));
+    let is_only_flow = file.flows.len() == 1
+        && draft.flow_loads.is_empty()
+        && file.operations.iter().all(|spec| !list.has_weight(&spec.name));
     let mut rows = Vec::new();
     for (flow, (name, steps)) in file.flows.iter().enumerate().filter(|_| list.is_in_order()) {
         for (index, (step, state)) in steps.iter().zip(StepState::list(file, steps)).enumerate() {
@@ -214,7 +220,9 @@ fn rows_of_flows(list: &RequestList) -> Vec<RequestRow> {
             let Some((_, operation)) = id.locate(file) else { continue };
             let switch = if state.is_on() { "Allowed" } else { "Off" };
             let usage = state.reason().map(|reason| format!("{switch}: it {reason}"));
-            let mut row = RequestRow::from_operation(file, operation, usage.unwrap_or_default());
+            let usage =
+                Vec::from_iter(usage.into_iter().chain(describe_options(&step.to_options())));
+            let mut row = RequestRow::from_operation(file, operation, usage.join(". "));
             row.field_paths.push(format!("cluster.custom.flows.{name}.{index}"));
             rows.push(RequestRow {
                 id,
@@ -230,6 +238,14 @@ fn rows_of_flows(list: &RequestList) -> Vec<RequestRow> {
         }
     }
     rows
+}
+
+/// Those that only YAML can edit.
+fn describe_options(options: &FlowStepOptions) -> impl Iterator<Item = String> {
+    let retry =
+        options.retry.as_ref().map(|it| format!("Repeated for up to {}", text_of(&it.deadline)));
+    let continues = options.on_failure == Some(FailureAction::Continue);
+    retry.into_iter().chain(continues.then(|| "The pass continues if it fails".into()))
 }
 
 fn describe_key(file: &ProtocolFile, spec: &OperationSpec) -> String {

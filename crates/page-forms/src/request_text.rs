@@ -119,12 +119,12 @@ pub(crate) fn parse_status(text: &str) -> Option<Value> {
 }
 
 /// The text that the body must contain. `None` if there is a condition that a row can't show.
-pub(crate) fn expected_text(expect: &ExpectationSpec) -> Option<String> {
-    let only_text = BodyConditionSpec {
-        contains: expect.condition.contains.clone(),
-        ..BodyConditionSpec::default()
-    };
-    (only_text == expect.condition).then(|| only_text.contains.unwrap_or_default())
+pub(crate) fn expected_text(list: &[ExpectationSpec]) -> Option<String> {
+    let conditions = list.iter().map(|expect| &expect.condition);
+    let mut conditions = conditions.filter(|it| **it != BodyConditionSpec::default());
+    let Some(first) = conditions.next() else { return Some(String::new()) };
+    let only_text = BodyConditionSpec { contains: first.contains.clone(), ..Default::default() };
+    (only_text == *first && conditions.next().is_none()).then_some(only_text.contains?)
 }
 
 /// No header's name has a colon.

@@ -15,10 +15,13 @@ pub(crate) fn describe_size(plan: &Plan, runs: usize, total: Micros) -> String {
         2 => "Two runs".into(),
         _ => format!("{runs} runs"),
     };
-    // The duration of a run with a number of requests is only a limit.
-    match plan.load.requests {
-        Some(requests) => {
-            format!("{count} of {}.", format_count_with_noun(requests.into(), "request"))
+    // The duration of a run with a number of requests or passes is only a limit.
+    match plan.load.limit {
+        Some(limit) => {
+            format!(
+                "{count} of {}.",
+                format_count_with_noun(limit.count.into(), limit.unit.singular())
+            )
         }
         None => format!("{count}, {} of load.", format_planned_duration(total)),
     }

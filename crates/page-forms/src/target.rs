@@ -30,7 +30,7 @@ const PROTOCOL_SETTINGS: [&str; 4] = ["subscribers", "keys.preload", "cleanup", 
 pub const OWN_PROTOCOL: &str = "own";
 
 /// What the text in the box changes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Target {
     pub draft: PlanDraft,
     pub choice: ProtocolChoice,
@@ -346,7 +346,7 @@ impl Target {
 }
 
 /// The addresses for which the user, a file or a link has chosen a protocol.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ProtocolChoice {
     /// Empty if it is for the next addresses that the user enters.
     addresses: Vec<String>,
@@ -425,7 +425,7 @@ pub fn is_document(text: &str) -> bool {
 
 const IMPORTED_DOCUMENT_KEYS: [&str; 3] = ["log", "openapi", "swagger"];
 /// They only send a text to the worker, where [`read_if_plan`] decides. The page has no YAML parser.
-const PLAN_KEYS: [&str; 2] = ["steps", "cluster"];
+const PLAN_KEYS: [&str; 3] = ["steps", "flows", "cluster"];
 
 fn has_any_key(text: &str, keys: &[&str]) -> bool {
     let has_key = |key: &str| {

@@ -82,8 +82,8 @@ impl RunInputs {
         part: PartIndex,
         shared: &[String],
     ) -> Result<(), String> {
-        let clients = plan.load.clients;
-        self.first_client = Some(part.range_of(clients).start);
+        let clients = part.clients_of(plan);
+        self.first_client = Some(clients.start);
         for (name, file) in self.files.iter_mut().filter(|(name, _)| !shared.contains(name)) {
             let Some(table) = &mut file.table else { continue };
             let rows = u32::try_from(table.row_count()).unwrap_or(u32::MAX);
@@ -94,7 +94,8 @@ impl RunInputs {
                 ));
             }
             let is_by_client = plan.row_order(name) == RowOrder::PerClient;
-            let own = part.range_of(if is_by_client { rows.min(clients) } else { rows });
+            let has_row_for_each = is_by_client && rows >= plan.load.total_clients();
+            let own = if has_row_for_each { clients.clone() } else { part.range_of(rows) };
             table.restrict_to_rows(own.start as usize..own.end as usize);
         }
         Ok(())

@@ -11,6 +11,7 @@ mod draft;
 pub mod duration;
 pub mod fields;
 mod file;
+mod flow_load;
 mod link;
 mod mix;
 pub mod name;
@@ -48,7 +49,10 @@ pub use self::fields::{
     CLOSED_MODEL, FieldRange, FieldUnit, OPEN_MODEL, PlanField, PlanFieldKind, SECTION_KEYS,
     SECTION_LOAD, SECTION_LOAD_MODEL, field_range, fields_in_section, find_plan_field,
 };
-pub use self::file::{DataFileEntry, KeyDistribution, KeyValueConfig, PlanSwitches, RowOrder};
+pub use self::file::{
+    DataFileEntry, FlowLoadEntry, KeyDistribution, KeyValueConfig, PlanSwitches, RowOrder,
+};
+pub use self::flow_load::{FlowLoad, Population};
 pub use self::link::{decode_plan_link, encode_plan_link};
 pub use self::nodes::MAX_NODES;
 pub use self::presets::{
@@ -116,13 +120,10 @@ impl Plan {
             || self.data.values().any(|entry| entry.order == RowOrder::PerClient)
     }
 
-    /// The sum of the mean think times in a pass, for the flow of the mix that pauses longest.
-    pub fn longest_pauses_of_pass(&self) -> Micros {
-        let usual = match self.load.model {
-            LoadModel::Closed { think, jitter } => ThinkTime { min: think, jitter },
-            LoadModel::Open { .. } => ThinkTime::default(),
-        };
-        let sums = self.flows_in_mix().map(|(_, flow)| {
+    /// The sum of the mean think times in a pass, for the flow of these clients that pauses longest.
+    pub fn longest_pauses_of_pass(&self, population: &Population) -> Micros {
+        let usual = population.model.think_time();
+        let sums = self.flows_of(population).map(|(_, flow)| {
             flow.steps.iter().map(|step| step.think.unwrap_or(usual).at(0.5).0).sum()
         });
         Micros(sums.max().unwrap_or_default())
@@ -238,16 +239,15 @@ const DEFAULT_QUEUE_CAPACITY: u32 = 100_000;
 pub struct LoadConfig {
     /// Closed or open.
     pub model: LoadModel,
-    /// Number of simulated clients. If a closed load has stages, it is that of the highest stage.
-    /// In the open model, arrivals are assigned to the clients in turn.
+    /// Number of clients that share the mix; 0 if every flow has its own. If a closed load has
+    /// stages, it is that of the highest stage. In the open model, the clients take the arrivals in turn.
     pub clients: u32,
     /// Time before the measured window.
     pub warmup: Micros,
     /// The measured window.
     pub duration: Micros,
-    /// The load ends after exactly this many requests, if that is before the end of `duration`.
-    /// There is no warm-up then.
-    pub requests: Option<u32>,
+    /// The load ends with it, if that is before the end of `duration`. There is no warm-up then.
+    pub limit: Option<CountLimit>,
     /// Longest time that a request may take. After it, the request is cancelled.
     pub timeout: Micros,
     /// Open model: the maximum number of due requests that may wait for a connection. Further ones
@@ -259,9 +259,57 @@ pub struct LoadConfig {
     /// How the number of clients, or the rate, changes during warm-up and measured window together.
     /// Empty if it is constant.
     pub stages: Vec<LoadStage>,
+    /// By name, the flows of the mix that have a load of their own.
+    pub flows: BTreeMap<String, FlowLoad>,
+}
+
+/// Exactly how much a load sends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CountLimit {
+    pub count: u32,
+    pub unit: CountUnit,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CountUnit {
+    Requests,
+    /// An operation outside a flow is a pass of one request.
+    Passes,
+}
+
+impl CountUnit {
+    pub fn singular(self) -> &'static str {
+        match self {
+            CountUnit::Requests => "request",
+            CountUnit::Passes => "pass",
+        }
+    }
+
+    /// It is also the name of the field in `load`.
+    pub fn plural(self) -> &'static str {
+        match self {
+            CountUnit::Requests => "requests",
+            CountUnit::Passes => "passes",
+        }
+    }
 }
 
 impl LoadConfig {
+    /// Those of the flows that have their own. They are numbered before the shared ones.
+    pub fn clients_of_flows(&self) -> u32 {
+        self.flows.values().map(|flow| flow.clients).sum()
+    }
+
+    pub fn total_clients(&self) -> u32 {
+        self.clients + self.clients_of_flows()
+    }
+
+    /// Arrivals per second of the shared load at its highest, and of all flows.
+    pub fn total_rate_per_s(&self) -> f64 {
+        let models = self.flows.values().map(|flow| flow.model).chain([self.model]);
+        models.filter_map(LoadModel::rate_per_s).sum()
+    }
+
     /// Warm-up and measured window together.
     pub fn total_duration(&self) -> Micros {
         self.warmup + self.duration
@@ -298,6 +346,28 @@ pub enum LoadModel {
     },
 }
 
+impl LoadModel {
+    /// The pause after a request that has none of its own.
+    pub fn think_time(self) -> ThinkTime {
+        match self {
+            LoadModel::Closed { think, jitter } => ThinkTime { min: think, jitter },
+            LoadModel::Open { .. } => ThinkTime::default(),
+        }
+    }
+
+    /// `None` for the closed model.
+    pub fn rate_per_s(self) -> Option<f64> {
+        match self {
+            LoadModel::Closed { .. } => None,
+            LoadModel::Open { rate_per_s, .. } => Some(rate_per_s),
+        }
+    }
+
+    pub fn is_open(self) -> bool {
+        self.rate_per_s().is_some()
+    }
+}
+
 /// The spacing of open arrivals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ArrivalDistribution {
@@ -327,6 +397,7 @@ mod tests {
             "cluster.nodes.*" => "NodeEntry",
             "load" => "LoadSection",
             "load.stages.*" => "StageEntry",
+            "load.flows.*" => "FlowLoadEntry",
             "keys" => "KeyValueConfig",
             other => panic!("{other}"),
         };
@@ -375,11 +446,19 @@ mod tests {
         }
         for (name, property) in short["properties"].as_object().unwrap() {
             schema["properties"][name] = property.clone();
-            schema["dependencies"][name] = json!(["url", "steps"]);
+            schema["dependencies"][name] =
+                json!({ "required": ["url"], "not": { "required": ["cluster"] } });
         }
         schema["properties"]["url"]["type"] = json!(["string", "array"]);
         schema.as_object_mut().unwrap().shift_remove("required");
-        schema["oneOf"] = json!([{ "required": ["cluster"] }, { "required": ["steps"] }]);
+        schema["oneOf"] = json!([{ "required": ["cluster"] }, { "required": ["steps"] }, { "required": ["flows"] }]);
+        let expectation = json!({ "$ref": "#/definitions/ExpectationSpec" });
+        schema["definitions"]["ExpectationList"] =
+            json!({ "anyOf": [expectation, { "type": "array", "items": expectation }] });
+        // Without a shared load, its clients and its rate are 0.
+        for name in ["entities", "rate_per_s"] {
+            object_at(&mut schema, "load")["properties"][name]["minimum"] = 0.into();
+        }
         let methods = crate::protocol::HttpMethod::ALL
             .map(|method| json!({ "required": [method.name().to_lowercase()] }));
         schema["definitions"]["SetupStep"] = json!({ "anyOf": [{ "$ref": "#/definitions/StepSpec" }, { "$ref": "#/definitions/ShortStep" }] });

@@ -87,7 +87,7 @@ pub use self::events::{PublishedEvent, StreamPosition};
 pub use self::expectation::{Expectation, MissedExpectation};
 pub use self::faults::{ProtocolFault, validate_fault_name};
 pub use self::features::{DataFileUse, ProtocolFeature};
-pub use self::flow::{Flow, FlowStep, MAX_FLOW_STEPS, ThinkTime};
+pub use self::flow::{Flow, FlowStep, MAX_FLOW_STEPS, Retry, ThinkTime};
 pub use self::forwarded_reads::ForwardedRead;
 pub use self::generated::GeneratedValue;
 pub use self::headers::{NODE_PLACEHOLDER, header_problems, is_forbidden_header};
@@ -196,17 +196,21 @@ impl Protocol {
         self.file.headers.iter().chain(of_operations)
     }
 
-    /// The requests that may have dynamic placeholders, with their names.
-    fn dynamic_requests(&self) -> impl Iterator<Item = (&str, &RequestTemplate)> {
+    /// Those of the load, the cleanup, the setups and the teardowns.
+    fn all_operations(&self) -> impl Iterator<Item = &Operation> {
         let client_teardown = self.client_steps.teardown.iter().map(|step| &step.operation);
-        let operations = self
-            .operations
+        self.operations
             .iter()
             .chain(&self.cleanup_requests)
             .chain(&self.setup)
             .chain(self.teardown.iter().map(|step| &step.operation))
             .chain(&self.client_steps.setup)
-            .chain(client_teardown);
+            .chain(client_teardown)
+    }
+
+    /// The requests that may have dynamic placeholders, with their names.
+    fn dynamic_requests(&self) -> impl Iterator<Item = (&str, &RequestTemplate)> {
+        let operations = self.all_operations();
         let login = self.login.iter().map(|login| ("login", &login.request));
         operations.map(|operation| (operation.name.as_str(), &operation.request)).chain(login)
     }
@@ -255,6 +259,13 @@ impl Protocol {
 
     pub fn client_steps(&self) -> &ClientSteps {
         &self.client_steps
+    }
+
+    /// What the own clients of the flow with this index send before the load, or without a flow
+    /// those of the shared load.
+    pub fn client_setup_of(&self, flow: Option<usize>) -> &[Operation] {
+        let flow = flow.map(|flow| self.flows[flow].name.as_str());
+        &self.client_steps.setup[self.file.client_setup_range(flow)]
     }
 
     pub fn keeps_cookies(&self) -> bool {

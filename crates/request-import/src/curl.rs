@@ -104,7 +104,7 @@ fn collect_curl_requests(
     notes.extend(describe_unusual_shell(text).map(String::from));
     let in_urls = variables_in_urls(&commands);
     let mut fixed_values = Vec::new();
-    for ShellCommand { args: words, stdin, assignment, control, .. } in commands {
+    for ShellCommand { args: words, stdin, assignment, control, polling, .. } in commands {
         if order == RequestOrder::Kept && requests.len() > MAX_FLOW_STEPS {
             notes.push(format!("Only the first {MAX_FLOW_STEPS} requests were taken."));
             break;
@@ -142,6 +142,9 @@ fn collect_curl_requests(
         let note_group = notes.append_group(command_notes);
         follows_command = !found.is_empty();
         for request in &mut found {
+            request.polling = polling.clone().filter(|_| order == RequestOrder::Kept);
+            let is_left_out = polling.is_some() && request.polling.is_none();
+            let control = control.max(is_left_out.then_some(ShellControl::Loop));
             apply_control(control, order, request, &mut notes);
         }
         if let Some(request) = found.last_mut() {
@@ -163,6 +166,8 @@ fn collect_curl_requests(
     Ok(has_command.then(|| (login.into_iter().chain(requests).collect(), notes)))
 }
 
+pub(crate) const LOOP_RISK: &str = "is inside a loop of the shell, which a flow can't repeat";
+
 /// A plan has neither loops nor conditions. Only a mix repeats its requests by itself.
 fn apply_control(
     control: Option<ShellControl>,
@@ -176,7 +181,7 @@ fn apply_control(
             return notes
                 .push("A loop of the shell was left out: the load repeats its requests.".into());
         }
-        (Some(ShellControl::Loop), _) => "is inside a loop of the shell, which a flow can't repeat",
+        (Some(ShellControl::Loop), _) => LOOP_RISK,
         (Some(ShellControl::Condition), _) => {
             "is inside a condition of the shell, which fwit can't evaluate"
         }

@@ -25,6 +25,7 @@ use crate::credentials::{
     self, AuthHeaderCounts, ImportedCredentials, PastedCookies, cookie_auth,
     remove_header_secrets_elsewhere,
 };
+use crate::curl::LOOP_RISK;
 use crate::effect_guess::declare_guessed_effect;
 use crate::failed_requests::leave_out_failed_requests;
 use crate::id_names::is_fixed_id;
@@ -136,8 +137,18 @@ fn build_draft(
     for (index, raw) in requests.iter_mut().enumerate() {
         raw.has_cookies &= !has_jar;
         let mut step = Step::new(to_operation(raw, keys, notes), raw);
-        step.operation.expect = expect_recorded_response(raw, has_jar)
-            .filter(|_| step.operation.kind == OperationKind::Write);
+        let is_write = step.operation.kind == OperationKind::Write;
+        step.operation.expect =
+            expect_recorded_response(raw, has_jar).filter(|_| is_write).into_iter().collect();
+        match &raw.polling {
+            Some(polling) if !is_write && !setup.contains(&index) => {
+                step.operation.expect.0.push(polling.expect.clone());
+                step.retry = Some(polling.to_retry());
+                notes.push(format!("The loop around {} became “retry”. Check its deadline, which the script lacks.", step.label));
+            }
+            Some(_) => step.evidence.risk = step.evidence.risk.or(Some(LOOP_RISK)),
+            None => {}
+        }
         draft.fixed_values.extend(raw.fixed_values.iter().cloned());
         if setup.contains(&index) {
             draft.setup.push(step);

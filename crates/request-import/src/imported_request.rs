@@ -12,6 +12,7 @@ use crate::passwords::RecordedPasswords;
 use crate::placeholders::Placeholders;
 use crate::recorded_response::RecordedResponse;
 use crate::response_variables::{FixedValue, ResponseVariable};
+use crate::shell::Polling;
 
 /// A request as found in a command, a recording or a document.
 #[derive(Clone, Debug, Default)]
@@ -47,6 +48,8 @@ pub(crate) struct ImportedRequest {
     pub is_step: bool,
     /// How long its script sleeps after it.
     pub sleep_s: f64,
+    /// Set if its script repeats it until its response has a value.
+    pub polling: Option<Polling>,
     /// Whether the command reads or writes a file of cookies.
     pub uses_cookie_jar: bool,
     /// For a flow, values that are generated once for this request and the later ones.

@@ -4,11 +4,13 @@
 //! No command is run. A variable, or a command in `$(…)`, is replaced by its name between two
 //! variable markers. The tests of `curl` also cover this module.
 
+mod polling;
 mod posix;
 mod windows;
 
 use fwit_plan::protocol::file::CaptureSpec;
 
+pub(crate) use self::polling::Polling;
 use self::windows::{leading_cmd_variable, parse_cmd_commands, parse_powershell_commands};
 use crate::notes::{NoteKind, Notes};
 use crate::placeholders::{UUID_PLACEHOLDER, VARIABLE_END, VARIABLE_MARKERS, VARIABLE_START};
@@ -17,7 +19,7 @@ use crate::placeholders::{UUID_PLACEHOLDER, VARIABLE_END, VARIABLE_MARKERS, VARI
 const MAX_NESTING_DEPTH: u32 = 6;
 
 /// A command: its arguments, including the program, and its standard input.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct ShellCommand {
     pub args: Vec<String>,
     pub stdin: Option<String>,
@@ -29,6 +31,10 @@ pub(crate) struct ShellCommand {
     pub assignment: Option<OutputAssignment>,
     /// What decides whether or how often it runs. Of several, a condition counts.
     pub control: Option<ShellControl>,
+    /// In a substitution: the part of its output that `jq` selects.
+    pub output_pointer: Option<String>,
+    /// Set if it is repeated until its response has a value.
+    pub polling: Option<Polling>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -396,6 +402,7 @@ fn command_after_prompt(line: &str) -> Option<&str> {
 /// Appends commands to a list, each after its substitutions. An argument or a here-document may
 /// contain commands for another shell: `ssh web 'curl …'`.
 fn flatten_nested_commands(mut found: Vec<ShellCommand>, depth: u32, all: &mut Vec<ShellCommand>) {
+    polling::replace_polling_loops(&mut found);
     mark_controlled_commands(&mut found);
     for mut command in found {
         let (start, control) = (all.len(), command.control);

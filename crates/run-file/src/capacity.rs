@@ -13,6 +13,9 @@ pub struct CapacityResult {
     pub limit: String,
     /// The highest rate that could be tried.
     pub at_most_per_s: f64,
+    /// Whether its rates are passes through flows, and not requests.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub counts_passes: bool,
     pub found: CapacityFinding,
     /// The estimate. For `at_least` and `missed`, the rate that was tried.
     pub per_s: f64,
@@ -77,6 +80,10 @@ pub struct CapacityStep {
 }
 
 impl CapacityResult {
+    pub fn unit(&self) -> &'static str {
+        if self.counts_passes { "passes/s" } else { "requests/s" }
+    }
+
     /// Whether a step has met the limit.
     pub fn has_passed(&self, step: &CapacityStep) -> bool {
         self.parse_limit().is_some_and(|limit| match limit.metric {

@@ -27,11 +27,17 @@ pub struct FlowResult {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FlowStepResult {
     pub op: String,
-    /// The passes that failed at this step.
+    /// The passes that failed first at this step.
     pub failed: u64,
     /// The same by HTTP status, which is 0 without a response.
     #[serde(default)]
     pub failed_by_status: BTreeMap<u16, u64>,
+    /// The passes that failed here too, after an earlier step with `on_failure: continue`.
+    #[serde(default)]
+    pub failed_later: u64,
+    /// The requests that it took in the passes that have reached it. Only with `retry`.
+    #[serde(default)]
+    pub tries: Option<u64>,
     /// The passes that have sent it. Absent in older files.
     #[serde(default)]
     pub reached: Option<u64>,
@@ -40,7 +46,8 @@ pub struct FlowStepResult {
     pub times: Option<StepTimes>,
 }
 
-/// The cluster latencies of a step's requests in the measured window.
+/// The cluster latencies of a step's requests in the measured window. With `retry`, the times
+/// from its first try to its last response; `timed_out` then includes the missed deadlines.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepTimes {
     pub durations: EncodedHistogram,
@@ -73,11 +80,28 @@ impl FlowResult {
     }
 }
 
+/// The times of the steps with `retry` that send this operation. `None` if there are none.
+pub fn sum_retried_step_times(flows: &[FlowResult], op: &str) -> Option<StepTimes> {
+    let steps = flows.iter().flat_map(|flow| &flow.steps);
+    let retried = steps.filter(|step| step.op == op && step.tries.is_some());
+    retried.filter_map(|step| step.times.clone()).reduce(|a, b| a.sum(&b))
+}
+
+impl StepTimes {
+    fn sum(&self, other: &StepTimes) -> StepTimes {
+        StepTimes {
+            durations: add(&self.durations, &other.durations),
+            timed_out: add(&self.timed_out, &other.timed_out),
+        }
+    }
+}
+
+fn add(a: &EncodedHistogram, b: &EncodedHistogram) -> EncodedHistogram {
+    EncodedHistogram::from_histogram(&EncodedHistogram::sum_histograms([a, b]))
+}
+
 /// Adds the results of another browser or period.
 pub fn merge_flow_results(sums: &mut Vec<FlowResult>, more: Vec<FlowResult>) {
-    let add = |a: &EncodedHistogram, b: &EncodedHistogram| {
-        EncodedHistogram::from_histogram(&EncodedHistogram::sum_histograms([a, b]))
-    };
     for flow in more {
         let Some(sum) = sums.iter_mut().find(|sum| sum.name == flow.name) else {
             sums.push(flow);
@@ -90,15 +114,14 @@ pub fn merge_flow_results(sums: &mut Vec<FlowResult>, more: Vec<FlowResult>) {
         sum.timed_out = add(&sum.timed_out, &flow.timed_out);
         for (sum, step) in sum.steps.iter_mut().zip(&flow.steps) {
             sum.failed = sum.failed.saturating_add(step.failed);
+            sum.failed_later = sum.failed_later.saturating_add(step.failed_later);
+            sum.tries = sum.tries.zip(step.tries).map(|(a, b)| a.saturating_add(b));
             sum.reached = sum.reached.zip(step.reached).map(|(a, b)| a.saturating_add(b));
             for (status, count) in &step.failed_by_status {
                 let known = sum.failed_by_status.entry(*status).or_default();
                 *known = known.saturating_add(*count);
             }
-            sum.times = sum.times.as_ref().zip(step.times.as_ref()).map(|(a, b)| StepTimes {
-                durations: add(&a.durations, &b.durations),
-                timed_out: add(&a.timed_out, &b.timed_out),
-            });
+            sum.times = sum.times.as_ref().zip(step.times.as_ref()).map(|(a, b)| a.sum(b));
         }
     }
 }

@@ -12,8 +12,13 @@ pub fn format_integer(n: u64) -> String {
 
 /// A count with its noun: `1 request`, `2 requests`.
 pub fn format_count_with_noun(n: u64, noun: &str) -> String {
-    let plural_ending = if noun.ends_with("ss") { "es" } else { "s" };
-    format!("{} {noun}{}", format_integer(n), if n == 1 { "" } else { plural_ending })
+    let (stem, ending) = match noun.strip_suffix('y') {
+        _ if n == 1 => (noun, ""),
+        Some(stem) if !stem.ends_with(['a', 'e', 'o', 'u']) => (stem, "ies"),
+        _ if noun.ends_with("ss") => (noun, "es"),
+        _ => (noun, "s"),
+    };
+    format!("{} {stem}{ending}", format_integer(n))
 }
 
 /// Formats a fraction (0 to 1) as a percentage.

@@ -18,7 +18,7 @@ pub fn describe_redirects(name: &str, runs: &[&RunFile]) -> Option<String> {
                 .custom
                 .iter()
                 .flat_map(|protocol| &protocol.operations)
-                .any(|spec| spec.expect.as_ref().is_some_and(ExpectationSpec::is_redirect))
+                .any(|spec| spec.expect.0.iter().any(ExpectationSpec::is_redirect))
     };
     runs.iter().filter(|run| !is_usual(run)).for_each(|run| sum.merge(run.traffic.clone()));
     let chain = sum.redirect_chains.iter().max_by_key(|chain| chain.count)?;

@@ -8,6 +8,7 @@
 use std::borrow::Cow;
 
 use fwit_analysis::run::columns::percentile_name;
+use fwit_analysis::run::threshold::find_retried_step_times;
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{LiveRun, ViolatedThreshold};
@@ -175,8 +176,11 @@ impl ThresholdCheckInput<'_> {
     ) -> Option<ConfidenceBounds> {
         let matches_op = |op: &str, _: &str| threshold.op.as_ref().is_none_or(|name| name == op);
         let mut flows = self.live.view.file.flows.iter();
-        let histogram = match flows.find(|flow| threshold.op.as_ref() == Some(&flow.name)) {
-            Some(flow) => Cow::Owned(flow.durations.to_histogram()),
+        let of_flow = flows.find(|flow| threshold.op.as_ref() == Some(&flow.name));
+        let of_step = find_retried_step_times(threshold, &self.live.view.file.flows);
+        let durations = of_flow.map(|flow| &flow.durations);
+        let histogram = match durations.or(of_step.as_ref().map(|times| &times.durations)) {
+            Some(durations) => Cow::Owned(durations.to_histogram()),
             None => self.recorder.measurements().success_latency_histogram(measure, &matches_op),
         };
         let n = histogram.len() as f64;

@@ -199,16 +199,23 @@ fn create_sessions<T, C>(
         let shared = experiment.variants.iter().zip(&sessions).find(|(other, _)| {
             is_same(&other.plan.cluster)
                 && other.plan.has_identity_per_client() == variant.plan.has_identity_per_client()
+                // A client's number decides which setup it has sent.
+                && clients_of_flows(&other.plan).eq(clients_of_flows(&variant.plan))
         });
         let session = match (shared, sessions.first()) {
             (Some((_, session)), _) => session.clone(),
             (None, Some(first)) => first.new_sibling(),
             (None, None) => new_session(env),
         };
-        session.expect_clients(variant.plan.load.clients);
+        session.expect_clients(variant.plan.load.total_clients());
         sessions.push(session);
     }
     sessions
+}
+
+fn clients_of_flows(plan: &Plan) -> impl Iterator<Item = (&String, u32)> {
+    let flows = plan.load.flows.iter().filter(|_| plan.has_identity_per_client());
+    flows.map(|(name, flow)| (name, flow.clients))
 }
 
 fn new_session<T, C>(env: &ExperimentEnvironment<'_, T, C>) -> Rc<WorkloadSession> {

@@ -20,6 +20,7 @@ use fwit_engine::recorder::Recorder;
 use fwit_engine::run_state::observer::RunObserver;
 use fwit_engine::run_windows::RunWindows;
 use fwit_engine::workload::labels::ResultLabels;
+use fwit_plan::plan::Population;
 use fwit_plan::plan::serialization;
 use fwit_plan::plan::threshold::ThresholdMetric;
 use fwit_plan::protocol::list_protocol_hints;
@@ -155,10 +156,17 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         if let Some(text) = shared.workload.unfinished_passes.describe_remaining() {
             file.health.add_hint(WarningKind::UnfinishedPasses, text);
         }
-        let demand = shared.workload.client_demand.borrow();
-        if let Some(text) =
-            demand.describe_shortage(shared.plan.load.clients, shared.session.is_of_part())
-        {
+        let demands = shared.workload.client_demand.borrow();
+        let shortages =
+            shared.plan.populations().filter_map(|Population { flow, clients, .. }| {
+                let name = flow.map(|flow| shared.protocol.flows()[flow].name.as_str());
+                demands.get(&flow)?.describe_shortage(
+                    name,
+                    clients.len(),
+                    shared.session.is_of_part(),
+                )
+            });
+        if let Some(text) = shortages.reduce(|all, text| all + " " + &text) {
             file.health.add_warning(WarningLevel::Limit, WarningKind::TooFewClients, &text);
         }
         for (kind, texts) in [
@@ -341,7 +349,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     }
 
     fn mean_client_pauses(&self, recorder: &Recorder, now: Micros) -> ClientPauseTotals {
-        let clients = self.run.shared.plan.load.clients.max(1);
+        let clients = self.run.shared.plan.load.total_clients().max(1);
         self.sum_client_pauses(recorder, now).divided_by(clients.into())
     }
 
@@ -374,6 +382,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let input = ThresholdInput {
             homes: &homes.unwrap_or_default(),
             flows: &flows,
+            flow_results: &file.flows,
             total,
             by_op,
             events: &file.subscribers,

@@ -9,6 +9,7 @@ use fwit_page_forms::request_rows::{RequestRow, common_base_path};
 use fwit_page_forms::request_text::RequestField;
 use fwit_page_forms::row_id::{RequestRole, RowId};
 use fwit_quantities::units::Micros;
+use fwit_view_model::run::facts::describe_flow_load;
 use leptos::ev::{KeyboardEvent, PointerEvent};
 use leptos::prelude::*;
 
@@ -225,7 +226,16 @@ fn render_flow_heading(list: StepListState, name: String) -> AnyView {
         Signal::derive(move || form.draft.read().field_text(&path.get_value()).unwrap_or_default());
     let set =
         move |text: String| form.edit_draft(|draft| draft.set_field_text(&path.get_value(), text));
-    view! { <div class="flow-heading"><TextField form field=path.get_value() label=format!("Weight of the flow {name}") keyboard="numeric" value set /></div> }.into_any()
+    let flow = name.clone();
+    let own_load =
+        Memo::new(move |_| form.draft.read().flow_loads.get(&flow).map(describe_flow_load));
+    let heading = move || {
+        match own_load.get() {
+        Some(load) => view! { <p><strong>{format!("Flow {name}")}</strong>{format!(", with its own load of {load}")}</p> }.into_any(),
+        None => view! { <TextField form field=path.get_value() label=format!("Weight of the flow {name}") keyboard="numeric" value set /> }.into_any(),
+    }
+    };
+    view! { <div class="flow-heading">{heading}</div> }.into_any()
 }
 
 /// Moves its step with a mouse, a finger, or the arrow keys.

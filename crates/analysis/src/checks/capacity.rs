@@ -10,11 +10,12 @@ pub(super) fn evaluate_any_rate_met_limit(capacity: &CapacityResult) -> Option<S
     let rate = format_three_significant_digits(
         capacity.sustained_step().map_or(capacity.per_s, CapacityStep::delivered_per_s),
     );
+    let unit = capacity.unit();
     match capacity.found {
         CapacityFinding::Between | CapacityFinding::AtLeast => {
-            Some((Passed, format!("met at {rate} requests/s")))
+            Some((Passed, format!("met at {rate} {unit}")))
         }
-        CapacityFinding::Missed => Some((Failed, format!("not met even at {rate} requests/s"))),
+        CapacityFinding::Missed => Some((Failed, format!("not met even at {rate} {unit}"))),
         CapacityFinding::Nothing => None,
     }
 }

@@ -211,9 +211,10 @@ fn build_variant_plan(
                 "the load must be constant within a period: remove the stages from the plan";
             problems.add("load.stages", message.into());
         }
-        Ok(plan) if plan.load.requests.is_some() => {
-            let message = "a period lasts for a fixed time: remove the number of requests";
-            problems.add("load.requests", message.into());
+        Ok(plan) if let Some(limit) = plan.load.limit => {
+            let unit = limit.unit.plural();
+            let message = format!("a period lasts for a fixed time: remove the number of {unit}");
+            problems.add(&format!("load.{unit}"), message);
         }
         Ok(plan) => return Some(plan),
         Err(of_plan) => problems.list.extend(of_plan),

@@ -239,7 +239,7 @@ const MAX_SAME_DURATION_RATIO: f64 = 1.1;
 fn differing_duration(runs: &[&RunView]) -> Option<DifferingSetting> {
     let lengths_s = || runs.iter().map(|run| run.file.window.measured_s);
     // The duration of a number of requests is a result.
-    let has_timed_run = runs.iter().any(|run| run.file.plan.load.requests == 0);
+    let has_timed_run = runs.iter().any(|run| !run.file.plan.load.has_count_limit());
     let differs =
         lengths_s().any(|long| lengths_s().any(|short| long > MAX_SAME_DURATION_RATIO * short));
     // A file without a duration has 0.
@@ -250,7 +250,7 @@ fn differing_duration(runs: &[&RunView]) -> Option<DifferingSetting> {
 
     let is_planned = runs.iter().all(|RunView { file, .. }| {
         file.source.is_none()
-            && file.plan.load.requests == 0
+            && !file.plan.load.has_count_limit()
             && file.ended == RunEndReason::Completed
             && file.capacity.is_none()
     });

@@ -222,7 +222,8 @@ impl GeneratorProfile {
             file.health.own_delay_us.unwrap_or_default().map(|us| us as f64);
         let uses_page_clock = file.time_sources.page_clock > file.time_sources.wire;
         let is_closed = !file.plan.load.is_open() && rate_per_s > 0.0;
-        let cycle_us = is_closed.then(|| 1e6 * f64::from(file.plan.load.clients) / rate_per_s);
+        let cycle_us =
+            is_closed.then(|| 1e6 * f64::from(file.plan.load.total_clients()) / rate_per_s);
         let native = NativeDelay::new([mean_lateness_us, p99_lateness_us], cycle_us);
         let (delay_us, stall_us) = match (kind, parts.filter(|_| !uses_page_clock)) {
             (LoadGenerator::Browser, Some(parts)) => {

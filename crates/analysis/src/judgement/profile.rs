@@ -127,7 +127,7 @@ impl RunProfile {
     fn from_metadata(file: &RunFile) -> RunProfile {
         let load = &file.plan.load;
         let requested_rate =
-            || fwit_plan::json::to_compact_string(&(load.rate_per_s, &load.stages));
+            || fwit_plan::json::to_compact_string(&(load.rate_per_s, &load.stages, &load.flows));
         let has_incomplete_parts = file.describe_incomplete_parts().is_some();
         let replaced_reads = file.plan.forwarded_reads().into_iter().filter_map(|read| {
             let is_replaced = file.plan.read_from.is_some() && !file.plan.sends(read.name);

@@ -209,14 +209,14 @@ const MIN_BASELINE_S: u32 = 3;
 const MIN_BASELINE_SUCCESSES: u64 = 30;
 /// Throughput has recovered when its mean over this many seconds reaches this share of its value
 /// before.
-const RECOVERY_WINDOW_S: usize = 3;
-const RECOVERED_SHARE: f64 = 0.9;
+pub(super) const RECOVERY_WINDOW_S: usize = 3;
+pub(super) const RECOVERED_SHARE: f64 = 0.9;
 /// If the run ends sooner than this after an event, and the rate is above this share of its value
 /// before, it is unknown whether the throughput would have recovered.
 const MIN_OBSERVED_S: u32 = 10;
 const OUTAGE_SHARE: f64 = 0.5;
 /// An event may take effect up to this long after its end, s.
-const MAX_DIP_DELAY_S: u32 = 10;
+pub(super) const MAX_DIP_DELAY_S: u32 = 10;
 
 /// Whether the throughput recovered.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::Measure;
+use fwit_run_file::flows::FlowResult;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::percentiles::{Percentile, PercentileVisibility, percentile_visibility};
 use fwit_run_file::timeline::TimelineEventKind;
@@ -13,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::measured_seconds::{end_of_complete_seconds, first_measured_second, seconds_between};
 use super::outages::{Outage, find_outages};
+use super::passes::sum_passes;
 use super::second_histograms::LatencyHistograms;
 use super::selection::RunSelection;
 use crate::judgement::Statistic;
@@ -88,19 +90,22 @@ pub struct Phase {
 
 impl Phase {
     fn new(file: &RunFile, ops: Option<&[String]>, from_s: u32, to_s: u32) -> Option<Phase> {
+        Phase::from_sections(from_s, to_s, &|from_s, to_s| Section::new(file, ops, from_s, to_s))
+    }
+
+    /// `None` if it has no second.
+    pub(super) fn from_sections(
+        from_s: u32,
+        to_s: u32,
+        section: &dyn Fn(u32, u32) -> Section,
+    ) -> Option<Phase> {
         let length_s = to_s.checked_sub(from_s).filter(|length_s| *length_s > 0)?;
         let edge = |index: u32| {
             from_s + (u64::from(length_s) * u64::from(index) / u64::from(SECTIONS)) as u32
         };
         let count = if length_s >= SECTIONS { SECTIONS } else { 0 };
-        let sections =
-            (0..count).map(|index| Section::new(file, ops, edge(index), edge(index + 1)));
-        Some(Phase {
-            from_s,
-            to_s,
-            total: Section::new(file, ops, from_s, to_s),
-            sections: sections.collect(),
-        })
+        let sections = (0..count).map(|index| section(edge(index), edge(index + 1)));
+        Some(Phase { from_s, to_s, total: section(from_s, to_s), sections: sections.collect() })
     }
 
     /// From the lowest to the highest value of its sections. `None` unless all have one.
@@ -136,10 +141,10 @@ pub struct PhaseChange {
     pub is_clear: bool,
 }
 
-/// The requests that ended in some seconds.
+/// The requests or passes that ended in some seconds.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Section {
-    successes: u64,
+    pub successes: u64,
     pub errors: u64,
     length_s: u32,
     /// In the order of [`LATENCIES`].
@@ -147,14 +152,11 @@ pub struct Section {
 }
 
 impl Section {
-    fn new(file: &RunFile, ops: Option<&[String]>, from_s: u32, to_s: u32) -> Section {
+    pub(super) fn new(file: &RunFile, ops: Option<&[String]>, from_s: u32, to_s: u32) -> Section {
         let seconds = seconds_between(file, from_s, to_s);
         let histograms = LatencyHistograms::from_seconds(file, seconds, ops);
         let latencies = LATENCIES.map(|(measure, kind)| {
-            let sum = SparseHistogram::sum(histograms.parts(measure, kind).iter());
-            let at_us =
-                Percentile::ALL.map(|p| sum.value_at_quantile(p.quantile()).unwrap_or_default());
-            SectionLatency { count: sum.count(), at_us }
+            SectionLatency::new(&SparseHistogram::sum(histograms.parts(measure, kind).iter()))
         });
         let mut section = Section { successes: 0, errors: 0, length_s: to_s - from_s, latencies };
         for (name, stats) in seconds.iter().flat_map(|second| &second.ops) {
@@ -164,6 +166,22 @@ impl Section {
             }
         }
         section
+    }
+
+    /// The duration of the passes stands for every kind of latency.
+    pub(super) fn from_passes(
+        file: &RunFile,
+        flow: &FlowResult,
+        from_s: u32,
+        to_s: u32,
+    ) -> Section {
+        let passes = sum_passes(flow, seconds_between(file, from_s, to_s));
+        Section {
+            successes: passes.completed(),
+            errors: passes.failed(),
+            length_s: to_s - from_s,
+            latencies: [SectionLatency::new(&passes.durations); 4],
+        }
     }
 
     /// `None` if it has too few samples.
@@ -185,6 +203,14 @@ impl Section {
 struct SectionLatency {
     count: u64,
     at_us: [u64; 5],
+}
+
+impl SectionLatency {
+    fn new(times: &SparseHistogram) -> SectionLatency {
+        let at_us =
+            Percentile::ALL.map(|p| times.value_at_quantile(p.quantile()).unwrap_or_default());
+        SectionLatency { count: times.count(), at_us }
+    }
 }
 
 const LATENCIES: [(Measure, Option<OperationKind>); 4] = [

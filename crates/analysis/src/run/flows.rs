@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::flows::{FlowResult, FlowStepResult};
-use fwit_run_file::format::{FlowSecondStats, PerSecondRecord, RunFile};
+use fwit_run_file::flows::{FlowResult, FlowStepResult, StepTimes};
+use fwit_run_file::format::RunFile;
 use fwit_run_file::latencies::EncodedHistogram;
 
 use fwit_stats::histogram::new_latency_histogram;
@@ -12,6 +12,7 @@ use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize};
 
 use super::measured_seconds::seconds_between;
+use super::passes::{has_passes_per_second, is_file_of_flows, sum_passes};
 use super::row_figures::{add_sparse_to_histogram, rate_per_second, summarize_with_censored};
 use super::select::RunSelection;
 use super::view::{PERCENTILES, RunView, StatsRow};
@@ -53,22 +54,23 @@ pub fn build_step_rows(file: &RunFile, by_op: &[StatsRow]) -> Vec<Vec<StatsRow>>
                 .cloned()
                 .unwrap_or_default();
         };
-        StatsRow {
-            cluster: summarize_with_censored(
-                &times.durations.to_histogram(),
-                &times.timed_out.to_histogram(),
-            ),
-            ..StatsRow::default()
-        }
+        build_step_row(times)
     };
     file.flows.iter().map(|flow| flow.steps.iter().map(row_of).collect()).collect()
 }
 
+pub fn build_step_row(times: &StepTimes) -> StatsRow {
+    let time =
+        summarize_with_censored(&times.durations.to_histogram(), &times.timed_out.to_histogram());
+    let mut outcomes = [0; RequestOutcome::COUNT];
+    outcomes[RequestOutcome::Ok.index()] = times.durations.count();
+    outcomes[RequestOutcome::Timeout.index()] = times.timed_out.count();
+    StatsRow { outcomes, cluster: time, response: time, ..StatsRow::default() }
+}
+
 /// Whether all its requests are steps of flows.
 pub fn has_only_flows(run: &RunView) -> bool {
-    let is_flow = |name: &String| run.file.flows.iter().any(|flow| flow.name == *name);
-    !run.file.flows.is_empty()
-        && run.file.plan.mix.iter().all(|(name, weight)| *weight == 0 || is_flow(name))
+    is_file_of_flows(&run.file)
 }
 
 /// The index of the flow with the most failed passes, or else with the most completed ones.
@@ -85,27 +87,6 @@ fn index_of_leading(flows: &[FlowResult]) -> Option<usize> {
     Some(index)
 }
 
-fn sum_passes<'a>(
-    flow: &FlowResult,
-    seconds: impl IntoIterator<Item = &'a PerSecondRecord>,
-) -> FlowSecondStats {
-    let mut sum = FlowSecondStats::default();
-    seconds
-        .into_iter()
-        .filter_map(|second| second.flows.get(&flow.name))
-        .for_each(|passes| sum.merge(passes));
-    sum
-}
-
-/// Long links have no passes per second, and older files have only the completed ones.
-fn has_passes_per_second(file: &RunFile) -> bool {
-    file.flows.iter().all(|flow| {
-        let seconds = file.series.seconds.iter().filter_map(|second| second.flows.get(&flow.name));
-        seconds.clone().map(FlowSecondStats::completed).sum::<u64>() >= flow.completed
-            && seconds.map(FlowSecondStats::failed).sum::<u64>() >= flow.failed()
-    })
-}
-
 /// The passes that were completed or failed in these seconds. Empty if that is unknown.
 pub(super) fn select_passes(file: &RunFile, range: std::ops::Range<u32>) -> Vec<FlowResult> {
     let select = |flow: &FlowResult| {
@@ -114,9 +95,13 @@ pub(super) fn select_passes(file: &RunFile, range: std::ops::Range<u32>) -> Vec<
             file.series.seconds.iter().filter(|second| range.contains(&second.t_s)),
         );
         let mut remaining = sum.completed() + sum.failed();
+        // The seconds have only the first failure of each pass.
+        let ends_at_failure = !file.plan.continues_after_failure(&flow.name);
         let steps = flow.steps.iter().zip(0..=u16::MAX).map(|(step, index)| {
-            let (reached, failed) =
-                (Some(remaining), u64::from(*sum.failed_by_step.get(&index).unwrap_or(&0)));
+            let (reached, failed) = (
+                ends_at_failure.then_some(remaining),
+                u64::from(*sum.failed_by_step.get(&index).unwrap_or(&0)),
+            );
             remaining -= failed;
             // Its own times exist only for the whole run.
             let times = step.times.as_ref().map(|_| Default::default());

@@ -121,7 +121,7 @@ impl RunMerger {
         reason: &str,
     ) -> Result<(), MergeError> {
         let index = self.parts.pending_index(part_number)?;
-        let clients = self.share(index).share_of(self.plan.load.clients);
+        let clients = self.share(index).clients_of(&self.plan).len() as u32;
         if self.plan.has_cleanup() {
             self.sums.mark_cleanup_interrupted();
         }
@@ -205,7 +205,7 @@ impl RunMerger {
         }
         let run_start_us = self.parts.starts_us().min().ok_or(MergeError::NoResults)?;
         let planned = (0..self.parts.count() as usize)
-            .map(|index| self.share(index).share_of(self.plan.load.clients));
+            .map(|index| self.share(index).clients_of(&self.plan).len() as u32);
         let ranges = self.clients.client_number_ranges(planned);
         let PartResults { browsers, subscribers } = self.parts.into_results(run_start_us, &ranges);
         let unchecked = self.sums.findings().unverified_parts().clone();

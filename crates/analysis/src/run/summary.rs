@@ -121,6 +121,7 @@ fn build_overview(
         outages,
         silent_nodes: super::silent_nodes::SilentNodes::find(file),
         faults: super::fault_phases::list_fault_phases(file, &RunSelection::default()),
+        stages: super::stages::StageResults::from_run(file),
         seconds,
         headlines,
         common_page: crate::checks::describe_common_page(file),

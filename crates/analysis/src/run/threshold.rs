@@ -5,11 +5,13 @@ use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::client_pauses::ClientPauses;
+use fwit_run_file::flows::{FlowResult, StepTimes, sum_retried_step_times};
 use fwit_run_file::format::HomeRecord;
 use fwit_run_file::health::{HealthVerdict, ThresholdResult};
 use fwit_run_file::text_format::{format_integer, format_percent};
 
 use super::client_groups::{MissingSpread, Requests, Spread};
+use super::flows::build_step_row;
 use super::view::{
     Measure, Percentile, PercentileVisibility, RunView, StatsRow, SubscriberResults,
     percentile_visibility,
@@ -21,6 +23,7 @@ pub struct ThresholdInput<'a> {
     pub total: &'a StatsRow,
     pub by_op: &'a [StatsRow],
     pub flows: &'a [StatsRow],
+    pub flow_results: &'a [FlowResult],
     pub homes: &'a [HomeRecord],
     pub events: &'a SubscriberResults,
     pub health: HealthVerdict,
@@ -45,6 +48,7 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
             total: &run.total,
             by_op: &run.by_op,
             flows: &run.flows,
+            flow_results: &run.file.flows,
             homes: run.client_groups.homes(),
             events: &run.file.subscribers,
             health: run.file.health.verdict,
@@ -61,8 +65,11 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
 
 pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> ThresholdResult {
     let metric = threshold.metric;
+    let of_step =
+        find_retried_step_times(threshold, input.flow_results).map(|it| build_step_row(&it));
     let row = match &threshold.op {
         None => Some(input.total),
+        Some(_) if of_step.is_some() => of_step.as_ref(),
         Some(op) => input.by_op.iter().chain(input.flows).find(|row| row.op.as_ref() == Some(op)),
     };
     let reading = row.and_then(|row| read_metric(threshold, row, &input));
@@ -91,6 +98,15 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         pass: (!is_unknown && schedule.is_none()).then(|| passes(threshold, value)),
         stopped: false,
     }
+}
+
+/// The latency of a step with `retry` is its time until the match, and not that of one try.
+pub fn find_retried_step_times(threshold: &Threshold, flows: &[FlowResult]) -> Option<StepTimes> {
+    let is_latency = matches!(
+        threshold.metric,
+        ThresholdMetric::Latency(Measure::Cluster | Measure::Response, _)
+    );
+    sum_retried_step_times(flows, threshold.op.as_deref().filter(|_| is_latency)?)
 }
 
 /// Says why the verdict might be the other one if the clients had not paused. It follows the value.
@@ -381,6 +397,7 @@ mod tests {
                     total: &total,
                     by_op: std::slice::from_ref(&get),
                     flows: &[],
+                    flow_results: &[],
                     events: &events,
                     health: HealthVerdict::Doubtful,
                     measured_s: 5.0,

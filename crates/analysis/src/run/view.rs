@@ -12,6 +12,7 @@ use super::fault_phases::FaultPhases;
 use super::intervals::view::RunIntervalEstimates;
 use super::live_second::LiveSecond;
 use super::silent_nodes::SilentNodes;
+use super::stages::StageResults;
 
 pub use super::client_groups::ClientGroups;
 use super::client_groups::has_steady_conditions;
@@ -89,6 +90,9 @@ pub struct RunView {
     pub silent_nodes: SilentNodes,
     #[serde(default)]
     pub faults: Vec<FaultPhases>,
+    /// `None` for a constant load.
+    #[serde(default)]
+    pub stages: Option<StageResults>,
     pub op_seconds: Vec<OpSeries>,
     /// Percentile curves of latencies at the cluster: all, each operation, each node.
     pub cluster_curves: Vec<LatencyPercentileCurve>,

@@ -147,7 +147,7 @@ fn is_multiplexed(probe_result: &AddressProbeResult) -> bool {
 /// use the leader. So do writes, which are redirected there. Otherwise, a node has the clients
 /// whose home it is. Homes are chosen at random, so this is 1.5 times the average.
 fn max_clients_per_node(plan: &Plan) -> u32 {
-    let all = plan.load.clients;
+    let all = plan.load.total_clients();
     let operations = plan.cluster.protocol.operations();
     let weighted = (0..operations.len()).filter(|op| plan.has_weight(*op));
     let mut sent = weighted.chain(plan.steps_in_mix().map(|step| step.op));

@@ -3,6 +3,7 @@
 //!
 //! This writes to the cluster like a run.
 
+mod flow;
 mod operations;
 mod report;
 
@@ -60,9 +61,7 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
     plan.keys.preload = false;
     // A later run with the plan's `value_seed` would generate the same values again.
     plan.seed ^= hash_value(&session.id);
-    if plan.has_identity_per_client() {
-        plan.load.clients = 1;
-    }
+    keep_one_client_for_each_setup(&mut plan);
     session.rate_limit.max_wait.set(MAX_RATE_LIMIT_WAIT);
     session.start_journal();
     let shared = SharedRunState::new(plan, transport, clock, session.id.clone(), session);
@@ -85,6 +84,16 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
         TokenRenewal::new(&shared).while_logged_in(Box::pin(trial.send_requests()), || ()).await;
     }
     Ok(trial.into_report())
+}
+
+/// Only a flow with its own setup keeps a client of its own.
+fn keep_one_client_for_each_setup(plan: &mut Plan) {
+    let (file, count) = (plan.cluster.protocol.source_file(), plan.load.flows.len());
+    plan.load.flows.retain(|name, _| file.has_own_client_setup(name));
+    plan.load.flows.values_mut().for_each(|flow| flow.clients = 1);
+    if plan.load.flows.len() < count || plan.load.clients > 0 && plan.has_identity_per_client() {
+        plan.load.clients = 1;
+    }
 }
 
 struct Trial<'a, T, C> {
@@ -129,19 +138,28 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             }
         }
         shared.session.setup.mark_complete();
-        let client = shared.identities.of_client(0);
+        let clients = Vec::from_iter(
+            shared.plan.populations().map(|it| shared.identities.of_client(it.clients.start)),
+        );
         let records = SetupRecords::new(shared);
-        let is_set_up = self.set_up_client(client).await;
+        let mut is_set_up = true;
+        for client in &clients {
+            is_set_up = is_set_up && self.set_up_client(client).await;
+        }
         self.refusal = records.check_operations().err();
         if is_set_up && self.refusal.is_none() {
-            self.send_operations().await;
+            for population in shared.plan.populations() {
+                self.send_operations(&population).await;
+            }
             if self.node_problems.is_none() {
                 self.connect_to_other_nodes().await;
             }
             Cleanup::new(shared).delete_created_keys().await;
         }
-        for step in ClientLifecycle::new(shared).due_teardown_steps(client) {
-            self.send_step("client teardown", step.operation, client).await;
+        for client in clients {
+            for step in ClientLifecycle::new(shared).due_teardown_steps(client) {
+                self.send_step("client teardown", step.operation, client).await;
+            }
         }
         self.tear_down_run().await;
     }
@@ -156,7 +174,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
 
     /// Returns whether it succeeded.
     async fn set_up_client(&mut self, client: &Identity) -> bool {
-        for step in ClientLifecycle::new(self.shared).client_setup_steps() {
+        for step in ClientLifecycle::new(self.shared).client_setup_steps(client) {
             if (self.is_stopped)() && !ClientLifecycle::new(self.shared).may_need_teardown(client) {
                 return false;
             }

@@ -129,8 +129,7 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         let adds_headers = self.session.has_credentials(self.protocol)
             || self.keeps_cookies
             || !call.request.headers.paths_on_node.is_empty();
-        // Redirects that the transport follows may lead anywhere.
-        match adds_headers && !call.follows_any_redirect() {
+        match adds_headers && call.takes_credentials() {
             true => Either::Left(Box::pin(self.send_authorized(call))),
             false => Either::Right(self.transport.send(call)),
         }

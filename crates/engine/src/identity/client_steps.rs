@@ -47,10 +47,11 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
         }
     }
 
-    /// What each client sends before the load, in order.
-    pub fn client_setup_steps(&self) -> Vec<SetupStep<'a>> {
-        let client_steps = self.run.protocol.client_steps();
-        let mut steps = Vec::from_iter(client_steps.setup.iter().map(SetupStep::Request));
+    /// What a client sends before the load, in order.
+    pub fn client_setup_steps(&self, client: &Identity) -> Vec<SetupStep<'a>> {
+        let setup =
+            self.run.protocol.client_setup_of(self.run.plan.population_of(client.index()).flow);
+        let mut steps = Vec::from_iter(setup.iter().map(SetupStep::Request));
         if self.run.login().is_some_and(|login| self.run.plan.logs_in_per_client(login)) {
             steps.insert(self.run.plan.steps_before_login(), SetupStep::Login);
         }
@@ -67,12 +68,11 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
         if pending.is_empty() {
             return Ok(());
         }
-        let steps = self.client_setup_steps();
         let nodes = self.find_step_nodes().await;
         let first_error = RefCell::new(None);
         let is_cancelled = || is_stopped() || first_error.borrow().is_some();
-        let setups = stream::iter(&pending)
-            .map(|client| self.set_up_client(client, &steps, &nodes, &is_cancelled));
+        let setups =
+            stream::iter(&pending).map(|client| self.set_up_client(client, &nodes, &is_cancelled));
         let mut setups = pin!(setups.buffer_unordered(self.client_step_concurrency()));
         let mut done = 0;
         while let Some(result) = setups.next().await {
@@ -92,12 +92,11 @@ impl<'a, T: Transport, C: Clock> ClientLifecycle<'a, T, C> {
     pub async fn set_up_client(
         &self,
         client: &Identity,
-        steps: &[SetupStep<'_>],
         nodes: &[u16],
         is_cancelled: &dyn Fn() -> bool,
     ) -> Result<(), String> {
         let node = self.node_for_steps(client, nodes);
-        for step in steps {
+        for step in self.client_setup_steps(client) {
             if is_cancelled() && !self.may_need_teardown(client) {
                 return Ok(());
             }

@@ -4,7 +4,6 @@
 use std::cell::Cell;
 
 use futures_util::future::join_all;
-use fwit_plan::plan::LoadModel;
 use fwit_plan::protocol::OperationKind;
 use fwit_run_file::faults::FaultResult;
 use fwit_run_file::timeline::TimelineEventKind;
@@ -74,10 +73,7 @@ impl<'a, T: Transport, C: Clock> ClientRevoker<'a, T, C> {
     /// One of the active clients. The first stays, because subscribers and the run use it. So does a
     /// client with a withheld teardown request, because its credentials may rightly stay valid.
     fn choose_client_to_revoke(&self, random: &mut RandomStream) -> Option<&Identity> {
-        let active = match self.run.plan.load.model {
-            LoadModel::Closed { .. } => self.level.target_load().round() as usize,
-            LoadModel::Open { .. } => usize::MAX,
-        };
+        let active = self.level.planned_active_clients() as usize;
         let teardown_steps = self.run.protocol.client_steps().teardown.len();
         let candidates = self.run.identities.clients.iter().take(active).skip(1).filter(|client| {
             client.is_usable() && self.clients.due_teardown_steps(client).len() == teardown_steps

@@ -6,16 +6,19 @@ use std::ops::Range;
 use fwit_plan::plan::chaos::ChaosAction;
 use fwit_plan::plan::threshold::{self, ComparisonOperator, LatencyStatistic, ThresholdMetric};
 use fwit_plan::plan::{ArrivalDistribution, LoadModel, Plan, Threshold};
+use fwit_plan::protocol::FlowStep;
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_quantities::units::Micros;
 use fwit_run_file::capacity::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
+use fwit_run_file::format::FlowSecondStats;
 use fwit_run_file::health::DisturbanceKind;
 use fwit_stats::capacity::{CapacityEstimator, CapacityInterval, RateStepResult};
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 use serde::{Deserialize, Serialize};
 
+use super::open_load::RATE_POLL_INTERVAL;
 use crate::environment::{Clock, Transport};
-use crate::live_run::{LiveRun, TICK_INTERVAL};
+use crate::live_run::LiveRun;
 use crate::run_windows::TimeWindow;
 
 /// Measured duration of a coarse step, and the minimum and maximum for other steps, in seconds.
@@ -44,6 +47,8 @@ pub struct CapacitySearch {
     limit: Threshold,
     measure: Measure,
     max_rate: f64,
+    /// Whether the shared load has flows, so that its rate is one of passes.
+    counts_passes: bool,
     /// The plan's thresholds and faults, which a search skips.
     skipped_checks: Vec<String>,
     state: RefCell<SearchState>,
@@ -73,6 +78,20 @@ impl CapacitySearch {
         self.max_rate
     }
 
+    /// What its rates count.
+    pub fn unit(&self) -> &'static str {
+        self.result.borrow().unit()
+    }
+
+    /// The unmeasured start of a step, s. Passes end at the new rate only after one has had time to
+    /// finish. `pauses` are the think times in a pass.
+    fn settle_time_s(&self, pauses: Micros) -> u64 {
+        let steps = &self.state.borrow().steps;
+        let durations = steps.iter().filter_map(|measured| measured.pass_duration);
+        let duration_s = durations.min().unwrap_or_default().as_secs().min(MAX_STEP_S);
+        SETTLE_TIME_S + (pauses.as_secs() + duration_s).round() as u64
+    }
+
     /// Length of the measured part of a step at this rate, s.
     fn step_duration_s(&self, rate: f64) -> u64 {
         let preferred_s = match self.limit.metric {
@@ -96,6 +115,7 @@ impl CapacitySearch {
         let mut capacity = CapacityResult {
             limit: self.limit.text.clone(),
             at_most_per_s: self.max_rate,
+            counts_passes: self.counts_passes,
             skipped_checks: self.skipped_checks.clone(),
             steps: steps.iter().map(|measured| measured.step).collect(),
             ..CapacityResult::default()
@@ -183,6 +203,8 @@ struct StepMeasurements {
     unsent: f64,
     /// The CPU was overloaded for most of the step.
     cpu_overloaded: bool,
+    /// The median of the slowest shared flow, without its pauses.
+    pass_duration: Option<Micros>,
     nodes: Vec<LatencyTotals>,
     ops: Vec<LatencyTotals>,
 }
@@ -339,15 +361,19 @@ impl CapacityOptions {
     /// # Errors
     /// If the limit or the rate is invalid. The message says what to write instead.
     pub fn prepare_search(&self, mut plan: Plan) -> Result<(Plan, CapacitySearch), String> {
-        if let Some((_, flow)) = plan.flows_in_mix().next() {
-            return Err(format!(
-                "A capacity search counts requests, but “{}” is a flow. Compare several rates instead: --vary rate=10,20,40.",
-                flow.name
-            ));
-        }
+        check_shared_load(&plan)?;
+        let counts_passes = plan.flows_of(&plan.shared_population()).next().is_some();
         let ops: Vec<&str> = plan.mix.iter().map(|(op, _)| op.as_str()).collect();
         let limit =
             threshold::parse_threshold(&self.limit, &ops).map_err(|error| error.to_string())?;
+        let is_retried =
+            |step: &FlowStep| step.retry.is_some() && limit.op.as_deref() == Some(ops[step.op]);
+        if plan.steps_in_mix().any(is_retried) {
+            return Err(format!(
+                "“{}” names a step with “retry”. Limit its whole flow instead.",
+                limit.text
+            ));
+        }
         let (measure, allowed_fraction) = measure_and_allowed_fraction(&limit)?;
         let (rate, arrivals, at_most) = match plan.load.model {
             LoadModel::Open { rate_per_s, arrivals } => {
@@ -370,7 +396,7 @@ impl CapacityOptions {
         plan.load.model = LoadModel::Open { rate_per_s: initial_rate, arrivals };
         plan.load.duration = self.length;
         plan.load.stages.clear();
-        plan.load.requests = None;
+        plan.load.limit = None;
         let faults = plan.chaos.drain(..).filter(|c| matches!(c.action, ChaosAction::Fault { .. }));
         let thresholds = plan.thresholds.drain(..).filter(|t| t.text != limit.text);
         let skipped_checks = thresholds.map(|t| t.text).chain(faults.map(|c| c.text)).collect();
@@ -385,6 +411,7 @@ impl CapacityOptions {
             limit,
             measure,
             max_rate: at_most,
+            counts_passes,
             skipped_checks,
             state,
             result: RefCell::default(),
@@ -393,6 +420,20 @@ impl CapacityOptions {
         search.result.replace(empty_result);
         Ok((plan, search))
     }
+}
+
+/// A search varies the rate of the shared load, and counts what that completes.
+fn check_shared_load(plan: &Plan) -> Result<(), String> {
+    if plan.load.clients == 0 {
+        return Err("A capacity search varies the load that flows share by weight, but every flow has its own. Remove “clients” and “rate” from the flows that it should vary.".into());
+    }
+    let Some(step) = plan.steps_in_mix().find(|step| plan.has_weight(step.op)) else {
+        return Ok(());
+    };
+    let name = &plan.cluster.protocol.operations()[step.op].name;
+    Err(format!(
+        "A capacity search can't count the passes of “{name}”, which has a weight and is also a step. Use two operations."
+    ))
 }
 
 /// The latency that a limit applies to, and the fraction of requests that may be late or fail.
@@ -436,9 +477,10 @@ fn sum_of_latencies_us(times: &SparseHistogram) -> f64 {
     times.bucket_counts().iter().map(sum_in_bucket).sum()
 }
 
-/// Sums over the seconds of a step. Only `successes` includes operations without the limit.
+/// Sums over the seconds of a step. All but `successes` are of the requests or passes with the limit.
 #[derive(Default)]
 struct StepSums {
+    /// The completed passes of the shared load. An operation outside a flow is a pass too.
     successes: f64,
     ended: f64,
     /// Failed requests, and those above the latency limit.
@@ -460,11 +502,15 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             cpu_overloaded: self.was_cpu_mostly_overloaded(&seconds),
             ..StepMeasurements::default()
         };
-        let sums = self.add_up_seconds(search, &seconds, &mut measured);
+        let mut sums = self.add_up_seconds(search, &seconds, &mut measured);
+        self.add_up_passes(search, &seconds, &mut sums, &mut measured);
 
         let duration_s = (seconds.end - seconds.start) as f64;
         // Less than half of the requests ended, so most take longer than the step.
-        let is_stuck = search.limit.op.is_none() && sums.ended < rate * duration_s / 2.0;
+        let has_few = sums.ended < rate * duration_s / 2.0;
+        // Passes that wait for a job send more requests the longer it takes.
+        let has_few_passes = search.counts_passes && sums.successes < rate * duration_s / 2.0;
+        let is_stuck = search.limit.op.is_none() && has_few || has_few_passes;
         let late_fraction = ((sums.late + unsent) / (sums.ended + unsent).max(1.0)).min(1.0);
         measured.step = CapacityStep {
             from_s: seconds.start as u32,
@@ -491,6 +537,10 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         measured.ops = vec![LatencyTotals::default(); operations.len()];
         measured.nodes = vec![LatencyTotals::default(); recorder.node_tallies().len()];
 
+        let plan = &self.shared.plan;
+        let is_in_mix = Vec::from_iter(
+            (0..operations.len()).map(|op| plan.steps_in_mix().all(|step| step.op != op)),
+        );
         let mut sums = StepSums::default();
         let tallies = recorder.second_tallies().iter().take(seconds.end as usize);
         for second in tallies.skip(seconds.start as usize) {
@@ -498,7 +548,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 let latencies =
                     if search.measure == Measure::Response { &op.response } else { &op.cluster };
                 measured.ops[index].latency_sum_us += sum_of_latencies_us(latencies);
-                sums.successes += f64::from(op.successes);
+                if is_in_mix[index] {
+                    sums.successes += f64::from(op.successes);
+                }
                 if search.limit.op.as_ref().is_some_and(|name| operations[index].name != *name) {
                     continue;
                 }
@@ -524,6 +576,35 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             }
         }
         sums
+    }
+
+    fn add_up_passes(
+        &self,
+        search: &CapacitySearch,
+        seconds: &Range<u64>,
+        sums: &mut StepSums,
+        measured: &mut StepMeasurements,
+    ) {
+        let (plan, recorder) = (&self.shared.plan, self.shared.recording.recorder.borrow());
+        for (index, flow) in plan.flows_in_mix() {
+            let tallies = recorder.second_tallies().iter().take(seconds.end as usize);
+            let tallies = tallies.skip(seconds.start as usize);
+            let mut passes = FlowSecondStats::default();
+            tallies.filter_map(|second| second.flows.get(index)).for_each(|it| passes.merge(it));
+            if !plan.load.flows.contains_key(&flow.name) {
+                sums.successes += passes.completed() as f64;
+                let median = passes.durations.value_at_quantile(0.5).map(Micros);
+                measured.pass_duration = measured.pass_duration.max(median);
+            }
+            if search.limit.op.as_ref() == Some(&flow.name) {
+                sums.ended += (passes.completed() + passes.failed()) as f64;
+                sums.late += passes.failed() as f64;
+                if matches!(search.limit.metric, ThresholdMetric::Latency(..)) {
+                    sums.late += count_above_limit(&passes.durations, search.limit.limit);
+                }
+                sums.latencies.merge(&passes.durations);
+            }
+        }
     }
 
     fn was_cpu_mostly_overloaded(&self, seconds: &Range<u64>) -> bool {
@@ -563,19 +644,20 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let Some(search) = self.capacity_search() else { return std::future::pending().await };
         shared.clock.sleep_until(shared.recording.windows.get().measured_from).await;
         self.run_capacity_steps(&search).await;
-        // The load reads its rate once per tick.
         shared.workload.load_override.set(Some(DRAIN_RATE));
-        shared.clock.sleep_until(shared.clock.now() + TICK_INTERVAL).await;
+        shared.clock.sleep_until(shared.clock.now() + RATE_POLL_INTERVAL).await;
     }
 
     /// Tries one rate after another, until no further one would improve the result.
     async fn run_capacity_steps(&self, search: &CapacitySearch) {
         let shared = &self.shared;
         let start = shared.recording.windows.get().start;
+        let pauses = shared.plan.longest_pauses_of_pass(&shared.plan.shared_population());
         loop {
             let Some(rate) = search.state.borrow().estimator.next_rate() else { return };
             shared.workload.load_override.set(Some(rate));
-            let from_s = shared.clock.now().since(start).0.div_ceil(1_000_000) + SETTLE_TIME_S;
+            let now_s = shared.clock.now().since(start).0.div_ceil(1_000_000);
+            let from_s = now_s + search.settle_time_s(pauses);
             let to_s = from_s + search.step_duration_s(rate);
             shared.clock.sleep_until(self.start_of_second(from_s)).await;
             let before = self.unsent_request_count();
@@ -600,7 +682,11 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let shared = &self.shared;
         shared.workload.load_override.set(Some(DRAIN_RATE));
         let deadline = shared.clock.now() + shared.plan.load.timeout;
-        while shared.recording.recorder.borrow().requests_in_system() > 0
+        // The flows with their own load go on.
+        let of_flows = shared.plan.load.flows.values().filter(|flow| !flow.model.is_open());
+        let usual: u32 = of_flows.map(|flow| flow.clients).sum();
+        let waiting = || shared.workload.demand_of(&shared.plan.shared_population()).waiting_passes;
+        while (shared.recording.recorder.borrow().requests_in_system() > usual || waiting() > 0)
             && shared.clock.now() < deadline
         {
             shared.clock.sleep_until(shared.clock.now() + DRAIN_POLL_INTERVAL).await;
@@ -615,6 +701,8 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     fn unsent_request_count(&self) -> f64 {
         f64::from(self.shared.recording.recorder.borrow().waiting_gauge().value())
             + self.shared.workload.dropped.total() as f64
+            + self.shared.workload.demand_of(&self.shared.plan.shared_population()).waiting_passes
+                as f64
     }
 
     /// Whether at least half of a second's requests failed.

@@ -1,34 +1,34 @@
 //! One simulated client. Each of its passes is an operation or a flow of the mix.
 
+mod passes;
+
 use std::cell::{Cell, Ref, RefCell};
-use std::pin::pin;
 use std::rc::Rc;
 
-use futures_util::FutureExt;
-use fwit_plan::plan::LoadModel;
-use fwit_plan::protocol::{FlowStep, Operation, OperationKind, ThinkTime};
+use fwit_plan::plan::Population;
+use fwit_plan::protocol::{DynamicValues as _, OperationKind, ThinkTime};
 use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
 use super::backoff::{ClientPauseReason, ClientPauseTracker, backoff_duration};
 use super::pending_request::{ActiveClientGuard, CompletedRequest, PendingRequest};
+use super::permits::PermitGroup;
 use super::request_generator::{GeneratedRequest, RequestGenerator};
 use super::route::{ClusterView, HopEnd, LeaderLoss, Route};
-use super::unfinished_passes::UnfinishedPass;
 use crate::cluster::leader_search::LeaderSearch;
 use crate::consistency::history_recording::HistoryRecorder;
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, TimingAvailability, Transport};
 use crate::events::placement::SubscriberPlacement;
-use crate::identity::state::JarLoan;
-use crate::recorder::{PassSample, StepPlace, StepSample};
+use crate::recorder::StepPlace;
 use crate::records::SharedPoolItem;
+use crate::request::captured_url::UrlTarget;
 use crate::request::exchange::{Exchange, Hop, OperationRequest};
-use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 use crate::run_state::observer::RunObserver;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
+use crate::workload::pass_cursor::TryEnd;
 use crate::workload::request_values::Pass;
 use crate::workload::tracking::WriteTracker;
 use crate::workload::upsert_check::UpsertCheck;
@@ -48,15 +48,6 @@ pub(crate) enum MixEntry {
     Flow(usize),
 }
 
-/// How a request has ended, for its pass.
-#[derive(Clone, Copy, Debug)]
-struct RequestEnd {
-    outcome: RequestOutcome,
-    response_time: Micros,
-    node: u16,
-    status: u16,
-}
-
 /// The time before which a client sends no request.
 #[derive(Clone, Copy, Debug, Default)]
 struct NotBefore {
@@ -68,6 +59,8 @@ struct NotBefore {
 pub struct VirtualClient<T, C> {
     shared: Rc<SharedRunState<T, C>>,
     pub number: u32,
+    pub population: Population,
+    permit_group: PermitGroup,
     route: RefCell<Route>,
     not_before: Cell<NotBefore>,
     /// Time spent waiting for `not_before`.
@@ -93,8 +86,11 @@ impl<T, C> VirtualClient<T, C> {
 
 impl<T: Transport, C: Clock> VirtualClient<T, C> {
     pub(crate) fn new(shared: Rc<SharedRunState<T, C>>, number: u32) -> VirtualClient<T, C> {
+        let population = shared.plan.population_of(number);
         VirtualClient {
             number,
+            permit_group: PermitGroup::of(&population),
+            population,
             route: RefCell::new(Route::new(&shared.plan, number)),
             not_before: Cell::default(),
             pauses: ClientPauseTracker::default(),
@@ -164,10 +160,12 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 Box::pin(shared.auth_for(identity).wait_for_token()).await;
                 due = shared.clock.now();
             }
-            if !shared.workload.request_limit.allows_more() {
+            // The end may have cut off the last pass, and that one is finished first.
+            let is_over = due >= shared.recording.windows.get().measured_to;
+            if is_over || !shared.workload.limit.allows_pass() {
                 return;
             }
-            shared.workload.request_limit.record_begin();
+            shared.workload.limit.begin_pass();
             // `due` is the latest reading of the clock.
             let own_think_time = self.execute_pass(self.pick_from_mix(), due, due).await;
             if shared.routing.permits.is_closed_to_new_requests() {
@@ -194,7 +192,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
     fn initial_delay(&self) -> Micros {
         let shared = &*self.shared;
         let rest_of_warmup = shared.recording.windows.get().measured_from.since(shared.clock.now());
-        let spread = shared.plan.longest_pauses_of_pass().min(rest_of_warmup);
+        let spread = shared.plan.longest_pauses_of_pass(&self.population).min(rest_of_warmup);
         if spread > Micros::ZERO {
             let share = (f64::from(shared.session.inputs.client_in_whole_run(self.number))
                 * GOLDEN_RATIO)
@@ -203,124 +201,6 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
         let round_trip = shared.routing.status_responses.max_rtt().min(shared.plan.load.warmup);
         self.generator.borrow_mut().initial_delay(round_trip)
-    }
-
-    /// A client that the user has added during the load shares its identity, and may have to wait.
-    /// Also returns for how long it did.
-    async fn borrow_jar(&self) -> (JarLoan, Micros) {
-        let shared = &*self.shared;
-        let identity = shared.identities.of_client(self.number);
-        let mut lending = pin!(identity.lend_jar());
-        if let Some(loan) = lending.as_mut().now_or_never() {
-            return (loan, Micros::ZERO);
-        }
-        let waiting_since = shared.clock.now();
-        shared.workload.client_demand.borrow_mut().record_delay(self.number as usize);
-        (lending.await, shared.clock.now().since(waiting_since))
-    }
-
-    /// It has waited for a free client for the time `queued`, which is no part of the pass's duration.
-    /// Returns the think time of the last step that was sent, if that has its own.
-    pub(super) async fn execute_flow(
-        &self,
-        flow: usize,
-        due: Micros,
-        queued: Micros,
-    ) -> Option<ThinkTime> {
-        let shared = &*self.shared;
-        let keys = self.keys.as_deref()?;
-        let steps = &shared.protocol.flows().get(flow)?.steps;
-        let identity = shared.identities.of_client(self.number);
-        let (loan, waited) = self.borrow_jar().await;
-        let pass = Pass::new(&shared.protocol, &loan);
-        let is_too_late = shared.routing.permits.is_closed_to_new_requests();
-        let sample = PassSample::new(flow);
-        let client = self.number;
-        let mut pending =
-            PendingPass { shared, sample, is_too_late, client, flow, pass, next_step: None };
-        let PendingPass { pass, next_step, sample: pass_sample, .. } = &mut pending;
-        let mut think = None;
-        for (index, step) in steps.iter().enumerate() {
-            if index > 0 {
-                self.pause_between_steps(think).await;
-            }
-            pass.begin_step(shared, step, &keys.values(shared, identity, None));
-            let Ok(reserved) = pass.reserve(shared, step).await else {
-                *next_step = None;
-                return None;
-            };
-            let (due, queued) = if index == 0 {
-                (due, queued + waited)
-            } else {
-                (self.begin_later_step()?, Micros::ZERO)
-            };
-            // A step in flight is never sent again.
-            let unsent = next_step.take();
-            let place = Some(StepPlace { flow, index });
-            let Some(end) =
-                self.execute_request(&reserved, Some(pass), place, due, shared.clock.now()).await
-            else {
-                *next_step = unsent;
-                return None;
-            };
-            think = step.think;
-            let sample = StepSample {
-                outcome: end.outcome,
-                status: end.status,
-                time: end.response_time.since(queued),
-                is_last: index + 1 == steps.len(),
-            };
-            pass_sample.add_step(sample);
-            if end.outcome != RequestOutcome::Ok {
-                break;
-            }
-            *next_step = Some(index + 1).filter(|next| *next < steps.len());
-            pass.delete_additional_items(shared, step, end.node).await;
-        }
-        think
-    }
-
-    /// Sends the remaining steps of a pass after the load. Returns whether all have succeeded.
-    pub(crate) async fn finish_pass(&self, unfinished: UnfinishedPass) -> bool {
-        let shared = &*self.shared;
-        let UnfinishedPass { flow, next_step, pass, .. } = unfinished;
-        for step in &shared.protocol.flows()[flow].steps[next_step..] {
-            let Some(node) = self.send_unmeasured_step(&pass, step).await else { return false };
-            pass.delete_additional_items(shared, step, node).await;
-        }
-        true
-    }
-
-    /// Returns the node at which the step has succeeded.
-    async fn send_unmeasured_step(&self, pass: &Pass, step: &FlowStep) -> Option<u16> {
-        let shared = &*self.shared;
-        let keys = self.keys.as_deref()?;
-        let identity = shared.identities.of_client(self.number);
-        pass.begin_step(shared, step, &keys.values(shared, identity, None));
-        let reserved = pass.reserve(shared, step).await.ok()?;
-        let mut chosen = self.generate_request(step.op);
-        let values = keys.prepare(shared, identity, &reserved, &mut chosen).in_pass(Some(pass));
-        let operation = &shared.protocol.operations()[step.op];
-        let request = OperationRequest::new(
-            operation,
-            identity,
-            &chosen.as_operation_args(),
-            Some(Box::new(values)),
-        );
-        let (node, issued) = (self.route().target(), shared.clock.now());
-        self.record_published_event(&chosen);
-        let (mut exchange, items) = WriteTracker::new(shared)
-            .send_unmeasured_operation(&chosen, &request, node, RetryPolicy::AtMostOnce)
-            .await;
-        pass.complete_step(shared, step.op, &request, &mut exchange, &items);
-        self.update_keys_and_events(issued, &chosen, &exchange);
-
-        let upserts = UpsertCheck::new(shared);
-        if let Some(item) = items.first().filter(|item| upserts.must_repeat_create(step.op, item)) {
-            let repeated = upserts.repeat_create(&mut chosen, request, item, exchange.node).await;
-            pass.add_additional_items(step.op, repeated);
-        }
-        (exchange.outcome == RequestOutcome::Ok).then_some(exchange.node)
     }
 
     fn record_published_event(&self, chosen: &GeneratedRequest) {
@@ -332,48 +212,6 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
     }
 
-    /// Records that the first request of a pass was due, but never sent.
-    pub(super) fn record_unsent_pass(&self, flow: usize, due: Micros) {
-        let shared = &*self.shared;
-        let op = shared.protocol.flows()[flow].steps[0].op;
-        shared.recording.recorder.borrow_mut().record_request_arrival(due, shared.clock.now());
-        drop(PendingRequest::new(
-            shared,
-            &self.addresses,
-            self.number,
-            op as u8,
-            self.route().target(),
-            due,
-        ));
-    }
-
-    async fn pause_between_steps(&self, think: Option<ThinkTime>) {
-        let shared = &*self.shared;
-        let now = shared.clock.now();
-        let next = self.end_of_pause(now, think);
-        if next > now {
-            shared.clock.sleep_until(next).await;
-        }
-    }
-
-    /// Counts a request after the first of its pass, and returns the time. `None` if the load is over.
-    fn begin_later_step(&self) -> Option<Micros> {
-        let shared = &*self.shared;
-        let now = shared.clock.now();
-        let windows = shared.recording.windows.get();
-        let is_over = now >= windows.measured_to
-            || shared.routing.permits.is_closed_to_new_requests()
-            || !shared.workload.request_limit.allows_more();
-        if is_over {
-            return None;
-        }
-        shared.workload.request_limit.record_begin();
-        if matches!(shared.plan.load.model, LoadModel::Open { .. }) {
-            shared.workload.due.increment(now >= windows.measured_from);
-        }
-        Some(now)
-    }
-
     /// Sends one request that is due at `due`. `None` if the load has ended before it did.
     async fn execute_request(
         &self,
@@ -382,7 +220,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         step: Option<StepPlace>,
         due: Micros,
         now: Micros,
-    ) -> Option<RequestEnd> {
+    ) -> Option<TryEnd> {
         let shared = &*self.shared;
         let identity = shared.identities.of_client(self.number);
         let cluster = self.cluster_view();
@@ -390,11 +228,15 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let operations = shared.protocol.operations();
         let op = reserved.op;
         let is_read = operations[op].kind == OperationKind::Read;
-        let read_node = is_read.then(|| self.route.borrow_mut().route_read(cluster)).flatten();
+        let url_node =
+            operations[op].url_name().and_then(|name| self.node_of_url(name, reserved, pass));
+        let read_node =
+            url_node.or_else(|| is_read.then(|| self.route.borrow_mut().route_read(cluster))?);
         shared.recording.recorder.borrow_mut().record_request_arrival(due, now);
         let mut pending = PendingRequest::new(
             shared,
             &self.addresses,
+            self.permit_group,
             self.number,
             op as u8,
             self.route().target(),
@@ -418,13 +260,14 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let mut request =
             OperationRequest::new(&operations[op], identity, &chosen.as_operation_args(), values);
         request.needs_text = HistoryRecorder::new(shared).needs_response_value(op);
+        request.retry_until = step.and_then(|step| step.retry_until);
 
         pending.record_issued();
         let issued = pending.sample.issued;
-        if is_read {
-            self.record_routed_read(&pending.sample);
-        } else {
+        if !is_read && !request.leaves_cluster() {
             self.record_write_attempt(&pending.sample);
+        } else if !request.has_fixed_server() {
+            self.record_routed_read(&pending.sample);
         }
         pending.step = step;
         let write = TimedOperation::write(op as u8, pending.sample.first_node, self.number, issued);
@@ -449,7 +292,6 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             &exchange,
         );
 
-        let outcome = pending.sample.outcome;
         if let (Some(keys), Some(item)) = (&self.keys, items.first())
             && UpsertCheck::new(shared).must_repeat_create(op, item)
         {
@@ -462,12 +304,22 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             }
         }
         self.reusable_request.replace(chosen);
-        Some(RequestEnd {
-            outcome,
-            response_time: pending.sample.response_time(),
-            node: exchange.node,
-            status: exchange.status(),
-        })
+        let RequestSample { outcome, done, .. } = pending.sample;
+        Some(TryEnd { outcome, ..exchange.to_try_end(due, done) })
+    }
+
+    /// The node that the URL with this name leads to. The request needs a connection there.
+    fn node_of_url(
+        &self,
+        name: &str,
+        reserved: &ReservedOperation,
+        pass: Option<&Pass>,
+    ) -> Option<u16> {
+        let shared = &*self.shared;
+        let identity = shared.identities.of_client(self.number);
+        let values = self.keys.as_ref()?.values(shared, identity, reserved.item()).in_pass(pass);
+        let (target, _) = UrlTarget::resolve(&values.named_value(name)?.text, &shared.plan.cluster);
+        target.node()
     }
 
     /// Chooses the key, the value and the version. Reuses the buffers of the previous request.
@@ -522,7 +374,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let response = exchange.reply();
         pending.sample.responding_node = response.map(|_| exchange.node);
         let now = shared.clock.now();
-        if response.is_some() {
+        let is_at_node = !request.leaves_cluster();
+        if is_at_node && response.is_some() {
             let latency = now.since(pending.sample.issued);
             shared.recording.responsiveness.borrow_mut().record_response(
                 exchange.node,
@@ -530,7 +383,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 now,
             );
             shared.routing.topology.borrow_mut().mark_responded(exchange.node);
-        } else if matches!(exchange.outcome, RequestOutcome::Network | RequestOutcome::Timeout) {
+        } else if is_at_node
+            && matches!(exchange.outcome, RequestOutcome::Network | RequestOutcome::Timeout)
+        {
             shared.routing.topology.borrow_mut().mark_no_response(exchange.node);
             shared.recording.history.borrow_mut().record_failed_connection();
             SubscriberPlacement::new(shared)
@@ -552,11 +407,13 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             now,
         );
         let sample = &pending.sample;
-        RunObserver::new(shared)
-            .observe_request_end(request.operation.kind != OperationKind::Read, sample);
+        RunObserver::new(shared).observe_request_end(
+            is_at_node && request.operation.kind != OperationKind::Read,
+            sample,
+        );
         CompletedRequest { shared, sample, key: &chosen.key, request, exchange, new_item }.record();
         self.update_keys_and_events(sample.issued, chosen, exchange);
-        self.update_routing(sample, request.operation, exchange);
+        self.update_routing(sample, request, exchange);
     }
 
     fn update_keys_and_events(
@@ -623,7 +480,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let next = now + self.generator.borrow_mut().next_think_time(think);
         let NotBefore { until, cause } = self.not_before.get();
         // A fixed rate does not back off.
-        if until <= next || matches!(self.shared.plan.load.model, LoadModel::Open { .. }) {
+        if until <= next || self.population.model.is_open() {
             return next;
         }
         let window = self.shared.recording.windows.get().measured();
@@ -643,7 +500,12 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
     }
 
     /// Updates the client's back-off, and the node that it sticks to.
-    fn update_routing(&self, sample: &RequestSample, operation: &Operation, exchange: &Exchange) {
+    fn update_routing(
+        &self,
+        sample: &RequestSample,
+        request: &OperationRequest<'_>,
+        exchange: &Exchange,
+    ) {
         let shared = &*self.shared;
         let outcome = exchange.outcome;
         let response = exchange.reply();
@@ -656,13 +518,16 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             });
         }
         self.back_off_after_failure(outcome);
+        if request.has_fixed_server() {
+            return;
+        }
 
         let end = HopEnd {
             node: exchange.node,
             outcome,
             has_response: response.is_some(),
             was_redirected: sample.redirected,
-            is_write: operation.kind != OperationKind::Read,
+            is_write: request.operation.kind != OperationKind::Read,
             at: now,
         };
         // The remembered leader may have changed. The next redirected request asks for it again.
@@ -685,41 +550,5 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             shared.clock.sleep_until(shared.clock.now() + NO_LEADER_PAUSE).await;
         }
         if is_false_alarm { Micros::ZERO } else { shared.clock.now().since(start) }
-    }
-}
-
-/// Records a pass when it is dropped, so that one that the end of the load cancels counts too.
-struct PendingPass<'a, T: Transport, C: Clock> {
-    shared: &'a SharedRunState<T, C>,
-    sample: PassSample,
-    /// It began after the end of the load, so it sends nothing and is not recorded.
-    is_too_late: bool,
-    client: u32,
-    flow: usize,
-    pass: Pass,
-    /// Where it continues if the load ends now. `None` before its first step has succeeded, while a
-    /// step is in flight, and after its end.
-    next_step: Option<usize>,
-}
-
-impl<T: Transport, C: Clock> Drop for PendingPass<'_, T, C> {
-    fn drop(&mut self) {
-        if self.is_too_late {
-            return;
-        }
-        self.shared
-            .recording
-            .recorder
-            .borrow_mut()
-            .record_pass(&self.sample, self.shared.clock.now());
-        if let Some(next_step) = self.next_step {
-            let (client, flow, pass) = (self.client, self.flow, std::mem::take(&mut self.pass));
-            self.shared.workload.unfinished_passes.add(UnfinishedPass {
-                client,
-                flow,
-                next_step,
-                pass,
-            });
-        }
     }
 }

@@ -13,6 +13,8 @@ pub struct ClientDemand {
     total_length: Micros,
     needed_clients: usize,
     delayed_passes: u64,
+    /// The passes that wait for a client now.
+    pub(super) waiting_passes: usize,
 }
 
 impl ClientDemand {
@@ -42,7 +44,12 @@ impl ClientDemand {
     }
 
     /// `None` if no pass had to wait. A part has only its share of the plan's clients.
-    pub fn describe_shortage(&self, clients: u32, is_part: bool) -> Option<String> {
+    pub fn describe_shortage(
+        &self,
+        flow: Option<&str>,
+        clients: usize,
+        is_part: bool,
+    ) -> Option<String> {
         let ClientDemand { delayed_passes, needed_clients, .. } = *self;
         let extent = if self.ended_passes == 0 { "at least" } else { "about" };
         let (load, advice) = if is_part {
@@ -50,6 +57,8 @@ impl ClientDemand {
         } else {
             ("load", "")
         };
-        self.has_delayed_passes().then(|| format!("This {load} needs {extent} {needed_clients} clients, but has {clients}.{advice} A client's session serves one pass at a time, so fwit delayed {delayed_passes} of the passes."))
+        let subject =
+            flow.map_or(format!("This {load}"), |flow| format!("In this {load}, “{flow}”"));
+        self.has_delayed_passes().then(|| format!("{subject} needs {extent} {needed_clients} clients, but has {clients}.{advice} A client's session serves one pass at a time, so fwit delayed {delayed_passes} of the passes."))
     }
 }

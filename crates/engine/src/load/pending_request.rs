@@ -9,7 +9,7 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::other_pages::OtherPageCount;
 use fwit_stats::error_groups::ErrorGroupKey;
 
-use super::permits::ConnectionPermit;
+use super::permits::{ConnectionPermit, PermitGroup};
 use super::request_log::ResponseDetails;
 use crate::environment::{Clock, TimingAvailability, Transport, TransportResponse};
 use crate::recorder::{HopOverhead, StepPlace};
@@ -28,6 +28,7 @@ pub(super) struct PendingRequest<'a, T: Transport, C: Clock> {
     shared: &'a SharedRunState<T, C>,
     /// The address that its client uses at each node.
     addresses: &'a RefCell<Vec<Option<usize>>>,
+    permit_group: PermitGroup,
     pub sample: RequestSample,
     /// `None` outside a flow.
     pub step: Option<StepPlace>,
@@ -43,6 +44,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
     pub fn new(
         shared: &'a SharedRunState<T, C>,
         addresses: &'a RefCell<Vec<Option<usize>>>,
+        permit_group: PermitGroup,
         client: u32,
         op: u8,
         first_node: u16,
@@ -67,6 +69,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
         PendingRequest {
             shared,
             addresses,
+            permit_group,
             sample,
             step: None,
             current_node: None,
@@ -82,9 +85,9 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
         let address = self.address_for_node(node)?;
         let permits = &self.shared.routing.permits;
         let acquire = if is_next_hop {
-            permits.acquire_for_next_hop(address)
+            permits.acquire_for_next_hop(address, self.permit_group)
         } else {
-            permits.acquire(address)
+            permits.acquire(address, self.permit_group)
         };
         // Without a wait, there is nothing to record.
         let _waiting = (!acquire.is_granted()).then(|| WaitingClientGuard::new(self.shared));
@@ -169,7 +172,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
 
 impl<T: Transport, C: Clock> Drop for PendingRequest<'_, T, C> {
     fn drop(&mut self) {
-        self.shared.workload.request_limit.record_end();
+        self.shared.workload.limit.end_request(self.step.is_some());
         match (self.is_pending, self.issued) {
             (false, _) => {}
             (true, true) => {

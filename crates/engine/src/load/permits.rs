@@ -5,6 +5,8 @@
 //! There is a limit per address, and one for all addresses together. A free permit goes to the
 //! request that has waited longest, among those whose address is below its limit. Permits and queue
 //! entries are released on drop.
+//!
+//! The populations that use an address divide its limit, so that a slow one can't delay another.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -12,6 +14,28 @@ use std::future::Future;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
+
+use fwit_plan::plan::Population;
+
+/// The requests that have one share of an address's limit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct PermitGroup {
+    /// That of a flow with its own load.
+    flow: Option<usize>,
+    /// The most permits that it can use at a time.
+    demand: u32,
+}
+
+impl PermitGroup {
+    /// It has no share, and may use any free permit.
+    pub const UNMEASURED: PermitGroup = PermitGroup { flow: None, demand: 0 };
+
+    pub fn of(population: &Population) -> PermitGroup {
+        let is_fixed = population.flow.is_some() && !population.model.is_open();
+        let demand = if is_fixed { population.clients.len() as u32 } else { u32::MAX };
+        PermitGroup { flow: population.flow, demand }
+    }
+}
 
 /// The connection permits of all addresses.
 #[derive(Clone, Debug)]
@@ -51,8 +75,24 @@ struct AddressQueue {
     peak_in_use: u32,
     /// Status requests, the newest one first.
     urgent: VecDeque<QueuedRequest>,
-    /// All others, in ascending order of tickets.
+    /// In the order of their first requests, after [`PermitGroup::UNMEASURED`].
+    groups: Vec<GroupQueue>,
+}
+
+#[derive(Debug)]
+struct GroupQueue {
+    group: PermitGroup,
+    share: u32,
+    in_use: u32,
+    /// In ascending order of tickets.
     queue: VecDeque<QueuedRequest>,
+}
+
+/// The indices of an address, and of one of its groups.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct QueueIndex {
+    address: usize,
+    group: usize,
 }
 
 #[derive(Debug)]
@@ -99,6 +139,7 @@ impl PermitPool {
         let mut inner = self.inner.borrow_mut();
         if let Some(address) = inner.addresses.get_mut(address) {
             address.limit = limit.max(1);
+            address.divide_limit();
         }
         inner.grant_permits_to_waiters();
     }
@@ -110,18 +151,18 @@ impl PermitPool {
     /// Waits for a permit of an address, ahead of all other requests. For status requests, on which
     /// other requests may depend.
     pub(crate) fn acquire_with_priority(&self, address: usize) -> PermitFuture {
-        self.enqueue(address, PermitPurpose::Status)
+        self.enqueue(address, PermitGroup::UNMEASURED, PermitPurpose::Status)
     }
 
     /// Waits for a permit of an address, for a further hop of a request that was already issued.
-    pub(crate) fn acquire_for_next_hop(&self, address: usize) -> PermitFuture {
-        self.enqueue(address, PermitPurpose::NextHop)
+    pub(crate) fn acquire_for_next_hop(&self, address: usize, group: PermitGroup) -> PermitFuture {
+        self.enqueue(address, group, PermitPurpose::NextHop)
     }
 
     /// Waits for a permit of an address, for a new request. If the address does not exist, it waits
     /// forever.
-    pub(super) fn acquire(&self, address: usize) -> PermitFuture {
-        self.enqueue(address, PermitPurpose::NewRequest)
+    pub(super) fn acquire(&self, address: usize, group: PermitGroup) -> PermitFuture {
+        self.enqueue(address, group, PermitPurpose::NewRequest)
     }
 
     /// Stops granting permits to new requests. Those that are waiting get `None` immediately.
@@ -129,8 +170,8 @@ impl PermitPool {
         let mut inner = self.inner.borrow_mut();
         inner.closed = true;
         let mut rejected = 0;
-        for address in &mut inner.addresses {
-            address.queue.retain(|waiting| {
+        for group in inner.addresses.iter_mut().flat_map(|address| &mut address.groups) {
+            group.queue.retain(|waiting| {
                 let keep = waiting.purpose != PermitPurpose::NewRequest;
                 if !keep {
                     waiting.state.borrow_mut().reject_and_wake();
@@ -148,8 +189,10 @@ impl PermitPool {
         self.inner.borrow().closed
     }
 
-    fn enqueue(&self, address: usize, purpose: PermitPurpose) -> PermitFuture {
+    fn enqueue(&self, address: usize, group: PermitGroup, purpose: PermitPurpose) -> PermitFuture {
         let mut inner = self.inner.borrow_mut();
+        let group = inner.addresses.get_mut(address).map_or(0, |it| it.find_or_add_group(group));
+        let index = QueueIndex { address, group };
         let ticket = inner.next_ticket;
         inner.next_ticket += 1;
         let mut state = None;
@@ -157,21 +200,21 @@ impl PermitPool {
             let mut waiter = WaiterState::default();
             waiter.reject_and_wake();
             state = Some(Rc::new(RefCell::new(waiter)));
-        } else if !inner.try_take_permit(address) {
+        } else if !inner.try_take_permit(index) {
             let waiter = Rc::new(RefCell::new(WaiterState::default()));
             if let Some(l) = inner.addresses.get_mut(address) {
                 let waiting = QueuedRequest { ticket, purpose, state: waiter.clone() };
                 if purpose == PermitPurpose::Status {
                     l.urgent.push_front(waiting);
                 } else {
-                    l.queue.push_back(waiting);
+                    l.groups[group].queue.push_back(waiting);
                 }
                 inner.waiting += 1;
             }
             state = Some(waiter);
         }
         drop(inner);
-        PermitFuture { pool: self.clone(), address, ticket, state, taken: false }
+        PermitFuture { pool: self.clone(), index, ticket, state, taken: false }
     }
 
     /// The sum of each address's peak number of requests in flight: the number of connections
@@ -185,11 +228,12 @@ impl PermitPool {
         self.inner.borrow().in_use
     }
 
-    fn release_permit(&self, address: usize) {
+    fn release_permit(&self, index: QueueIndex) {
         let mut inner = self.inner.borrow_mut();
         inner.in_use -= 1;
-        if let Some(l) = inner.addresses.get_mut(address) {
-            l.in_use -= 1;
+        if let Some(address) = inner.addresses.get_mut(index.address) {
+            address.in_use -= 1;
+            address.groups[index.group].in_use -= 1;
         }
         inner.grant_permits_to_waiters();
     }
@@ -202,54 +246,80 @@ impl AddressQueue {
             in_use: 0,
             peak_in_use: 0,
             urgent: VecDeque::new(),
-            queue: VecDeque::new(),
+            groups: vec![GroupQueue::new(PermitGroup::UNMEASURED)],
         }
     }
 
-    fn take_permit(&mut self) {
+    fn find_or_add_group(&mut self, group: PermitGroup) -> usize {
+        self.groups.iter().position(|known| known.group == group).unwrap_or_else(|| {
+            self.groups.push(GroupQueue::new(group));
+            self.divide_limit();
+            self.groups.len() - 1
+        })
+    }
+
+    /// The shares are equal, except that none exceeds its demand.
+    fn divide_limit(&mut self) {
+        let mut groups = Vec::from_iter(&mut self.groups[1..]);
+        groups.sort_by_key(|it| it.group.demand);
+        let mut rest = self.limit;
+        for (count, queue) in (1..=groups.len() as u32).rev().zip(groups) {
+            queue.share = (rest / count).min(queue.group.demand).max(1);
+            rest = rest.saturating_sub(queue.share);
+        }
+    }
+
+    fn take_permit(&mut self, group: usize) {
         self.in_use += 1;
+        self.groups[group].in_use += 1;
         self.peak_in_use = self.peak_in_use.max(self.in_use);
     }
 
-    /// The sort key of the next waiting request, if the address has a free permit.
-    fn next_waiter_sort_key(&self) -> Option<(bool, u64)> {
-        let next = self.urgent.front().or(self.queue.front());
-        let next = next.filter(|_| self.in_use < self.limit)?;
-        Some((next.purpose != PermitPurpose::Status, next.ticket))
+    /// The sort key and the group of the next waiting request for which there is a free permit.
+    fn next_waiter(&self) -> Option<((bool, u64), usize)> {
+        let groups = self.groups.iter().enumerate().filter(|(_, it)| it.in_use < it.share);
+        let firsts =
+            groups.filter_map(|(group, it)| Some(((true, it.queue.front()?.ticket), group)));
+        let urgent = self.urgent.front().map(|it| ((false, it.ticket), 0));
+        firsts.chain(urgent).min().filter(|_| self.in_use < self.limit)
+    }
+}
+
+impl GroupQueue {
+    fn new(group: PermitGroup) -> GroupQueue {
+        GroupQueue { group, share: u32::MAX, in_use: 0, queue: VecDeque::new() }
     }
 }
 
 impl PermitPoolState {
-    /// Takes a permit of an address that has a free one and no queue. No request of another address
-    /// can be waiting for it.
-    fn try_take_permit(&mut self, address: usize) -> bool {
-        let Some(address) = self
-            .addresses
-            .get_mut(address)
-            .filter(|l| l.urgent.is_empty() && l.queue.is_empty() && l.in_use < l.limit)
-        else {
-            return false;
-        };
-        let free = self.in_use < self.total;
-        if free {
-            address.take_permit();
+    /// Takes a free permit. No request can be waiting for it, because it would have got it.
+    fn try_take_permit(&mut self, index: QueueIndex) -> bool {
+        let Some(address) = self.addresses.get_mut(index.address) else { return false };
+        let group = &address.groups[index.group];
+        let is_free = group.in_use < group.share
+            && address.in_use < address.limit
+            && self.in_use < self.total;
+        if is_free {
+            address.take_permit(index.group);
             self.in_use += 1;
         }
-        free
+        is_free
     }
 
     /// Gives free permits to the requests that have waited longest. Wakers are called while this is
     /// borrowed, which works because a waker only schedules its task.
     fn grant_permits_to_waiters(&mut self) {
         while self.waiting > 0 && self.in_use < self.total {
-            let first = (0..self.addresses.len())
-                .filter_map(|i| Some((self.addresses[i].next_waiter_sort_key()?, i)))
-                .min();
-            let Some((_, i)) = first else { return };
-            let address = &mut self.addresses[i];
-            let next = address.urgent.pop_front().or_else(|| address.queue.pop_front());
-            let Some(waiting) = next else { return };
-            address.take_permit();
+            let firsts = self.addresses.iter().enumerate().filter_map(|(address, queues)| {
+                queues.next_waiter().map(|(key, group)| (key, QueueIndex { address, group }))
+            });
+            let Some((_, index)) = firsts.min() else { return };
+            let address = &mut self.addresses[index.address];
+            let queue = &mut address.groups[index.group].queue;
+            let Some(waiting) = address.urgent.pop_front().or_else(|| queue.pop_front()) else {
+                return;
+            };
+            address.take_permit(index.group);
             self.in_use += 1;
             self.waiting -= 1;
             let mut waiter = waiting.state.borrow_mut();
@@ -275,7 +345,7 @@ impl WaiterState {
 #[derive(Debug)]
 pub(crate) struct PermitFuture {
     pool: PermitPool,
-    address: usize,
+    index: QueueIndex,
     ticket: u64,
     /// `None` if a permit was free immediately.
     state: Option<Rc<RefCell<WaiterState>>>,
@@ -307,7 +377,7 @@ impl Future for PermitFuture {
             return Poll::Pending;
         }
         self.taken = true;
-        Poll::Ready(Some(ConnectionPermit { pool: self.pool.clone(), address: self.address }))
+        Poll::Ready(Some(ConnectionPermit { pool: self.pool.clone(), index: self.index }))
     }
 }
 
@@ -317,12 +387,13 @@ impl Drop for PermitFuture {
             return;
         }
         if self.is_granted() {
-            return self.pool.release_permit(self.address);
+            return self.pool.release_permit(self.index);
         }
         let mut inner = self.pool.inner.borrow_mut();
-        let Some(address) = inner.addresses.get_mut(self.address) else { return };
-        let removed = match address.queue.binary_search_by_key(&self.ticket, |w| w.ticket) {
-            Ok(at) => address.queue.remove(at),
+        let Some(address) = inner.addresses.get_mut(self.index.address) else { return };
+        let queue = &mut address.groups[self.index.group].queue;
+        let removed = match queue.binary_search_by_key(&self.ticket, |w| w.ticket) {
+            Ok(at) => queue.remove(at),
             Err(_) => {
                 let at = address.urgent.iter().position(|w| w.ticket == self.ticket);
                 at.and_then(|at| address.urgent.remove(at))
@@ -336,18 +407,18 @@ impl Drop for PermitFuture {
 #[derive(Debug)]
 pub struct ConnectionPermit {
     pool: PermitPool,
-    address: usize,
+    index: QueueIndex,
 }
 
 impl ConnectionPermit {
     pub fn address_index(&self) -> usize {
-        self.address
+        self.index.address
     }
 }
 
 impl Drop for ConnectionPermit {
     fn drop(&mut self) {
-        self.pool.release_permit(self.address);
+        self.pool.release_permit(self.index);
     }
 }
 
@@ -359,6 +430,8 @@ mod tests {
 
     use super::*;
 
+    const SHARED: PermitGroup = PermitGroup { flow: None, demand: u32::MAX };
+
     fn poll_once(acquire: &mut PermitFuture) -> Option<ConnectionPermit> {
         match Pin::new(acquire).poll(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(permit) => permit,
@@ -369,8 +442,8 @@ mod tests {
     #[test]
     fn status_request_has_priority_and_leaks_no_permit_when_cancelled() {
         let pool = PermitPool::new(&[1], 10);
-        let held = poll_once(&mut pool.acquire(0)).unwrap();
-        let mut entry = pool.acquire(0);
+        let held = poll_once(&mut pool.acquire(0, SHARED)).unwrap();
+        let mut entry = pool.acquire(0, SHARED);
         let given_up = pool.acquire_with_priority(0);
         let mut status = pool.acquire_with_priority(0);
         drop(given_up);
@@ -382,22 +455,22 @@ mod tests {
     #[test]
     fn closed_pool_grants_next_hops_but_rejects_new_requests() {
         let pool = PermitPool::new(&[1], 10);
-        let held = poll_once(&mut pool.acquire(0)).unwrap();
-        let entry = pool.acquire(0);
-        let mut onward = pool.acquire_for_next_hop(0);
+        let held = poll_once(&mut pool.acquire(0, SHARED)).unwrap();
+        let entry = pool.acquire(0, SHARED);
+        let mut onward = pool.acquire_for_next_hop(0, SHARED);
         pool.close_to_new_requests();
         assert!(entry.is_rejected() && !onward.is_granted());
         drop((entry, held));
         assert!(poll_once(&mut onward).is_some());
-        assert!(pool.acquire(0).is_rejected() && pool.permits_in_use() == 0);
+        assert!(pool.acquire(0, SHARED).is_rejected() && pool.permits_in_use() == 0);
     }
 
     #[test]
     fn granted_but_unclaimed_permit_is_released() {
         let pool = PermitPool::new(&[1], 10);
-        let first = poll_once(&mut pool.acquire(0)).unwrap();
-        let second = pool.acquire(0);
-        let mut third = pool.acquire(0);
+        let first = poll_once(&mut pool.acquire(0, SHARED)).unwrap();
+        let second = pool.acquire(0, SHARED);
+        let mut third = pool.acquire(0, SHARED);
         drop(first); // grants the second
         drop(second);
         let third = poll_once(&mut third);
@@ -408,11 +481,31 @@ mod tests {
     #[test]
     fn raising_the_limit_wakes_waiting_requests() {
         let pool = PermitPool::new(&[1], 10);
-        let _first = poll_once(&mut pool.acquire(0)).unwrap();
-        let mut second = pool.acquire(0);
+        let _first = poll_once(&mut pool.acquire(0, SHARED)).unwrap();
+        let mut second = pool.acquire(0, SHARED);
         assert!(poll_once(&mut second).is_none());
         pool.set_address_limit(0, 2);
         assert!(poll_once(&mut second).is_some());
+    }
+
+    #[test]
+    fn groups_have_equal_shares_up_to_their_demands() {
+        for (demands, expected) in [
+            (&[u32::MAX][..], &[6][..]),
+            (&[u32::MAX, 2], &[4, 2]),
+            (&[u32::MAX, 1, 9], &[3, 1, 2]),
+            (&[9; 7], &[1, 1, 1, 1, 1, 1, 0]),
+        ] {
+            let pool = PermitPool::new(&[6], 10);
+            let groups =
+                (0..).zip(demands).map(|(flow, &demand)| PermitGroup { flow: Some(flow), demand });
+            groups.clone().for_each(|group| drop(pool.acquire(0, group)));
+            let requests =
+                Vec::from_iter(groups.map(|group| [(); 9].map(|()| pool.acquire(0, group))));
+            let granted =
+                requests.iter().map(|all| all.iter().filter(|it| it.is_granted()).count());
+            assert_eq!(Vec::from_iter(granted), expected);
+        }
     }
 
     #[derive(Clone, Debug)]
@@ -444,7 +537,7 @@ mod tests {
             let mut held: Vec<(usize, u64, ConnectionPermit)> = Vec::new();
             for step in steps {
                 match step {
-                    PoolAction::Acquire(address) => waiting.push((address, pool.acquire(address))),
+                    PoolAction::Acquire(address) => waiting.push((address, pool.acquire(address, SHARED))),
                     PoolAction::Poll(i) if !waiting.is_empty() => {
                         let i = i % waiting.len();
                         if let Some(permit) = poll_once(&mut waiting[i].1) {
@@ -462,7 +555,7 @@ mod tests {
                 for (address, limit) in inner.addresses.iter().zip(limits) {
                     prop_assert!(address.in_use <= limit);
                     // No request waits while there is a free permit.
-                    prop_assert!(address.queue.is_empty() || address.in_use == limit || inner.in_use == total);
+                    prop_assert!(address.groups.iter().all(|it| it.queue.is_empty()) || address.in_use == limit || inner.in_use == total);
                 }
                 drop(inner);
                 // Requests with a permit came before all requests of the address that still wait.

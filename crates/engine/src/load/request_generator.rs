@@ -4,7 +4,7 @@
 
 use std::collections::HashMap;
 
-use fwit_plan::plan::{KeyDistribution, KeyValueConfig, LoadModel, Plan};
+use fwit_plan::plan::{KeyDistribution, KeyValueConfig, Plan};
 use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationArgs, ThinkTime};
 use fwit_quantities::units::{Micros, append_integer};
 use fwit_stats::random::RandomStream;
@@ -87,12 +87,10 @@ impl RequestGenerator {
         let stream = |seed, label| RandomStream::new(seed, label, u64::from(client));
         // A value that an earlier run has left would hide the loss of an equal write.
         let salt = if plan.switches.verify { hash_value(run) } else { 0 };
-        let (think, jitter) = match plan.load.model {
-            LoadModel::Closed { think, jitter } => (think, jitter),
-            LoadModel::Open { .. } => (Micros::ZERO, Micros::ZERO),
-        };
-        let sums = plan.mix.iter().enumerate().scan(0_u32, |sum, (op, (_, weight))| {
-            *sum = sum.saturating_add(if plan.has_weight(op) { *weight } else { 0 });
+        let population = plan.population_of(client);
+        let ThinkTime { min: think, jitter } = population.model.think_time();
+        let sums = plan.weights_of(&population).scan(0_u32, |sum, weight| {
+            *sum = sum.saturating_add(weight);
             Some(*sum)
         });
         RequestGenerator {

@@ -8,6 +8,7 @@ use futures_util::{StreamExt, stream};
 use fwit_quantities::units::Micros;
 use fwit_run_file::text_format::{format_count_with_noun, format_integer};
 
+use crate::workload::pass_cursor::PassCursor;
 use crate::workload::request_values::Pass;
 
 /// Passes that are not finished within this time after the load remain so.
@@ -18,8 +19,7 @@ const MAX_CONCURRENT_PASSES: usize = 16;
 pub(crate) struct UnfinishedPass {
     pub client: u32,
     pub flow: usize,
-    /// The earlier steps have succeeded, and this one was not sent.
-    pub next_step: usize,
+    pub cursor: PassCursor,
     pub pass: Pass,
 }
 

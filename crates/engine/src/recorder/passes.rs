@@ -12,55 +12,43 @@ use fwit_stats::histogram::{new_latency_histogram, record_latency};
 use hdrhistogram::Histogram;
 
 use super::Recorder;
+use crate::workload::pass_cursor::StepSample;
 
-/// A pass so far.
+/// A pass that has ended or was cut off.
 #[derive(Clone, Copy, Debug)]
-pub struct PassSample {
-    flow: usize,
-    /// The number of its requests that have ended.
-    steps: usize,
-    /// `Ok` if it was completed, `Aborted` if it was cut off, and otherwise that of the failed step.
-    outcome: RequestOutcome,
-    /// Of its last response; 0 without one.
-    status: u16,
-    /// The sum of its response times.
-    duration: Micros,
+pub(crate) struct PassSample<'a> {
+    pub flow: usize,
+    /// Those that have ended.
+    pub steps: &'a [StepSample],
+    pub is_at_end: bool,
 }
 
-impl PassSample {
-    pub(crate) fn new(flow: usize) -> PassSample {
-        PassSample {
-            flow,
-            steps: 0,
-            outcome: RequestOutcome::Aborted,
-            status: 0,
-            duration: Micros::ZERO,
+impl PassSample<'_> {
+    fn failures(&self) -> impl Iterator<Item = &StepSample> {
+        self.steps.iter().filter(|step| step.is_failure())
+    }
+
+    /// That of its first failed step. Otherwise `Ok` if it was completed, and else `Aborted`.
+    fn outcome(&self) -> RequestOutcome {
+        match self.failures().next() {
+            Some(step) => step.outcome,
+            None if self.is_at_end => RequestOutcome::Ok,
+            None => RequestOutcome::Aborted,
         }
     }
 
-    pub(crate) fn add_step(&mut self, step: StepSample) {
-        self.steps += 1;
-        self.duration += step.time;
-        self.status = step.status;
-        if step.is_last || step.outcome != RequestOutcome::Ok {
-            self.outcome = step.outcome;
-        }
+    /// Without its think times.
+    fn duration(&self) -> Micros {
+        Micros(self.steps.iter().map(|step| step.time.0).sum())
     }
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct StepPlace {
+pub(crate) struct StepPlace {
     pub flow: usize,
     pub index: usize,
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct StepSample {
-    pub outcome: RequestOutcome,
-    pub status: u16,
-    /// Its response time.
-    pub time: Micros,
-    pub is_last: bool,
+    /// The deadline of a step with `retry`, which is timed as a whole and with its pass.
+    pub retry_until: Option<Micros>,
 }
 
 #[derive(Clone, Debug)]
@@ -98,7 +86,9 @@ pub(super) struct FlowTally {
 #[derive(Clone, Debug, Default)]
 struct StepTally {
     reached: u64,
+    tries: u64,
     failed_by_status: BTreeMap<u16, u64>,
+    failed_later: u64,
     durations: Durations,
 }
 
@@ -118,6 +108,9 @@ impl Recorder {
         wire: Option<&NetworkTiming>,
         timing_ticket: Option<u64>,
     ) {
+        if step.retry_until.is_some() {
+            return;
+        }
         if let Some(pending) = timing_ticket.and_then(|it| self.pending_timings.get_mut(&it)) {
             pending.step = Some(step);
         } else if self.is_in_measured_window(sample.issued) {
@@ -128,8 +121,9 @@ impl Recorder {
         }
     }
 
-    pub(crate) fn record_pass(&mut self, pass: &PassSample, now: Micros) {
-        if pass.outcome != RequestOutcome::Aborted && self.cells < MAX_SERIES_BUCKETS {
+    pub(crate) fn record_pass(&mut self, pass: &PassSample<'_>, now: Micros) {
+        let outcome = pass.outcome();
+        if outcome != RequestOutcome::Aborted && self.cells < MAX_SERIES_BUCKETS {
             self.record_pass_in_second(pass, now);
         }
         if !self.is_in_measured_window(now) {
@@ -137,25 +131,34 @@ impl Recorder {
         }
         let is_late = self.is_after_measured_window(now);
         let tally = entry_at(&mut self.flows, pass.flow);
-        tally.durations.record(pass.outcome, pass.duration);
-        (0..pass.steps).for_each(|step| entry_at(&mut tally.steps, step).reached += 1);
-        match pass.outcome {
-            RequestOutcome::Ok => tally.completed_late += u64::from(is_late),
-            RequestOutcome::Aborted => tally.cut_off += 1,
-            _ => *tally.steps[pass.steps - 1].failed_by_status.entry(pass.status).or_default() += 1,
+        tally.durations.record(outcome, pass.duration());
+        tally.completed_late += u64::from(outcome == RequestOutcome::Ok && is_late);
+        tally.cut_off += u64::from(outcome == RequestOutcome::Aborted);
+        for step in pass.steps {
+            let of_step = entry_at(&mut tally.steps, step.index);
+            of_step.reached += 1;
+            if let Some(tries) = step.tries {
+                of_step.tries += u64::from(tries);
+                of_step.durations.record(step.outcome, step.time);
+            }
         }
+        let mut failures = pass.failures();
+        if let Some(first) = failures.next() {
+            *tally.steps[first.index].failed_by_status.entry(first.status).or_default() += 1;
+        }
+        failures.for_each(|later| tally.steps[later.index].failed_later += 1);
     }
 
-    fn record_pass_in_second(&mut self, pass: &PassSample, now: Micros) {
+    fn record_pass_in_second(&mut self, pass: &PassSample<'_>, now: Micros) {
         let Some(second) = self.second_tally_mut(now) else { return };
         let stats = entry_at(&mut second.flows, pass.flow);
         let before = stats.cell_count();
-        match pass.outcome {
-            RequestOutcome::Ok => stats.durations.record(pass.duration.0),
-            _ => *stats.failed_by_step.entry(pass.steps as u16 - 1).or_default() += 1,
+        match pass.failures().next() {
+            None => stats.durations.record(pass.duration().0),
+            Some(step) => *stats.failed_by_step.entry(step.index as u16).or_default() += 1,
         }
-        if pass.outcome == RequestOutcome::Timeout {
-            stats.timed_out.record(pass.duration.0);
+        if pass.outcome() == RequestOutcome::Timeout {
+            stats.timed_out.record(pass.duration().0);
         }
         let added = stats.cell_count() - before;
         self.cells += added;
@@ -171,10 +174,10 @@ impl Recorder {
         let (no_passes, no_requests) = (FlowTally::default(), StepTally::default());
         let tally = self.flows.get(index).unwrap_or(&no_passes);
         let steps = flow.steps.iter().enumerate().map(|(index, step)| {
-            let StepTally { reached, failed_by_status, durations } =
+            let StepTally { reached, tries, failed_by_status, failed_later, durations } =
                 tally.steps.get(index).unwrap_or(&no_requests);
             let op = self.measurements.operations.get(step.op).cloned().unwrap_or_default();
-            let times = needs_own_times(&op).then(|| StepTimes {
+            let times = (step.retry.is_some() || needs_own_times(&op)).then(|| StepTimes {
                 durations: EncodedHistogram::from_histogram(&durations.completed),
                 timed_out: EncodedHistogram::from_histogram(&durations.timed_out),
             });
@@ -182,7 +185,9 @@ impl Recorder {
                 op,
                 failed: failed_by_status.values().sum(),
                 failed_by_status: failed_by_status.clone(),
+                failed_later: *failed_later,
                 reached: Some(*reached),
+                tries: step.retry.map(|_| *tries),
                 times,
             }
         });

@@ -11,12 +11,14 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::traffic::RedirectChain;
 use fwit_stats::error_groups::DataLine;
 
+use super::captured_url::UrlTarget;
 use super::redirect_rules::{ReachedPage, redirect_target_label};
 use crate::environment::{PartialResponse, TimingAvailability, TransportError, TransportResponse};
 use crate::identity::cookies::SharedJar;
 use crate::identity::state::Identity;
 use crate::load::permits::ConnectionPermit;
 use crate::records::SharedPoolItem;
+use crate::workload::pass_cursor::{Readiness, TryEnd};
 use crate::workload::request_values::RequestValues;
 
 /// Maximum number of hops after a request's first one. Each follows a redirect or a rejection.
@@ -84,6 +86,7 @@ pub(crate) struct Exchange {
     pub is_refused_login: bool,
     /// “Not found” or a conflict, which stay true of the record whatever the operation expects.
     pub(super) record_outcome: Option<RequestOutcome>,
+    pub readiness: Readiness,
 }
 
 #[derive(Debug)]
@@ -115,7 +118,23 @@ impl Exchange {
             is_expected_refusal: false,
             is_refused_login: false,
             record_outcome: None,
+            readiness: Readiness::Final,
         }
+    }
+
+    /// A request that must not be sent.
+    pub(super) fn withheld(node: u16, now: Micros, problem: String) -> Exchange {
+        Exchange {
+            outcome: RequestOutcome::Rejected,
+            problem: Some(problem),
+            ..Exchange::new(node, now)
+        }
+    }
+
+    /// Its end, for its pass.
+    pub fn to_try_end(&self, due: Micros, done: Micros) -> TryEnd {
+        let Exchange { outcome, readiness, node, .. } = *self;
+        TryEnd { outcome, readiness, status: self.status(), node, due, done }
     }
 
     /// Whether the response is one with which servers refuse a duplicate.
@@ -254,6 +273,10 @@ pub(crate) struct OperationRequest<'a> {
     pub needs_text: bool,
     /// The item whose create it repeats, to detect an upsert.
     pub repeats: Option<SharedPoolItem>,
+    /// Until then, a response that misses `expect` is no error.
+    pub retry_until: Option<Micros>,
+    /// Only if its path begins with a captured URL.
+    pub url_target: Option<Box<UrlTarget>>,
 }
 
 impl<'a> OperationRequest<'a> {
@@ -265,7 +288,39 @@ impl<'a> OperationRequest<'a> {
     ) -> Self {
         values.iter().for_each(|values| values.select_rows_of_key(operation, args.key));
         let http = operation.build_request(args, values.as_deref().map(|values| values as _));
-        OperationRequest { operation, identity, http, values, needs_text: false, repeats: None }
+        OperationRequest::from_rendered(operation, identity, http, values)
+    }
+
+    pub fn from_rendered(
+        operation: &'a Operation,
+        identity: &'a Identity,
+        mut http: ProtocolRequest<'a>,
+        values: Option<Box<RequestValues<'a>>>,
+    ) -> Self {
+        let url_target = values
+            .as_ref()
+            .filter(|_| operation.url_name().is_some())
+            .map(|values| Box::new(UrlTarget::take_from(&mut http, operation, values.cluster())));
+        OperationRequest {
+            operation,
+            identity,
+            http,
+            values,
+            needs_text: false,
+            repeats: None,
+            retry_until: None,
+            url_target,
+        }
+    }
+
+    /// Whether a captured URL has chosen its server.
+    pub fn has_fixed_server(&self) -> bool {
+        self.url_target.as_ref().is_some_and(|target| target.names_server())
+    }
+
+    /// Whether its result says nothing about a node, because a captured URL leads elsewhere.
+    pub fn leaves_cluster(&self) -> bool {
+        self.url_target.as_ref().is_some_and(|target| !target.is_node())
     }
 
     pub fn cookies(&self) -> &SharedJar {

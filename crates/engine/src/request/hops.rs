@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::rc::Rc;
 
 use futures_util::future::{Either, select};
-use fwit_plan::protocol::{LoginStage, Operation, OperationKind};
+use fwit_plan::protocol::{CapturedValues, LoginStage, Operation, OperationKind};
 use fwit_plan::secret::{ForeignText, Redactor};
 use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::{NetworkTiming, RequestOutcome, RequestSample};
@@ -20,6 +20,7 @@ use crate::identity::cookies::append_cookies;
 use crate::identity::state::CredentialReaction;
 use crate::load::request_log::{LoggedRequest, ResponseDetails};
 use crate::run_state::SharedRunState;
+use crate::workload::pass_cursor::Readiness;
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Sends a request, and follows it from node to node within the plan's timeout. `None` if the
@@ -44,9 +45,19 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let address = hop.permit.address_index();
             let base = self.base_url_for_hop(operation, exchange.node, address);
             let auth = self.auth_for_request(request);
-            let (base, http) = moved
-                .as_ref()
-                .map_or((&*base, &request.http), |moved| (&moved.origin, &moved.http));
+            let (base, http) = match (&moved, &request.url_target) {
+                (Some(moved), _) => (&*moved.origin, &moved.http),
+                (None, None) => (&*base, &request.http),
+                (None, Some(target)) => {
+                    let Some(origin) = target.origin(&base) else {
+                        // The request's own redactor would mask every part of a captured value.
+                        let problem = target.describe_refusal(operation, &self.session.redactor());
+                        exchange = Exchange::withheld(exchange.node, issued, problem);
+                        break;
+                    };
+                    (origin, &request.http)
+                }
+            };
             let is_followed = self.session.followed_in_browser.is_followed(&operation.name);
             let needs_text = request.needs_text
                 || may_show_login_form
@@ -102,6 +113,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 exchange.was_redirected = true;
                 Ok(node)
             } else if http.method == request.http.method
+                && !request.leaves_cluster()
                 && self.redirects().may_name_next_node(request, &exchange)
             {
                 moved = None;
@@ -278,6 +290,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if exchange.outcome == RequestOutcome::Ok {
             capture_values(request, exchange);
         } else if exchange.outcome.is_error()
+            && !request.leaves_cluster()
             && let Some(login) = self.auth_for(identity).login()
             && login.is_token_rejection(&reply.as_protocol_response())
         {
@@ -302,7 +315,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         self.check_other_page(operation, exchange);
         let problem = self.check_last_response(request, exchange);
-        if !operation.is_client_step && request.identity.is_revoked() {
+        if !operation.is_client_step && request.identity.is_revoked() && !request.leaves_cluster() {
             let reaction = credential_reaction(request, exchange);
             let node = &self.plan.cluster.nodes[usize::from(exchange.node)].name;
             request.identity.record_reaction(operation, node, exchange.sent, reaction);
@@ -327,8 +340,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             return None;
         }
         let url = self.node_url(exchange.node);
-        let prefix =
-            split_origin_and_path(&url).map_or("", |(_, prefix)| prefix.trim_end_matches('/'));
+        let prefix = split_origin_and_path(&url).filter(|_| request.url_target.is_none());
+        let prefix = prefix.map_or("", |(_, prefix)| prefix.trim_end_matches('/'));
         let path = &format!("{prefix}{}", request.http.path);
         let last = LastResponse {
             request,
@@ -339,9 +352,19 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             path,
         };
         let mismatch = last.find_mismatch()?;
+        let readiness = last.readiness(&mismatch, self.clock.now());
+        if readiness == Readiness::NotYet {
+            exchange.readiness = readiness;
+            exchange.captured = Ok(CapturedValues::default());
+            return None;
+        }
         let is_login_page = matches!(mismatch, Mismatch::SentToLogin);
         let is_refused_login = matches!(mismatch, Mismatch::RefusedLogin);
-        let problem = last.describe(mismatch, &self.redactor_for(request));
+        let mut problem = last.describe(mismatch, &self.redactor_for(request));
+        if readiness == Readiness::TooLate {
+            problem.insert_str(0, "at the deadline of “retry”, still ");
+        }
+        exchange.readiness = readiness;
         exchange.is_unproven |= is_login_page;
         exchange.is_refused_login = is_refused_login;
         Some(problem)

@@ -3,11 +3,14 @@
 
 use fwit_plan::protocol::{LoginStage, MissedExpectation, OperationKind, Protocol, is_login_path};
 use fwit_plan::secret::Redactor;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::Micros;
 
 use super::error_message::extract_error_message;
 use super::exchange::{Exchange, OperationRequest};
 use crate::environment::TransportResponse;
 use crate::identity::login_pages::{LOGIN_FORM_AGAIN, LoginPages, returns_to_own_form};
+use crate::workload::pass_cursor::Readiness;
 
 /// Of a body or a value that was not expected.
 const MAX_QUOTED_CHARS: usize = 200;
@@ -49,11 +52,23 @@ impl LastResponse<'_, '_> {
                 return Some(Mismatch::SentToLogin);
             }
         }
-        let checked = operation
-            .expectation
-            .as_ref()?
-            .check(self.exchange.first_status(), &self.reply.as_protocol_response());
+        let checked = operation.expectation.as_ref()?.check(
+            self.exchange.first_status(),
+            &self.reply.as_protocol_response(),
+            self.request.values.as_deref().map(|values| values as _),
+        );
         checked.err().map(Mismatch::Expectation)
+    }
+
+    /// Only a request that has succeeded otherwise is tried again.
+    pub fn readiness(&self, mismatch: &Mismatch, now: Micros) -> Readiness {
+        match (self.request.retry_until, mismatch, self.exchange.outcome) {
+            (Some(deadline), Mismatch::Expectation(_), RequestOutcome::Ok) if now < deadline => {
+                Readiness::NotYet
+            }
+            (Some(_), Mismatch::Expectation(_), RequestOutcome::Ok) => Readiness::TooLate,
+            _ => Readiness::Final,
+        }
     }
 
     fn last_path(&self) -> &str {

@@ -65,6 +65,7 @@ pub(crate) fn redirected_request(
         headers: Cow::Owned(RequestHeaders {
             captured: request.headers.captured.clone(),
             paths_on_node,
+            is_anonymous: request.headers.is_anonymous,
             ..RequestHeaders::new(None, headers)
         }),
         safe: request.safe || !keeps_body,

@@ -10,6 +10,7 @@ use super::write_effect::may_have_taken_effect;
 use crate::cluster::leader_search::LeaderSearch;
 use crate::environment::{Clock, Transport, TransportError};
 use crate::identity::state::Identity;
+use crate::load::permits::PermitGroup;
 use crate::load::request_generator::GeneratedRequest;
 use crate::records::SharedPoolItem;
 use crate::run_state::SharedRunState;
@@ -43,7 +44,12 @@ struct UnmeasuredHops<'a, T, C> {
 impl<T: Transport, C: Clock> HopObserver for UnmeasuredHops<'_, T, C> {
     async fn begin_next_hop(&mut self, node: u16) -> Option<Hop> {
         let address = self.shared.routing.topology.borrow_mut().assign_next_address(node)?;
-        let permit = self.shared.routing.permits.acquire_for_next_hop(address).await?;
+        let permit = self
+            .shared
+            .routing
+            .permits
+            .acquire_for_next_hop(address, PermitGroup::UNMEASURED)
+            .await?;
         if self.waits_for_token {
             self.shared.auth_for(self.identity).wait_for_token().await;
         }
@@ -54,7 +60,7 @@ impl<T: Transport, C: Clock> HopObserver for UnmeasuredHops<'_, T, C> {
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// As many requests in flight as the load has clients, within bounds.
     pub(crate) fn unmeasured_concurrency(&self) -> usize {
-        self.plan.load.clients.clamp(MIN_CONCURRENCY, MAX_CONCURRENCY) as usize
+        self.plan.load.total_clients().clamp(MIN_CONCURRENCY, MAX_CONCURRENCY) as usize
     }
 
     /// Sends a request to the known leader, or else to `node`. Returns its last attempt.
@@ -114,12 +120,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> Exchange {
         // With an empty ID, a delete would address the whole collection.
         if let Some(name) = request.missing_pass_value() {
-            let mut exchange = Exchange::new(node, self.clock.now());
-            exchange.outcome = RequestOutcome::Rejected;
-            exchange.problem =
-                Some(format!("it was not sent, because no step had captured “{name}”"));
-            return exchange;
+            let problem = format!("it was not sent, because no step had captured “{name}”");
+            return Exchange::withheld(node, self.clock.now(), problem);
         }
+        let node = request.url_target.as_ref().and_then(|target| target.node()).unwrap_or(node);
         let is_of_renewal = request.operation.is_client_step
             && self.protocol.client_steps().is_repeated_with_login(request.operation);
         let mut hops = UnmeasuredHops {

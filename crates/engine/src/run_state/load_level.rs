@@ -41,17 +41,19 @@ impl<'a, C: Clock> LoadLevel<'a, C> {
 
     /// Maximum number of clients in a run, including those that the user may add to a closed load.
     pub(crate) fn max_clients(&self) -> u32 {
-        let clients = self.plan.load.clients;
+        let (clients, of_flows) = (self.plan.load.clients, self.plan.load.clients_of_flows());
         let may_grow = matches!(self.plan.load.model, LoadModel::Closed { .. })
-            && self.plan.cluster.sim.is_none();
+            && self.plan.cluster.sim.is_none()
+            // Added clients share the identities of the first ones, which would be a flow's.
+            && (of_flows == 0 || clients > 0 && !self.plan.has_identity_per_client());
         if !may_grow {
-            return clients;
+            return of_flows + clients;
         }
         let limit = clients.saturating_mul(CLIENT_LIMIT_FACTOR);
-        limit.clamp(MIN_CLIENT_LIMIT, MAX_CLIENT_LIMIT).max(clients)
+        of_flows + limit.clamp(MIN_CLIENT_LIMIT, MAX_CLIENT_LIMIT).max(clients)
     }
 
-    /// The current target load, from the plan or the user: clients, or requests per second.
+    /// The current target of the shared load, from the plan or the user: clients, or requests per second.
     pub fn target_load(&self) -> f64 {
         let start = self.recording.windows.get().start;
         let planned = || self.plan.load.target_load_at(self.clock.now().since(start));
@@ -59,12 +61,14 @@ impl<'a, C: Clock> LoadLevel<'a, C> {
     }
 
     pub(crate) fn set_load_level(&self, level: f64) {
-        if !level.is_finite() || level < 0.0 {
+        if !level.is_finite() || level < 0.0 || self.plan.load.clients == 0 {
             return;
         }
         let (level, message) = match self.plan.load.model {
             LoadModel::Closed { .. } => {
-                let level = level.round().min(f64::from(self.max_clients()));
+                let level = level
+                    .round()
+                    .min(f64::from(self.max_clients() - self.plan.load.clients_of_flows()));
                 (level, format!("{level} clients"))
             }
             LoadModel::Open { .. } => {
@@ -85,10 +89,18 @@ impl<'a, C: Clock> LoadLevel<'a, C> {
     /// Activates as many clients as the current target load requires.
     pub(crate) fn update_active_clients(&self) {
         if matches!(self.plan.load.model, LoadModel::Closed { .. }) {
-            let target = self.target_load().round() as u32;
-            self.workload
-                .parking
-                .set_active_count(target.saturating_sub(self.faults.removed_clients()));
+            let count = self.planned_active_clients().saturating_sub(self.faults.removed_clients());
+            self.workload.parking.set_active_count(count);
+        }
+    }
+
+    /// The clients with lower numbers send the current target load. The others are in reserve.
+    pub fn planned_active_clients(&self) -> u32 {
+        match self.plan.load.model {
+            LoadModel::Closed { .. } => {
+                self.plan.load.clients_of_flows() + self.target_load().round() as u32
+            }
+            LoadModel::Open { .. } => self.plan.load.total_clients(),
         }
     }
 }

@@ -43,6 +43,10 @@ impl ReservedOperation {
         ReservedOperation { op, item: None, sent_for: None, refusal: None }
     }
 
+    pub fn item(&self) -> Option<SharedPoolItem> {
+        self.item.clone()
+    }
+
     pub fn with_item(op: usize, item: SharedPoolItem, _: Authorization) -> ReservedOperation {
         ReservedOperation { item: Some(item), ..ReservedOperation::without_item(op) }
     }

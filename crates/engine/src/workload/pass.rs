@@ -1,10 +1,11 @@
 //! Advances a pass through the steps of its flow.
 
-use fwit_plan::protocol::{CapturedId, FlowStep, OperationKind, RecordAccess};
+use fwit_plan::protocol::{CapturedId, FlowStep, OperationKind, RecordAccess, ThinkTime};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 use super::client_keys::{ClientKeys, ReservedOperation};
+use super::pass_cursor::{Instruction, PassCursor, Pause, Readiness, StepSample, TryEnd};
 use super::request_values::{Pass, RequestValues};
 use super::returned_ids::ReturnedIds;
 use super::upsert_check::UpsertCheck;
@@ -16,6 +17,83 @@ use crate::request::exchange::{Exchange, OperationRequest};
 use crate::run_state::SharedRunState;
 
 const EVIDENCE_POLL_INTERVAL: Micros = Micros(2_000);
+
+/// One request of a pass.
+#[derive(Clone, Copy)]
+pub(crate) struct StepRequest<'a> {
+    pub pass: &'a Pass,
+    /// Of the step in its flow.
+    pub index: usize,
+    pub reserved: &'a ReservedOperation,
+    /// The deadline of a step with `retry`.
+    pub retry_until: Option<Micros>,
+}
+
+/// What differs between the passes of the load, those that are finished after it, and a trial's.
+pub(crate) trait PassSender {
+    async fn think(&mut self, _own: Option<ThinkTime>) {}
+
+    /// `None` if no node has executed it, which interrupts the pass.
+    async fn send(&mut self, request: StepRequest<'_>) -> Option<TryEnd>;
+
+    fn record_step(&mut self, _sample: StepSample) {}
+
+    fn record_skipped_step(&mut self, _index: usize, _supplier: usize) {}
+
+    fn record_withheld_step(&mut self, _index: usize, _withheld: WithheldOperation) {}
+}
+
+/// Executes the instructions of a [`PassCursor`] for one client.
+pub(crate) struct PassRunner<'a, T, C> {
+    pub shared: &'a SharedRunState<T, C>,
+    pub keys: &'a ClientKeys,
+    pub identity: &'a Identity,
+    pub steps: &'a [FlowStep],
+}
+
+impl<T: Transport, C: Clock> PassRunner<'_, T, C> {
+    /// Returns at the end of the pass, or when the sender interrupts it.
+    pub async fn run(&self, pass: &Pass, cursor: &mut PassCursor, sender: &mut impl PassSender) {
+        let PassRunner { shared, keys, identity, steps } = *self;
+        loop {
+            let (index, is_first_try, pause) = match cursor.next_instruction(steps) {
+                Instruction::Send { index, is_first_try, pause } => (index, is_first_try, pause),
+                Instruction::Skip { index, supplier } => {
+                    sender.record_skipped_step(index, supplier);
+                    continue;
+                }
+                Instruction::End => return,
+            };
+            match pause {
+                Some(Pause::Think(own)) => sender.think(own).await,
+                Some(Pause::Until(at)) => shared.clock.sleep_until(at).await,
+                None => {}
+            }
+
+            let step = &steps[index];
+            if is_first_try {
+                pass.begin_step(shared, step, &keys.values(shared, identity, None));
+            }
+            let reserved = &match pass.reserve(shared, step).await {
+                Ok(reserved) => reserved,
+                Err(withheld) => {
+                    cursor.stop();
+                    return sender.record_withheld_step(index, withheld);
+                }
+            };
+            let retry_until = cursor.begin_try(step, shared.clock.now());
+            let Some(end) = sender.send(StepRequest { pass, index, reserved, retry_until }).await
+            else {
+                return cursor.cancel_try();
+            };
+            let Some(sample) = cursor.end_try(step, end) else { continue };
+            sender.record_step(sample);
+            if sample.outcome == RequestOutcome::Ok {
+                pass.delete_additional_items(shared, step, end.node).await;
+            }
+        }
+    }
+}
 
 impl Pass {
     /// The values of `set` for a step that the mix sends outside its flow. `None` without any.
@@ -32,7 +110,7 @@ impl Pass {
     }
 
     /// Generates the values that a step fixes. `values` are used for nothing else.
-    pub fn begin_step<T, C>(
+    fn begin_step<T, C>(
         &self,
         shared: &SharedRunState<T, C>,
         step: &FlowStep,
@@ -45,7 +123,7 @@ impl Pass {
     }
 
     /// The step's operation with its item, unless it may change an existing record.
-    pub async fn reserve<T: Transport, C: Clock>(
+    async fn reserve<T: Transport, C: Clock>(
         &self,
         shared: &SharedRunState<T, C>,
         step: &FlowStep,
@@ -115,7 +193,9 @@ impl Pass {
         if operation.kind == OperationKind::Write {
             self.forget_unique_values(&values.unique_values.borrow());
         }
-        let (RequestOutcome::Ok, Ok(captured)) = (exchange.outcome, &exchange.captured) else {
+        let (RequestOutcome::Ok, Readiness::Final, Ok(captured)) =
+            (exchange.outcome, exchange.readiness, &exchange.captured)
+        else {
             return;
         };
         self.add_values(shared.protocol.operations(), &captured.values);
@@ -139,7 +219,7 @@ impl Pass {
 
     /// Call it after a step has succeeded. If that has deleted an item, the additional ones of the
     /// same create are deleted too, unmeasured.
-    pub async fn delete_additional_items<T: Transport, C: Clock>(
+    async fn delete_additional_items<T: Transport, C: Clock>(
         &self,
         shared: &SharedRunState<T, C>,
         step: &FlowStep,

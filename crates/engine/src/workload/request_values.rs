@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use fwit_plan::plan::{Plan, RowOrder};
+use fwit_plan::plan::{ClusterConfig, Plan, RowOrder};
 use fwit_plan::protocol::{
     CLIENT_PLACEHOLDER, DataCell, DynamicValues, GeneratedValue, LoginStage, Operation, Protocol,
     RUN_PLACEHOLDER, ValueText,
@@ -114,6 +114,10 @@ impl<'a> RequestValues<'a> {
 
     pub fn is_in_pass(&self) -> bool {
         self.pass.is_some()
+    }
+
+    pub fn cluster(&self) -> &'a ClusterConfig {
+        &self.plan.cluster
     }
 
     pub fn random_number(&self) -> u64 {

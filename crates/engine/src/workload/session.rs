@@ -227,7 +227,8 @@ impl WorkloadSession {
         if plan.has_identity_per_client() {
             let login = plan.cluster.protocol.login_for_key(self.api_key.as_deref());
             let has_own_login = login.is_some_and(|login| plan.logs_in_per_client(login));
-            identities.provide(plan.load.clients.max(self.max_clients.get()), has_own_login);
+            identities
+                .provide(plan.load.total_clients().max(self.max_clients.get()), has_own_login);
         }
         self.ledger.borrow_mut().set_owner_count(identities.owner_count());
         identities.clone()

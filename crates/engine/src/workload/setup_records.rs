@@ -1,8 +1,8 @@
 //! Asks the ledger about the requests that change what a setup has created or found: those of both
 //! teardowns, and the operations that have a setup's ID.
 
-use fwit_plan::plan::Plan;
-use fwit_plan::protocol::{CapturedId, Operation, Protocol, TeardownStep};
+use fwit_plan::plan::{Plan, Population};
+use fwit_plan::protocol::{CapturedId, Operation, Protocol, SetupId, TeardownStep};
 use fwit_run_file::text_format::format_count_with_noun;
 
 use super::session::WorkloadSession;
@@ -124,31 +124,49 @@ impl<'a> SetupRecords<'a> {
 
     /// One decision for each setup's ID in the load, and each identity that is set up.
     fn decide_operations(&self) -> Vec<(&'a Operation, Result<Authorization, Refusal>)> {
+        let ledger = self.session.ledger.borrow();
+        let mut decisions = Vec::new();
+        for population in self.plan.populations() {
+            let is_sender = |identity: &&Identity| {
+                let is_member = |client| self.plan.population_of(client).flow == population.flow;
+                identity.is_usable() && identity.client.is_none_or(is_member)
+            };
+            for (operation, id) in self.list_setup_ids(&population) {
+                for identity in self.owners(id.is_of_client).filter(is_sender) {
+                    let decision = self.with_setups(identity, |setups| {
+                        ledger.authorize(Change::SetupCapture {
+                            access: &operation.access,
+                            id,
+                            setups,
+                        })
+                    });
+                    decisions.push((operation, decision));
+                }
+            }
+        }
+        decisions
+    }
+
+    /// The IDs of setups by which these clients change records, with the operations that do.
+    fn list_setup_ids(&self, population: &Population) -> Vec<(&'a Operation, &'a SetupId)> {
         let operations = self.protocol.operations();
         let mut ids = Vec::new();
-        for (_, operation) in
-            operations.iter().enumerate().filter(|(op, _)| self.plan.has_weight(*op))
+        for (operation, _) in operations
+            .iter()
+            .zip(self.plan.weights_of(population))
+            .filter(|(_, weight)| *weight > 0)
         {
             ids.extend(operation.access.setup_ids.iter().map(|id| (operation, id)));
         }
-        for step in self.plan.steps_in_mix() {
+        let flows = self.plan.flows_of(population).map(|(index, _)| &self.protocol.flows()[index]);
+        for step in flows.flat_map(|flow| &flow.steps) {
             for id in &step.records.changed_ids {
                 if let CapturedId::Setup(id) = id {
                     ids.push((&operations[step.op], id));
                 }
             }
         }
-        let ledger = self.session.ledger.borrow();
-        let mut decisions = Vec::new();
-        for (operation, id) in ids {
-            for identity in self.owners(id.is_of_client).filter(|identity| identity.is_usable()) {
-                let decision = self.with_setups(identity, |setups| {
-                    ledger.authorize(Change::SetupCapture { access: &operation.access, id, setups })
-                });
-                decisions.push((operation, decision));
-            }
-        }
-        decisions
+        ids
     }
 
     /// `None` if the setup has not come far enough.

@@ -92,15 +92,8 @@ impl<'a, T: Transport, C: Clock> StepSender<'a, T, C> {
         if step.is_client_step {
             values.keep_cells_secret();
         }
-        let values = Some(Box::new(values));
-        OperationRequest {
-            operation: step,
-            identity,
-            http,
-            values,
-            needs_text: true,
-            repeats: None,
-        }
+        let request = OperationRequest::from_rendered(step, identity, http, Some(Box::new(values)));
+        OperationRequest { needs_text: true, ..request }
     }
 
     /// Whether the protocol has a place for a key, and the user has given none.

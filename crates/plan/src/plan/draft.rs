@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::fields::{
     CLOSED_MODEL, NO_CHOICE, OPEN_MODEL, PlanField, find_plan_field, scalar_fields,
 };
-use super::file::{ClusterSection, LoadSection, NodeEntry, PlanFile, StageEntry};
+use super::file::{ClusterSection, FlowLoadEntry, LoadSection, NodeEntry, PlanFile, StageEntry};
 use super::read_routing::READ_FROM_FIELD;
 use super::split::check_rate_per_part;
 use super::{
@@ -30,7 +30,7 @@ const FOLLOWS_STICKINESS: &str = "auto";
 pub type NativeFaults = BTreeMap<String, bool>;
 
 /// The form's fields as typed. Problems refer to fields by their paths in the plan file.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PlanDraft {
     pub name: String,
     /// Whether the name follows the settings, as it does until the user types one.
@@ -49,6 +49,9 @@ pub struct PlanDraft {
     pub mix: Vec<(String, String)>,
     /// `0→50 in 30s, 50 for 2m`; empty for a constant load.
     pub stages: String,
+    /// By name, the flows with a load of their own. They are edited in YAML.
+    #[serde(default)]
+    pub flow_loads: BTreeMap<String, FlowLoadEntry>,
     /// One condition per line.
     pub thresholds: String,
     /// One action per line.
@@ -169,6 +172,7 @@ impl PlanDraft {
             custom: file.cluster.custom.as_ref().map(to_pretty_string).unwrap_or_default(),
             mix: plan.mix.iter().map(|(op, weight)| (op.clone(), weight.to_string())).collect(),
             stages: stages::format_stages(&plan.load.stages),
+            flow_loads: file.load.flows,
             thresholds: file.thresholds.join("\n"),
             data: file.data,
             native: None,
@@ -263,10 +267,15 @@ impl PlanDraft {
         let cluster = self.parse_cluster(&mut parser);
         let stages = parser.parse_stages(&self.stages, self.is_open_model());
         let has_chaos = !self.chaos.trim().is_empty();
+        // The draft keeps the load of a flow that is gone, in case an edit brings the flow back.
+        let mut flows = self.flow_loads.clone();
+        flows.retain(|name, _| {
+            cluster.custom.as_ref().is_some_and(|it| it.flows.contains_key(name))
+        });
         let file = PlanFile {
             name: self.name.clone(),
             cluster,
-            load: LoadSection { stages, ..LoadSection::default() },
+            load: LoadSection { stages, flows, ..LoadSection::default() },
             mix,
             chaos: has_chaos.then(|| self.chaos.lines().map(ToString::to_string).collect()),
             thresholds: self.thresholds.lines().map(ToString::to_string).collect(),

@@ -26,7 +26,7 @@ pub const OPEN_MODEL: &str = "open";
 pub const NO_CHOICE: &str = "none";
 
 /// The fields in the form's order. For the weights of operations, see [`mix_weight_field`].
-static FIELDS: [PlanField; 30] = [
+static FIELDS: [PlanField; 31] = [
     PlanField::new("load.entities", "Clients", Integer)
         .in_section(SECTION_LOAD)
         .with_default("50")
@@ -121,6 +121,14 @@ static FIELDS: [PlanField; 30] = [
         .with_range(0.0, 1e9)
         .with_description(
             "The load ends after exactly this many requests, unless the duration ends first. 0 \
+             is no limit.",
+        ),
+    PlanField::new("load.passes", "Passes", Integer)
+        .in_section(SECTION_LOAD_MODEL)
+        .with_default("0")
+        .with_range(0.0, 1e9)
+        .with_description(
+            "The load ends after exactly this many whole passes, unless the duration ends first. 0 \
              is no limit.",
         ),
     PlanField::new("load.timeout_ms", "Timeout", Number)
@@ -540,6 +548,7 @@ pub fn field_label(field: &str) -> String {
         ["cluster", "trusted_origins"] => "Trusted origins".into(),
         ["cluster", "trusted_origins", i, ..] => format!("Trusted origin {}", number(i)),
         ["data", name, rest @ ..] if !rest.is_empty() => format!("Data {name}, {}", rest.join(".")),
+        ["load", "flows", flow, ..] => format!("Load of {flow}"),
         ["mix", op] => format!("Weight of {op}"),
         ["mix"] => "Operation weights".into(),
         ["thresholds", i] => format!("Threshold {}", number(i)),

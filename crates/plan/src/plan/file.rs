@@ -7,7 +7,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
 use super::read_routing::ReadRouting;
 use super::sim::SimCluster;
-use crate::protocol::file::ProtocolFile;
+use crate::protocol::file::{FailureAction, FlowStepSpec, ProtocolFile};
 use crate::protocol::{ForwardedRead, LEADERLESS_PROTOCOLS, SIMULATED_PROTOCOL};
 
 /// The current version of the plan file format. Each version has only added fields.
@@ -122,6 +122,14 @@ impl PlanFile {
             .filter(|(name, _)| is_in_mix(name));
         let steps = flows.flat_map(|(_, steps)| steps).filter(|step| step.operation() == operation);
         !is_in_mix(operation) && steps.count() == 1
+    }
+
+    /// Whether a step of this flow has `on_failure: continue`.
+    pub fn continues_after_failure(&self, flow: &str) -> bool {
+        let steps = self.cluster.custom.iter().filter_map(|it| it.flows.get(flow)).flatten();
+        steps
+            .filter_map(FlowStepSpec::options)
+            .any(|it| it.on_failure == Some(FailureAction::Continue))
     }
 
     /// Whether it asks for a cleanup or has a teardown, whose result is then a check.
@@ -281,9 +289,34 @@ pub struct LoadSection {
     /// 0 for no limit.
     #[serde(skip_serializing_if = "is_zero")]
     pub requests: u32,
+    /// 0 for no limit.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub passes: u32,
     pub timeout_ms: f64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub stages: Vec<StageEntry>,
+    /// By name, the flows that have a constant load of their own, in addition to the shared one.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub flows: BTreeMap<String, FlowLoadEntry>,
+}
+
+/// An entry of `load.flows`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, default)]
+pub struct FlowLoadEntry {
+    /// With a rate, the clients take the passes in turn.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub clients: Option<u32>,
+    /// Passes per second.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rate_per_s: Option<f64>,
+}
+
+impl FlowLoadEntry {
+    pub fn client_count(&self) -> u32 {
+        self.clients.unwrap_or_else(|| numeric_field_default("load.entities") as u32)
+    }
 }
 
 /// An entry of `load.stages`.
@@ -323,6 +356,16 @@ impl LoadSection {
     pub fn is_open(&self) -> bool {
         self.model == OPEN_MODEL
     }
+
+    /// Those of the shared load and those of flows.
+    pub fn total_clients(&self) -> u32 {
+        self.flows.values().map(FlowLoadEntry::client_count).fold(self.clients, u32::saturating_add)
+    }
+
+    /// Whether it ends after a number of requests or passes, so that its duration is only a limit.
+    pub fn has_count_limit(&self) -> bool {
+        self.requests > 0 || self.passes > 0
+    }
 }
 
 impl Default for LoadSection {
@@ -339,8 +382,10 @@ impl Default for LoadSection {
             warmup_s: numeric_field_default("load.warmup_s"),
             duration_s: numeric_field_default("load.duration_s"),
             requests: 0,
+            passes: 0,
             timeout_ms: numeric_field_default("load.timeout_ms"),
             stages: Vec::new(),
+            flows: BTreeMap::new(),
         }
     }
 }

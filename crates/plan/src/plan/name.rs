@@ -3,7 +3,7 @@
 use super::presets::PRESET_PLAN_NAME;
 use super::read_routing::ReadRouting;
 use super::serialization::to_plan_file;
-use super::{LoadModel, LoadStage, Plan, SIM_PRESETS, SimCluster, preset_sim_cluster};
+use super::{LoadStage, Plan, SIM_PRESETS, SimCluster, preset_sim_cluster};
 use crate::protocol::ForwardedRead;
 use crate::protocol::HttpMethod;
 use crate::url_parts::has_scheme;
@@ -41,11 +41,12 @@ pub struct GeneratedNameParts {
 impl GeneratedNameParts {
     pub fn from_plan(plan: &Plan) -> GeneratedNameParts {
         let load = &plan.load;
-        let level = match load.model {
-            LoadModel::Closed { .. } => load.clients.to_string(),
-            LoadModel::Open { rate_per_s, .. } => rate_per_s.to_string(),
+        let open = load.model.is_open();
+        let level = match open {
+            false => load.total_clients().to_string(),
+            // A sum of decimal fractions has rounding errors.
+            true => ((load.total_rate_per_s() * 1e6).round() / 1e6).to_string(),
         };
-        let open = matches!(load.model, LoadModel::Open { .. });
         GeneratedNameParts {
             scenario: plan.cluster.sim.as_ref().map(sim_scenario_name),
             load_label: format_load_label(open, &level, &load.stages),
@@ -249,8 +250,10 @@ mod tests {
             plan.clone().with_generated_name_if_unnamed().name,
             "1 client, not sticky, 1 node"
         );
-        plan.load.model =
-            LoadModel::Open { rate_per_s: 200.0, arrivals: ArrivalDistribution::Poisson };
+        plan.load.model = crate::plan::LoadModel::Open {
+            rate_per_s: 200.0,
+            arrivals: ArrivalDistribution::Poisson,
+        };
         plan.name = " ".into();
         assert_eq!(plan.clone().with_generated_name_if_unnamed().name, "200/s, not sticky, 1 node");
         plan.load.stages = stages::parse_stages("0→50 in 5s, 350 for 10s, 350→0 in 5s").unwrap();

@@ -180,11 +180,12 @@ fn base_plan(preset: PlanPreset, cluster: ClusterConfig) -> Plan {
             clients: 50,
             warmup: Micros::from_secs(preset.warmup_s),
             duration: Micros::from_secs(preset.duration_s),
-            requests: None,
+            limit: None,
             timeout: Micros(10_000_000),
             queue_max: super::DEFAULT_QUEUE_CAPACITY,
             failover: true,
             stages: Vec::new(),
+            flows: BTreeMap::new(),
         },
         mix: FWIT_T_OPERATIONS.iter().map(|op| ((*op).to_string(), 1)).collect(),
         keys: KeyValueConfig {

@@ -8,8 +8,8 @@ use super::fields::{CLOSED_MODEL, OPEN_MODEL};
 use super::file::plan_format_name;
 use super::spellings::WrittenFile;
 use super::{
-    ArrivalDistribution, BaseUrl, ClusterConfig, DEFAULT_QUEUE_CAPACITY, LoadConfig, LoadModel,
-    LoadStage, NodeConfig, Plan, StageRamp, ValidationProblem, validate_plan,
+    ArrivalDistribution, BaseUrl, ClusterConfig, CountUnit, DEFAULT_QUEUE_CAPACITY, LoadConfig,
+    LoadModel, LoadStage, NodeConfig, Plan, StageRamp, ValidationProblem, validate_plan,
 };
 use crate::protocol::CUSTOM_PROTOCOL;
 
@@ -121,7 +121,11 @@ fn to_node_entry(node: &NodeConfig) -> NodeEntry {
 
 /// The fields of the other load model are left out.
 fn to_load_section(load: &LoadConfig) -> LoadSection {
-    let is_open = matches!(load.model, LoadModel::Open { .. });
+    // A capacity search leaves the clients of flows as they are. Its file must be a valid plan.
+    let closed_flow = load.flows.values().map(|flow| flow.model).find(|model| !model.is_open());
+    let model = closed_flow.unwrap_or(load.model);
+    let is_open = model.is_open();
+    let count_of = |unit| load.limit.filter(|it| it.unit == unit).map_or(0, |it| it.count);
     let mut section = LoadSection {
         model: if is_open { OPEN_MODEL } else { CLOSED_MODEL }.into(),
         clients: load.clients,
@@ -133,11 +137,13 @@ fn to_load_section(load: &LoadConfig) -> LoadSection {
         failover: Some(load.failover),
         warmup_s: load.warmup.as_secs(),
         duration_s: load.duration.as_secs(),
-        requests: load.requests.unwrap_or(0),
+        requests: count_of(CountUnit::Requests),
+        passes: count_of(CountUnit::Passes),
+        flows: load.flows.iter().map(|(name, flow)| (name.clone(), flow.to_entry())).collect(),
         timeout_ms: load.timeout.as_millis(),
         stages: load.stages.iter().map(|stage| StageEntry::from_stage(stage, is_open)).collect(),
     };
-    match load.model {
+    match model {
         LoadModel::Closed { think, jitter } => {
             section.think_ms = Some(think.as_millis());
             section.think_jitter_ms = Some(jitter.as_millis());

@@ -13,11 +13,12 @@ use crate::secret::redact_setting;
 /// The one short name that is the opposite of its field.
 const STICKY: &str = "sticky";
 
-const SHORT_NAMES: [&str; 10] = [
+const SHORT_NAMES: [&str; 11] = [
     "clients",
     "rate",
     "duration",
     "requests",
+    "passes",
     "warmup",
     "think",
     "timeout",
@@ -82,6 +83,10 @@ impl Setting {
         saved_path(&self.name) == saved_path(short_name)
     }
 
+    fn is_count_limit(&self) -> bool {
+        self.is_for("requests") || self.is_for("passes")
+    }
+
     fn parse_value(&self) -> Result<Value, String> {
         let text = self.value.as_str();
         match find_plan_field(&saved_path(&self.name)).filter(|_| !text.starts_with('[')) {
@@ -125,12 +130,17 @@ impl Setting {
         path: &str,
         value: &Value,
     ) -> Result<(), String> {
-        if path == "load.rate_per_s" {
+        let has_rates = path == "load.stages" && value.pointer("/0/rate_per_s").is_some();
+        if path == "load.rate_per_s" || has_rates {
             load.retain(|field, _| !field.starts_with("think"));
+            load.insert("model".into(), OPEN_MODEL.into());
         }
 
-        let removes_request_limit = path == "load.requests" && *value == 0;
-        if !removes_request_limit {
+        let is_limit = self.is_count_limit();
+        if is_limit && *value != 0 {
+            load.retain(|field, _| field != "requests" && field != "passes");
+        }
+        if !is_limit || *value != 0 {
             let shorthand = if self.name == "think" { "think" } else { path };
             for (field, implied) in implied_load_fields(shorthand) {
                 load.insert(field.into(), implied);
@@ -183,9 +193,9 @@ pub fn complete_plan(json: &str, settings: &[Setting]) -> Option<Plan> {
 
 fn change_and_validate(file: &PlanFile, settings: &[Setting]) -> Result<Plan, String> {
     let mut file = serde_json::to_value(file).map_err(|error| error.to_string())?;
-    // A number of requests resets the duration, which another setting may give.
+    // A number of requests or passes resets the duration, which another setting may give.
     let (first, others): (Vec<_>, Vec<_>) =
-        settings.iter().partition(|setting| setting.is_for("requests"));
+        settings.iter().partition(|setting| setting.is_count_limit());
     first.into_iter().chain(others).try_for_each(|setting| setting.apply_to(&mut file))?;
     let describe = |problem: ValidationProblem| {
         ValidationProblem { field: written_path(&problem.field), ..problem }.to_string()

@@ -1,20 +1,25 @@
-//! The short form of a plan: a `url` and its `steps`. It is only a spelling of a plan with one flow.
+//! The short form of a plan: a `url`, and its `steps` or `flows`. It is only a spelling of the long one.
 
+mod flow;
 mod step;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+use self::flow::ShortFlow;
 use self::step::{SetupStep, ShortStep};
-use super::file::LoadSection;
+use super::file::{LoadSection, PlanFile};
 use super::problem::ValidationProblem;
 use crate::protocol::edit::{FLOW_NAME, unique_operation_name};
-use crate::protocol::file::{AuthSpec, FlowStepSpec, LoginSpec, ProtocolFile};
+use crate::protocol::file::{AuthSpec, FlowStepSpec, LoginSpec, ProtocolFile, StepSpec};
 use crate::protocol::{CUSTOM_PROTOCOL, MAX_FLOW_STEPS, MAX_OPERATIONS};
 
 const PROTOCOL_PATH: &str = "cluster.custom";
+
+/// Paths in the expanded plan, and where the user has written those fields. Outer ones first.
+type FieldSources = Vec<(String, String)>;
 
 /// The fields that take the place of `cluster`.
 #[derive(Serialize, Deserialize)]
@@ -22,6 +27,9 @@ const PROTOCOL_PATH: &str = "cluster.custom";
 pub(super) struct ShortForm {
     /// The base URL of the server, or a list with one for each node.
     url: Value,
+    /// Headers of every request to it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    headers: BTreeMap<String, Value>,
     /// If true, each client keeps the cookies of its login or setup, which needs the native engine.
     /// If false, no cookies are kept. By default, each native pass keeps its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -34,24 +42,86 @@ pub(super) struct ShortForm {
     /// Requests that each client sends once before the load.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     client_setup: Vec<SetupStep>,
-    /// The requests of the flow `main`, in order.
-    steps: Vec<ShortStep>,
+    /// The requests of the only flow, `main`, in order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    steps: Option<Vec<ShortStep>>,
+    /// Several flows, by their names.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    flows: BTreeMap<String, ShortFlow>,
+    /// The names of the flows as the text orders them. Generated names of steps follow that order.
+    #[serde(skip)]
+    flow_order: Vec<String>,
 }
 
-pub(super) struct Expansion {
-    pub cluster: Value,
-    /// Paths in the expanded plan, and where the user has written those fields. Outer ones first.
-    pub sources: Vec<(String, String)>,
+/// The steps of one flow.
+struct WrittenSteps<'a> {
+    flow: &'a str,
+    /// Where the user has written them.
+    path: String,
+    steps: &'a [ShortStep],
 }
 
 impl ShortForm {
-    pub const FIELDS: [&str; 6] = ["url", "cookies", "auth", "login", "client_setup", "steps"];
+    pub const FIELDS: [&'static str; 8] =
+        ["url", "headers", "cookies", "auth", "login", "client_setup", "steps", "flows"];
 
-    pub fn expand(&self) -> Result<Expansion, ValidationProblem> {
+    /// The field that makes a plan one in the short form.
+    pub fn main_field(plan: &Value) -> Option<&'static str> {
+        ["steps", "flows"].into_iter().find(|name| plan.get(name).is_some())
+    }
+
+    /// Returns the plan, unless it mixes the forms or lacks its server.
+    pub fn check_layout(plan: &Value) -> Result<&Value, ValidationProblem> {
+        let has = |name: &str| plan.get(name).is_some();
+        let problem = if has("cluster") {
+            "can't stand beside “cluster”: write “url” instead of it, or a flow in its protocol"
+        } else if !has("url") {
+            "need a server: add a line such as “url: http://localhost:3000”"
+        } else if has("steps") && has("flows") {
+            "can't stand beside “flows”: move them into a flow"
+        } else {
+            return Ok(plan);
+        };
+        Err(ValidationProblem::new(ShortForm::main_field(plan).unwrap_or_default(), problem))
+    }
+
+    /// Replaces its fields in the `plan` that it was read from by those of the long form.
+    pub fn expand(mut self, plan: &mut Value) -> Result<FieldSources, ValidationProblem> {
+        self.flow_order =
+            plan["flows"].as_object().into_iter().flat_map(Map::keys).cloned().collect();
         let protocol = self.to_protocol()?;
+        let mut sources = self.list_sources(&protocol);
+        let Value::Object(fields) = plan else { return Ok(sources) };
+        let urls = self.url.as_array().map_or(std::slice::from_ref(&self.url), Vec::as_slice);
+        fields.retain(|name, _| !ShortForm::FIELDS.contains(&name.as_str()));
+        let cluster = json!({ "dialect": CUSTOM_PROTOCOL, "nodes": urls, "custom": protocol });
+        fields.insert("cluster".into(), cluster);
+        fields.entry("load").or_insert(json!({}));
+        sources.extend(flow::expand_loads(&self.flows, fields)?);
+        Ok(sources)
+    }
+
+    fn written_steps(&self) -> Vec<WrittenSteps<'_>> {
+        if let Some(steps) = &self.steps {
+            return vec![WrittenSteps { flow: FLOW_NAME, path: "steps".into(), steps }];
+        }
+        let mut flows = Vec::from_iter(&self.flows);
+        flows.sort_by_cached_key(|(name, _)| self.flow_order.iter().position(|it| it == *name));
+        let written = flows.into_iter().map(|(flow, ShortFlow { steps, .. })| WrittenSteps {
+            flow,
+            path: format!("flows.{flow}.steps"),
+            steps,
+        });
+        written.collect()
+    }
+
+    fn steps_field(&self) -> &'static str {
+        if self.steps.is_some() { "steps" } else { "flows" }
+    }
+
+    fn list_sources(&self, protocol: &ProtocolFile) -> FieldSources {
         let mut sources =
             vec![("cluster".to_owned(), "url".to_owned()), ("cluster.nodes".into(), "url".into())];
-        let urls = self.url.as_array().map_or(std::slice::from_ref(&self.url), Vec::as_slice);
         if !self.url.is_array() {
             sources.extend(
                 ["cluster.nodes.0", "cluster.nodes.0.url"].map(|path| (path.into(), "url".into())),
@@ -61,34 +131,50 @@ impl ShortForm {
             sources.push((format!("{PROTOCOL_PATH}.{saved}"), written.into()));
         };
         ShortForm::FIELDS.iter().for_each(|field| add(field, field));
-        add("operations", "steps");
-        add(&format!("flows.{FLOW_NAME}"), "steps");
-        for (op, spec) in protocol.operations.iter().enumerate() {
-            let first_use = protocol.flows[FLOW_NAME]
-                .iter()
-                .position(|step| step.operation() == spec.name)
-                .unwrap_or_default();
-            for (saved, written) in self.steps[first_use].field_sources() {
-                add(&format!("operations.{op}{saved}"), &format!("steps.{first_use}{written}"));
+        add("operations", self.steps_field());
+        if self.steps.is_some() {
+            add(&format!("flows.{FLOW_NAME}"), "steps");
+        }
+        for (index, step) in protocol.client_setup.iter().enumerate() {
+            let Some(flow) = &step.flow else { continue };
+            let own = index - protocol.client_setup_range(Some(flow)).start;
+            add(&format!("client_setup.{index}"), &format!("flows.{flow}.client_setup.{own}"));
+        }
+        let mut located = BTreeSet::new();
+        for WrittenSteps { flow, path, steps } in self.written_steps() {
+            for (index, (step, spec)) in steps.iter().zip(&protocol.flows[flow]).enumerate() {
+                add(&format!("flows.{flow}.{index}"), &format!("{path}.{index}"));
+                let op = protocol.operations.iter().position(|it| it.name == spec.operation());
+                let Some(op) = op.filter(|op| located.insert(*op)) else { continue };
+                for (saved, written) in step.field_sources() {
+                    add(&format!("operations.{op}{saved}"), &format!("{path}.{index}{written}"));
+                }
             }
         }
-        Ok(Expansion {
-            cluster: json!({ "dialect": CUSTOM_PROTOCOL, "nodes": urls, "custom": protocol }),
-            sources,
-        })
+        sources
+    }
+
+    fn check_step_counts(&self) -> Result<(), ValidationProblem> {
+        let flows = self.written_steps();
+        let steps = || flows.iter().flat_map(|flow| flow.steps);
+        let names = BTreeSet::from_iter(steps().flat_map(|step| &step.name));
+        let different = names.len() + steps().filter(|step| step.name.is_none()).count();
+        let path = match flows.iter().find(|it| !(1..=MAX_FLOW_STEPS).contains(&it.steps.len())) {
+            Some(flow) => &flow.path,
+            None if !(1..=MAX_OPERATIONS).contains(&different) => self.steps_field(),
+            None => return Ok(()),
+        };
+        let message = format!(
+            "needs 1 to {MAX_OPERATIONS} steps, such as “- get: /”. Steps that repeat a name count \
+             once, up to {MAX_FLOW_STEPS} in a flow"
+        );
+        Err(ValidationProblem::new(path, message))
     }
 
     fn to_protocol(&self) -> Result<ProtocolFile, ValidationProblem> {
-        let names = BTreeSet::from_iter(self.steps.iter().flat_map(|step| &step.name));
-        let different = names.len() + self.steps.iter().filter(|step| step.name.is_none()).count();
-        if !(1..=MAX_OPERATIONS).contains(&different) || self.steps.len() > MAX_FLOW_STEPS {
-            let message = format!(
-                "needs 1 to {MAX_OPERATIONS} steps, such as “- get: /”. Steps that repeat a name \
-                 count once, up to {MAX_FLOW_STEPS} in all"
-            );
-            return Err(ValidationProblem::new("steps", message));
-        }
+        self.check_step_counts()?;
         let mut file = ProtocolFile {
+            headers: step::to_texts(&self.headers),
             auth: Some(self.auth.clone().unwrap_or_else(AuthSpec::bearer)),
             login: self.login.clone(),
             cookies: self.cookies,
@@ -96,68 +182,75 @@ impl ShortForm {
             no_status_requests: true,
             ..ProtocolFile::new("HTTP", Vec::new())
         };
-        let mut taken = BTreeSet::from_iter(self.steps.iter().filter_map(|step| step.name.clone()));
-        taken.insert(FLOW_NAME.into());
-        let mut flow = Vec::new();
-        for (index, step) in self.steps.iter().enumerate() {
-            let problem = |message| ValidationProblem::new(format!("steps.{index}"), message);
-            let mut operation = step.to_operation().map_err(problem)?;
-            operation.name = step
-                .name
-                .clone()
-                .unwrap_or_else(|| unique_operation_name("", &operation.request, &mut taken));
-            flow.push(FlowStepSpec::from(step.to_options(&operation.name)));
-            match file.find_operation(&operation.name) {
-                _ if operation.name == FLOW_NAME => {
-                    return Err(problem(format!(
-                        "“{FLOW_NAME}” is the name of the whole flow: choose another"
-                    )));
-                }
-                None => file.operations.push(operation),
-                Some(earlier) if *earlier == operation => {}
-                Some(_) => {
-                    return Err(problem(format!(
-                        "a different step is called “{}” too: rename one",
-                        operation.name
-                    )));
+        for (name, flow) in &self.flows {
+            file.client_setup.extend(flow.to_client_setup(name)?);
+        }
+        let flows = self.written_steps();
+        let flow_names = BTreeSet::from_iter(flows.iter().map(|it| it.flow.to_owned()));
+        let mut taken = flow_names.clone();
+        taken.extend(flows.iter().flat_map(|it| it.steps).filter_map(|step| step.name.clone()));
+        for WrittenSteps { flow, path, steps } in flows {
+            let mut specs = Vec::new();
+            for (index, step) in steps.iter().enumerate() {
+                let problem = |message| ValidationProblem::new(format!("{path}.{index}"), message);
+                let mut operation = step.to_operation().map_err(problem)?;
+                let generate = || unique_operation_name("", &operation.request, &mut taken);
+                let name = step.name.clone().unwrap_or_else(generate);
+                operation.name.clone_from(&name);
+                specs.push(FlowStepSpec::from(step.to_options(&name)));
+                match file.find_operation(&name) {
+                    _ if flow_names.contains(&name) => {
+                        return Err(problem(format!(
+                            "“{name}” is the name of a whole flow: choose another"
+                        )));
+                    }
+                    None => file.operations.push(operation),
+                    Some(earlier) if *earlier == operation => {}
+                    Some(_) => {
+                        return Err(problem(format!(
+                            "a different step is called “{name}” too: rename one"
+                        )));
+                    }
                 }
             }
+            file.flows.insert(flow.into(), specs);
         }
-        file.flows.insert(FLOW_NAME.into(), flow);
         Ok(file)
     }
 
     /// `None` unless it sends the same requests as the protocol, and judges them alike.
     pub fn from_protocol(url: Value, protocol: &ProtocolFile) -> Option<ShortForm> {
         let mut file = protocol.clone();
-        crate::protocol::copy_shared_headers_to_login(&mut file);
-        let shared = std::mem::take(&mut file.headers);
-        let setup = file.client_setup.iter_mut().map(|step| &mut step.request);
-        let operations = file.operations.iter_mut().map(|spec| &mut spec.request);
-        for request in operations.chain(setup) {
-            request.headers = shared.clone().into_iter().chain(request.headers.clone()).collect();
-        }
         file.operations.iter_mut().for_each(|spec| step::move_type_to_headers(&mut spec.request));
+        file.client_setup.sort_by(|a, b| a.flow.cmp(&b.flow));
+        let all_steps = Vec::from_iter(file.flows.values().flatten());
+        file.operations.sort_by_cached_key(|spec| {
+            all_steps.iter().position(|step| step.operation() == spec.name)
+        });
 
-        let flow = file.flows.get(FLOW_NAME)?;
-        file.operations
-            .sort_by_cached_key(|spec| flow.iter().position(|step| step.operation() == spec.name));
-        let steps = flow.iter().map(|step| {
-            let is_repeated =
-                flow.iter().filter(|other| other.operation() == step.operation()).count() > 1;
-            Some(ShortStep::new(
-                file.find_operation(step.operation())?,
-                step.to_options(),
-                is_repeated,
-            ))
+        let to_step = |step: &FlowStepSpec| {
+            let uses = all_steps.iter().filter(|other| other.operation() == step.operation());
+            let operation = file.find_operation(step.operation())?;
+            Some(ShortStep::new(operation, step.to_options(), uses.count() > 1))
+        };
+        let to_setup = |steps: &[StepSpec]| {
+            Vec::from_iter(steps.iter().map(|it| SetupStep(StepSpec { flow: None, ..it.clone() })))
+        };
+        let flows = file.flows.iter().map(|(name, steps)| {
+            let setup = file.has_own_client_setup(name).then(|| file.client_setup_of(Some(name)));
+            let steps = steps.iter().map(to_step).collect::<Option<_>>()?;
+            Some((name.clone(), ShortFlow::new(setup.map(to_setup), steps)))
         });
         let short = ShortForm {
             url,
+            headers: step::to_values(file.headers.clone()),
             cookies: file.cookies,
             auth: file.auth.clone().filter(|auth| *auth != AuthSpec::bearer()),
             login: file.login.clone(),
-            client_setup: file.client_setup.iter().cloned().map(SetupStep).collect(),
-            steps: steps.collect::<Option<_>>()?,
+            client_setup: to_setup(file.client_setup_of(None)),
+            steps: None,
+            flows: flows.collect::<Option<_>>()?,
+            flow_order: Vec::new(),
         };
         let expanded = short.to_protocol().ok()?;
         // In the short form, an operation exists only as long as its step does.
@@ -165,6 +258,16 @@ impl ShortForm {
         let ProtocolFile { title, version, auth, no_status_requests, .. } = expanded.clone();
         (expanded == ProtocolFile { title, version, auth, no_status_requests, ..file })
             .then_some(short)
+    }
+
+    /// Moves the weights and loads of its flows from the rest of the plan into them. A flow `main`
+    /// that then has nothing but steps needs no name.
+    pub fn take_loads_of_flows(&mut self, plan: &mut PlanFile) {
+        flow::take_loads(&mut self.flows, plan);
+        if self.flows.len() == 1 && self.flows.get(FLOW_NAME).is_some_and(ShortFlow::has_only_steps)
+        {
+            self.steps = self.flows.remove(FLOW_NAME).map(|flow| flow.steps);
+        }
     }
 }
 
@@ -231,7 +334,7 @@ mod tests {
             let response =
                 ProtocolResponse { status: 200, bytes: 9, text: Some(&text), headers: &[] };
             assert_eq!(
-                expectation.unwrap().check(200, &response).is_ok(),
+                expectation.unwrap().check(200, &response, None).is_ok(),
                 is_met,
                 "{expected} {found}"
             );
@@ -272,7 +375,27 @@ mod tests {
             ("  - {post: /, json: [], form: {}}", "steps.1 (line 4): has “json” and “form”"),
             ("load: {clients: 0}", "load.clients (line 4)"),
             ("cookie: true", "cookie (line 4): is not a field: write “cookies”"),
-            ("    expect: {contains: '${a}'}", "steps.0.expect (line 4): takes only fixed values"),
+            ("    expect: {contains: '${a}'}", "steps.0.expect (line 4): “a” is not known"),
+            (
+                "    expect: [{status: 200}, {is: '${uuid}'}]",
+                "steps.0.expect.1 (line 4): takes placeholders only for",
+            ),
+            (
+                "    expect: {pointer: '/${run}', is: 1}",
+                "steps.0.expect (line 4): takes placeholders only in",
+            ),
+            ("    retry: {for: 5s}", "steps.0.retry (line 4): needs an “expect”"),
+            ("    retry: {every: 5s}", "steps.0.retry (line 4): missing field “for”"),
+            (
+                "    retry: {for: 5}\n    expect: {status: 200}",
+                "steps.0.retry (line 4): “for” needs",
+            ),
+            ("  - {post: /, retry: {for: 5s}}", "steps.1.retry (line 4): is only for reads"),
+            ("    on_failure: go", "steps.0.on_failure (line 4): unknown value"),
+            ("  - get: ${file}", "steps.1.get (line 4): “file” is not known"),
+            ("flows: {}", "steps (line 2): can't stand beside “flows”"),
+            ("load: {iterations: 5}", "load.iterations (line 4): is not a field: write “passes”"),
+            ("load: {passes: 5, requests: 5}", "load.passes (line 4): can't be used with"),
         ] {
             let error = read(steps).unwrap_err();
             assert!(error.starts_with(start), "{error}");

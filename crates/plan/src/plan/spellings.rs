@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::duration::{parse_duration_to_millis, parse_duration_to_seconds, parse_rate_per_second};
 use super::fields::{OPEN_MODEL, PlanFieldKind, field_range, scalar_fields};
 use super::problem::ValidationProblem;
-use super::short_form::{Expansion, ShortForm, add_load_defaults};
+use super::short_form::{ShortForm, add_load_defaults};
 use crate::json::{self, JsonError};
 
 /// How a value is converted for the saved field.
@@ -27,7 +27,7 @@ pub(super) enum Conversion {
 /// Another name for a field.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Spelling {
-    /// The path of the object that has the field. `*` is any item of a list.
+    /// The path of the object that has the field. `*` is any item of a list or a map.
     pub object: &'static str,
     /// The name that people write.
     pub written: &'static str,
@@ -45,7 +45,7 @@ const fn define_spelling(
     Spelling { object, written, saved, conversion }
 }
 
-pub(super) const PLAN_SPELLINGS: [Spelling; 13] = [
+pub(super) const PLAN_SPELLINGS: [Spelling; 14] = [
     define_spelling("", "sticky", "disable_leader_stickiness", Conversion::Negation),
     define_spelling("cluster", "protocol", "dialect", Conversion::None),
     define_spelling("cluster.nodes.*", "extra_addresses", "lanes", Conversion::None),
@@ -56,6 +56,7 @@ pub(super) const PLAN_SPELLINGS: [Spelling; 13] = [
     define_spelling("load", "timeout", "timeout_ms", Conversion::Milliseconds),
     define_spelling("load", "think", "think_ms", Conversion::Milliseconds),
     define_spelling("load", "think_jitter", "think_jitter_ms", Conversion::Milliseconds),
+    define_spelling("load.flows.*", "rate", "rate_per_s", Conversion::Rate),
     define_spelling("load.stages.*", "clients", "entities", Conversion::None),
     define_spelling("load.stages.*", "rate", "rate_per_s", Conversion::Rate),
     define_spelling("load.stages.*", "duration", "duration_s", Conversion::Seconds),
@@ -100,6 +101,14 @@ impl Conversion {
 /// `clients`.
 fn find_spelling(path: &str) -> Option<(String, Conversion)> {
     let (parent, name) = path.rsplit_once('.').unwrap_or(("", path));
+    if let Some(flow) = parent.trim_start_matches("load.").strip_prefix("flows.") {
+        return Some(match name {
+            "weight" => (format!("mix.{flow}"), Conversion::None),
+            "rate" => (format!("load.flows.{flow}.rate_per_s"), Conversion::Rate),
+            _ => (format!("load.flows.{flow}.{name}"), Conversion::None),
+        })
+        .filter(|(saved, _)| saved != path);
+    }
     let is_index = |step: &str| step.parse::<usize>().is_ok();
     let pattern =
         Vec::from_iter(parent.split('.').map(|step| if is_index(step) { "*" } else { step }))
@@ -118,6 +127,7 @@ fn find_spelling(path: &str) -> Option<(String, Conversion)> {
     let saved = match path {
         "nodes" => "cluster.nodes",
         "requests" => "load.requests",
+        "passes" => "load.passes",
         "value_bytes" => "keys.value_bytes",
         _ => return None,
     };
@@ -152,7 +162,7 @@ fn join_path(parent: &str, name: &str) -> String {
     }
 }
 
-/// Visits the objects at a path, in which `*` is any item of a list.
+/// Visits the objects at a path, in which `*` is any item of a list or a map.
 pub(super) fn for_each_object(
     value: &mut Value,
     path: &str,
@@ -165,6 +175,11 @@ pub(super) fn for_each_object(
         ("*", Value::Array(items)) => {
             for (index, item) in items.iter_mut().enumerate() {
                 for_each_object(item, &join_path(path, &index.to_string()), rest, visit);
+            }
+        }
+        ("*", Value::Object(items)) => {
+            for (name, item) in items {
+                for_each_object(item, &join_path(path, name), rest, visit);
             }
         }
         (_, Value::Object(object)) => {
@@ -181,7 +196,7 @@ pub(super) fn for_each_object(
 pub(super) fn implied_load_fields(shorthand: &str) -> Vec<(&'static str, Value)> {
     match shorthand {
         "load.rate_per_s" => vec![("model", OPEN_MODEL.into())],
-        "load.requests" => {
+        "load.requests" | "load.passes" => {
             let max_duration_s = field_range("load.duration_s").max;
             vec![("warmup_s", 0.into()), ("duration_s", max_duration_s.into())]
         }
@@ -290,19 +305,15 @@ impl<'t> WrittenFile<'t> {
 
     fn normalize_plan(&mut self, plan: &mut Value, prefix: &str) {
         self.remove_schema(plan);
-        self.is_short = plan.get("steps").is_some();
+        self.is_short = ShortForm::main_field(plan).is_some();
         if self.is_short
             && let Err(mut problem) = self.expand_short_form(plan, prefix)
         {
             problem.field = join_path(prefix, &problem.field);
             return self.problems.push(problem);
         }
-        let stages = plan.pointer("/load/stages").and_then(Value::as_array);
-        let has_rate = stages
-            .into_iter()
-            .flatten()
-            .chain(plan.get("load"))
-            .any(|part| part.get("rate").is_some());
+        let stages = plan.pointer("/load/stages").and_then(Value::as_array).into_iter().flatten();
+        let has_rate = stages.chain(plan.get("load")).any(|part| part.get("rate").is_some());
         PLAN_SPELLINGS.iter().for_each(|spelling| self.respell(plan, prefix, spelling));
         for path in ["cluster.nodes", "thresholds", "chaos"] {
             if let Some(list) = plan.pointer_mut(&format!("/{}", path.replace('.', "/"))) {
@@ -312,12 +323,13 @@ impl<'t> WrittenFile<'t> {
         self.normalize_whole_numbers(plan);
 
         let Some(Value::Object(load)) = plan.get_mut("load") else { return };
-        let has_requests = load.get("requests").is_some_and(|requests| requests != 0);
         if has_rate {
             self.add_implied_fields(load, "load.rate_per_s");
         }
-        if has_requests {
-            self.add_implied_fields(load, "load.requests");
+        for limit in ["requests", "passes"] {
+            if load.get(limit).is_some_and(|count| count != 0) {
+                self.add_implied_fields(load, &format!("load.{limit}"));
+            }
         }
         let has_stages =
             load.get("stages").and_then(Value::as_array).is_some_and(|it| !it.is_empty());
@@ -334,37 +346,14 @@ impl<'t> WrittenFile<'t> {
         plan: &mut Value,
         prefix: &str,
     ) -> Result<(), ValidationProblem> {
-        if plan.get("cluster").is_some() {
-            return Err(ValidationProblem::new(
-                "steps",
-                "can't stand beside “cluster”: write “url” instead of it, or a flow in its protocol",
-            ));
-        }
-        if plan.get("url").is_none() {
-            return Err(ValidationProblem::new(
-                "steps",
-                "need a server: add a line such as “url: http://localhost:3000”",
-            ));
-        }
-        if plan.get("headers").is_some() {
-            return Err(ValidationProblem::new(
-                "headers",
-                "belong into a step. For all requests, use -H, or the long form",
-            ));
-        }
-        let short: ShortForm = json::from_value(plan).map_err(describe_json_error)?;
-        let Expansion { cluster, sources } = short.expand()?;
+        let short: ShortForm =
+            json::from_value(ShortForm::check_layout(plan)?).map_err(describe_json_error)?;
+        let sources = short.expand(plan)?.into_iter();
         self.renamed.extend(
             sources
-                .iter()
-                .map(|(saved, written)| (join_path(prefix, saved), join_path(prefix, written))),
+                .map(|(saved, written)| (join_path(prefix, &saved), join_path(prefix, &written))),
         );
         self.is_changed = true;
-        if let Value::Object(fields) = plan {
-            fields.retain(|name, _| !ShortForm::FIELDS.contains(&name.as_str()));
-            fields.insert("cluster".into(), cluster);
-            fields.entry("load").or_insert(json!({}));
-        }
         Ok(())
     }
 
@@ -459,10 +448,11 @@ impl<'t> WrittenFile<'t> {
 }
 
 /// Names that other tools use, and the paths of the fields that fwit has for them.
-const SYNONYMS: [(&[&str], &str); 6] = [
+const SYNONYMS: [(&[&str], &str); 7] = [
     (&["vus", "users", "concurrency", "connections", "threads", "workers"], "load.clients"),
     (&["rps", "qps", "arrival_rate", "arrivalRate"], "load.rate"),
-    (&["requests", "iterations"], "load.requests"),
+    (&["requests"], "load.requests"),
+    (&["passes", "iterations"], "load.passes"),
     (&["nodes", "url", "urls", "host", "hosts", "target", "targets", "endpoints"], "cluster.nodes"),
     (&["stages", "phases"], "load.stages"),
     (&["headers"], "cluster.custom.headers"),

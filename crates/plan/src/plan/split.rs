@@ -10,7 +10,7 @@ use std::ops::Range;
 
 pub use super::file::MAX_RATE_PER_PART;
 use super::problem::MAX_NAME_CHARS;
-use super::{ArrivalDistribution, LoadModel, LoadStage, Plan, RowOrder};
+use super::{ArrivalDistribution, CountLimit, CountUnit, LoadModel, LoadStage, Plan, RowOrder};
 use crate::protocol::{DataFileUse, ProtocolFeature};
 
 /// Seeds have at most this many bits, so that JavaScript represents them exactly.
@@ -125,9 +125,8 @@ pub fn validate_native_split(plan: &Plan, count: u32) -> Result<(), PlanSplitErr
 
 /// Checks that this number of browsers or processes can send the plan's highest rate.
 pub fn check_rate_per_part(plan: &Plan, count: u32) -> Result<(), PlanSplitError> {
-    let LoadModel::Open { rate_per_s, .. } = plan.load.model else { return Ok(()) };
     // The first part also gets the fraction, which does not count.
-    let needed = (rate_per_s.floor() / MAX_RATE_PER_PART).ceil() as u32;
+    let needed = (plan.load.total_rate_per_s().floor() / MAX_RATE_PER_PART).ceil() as u32;
     if needed > count { Err(PlanSplitError::RateTooHigh(needed)) } else { Ok(()) }
 }
 
@@ -142,13 +141,17 @@ fn require_enough_for_each(plan: &Plan, kind: PartKind, count: u32) -> Result<()
             (load.clients, Some(peak.unwrap_or(rate_per_s as u32)))
         }
     };
+    // The clients of a flow may be missing in some parts, but each part needs a load.
+    let is_shared = load.clients > 0;
+    let of_flows = load.flows.values().map(|flow| flow.clients);
     let resources = [
-        ("clients", Some(clients)),
-        ("requests per second", rate),
-        ("requests", load.requests),
+        ("clients", if is_shared { Some(clients) } else { of_flows.clone().max() }),
+        ("clients of a flow", of_flows.min().filter(|_| rate.is_some())),
+        ("requests per second", rate.filter(|_| is_shared)),
         ("keys", divided_key_space(plan, kind)),
     ];
-    for (resource, available) in resources {
+    let limit = load.limit.map(|limit| (limit.unit.plural(), Some(limit.count)));
+    for (resource, available) in resources.into_iter().chain(limit) {
         if let Some(available) = available.filter(|available| count > 1 && *available < count) {
             return Err(PlanSplitError::TooManyParts { kind, count, resource, available });
         }
@@ -161,7 +164,7 @@ fn divided_key_space(plan: &Plan, kind: PartKind) -> Option<u32> {
     let is_divided =
         plan.switches.verify || kind == PartKind::Native && plan.cluster.protocol.uses_key_space();
     // Each identity owns at least one key.
-    let owners = if plan.has_identity_per_client() { plan.load.clients } else { 0 };
+    let owners = if plan.has_identity_per_client() { plan.load.total_clients() } else { 0 };
     is_divided.then_some(plan.keys.space.max(owners))
 }
 
@@ -174,8 +177,11 @@ fn feature_needing_coordination(plan: &Plan) -> Option<&'static str> {
         Some("setup or teardown requests, which must be sent only once. Send them yourself")
     } else if plan.has_identity_per_client() {
         Some("a key, a login or a row for each client. Give all clients the same")
-    } else if plan.load.requests.is_some() {
-        Some("a number of requests. Give it a duration instead")
+    } else if let Some(limit) = plan.load.limit {
+        Some(match limit.unit {
+            CountUnit::Requests => "a number of requests. Give it a duration instead",
+            CountUnit::Passes => "a number of passes. Give it a duration instead",
+        })
     } else if plan.keys.preload {
         Some("preloaded keys, which must be written before any browser starts. Turn preloading off")
     } else if protocol.data_file_uses().iter().any(is_read_in_order) {
@@ -193,7 +199,9 @@ pub fn plan_for_part(plan: &Plan, kind: PartKind, share: PartIndex) -> Plan {
         plan.name.chars().take(MAX_NAME_CHARS - tail.chars().count()).chain(tail.chars()).collect();
     part.seed = (plan.seed ^ (u64::from(share.index) << PART_INDEX_SHIFT)) & ((1 << SEED_BITS) - 1);
     part.load.clients = share.share_of(plan.load.clients);
-    part.load.requests = plan.load.requests.map(|requests| share.share_of(requests));
+    part.load.limit =
+        plan.load.limit.map(|limit| CountLimit { count: share.share_of(limit.count), ..limit });
+    divide_flow_loads(&mut part, share);
     if let LoadModel::Open { rate_per_s, .. } = &mut part.load.model {
         *rate_per_s = share.share_of_level(*rate_per_s);
         part.load.queue_max = share.share_of(plan.load.queue_max).max(1);
@@ -219,6 +227,22 @@ pub fn plan_for_part(plan: &Plan, kind: PartKind, share: PartIndex) -> Plan {
     part
 }
 
+/// A flow often has less than one pass per second, so its rate is divided evenly. A part without
+/// a client for a flow does not send it.
+fn divide_flow_loads(part: &mut Plan, share: PartIndex) {
+    for (name, weight) in &mut part.mix {
+        let Some(flow) = part.load.flows.get_mut(name) else { continue };
+        flow.clients = share.share_of(flow.clients);
+        if let LoadModel::Open { rate_per_s, .. } = &mut flow.model {
+            *rate_per_s /= f64::from(share.count);
+        }
+        if flow.clients == 0 {
+            *weight = 0;
+            part.load.flows.remove(name);
+        }
+    }
+}
+
 // Divides numbers among the parts of a run, so that their sums are exact.
 
 /// One of several parts.
@@ -239,6 +263,12 @@ impl PartIndex {
     pub(crate) fn range_of(self, total: u32) -> Range<u32> {
         let start = total / self.count * self.index + self.index.min(total % self.count);
         start..start + self.share_of(total)
+    }
+
+    /// The numbers that its clients have among those of all parts.
+    pub fn clients_of(self, plan: &Plan) -> Range<u32> {
+        let ranges = plan.populations().map(|it| self.range_of(it.clients.len() as u32));
+        ranges.fold(0..0, |sum, range| sum.start + range.start..sum.end + range.end)
     }
 
     /// Its share of a level, in whole clients or arrivals per second. The first part also gets the

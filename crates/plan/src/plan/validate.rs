@@ -1,5 +1,6 @@
 //! Converts a plan file to a valid plan, or lists all problems.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use fwit_quantities::sample::Measure;
@@ -7,13 +8,15 @@ use fwit_quantities::units::Micros;
 
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
 use super::file::{ClusterSection, LoadSection, PlanFile};
+use super::flow_load::{check_setups_of_flows, refuse_unused_shared_load, validate_flow_loads};
 use super::nodes::{validate_nodes, validate_trusted_origins};
 use super::problem::{ProblemCollector, ValidationProblem, redact_problems};
 use super::read_routing::READ_FROM_FIELD;
 use super::threshold::{self, ThresholdMetric};
 use super::{
-    ArrivalDistribution, BaseUrl, ChaosRule, ClusterConfig, DEFAULT_QUEUE_CAPACITY, KeyValueConfig,
-    LoadConfig, LoadModel, NodeConfig, Plan, SimCluster, Threshold, chaos, stages,
+    ArrivalDistribution, BaseUrl, ChaosRule, ClusterConfig, CountLimit, CountUnit,
+    DEFAULT_QUEUE_CAPACITY, KeyValueConfig, LoadConfig, LoadModel, NodeConfig, Plan, SimCluster,
+    Threshold, chaos, stages,
 };
 use crate::protocol::{
     BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, ForwardedRead, MAX_RENDERED_MIB, Operation, OperationKind,
@@ -39,10 +42,11 @@ fn build_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     let is_simulated = file.is_simulated();
     let trusted_origins = validate_trusted_origins(&file.cluster, is_simulated, &mut problems);
 
-    let load = validate_load(&file.load, &mut problems);
+    let mut load = validate_load(file, protocol.as_deref(), &mut problems);
     let mix = validate_mix(file, protocol.as_deref(), &mut problems);
     validate_keys(&file.keys, &mut problems);
     if let Some(protocol) = &protocol {
+        load.flows = validate_flow_loads(&file.load, load.model, &mix, protocol, &mut problems);
         validate_workload(file, protocol, &mut problems);
     }
     validate_subscribers(file.subscribers, protocol.as_deref(), &nodes, &mut problems);
@@ -186,22 +190,26 @@ fn resolve_simulated_cluster(
 }
 
 /// Validates the section `load` of a plan file.
-fn validate_load(file: &LoadSection, problems: &mut ProblemCollector) -> LoadConfig {
-    problems.check_field_range("load.entities", f64::from(file.clients));
+fn validate_load(
+    plan: &PlanFile,
+    protocol: Option<&Protocol>,
+    problems: &mut ProblemCollector,
+) -> LoadConfig {
+    let file = &plan.load;
+    let is_shared = has_shared_load(plan, protocol);
+    if is_shared {
+        problems.check_field_range("load.entities", f64::from(file.clients));
+    } else if protocol.is_some() {
+        refuse_unused_shared_load(file, problems);
+    }
     problems.check_field_range("load.warmup_s", file.warmup_s);
     problems.check_field_range("load.duration_s", file.duration_s);
     problems.check_field_range("load.timeout_ms", file.timeout_ms);
     problems.check_field_range("load.queue_max", f64::from(file.queue_max.unwrap_or(1)));
-    problems.check_field_range("load.requests", f64::from(file.requests));
-    if file.requests > 0 && file.warmup_s > 0.0 {
-        problems.add(
-            "load.warmup_s",
-            "must be 0 with a number of requests, because all of them are measured",
-        );
-    }
+    let limit = validate_count_limit(file, problems);
 
     let model = match file.model.as_str() {
-        OPEN_MODEL => validate_open_model(file, problems),
+        OPEN_MODEL => validate_open_model(file, is_shared, problems),
         CLOSED_MODEL => validate_closed_model(file, problems),
         other => {
             problems.add("load.model", format!("“{other}” is not known; choose closed or open"));
@@ -213,11 +221,12 @@ fn validate_load(file: &LoadSection, problems: &mut ProblemCollector) -> LoadCon
         clients: file.clients,
         warmup: Micros::from_secs(file.warmup_s),
         duration: Micros::from_secs(file.duration_s),
-        requests: Some(file.requests).filter(|count| *count > 0),
+        limit,
         timeout: Micros::from_millis(file.timeout_ms),
         queue_max: file.queue_max.unwrap_or(DEFAULT_QUEUE_CAPACITY),
         failover: file.failover.unwrap_or(true),
         stages: stages::validate_stages(file, problems),
+        flows: BTreeMap::new(),
     };
     if !load.stages.is_empty() {
         apply_stages(&mut load);
@@ -225,7 +234,39 @@ fn validate_load(file: &LoadSection, problems: &mut ProblemCollector) -> LoadCon
     load
 }
 
-fn validate_open_model(file: &LoadSection, problems: &mut ProblemCollector) -> LoadModel {
+/// False if the mix has only flows with their own load. Without a protocol, it may have.
+fn has_shared_load(file: &PlanFile, protocol: Option<&Protocol>) -> bool {
+    let weights = protocol.map(|protocol| list_weights(file, protocol)).unwrap_or_default();
+    let is_shared =
+        |(name, weight): &(String, u32)| *weight > 0 && !file.load.flows.contains_key(name);
+    file.load.flows.is_empty() || weights.iter().any(is_shared)
+}
+
+fn validate_count_limit(file: &LoadSection, problems: &mut ProblemCollector) -> Option<CountLimit> {
+    problems.check_field_range("load.requests", f64::from(file.requests));
+    problems.check_field_range("load.passes", f64::from(file.passes));
+    let limit = match (file.requests, file.passes) {
+        (0, 0) => return None,
+        (count, 0) => CountLimit { count, unit: CountUnit::Requests },
+        (0, count) => CountLimit { count, unit: CountUnit::Passes },
+        _ => {
+            problems.add("load.passes", "can't be used with “requests”: choose one");
+            return None;
+        }
+    };
+    if file.warmup_s > 0.0 {
+        let unit = limit.unit.plural();
+        let text = format!("must be 0 with a number of {unit}, because all of them are measured");
+        problems.add("load.warmup_s", text);
+    }
+    Some(limit)
+}
+
+fn validate_open_model(
+    file: &LoadSection,
+    is_shared: bool,
+    problems: &mut ProblemCollector,
+) -> LoadModel {
     let think_times =
         [("load.think_ms", file.think_ms), ("load.think_jitter_ms", file.think_jitter_ms)];
     for (field, value) in think_times {
@@ -234,7 +275,11 @@ fn validate_open_model(file: &LoadSection, problems: &mut ProblemCollector) -> L
         }
     }
 
-    let rate_per_s = checked_or_default("load.rate_per_s", file.rate_per_s, problems);
+    let rate_per_s = if is_shared {
+        checked_or_default("load.rate_per_s", file.rate_per_s, problems)
+    } else {
+        0.0
+    };
     let arrivals = match file.arrivals.as_deref() {
         None | Some("poisson") => ArrivalDistribution::Poisson,
         Some("constant") => ArrivalDistribution::Constant,
@@ -282,6 +327,16 @@ fn apply_stages(load: &mut LoadConfig) {
     }
 }
 
+/// Of each operation and flow. A flow with its own load is on, unless `mix` gives it 0.
+fn list_weights(file: &PlanFile, protocol: &Protocol) -> Vec<(String, u32)> {
+    let mut weights = protocol.source_file().default_mix();
+    for (name, weight) in weights.iter_mut().filter(|_| !file.mix.is_empty()) {
+        let written = file.mix.get(name).copied();
+        *weight = written.unwrap_or_else(|| file.load.flows.contains_key(name).into());
+    }
+    weights
+}
+
 /// Validates the weights of a plan's operations.
 fn validate_mix(
     file: &PlanFile,
@@ -289,7 +344,7 @@ fn validate_mix(
     problems: &mut ProblemCollector,
 ) -> Vec<(String, u32)> {
     let Some(protocol) = protocol else { return Vec::new() };
-    let mut weights = protocol.source_file().default_mix();
+    let mut weights = list_weights(file, protocol);
     for (name, weight) in &file.mix {
         if !weights.iter().any(|(known, _)| known == name) {
             let known: Vec<_> = weights.iter().map(|(name, _)| name.as_str()).collect();
@@ -298,10 +353,9 @@ fn validate_mix(
             problems.add(&format!("mix.{name}"), text);
         }
         problems.check_field_range(&format!("mix.{name}"), f64::from(*weight));
-    }
-    if !file.mix.is_empty() {
-        for (name, weight) in &mut weights {
-            *weight = file.mix.get(name).copied().unwrap_or_default();
+        if *weight > 1 && file.load.flows.contains_key(name) {
+            let text = "has its own “clients” or “rate”, so it takes no weight: leave it out";
+            problems.add(&format!("mix.{name}"), text);
         }
     }
     if file.read_from.is_some() && weights == protocol.source_file().default_mix() {
@@ -317,6 +371,10 @@ fn validate_mix(
                 "“{name}” needs {missing} from an earlier step: put it into a flow, and give only \
                  that a weight"
             );
+            problems.add(&format!("mix.{name}"), text);
+        }
+        if *weight > 0 && protocol.step_of(op).is_some_and(|step| step.retry.is_some()) {
+            let text = "has “retry”, which works only in a flow: give only its flow a weight";
             problems.add(&format!("mix.{name}"), text);
         }
     }
@@ -335,7 +393,9 @@ fn describe_missing_input(protocol: &Protocol, op: usize) -> Option<String> {
         return None;
     }
     let is_missing = |name: &&String| step.is_none_or(|step| !step.sets(name));
-    if let Some(value) = operation.pass_names.iter().find(is_missing) {
+    let of_other_clients = protocol.source_file().values_of_other_clients(None);
+    let of_setup = operation.used_names().filter(|name| of_other_clients.contains(name));
+    if let Some(value) = operation.pass_names.iter().chain(of_setup).find(is_missing) {
         return Some(format!("${{{value}}}"));
     }
     let pool = operation.named_pool()?;
@@ -522,10 +582,11 @@ fn check_routing(file: &PlanFile, has_leader: bool, problems: &mut ProblemCollec
 /// Refuses a mix that would send nothing, or a request that the guard would always withhold.
 fn require_sendable_mix(plan: Plan) -> Result<Plan, Vec<ValidationProblem>> {
     let mut problems = ProblemCollector::default();
-    if !(0..plan.mix.len()).any(|op| plan.has_weight(op)) {
+    if plan.populations().any(|clients| plan.weights_of(&clients).all(|weight| weight == 0)) {
         let reason = plan.describe_operations_without_ids().pop();
         problems.add("mix", reason.unwrap_or("all its steps are off: switch one on".into()));
     }
+    check_setups_of_flows(&plan, &mut problems);
     for (op, operation) in plan.cluster.protocol.operations().iter().enumerate() {
         let Some(source) = find_source_of_foreign_ids(&plan, op) else { continue };
         let text = format!(

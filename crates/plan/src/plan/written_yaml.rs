@@ -27,10 +27,12 @@ pub fn plan_to_short_yaml(plan: &Plan) -> Option<String> {
         [only] => json!(only.url),
         nodes => nodes.iter().map(|node| node.url.as_str()).collect(),
     };
-    let short = ShortForm::from_protocol(url, file.cluster.custom.as_ref()?)?;
+    let mut rest = file.clone();
+    let mut short = ShortForm::from_protocol(url, file.cluster.custom.as_ref()?)?;
+    short.take_loads_of_flows(&mut rest);
     let mut fields = json!(short).as_object()?.clone();
     fields
-        .extend(json!(file).as_object()?.clone().into_iter().filter(|(name, _)| name != "cluster"));
+        .extend(json!(rest).as_object()?.clone().into_iter().filter(|(name, _)| name != "cluster"));
     let expanded = parse_plan(&json::to_compact_string(&fields)).ok()?;
     write_yaml(fields.into(), &to_plan_file(&expanded)).ok()
 }
@@ -94,8 +96,10 @@ fn remove_defaults(root: &mut Value, pointer: &str, is_same: &dyn Fn(&Value) -> 
         };
     let has_flows = root.pointer("/cluster/custom/flows").is_some();
     // The steps have no defaults. Without its version, an older fwit would not ask for a newer one.
-    let is_kept =
-        |name: &String| pointer.is_empty() && name == "steps" || has_flows && name == "version";
+    let is_kept = |name: &String| {
+        pointer.is_empty() && ["steps", "flows"].contains(&name.as_str())
+            || has_flows && name == "version"
+    };
     for name in names.into_iter().filter(|name| !is_kept(name)) {
         let mut shorter = root.clone();
         let object = shorter.pointer_mut(pointer).and_then(Value::as_object_mut);
@@ -162,7 +166,9 @@ fn block_lines(value: &Value, depth: usize) -> Vec<String> {
                 } else {
                     lines.push(format!("{}:", scalar_text(name)));
                     // Even a short step has a line for each field, so that people can add one.
-                    let depth = if depth == 0 && name == "steps" { 0 } else { depth + 1 };
+                    let is_short_form = depth == 0 && (name == "steps" || name == "flows");
+                    let is_flow = depth == 0 && value.get("steps").is_some();
+                    let depth = if is_short_form || is_flow { 0 } else { depth + 1 };
                     lines.extend(block_lines(value, depth).into_iter().map(indented));
                 }
             }

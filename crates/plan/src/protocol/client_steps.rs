@@ -10,6 +10,7 @@ use crate::secret::{is_csrf_name, mentions_password};
 
 #[derive(Debug, Default)]
 pub struct ClientSteps {
+    /// Those of all clients. A flow may have its own part of them.
     pub setup: Vec<Operation>,
     pub teardown: Vec<TeardownStep>,
     /// A client's own login follows this many requests of the setup.
@@ -19,29 +20,26 @@ pub struct ClientSteps {
 }
 
 impl ClientSteps {
-    /// Lets `session` follow the setup.
     pub(super) fn new(
         mut setup: Vec<Operation>,
         teardown: Vec<Operation>,
-        session: &mut SessionTracker<'_>,
         file: &ProtocolFile,
         login: Option<&Login>,
     ) -> ClientSteps {
         let steps_before_login =
             login.map_or(0, |login| count_steps_before_login(&setup, file, login));
-        let stages = session.follow_client_setup(steps_before_login);
+        let setups = file.client_setup.chunk_by(|a, b| a.flow == b.flow);
+        let stages = setups.flat_map(|steps| {
+            let flow = steps[0].flow.as_deref();
+            SessionTracker::new(file).follow_client_setup(flow, steps_before_login)
+        });
         for (step, stage) in setup.iter_mut().zip(stages) {
             step.is_client_step = true;
             step.login_stage = stage;
         }
+        let session = SessionTracker::after_client_setup(file, None, steps_before_login);
         ClientSteps {
-            teardown: TeardownStep::list(
-                TeardownOwner::Client,
-                &setup,
-                teardown,
-                session.clone(),
-                file,
-            ),
+            teardown: TeardownStep::list(TeardownOwner::Client, &setup, teardown, session, file),
             steps_before_login,
             session_values: login
                 .map(|login| list_session_values(&setup, login))

@@ -13,10 +13,10 @@ use self::flow::assign_login_stages;
 use super::Protocol;
 use super::capture::ValueExtractor;
 use super::client_steps::ClientSteps;
-use super::expectation::Expectation;
+use super::expectation::{Expectation, ExpectationItem};
 use super::features::uses_node_placeholder;
 use super::file::{
-    BLOBS_POOL, BodyConditionSpec, CaptureSpec, ExpectationSpec, FlowStepSpec, KeySelectionSpec,
+    BLOBS_POOL, BodyConditionSpec, CaptureSpec, ExpectationList, FlowStepSpec, KeySelectionSpec,
     MAX_TITLE_CHARS, NO_POOL, OperationSpec, PROTOCOL_FORMAT_VERSION, ProtocolFile,
     ResponseRuleSpec, StepAddress, StepSpec, protocol_format_name,
 };
@@ -95,6 +95,8 @@ struct RequestContext {
     shared_headers: BTreeMap<String, String>,
     /// Whether it may be sent with a cookie jar.
     keeps_cookies: bool,
+    /// Whether its path may begin with a captured URL.
+    allows_captured_urls: bool,
 }
 
 /// The state of compiling one protocol. The child modules add the methods for its parts.
@@ -222,10 +224,8 @@ impl ProtocolCompiler {
 
         let client_teardown =
             self.compile_client_steps("client_teardown", &file.client_teardown, &shared);
-        let mut session = SessionTracker::new(&file);
-        let client_steps =
-            ClientSteps::new(client_setup, client_teardown, &mut session, &file, login.as_ref());
-        assign_login_stages(&file, &session, &mut operations, &mut flows);
+        let client_steps = ClientSteps::new(client_setup, client_teardown, &file, login.as_ref());
+        assign_login_stages(&file, &client_steps, &mut operations, &mut flows);
         // The run's teardown has no client's values.
         self.setup_values = values_of_run;
         let teardown = self.compile_steps("teardown", &file.teardown, &shared);
@@ -319,9 +319,18 @@ impl ProtocolCompiler {
         if steps.len() > MAX_STEPS {
             self.add_problem(section, format!("has more than {MAX_STEPS} requests"));
         }
+        let values_before = self.setup_values.clone();
         let mut compiled = Vec::new();
         for (i, step) in steps.iter().enumerate().take(MAX_STEPS) {
             let field_path = format!("{section}.{i}");
+            if step.flow.is_some() && section != "client_setup" {
+                let text = "only a request of “client_setup” can belong to a flow: leave it out";
+                self.add_problem(&format!("{field_path}.flow"), text);
+            }
+            // Other clients send it than the request before it.
+            if i > 0 && step.flow != steps[i - 1].flow {
+                self.setup_values = values_before.clone();
+            }
             let spec = OperationSpec { kind: OperationKind::Write, ..step.to_operation() };
             if step.changes_listed_records && !section.ends_with("teardown") {
                 self.add_problem(
@@ -358,7 +367,30 @@ impl ProtocolCompiler {
         if captures_key && file.auth.is_none() {
             self.add_problem("auth", r#"a client's key needs its header: write {"header": "Authorization", "prefix": "Bearer "}"#);
         }
-        self.compile_client_steps("client_setup", &file.client_setup, shared_rules)
+        self.check_setups_of_flows(file);
+        let mut values = self.setup_values.clone();
+        let steps = self.compile_client_steps("client_setup", &file.client_setup, shared_rules);
+        values.make_available(file.client_setup.iter().flat_map(|it| it.capture.keys().cloned()));
+        self.setup_values = values;
+        steps
+    }
+
+    fn check_setups_of_flows(&mut self, file: &ProtocolFile) {
+        for (index, step) in file.client_setup.iter().enumerate() {
+            let problem = match &step.flow {
+                flow if !file.client_setup_range(flow.as_deref()).contains(&index) => {
+                    "must follow the other requests of the same clients: move it there".into()
+                }
+                Some(flow) if !file.flows.contains_key(flow) => {
+                    format!("belongs to “{flow}”, which is not a flow")
+                }
+                Some(_) if !file.client_teardown.is_empty() => {
+                    "“client_teardown” could not undo it: give all clients the same setup".into()
+                }
+                _ => continue,
+            };
+            self.add_problem(&format!("client_setup.{index}"), problem);
+        }
     }
 
     /// Like [`ProtocolCompiler::compile_steps`], for those of a client, which may send the API key.
@@ -496,6 +528,7 @@ impl ProtocolCompiler {
             },
             // The value of an event is JSON, which must not be escaped.
             escapes_text_bodies: spec.kind != OperationKind::Publish,
+            allows_captured_urls: true,
             ..self.context().clone()
         }
     }
@@ -514,13 +547,12 @@ impl ProtocolCompiler {
         rules.extend(spec.graphql_error_rule().and_then(|rule| ResponseRule::compile(&rule).ok()));
         let captures: Vec<&CaptureSpec> =
             spec.key_from.iter().chain(spec.capture.values()).collect();
-        let expectation = spec
-            .expect
-            .as_ref()
-            .and_then(|expect| self.compile_expectation(&format!("{field_path}.expect"), expect));
+        let expectation = self.with_context(self.operation_context(spec), |compiler| {
+            compiler.compile_expectation(&format!("{field_path}.expect"), &spec.expect)
+        });
         let mut tested_headers =
             Vec::from_iter(rules.iter().filter_map(ResponseRule::tested_header));
-        tested_headers.extend(expectation.as_ref().and_then(Expectation::tested_header));
+        tested_headers.extend(expectation.iter().flat_map(Expectation::tested_headers));
         let places = Vec::from_iter(captures.iter().copied().chain(&tested_headers));
         let request = self.with_context(self.operation_context(spec), |compiler| {
             compiler.compile_capturing_request(
@@ -543,6 +575,7 @@ impl ProtocolCompiler {
 
         let request = request?;
         let uses = |variable| request.uses_variable(variable);
+        let is_own_header = |name: &str| spec.request.headers.contains_key(name);
         // A value that is the whole body can't be missing, so its text is only needed for
         // comparison.
         let may_lack_value = version.is_some()
@@ -567,6 +600,9 @@ impl ProtocolCompiler {
             pass_names: Vec::new(),
             picks_at_random: false,
             expectation,
+            shared_header_names: Vec::from_iter(
+                self.context().shared_headers.keys().filter(|name| !is_own_header(name)).cloned(),
+            ),
             sends_password: !list_passwords(&spec.request).is_empty(),
             only_logs_in: only_logs_in(spec),
             is_guessed_delete: false,
@@ -589,15 +625,26 @@ impl ProtocolCompiler {
         })
     }
 
+    /// `None` if nothing is expected.
     fn compile_expectation(
         &mut self,
         field_path: &str,
-        spec: &ExpectationSpec,
+        list: &ExpectationList,
     ) -> Option<Expectation> {
-        for problem in spec.condition.header.iter().flat_map(|name| header_problems(name, "")) {
-            self.add_problem(field_path, problem);
+        if list.0.len() > MAX_RULES {
+            self.add_problem(field_path, format!("has more than {MAX_RULES} conditions"));
         }
-        self.ok_or_report(field_path, Expectation::compile(spec))
+        let mut items = Vec::new();
+        for (index, spec) in list.0.iter().enumerate().take(MAX_RULES) {
+            let field_path =
+                if list.0.len() > 1 { &format!("{field_path}.{index}") } else { field_path };
+            for problem in spec.condition.header.iter().flat_map(|name| header_problems(name, "")) {
+                self.add_problem(field_path, problem);
+            }
+            let item = ExpectationItem::compile(spec, &self.context().placeholders);
+            items.extend(self.ok_or_report(field_path, item));
+        }
+        (!list.is_empty()).then_some(Expectation(items))
     }
 
     fn needed_captures(&self, spec: &OperationSpec) -> BTreeMap<String, CaptureSpec> {

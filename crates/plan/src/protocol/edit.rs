@@ -17,7 +17,8 @@ use super::record_target::addresses_whole_record;
 use super::request_effect::RequestEffect;
 use super::template_text::{
     KEY_NUMBER_PLACEHOLDER, KEY_PLACEHOLDER, KEY_PLACEHOLDER_START, mentions,
-    mentions_any_placeholder, mentions_key, mentions_value, replace_placeholders,
+    mentions_any_placeholder, mentions_key, mentions_value, placeholder_names,
+    replace_placeholders,
 };
 use crate::json::digits_of_placeholder;
 use crate::secret::{is_credential_name, letters_in_lower_case};
@@ -189,8 +190,9 @@ pub fn unique_operation_name(
     let last = path
         .rsplit('/')
         .find(|part| !part.is_empty() && !mentions_any_placeholder(part) && !is_literal_id(part));
+    let url_name = placeholder_names(path).next().filter(|_| !path.starts_with('/'));
     let base = if source_name.trim().is_empty() {
-        format!("{}_{}", request.method.name(), last.unwrap_or("root"))
+        format!("{}_{}", request.method.name(), last.or(url_name).unwrap_or("root"))
     } else {
         source_name.to_string()
     };

@@ -117,6 +117,18 @@ impl Protocol {
                 }
             }
         }
+        for operation in self.all_operations() {
+            for placeholder in operation.expected_placeholders() {
+                let Placeholder::Column { file, column } = placeholder else { continue };
+                uses.push(DataFileUse {
+                    file,
+                    column: Some(column),
+                    is_in_path: false,
+                    is_typed: false,
+                    place: format!("the “expect” of “{}”", operation.name),
+                });
+            }
+        }
         uses
     }
 
@@ -160,8 +172,8 @@ pub struct DataFileUse<'a> {
 }
 
 pub(super) fn has_expectations(file: &ProtocolFile) -> bool {
-    file.operations.iter().any(|spec| spec.expect.is_some())
-        || file.steps().any(|step| step.expect.is_some())
+    file.operations.iter().any(|spec| !spec.expect.is_empty())
+        || file.steps().any(|step| !step.expect.is_empty())
 }
 
 pub(super) fn has_short_unique_value(file: &ProtocolFile) -> bool {

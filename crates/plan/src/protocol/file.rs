@@ -1,15 +1,14 @@
 //! The protocol file format: JSON, described in docs/reference/protocols.md.
 
 mod cluster;
+mod flow_step;
 mod responses;
 mod written_request;
 
 use std::collections::BTreeMap;
-use std::fmt;
+use std::ops::Range;
 
-use serde::de::value::MapAccessDeserializer;
-use serde::de::{MapAccess, Visitor};
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::http_method::HttpMethod;
@@ -20,9 +19,10 @@ pub use self::cluster::{
     EventStreamSpec, FaultSpec, LeaderDiscoverySpec, LeaderHintSpec, ServerMetricsSpec,
     StreamResumeSpec,
 };
+pub use self::flow_step::{FailureAction, FlowStepOptions, FlowStepSpec, RetrySpec};
 pub use self::responses::{
-    BodyConditionSpec, CaptureSpec, ExpectationSpec, ResponseRuleSpec, ValueEncoding,
-    ValueExtractorSpec,
+    BodyConditionSpec, CaptureSpec, ExpectationList, ExpectationSpec, ResponseRuleSpec,
+    ValueEncoding, ValueExtractorSpec,
 };
 pub(crate) use self::written_request::{FORM_CONTENT_TYPE, WrittenRequest, decode_form};
 pub use super::capture_pattern::CapturePattern;
@@ -169,8 +169,8 @@ pub struct OperationSpec {
     #[serde(rename = "answers")]
     pub response_rules: Vec<ResponseRuleSpec>,
     /// Any other response is an error.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub expect: Option<ExpectationSpec>,
+    #[serde(default, skip_serializing_if = "ExpectationList::is_empty")]
+    pub expect: ExpectationList,
     /// Where a successful response has the value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<ValueExtractorSpec>,
@@ -230,7 +230,7 @@ impl OperationSpec {
             pool: pool.into(),
             request,
             response_rules: Vec::new(),
-            expect: None,
+            expect: ExpectationList::default(),
             value: None,
             linearizable: false,
             version_at: None,
@@ -313,6 +313,9 @@ pub struct TokenRejectionSpec {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct StepSpec {
+    /// In `client_setup`, the flow whose own clients send it. They skip the requests without a flow.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub flow: Option<String>,
     /// The address of the node that it is sent to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at: Option<StepAddress>,
@@ -320,8 +323,8 @@ pub struct StepSpec {
     #[serde(default, rename = "answers", skip_serializing_if = "Vec::is_empty")]
     pub response_rules: Vec<ResponseRuleSpec>,
     /// Any other response is an error.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub expect: Option<ExpectationSpec>,
+    #[serde(default, skip_serializing_if = "ExpectationList::is_empty")]
+    pub expect: ExpectationList,
     /// Values of the response that all later requests may use.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub capture: BTreeMap<String, CaptureSpec>,
@@ -340,8 +343,9 @@ impl StepSpec {
     /// A step without rules and captures.
     pub fn new(request: RequestSpec) -> StepSpec {
         StepSpec {
+            flow: None,
             at: None,
-            expect: None,
+            expect: ExpectationList::default(),
             request,
             response_rules: Vec::new(),
             capture: BTreeMap::new(),
@@ -527,6 +531,31 @@ impl ProtocolFile {
         operations.chain(self.flows.keys().map(|name| (name.clone(), 1))).collect()
     }
 
+    /// Whether the clients of this flow have requests of their own in `client_setup`.
+    pub fn has_own_client_setup(&self, flow: &str) -> bool {
+        self.client_setup.iter().any(|step| step.flow.as_deref() == Some(flow))
+    }
+
+    /// The indices in `client_setup` of what the clients of a flow send, or without a flow those of
+    /// the shared load.
+    pub fn client_setup_range(&self, flow: Option<&str>) -> Range<usize> {
+        let owner = flow.filter(|flow| self.has_own_client_setup(flow));
+        let is_sent = |step: &&StepSpec| step.flow.as_deref() == owner;
+        let start = self.client_setup.iter().take_while(|step| !is_sent(step)).count();
+        start..start + self.client_setup[start..].iter().take_while(is_sent).count()
+    }
+
+    pub(crate) fn client_setup_of(&self, flow: Option<&str>) -> &[StepSpec] {
+        &self.client_setup[self.client_setup_range(flow)]
+    }
+
+    /// The names that `client_setup` captures, but not for the clients of this flow.
+    pub(crate) fn values_of_other_clients(&self, flow: Option<&str>) -> Vec<&String> {
+        let own = || self.setup.iter().chain(self.client_setup_of(flow));
+        let all = self.client_setup.iter().flat_map(|step| step.capture.keys());
+        all.filter(|name| !own().any(|step| step.capture.contains_key(*name))).collect()
+    }
+
     /// The requests of all setups and teardowns.
     pub fn steps(&self) -> impl Iterator<Item = &StepSpec> {
         [&self.setup, &self.client_setup, &self.client_teardown, &self.teardown]
@@ -582,136 +611,4 @@ fn is_default_pool(pool: &str) -> bool {
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]
 fn is_false(flag: &bool) -> bool {
     !*flag
-}
-
-/// The name of an operation, or an object with that name and options.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(untagged)]
-pub enum FlowStepSpec {
-    Name(String),
-    WithOptions(FlowStepOptions),
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
-pub struct FlowStepOptions {
-    /// The name of the operation.
-    #[serde(rename = "do")]
-    pub operation: String,
-    /// The pause after its response, such as `2s` or `1s..3s`. By default, the plan's think time.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub think: Option<Value>,
-    /// Values that are generated once, for this step and the later ones: `{"title": "a-${uuid}"}`.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub set: BTreeMap<String, String>,
-    /// If false, neither it nor the steps that need its values are sent.
-    #[serde(default = "default_enabled", skip_serializing_if = "Clone::clone")]
-    pub enabled: bool,
-    /// Why an import has switched it off. It completes the sentence “It …”.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reason: Option<String>,
-}
-
-impl FlowStepOptions {
-    pub fn new(operation: String) -> FlowStepOptions {
-        FlowStepOptions {
-            operation,
-            think: None,
-            set: BTreeMap::new(),
-            enabled: true,
-            reason: None,
-        }
-    }
-}
-
-fn default_enabled() -> bool {
-    true
-}
-
-impl FlowStepSpec {
-    pub fn operation(&self) -> &str {
-        match self {
-            FlowStepSpec::Name(name) => name,
-            FlowStepSpec::WithOptions(options) => &options.operation,
-        }
-    }
-
-    pub fn operation_mut(&mut self) -> &mut String {
-        match self {
-            FlowStepSpec::Name(name) => name,
-            FlowStepSpec::WithOptions(options) => &mut options.operation,
-        }
-    }
-
-    pub(super) fn options(&self) -> Option<&FlowStepOptions> {
-        match self {
-            FlowStepSpec::Name(_) => None,
-            FlowStepSpec::WithOptions(options) => Some(options),
-        }
-    }
-
-    pub fn has_think_time(&self) -> bool {
-        self.options().is_some_and(|options| options.think.is_some())
-    }
-
-    pub fn edit_options(&mut self, edit: impl FnOnce(&mut FlowStepOptions)) {
-        let mut options = self.to_options();
-        edit(&mut options);
-        *self = options.into();
-    }
-
-    pub fn to_options(&self) -> FlowStepOptions {
-        self.options().cloned().unwrap_or_else(|| FlowStepOptions::new(self.operation().into()))
-    }
-
-    /// Its own switch. It may still be off for lack of a value.
-    pub fn is_enabled(&self) -> bool {
-        self.options().is_none_or(|options| options.enabled)
-    }
-
-    pub fn reason(&self) -> Option<&str> {
-        self.options()?.reason.as_deref()
-    }
-
-    /// The names and templates of `set`.
-    pub(super) fn fixed_values(&self) -> impl Iterator<Item = (&String, &String)> {
-        self.options().into_iter().flat_map(|options| &options.set)
-    }
-}
-
-impl From<FlowStepOptions> for FlowStepSpec {
-    /// The shortest form.
-    fn from(options: FlowStepOptions) -> FlowStepSpec {
-        if options == FlowStepOptions::new(options.operation.clone()) {
-            return FlowStepSpec::Name(options.operation);
-        }
-        FlowStepSpec::WithOptions(options)
-    }
-}
-
-// A derived untagged enum would hide which field of an object is wrong.
-impl<'de> Deserialize<'de> for FlowStepSpec {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<FlowStepSpec, D::Error> {
-        deserializer.deserialize_any(StepVisitor)
-    }
-}
-
-struct StepVisitor;
-
-impl<'de> Visitor<'de> for StepVisitor {
-    type Value = FlowStepSpec;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("the name of an operation, or an object with “do”")
-    }
-
-    fn visit_str<E>(self, name: &str) -> Result<FlowStepSpec, E> {
-        Ok(FlowStepSpec::Name(name.into()))
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<FlowStepSpec, A::Error> {
-        FlowStepOptions::deserialize(MapAccessDeserializer::new(map)).map(FlowStepSpec::from)
-    }
 }

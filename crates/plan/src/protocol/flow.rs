@@ -22,6 +22,11 @@ pub struct FlowStep {
     pub op: usize,
     /// The pause after it, if that is not the plan's.
     pub think: Option<ThinkTime>,
+    pub retry: Option<Retry>,
+    /// Whether the pass goes on after its failure.
+    pub continues_on_failure: bool,
+    /// The indices of the earlier steps whose values or records it needs.
+    pub suppliers: Vec<usize>,
     pub login_stage: LoginStage,
     pub records: StepRecords,
     pub(super) fixed_values: Vec<(String, TextTemplate)>,
@@ -41,6 +46,15 @@ impl FlowStep {
         };
         self.fixed_values.iter().map(render).collect()
     }
+}
+
+/// How a read is repeated until its response meets `expect`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Retry {
+    /// From the start of one try to that of the next.
+    pub interval: Micros,
+    /// From the first try to the deadline.
+    pub timeout: Micros,
 }
 
 /// A pause of `min`, plus a uniform random part of `jitter`.

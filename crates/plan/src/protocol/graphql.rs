@@ -63,7 +63,7 @@ impl OperationSpec {
             present: Some(true),
             ..BodyConditionSpec::default()
         };
-        let is_handled = self.expect.as_ref().is_some_and(|expect| tests_errors(&expect.condition))
+        let is_handled = self.expect.0.iter().any(|expect| tests_errors(&expect.condition))
             || self.response_rules.iter().any(|rule| rule.when.as_ref() == Some(&when));
         (is_graphql && !is_handled).then(|| ResponseRuleSpec {
             status: Some("200".into()),

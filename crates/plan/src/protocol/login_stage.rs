@@ -40,13 +40,28 @@ impl<'a> SessionTracker<'a> {
         SessionTracker { file, session: Session::Absent, password: None }
     }
 
-    pub fn follow_client_setup(&mut self, steps_before_login: usize) -> Vec<LoginStage> {
-        let ProtocolFile { login, client_setup, .. } = self.file;
+    pub fn after_client_setup(
+        file: &'a ProtocolFile,
+        flow: Option<&str>,
+        steps_before_login: usize,
+    ) -> SessionTracker<'a> {
+        let mut session = SessionTracker::new(file);
+        session.follow_client_setup(flow, steps_before_login);
+        session
+    }
+
+    /// Follows the setup of a flow's clients, or without a flow that of the shared load.
+    pub fn follow_client_setup(
+        &mut self,
+        flow: Option<&str>,
+        steps_before_login: usize,
+    ) -> Vec<LoginStage> {
+        let (login, client_setup) = (&self.file.login, self.file.client_setup_of(flow));
         // A login that only fetches a token is independent of the forms that a client sends.
         let login = login.as_ref().filter(|login| login.token.is_none() || steps_before_login > 0);
         let Some(login) = login else { return self.follow_setup(client_setup) };
 
-        let (before, after) = client_setup.split_at(steps_before_login);
+        let (before, after) = client_setup.split_at(steps_before_login.min(client_setup.len()));
         self.session = Session::Certain;
         self.password = only_password(&login.request);
         [vec![LoginStage::BeforeLogin; before.len()], self.follow_setup(after)].concat()

@@ -75,6 +75,8 @@ pub struct Operation {
     /// Whether a capture with `*` takes a random item, instead of the first.
     pub picks_at_random: bool,
     pub expectation: Option<Expectation>,
+    /// The names of the protocol's headers that its request gets, and does not set itself.
+    pub shared_header_names: Vec<String>,
     pub sends_password: bool,
     pub only_logs_in: bool,
     /// It is taken for the delete of a flow's records only because of a verb.
@@ -287,10 +289,31 @@ impl Operation {
             || !self.request.header_templates.is_empty()
             || !self.request.paths_on_node.is_empty()
             || self.request.body.has_repetition()
+            || self.expected_placeholders().next().is_some()
             || self
                 .request
                 .placeholders()
                 .any(|(found, _)| !matches!(found, Placeholder::Variable(_)))
+    }
+
+    pub(super) fn expected_placeholders(&self) -> impl Iterator<Item = &Placeholder> {
+        let templates = self.expectation.iter().flat_map(Expectation::templates);
+        templates.flat_map(TextTemplate::placeholders).map(|(found, _)| found)
+    }
+
+    /// The names of the captured and fixed values in its request and its `expect`.
+    pub(crate) fn used_names(&self) -> impl Iterator<Item = &String> {
+        let sent = self.request.placeholders().map(|(found, _)| found);
+        let names = sent.chain(self.expected_placeholders()).filter_map(|found| match found {
+            Placeholder::Named(name) => Some(name),
+            _ => None,
+        });
+        names.chain(self.find_by.values())
+    }
+
+    /// The name of the value with which its path begins. That value is a URL, or an absolute path.
+    pub fn url_name(&self) -> Option<&str> {
+        self.request.url_name.as_deref()
     }
 
     /// Whether a text is a whole path segment or value in the fixed parts of its request.

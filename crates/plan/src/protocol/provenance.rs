@@ -135,17 +135,22 @@ impl FlowRecords {
             creates: BTreeMap::new(),
             steps: Vec::new(),
         };
-        for steps in file.flows.values() {
-            let steps = records.follow_flow(file, steps);
+        for (name, steps) in &file.flows {
+            let steps = records.follow_flow(file, Some(name), steps);
             records.steps.push(steps);
         }
         records
     }
 
-    fn follow_flow(&mut self, file: &ProtocolFile, steps: &[FlowStepSpec]) -> Vec<StepRecords> {
+    fn follow_flow(
+        &mut self,
+        file: &ProtocolFile,
+        name: Option<&str>,
+        steps: &[FlowStepSpec],
+    ) -> Vec<StepRecords> {
         let written = &file.operations[..];
         let mut pass = Pass {
-            known: KnownValues::after_setup(file),
+            known: KnownValues::after_setup(file, name),
             pool_fillers: BTreeMap::new(),
             reads: Vec::new(),
             sent: Vec::new(),
@@ -338,7 +343,7 @@ pub fn find_steps_with_foreign_ids(file: &ProtocolFile, steps: &[FlowStepSpec]) 
         let guard = file.find_operation(step.operation()).map(RecordGuard::of);
         (is_of_setup || records.foreign_id_of.is_some()) && guard != Some(RecordGuard::AnyId)
     };
-    steps.iter().zip(records.follow_flow(file, steps)).map(is_foreign).collect()
+    steps.iter().zip(records.follow_flow(file, None, steps)).map(is_foreign).collect()
 }
 
 /// Whether a flow implies this pool, which a file does not name.
@@ -376,9 +381,9 @@ struct KnownValues<'a> {
 }
 
 impl<'a> KnownValues<'a> {
-    fn after_setup(file: &'a ProtocolFile) -> KnownValues<'a> {
+    fn after_setup(file: &'a ProtocolFile, flow: Option<&str>) -> KnownValues<'a> {
         let mut known = KnownValues { file, values: Vec::new() };
-        for (id, place) in list_setup_captures(file, &file.client_setup) {
+        for (id, place) in list_setup_captures(file, file.client_setup_of(flow)) {
             known.learn(&id.name.clone(), Origin::Setup(id), Some(place));
         }
         known

@@ -18,6 +18,8 @@ pub(super) const MAX_RENDERED_BYTES: u64 = MAX_RENDERED_MIB * 1024 * 1024;
 pub(super) struct RequestTemplate {
     pub method: HttpMethod,
     pub path: TextTemplate,
+    /// The name of the value with which the path begins, if it does not begin with `/`.
+    pub url_name: Option<String>,
     pub body: TextTemplate,
     /// The headers without placeholders.
     pub headers: RequestHeaders,
@@ -54,7 +56,11 @@ impl RequestTemplate {
                 .paths_on_node
                 .push((name.clone(), escape_path(path.render(values)).into()));
         }
-        let path = escape_path(self.path.render(values));
+        let mut path = self.path.render(values);
+        if let Some(fragment) = self.url_name.as_ref().and_then(|_| path.find('#')) {
+            path.to_mut().truncate(fragment);
+        }
+        let path = escape_path(path);
         let (body, binary_body) = match self.body.is_binary() {
             true => (Cow::Borrowed(""), Some(self.body.render_bytes(values))),
             false => (self.body.render(values), None),
@@ -115,6 +121,8 @@ pub struct RequestHeaders {
     pub credentials: Vec<String>,
     /// The names of further headers, and what follows the node's origin in their values.
     pub paths_on_node: Vec<(String, String)>,
+    /// The request does not go to a node, so nothing may add a key, a token or a cookie.
+    pub is_anonymous: bool,
 }
 
 impl RequestHeaders {
@@ -147,7 +155,9 @@ impl RequestHeaders {
         let captured = self.captured.clone();
         let credentials = self.credentials.clone();
         let paths_on_node = self.paths_on_node.clone();
-        RequestHeaders { captured, credentials, paths_on_node, ..RequestHeaders::new(None, list) }
+        let is_anonymous = self.is_anonymous;
+        let plain = RequestHeaders::new(None, list);
+        RequestHeaders { captured, credentials, paths_on_node, is_anonymous, ..plain }
     }
 
     /// Like [`RequestHeaders::with_header`], for one of its `credentials`.

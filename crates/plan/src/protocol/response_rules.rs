@@ -180,6 +180,8 @@ impl HttpStatusRanges {
 enum BodyPredicate {
     Present(bool),
     Is(Value),
+    /// The value of a placeholder, which may stand for a string or for other JSON.
+    IsText(String),
     SameAs(JsonPointer),
     StartsWith(String),
     Contains(String),
@@ -211,9 +213,13 @@ impl BodyPredicate {
         }
     }
 
-    fn has_long_number(&self) -> bool {
-        let BodyPredicate::Is(Value::String(text)) = self else { return false };
-        digits_of_placeholder(text).is_some_and(is_integer)
+    fn may_have_long_number(&self) -> bool {
+        match self {
+            BodyPredicate::Is(Value::String(text)) => {
+                digits_of_placeholder(text).is_some_and(is_integer)
+            }
+            other => matches!(other, BodyPredicate::IsText(_)),
+        }
     }
 
     fn applies_to_header(&self) -> bool {
@@ -249,6 +255,7 @@ impl BodyPredicate {
                 let (expected, _) = text_of_value(expected);
                 digits_of_placeholder(&expected).unwrap_or(&expected) == value
             }
+            (BodyPredicate::IsText(expected), Some(value)) => expected == value,
             (BodyPredicate::StartsWith(start), Some(value)) => value.starts_with(start.as_str()),
             (BodyPredicate::Contains(part), Some(value)) => value.contains(part.as_str()),
             _ => false,
@@ -261,6 +268,7 @@ impl BodyPredicate {
             (BodyPredicate::SmallerThan(bytes), _) => body.bytes() < *bytes,
             (BodyPredicate::Empty(empty), _) => (body.bytes() == 0) == *empty,
             (BodyPredicate::Is(value), Some(text)) => value.as_str() == Some(text.trim_end()),
+            (BodyPredicate::IsText(expected), Some(text)) => expected == text.trim_end(),
             (BodyPredicate::StartsWith(start), Some(text)) => text.starts_with(start.as_str()),
             (BodyPredicate::Contains(part), Some(text)) => text.contains(part.as_str()),
             _ => false,
@@ -275,6 +283,13 @@ impl BodyPredicate {
             BodyPredicate::Present(present) => found.is_empty() != *present,
             BodyPredicate::Is(Value::Null) => found.is_empty(),
             BodyPredicate::Is(value) => found.iter().any(|found| is_same_json(value, found)),
+            BodyPredicate::IsText(expected) => {
+                let json = parse_keeping_digits(expected);
+                found.iter().any(|found| {
+                    text_of_value(found).0 == expected.as_str()
+                        || json.as_ref().is_some_and(|json| is_same_json(json, found))
+                })
+            }
             BodyPredicate::SameAs(other) => {
                 let is_found = |value| found.iter().any(|found| is_same_json(value, found));
                 other.find_all(json).into_iter().any(is_found)
@@ -352,6 +367,16 @@ impl BodyCondition {
         Ok(BodyCondition { pointer, header: spec.header.clone(), test })
     }
 
+    /// The same condition with another text for its `is`, `starts_with` or `contains`.
+    pub(super) fn with_expected_text(&self, text: String) -> BodyCondition {
+        let test = match self.test {
+            BodyPredicate::StartsWith(_) => BodyPredicate::StartsWith(text),
+            BodyPredicate::Contains(_) => BodyPredicate::Contains(text),
+            _ => BodyPredicate::IsText(text),
+        };
+        BodyCondition { pointer: self.pointer.clone(), header: self.header.clone(), test }
+    }
+
     fn tested_header(&self) -> Option<&str> {
         self.header.as_deref()
     }
@@ -370,7 +395,7 @@ impl BodyCondition {
         match &self.pointer {
             None => self.test.matches_whole_body(body),
             // The usual parser rounds a number of more than 64 bits.
-            Some(pointer) if self.test.has_long_number() => {
+            Some(pointer) if self.test.may_have_long_number() => {
                 let json = body.text().and_then(parse_keeping_digits);
                 json.is_some_and(|json| self.test.matches_at(pointer, &json))
             }

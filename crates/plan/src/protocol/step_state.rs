@@ -115,7 +115,7 @@ fn find_missing_supplier(
         return None;
     }
     let spec = file.find_operation(step.operation())?;
-    let request = to_compact_string(&(&spec.request, &file.headers));
+    let request = to_compact_string(&(&spec.request, &spec.expect, &file.headers));
     let values = placeholder_names(&request).chain(spec.find_by.values().map(String::as_str));
     let item = (!spec.fills_named_pool()).then_some(Supply::PoolItem(&spec.pool));
     values

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use fwit_plan::json::{parse_json, to_compact_string};
 use fwit_plan::protocol::edit::{FLOW_NAME, unique_operation_name};
 use fwit_plan::protocol::file::{
-    CaptureSpec, FlowStepOptions, FlowStepSpec, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
+    CaptureSpec, FlowStepOptions, FlowStepSpec, OperationSpec, ProtocolFile, RequestSpec,
+    RetrySpec, StepSpec,
 };
 use fwit_plan::protocol::{
     HttpMethod, MAX_OPERATIONS, OperationKind, RequestEffect, StepState,
@@ -44,6 +45,7 @@ pub(super) struct Step {
     pub inputs: BTreeSet<String>,
     pub span: Option<TimeSpan>,
     sleep_s: f64,
+    pub retry: Option<RetrySpec>,
     pub evidence: Evidence,
 }
 
@@ -67,6 +69,7 @@ impl Step {
         };
         Step {
             sleep_s: raw.sleep_s,
+            retry: None,
             number_outputs: raw
                 .outputs
                 .iter()
@@ -268,7 +271,11 @@ impl FlowDraft {
             let set = first_used.filter_map(|value| {
                 Some((names.get(&value.marker)?.clone(), value.template.clone()))
             });
-            steps.push(FlowStepOptions { set: set.collect(), ..FlowStepOptions::new(name) });
+            steps.push(FlowStepOptions {
+                set: set.collect(),
+                retry: step.retry.clone(),
+                ..FlowStepOptions::new(name)
+            });
         }
         (operations, steps)
     }

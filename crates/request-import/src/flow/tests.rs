@@ -764,3 +764,25 @@ fn a_far_too_long_script_is_refused() {
             .contains("a flow takes 1000 steps")
     );
 }
+
+#[test]
+fn a_loop_that_waits_for_a_value_becomes_a_step_with_retry() {
+    let poll = r#""$(curl http://a/jobs/$JOB | jq -r .state)""#;
+    for (wait, is_retried) in [
+        (format!("until [ {poll} = done ]; do\n  sleep 0.2\ndone"), true),
+        (format!("while [[ {poll} != \"done\" ]]\ndo sleep 0.2; done"), true),
+        (format!("while [ {poll} = done ]; do sleep 0.2; done"), false),
+        (format!("until [ {poll} = done ]; do curl -X POST http://a/nudge; done"), false),
+    ] {
+        let start = "JOB=$(curl -X POST http://a/jobs | jq -r .id)";
+        let file = import(&format!("{start}\n{wait}\ncurl http://a/files/$JOB")).file;
+        let steps = Vec::from_iter(file.flows["main"].iter().map(|step| step.to_options()));
+        assert_eq!(steps.iter().any(|step| step.retry.is_some()), is_retried, "{wait}");
+        if is_retried {
+            assert!(steps.len() == 3 && steps.iter().all(|step| step.enabled), "{wait}");
+            assert_eq!(json!(steps[1].retry), json!({ "every": "0.2s", "for": "60s" }));
+            let expected = json!({ "pointer": "/state", "is": "done" });
+            assert_eq!(json!(file.operations[1].expect), expected);
+        }
+    }
+}

@@ -520,6 +520,9 @@ impl PosixParser<'_> {
             || matches!(&inner[..], [a, b] if a.args[0] == "uuidgen" && b.args[0] == "tr");
         let text = inner.first().and_then(predict_command_output).filter(|_| is_simple);
         mark_assignment(self.word.as_deref(), &mut inner);
+        if let Some(pointer) = super::polling::find_output_pointer(&inner) {
+            inner[0].output_pointer = Some(pointer);
+        }
         inner.retain(|command| {
             command.assignment.is_some()
                 || !command.substitutions.is_empty()

@@ -167,7 +167,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         &'r self,
         recorder: &'r Recorder,
     ) -> impl Iterator<Item = (&'r VirtualClient<T, C>, &'r ClientTally)> {
-        let planned = self.run.shared.plan.load.clients;
+        let planned = self.run.shared.plan.load.total_clients();
         self.run.clients.iter().map(|client| &**client).zip(recorder.client_tallies()).filter(
             move |(client, tally)| {
                 client.number < planned
@@ -235,7 +235,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let load = &self.run.shared.plan.load;
 
         ConcurrencyStats {
-            clients: load.clients,
+            clients: load.total_clients(),
             effective: round_to_three_decimals(recorder.mean_in_flight(to)),
             waiting: round_to_three_decimals(recorder.mean_waiting(to)),
             littles_law_ratio: self.littles_law_ratio(recorder, to).map(round_to_three_decimals),
@@ -292,7 +292,13 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         traffic.unsent_cause =
             match shared.recording.resource_errors().iter().max_by_key(|(_, count)| **count) {
                 Some((reason, _)) if without_resources >= never_issued => reason.clone(),
-                _ if shared.workload.client_demand.borrow().has_delayed_passes() => {
+                _ if shared
+                    .workload
+                    .client_demand
+                    .borrow()
+                    .values()
+                    .any(|it| it.has_delayed_passes()) =>
+                {
                     "the others waited for a free client".into()
                 }
                 _ if waiting > 0.0 => {

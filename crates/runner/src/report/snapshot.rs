@@ -15,7 +15,6 @@ use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::recorder::Recorder;
 use fwit_engine::run_state::load_level::LoadLevel;
 use fwit_engine::run_state::observer::RunObserver;
-use fwit_plan::plan::LoadModel;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{NodeRecord, OperationSecondStats};
 
@@ -124,20 +123,16 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
 
     fn active_clients_at(&self, node: u16) -> u32 {
         let shared = &self.run.shared;
-        // A closed load has idle clients in reserve, in case the user adds some.
-        let active_count = match shared.plan.load.model {
-            LoadModel::Closed { .. } => LoadLevel::new(shared).target_load().round() as usize,
-            LoadModel::Open { .. } => usize::MAX,
-        };
+        let active_count = LoadLevel::new(shared).planned_active_clients() as usize;
         let active = self.run.clients.iter().take(active_count);
         active.filter(|client| client.route().current_node() == node).count() as u32
     }
 
-    /// The planned duration, or less if the request limit will be reached earlier at this pace.
+    /// The planned duration, or less if the count limit will be reached earlier at this pace.
     fn expected_duration_us(&self, elapsed_us: u64) -> u64 {
         let shared = &self.run.shared;
         let planned_us = shared.plan.load.total_duration().0;
-        let Some(progress) = shared.workload.request_limit.progress() else { return planned_us };
+        let Some(progress) = shared.workload.limit.progress() else { return planned_us };
         planned_us.min((elapsed_us as f64 / progress.max(MIN_PROGRESS)) as u64)
     }
 

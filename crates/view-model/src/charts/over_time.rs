@@ -362,14 +362,10 @@ impl TimeCharts<'_> {
         if errors.values().any(|per_s| per_s > 0.0) {
             lines.push(Line { color: ColorName::Bad, ..errors });
         }
-        if run.whole.file.plan.load.is_open() && run.selected.total.issued == run.whole.total.issued
-        {
-            let target = |bucket: &TimeBucket| {
-                let middle_s = bucket.from_s + bucket.length_s / 2;
-                let index =
-                    run.whole.seconds.binary_search_by_key(&middle_s, |second| second.t_s).ok()?;
-                run.whole.seconds[index].target.map(f64::from)
-            };
+        // The rate of a flow counts passes.
+        if run.whole.file.flows.is_empty() && run.selected.total.issued == run.whole.total.issued {
+            let target =
+                |bucket: &TimeBucket| target_rate(run.whole, bucket.from_s, bucket.length_s);
             let planned = Line {
                 color: ColorName::Muted,
                 is_secondary: true,
@@ -394,6 +390,13 @@ impl TimeCharts<'_> {
         });
         if failed.y.iter().any(|per_s| *per_s > 0.0) {
             lines.push(LineSeries { color: ColorName::Bad, ..failed });
+        }
+        let share = share_of_leading_flow(run);
+        let planned = pass_series(run, "planned", &|bucket| {
+            Some(share? * target_rate(run.whole, bucket.from_s, bucket.length_s)?)
+        });
+        if planned.y.iter().any(|per_s| per_s.is_finite()) {
+            lines.push(LineSeries { color: ColorName::Muted, ..planned });
         }
         self.pass_chart(
             "Passes per second",
@@ -485,7 +488,7 @@ impl TimeCharts<'_> {
                     .with_y_from_zero(true)
                     .with_annotations(self.annotations());
                 lines.into_iter().enumerate().try_fold(chart, |chart, (index, line)| {
-                    let is_dashed = index > 0 && line.color == run.style.color();
+                    let is_dashed = index > 0 && line.color != ColorName::Bad;
                     chart.with_styled_series(
                         line,
                         SeriesStyle::line(run.style.line_style, is_dashed),
@@ -515,6 +518,24 @@ impl TimeCharts<'_> {
         let chart = self.build_chart(title, quantity, axis, lines);
         ChartWithNote::new(chart.map(some_chart), self.ignored_filter_notes().join(" "))
     }
+}
+
+/// The mean rate that the stages plan for these seconds. `None` without stages of rates.
+fn target_rate(run: &RunView, from_s: u32, length_s: u32) -> Option<f64> {
+    let later = &run.seconds[run.seconds.partition_point(|second| second.t_s < from_s)..];
+    let seconds = later.iter().take_while(|second| second.t_s < from_s + length_s);
+    let targets = Vec::from_iter(seconds.filter_map(|second| second.target.map(f64::from)));
+    (run.file.plan.load.is_open() && !targets.is_empty())
+        .then(|| targets.iter().sum::<f64>() / targets.len() as f64)
+}
+
+/// Its share of the shared load. `None` if it has a load of its own.
+fn share_of_leading_flow(run: &ChartedRun) -> Option<f64> {
+    let (file, plan) = (&run.selected.file, &run.whole.file.plan);
+    let name = &file.flows[leading_flow(file)?].name;
+    let shared = plan.mix.iter().filter(|(name, _)| !plan.load.flows.contains_key(*name));
+    let (_, weight) = shared.clone().find(|(other, _)| *other == name)?;
+    Some(f64::from(*weight) / shared.map(|(_, weight)| f64::from(*weight)).sum::<f64>())
 }
 
 fn pass_series(

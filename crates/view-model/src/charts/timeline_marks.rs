@@ -24,6 +24,8 @@ pub struct TimelineMarks<'a> {
     /// The leader at each time.
     pub leadership: Option<&'a LeadershipHistory>,
     pub outages: &'a [Outage],
+    /// From the end of the highest stage until the latency had recovered, s.
+    pub recovery: Option<[u32; 2]>,
     /// Whether the run is from another tool, which has only one kind of latency.
     pub is_imported: bool,
     /// Whether a browser sent the load.
@@ -42,6 +44,7 @@ impl<'a> TimelineMarks<'a> {
             timeline: &run.file.timeline,
             leadership: run.file.leadership.as_ref(),
             outages: &run.outages,
+            recovery: run.stages.as_ref().and_then(|stages| stages.recovery_period()),
             is_imported: run.file.source.is_some(),
             is_browser_run: run.is_browser_run(),
             origin_s: time_origin_s(&[run]),
@@ -95,6 +98,10 @@ impl<'a> TimelineMarks<'a> {
         for outage in self.outages {
             let label = describe_outage(outage);
             add("Outage", [outage.from_s, outage.until_s], &label, HighlightKind::Outage);
+        }
+        if let Some([from_s, to_s]) = self.recovery.filter(|[from_s, to_s]| from_s < to_s) {
+            let label = format!("recovery, {} s", to_s - from_s);
+            add("Recovery", [from_s, to_s].map(f64::from), &label, HighlightKind::Event);
         }
         for span in self.annotations.iter().filter(|span| is_marked_in_charts(span)) {
             add(self.disturbance_row(), [span.at_s, span.until_s], "", HighlightKind::Event);

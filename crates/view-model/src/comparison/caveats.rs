@@ -392,7 +392,7 @@ fn knows_failover(run: &RunView) -> Option<bool> {
 
 fn find_other_durations(runs: &[&RunView]) -> Option<SetupFinding> {
     let has_open_duration =
-        |run: &&RunView| run.file.plan.load.requests > 0 || run.file.capacity.is_some();
+        |run: &&RunView| run.file.plan.load.has_count_limit() || run.file.capacity.is_some();
     if runs.iter().all(has_open_duration) {
         return None;
     }

@@ -12,7 +12,7 @@ use super::table::{
 use super::{Block, hint_block};
 use crate::number_format::{format_count_with_noun, format_integer, format_percent};
 use crate::run::endpoints::EndpointLabels;
-use crate::run::facts::late_passes_note;
+use crate::run::facts::{describe_flow_load, late_passes_note};
 use crate::run::flows::common_error_status;
 use crate::run::table_cells::StatColumn;
 use crate::tone::ColorTone;
@@ -59,6 +59,9 @@ fn describe_counting(run: &RunView) -> String {
     sentences.push(
         "Times leave out pauses and failures. A pass includes waits in the load generator.".into(),
     );
+    if run.file.flows.iter().flat_map(|flow| &flow.steps).any(|step| step.tries.is_some()) {
+        sentences.push("A step with tries lasts until its expected response.".into());
+    }
     let cut_off = run.file.flows.iter().map(|flow| flow.cut_off).fold(0, u64::saturating_add);
     // Otherwise its warning says why they have ended.
     if cut_off > 0 && run.file.describe_withheld_load().is_none() {
@@ -81,8 +84,11 @@ fn flow_table(
     passes: &StatsRow,
     steps: &[StatsRow],
 ) -> DocumentTable {
-    let title = format!("Steps of {}", flow.name);
+    let own_load = run.file.plan.load.flows.get(&flow.name);
+    let own_load = own_load.map(|load| format!(" ({})", describe_flow_load(load)));
+    let title = format!("Steps of {}{}", flow.name, own_load.unwrap_or_default());
     let mut headers = vec![text_column(&title), number_column("reached"), number_column("failed")];
+    headers.push(number_column("mean tries").with_hide_priority(1));
     // The highest percentile is hidden first.
     for (percentile, hide_priority) in PERCENTILES.into_iter().zip(0..) {
         headers.push(
@@ -102,7 +108,8 @@ fn flow_table(
         let mut cells = table_row![
             heading,
             step.reached.map(format_integer).unwrap_or_default(),
-            TableCell::from_failure_count(step.failed)
+            TableCell::from_failure_count(step.failed.saturating_add(step.failed_later)),
+            format_mean_tries(step).unwrap_or_default()
         ];
         cells.extend(time_cells(times));
         cells.push(bar_cell(flow, remaining, step));
@@ -119,7 +126,7 @@ fn flow_table(
 
     let rate = value_cell(StatColumn::Rate, passes, Measure::Response).text;
     let mut total =
-        table_row![format!("Completed passes, {rate}/s"), format_integer(flow.completed), ""];
+        table_row![format!("Completed passes, {rate}/s"), format_integer(flow.completed), "", ""];
     total.extend(time_cells(passes));
     total.push(bar_cell(flow, flow.completed, &FlowStepResult::default()));
     DocumentTable { total: Some(total), ..DocumentTable::new(title, headers, rows) }
@@ -137,6 +144,11 @@ fn list_steps_that_are_off<'a>(run: &'a RunView, flow: &FlowResult) -> Vec<(usiz
         .enumerate()
         .filter(|(position, _)| !states[*position].is_on())
         .collect()
+}
+
+fn format_mean_tries(step: &FlowStepResult) -> Option<String> {
+    let (tries, reached) = step.tries.zip(step.reached).filter(|(_, reached)| *reached > 0)?;
+    Some(format!("{:.1}", tries as f64 / reached as f64))
 }
 
 fn time_cells(row: &StatsRow) -> [TableCell; 3] {

@@ -2,6 +2,7 @@
 
 pub(super) mod board;
 mod faults;
+pub(super) mod stages;
 pub(super) mod tabs;
 pub(super) mod tiles;
 
@@ -155,6 +156,7 @@ fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
     table.rows.retain(|row| row.first().is_none_or(|cell| cell.row != RowKind::Child));
     table.max_brief_rows = Some(MAX_ROWS);
     let mut blocks = Vec::from_iter((!has_only_flows(run)).then(|| table.into_block()));
+    blocks.splice(0..0, stages::stage_blocks(run));
     blocks.extend(flow_blocks(run));
     blocks.extend(part_blocks(run));
 

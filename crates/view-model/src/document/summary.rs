@@ -66,6 +66,7 @@ fn finding_blocks(run: &RunView, verdict: RunVerdict, caveats: &Caveats) -> Vec<
     }
     blocks.extend(verdict.cause.map(text_block));
     blocks.extend(rolling_table(run));
+    blocks.extend(super::run::stages::stage_blocks(run));
     blocks
 }
 

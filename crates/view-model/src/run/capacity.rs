@@ -8,21 +8,21 @@ use crate::number_format::{format_integer, join_some_with_and};
 
 /// The result in one sentence.
 pub fn capacity_headline(capacity: &CapacityResult) -> String {
-    let limit = &capacity.limit;
+    let (limit, unit) = (&capacity.limit, capacity.unit());
     let estimate = format_failed_rate(capacity.per_s);
     let sustained =
         capacity.sustained_step().map(|step| format_sustained_rate(step.delivered_per_s()));
     match (capacity.found, sustained) {
         (CapacityFinding::Nothing, _) => "No rate was tested to completion.".into(),
         (CapacityFinding::Missed, _) => {
-            format!("{limit} is not met even at {estimate} requests/s.")
+            format!("{limit} is not met even at {estimate} {unit}.")
         }
         (_, None) => format!("No rate met {limit} reliably."),
         (CapacityFinding::Between, Some(rate)) => {
-            format!("The cluster sustains {rate} requests/s with {limit}.")
+            format!("The cluster sustains {rate} {unit} with {limit}.")
         }
         (CapacityFinding::AtLeast, Some(rate)) => {
-            format!("The cluster sustains at least {rate} requests/s with {limit}.")
+            format!("The cluster sustains at least {rate} {unit} with {limit}.")
         }
     }
 }
@@ -58,7 +58,11 @@ fn describe_failed_step(capacity: &CapacityResult, per_s: f64) -> String {
 fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
     if capacity.found == CapacityFinding::Missed {
         let step = capacity.steps.iter().min_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s))?;
-        return Some(format!("A request takes {} there (median).", Micros(step.p50_us)));
+        let median = Micros(step.p50_us);
+        return Some(match capacity.counts_passes {
+            true => format!("The median is {median} there."),
+            false => format!("A request takes {median} there (median)."),
+        });
     }
     let above = match &capacity.bottleneck {
         None if capacity.found == CapacityFinding::AtLeast => {
@@ -66,7 +70,7 @@ fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
             return Some(if capacity.per_s < capacity.at_most_per_s {
                 "The search ended before a rate was too high.".into()
             } else {
-                format!("{max_rate} requests/s is the highest rate that was allowed.")
+                format!("{max_rate} {} is the highest rate that was allowed.", capacity.unit())
             });
         }
         None => return None,
@@ -105,9 +109,14 @@ const MAX_IDLE_RATE_PER_S: f64 = 0.1;
 const MAX_NAMED_NODES: usize = 5;
 
 /// The load that a search will send, shown before it starts.
-pub fn capacity_search_load_warning(at_most_per_s: f64, nodes: &[&str], length: Micros) -> String {
+pub fn capacity_search_load_warning(
+    at_most_per_s: f64,
+    unit: &str,
+    nodes: &[&str],
+    length: Micros,
+) -> String {
     format!(
-        "Sends up to {} requests/s to {}, for at most {}.",
+        "Sends up to {} {unit} to {}, for at most {}.",
         format_rate(at_most_per_s),
         join_some_with_and(nodes, MAX_NAMED_NODES),
         format_planned_duration(length)
@@ -119,7 +128,7 @@ pub fn capacity_search_progress_message(capacity: &CapacityResult, target_per_s:
     let now = if target_per_s < MAX_IDLE_RATE_PER_S {
         "Waiting for the cluster to recover".to_string()
     } else {
-        format!("Trying {} requests/s", format_rate(target_per_s))
+        format!("Trying {} {}", format_rate(target_per_s), capacity.unit())
     };
     match capacity.interval_per_s {
         Some([low, high]) => {
@@ -186,6 +195,7 @@ mod tests {
     fn describes_each_search_outcome() {
         let mut capacity = CapacityResult {
             passed_per_s: None,
+            counts_passes: false,
             skipped_checks: Vec::new(),
             limit: "cluster.p99 < 200ms".into(),
             at_most_per_s: 5_000.0,

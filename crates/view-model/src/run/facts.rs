@@ -1,7 +1,9 @@
 //! The facts that accompany a run's figures: its set-up, health, late responses and memory growth.
 
 use fwit_analysis::run::memory_growth::{MemoryGrowth, find_memory_growth};
+use fwit_analysis::run::stages::measured_level_range;
 use fwit_analysis::run::view::{RunEndReason, RunView, ServerMetrics};
+use fwit_plan::plan::FlowLoadEntry;
 use fwit_quantities::units::{Micros, format_planned_duration, format_three_significant_digits};
 use fwit_run_file::connection_settings::{CONNECTION_SETTINGS, ConnectionSetting};
 use fwit_run_file::health::{BROWSER_STALL_FACT, CALIBRATION_FACT, HEARTBEAT_LAG_FACT};
@@ -79,26 +81,45 @@ pub(crate) fn run_setup_facts(run: &RunView) -> Vec<Fact> {
     facts
 }
 
-/// The rate or the number of clients. `None` if the file has neither.
+/// `2 clients` or `0.5/s`.
+pub fn describe_flow_load(load: &FlowLoadEntry) -> String {
+    match load.rate_per_s {
+        Some(rate) => format!("{}/s", round_rate(rate)),
+        None => format_count_with_noun(load.client_count().into(), "client"),
+    }
+}
+
+/// Rates such as 10 per minute have endless digits.
+fn round_rate(per_s: f64) -> f64 {
+    (per_s * 1e3).round() / 1e3
+}
+
+/// The rate or the number of clients in the measured window. `None` if the file has neither.
 fn describe_load_size(run: &RunView) -> Option<String> {
     let load = &run.file.plan.load;
     if run.file.capacity.is_some() {
         return Some("capacity search".into());
     }
-    if let Some(peak) = load.stages.iter().filter_map(|stage| stage.rate_per_s).reduce(f64::max) {
-        return Some(format!("up to {peak}/s"));
+    let rate_of_flows: f64 = load.flows.values().filter_map(|flow| flow.rate_per_s).sum();
+    if let Some([low, high]) = measured_level_range(&run.file) {
+        let extent = if low < high { "up to " } else { "" };
+        let clients = u64::from(load.total_clients() - load.clients) + high.round() as u64;
+        return Some(match load.is_open() {
+            true => format!("{extent}{}/s", round_rate(high + rate_of_flows)),
+            false => format!("{extent}{}", format_count_with_noun(clients, "client")),
+        });
     }
     if let Some(rate) = load.rate_per_s.filter(|_| load.is_open()) {
-        return Some(format!("fixed rate of {rate}/s"));
+        return Some(format!("fixed rate of {}/s", round_rate(rate + rate_of_flows)));
     }
     if run.file.concurrency.clients == 0 {
         return None;
     }
-    // Clients beyond the number of requests send nothing.
-    let max_clients = if load.requests > 0 { load.requests } else { u32::MAX };
+    // Clients beyond the number of requests or passes send nothing.
+    let max_clients =
+        if load.has_count_limit() { load.requests.max(load.passes) } else { u32::MAX };
     let clients = run.file.concurrency.clients.min(max_clients);
-    let clients = format_count_with_noun(clients.into(), "client");
-    Some(if load.stages.is_empty() { clients } else { format!("up to {clients}") })
+    Some(format_count_with_noun(clients.into(), "client"))
 }
 
 /// The facts about a run's measurement. For a simulation, facts about the browser are left out,

@@ -217,7 +217,12 @@ pub fn describe_unmeasured_requests(plan: &Plan) -> Vec<String> {
     let setup = protocol.setup_requests().iter().map(|step| step.name.clone());
     let teardown = protocol.teardown_requests().iter().map(|step| step.operation.name.clone());
     let of_each_client = |step: &Operation| format!("{} for each client", step.name);
-    let client_setup = protocol.client_steps().setup.iter().map(of_each_client);
+    let client_setup =
+        protocol.client_steps().setup.iter().zip(&protocol.source_file().client_setup);
+    let client_setup = client_setup.map(|(step, spec)| match &spec.flow {
+        Some(flow) => format!("{} of “{flow}”", of_each_client(step)),
+        None => of_each_client(step),
+    });
     let client_teardown =
         protocol.client_steps().teardown.iter().map(|step| of_each_client(&step.operation));
     let login_position = match plan.steps_before_login() {
@@ -243,11 +248,13 @@ pub fn describe_sweep(runs: &[SweepRun]) -> String {
     } else {
         "load"
     };
-    // The duration of a run with a number of requests is only a limit.
-    let requests: Option<u64> = runs.iter().map(|run| run.plan.load.requests.map(u64::from)).sum();
-    let total = match requests {
-        Some(count) => {
-            format!("at most {}", format_count_with_noun(count, "request"))
+    // The duration of a run with a number of requests or passes is only a limit.
+    let unit = runs.first().and_then(|run| run.plan.load.limit).map(|limit| limit.unit);
+    let limits = runs.iter().map(|run| run.plan.load.limit.filter(|it| Some(it.unit) == unit));
+    let count: Option<u64> = limits.map(|limit| Some(u64::from(limit?.count))).sum();
+    let total = match count.zip(unit) {
+        Some((count, unit)) => {
+            format!("at most {}", format_count_with_noun(count, unit.singular()))
         }
         None => format!("{} of {kind}", format_planned_duration(total_duration(runs))),
     };

@@ -49,7 +49,7 @@ fn followers_accept_writes_so_far(run: &RunView) -> bool {
         && run.total.redirected == 0
         && run.summary_of_kind(OperationKind::Write).is_some()
         && history.is_some_and(|history| {
-            history.writes > history.to_leader + u64::from(run.file.plan.load.clients)
+            history.writes > history.to_leader + u64::from(run.file.plan.load.total_clients())
         })
 }
 

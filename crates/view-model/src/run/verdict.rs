@@ -20,6 +20,7 @@ use super::flows::{
     delay_per_pass_us, describe_completed_passes, describe_failed_passes, describe_slowest_step,
 };
 use super::nodes::{Slowness, describe_election_outcome, find_slowness};
+use super::stages::describe_slowdown;
 use super::stickiness::{describe_cause, describe_client_groups};
 use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
 
@@ -116,6 +117,9 @@ fn verdict_on_speed(run: &RunView, delay: Option<(LoadGenerator, f64)>) -> RunVe
     let has_notable_errors = failures::are_notable(run.total.error_share());
     let errors = failing_nodes.or_else(|| has_notable_errors.then(|| describe_error_share(run)));
     let problems = Vec::from_iter(errors.into_iter().chain(lost_nodes));
+    if let Some(slowdown) = describe_slowdown(run).filter(|_| delay.is_none()) {
+        return RunVerdict::from_sentences(problems.into_iter().chain(slowdown));
+    }
     let mut followers = run.file.nodes.iter().filter(|node| node.leads != Some(true));
     let slow_node = followers.find_map(|node| describe_slow_node(run, node));
     // The final leader does not explain the latency before an event.

@@ -18,8 +18,11 @@ pub(super) fn describe_other_load(baseline: &RunFile, run: &RunFile) -> Option<S
 }
 
 fn known_clients(file: &RunFile) -> Option<u32> {
-    let clients =
-        if file.source.is_some() { file.concurrency.clients } else { file.plan.load.clients };
+    let clients = if file.source.is_some() {
+        file.concurrency.clients
+    } else {
+        file.plan.load.total_clients()
+    };
     (clients > 0).then_some(clients)
 }
 
@@ -29,6 +32,8 @@ fn other_pacing(baseline: &PlanFile, run: &PlanFile) -> Option<&'static str> {
         Some("another rate")
     } else if a.stages != b.stages {
         Some("other stages")
+    } else if a.flows != b.flows {
+        Some("another load of a flow")
     } else if (a.think_ms, a.think_jitter_ms) != (b.think_ms, b.think_jitter_ms)
         || !pauses_of_steps(baseline).eq(pauses_of_steps(run))
     {

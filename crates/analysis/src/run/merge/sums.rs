@@ -406,7 +406,7 @@ impl ConcurrencySums {
         let open = plan.load.is_open();
         let ratio = || round_to_three_decimals(self.recorded as f64 / self.counted as f64);
         ConcurrencyStats {
-            clients: plan.load.clients,
+            clients: plan.load.total_clients(),
             effective: time_weighted_mean(self.in_flight, measured_s),
             waiting: time_weighted_mean(self.waiting, measured_s),
             littles_law_ratio: (self.counted > 0).then(ratio),

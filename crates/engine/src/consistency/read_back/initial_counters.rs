@@ -72,8 +72,8 @@ impl<'a, T: Transport, C: Clock> InitialCounters<'a, T, C> {
         mut keys: Vec<String>,
         is_verified: bool,
     ) {
-        let mut concurrency =
-            (self.run.plan.load.clients as usize).clamp(MIN_INITIAL_CONCURRENCY, MAX_CONCURRENCY);
+        let mut concurrency = (self.run.plan.load.total_clients() as usize)
+            .clamp(MIN_INITIAL_CONCURRENCY, MAX_CONCURRENCY);
         let mut last_response = self.run.clock.now();
         for _ in 0..MAX_ATTEMPTS {
             let count = keys.len();

@@ -1,14 +1,15 @@
-//! Sends each operation and each flow of a trial once, with the creates that they depend on.
+//! Sends each operation of a trial once, with the creates that they depend on.
 
-use fwit_plan::protocol::{
-    CUSTOM_PROTOCOL, Flow, HttpMethod, KeySelection, Operation, OperationKind,
-};
+use fwit_plan::plan::Population;
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, HttpMethod, KeySelection, Operation, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::Micros;
 
 use super::report::lacks_captured_value;
 use super::{SuccessfulOperation, Trial, TrialRequestResult, TrialRole};
 use crate::consistency::read_back::initial_counters::InitialCounters;
 use crate::environment::{Clock, Transport};
+use crate::identity::state::Identity;
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
 use crate::records::ledger::{MIN_REFUSALS, Refusal};
 use crate::records::{SharedPoolItem, WithheldOperation};
@@ -16,9 +17,17 @@ use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
 use crate::workload::labels::explain_withheld;
+use crate::workload::pass_cursor::{Readiness, TryEnd};
 use crate::workload::request_values::Pass;
 use crate::workload::tracking::WriteTracker;
 use crate::workload::upsert_check::UpsertCheck;
+
+/// The one client of a population.
+pub(super) struct TrialClient<'a> {
+    pub identity: &'a Identity,
+    pub keys: &'a ClientKeys,
+    generator: RequestGenerator,
+}
 
 /// Operations are sent in this order, so that an item exists when it is needed.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -39,54 +48,53 @@ fn stage_of(operation: &Operation) -> Stage {
 }
 
 impl<T: Transport, C: Clock> Trial<'_, T, C> {
-    pub(super) async fn send_operations(&mut self) {
+    pub(super) async fn send_operations(&mut self, population: &Population) {
         let shared = self.shared;
         let operations = shared.protocol.operations();
-        let mut order: Vec<usize> =
-            (0..operations.len()).filter(|op| shared.plan.has_weight(*op)).collect();
+        let weights = (0..operations.len()).zip(shared.plan.weights_of(population));
+        let mut order = Vec::from_iter(weights.filter_map(|(op, it)| (it > 0).then_some(op)));
         order.sort_by_key(|op| stage_of(&operations[*op]));
 
-        let keys = ClientKeys::new(shared.workload.seeds.load_seed, 0);
-        let mut generator = shared.request_generator(0);
+        let number = population.clients.start;
+        let client = &mut TrialClient {
+            identity: shared.identities.of_client(number),
+            keys: &ClientKeys::new(shared.workload.seeds.load_seed, number),
+            generator: shared.request_generator(number),
+        };
         let is_stopped = self.is_stopped;
         for &op in order.iter().take_while(|_| !is_stopped()) {
-            self.obtain_item_and_send(op, &keys, &mut generator).await;
+            self.obtain_item_and_send(op, client).await;
         }
-        for (_, flow) in shared.plan.flows_in_mix().take_while(|_| !is_stopped()) {
-            self.send_flow(flow, &keys, &mut generator).await;
+        for (_, flow) in shared.plan.flows_of(population).take_while(|_| !is_stopped()) {
+            self.send_flow(flow, client).await;
         }
-        self.delete_additional_items(&order, &keys, &mut generator).await;
+        self.delete_additional_items(&order, client).await;
     }
 
     /// Sends an operation. If it needs an item, first sends the requests that provide one and show
     /// that it is new.
-    async fn obtain_item_and_send(
-        &mut self,
-        op: usize,
-        keys: &ClientKeys,
-        generator: &mut RequestGenerator,
-    ) {
+    async fn obtain_item_and_send(&mut self, op: usize, client: &mut TrialClient<'_>) {
         let shared = self.shared;
-        let mut reserved = keys.reserve(shared, op);
+        let mut reserved = client.keys.reserve(shared, op);
         let provider = reserved.op;
         let is_pool_empty = reserved.sent_for.is_some() && reserved.refusal.is_none();
         if is_pool_empty && !self.has_failed_to_provide_item(provider) {
-            self.send_operation(keys, generator, &reserved, None).await;
-            reserved = keys.reserve(shared, op);
+            self.send_operation(client, &reserved, None).await;
+            reserved = client.keys.reserve(shared, op);
         }
         for _ in 0..MIN_REFUSALS {
             if reserved.refusal == Some(Refusal::Undecided) {
                 let items =
                     UpsertCheck::new(shared).send_additional_create(reserved.op, self.node).await;
-                self.adopt_additional_items(keys, items);
-                reserved = keys.reserve(shared, op);
+                self.adopt_additional_items(client.keys, items);
+                reserved = client.keys.reserve(shared, op);
             }
         }
         if reserved.sent_for.is_none() {
-            let identity = shared.identities.of_client(0);
+            let TrialClient { identity, keys, .. } = *client;
             let step = shared.protocol.step_of(op);
             let pass = step.and_then(|step| Pass::for_lone_step(shared, step, keys, identity));
-            self.send_operation(keys, generator, &reserved, pass.as_deref()).await;
+            self.send_operation(client, &reserved, pass.as_deref().map(|pass| (pass, None))).await;
             return;
         }
 
@@ -108,62 +116,18 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     }
 
     /// Deletes the items of additional creates with one of `ops`. Only failures are shown.
-    async fn delete_additional_items(
-        &mut self,
-        ops: &[usize],
-        keys: &ClientKeys,
-        generator: &mut RequestGenerator,
-    ) {
+    async fn delete_additional_items(&mut self, ops: &[usize], client: &mut TrialClient<'_>) {
         let shared = self.shared;
         let operations = shared.protocol.operations();
         for pool in std::mem::take(&mut self.additional_items) {
             let deletes_from_pool =
                 |op: &usize| operations[*op].is_delete() && operations[*op].named_pool() == pool;
             let Some(delete) = ops.iter().copied().find(deletes_from_pool) else { continue };
-            let reserved = keys.reserve(shared, delete);
+            let reserved = client.keys.reserve(shared, delete);
             if reserved.sent_for.is_none() {
-                self.send_operation(keys, generator, &reserved, None).await;
+                self.send_operation(client, &reserved, None).await;
                 self.results.pop_if(|step| !step.is_error);
             }
-        }
-    }
-
-    /// A failed step ends it.
-    async fn send_flow(
-        &mut self,
-        flow: &Flow,
-        keys: &ClientKeys,
-        generator: &mut RequestGenerator,
-    ) {
-        let shared = self.shared;
-        let loan = shared.identities.of_client(0).lend_jar().await;
-        let pass = Pass::new(&shared.protocol, &loan);
-        let operations = shared.protocol.operations();
-        for (index, step) in flow.steps.iter().enumerate() {
-            let name =
-                format!("{} (step {} of {})", operations[step.op].name, index + 1, flow.name);
-            pass.begin_step(
-                shared,
-                step,
-                &keys.values(shared, shared.identities.of_client(0), None),
-            );
-            let reserved = match pass.reserve(shared, step).await {
-                Ok(reserved) => reserved,
-                Err(withheld) => {
-                    let problem = explain_withheld(&shared.protocol, withheld);
-                    return self.results.push(TrialRequestResult::not_sent(name, step.op, problem));
-                }
-            };
-            let has_failed = self.send_operation(keys, generator, &reserved, Some(&pass)).await
-                != RequestOutcome::Ok;
-            let Some(result) = self.results.last_mut() else { return };
-            result.op = name;
-            if has_failed {
-                result.is_error = true;
-                result.problem.get_or_insert_with(|| "it ends the flow".into());
-                return;
-            }
-            pass.delete_additional_items(shared, step, self.node).await;
         }
     }
 
@@ -172,35 +136,43 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         keys.adopt_items(items, u32::MAX);
     }
 
-    async fn send_operation(
+    /// `in_pass` also has the deadline of a step with `retry`.
+    pub(super) async fn send_operation(
         &mut self,
-        keys: &ClientKeys,
-        generator: &mut RequestGenerator,
+        client: &mut TrialClient<'_>,
         reserved: &ReservedOperation,
-        pass: Option<&Pass>,
-    ) -> RequestOutcome {
-        let shared = self.shared;
+        in_pass: Option<(&Pass, Option<Micros>)>,
+    ) -> TryEnd {
+        let (shared, TrialClient { identity, keys, .. }) = (self.shared, &*client);
+        let (identity, keys, generator) = (*identity, *keys, &mut client.generator);
+        let (pass, retry_until) = in_pass.unzip();
         let op = reserved.op;
         let operations = shared.protocol.operations();
         let operation = &operations[op];
         let mut chosen = self.generate_request(op, generator).await;
-        let identity = shared.identities.of_client(0);
         let values = Box::new(keys.prepare(shared, identity, reserved, &mut chosen).in_pass(pass));
         let mut request =
             OperationRequest::new(operation, identity, &chosen.as_operation_args(), Some(values));
         request.needs_text = true;
+        request.retry_until = retry_until.flatten();
         let may_return_id =
             shared.protocol.name() == CUSTOM_PROTOCOL && request.http.method == HttpMethod::Post;
         if may_return_id {
             request.capture_header("Location");
         }
 
+        let due = shared.clock.now();
         let (mut result, items) = WriteTracker::new(shared)
             .send_unmeasured_operation(&chosen, &request, self.node, RetryPolicy::AtMostOnce)
             .await;
         match pass {
             Some(pass) => pass.complete_step(shared, op, &request, &mut result, &items),
             None => keys.complete(shared, reserved, &mut result, &items),
+        }
+
+        let end = result.to_try_end(due, shared.clock.now());
+        if end.readiness == Readiness::NotYet {
+            return end;
         }
 
         let mut step = self.describe_operation(op, &request, &result, &items);
@@ -218,7 +190,6 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             self.record_success(&request, &result).await;
         }
 
-        let outcome = result.outcome;
         if let Some(item) =
             items.first().filter(|item| UpsertCheck::new(shared).must_repeat_create(op, item))
         {
@@ -230,7 +201,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 None => self.adopt_additional_items(keys, repeated),
             }
         }
-        outcome
+        end
     }
 
     /// Chooses the key and the value. Reads a counter first, because the cleanup must know whether
@@ -279,7 +250,10 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let kind = request.operation.kind;
         let other_page = result.other_page().map(|page| self.redactor().redact(page));
         self.successes.push(SuccessfulOperation { kind, other_page });
-        if kind == OperationKind::Read && self.node_problems.is_none() {
+        if kind == OperationKind::Read
+            && self.node_problems.is_none()
+            && !request.has_fixed_server()
+        {
             self.read_at_other_nodes(request, result.node).await;
         }
     }

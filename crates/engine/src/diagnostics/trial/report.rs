@@ -120,8 +120,9 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let mask = |text: &str| redactor.redact(&text.into());
         let own_base = || Some(shared.routing.topology.borrow().first_address(result.node)?.1);
         let base = shared.admin_base_url(sent.operation, result.node).or_else(own_base);
-        let base =
-            base.map(|base| shared.session.redactor().redact(&(*base).into())).unwrap_or_default();
+        let base = base.unwrap_or_default();
+        let base = sent.url_target.as_ref().map_or(Some(&*base), |target| target.origin(&base));
+        let base = shared.session.redactor().redact(&base.unwrap_or("…").into());
         let reasons =
             preflight_reasons(request, self.added_key_header(sent).as_deref()).into_iter();
         let text = result.reply().and_then(|reply| reply.text.clone()).unwrap_or_default();
@@ -196,14 +197,14 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             )
         });
         let secret = shared.session.inputs.secret_headers.names().map(String::from);
-        let added = secret.chain(self.added_key_header(sent));
+        let added = secret.filter(|_| !sent.leaves_cluster()).chain(self.added_key_header(sent));
         listed.chain(added.map(|name| (name, hidden()))).collect()
     }
 
     /// The name of the header with the sender's credential, unless the request lists that header.
     fn added_key_header(&self, sent: &OperationRequest<'_>) -> Option<String> {
         let name = self.shared.auth_for_request(sent).credential_header()?;
-        sent.http.headers.get(name).is_none().then(|| name.into())
+        (sent.http.headers.get(name).is_none() && !sent.leaves_cluster()).then(|| name.into())
     }
 
     /// `ID 17`, or the names of the values that a pass keeps.

@@ -8,8 +8,8 @@ use serde_json::{Map, Value, json};
 use crate::json::{JsonError, digits_of_placeholder, from_value, text_of_value};
 use crate::protocol::edit::unique_operation_name;
 use crate::protocol::file::{
-    CaptureSpec, ExpectationSpec, FORM_CONTENT_TYPE, FlowStepOptions, MultipartSpec, OperationSpec,
-    RequestSpec, StepSpec, WrittenRequest, decode_form,
+    CaptureSpec, ExpectationList, FORM_CONTENT_TYPE, FailureAction, FlowStepOptions, MultipartSpec,
+    OperationSpec, RequestSpec, RetrySpec, StepSpec, WrittenRequest, decode_form,
 };
 use crate::protocol::{HttpMethod, RequestEffect};
 
@@ -53,8 +53,12 @@ pub(super) struct ShortStep {
     /// Names and values, or a list of parts as in the long form.
     #[serde(skip_serializing_if = "Option::is_none")]
     multipart: Option<Value>,
+    #[serde(skip_serializing_if = "ExpectationList::is_empty")]
+    expect: ExpectationList,
     #[serde(skip_serializing_if = "Option::is_none")]
-    expect: Option<ExpectationSpec>,
+    retry: Option<RetrySpec>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    on_failure: Option<FailureAction>,
     /// For each name, a JSON pointer, or an object with `regex`, `header`, `cookie` or `location`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     capture: BTreeMap<String, Value>,
@@ -86,9 +90,6 @@ impl ShortStep {
     ) -> ShortStep {
         let request = &operation.request;
         let path_for = |method| (request.method == method).then(|| request.path.clone());
-        let to_values = |texts: BTreeMap<String, String>| {
-            texts.into_iter().map(|(name, text)| (name, text.into())).collect()
-        };
         let form = request
             .content_type
             .as_ref()
@@ -116,6 +117,8 @@ impl ShortStep {
             multipart: (!request.multipart.is_empty()).then(|| json!(request.multipart)),
             expect: operation.expect.clone(),
             capture: captures.collect(),
+            retry: options.retry,
+            on_failure: options.on_failure,
             think: options.think,
             enabled: (!options.enabled).then_some(false),
             reason: options.reason,
@@ -202,6 +205,8 @@ impl ShortStep {
             operation: operation.into(),
             think: self.think.clone(),
             set: to_texts(&self.set),
+            retry: self.retry.clone(),
+            on_failure: self.on_failure,
             enabled: self.enabled.unwrap_or(true),
             reason: self.reason.clone(),
         }
@@ -222,7 +227,9 @@ impl TryFrom<Map<String, Value>> for SetupStep {
         if fields.contains_key("request") {
             return from_value(&fields.into()).map(SetupStep).map_err(describe);
         }
-        let mut only_in_flows = ["set", "think", "enabled", "changes_listed_records"].into_iter();
+        let mut only_in_flows =
+            ["set", "think", "retry", "on_failure", "enabled", "changes_listed_records"]
+                .into_iter();
         if let Some(name) = only_in_flows.find(|name| fields.contains_key(*name)) {
             return Err(format!("“{name}” has no effect in a setup: leave it out"));
         }
@@ -246,7 +253,11 @@ fn to_text(value: &Value) -> String {
     digits_of_placeholder(&text).unwrap_or(&text).into()
 }
 
-fn to_texts(values: &BTreeMap<String, Value>) -> BTreeMap<String, String> {
+pub(super) fn to_values(texts: BTreeMap<String, String>) -> BTreeMap<String, Value> {
+    texts.into_iter().map(|(name, text)| (name, text.into())).collect()
+}
+
+pub(super) fn to_texts(values: &BTreeMap<String, Value>) -> BTreeMap<String, String> {
     values.iter().map(|(name, value)| (name.clone(), to_text(value))).collect()
 }
 

@@ -7,10 +7,13 @@ use serde_json::Value;
 
 use super::ProtocolCompiler;
 use crate::plan::duration::parse_duration_to_millis;
+use crate::protocol::client_steps::ClientSteps;
 use crate::protocol::effect::is_certain_delete;
 use crate::protocol::encoding::PlaceholderEncoding;
-use crate::protocol::file::{CaptureSpec, FlowStepSpec, OperationSpec, ProtocolFile};
-use crate::protocol::flow::{Flow, FlowStep, MAX_FLOW_STEPS, ThinkTime};
+use crate::protocol::file::{
+    CaptureSpec, FailureAction, FlowStepSpec, OperationSpec, ProtocolFile, RetrySpec,
+};
+use crate::protocol::flow::{Flow, FlowStep, MAX_FLOW_STEPS, Retry, ThinkTime};
 use crate::protocol::login_stage::{LoginStage, SessionTracker};
 use crate::protocol::operation::{CleanupRule, Operation};
 use crate::protocol::placeholder::{
@@ -18,13 +21,16 @@ use crate::protocol::placeholder::{
 };
 use crate::protocol::provenance::{CapturedId, FlowRecords, StepRecords, is_implied_pool};
 use crate::protocol::record_access::RecordAccess;
+use crate::protocol::request_effect::RequestEffect;
 use crate::protocol::step_state::StepState;
 use crate::protocol::template::TextTemplate;
 use crate::protocol::template_text::mentions_new_value;
 
 const MAX_FLOWS: usize = 100;
 
-const MAX_THINK_MS: f64 = 3_600_000.0;
+/// Of a think time, and of the times in `retry`.
+const MAX_PAUSE_MS: f64 = 3_600_000.0;
+const DEFAULT_RETRY_INTERVAL: Micros = Micros(1_000_000);
 
 impl ProtocolCompiler {
     /// Also tells the operations what the flows imply for them.
@@ -47,7 +53,7 @@ impl ProtocolCompiler {
         for (op, (spec, operation)) in file.operations.iter().zip(&mut *operations).enumerate() {
             self.check_find_by(op, spec, file);
 
-            operation.access = RecordAccess::new(spec, file, &file.client_setup);
+            operation.access = RecordAccess::new(spec, file, file.client_setup_of(None));
             operation.is_guessed_delete = operation.is_delete() && !is_certain_delete(spec);
             operation.pass_names = self.find_pass_names(spec, operation);
             operation.picks_at_random = !spec.has_named_pool() && !spec.capture.is_empty();
@@ -81,7 +87,7 @@ impl ProtocolCompiler {
             .map(|((name, steps), records)| {
                 let states = StepState::list(file, steps);
                 self.check_flow(name, &states, operations);
-                let steps = self.compile_flow_steps(name, steps, &states, records, operations);
+                let steps = self.compile_flow_steps(file, name, &states, records, operations);
                 Flow { name: name.clone(), steps }
             })
             .collect()
@@ -110,15 +116,12 @@ impl ProtocolCompiler {
 
     fn find_pass_names(&self, spec: &OperationSpec, operation: &Operation) -> Vec<String> {
         let of_pool = self.named_pools.captures_for(spec);
-        let is_from_pass = |name: &String| {
-            name != RUN_PLACEHOLDER
+        let is_from_pass = |name: &&String| {
+            *name != RUN_PLACEHOLDER
                 && !self.setup_values.available().contains(name)
                 && !of_pool.contains(name)
         };
-        let names = operation.request.placeholders().filter_map(|(found, _)| match found {
-            Placeholder::Named(name) if is_from_pass(name) => Some(name.clone()),
-            _ => None,
-        });
+        let names = operation.used_names().filter(is_from_pass).cloned();
         BTreeSet::from_iter(names.chain(spec.find_by.values().cloned())).into_iter().collect()
     }
 
@@ -143,12 +146,14 @@ impl ProtocolCompiler {
     /// Those that are on.
     fn compile_flow_steps(
         &mut self,
+        file: &ProtocolFile,
         flow: &str,
-        specs: &[FlowStepSpec],
         states: &[StepState],
         records: &[StepRecords],
         operations: &[Operation],
     ) -> Vec<FlowStep> {
+        let specs = &file.flows[flow];
+        let of_other_clients = file.values_of_other_clients(Some(flow));
         let mut supplied = BTreeSet::new();
         let mut steps = Vec::new();
         for (index, (spec, records)) in specs.iter().zip(records).enumerate().take(MAX_FLOW_STEPS) {
@@ -172,13 +177,27 @@ impl ProtocolCompiler {
             let operation = &operations[op];
             supplied.extend(spec.fixed_values().map(|(name, _)| name));
             self.check_step_inputs(&field_path, operation, &supplied, records);
+            let is_missing =
+                |name: &&String| of_other_clients.contains(name) && !supplied.contains(name);
+            if let Some(name) = operation.used_names().find(is_missing) {
+                let text = format!(
+                    "“{}” needs ${{{name}}}, which only the “client_setup” of other clients captures",
+                    operation.name
+                );
+                self.add_problem(&field_path, text);
+            }
             supplied.extend(operation.captures.keys());
-            let think = spec.options().and_then(|options| options.think.as_ref());
+            let options = spec.to_options();
             steps.push(FlowStep {
                 op,
-                think: think.and_then(|think| {
+                think: options.think.as_ref().and_then(|think| {
                     self.ok_or_report(&format!("{field_path}.think"), parse_think_time(think))
                 }),
+                retry: options.retry.as_ref().and_then(|retry| {
+                    self.ok_or_report(&format!("{field_path}.retry"), parse_retry(retry, operation))
+                }),
+                continues_on_failure: options.on_failure == Some(FailureAction::Continue),
+                suppliers: list_suppliers(&steps, spec, operations, op, records),
                 records: records.clone(),
                 login_stage: LoginStage::default(),
                 fixed_values: self.compile_fixed_values(&field_path, spec),
@@ -242,33 +261,80 @@ impl ProtocolCompiler {
     }
 }
 
-/// `session` has followed a client's setup.
+/// The latest of the `earlier` steps that captures or sets each value that a step needs, and those
+/// whose records it addresses.
+fn list_suppliers(
+    earlier: &[FlowStep],
+    spec: &FlowStepSpec,
+    operations: &[Operation],
+    op: usize,
+    records: &StepRecords,
+) -> Vec<usize> {
+    let needed = operations[op].used_names();
+    let needed = needed.filter(|name| spec.fixed_values().all(|(own, _)| own != *name));
+    let of_values = needed.filter_map(|name| {
+        let supplies =
+            |it: &FlowStep| it.sets(name) || operations[it.op].captures.contains_key(name);
+        earlier.iter().rposition(supplies)
+    });
+    let of_records =
+        records.providers().filter_map(|op| earlier.iter().rposition(|it| it.op == op));
+    BTreeSet::from_iter(of_values.chain(of_records)).into_iter().collect()
+}
+
 pub(super) fn assign_login_stages(
     file: &ProtocolFile,
-    session: &SessionTracker<'_>,
+    client_steps: &ClientSteps,
     operations: &mut [Operation],
     flows: &mut [Flow],
 ) {
+    let session_of = |flow: Option<&str>| {
+        SessionTracker::after_client_setup(file, flow, client_steps.steps_before_login)
+    };
+    let session = session_of(None);
     for (operation, spec) in operations.iter_mut().zip(&file.operations) {
         operation.login_stage = session.clone().follow(&[spec])[0];
     }
-    for Flow { steps, .. } in flows {
+    for Flow { name, steps } in flows {
         let specs = Vec::from_iter(steps.iter().map(|step| &file.operations[step.op]));
-        for (step, stage) in steps.iter_mut().zip(session.clone().follow(&specs)) {
+        for (step, stage) in steps.iter_mut().zip(session_of(Some(name)).follow(&specs)) {
             step.login_stage = stage;
         }
     }
 }
 
+fn parse_pause(text: &str) -> Option<Micros> {
+    let ms =
+        parse_duration_to_millis(text.trim()).filter(|ms| (0.0..=MAX_PAUSE_MS).contains(ms))?;
+    Some(Micros::from_secs(ms / 1e3))
+}
+
+fn parse_retry(spec: &RetrySpec, operation: &Operation) -> Result<Retry, String> {
+    if operation.access.effect != RequestEffect::Read {
+        return Err("is only for reads, because a repeated write may take effect twice. If this \
+                    request changes nothing, add “effect: read”"
+            .into());
+    }
+    if operation.expectation.is_none() {
+        return Err("needs an “expect” to wait for, such as {pointer: /state, is: done}".into());
+    }
+    let parse = |name: &str, value: &Value| {
+        value.as_str().and_then(parse_pause).filter(|time| *time > Micros::ZERO).ok_or_else(|| {
+            format!("“{name}” needs a duration above 0 and up to an hour, such as 500ms or 30s")
+        })
+    };
+    let timeout = parse("for", &spec.deadline)?;
+    let interval = spec.every.as_ref().map(|every| parse("every", every)).transpose()?;
+    if interval.is_some_and(|interval| interval > timeout) {
+        return Err("“every” is longer than “for”: swap them, or shorten “every”".into());
+    }
+    Ok(Retry { interval: interval.unwrap_or(DEFAULT_RETRY_INTERVAL), timeout })
+}
+
 fn parse_think_time(think: &Value) -> Result<ThinkTime, String> {
     let text = think.as_str().map_or_else(|| think.to_string(), String::from);
-    let parse = |text: &str| {
-        let ms =
-            parse_duration_to_millis(text.trim()).filter(|ms| (0.0..=MAX_THINK_MS).contains(ms))?;
-        Some(Micros::from_secs(ms / 1e3))
-    };
     let (min, max) = text.split_once("..").unwrap_or((&text, &text));
-    match (parse(min), parse(max)) {
+    match (parse_pause(min), parse_pause(max)) {
         (Some(min), Some(max)) if min <= max => Ok(ThinkTime { min, jitter: max.since(min) }),
         _ => Err("write a duration of up to an hour with its unit, such as 500ms or 2s, \
                   or an ascending range such as 1s..3s"

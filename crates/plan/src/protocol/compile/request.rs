@@ -15,7 +15,9 @@ use crate::protocol::request::{
     MAX_RENDERED_BYTES, MAX_RENDERED_MIB, RequestHeaders, RequestTemplate,
 };
 use crate::protocol::template::TextTemplate;
-use crate::protocol::template_text::{is_whole_file, mentions_any_placeholder};
+use crate::protocol::template_text::{
+    PLACEHOLDER_START, is_whole_file, mentions_any_placeholder, placeholder_names,
+};
 use crate::protocol::text_body::TextBodyEncoding;
 
 /// Separates the parts of a `multipart` body. Data files must not contain it.
@@ -40,7 +42,14 @@ impl ProtocolCompiler {
         spec: &RequestSpec,
         captures: &[&CaptureSpec],
     ) -> Option<RequestTemplate> {
-        let path = self.compile_path(&format!("{field_path}.path"), &spec.path);
+        let url_name = self.find_url_name(&spec.path);
+        let path_field = format!("{field_path}.path");
+        let path = match (url_name, spec.path.split_once('}')) {
+            (Some(name), Some((_, rest))) => {
+                self.compile_url(&path_field, &format!("${{{name}|raw}}{rest}"))
+            }
+            _ => self.compile_path(&path_field, &spec.path),
+        };
         let mut headers = self.merge_headers(field_path, spec);
         let body = if spec.multipart.is_empty() {
             self.compile_single_body(&format!("{field_path}.body"), spec)
@@ -68,6 +77,7 @@ impl ProtocolCompiler {
         Some(RequestTemplate {
             method: spec.method,
             path: path?,
+            url_name: url_name.map(String::from),
             body: body?,
             headers,
             header_templates,
@@ -75,7 +85,14 @@ impl ProtocolCompiler {
         })
     }
 
-    /// Compiles the path of a request, which a browser must send unchanged.
+    /// The name of the captured or fixed value with which a path begins, where that is allowed.
+    fn find_url_name<'a>(&self, path: &'a str) -> Option<&'a str> {
+        let name =
+            placeholder_names(path).next().filter(|_| path.starts_with(PLACEHOLDER_START))?;
+        let is_named = matches!(Placeholder::from_name(name), Placeholder::Named(_));
+        (is_named && self.context().allows_captured_urls).then_some(name)
+    }
+
     pub(super) fn compile_path(&mut self, field_path: &str, text: &str) -> Option<TextTemplate> {
         if !text.starts_with('/') {
             self.add_problem(
@@ -83,6 +100,11 @@ impl ProtocolCompiler {
                 format!("“{text}” does not begin with /: write the path on the node"),
             );
         }
+        self.compile_url(field_path, text)
+    }
+
+    /// Compiles a path or a URL, which a browser must send unchanged.
+    fn compile_url(&mut self, field_path: &str, text: &str) -> Option<TextTemplate> {
         let template = self.compile_text(field_path, text, PlaceholderEncoding::Url)?;
         // A browser encodes these characters, so the request's timings would have another URL.
         if let Some(c) =

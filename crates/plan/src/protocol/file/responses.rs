@@ -1,6 +1,10 @@
 //! The parts of a protocol file that classify responses and find values in them.
 
-use serde::{Deserialize, Serialize};
+use std::fmt;
+
+use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
+use serde::de::{MapAccess, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
 use super::CapturePattern;
@@ -32,8 +36,8 @@ impl CaptureSpec {
     }
 }
 
-impl std::fmt::Display for CaptureSpec {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl fmt::Display for CaptureSpec {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             CaptureSpec::Pointer(pointer) if pointer.is_empty() => f.write_str("the whole body"),
             CaptureSpec::Pointer(pointer) => f.write_str(pointer),
@@ -60,6 +64,62 @@ pub struct ResponseRuleSpec {
     pub when: Option<BodyConditionSpec>,
     /// The class: `ok`, `not_found`, `conflict`, …
     pub class: String,
+}
+
+/// One expectation, or a list. A response must meet all of them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct ExpectationList(pub Vec<ExpectationSpec>);
+
+impl ExpectationList {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+impl FromIterator<ExpectationSpec> for ExpectationList {
+    fn from_iter<I: IntoIterator<Item = ExpectationSpec>>(items: I) -> ExpectationList {
+        ExpectationList(items.into_iter().collect())
+    }
+}
+
+impl Serialize for ExpectationList {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match &self.0[..] {
+            [only] => only.serialize(serializer),
+            list => list.serialize(serializer),
+        }
+    }
+}
+
+// A derived untagged enum would hide which field of an object is wrong.
+impl<'de> Deserialize<'de> for ExpectationList {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ExpectationList, D::Error> {
+        deserializer.deserialize_any(ExpectationVisitor)
+    }
+}
+
+struct ExpectationVisitor;
+
+impl<'de> Visitor<'de> for ExpectationVisitor {
+    type Value = ExpectationList;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a condition such as {status: 201}, or a list of conditions")
+    }
+
+    fn visit_unit<E>(self) -> Result<ExpectationList, E> {
+        Ok(ExpectationList::default())
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<ExpectationList, A::Error> {
+        let only = ExpectationSpec::deserialize(MapAccessDeserializer::new(map))?;
+        Ok(ExpectationList(vec![only]))
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, list: A) -> Result<ExpectationList, A::Error> {
+        Vec::deserialize(SeqAccessDeserializer::new(list)).map(ExpectationList)
+    }
 }
 
 /// The response that a request must get: a status, a condition, or both.

@@ -39,7 +39,7 @@ fn named_phases(fault: &FaultPhases) -> Vec<(&'static str, &Phase)> {
     phases.into_iter().filter_map(|(name, phase)| Some((name, phase?))).collect()
 }
 
-fn format_value(phase: &Phase, figure: PhaseFigure) -> String {
+pub(super) fn format_value(phase: &Phase, figure: PhaseFigure) -> String {
     match phase.total.value(figure) {
         None => "–".into(),
         Some(FigureValue { value: per_s, .. }) if figure == PhaseFigure::Throughput => {
@@ -156,7 +156,7 @@ fn lasting_change(fault: &FaultPhases, figure: PhaseFigure) -> Option<PhaseChang
     fault.after.as_ref()?.change_from(fault.before.as_ref()?, figure)
 }
 
-fn describe_change(ratio: f64, figure: PhaseFigure) -> (String, ColorTone) {
+pub(super) fn describe_change(ratio: f64, figure: PhaseFigure) -> (String, ColorTone) {
     let (wording, is_better) = match figure {
         PhaseFigure::Throughput => (ChangeWording::Magnitude, ratio > 1.0),
         PhaseFigure::Latency { .. } => (ChangeWording::Latency, ratio < 1.0),

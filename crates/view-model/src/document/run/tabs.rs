@@ -289,6 +289,9 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun, built: BuiltTabs) 
     if blocks.is_empty() && !has_only_flows(selected) {
         blocks.push(operations_table(shown).into_block());
     }
+    if selection.is_whole_run() {
+        blocks.splice(0..0, super::stages::stage_blocks(whole));
+    }
     blocks.extend(flow_blocks(selected));
     if selection.is_whole_run() {
         blocks.extend(part_blocks(whole));

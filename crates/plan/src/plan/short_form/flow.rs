@@ -1,0 +1,245 @@
+//! A flow of the short form: its steps, and its weight or its own load.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+
+use super::FieldSources;
+use super::step::{SetupStep, ShortStep};
+use crate::plan::fields::OPEN_MODEL;
+use crate::plan::file::{FlowLoadEntry, PlanFile};
+use crate::plan::problem::ValidationProblem;
+use crate::protocol::file::StepSpec;
+
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, expecting = "a flow with “steps”")]
+pub(super) struct ShortFlow {
+    /// Its share of the plan's load. By default 1, unless it has its own load.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    weight: Option<u32>,
+    /// Its own clients, in addition to those of the plan's load.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    clients: Option<u32>,
+    /// Its own passes per second, in addition to the plan's rate, such as `5` or `30/min`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    rate: Option<Value>,
+    /// What its own clients send before the load, instead of the plan's `client_setup`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    client_setup: Option<Vec<SetupStep>>,
+    pub steps: Vec<ShortStep>,
+}
+
+impl ShortFlow {
+    pub fn new(client_setup: Option<Vec<SetupStep>>, steps: Vec<ShortStep>) -> ShortFlow {
+        ShortFlow { weight: None, clients: None, rate: None, client_setup, steps }
+    }
+
+    pub fn has_only_steps(&self) -> bool {
+        self.weight.is_none() && !self.has_own_load() && self.client_setup.is_none()
+    }
+
+    fn has_own_load(&self) -> bool {
+        self.clients.is_some() || self.rate.is_some()
+    }
+
+    pub fn to_client_setup(&self, name: &str) -> Result<Vec<StepSpec>, ValidationProblem> {
+        if self.client_setup.as_ref().is_some_and(Vec::is_empty) {
+            let text = "is empty. For clients without a setup, move the plan's “client_setup” into \
+                        the flows that need it";
+            return Err(ValidationProblem::new(format!("flows.{name}.client_setup"), text));
+        }
+        let steps = self.client_setup.iter().flatten();
+        Ok(steps.map(|step| StepSpec { flow: Some(name.into()), ..step.0.clone() }).collect())
+    }
+}
+
+/// Writes the weights of the flows into `mix` of a plan, and their own loads into `load.flows`.
+pub(super) fn expand_loads(
+    flows: &BTreeMap<String, ShortFlow>,
+    plan: &mut Map<String, Value>,
+) -> Result<FieldSources, ValidationProblem> {
+    let has_mix = plan.get("mix").is_some_and(|mix| *mix != json!({}));
+    let mut sources = FieldSources::new();
+    for (name, flow) in flows {
+        let weight = format!("flows.{name}.weight");
+        if flow.weight.is_some_and(|weight| weight > 0) && flow.has_own_load() {
+            let text = "has no effect beside “clients” or “rate”: choose one";
+            return Err(ValidationProblem::new(weight, text));
+        }
+        if flow.weight.is_some() && has_mix {
+            return Err(ValidationProblem::new(weight, "is also set by “mix”: remove one of them"));
+        }
+        sources.extend((!has_mix).then(|| (format!("mix.{name}"), weight)));
+    }
+    let weight_of = |flow: &ShortFlow| flow.weight.unwrap_or(1);
+    if !has_mix && !flows.is_empty() {
+        let weights = flows.iter().map(|(name, flow)| (name.clone(), json!(weight_of(flow))));
+        plan.insert("mix".into(), weights.collect());
+        sources.insert(0, ("mix".into(), "flows".into()));
+    }
+
+    let own = Vec::from_iter(flows.iter().filter(|(_, flow)| flow.has_own_load()));
+    let (Some(Value::Object(load)), false) = (plan.get_mut("load"), own.is_empty()) else {
+        return Ok(sources);
+    };
+    let entries = own.iter().map(|(name, ShortFlow { clients, rate, .. })| {
+        let clients = clients.map(|count| ("clients", json!(count)));
+        (
+            (*name).clone(),
+            Value::from_iter(clients.into_iter().chain(rate.clone().map(|it| ("rate", it)))),
+        )
+    });
+    if load.insert("flows".into(), entries.collect()).is_some() {
+        let text = "belongs to the long form: write “clients” or “rate” into each flow";
+        return Err(ValidationProblem::new("load.flows", text));
+    }
+    sources.push(("load.flows".into(), "flows".into()));
+    if !has_mix && flows.values().all(|flow| flow.has_own_load() || weight_of(flow) == 0) {
+        if !load.contains_key("clients") {
+            load.entry("entities").or_insert(0.into());
+        }
+        if own.iter().any(|(_, flow)| flow.rate.is_some() && weight_of(flow) > 0) {
+            load.entry("model").or_insert(OPEN_MODEL.into());
+        }
+    }
+    Ok(sources)
+}
+
+/// The reverse of [`expand_loads`]. A mix that sends steps outside their flows stays in the plan.
+pub(super) fn take_loads(flows: &mut BTreeMap<String, ShortFlow>, plan: &mut PlanFile) {
+    let has_only_flows = plan.mix.iter().all(|(name, it)| *it == 0 || flows.contains_key(name));
+    let weights = if has_only_flows { std::mem::take(&mut plan.mix) } else { BTreeMap::new() };
+    for (name, flow) in flows {
+        flow.weight = weights.get(name).copied().filter(|weight| *weight != 1);
+        let Some(load) = plan.load.flows.remove(name) else { continue };
+        let default_clients = load.rate_per_s.map(|_| FlowLoadEntry::default().client_count());
+        flow.clients = load.clients.filter(|count| Some(*count) != default_clients);
+        flow.rate = load.rate_per_s.map(|rate| format!("{rate}/s").into());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::plan::serialization::{parse_plan, plan_to_json, to_plan_file};
+    use crate::plan::settings::{Setting, change_plan};
+    use crate::plan::split::{PartIndex, PartKind, plan_for_part};
+    use crate::plan::written_yaml::{plan_to_short_yaml, plan_to_yaml};
+    use crate::plan::{Plan, PlanDraft};
+
+    const PLAN: &str = "url: http://a
+headers: {Api-Version: 1.10}
+load: {clients: 20}
+flows:
+  browse:
+    weight: 9
+    steps: [{get: /products, think: 1s..3s}]
+  export:
+    clients: 2
+    client_setup: [{post: /admin, capture: {tenant: /tenant}}]
+    steps:
+      - {post: '/${tenant}/exports', capture: {job: /id}}
+      - get: /exports/${job}
+        expect: {pointer: /state, is: done}
+        retry: {every: 500ms, for: 30s}
+        capture: {file: /url}
+      - get: ${file}
+        expect: [{header: Content-Type, contains: csv}, {contains: '${job}'}]
+        on_failure: continue
+  search:
+    steps: [{get: /search}]
+";
+
+    fn read(text: &str) -> Result<Plan, String> {
+        parse_plan(&crate::yaml::to_json_text(text)?).map_err(|problems| problems[0].to_string())
+    }
+
+    #[test]
+    fn saving_writing_and_the_form_lose_nothing() {
+        let open = PLAN.replace("clients: 20", "rate: 20").replace("clients: 2\n", "rate: 6/min\n");
+        let only_own = |text: &str, level: &str| {
+            let own = format!("{level}: 3\n    steps: [{{get: /search");
+            let text = text.replace(&format!("load: {{{level}: 20}}"), "");
+            text.replace("weight: 9", "weight: 0").replace("steps: [{get: /search", &own)
+        };
+        for text in [PLAN.into(), open.clone(), only_own(PLAN, "clients"), only_own(&open, "rate")]
+        {
+            let plan = read(&text).unwrap();
+            assert_eq!(plan.cluster.protocol.source_file().headers["Api-Version"], "1.10");
+            assert!(plan.load.flows.contains_key("export"));
+            let short = plan_to_short_yaml(&plan).unwrap();
+            assert!(short.contains("\n      - get: ") && !short.contains("mix"), "{short}");
+            for again in [
+                read(&short).unwrap(),
+                read(&plan_to_yaml(&plan).unwrap()).unwrap(),
+                parse_plan(&plan_to_json(&plan)).unwrap(),
+                PlanDraft::from_plan(&plan).to_plan().unwrap(),
+            ] {
+                assert_eq!(to_plan_file(&again), to_plan_file(&plan), "{text}");
+            }
+        }
+    }
+
+    #[test]
+    fn errors_name_the_flow_and_what_to_write() {
+        for (from, to, start) in [
+            ("clients: 2\n", "rate: 2\n", "flows.export (line 8): has a rate, but the rest"),
+            ("clients: 20", "rate: 20", "flows.export (line 8): has a number of clients, but"),
+            ("clients: 2\n", "clients: 0\n", "flows.export.clients (line 9): 0 is out of range"),
+            ("clients: 2\n", "rate: x\n", "flows.export.rate (line 9): expected"),
+            ("clients: 2\n", "weight: 2\n", "flows.export (line 8): has its own “client_setup”"),
+            (
+                "weight: 9",
+                "weight: 9\n    clients: 1",
+                "flows.browse.weight (line 6): has no effect",
+            ),
+            (
+                "weight: 9",
+                "wieght: 9",
+                "flows.browse.wieght (line 6): is not a field: write “weight”",
+            ),
+            (
+                "get: /search",
+                "get: '/${tenant}'",
+                "flows.search.steps.0 (line 21): “get_root” needs ${tenant}",
+            ),
+            ("post: /admin", "post: admin", "flows.export.client_setup.0"),
+            ("for: 30s", "for: 0s", "flows.export.steps.1.retry (line 15)"),
+            ("[{get: /search}]", "[]", "flows.search.steps (line 21): needs 1 to"),
+            (
+                "{get: /search}",
+                "{get: /, name: export}",
+                "flows.search.steps.0 (line 21): “export” is the name",
+            ),
+        ] {
+            let error = read(&PLAN.replacen(from, to, 1)).unwrap_err();
+            assert!(error.starts_with(start), "{to}: {error}");
+        }
+        let unused = "url: http://a\nload: {clients: 5}\nflows: {a: {clients: 1, steps: [get: /]}}";
+        assert!(read(unused).unwrap_err().starts_with("load.clients (line 2): has no effect"));
+    }
+
+    #[test]
+    fn settings_reach_the_load_of_a_flow() {
+        let settings =
+            [("flows.export.clients", "5"), ("flows.browse.weight", "2"), ("passes", "7")];
+        let settings = settings.map(|(name, value)| Setting::new(name, value));
+        let file = to_plan_file(&change_plan(&read(PLAN).unwrap(), &settings).unwrap());
+        assert_eq!((file.load.total_clients(), file.mix["browse"], file.load.passes), (25, 2, 7));
+    }
+
+    #[test]
+    fn the_parts_of_a_plan_are_valid_and_have_all_its_clients() {
+        let plan = read(PLAN).unwrap();
+        let mut next = 0;
+        for share in (0..3).map(|index| PartIndex { index, count: 3 }) {
+            let part =
+                parse_plan(&plan_to_json(&plan_for_part(&plan, PartKind::Native, share))).unwrap();
+            assert_eq!(part.flows_in_mix().count(), if share.index < 2 { 3 } else { 2 });
+            assert_eq!(share.clients_of(&plan), next..next + part.load.total_clients());
+            next += part.load.total_clients();
+        }
+        assert_eq!(next, 22);
+    }
+}

@@ -1,0 +1,97 @@
+//! The table with a row for each stage of a load.
+
+use fwit_analysis::run::fault_phases::{Phase, PhaseChange, PhaseFigure};
+use fwit_analysis::run::stages::{LatencyRecovery, StageResults};
+use fwit_analysis::run::view::{Measure, Percentile, RunView};
+
+use super::faults::{describe_change, format_value};
+use crate::document::table::{DocumentTable, TableCell, number_column, table_row, text_column};
+use crate::document::{Block, hint_block};
+use crate::number_format::format_elapsed;
+use crate::page::view_state::percentile_label;
+use crate::run::stages::{describe_hidden_stages, describe_recovery, format_levels};
+use crate::tone::ColorTone;
+
+/// Empty for a constant load.
+pub(in crate::document) fn stage_blocks(run: &RunView) -> Vec<Block> {
+    let Some(results) = &run.stages else { return Vec::new() };
+    let waits =
+        results.measure == Measure::Response && results.series.iter().all(|it| it.flow.is_none());
+    let notes = waits.then(|| "The times include waits in the load generator.".to_owned());
+    let notes = notes.into_iter().chain(describe_hidden_stages(run)).reduce(|a, b| a + " " + &b);
+    [stage_table(run, results).into_block()].into_iter().chain(notes.map(hint_block)).collect()
+}
+
+fn stage_table(run: &RunView, results: &StageResults) -> DocumentTable {
+    let is_alone = results.series.len() == 1;
+    let percentiles =
+        if is_alone { &[Percentile::P50, Percentile::P95][..] } else { &[Percentile::P50] };
+    let level = if run.file.plan.load.is_open() { "target/s" } else { "clients" };
+    let mut headers = vec![
+        text_column("Stage"),
+        number_column("time").with_hide_priority(2),
+        number_column(level),
+    ];
+    for series in &results.series {
+        let prefix = series.flow.as_ref().filter(|_| !is_alone).map(|flow| format!("{flow} "));
+        let prefix = prefix.unwrap_or_default();
+        let unit = if series.flow.is_some() { "passes" } else { "requests" };
+        let rate = if is_alone { format!("{unit}/s") } else { format!("{}/s", prefix.trim_end()) };
+        headers.push(number_column(&rate));
+        for (percentile, hide_priority) in percentiles.iter().zip([0, 3]) {
+            let column = number_column(&format!("{prefix}{}", percentile_label(*percentile)));
+            headers.push(column.with_unit("ms").with_hide_priority(hide_priority));
+        }
+    }
+    headers.push(number_column("failed"));
+    let baseline = results.baseline.map(|index| results.stages[index].number);
+    headers.extend(
+        baseline.map(|number| {
+            text_column(&format!("p50 against stage {number}")).with_hide_priority(1)
+        }),
+    );
+
+    let rows = results.stages.iter().enumerate().map(|(index, stage)| {
+        let time = format!("{}–{}", format_elapsed(stage.from_s), format_elapsed(stage.to_s));
+        let mut cells = table_row![stage.number.to_string(), time, format_levels(stage)];
+        let phases = results.series.iter().map(|series| &series.phases[index]);
+        for phase in phases.clone() {
+            let latencies = percentiles.iter().map(|it| results.latency(*it));
+            let figures = [PhaseFigure::Throughput].into_iter().chain(latencies);
+            cells.extend(figures.map(|figure| TableCell::from(format_value(phase, figure))));
+        }
+        cells.push(TableCell::from_failure_count(phases.map(|it| it.total.errors).sum()));
+        cells.extend(baseline.map(|_| change_cell(results, index).unwrap_or_default()));
+        cells
+    });
+    DocumentTable::new("Stages", headers, rows.collect())
+}
+
+/// The change of the main series, and its recovery if that is in this stage.
+fn change_cell(results: &StageResults, index: usize) -> Option<TableCell> {
+    let series = results.main_series()?;
+    let Phase { from_s, to_s, .. } = series.phases[index];
+    let recovers =
+        results.recovery_period().is_some_and(|[_, at_s]| (from_s..to_s).contains(&at_s));
+    let recovery = describe_recovery(results).filter(|_| recovers);
+    let is_last = index + 1 == series.phases.len();
+    let has_stayed = series.slowdown.is_some_and(|it| it.recovery == LatencyRecovery::Never);
+    let PhaseChange { ratio, is_clear } = results.change_in(&series.phases, index)?;
+    let (change, tone) = describe_change(ratio, results.latency(Percentile::P50));
+    let change = match series.flow.as_ref().filter(|_| results.series.len() > 1) {
+        Some(flow) => format!("{flow} {change}"),
+        None => change,
+    };
+    if let Some(recovery) = recovery {
+        return Some(match is_clear {
+            true => TableCell::with_tone(format!("{change}; {recovery}"), tone),
+            false => TableCell::with_tone(recovery, ColorTone::Good),
+        });
+    }
+    Some(match is_clear {
+        _ if Some(index) == results.baseline => TableCell::default(),
+        true if is_last && has_stayed => TableCell::with_tone(format!("still {change}"), tone),
+        true => TableCell::with_tone(change, tone),
+        false => TableCell::with_tone("no clear change", ColorTone::Faint),
+    })
+}
