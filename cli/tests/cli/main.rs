@@ -20,6 +20,7 @@ mod curl;
 mod data_files;
 mod failed_requests;
 mod faults;
+mod flow_loads;
 mod flows;
 #[cfg(unix)]
 mod folders;

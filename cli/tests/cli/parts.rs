@@ -48,13 +48,13 @@ fn edit_part(folder: &TempDir, number: u32, edit: impl FnOnce(&mut Value)) {
 }
 
 /// A busy machine starts the processes far apart.
-fn align_starts(folder: &TempDir, count: u32) {
+pub(crate) fn align_starts(folder: &TempDir, count: u32) {
     for number in 1..=count {
         edit_part(folder, number, |part| part["started_at"] = part["part_of"]["start_at"].clone());
     }
 }
 
-fn joined_run(folder: &TempDir) -> Value {
+pub(crate) fn joined_run(folder: &TempDir) -> Value {
     let printed = run_line(folder.path(), "convert out -o joined.json");
     assert_eq!(printed.code, 0, "{printed:?}");
     read_json(&folder.path().join("joined.json"))

@@ -1,15 +1,18 @@
 //! Whole runs against a REST API on a virtual clock: logins, IDs from responses, data files, setup
 //! and cleanup.
 
+mod captured_urls;
 mod cleanup;
 mod client_keys;
 mod contract;
 mod data;
 mod defaults;
 mod expectations;
+mod flow_loads;
 mod flows;
 mod form_login;
 mod ids;
+mod jobs;
 mod login;
 mod logouts;
 mod outcomes;
@@ -21,6 +24,7 @@ mod sessions;
 mod setup_ids;
 mod shared_system;
 mod sign_up;
+mod stages;
 mod tenants;
 mod unmeasured;
 mod verdicts;

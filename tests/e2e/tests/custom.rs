@@ -60,7 +60,7 @@ fn click_containing(browser: &Browser, selector: &str, text: &str) {
 }
 
 /// Presses Start, and returns the saved run's JSON.
-fn run_from_form(browser: &Browser) -> String {
+pub(crate) fn run_from_form(browser: &Browser) -> String {
     click_button(browser, "Start");
     browser.wait_for("document.documentElement.dataset.fwit === 'done'", RUN_TIMEOUT).unwrap();
     browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();

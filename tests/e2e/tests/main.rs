@@ -32,6 +32,7 @@ mod experiment_setup;
 mod explore;
 mod extend;
 mod faults;
+mod flow_loads;
 mod gate;
 mod gateway;
 mod hosted;

@@ -4,6 +4,7 @@
 pub mod erased;
 pub mod faulty_server;
 pub mod fixed_run;
+pub mod generated_flows;
 pub mod insi;
 pub mod linearizability;
 pub mod native_server;
