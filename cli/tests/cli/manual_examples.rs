@@ -25,15 +25,14 @@ const LOCAL_CLUSTER_PORT: u16 = 7101;
 const FWIT_FUNCTION: &str = include_str!("manual_examples/fwit.sh");
 
 /// Shorter loads, thresholds that any machine meets, and one etcd member in place of several.
-const REPLACEMENTS: [(&str, &str); 12] = [
+const REPLACEMENTS: [(&str, &str); 11] = [
     (" --key-env ETCD_KEY", " --key-env ETCD_KEY -c 2 -z 2s"),
     (" --ca ca.crt", " --ca ca.crt -c 2 -z 2s"),
     (" -n 10000", " -n 100"),
     (" -n 5000", " -n 130"),
     ("clients=2,8,32,128", "clients=2,8"),
     ("--repeat 3 -o etcd", "-o etcd"),
-    (r#""1m", "rate""#, r#""1s", "rate""#),
-    (r#""2m", "rate""#, r#""1s", "rate""#),
+    ("--stage 1m:500/s --stage 2m:500/s", "--stage 1s:500/s --stage 1s:500/s"),
     ("1s..3s", "10ms..30ms"),
     ("p95 < 50ms", "p95 < 9s"),
     ("p95 < 300ms", "p95 < 9s"),

@@ -82,6 +82,11 @@ fn respond(request: &ApiRequest, new_id: u64) -> Option<(u16, Value)> {
         ("GET", "/products") => (200, json!({ "items": [{ "id": 1 }, { "id": 2 }] })),
         ("POST", "/orders") => (201, json!({ "id": new_id })),
         ("POST", "/keys") => (201, json!({ "id": new_id, "key": format!("api-key-{new_id}") })),
+        ("POST", "/exports") => (201, json!({ "id": new_id })),
+        ("GET", path) if path.starts_with("/exports/") => {
+            (200, json!({ "state": "done", "url": path.replace("exports", "files") }))
+        }
+        ("GET", path) if path.starts_with("/files/") => (200, path.into()),
         ("GET", "/report") => {
             std::thread::sleep(SLOW_RESPONSE_TIME);
             return None;

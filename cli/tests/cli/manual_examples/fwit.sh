@@ -38,11 +38,12 @@ fwit() {
     gateway*) until_serving "$@" --port "$GATEWAY_PORT" --page-port 0 ;;
     ab*) "$FWIT" "$@" --pairs 2 --period 2 ;;
     capacity*) "$FWIT" "$@" --time 20 ;;
+    *--stage*) "$FWIT" "$@" ;;
     "run $2 --sim"*)
       "$FWIT" plan "$2" | sed -E 's/"duration_s": [0-9.]+/"duration_s": 60/' >preset.json
       shift 2
       "$FWIT" run preset.json "$@" ;;
-    *" -n "* | *stages*) "$FWIT" "$@" ;;
+    *" -n "*) "$FWIT" "$@" ;;
     run*) if [ -n "$LOAD_DURATION" ]; then run_briefly "$@"; else "$FWIT" "$@"; fi ;;
     *) "$FWIT" "$@" ;;
   esac
