@@ -144,7 +144,9 @@ fn build_draft(
             Some(polling) if !is_write && !setup.contains(&index) => {
                 step.operation.expect.0.push(polling.expect.clone());
                 step.retry = Some(polling.to_retry());
-                notes.push(format!("The loop around {} became “retry”. Check its deadline, which the script lacks.", step.label));
+                notes.push(
+                    "A loop that waits for a value became “retry”. Check its deadline.".into(),
+                );
             }
             Some(_) => step.evidence.risk = step.evidence.risk.or(Some(LOOP_RISK)),
             None => {}

@@ -771,6 +771,14 @@ fn a_loop_that_waits_for_a_value_becomes_a_step_with_retry() {
     for (wait, is_retried) in [
         (format!("until [ {poll} = done ]; do\n  sleep 0.2\ndone"), true),
         (format!("while [[ {poll} != \"done\" ]]\ndo sleep 0.2; done"), true),
+        (format!("while true; do S={poll}; [ $S = done ] && break; sleep 0.2; done"), true),
+        (
+            format!("for i in $(seq 30); do if [ {poll} = done ]; then break; fi; sleep 0.2; done"),
+            true,
+        ),
+        (format!("while [ \"$S\" != done ]; do sleep 0.2; S={poll}; echo $S; done"), true),
+        (format!("while true; do S={poll}; [ $S = done ] || break; sleep 0.2; done"), false),
+        (format!("while true; do S={poll}; [ $T = done ] && break; sleep 0.2; done"), false),
         (format!("while [ {poll} = done ]; do sleep 0.2; done"), false),
         (format!("until [ {poll} = done ]; do curl -X POST http://a/nudge; done"), false),
     ] {
