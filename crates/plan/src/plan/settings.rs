@@ -136,6 +136,14 @@ impl Setting {
             load.insert("model".into(), OPEN_MODEL.into());
         }
 
+        if let Some((flow, _)) = path.strip_prefix("load.flows.").and_then(|it| it.split_once('.'))
+        {
+            // A flow with a weight gets a load of its own.
+            if let Value::Object(flows) = load.entry("flows").or_insert(Map::new().into()) {
+                flows.entry(flow).or_insert(Map::new().into());
+            }
+        }
+
         let is_limit = self.is_count_limit();
         if is_limit && *value != 0 {
             load.retain(|field, _| field != "requests" && field != "passes");

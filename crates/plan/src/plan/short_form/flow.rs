@@ -222,11 +222,15 @@ flows:
 
     #[test]
     fn settings_reach_the_load_of_a_flow() {
-        let settings =
-            [("flows.export.clients", "5"), ("flows.browse.weight", "2"), ("passes", "7")];
+        let settings = [
+            ("flows.export.clients", "5"),
+            ("flows.search.clients", "1"),
+            ("flows.browse.weight", "2"),
+            ("passes", "7"),
+        ];
         let settings = settings.map(|(name, value)| Setting::new(name, value));
         let file = to_plan_file(&change_plan(&read(PLAN).unwrap(), &settings).unwrap());
-        assert_eq!((file.load.total_clients(), file.mix["browse"], file.load.passes), (25, 2, 7));
+        assert_eq!((file.load.total_clients(), file.mix["browse"], file.load.passes), (26, 2, 7));
     }
 
     #[test]
