@@ -73,6 +73,11 @@ impl ShortForm {
     /// Returns the plan, unless it mixes the forms or lacks its server.
     pub fn check_layout(plan: &Value) -> Result<&Value, ValidationProblem> {
         let has = |name: &str| plan.get(name).is_some();
+        let mut flows = plan["flows"].as_object().into_iter().flatten();
+        if let Some((name, _)) = flows.find(|(_, flow)| flow.is_array()) {
+            let problem = "is a list: put it below “steps”";
+            return Err(ValidationProblem::new(format!("flows.{name}"), problem));
+        }
         let problem = if has("cluster") {
             "can't stand beside “cluster”: write “url” instead of it, or a flow in its protocol"
         } else if !has("url") {

@@ -204,6 +204,7 @@ flows:
                 "get: '/${tenant}'",
                 "flows.search.steps.0 (line 21): “get_root” needs ${tenant}",
             ),
+            ("steps: [{get: /search}]", "- get: /search", "flows.search (line 20): is a list"),
             ("post: /admin", "post: admin", "flows.export.client_setup.0"),
             ("for: 30s", "for: 0s", "flows.export.steps.1.retry (line 15)"),
             ("[{get: /search}]", "[]", "flows.search.steps (line 21): needs 1 to"),
