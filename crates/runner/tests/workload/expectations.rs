@@ -201,3 +201,10 @@ fn a_form_names_the_node_that_gets_it() {
     );
     assert!(!page.headers.contains_key("origin"));
 }
+
+#[test]
+fn the_header_of_a_step_replaces_the_plans_in_any_letter_case() {
+    let yaml = "headers: {api-version: '1'}\nsteps: [{get: /a, headers: {Api-Version: '2'}}]";
+    let trial = Scenario::from_short_form(yaml).trial(&RestApi::default());
+    assert_eq!(trial.steps[0].headers, [("Api-Version".to_owned(), "2".to_owned())]);
+}

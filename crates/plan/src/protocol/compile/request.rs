@@ -113,7 +113,7 @@ impl ProtocolCompiler {
             let encoded = encode_query_value(c.encode_utf8(&mut [0; 4]));
             self.add_problem(
                 field_path,
-                format!("contains “{}”: write {encoded}", c.escape_default()),
+                format!("contains “{}”: write {encoded}", c.escape_debug()),
             );
         }
         if text.split(['/', '?']).any(|part| part == "." || part == "..") {
@@ -147,6 +147,8 @@ impl ProtocolCompiler {
     fn merge_headers(&mut self, field_path: &str, spec: &RequestSpec) -> BTreeMap<String, String> {
         self.check_headers(&format!("{field_path}.headers"), &spec.headers);
         let mut headers = self.context().shared_headers.clone();
+        headers
+            .retain(|shared, _| spec.headers.keys().all(|own| !own.eq_ignore_ascii_case(shared)));
         headers.extend(spec.headers.clone());
         if let Some(content_type) = &spec.content_type {
             self.check_header(&format!("{field_path}.type"), "Content-Type", content_type);
