@@ -579,7 +579,9 @@ impl ProtocolCompiler {
         // A value that is the whole body can't be missing, so its text is only needed for
         // comparison.
         let may_lack_value = version.is_some()
-            || !captures.is_empty()
+            || captures
+                .iter()
+                .any(|it| matches!(it, CaptureSpec::Pointer(_) | CaptureSpec::Regex(_)))
             || value.as_ref().is_some_and(|v| !v.is_whole_body());
         Some(Operation {
             name: spec.name.clone(),

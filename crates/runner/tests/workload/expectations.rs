@@ -208,3 +208,12 @@ fn the_header_of_a_step_replaces_the_plans_in_any_letter_case() {
     let trial = Scenario::from_short_form(yaml).trial(&RestApi::default());
     assert_eq!(trial.steps[0].headers, [("Api-Version".to_owned(), "2".to_owned())]);
 }
+
+#[test]
+fn a_capture_from_a_header_needs_no_body() {
+    for (place, needs_body) in [("{header: Location}", false), ("/id", true)] {
+        let yaml = format!("steps: [{{get: /a, capture: {{id: {place}}}}}, get: '/b/${{id}}']");
+        let protocol = Scenario::from_short_form(&yaml).prepare().0.cluster.protocol;
+        assert_eq!(protocol.needs_body_text(&protocol.operations()[0], 200), needs_body);
+    }
+}

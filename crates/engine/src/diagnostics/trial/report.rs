@@ -164,9 +164,10 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             took_us: shared.clock.now().since(result.sent).0,
             class: result.outcome.label().into(),
             is_error: result.outcome.is_error(),
-            failure: match result.partial {
-                Some(_) => Some(shared.error_message(sent, result)),
-                None => {
+            failure: match result.partial.is_some() || result.reply().is_some_and(|it| it.too_long)
+            {
+                true => Some(shared.error_message(sent, result)),
+                false => {
                     result.response.as_ref().err().map(|error| redactor.redact(&error.message()))
                 }
             },
