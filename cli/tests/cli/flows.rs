@@ -146,6 +146,21 @@ fn a_private_value_is_not_masked_within_a_redirect_to_a_node() {
 }
 
 #[test]
+fn an_expected_redirect_to_another_origin_is_not_reported_as_followed() {
+    let (folder, api, other) = (TempDir::new().unwrap(), RestApi::default(), RestApi::default());
+    let redirect = json!({ "location": format!("{}/target", other.serve()) });
+    api.respond_instead(move |_, _| Some((302, redirect.clone())));
+    let plan =
+        json!({ "url": api.serve(), "steps": [{ "get": "/a", "expect": { "status": 302 } }] });
+    fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
+    for load in ["--trial", "-c 1 -n 3 --no-save"] {
+        let printed = run_line(folder.path(), &format!("run plan.json {load}"));
+        assert!(printed.code == 0 && !printed.text.contains("/target → 302"), "{printed:?}");
+        assert!(!printed.text.contains("that page's") && other.state().requests.is_empty());
+    }
+}
+
+#[test]
 fn the_summary_names_a_point_that_may_separate_thousands() {
     let folder = TempDir::new().unwrap();
     start_shop(&folder, u32::MAX);

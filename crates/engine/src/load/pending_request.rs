@@ -326,7 +326,9 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
                 count: 1,
             });
         }
-        traffic.add_redirect_chain(chain);
+        if !self.exchange.has_ended_with_redirect() {
+            traffic.add_redirect_chain(chain);
+        }
     }
 
     /// A write's result may be told where to return to, as a login page is, but a read's can't.

@@ -248,7 +248,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     /// The first successful read is repeated at the other nodes.
     async fn record_success(&mut self, request: &OperationRequest<'_>, result: &Exchange) {
         let kind = request.operation.kind;
-        let other_page = result.other_page().map(|page| self.redactor().redact(page));
+        let other_page = result.other_page().filter(|_| !result.has_ended_with_redirect());
+        let other_page = other_page.map(|page| self.redactor().redact(page));
         self.successes.push(SuccessfulOperation { kind, other_page });
         if kind == OperationKind::Read
             && self.node_problems.is_none()

@@ -158,6 +158,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             status: result.received_status(),
             redirects: result
                 .redirect_chain(|target| redactor.redact(target))
+                .filter(|_| !result.has_ended_with_redirect())
                 .map(|chain| chain.to_string()),
             response: self.excerpt(&text),
             problem: result.problem.clone().or(rule),
