@@ -21,6 +21,8 @@ use crate::environment::{Clock, Transport};
 use crate::live_run::LiveRun;
 use crate::run_windows::TimeWindow;
 
+/// No step takes more than this part of a search.
+const MIN_STEP_COUNT: f64 = 4.0;
 /// Measured duration of a coarse step, and the minimum and maximum for other steps, in seconds.
 const COARSE_STEP_S: f64 = 3.0;
 const MIN_STEP_S: f64 = 5.0;
@@ -658,7 +660,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             shared.workload.load_override.set(Some(rate));
             let now_s = shared.clock.now().since(start).0.div_ceil(1_000_000);
             let from_s = now_s + search.settle_time_s(pauses);
-            let to_s = from_s + search.step_duration_s(rate);
+            // At a low rate, a short search would otherwise end within its first step.
+            let longest_s = (shared.plan.load.duration.as_secs() / MIN_STEP_COUNT).max(MIN_STEP_S);
+            let to_s = from_s + search.step_duration_s(rate).min(longest_s as u64);
             shared.clock.sleep_until(self.start_of_second(from_s)).await;
             let before = self.unsent_request_count();
             for s in from_s + 1..=to_s {

@@ -54,6 +54,13 @@ fn capacity_options(limit: &str, seconds: f64) -> CapacityOptions {
     CapacityOptions { limit: limit.into(), at_most: None, length: Micros::from_secs(seconds) }
 }
 
+#[test]
+fn a_short_search_from_a_low_rate_finishes_steps() {
+    let mut plan = read_only_plan(single_server_cluster(ServiceTime::exponential(1.0)), 1);
+    plan.load.clients = 10;
+    assert!(run_capacity_search(plan, &capacity_options("p95 < 200ms", 20.0)).steps.len() > 1);
+}
+
 /// Set `FWIT_SEARCHES` for more searches, on a faster queue.
 #[test]
 fn confidence_interval_covers_true_capacity() {
