@@ -27,12 +27,23 @@ pub(super) fn flow_heading(name: &str, steps: usize, is_notable: bool) -> TableC
     TableCell::heading(text, RowKind::Parent { is_open: is_notable || steps <= MAX_OPEN_STEPS })
 }
 
-pub(super) fn step_heading(index: usize, op: &str, labels: &EndpointLabels) -> TableCell {
+fn step_heading(index: usize, op: &str, labels: &EndpointLabels) -> TableCell {
     TableCell {
         text: format!("{}. {}", index + 1, labels.step_label_of(op)),
         row: RowKind::Child,
         ..TableCell::endpoint(op, labels)
     }
+}
+
+/// Comparisons need the figures of each second, which a step with `retry` has only for its tries.
+pub(super) fn compared_step_heading(
+    index: usize,
+    step: &FlowStepResult,
+    labels: &EndpointLabels,
+) -> TableCell {
+    let mut heading = step_heading(index, &step.op, labels);
+    heading.text.extend(step.tries.map(|_| ", each try"));
+    heading
 }
 
 /// Empty if the run has no flows.

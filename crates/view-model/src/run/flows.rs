@@ -67,9 +67,12 @@ pub(super) fn describe_failed_passes(run: &RunView) -> Option<Vec<String>> {
     Some([headline].into_iter().chain(of_status.or(of_message)).collect())
 }
 
-/// `None` unless the run consists of flows, and has a completed pass.
+/// `None` unless the run consists of flows, and has passes that were completed or cut off.
 pub(super) fn describe_completed_passes(run: &RunView) -> Option<String> {
     let index = leading_flow(&run.file).filter(|_| has_only_flows(run))?;
+    if run.file.flows.iter().all(|flow| flow.ended() == 0 && flow.cut_off > 0) {
+        return Some("No pass ended in the measured time.".into());
+    }
     let passes = run.flows.get(index).filter(|passes| passes.successes() > 0)?;
     let median = passes.response.percentile_us_if_enough_samples(Percentile::P50);
     let time = median.map(|us| format!(", in {} each (median)", Micros(us))).unwrap_or_default();

@@ -92,7 +92,8 @@ impl<'a> Passes<'a> {
         let flows = candidate_runs.iter().flat_map(|run| &run.file.flows);
         let mut steps = Vec::new();
         for step in flows.filter(|own| own.name == flow).flat_map(|own| &own.steps) {
-            if !steps.contains(&step.op.as_str()) {
+            // The latency of a try says nothing about the time of a step with `retry`.
+            if step.tries.is_none() && !steps.contains(&step.op.as_str()) {
                 steps.push(&step.op);
             }
         }
@@ -148,8 +149,11 @@ impl<'a> Passes<'a> {
         let step = changed.iter().copied().max_by(|a, b| difference(a).total_cmp(&difference(b)));
 
         let Estimate { metric, values, .. } = &pass.estimate;
+        let has_others = self.candidate_runs.iter().any(|run| run.file.flows.len() > 1);
+        let through =
+            if has_others { format!(" through “{}”", self.flow) } else { String::new() };
         let takes = format!(
-            "a pass takes {} instead of {}",
+            "a pass{through} takes {} instead of {}",
             format_value(metric, values.candidate),
             format_number(metric, values.baseline)
         );

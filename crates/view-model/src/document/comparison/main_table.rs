@@ -11,7 +11,7 @@ use super::{BASELINE, CANDIDATE, Compared, ONLY_ROW, Shape};
 use crate::comparison::change::unit_label;
 use crate::comparison::figures::{Figures, error_metric};
 use crate::document::block::kind_heading;
-use crate::document::flow_table::{flow_heading, step_heading};
+use crate::document::flow_table::{compared_step_heading, flow_heading};
 use crate::document::table::interval_column;
 use crate::document::{
     CheckStatus, ColumnHeader, DocumentTable, MetricTile, RowKind, TableCell, number_column,
@@ -219,7 +219,7 @@ impl<'a> PairColumns<'a> {
                 name,
             ));
             for (index, step) in flow.steps.iter().enumerate() {
-                rows.push(self.operation_row(step_heading(index, &step.op, labels), &step.op));
+                rows.push(self.operation_row(compared_step_heading(index, step, labels), &step.op));
             }
         }
         for (kind, name) in OPERATION_KINDS {

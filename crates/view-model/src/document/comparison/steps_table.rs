@@ -1,10 +1,11 @@
 //! The table of a pair whose subject is the passes of a flow: each step, and the timeline of a pass.
 
 use fwit_analysis::judgement::{Metric, Scope, Statistic, Subject};
+use fwit_run_file::flows::FlowStepResult;
 
 use super::{CANDIDATE, Compared, ONLY_ROW, Shape};
 use crate::comparison::figures::error_metric;
-use crate::document::flow_table::step_heading;
+use crate::document::flow_table::compared_step_heading;
 use crate::document::table::{TimelineSpan, interval_column};
 use crate::document::{
     ColumnHeader, DocumentTable, RowKind, TableCell, number_column, text_column,
@@ -19,10 +20,12 @@ pub(super) fn steps_table(compared: &Compared) -> Option<DocumentTable> {
     }
     let steps = StepRows::new(compared, name)?;
     let mut rows = Vec::new();
-    for (index, op) in steps.operations.iter().enumerate() {
-        let heading =
-            TableCell { row: RowKind::Plain, ..step_heading(index, op, &compared.labels) };
-        rows.push(steps.row(heading, op, index..index + 1));
+    for (index, step) in steps.results.iter().enumerate() {
+        let heading = TableCell {
+            row: RowKind::Plain,
+            ..compared_step_heading(index, step, &compared.labels)
+        };
+        rows.push(steps.row(heading, &step.op, index..index + 1));
     }
     let total = steps.row("Whole pass".into(), name, 0..steps.operations.len());
     let table = DocumentTable::new(format!("Steps of {name}"), steps.headers(), rows);
@@ -38,6 +41,8 @@ struct StepRows<'a> {
     compared: &'a Compared<'a>,
     /// One for each step.
     operations: Vec<&'a str>,
+    /// Those of the first run.
+    results: &'a [FlowStepResult],
     has_failures: bool,
 }
 
@@ -46,6 +51,7 @@ impl<'a> StepRows<'a> {
     fn new(compared: &'a Compared<'a>, name: &str) -> Option<StepRows<'a>> {
         let runs = compared.input.runs;
         let flows = runs.iter().flat_map(|run| &run.file.flows).filter(|flow| flow.name == name);
+        let results = &flows.clone().next()?.steps;
         let mut lists =
             flows.map(|flow| Vec::from_iter(flow.steps.iter().map(|it| it.op.as_str())));
         let operations = lists.next()?;
@@ -53,6 +59,7 @@ impl<'a> StepRows<'a> {
         lists.all(|other| other == operations).then_some(StepRows {
             compared,
             operations,
+            results,
             has_failures,
         })
     }
@@ -116,12 +123,14 @@ impl<'a> StepRows<'a> {
             && !judged.is_some_and(|judged| judged.verdict.is_change());
         let all = 0..self.operations.len();
         let longest_us = self.groups().map(|it| self.time_us(it, all.clone())).fold(0.0, f64::max);
-        let spans = self.groups().filter(|_| longest_us > 0.0).map(|group| TimelineSpan {
-            from: self.time_us(group, 0..steps.start) / longest_us,
-            length: self.time_us(group, steps.clone()) / longest_us,
-            color: figures.styles[group].color,
-            is_pale,
-        });
+        let adds_up = self.results.iter().all(|step| step.tries.is_none());
+        let spans =
+            self.groups().filter(|_| adds_up && longest_us > 0.0).map(|group| TimelineSpan {
+                from: self.time_us(group, 0..steps.start) / longest_us,
+                length: self.time_us(group, steps.clone()) / longest_us,
+                color: figures.styles[group].color,
+                is_pale,
+            });
         cells.push(TableCell { spans: spans.collect(), ..TableCell::default() });
         cells
     }
