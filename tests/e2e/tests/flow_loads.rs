@@ -56,6 +56,6 @@ fn the_editor_shows_each_flow_and_keeps_what_it_has_no_field_for() {
         (&step["retry"]["every"], &step["on_failure"]),
         (&json!("50ms"), &json!("continue"))
     );
-    assert_eq!(file.flows[1].completed, api.state().requests_to("DELETE", "/").len() as u64);
+    assert_eq!(file.flows[1].completed, api.state().requests_to("GET", "/items/").len() as u64);
     wait("document.body.innerText.includes('mean tries')");
 }
