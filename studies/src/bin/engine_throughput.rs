@@ -1,10 +1,10 @@
-//! Prints the completed requests per second of the engine and of a hand-written loop, for each
-//! round. Started by `cargo xtask bench`, which sets the environment variables. Arguments: ROUNDS
+//! Prints the completed requests per second of the engine and of a hand-written loop, and the
+//! browser's CPU time per request. Started by `cargo xtask bench`, which sets the environment variables. Arguments: ROUNDS
 //! SECONDS LANES WRITES (1 for as many writes as reads, 0 for reads only). With FWIT_BEFORE, that build
 //! is measured too.
 
 use anyhow::{Context as _, Result, bail};
-use fwit_e2e::bench::{BenchConfig, BenchRoundRates, median, run_rounds};
+use fwit_e2e::bench::{BenchConfig, PARTS, Round, Sender, median, run_rounds};
 
 fn main() -> Result<()> {
     let numbers: Vec<u32> = std::env::args()
@@ -18,34 +18,28 @@ fn main() -> Result<()> {
     let writes = writes > 0;
     let config =
         BenchConfig { rounds: count, concurrency, addresses, warmup_s: 3, measured_s, writes };
-    println!("round   engine/s     loop/s   ratio");
-    let results = run_rounds(&config, |number, round| {
-        println!(
-            "{number:>5} {:>10.0} {:>10.0} {:>7.3}",
-            round.engine_rate,
-            round.loop_rate,
-            round.engine_to_loop_ratio()
-        );
+    let rounds = run_rounds(&config, |number, round| {
+        let rates = round.iter().map(|(sender, it)| format!("{sender:?} {:.0}/s", it.rate));
+        println!("round {number}: {}", Vec::from_iter(rates).join(", "));
     })?;
-    let column = |f: fn(&BenchRoundRates) -> f64| results.iter().map(f).collect::<Vec<_>>();
-    let ratios = column(BenchRoundRates::engine_to_loop_ratio);
+
+    let mix = if writes { "reads and writes" } else { "reads" };
     println!(
-        "  all {:>10.0} {:>10.0} {:>7.3}   medians; ratios from {:.3} to {:.3}; {} at a time over \
-         {addresses} lanes, {}, {measured_s} s each",
-        median(column(|r| r.engine_rate)),
-        median(column(|r| r.loop_rate)),
-        median(ratios.clone()),
-        ratios.iter().copied().fold(f64::INFINITY, f64::min),
-        ratios.iter().copied().fold(0.0, f64::max),
-        config.concurrency,
-        if writes { "reads and writes" } else { "reads" },
+        "Medians: {concurrency} at a time over {addresses} addresses, {mix}, {measured_s} s each"
     );
-    let to_baseline = results.iter().filter_map(|it| Some(it.engine_rate / it.baseline_rate?));
-    let to_baseline = Vec::from_iter(to_baseline);
-    if !to_baseline.is_empty() {
+    println!("| sender | per second | to the loop | range | CPU µs: all | {} |", PARTS.join(" | "));
+    for sender in rounds.first().into_iter().flat_map(Round::keys) {
+        let column = |figure: &dyn Fn(&Round) -> f64| Vec::from_iter(rounds.iter().map(figure));
+        let ratios = column(&|round| round[sender].rate / round[&Sender::Loop].rate);
+        let parts = (0..PARTS.len()).map(|part| median(column(&|it| it[sender].cpu_us[part])));
         println!(
-            "against FWIT_BEFORE: {:.3}, the median of {to_baseline:.2?}",
-            median(to_baseline.clone())
+            "| {sender:?} | {:.0} | {:.3} | {:.2} to {:.2} | {:.0} | {} |",
+            median(column(&|round| round[sender].rate)),
+            median(ratios.clone()),
+            ratios.iter().copied().fold(f64::INFINITY, f64::min),
+            ratios.iter().copied().fold(0.0, f64::max),
+            median(column(&|round| round[sender].cpu_us.iter().sum())),
+            Vec::from_iter(parts.map(|us| format!("{us:.0}"))).join(" | ")
         );
     }
     Ok(())

@@ -2,11 +2,16 @@
 //! browser, server and concurrency, in alternating rounds, so that other load on the machine
 //! affects both.
 
+mod browser_cpu;
+
+use std::collections::BTreeMap;
+use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use serde_json::json;
 
+pub use self::browser_cpu::PARTS;
 use crate::reference_loop::run_in_worker;
 use crate::server::{LatencyProfile, MockServer, MockServerOptions};
 use crate::{Browser, PageServer};
@@ -30,45 +35,43 @@ pub struct BenchConfig {
     pub writes: bool,
 }
 
-/// Results of one round, in completed requests per second.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub struct BenchRoundRates {
-    /// The engine, in the whole page as users see it, including the live view.
-    pub engine_rate: f64,
-    /// The hand-written loop.
-    pub loop_rate: f64,
-    /// The engine of the build in `FWIT_BEFORE`, if there is one.
-    pub baseline_rate: Option<f64>,
-}
-
-impl BenchRoundRates {
-    /// The engine's rate divided by the loop's.
-    pub fn engine_to_loop_ratio(&self) -> f64 {
-        self.engine_rate / self.loop_rate
-    }
-}
-
-enum Sender {
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Sender {
+    /// In the whole page as users see it, including the live view.
     Engine,
-    Loop,
+    /// The engine of the build in `FWIT_BEFORE`, if there is one.
     Baseline,
+    /// The loop, with the options and calls that the engine needs for its measurements.
+    MeasuringLoop,
+    Loop,
 }
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct Measurement {
+    /// Completed requests per second.
+    pub rate: f64,
+    /// CPU time per request in each of [`PARTS`], µs.
+    pub cpu_us: [f64; PARTS.len()],
+}
+
+pub type Round = BTreeMap<Sender, Measurement>;
 
 /// Runs all rounds, and calls `on_round` with the result of each.
 pub fn run_rounds(
     config: &BenchConfig,
-    mut on_round: impl FnMut(u32, BenchRoundRates),
-) -> Result<Vec<BenchRoundRates>> {
+    mut on_round: impl FnMut(u32, &Round),
+) -> Result<Vec<Round>> {
     let page = PageServer::serve()?;
     let baseline = PageServer::baseline_dist_folder();
     let baseline = baseline.as_deref().map(PageServer::serve_folder).transpose()?;
-    let mut senders = vec![(Sender::Engine, &page), (Sender::Loop, &page)];
+    let mut senders =
+        Vec::from([Sender::Engine, Sender::Loop, Sender::MeasuringLoop].map(|it| (it, &page)));
     senders.extend(baseline.iter().map(|page| (Sender::Baseline, page)));
     let server = MockServer::start(MockServerOptions::with_latency(LatencyProfile::Immediate))?;
     let browser = Browser::start()?;
     let mut rounds = Vec::new();
     for number in 0..config.rounds {
-        let mut round = BenchRoundRates { engine_rate: 0.0, loop_rate: 0.0, baseline_rate: None };
+        let mut round = Round::new();
         for (sender, page) in &senders {
             // All start on a page that was just opened and is idle.
             browser.open(&page.url(""))?;
@@ -76,21 +79,44 @@ pub fn run_rounds(
             browser
                 .eval("return new Promise((done) => requestIdleCallback(() => done(0)));", &[])?;
             server.clear_records_and_counts();
-            let engine_rate = || measure_engine_rate(&browser, &server, config);
-            match sender {
-                Sender::Engine => round.engine_rate = engine_rate()?,
-                Sender::Baseline => round.baseline_rate = Some(engine_rate()?),
-                Sender::Loop => {
-                    round.loop_rate = measure_reference_loop_rate(&browser, &server, config)?;
-                }
-            }
+            round.insert(*sender, measure(*sender, &browser, &server, config)?);
         }
         // They take turns in going first.
         senders.rotate_left(1);
-        on_round(number + 1, round);
+        on_round(number + 1, &round);
         rounds.push(round);
     }
     Ok(rounds)
+}
+
+fn measure(
+    sender: Sender,
+    browser: &Browser,
+    server: &MockServer,
+    config: &BenchConfig,
+) -> Result<Measurement> {
+    // The load starts a little later than the script, so this window is a second shorter.
+    let measure_cpu = || {
+        let [(first, before), (last, after)] = [config.warmup_s + 1, config.measured_s.max(2) - 1]
+            .map(|seconds| {
+                thread::sleep(Duration::from_secs(seconds.into()));
+                (server.request_counts().requests, browser_cpu::read_cpu_times())
+            });
+        std::array::from_fn(|part| (after[part] - before[part]) / (last - first) as f64)
+    };
+    thread::scope(|scope| {
+        let cpu_us = scope.spawn(measure_cpu);
+        let rate = match sender {
+            Sender::Engine | Sender::Baseline => measure_engine_rate(browser, server, config)?,
+            _ => measure_reference_loop_rate(
+                browser,
+                server,
+                config,
+                sender == Sender::MeasuringLoop,
+            )?,
+        };
+        Ok(Measurement { rate, cpu_us: cpu_us.join().ok().context("the CPU time is unknown")? })
+    })
 }
 
 fn base_urls(server: &MockServer, config: &BenchConfig) -> Vec<String> {
@@ -129,8 +155,9 @@ fn measure_reference_loop_rate(
     browser: &Browser,
     server: &MockServer,
     config: &BenchConfig,
+    measures: bool,
 ) -> Result<f64> {
-    let message = json!({ "bases": base_urls(server, config), "concurrency": config.concurrency,
+    let message = json!({ "measures": measures, "bases": base_urls(server, config), "concurrency": config.concurrency,
         "warmup_ms": config.warmup_s * 1000, "measured_ms": config.measured_s * 1000,
         "post_share": if config.writes { 0.5 } else { 0.0 } });
     let rate = run_in_worker(browser, include_str!("bench/loop.js"), message)?;
