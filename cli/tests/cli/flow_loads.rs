@@ -110,8 +110,15 @@ fn each_stage_of_the_command_line_gets_a_row() {
         text.contains("The warm-up of 1 s hides stage 1.") && text.contains("2 0:01–0:03 2 → 4 "),
         "{text}"
     );
+    let spike =
+        "--stage 10s:100/s --stage 30s:100/s --stage 5s:800/s --stage 5s:100/s --stage 1m:100/s";
+    let text = run_line(folder.path(), &format!("run 'busy leader' --sim --no-save {spike}")).text;
+    assert!(
+        text.contains("slower in stage 4 (800 → 100/s) than in stage 2. The median recovered"),
+        "{text}"
+    );
     let refused = run_line(folder.path(), "run plan.yaml --stage 1s:2 --stage 1s:2/s");
-    assert!(refused.code == 2 && refused.text.contains("--stage"), "{refused:?}");
+    assert!(refused.code == 1 && refused.text.contains("--stage"), "{refused:?}");
 }
 
 #[test]

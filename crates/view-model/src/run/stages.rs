@@ -28,12 +28,14 @@ pub(super) fn describe_slowdown(run: &RunView) -> Option<Vec<String>> {
         Some(flow) => format!("passes through “{flow}”"),
     };
     let unit = if run.file.plan.load.is_open() { "/s" } else { " clients" };
-    let [slow, usual] = [slowdown.stage, results.baseline?].map(|index| {
-        let stage = &results.stages[index];
-        format!("stage {} ({}{unit})", stage.number, format_levels(stage))
-    });
-    let change = describe_ratio(slowdown.ratio, ChangeWording::Latency);
-    let headline = format!("In {slow}, {subject} were {change} than in {usual}.");
+    let (slow, usual) = (&results.stages[slowdown.stage], &results.stages[results.baseline?]);
+    let headline = capitalize(&format!(
+        "{subject} were {} in stage {} ({}{unit}) than in stage {}.",
+        describe_ratio(slowdown.ratio, ChangeWording::Latency),
+        slow.number,
+        format_levels(slow),
+        usual.number
+    ));
     let recovery =
         describe_recovery(results).map(|text| capitalize(&format!("the median {text}.")));
     Some([headline].into_iter().chain(recovery).collect())
