@@ -145,18 +145,8 @@ pub fn format_with_digit_groups(value: i64) -> String {
 
 /// Appends a whole number: `write!` takes several times as long, which matters for a million
 /// numbers.
-pub fn append_integer(out: &mut String, mut number: u64) {
-    let mut digits = [b'0'; 20];
-    let mut at = digits.len();
-    loop {
-        at -= 1;
-        digits[at] = b'0' + (number % 10) as u8;
-        number /= 10;
-        if number == 0 {
-            break;
-        }
-    }
-    out.push_str(str::from_utf8(&digits[at..]).unwrap_or_default());
+pub fn append_integer(out: &mut String, number: u64) {
+    out.push_str(itoa::Buffer::new().format(number));
 }
 
 /// A finite number as people write it: `1.5`, `+3`, `-.5`, `2e3`; `None` for anything else.

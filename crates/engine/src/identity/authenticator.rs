@@ -10,7 +10,6 @@ use aws_sigv4::http_request::{
     UriPathNormalizationMode, sign,
 };
 use aws_sigv4::sign::v4::SigningParams;
-use futures_util::future::Either;
 use fwit_plan::data::COOKIE;
 use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_plan::protocol::{
@@ -121,17 +120,17 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
     }
 
     /// Sends a request with the identity's credentials.
-    pub(crate) fn send(
+    pub(crate) async fn send(
         self,
-        call: &'a TransportRequest<'a>,
-    ) -> impl Future<Output = Result<TransportResponse, TransportError>> + 'a {
+        call: &TransportRequest<'_>,
+    ) -> Result<TransportResponse, TransportError> {
         self.session.count_sent_request();
         let adds_headers = self.session.has_credentials(self.protocol)
             || self.keeps_cookies
             || !call.request.headers.paths_on_node.is_empty();
         match adds_headers && call.takes_credentials() {
-            true => Either::Left(Box::pin(self.send_authorized(call))),
-            false => Either::Right(self.transport.send(call)),
+            true => Box::pin(self.send_authorized(call)).await,
+            false => self.transport.send(call).await,
         }
     }
 
