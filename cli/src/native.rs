@@ -182,6 +182,7 @@ impl NativeClientConfig {
         ];
         let mut environment = run_metadata::environment_facts();
         environment.push(("client".into(), "native".into()));
+        environment.push(("threads".into(), (1 + self.network.sender_thread_count()).to_string()));
         environment.extend(
             settings
                 .into_iter()

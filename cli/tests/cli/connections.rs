@@ -69,6 +69,7 @@ fn the_wait_for_a_free_stream_is_no_latency_with_any_number_of_threads() {
             .run(&format!("-c {clients} -n {} --connections 3 --threads {threads}", 3 * clients));
         let total = &run.total;
         assert_eq!((total.errors(), run.file.traffic.retries), (0, 0));
+        assert_eq!(run.file.environment["threads"], threads.to_string());
         // A request that had queued behind another would take twice as long.
         assert!(
             total.cluster.max_us < 2 * SLOW_US && total.response.max_us >= 2 * SLOW_US - 50_000,

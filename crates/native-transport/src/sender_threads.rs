@@ -80,8 +80,6 @@ impl SenderThreadPool {
         count: usize,
         settings: &HttpClientSettings,
     ) -> Option<SenderThreadPool> {
-        // Each thread needs a connection of its own.
-        let count = settings.connection_limit.map_or(count, |limit| count.min(limit as usize));
         let start = |index: usize| {
             let (jobs, received) = unbounded_channel();
             // The later threads get the remainder, so that the shares add up to the limit.

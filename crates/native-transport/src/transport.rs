@@ -62,6 +62,12 @@ pub struct NativeTransportConfig {
 }
 
 impl NativeTransportConfig {
+    /// Each needs a connection of its own.
+    pub fn sender_thread_count(&self) -> usize {
+        self.max_connections_per_address
+            .map_or(self.threads, |limit| self.threads.min(limit as usize))
+    }
+
     fn tls_for(&self, version: HttpVersionChoice) -> Option<Arc<ClientConfig>> {
         let mut tls = self.tls.as_deref()?.clone();
         tls.alpn_protocols = match version {
@@ -96,7 +102,8 @@ impl NativeTransport {
             traceparent: cluster.traceparent,
             allowed_origins: cluster.allowed_api_key_origins(),
         };
-        let threads = SenderThreadPool::spawn_threads(config.threads, &settings).map(Rc::new);
+        let threads =
+            SenderThreadPool::spawn_threads(config.sender_thread_count(), &settings).map(Rc::new);
         let limits = ConcurrencyLimits {
             per_address: config
                 .max_connections_per_address

@@ -69,6 +69,8 @@ pub(crate) fn run_setup_facts(run: &RunView) -> Vec<Fact> {
     }
     if run.is_native() {
         facts.push(Fact::other("native client"));
+        let threads = run.file.environment.get("threads").filter(|count| *count != "1");
+        facts.extend(threads.map(|count| Fact::other(format!("{count} threads"))));
         for ConnectionSetting { label, .. } in CONNECTION_SETTINGS {
             if let Some(value) = run.file.environment.get(label) {
                 facts.push(Fact::other(format!("{label}: {value}")));
