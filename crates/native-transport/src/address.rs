@@ -1,15 +1,14 @@
 //! How a connection reaches a base URL.
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, RefCell, RefMut};
 use std::net::SocketAddr;
 use std::rc::Rc;
 
 use fwit_engine::environment::TransportError;
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::url_parts::without_scheme;
-use hyper::Uri;
-use hyper::header::HeaderValue;
-use hyper::http::uri::InvalidUri;
+use http::HeaderValue;
+use http::uri::PathAndQuery;
 
 use crate::options::{HttpVersionChoice, Proxy};
 use crate::resolver::CachingResolver;
@@ -28,7 +27,7 @@ pub(crate) struct OriginAddress {
     /// Prefix of all paths.
     pub(crate) path: String,
     /// The target of the last HTTP/1.1 request. A request without variables has the same one.
-    last_target: RefCell<Uri>,
+    last_target: RefCell<PathAndQuery>,
     /// The address of the last TCP connection that was opened.
     reached: Cell<Option<SocketAddr>>,
     pub(crate) resolver: CachingResolver,
@@ -46,7 +45,8 @@ impl OriginAddress {
             .map_err(|_| TransportError::Network(format!("{root} can't be sent as a header")))?;
         let path = base.path().trim_end_matches('/').to_owned();
         let host = base.host().trim_matches(['[', ']']).to_owned();
-        let (last_target, reached, resolver) = Default::default();
+        let last_target = RefCell::new(PathAndQuery::from_static("/"));
+        let (reached, resolver) = Default::default();
         Ok(OriginAddress {
             settings,
             base,
@@ -95,11 +95,16 @@ impl OriginAddress {
         }
     }
 
-    pub(crate) fn parse_path(&self, path: &str) -> Result<Uri, InvalidUri> {
+    /// Refuses characters that would end a request line, and leaves out a fragment.
+    pub(crate) fn parse_path(
+        &self,
+        path: &str,
+    ) -> Result<RefMut<'_, PathAndQuery>, TransportError> {
         let mut last = self.last_target.borrow_mut();
-        if last.path_and_query().is_none_or(|known| known.as_str() != path) {
-            *last = Uri::try_from(path)?;
+        if last.as_str() != path {
+            *last = PathAndQuery::try_from(path)
+                .map_err(|error| TransportError::Network(format!("{path}: {error}")))?;
         }
-        Ok(last.clone())
+        Ok(last)
     }
 }

@@ -7,7 +7,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use brotli_decompressor::DecompressorWriter;
 use flate2::write::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
 use fwit_engine::environment::{MAX_BODY_BYTES, TransportError};
-use hyper::header::{self, HeaderMap};
+
+use crate::headers::{ResponseHead, ascii_text};
 
 /// Decodes the text of a response while it arrives.
 pub(crate) struct BodyTextReader {
@@ -20,10 +21,10 @@ pub(crate) struct BodyTextReader {
 
 impl BodyTextReader {
     /// The text of a response with these headers.
-    pub(crate) fn new(headers: &HeaderMap, memory: &BodyMemoryBudget) -> BodyTextReader {
-        let encodings = headers.get_all(header::CONTENT_ENCODING).iter();
-        let encoding = encodings
-            .filter_map(|value| Some(value.to_str().ok()?.trim().to_ascii_lowercase()))
+    pub(crate) fn new(head: &ResponseHead<'_>, memory: &BodyMemoryBudget) -> BodyTextReader {
+        let encoding = head
+            .values("content-encoding")
+            .filter_map(|value| Some(ascii_text(value)?.trim().to_ascii_lowercase()))
             .reduce(|list, next| format!("{list},{next}"))
             .unwrap_or_default();
         BodyTextReader { memory: memory.clone(), encoding, decoder: None, exceeded_limit: None }
@@ -291,13 +292,11 @@ impl ContentDecoder {
 mod tests {
     use std::io::Write as _;
 
-    use hyper::header::HeaderValue;
-
     use super::*;
 
     fn reader_for_encoding(encoding: &'static str, memory: &BodyMemoryBudget) -> BodyTextReader {
-        let value = HeaderValue::from_static(encoding);
-        BodyTextReader::new(&HeaderMap::from_iter([(header::CONTENT_ENCODING, value)]), memory)
+        let headers = [httparse::Header { name: "Content-Encoding", value: encoding.as_bytes() }];
+        BodyTextReader::new(&ResponseHead { status: 200, headers: &headers }, memory)
     }
 
     /// “data data data …”, 1,000 times.

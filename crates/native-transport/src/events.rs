@@ -1,26 +1,26 @@
 //! Hands the items of an event stream from the task that reads it to the engine.
 
+use std::borrow::Cow;
 use std::rc::Rc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use futures_util::{SinkExt as _, StreamExt as _};
 use fwit_engine::environment::{Clock as _, EventStream, EventStreamItem, TransportError};
 use fwit_plan::protocol::stream_splitter::{MessageOrResumePosition, StreamSplitter};
-use fwit_plan::protocol::{EventStreamKind, EventSubscription};
+use fwit_plan::protocol::{EventStreamKind, EventSubscription, HttpMethod, ProtocolRequest};
 use fwit_process::format_error_chain;
-use hyper::header::{self, HeaderName, HeaderValue};
-use hyper::{Method, Request, Response, StatusCode};
+use http::header::{self, HeaderMap, HeaderValue};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::{JoinHandle, spawn_local};
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;
 
 use crate::body::BodyTextReader;
-use crate::connection::{HttpConnection, HttpRequest, ResponseBody};
-use crate::headers;
+use crate::connection::{HttpConnection, ResponseBody};
+use crate::headers::ResponseHead;
 use crate::http_client::ThreadHttpClient;
 use crate::origin::OriginEndpoint;
+use crate::outgoing_request::OutgoingRequest;
 use crate::socket::{SocketUse, connect_socket};
 
 /// Maximum number of items that wait to be counted. At this limit, reading from the node pauses.
@@ -107,8 +107,8 @@ impl EventStreamReader {
         let (stream_socket, _) = connect_socket(&origin.address, SocketUse::WebSocket).await?;
         let url = format!("{}{}", origin.address.base.to_websocket_url(), stream.path);
         let mut request = url.into_client_request().map_err(failed)?;
-        let headers = self.client.cached_request_headers(&origin, &stream.headers, true)?;
-        for (name, value) in &headers {
+        let headers = origin.request_headers(&stream.headers, true)?;
+        for (name, value) in &*headers {
             request.headers_mut().entry(name).or_insert_with(|| value.clone());
         }
         let (mut socket, _) =
@@ -151,23 +151,40 @@ impl EventStreamReader {
     /// events.
     async fn read_http_stream(&self) -> Result<(), TransportError> {
         let origin = self.client.get_allowed_origin(&self.base)?;
-        let mut request = self.build_http_request(&origin)?;
-        let path = format!("{}{}", origin.address.path, self.stream.path);
+        let stream = &self.stream;
+        let request = ProtocolRequest {
+            method: if stream.send.is_empty() { HttpMethod::Get } else { HttpMethod::Post },
+            path: format!("{}{}", origin.address.path, stream.path).into(),
+            body: Cow::Borrowed(&stream.send),
+            binary_body: None,
+            headers: Cow::Borrowed(&stream.headers),
+            safe: true,
+        };
+        let outgoing = OutgoingRequest {
+            address: &origin.address,
+            path: &request.path,
+            request: &request,
+            headers: Rc::new(self.build_headers(&origin)?),
+            is_single_use: false,
+            trace: None,
+        };
+        let inspect = |head: &ResponseHead<'_>| {
+            let position = head.text(&stream.position_header).map(str::to_owned);
+            (head.status, position, BodyTextReader::new(head, &self.client.settings.memory))
+        };
         let mut connection = HttpConnection::open(&origin.address).await?;
-        connection.set_request_target(&mut request, &origin.address, &path)?;
-        let mut response = connection.send(request).await.map_err(|failure| failure.error)?;
+        let ((status, position, decoder), body) =
+            connection.send(&outgoing, &inspect).await.map_err(|failure| failure.error)?;
 
-        let status = response.status();
-        let is_poll = self.stream.kind == EventStreamKind::Poll;
-        let has_no_new_events = is_poll && status == StatusCode::NOT_MODIFIED;
-        if !status.is_success() && !has_no_new_events {
-            return Err(TransportError::StreamRefused(status.as_u16()));
+        let is_poll = stream.kind == EventStreamKind::Poll;
+        let has_no_new_events = is_poll && status == 304;
+        if !(200..300).contains(&status) && !has_no_new_events {
+            return Err(TransportError::StreamRefused(status));
         }
         self.forward_item(EventStreamItem::Open).await?;
 
-        let position = headers::header_as_string(response.headers(), &self.stream.position_header);
         let mut splitter = StreamSplitter::new(self.stream.kind);
-        self.forward_body(&mut response, &mut splitter).await?;
+        self.forward_body(connection, body, decoder, &mut splitter).await?;
         if !is_poll {
             return Err(stream_ended("the node closed it"));
         }
@@ -181,39 +198,32 @@ impl EventStreamReader {
         self.forward_item(EventStreamItem::PollCompleted).await
     }
 
-    /// The request that subscribes, without its target.
-    fn build_http_request(&self, origin: &OriginEndpoint) -> Result<HttpRequest, TransportError> {
-        let stream = &self.stream;
-        let mut request = Request::new(Bytes::from(stream.send.clone()));
-        *request.headers_mut() =
-            self.client.cached_request_headers(origin, &stream.headers, true)?;
-        if !stream.send.is_empty() {
-            *request.method_mut() = Method::POST;
-            request.headers_mut().entry(header::CONTENT_TYPE).or_insert(headers::TEXT_CONTENT_TYPE);
-        }
-        if let Ok(last) = HeaderValue::from_str(&stream.last_event_id)
+    /// Those of the request that subscribes.
+    fn build_headers(&self, origin: &OriginEndpoint) -> Result<HeaderMap, TransportError> {
+        let mut headers = Rc::unwrap_or_clone(origin.request_headers(&self.stream.headers, true)?);
+        if let Ok(last) = HeaderValue::from_str(&self.stream.last_event_id)
             && !last.is_empty()
         {
-            request.headers_mut().insert(HeaderName::from_static("last-event-id"), last);
+            headers.insert("last-event-id", last);
         }
         // zstd can't be decoded before its end.
-        let encodings = HeaderValue::from_static("gzip, deflate, br");
-        request.headers_mut().insert(header::ACCEPT_ENCODING, encodings);
-        Ok(request)
+        headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static("gzip, deflate, br"));
+        Ok(headers)
     }
 
     /// Forwards the messages of a body as they arrive, until its end.
     async fn forward_body(
         &self,
-        response: &mut Response<ResponseBody>,
+        mut connection: HttpConnection,
+        mut body: ResponseBody,
+        mut decoder: BodyTextReader,
         splitter: &mut StreamSplitter,
     ) -> Result<(), TransportError> {
         let settings = &self.client.settings;
-        let mut decoder = BodyTextReader::new(response.headers(), &settings.memory);
+        let ended = |error: TransportError| stream_ended(error.message().unmasked());
         let mut pending = Vec::new();
-        while let Some(chunk) = response.body_mut().next_chunk().await {
-            let chunk = chunk.map_err(|error| stream_ended(error.message().unmasked()))?;
-            decoder.push_chunk(&chunk)?;
+        while let Some(chunk) = connection.next_chunk(&mut body).await.map_err(ended)? {
+            decoder.push_chunk(chunk)?;
             if decoder.exceeded_limit().is_some() {
                 return Err(stream_ended("too much data arrived at once"));
             }

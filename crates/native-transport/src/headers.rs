@@ -6,20 +6,39 @@ use fwit_engine::environment::TransportError;
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::RequestHeaders;
 use fwit_quantities::units::{Micros, parse_decimal};
-use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
+use http::header::{self, HeaderMap, HeaderName, HeaderValue};
 
-pub(crate) fn header_as_string(headers: &HeaderMap, name: &str) -> Option<String> {
-    Some(headers.get(name)?.to_str().ok()?.to_owned())
+/// The status and the headers of a response, where they have arrived.
+#[derive(Debug)]
+pub(crate) struct ResponseHead<'a> {
+    pub status: u16,
+    pub headers: &'a [httparse::Header<'a>],
 }
 
-/// How long `Retry-After` asks to wait: seconds, or until a date.
-pub(crate) fn parse_retry_after(headers: &HeaderMap) -> Option<Micros> {
-    let text = headers.get(header::RETRY_AFTER)?.to_str().ok()?;
-    parse_decimal(text).map(Micros::from_secs).or_else(|| {
-        let until = httpdate::parse_http_date(text).ok()?;
-        let left = until.duration_since(SystemTime::now()).unwrap_or_default();
-        Some(Micros::from_secs(left.as_secs_f64()))
-    })
+impl<'a> ResponseHead<'a> {
+    pub fn values(&self, name: &str) -> impl Iterator<Item = &'a [u8]> {
+        let named = self.headers.iter().filter(|header| header.name.eq_ignore_ascii_case(name));
+        named.map(|header| header.value)
+    }
+
+    /// The first value, if it is ASCII.
+    pub fn text(&self, name: &str) -> Option<&'a str> {
+        ascii_text(self.values(name).next()?)
+    }
+
+    /// How long `Retry-After` asks to wait: seconds, or until a date.
+    pub fn retry_after(&self) -> Option<Micros> {
+        let text = self.text("retry-after")?;
+        parse_decimal(text).map(Micros::from_secs).or_else(|| {
+            let until = httpdate::parse_http_date(text).ok()?;
+            let left = until.duration_since(SystemTime::now()).unwrap_or_default();
+            Some(Micros::from_secs(left.as_secs_f64()))
+        })
+    }
+}
+
+pub(crate) fn ascii_text(value: &[u8]) -> Option<&str> {
+    str::from_utf8(value).ok().filter(|text| text.is_ascii())
 }
 
 /// The headers that are read from every response. One pass over a response's few headers costs less
@@ -36,26 +55,20 @@ pub(crate) struct ResponseHeaders<'a> {
 }
 
 impl<'a> ResponseHeaders<'a> {
-    pub(crate) fn read(headers: &'a HeaderMap, request_id_header: &str) -> ResponseHeaders<'a> {
+    pub(crate) fn read(head: &ResponseHead<'a>, request_id_header: &str) -> ResponseHeaders<'a> {
         let mut found = ResponseHeaders::default();
-        for (name, value) in headers {
-            let text = || value.to_str().ok();
-            let name = name.as_str();
-            match name {
-                "keep-alive" => {
-                    found.keep_alive_timeout =
-                        found.keep_alive_timeout.or_else(|| parse_keep_alive_timeout(text()?));
-                }
-                "server-timing" => {
-                    found.server_time =
-                        found.server_time.max(text().and_then(longest_server_timing));
-                }
-                "content-encoding" => {
-                    found.is_compressed |=
-                        !value.is_empty() && !value.as_bytes().eq_ignore_ascii_case(b"identity");
-                }
-                "x-served-by" => found.served_by = found.served_by.or_else(text),
-                _ => {}
+        for httparse::Header { name, value } in head.headers {
+            let text = || ascii_text(value);
+            if name.eq_ignore_ascii_case("keep-alive") {
+                found.keep_alive_timeout =
+                    found.keep_alive_timeout.or_else(|| parse_keep_alive_timeout(text()?));
+            } else if name.eq_ignore_ascii_case("server-timing") {
+                found.server_time = found.server_time.max(text().and_then(longest_server_timing));
+            } else if name.eq_ignore_ascii_case("content-encoding") {
+                found.is_compressed |=
+                    !value.is_empty() && !value.eq_ignore_ascii_case(b"identity");
+            } else if name.eq_ignore_ascii_case("x-served-by") {
+                found.served_by = found.served_by.or_else(text);
             }
             if name.eq_ignore_ascii_case(request_id_header) {
                 found.request_id = found.request_id.or_else(text);
@@ -81,9 +94,6 @@ fn longest_server_timing(value: &str) -> Option<Micros> {
 
 const USER_AGENT_VALUE: HeaderValue =
     HeaderValue::from_static(concat!("fwit/", env!("CARGO_PKG_VERSION")));
-/// The content type that a browser sends with a text body.
-pub(crate) const TEXT_CONTENT_TYPE: HeaderValue =
-    HeaderValue::from_static("text/plain;charset=UTF-8");
 /// The encodings that browsers accept where no proxy can be in between.
 const ALL_ENCODINGS: &str = "gzip, deflate, br, zstd";
 /// Those that they accept over plain HTTP to another machine.
@@ -126,36 +136,39 @@ pub(crate) fn build_request_headers(
 
 #[cfg(test)]
 mod tests {
-    use hyper::header::{HeaderName, HeaderValue};
-
     use super::*;
 
-    fn single_header(name: &'static str, value: &str) -> HeaderMap {
-        HeaderMap::from_iter([(
-            HeaderName::from_static(name),
-            HeaderValue::from_str(value).unwrap(),
-        )])
+    fn inspect<R>(headers: &[(&str, &str)], read: impl Fn(&ResponseHead<'_>) -> R) -> R {
+        let headers = Vec::from_iter(
+            headers.iter().map(|(name, value)| httparse::Header { name, value: value.as_bytes() }),
+        );
+        read(&ResponseHead { status: 200, headers: &headers })
     }
 
     #[test]
     fn parses_retry_after_keep_alive_and_server_timing() {
-        assert_eq!(parse_retry_after(&single_header("retry-after", "2")), Some(Micros(2_000_000)));
-        let past = single_header("retry-after", "Wed, 21 Oct 2015 07:28:00 GMT");
-        assert_eq!(parse_retry_after(&past), Some(Micros::ZERO));
-        assert_eq!(parse_retry_after(&single_header("retry-after", "soon")), None);
+        let retry_after = |value| inspect(&[("Retry-After", value)], |head| head.retry_after());
+        assert_eq!(retry_after("2"), Some(Micros(2_000_000)));
+        assert_eq!(retry_after("Wed, 21 Oct 2015 07:28:00 GMT"), Some(Micros::ZERO));
+        assert_eq!(retry_after("soon"), None);
         let keep_alive = |value| {
-            ResponseHeaders::read(&single_header("keep-alive", value), "id").keep_alive_timeout
+            inspect(&[("Keep-Alive", value)], |head| {
+                ResponseHeaders::read(head, "id").keep_alive_timeout
+            })
         };
         assert_eq!(
             (keep_alive("max=9, timeout=5"), keep_alive("max=9")),
             (Some(Micros(5_000_000)), None)
         );
-        let mut headers =
-            single_header("server-timing", "db;dur=2.5, app;desc=\"all\";dur=7, cache");
-        headers.append("server-timing", HeaderValue::from_static("disk;dur=1"));
-        headers.append("x-request-id", HeaderValue::from_static("r1"));
-        let found = ResponseHeaders::read(&headers, "X-Request-Id");
-        assert_eq!((found.server_time, found.request_id), (Some(Micros(7_000)), Some("r1")));
-        assert_eq!(ResponseHeaders::read(&HeaderMap::new(), "id").server_time, None);
+        let headers = [
+            ("server-timing", "db;dur=2.5, app;desc=\"all\";dur=7, cache"),
+            ("Server-Timing", "disk;dur=1"),
+            ("x-request-id", "r1"),
+        ];
+        inspect(&headers, |head| {
+            let found = ResponseHeaders::read(head, "X-Request-Id");
+            assert_eq!((found.server_time, found.request_id), (Some(Micros(7_000)), Some("r1")));
+        });
+        assert_eq!(inspect(&[], |head| ResponseHeaders::read(head, "id").server_time), None);
     }
 }

@@ -6,27 +6,25 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::atomic::Ordering;
 
-use bytes::Bytes;
 use fwit_engine::environment::{
     Clock as _, MAX_BODY_BYTES, PartialResponse, RedirectMode, TimingAvailability, TransportError,
     TransportRequest, TransportResponse,
 };
 use fwit_engine::request::redirect_rules::method_after_redirect;
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{self, HttpMethod, RequestHeaders};
+use fwit_plan::protocol::ProtocolRequest;
 use fwit_plan::text_encoding::UTF8_BOM;
 use fwit_plan::url_parts::split_origin_and_path;
 use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use fwit_quantities::units::Micros;
-use hyper::header::{self, HeaderMap, HeaderValue};
-use hyper::{Request, Response};
 use url::{Origin, Position, Url};
 
 use crate::body::{BodyTextReader, BudgetedBuffer, DecodedBytes, ExceededBodyLimit};
-use crate::connection::{HttpConnection, HttpRequest, Processing, ResponseBody, SendFailure};
-use crate::headers::{self, ResponseHeaders};
+use crate::connection::{HttpConnection, ResponseBody};
+use crate::headers::{ResponseHead, ResponseHeaders};
 use crate::options::HttpVersionChoice;
 use crate::origin::{Grant, IdleConnection, OriginEndpoint, StreamLease, acquire_stream};
+use crate::outgoing_request::{OutgoingRequest, Processing, SendFailure};
 use crate::settings::HttpClientSettings;
 use crate::trace;
 
@@ -52,18 +50,11 @@ const IDLE_RECHECK_THRESHOLD: Micros = Micros(1_000);
 pub(crate) struct ThreadHttpClient {
     pub(crate) settings: Rc<HttpClientSettings>,
     origins: RefCell<BTreeMap<String, Rc<OriginEndpoint>>>,
-    /// The emptied map of the last response. hyper parses a response into its request's map, which
-    /// would have to grow each time if it were a new one.
-    spare_headers: RefCell<HeaderMap>,
 }
 
 impl ThreadHttpClient {
     pub(crate) fn new(settings: HttpClientSettings) -> ThreadHttpClient {
-        ThreadHttpClient {
-            settings: Rc::new(settings),
-            origins: RefCell::default(),
-            spare_headers: RefCell::default(),
-        }
+        ThreadHttpClient { settings: Rc::new(settings), origins: RefCell::default() }
     }
 
     /// The endpoint for a base URL. Fails if the plan neither names nor trusts its origin.
@@ -83,16 +74,6 @@ impl ThreadHttpClient {
         }
         self.origins.borrow_mut().insert(base.to_owned(), origin.clone());
         Ok(origin)
-    }
-
-    /// The headers of a protocol's set.
-    pub(crate) fn cached_request_headers(
-        &self,
-        origin: &OriginEndpoint,
-        set: &RequestHeaders,
-        with_key: bool,
-    ) -> Result<HeaderMap, TransportError> {
-        origin.request_headers(set, with_key, || self.spare_headers.take())
     }
 
     pub(crate) async fn check_connection(&self, base: &str) -> Result<HttpVersion, TransportError> {
@@ -131,57 +112,67 @@ impl ThreadHttpClient {
             self.settings.has_closing_requests && call.request.headers.closes_connection();
         let (trace_id, trace) = self.settings.traceparent.then(trace::new_trace_context).unzip();
         let outgoing = OutgoingRequest {
-            origin,
+            address: &origin.address,
             path,
             request: call.request,
-            with_key: call.takes_credentials(),
+            headers: origin.request_headers(&call.request.headers, call.takes_credentials())?,
             is_single_use: includes_connect || asks_to_close,
             trace,
         };
-        let mut unread = self.send_until_first_byte(&outgoing).await?;
-        check_proxy_error(origin, &unread.response)?;
+        let inspect = |head: &ResponseHead<'_>| self.inspect_head(head, call, &outgoing);
+        let mut unread = self.send_until_first_byte(origin, &outgoing, &inspect).await?;
+        let status = unread.head.completed.reply.status;
+        check_proxy_error(origin, status)?;
 
-        let status = unread.response.status().as_u16();
-        let mut text = (call.wants_text)(status)
-            .then(|| BodyTextReader::new(unread.response.headers(), &self.settings.memory));
-        let on_progress = |bytes| call.record_progress(PartialResponse { status, bytes });
-        let bytes = read_body(unread.response.body_mut(), text.as_mut(), on_progress).await?;
+        let bytes = unread
+            .read_body(|bytes| call.record_progress(PartialResponse { status, bytes }))
+            .await?;
         let response_end = self.settings.clock.now();
         unread.lease.record_end();
 
-        let headers = unread.response.headers();
-        let found = ResponseHeaders::read(headers, &self.settings.request_id_header);
-        let mut completed = Box::<CompletedResponse>::default();
+        let timing = unread.network_timing(connect_start, response_end);
+        let UnreadResponse { head, lease, .. } = unread;
+        let InspectedHead { mut completed, text, keep_alive_timeout, .. } = head;
         let reply = &mut completed.reply;
-        reply.status = status;
         reply.bytes = bytes;
         reply.transferred_bytes = Some(bytes);
-        reply.is_compressed = found.is_compressed && bytes > 0;
+        reply.is_compressed &= bytes > 0;
         reply.too_long = text.is_some() && bytes > MAX_BODY_BYTES;
-        let timing = unread.network_timing(connect_start, response_end, found.server_time);
         reply.network_timing = TimingAvailability::Known(timing);
-        reply.id = trace_id.map(Into::into);
-        self.copy_response_headers(headers, &found, call.request, reply);
-        completed.redirect_url = redirect_url(status, headers, &outgoing);
+        if let Some(id) = trace_id {
+            reply.id = Some(id.into());
+        }
 
         // A body that was not read to its end leaves the connection unusable.
         if !completed.reply.too_long {
-            if unread.lease.stream.is_none() && !outgoing.is_single_use {
-                origin.idle.push(unread.lease.connection, response_end, found.keep_alive_timeout);
+            if lease.stream.is_none() && !outgoing.is_single_use && lease.connection.is_reusable() {
+                origin.idle.push(lease.connection, response_end, keep_alive_timeout);
             }
-            if let Some(text) = &mut text {
-                completed.set_text(text)?;
+            if let Some(mut text) = text {
+                completed.set_text(&mut text)?;
             }
         }
-        self.recycle_headers(unread.response.headers_mut());
         Ok(completed)
     }
 
-    /// Keeps the allocation of a response's headers for the next request.
-    fn recycle_headers(&self, headers: &mut HeaderMap) {
-        let mut spare = std::mem::take(headers);
-        spare.clear();
-        *self.spare_headers.borrow_mut() = spare;
+    /// Takes all that is needed from a head, because the body may overwrite it.
+    fn inspect_head(
+        &self,
+        head: &ResponseHead<'_>,
+        call: &TransportRequest<'_>,
+        outgoing: &OutgoingRequest<'_>,
+    ) -> InspectedHead {
+        let arrived_at = self.settings.clock.now();
+        let found = ResponseHeaders::read(head, &self.settings.request_id_header);
+        let mut completed = Box::<CompletedResponse>::default();
+        completed.reply.status = head.status;
+        completed.reply.is_compressed = found.is_compressed;
+        self.copy_response_headers(head, &found, call.request, &mut completed.reply);
+        completed.redirect_url = redirect_url(head, outgoing);
+        let text = (call.wants_text)(head.status)
+            .then(|| Box::new(BodyTextReader::new(head, &self.settings.memory)));
+        let ResponseHeaders { keep_alive_timeout, server_time, .. } = found;
+        InspectedHead { completed, text, arrived_at, keep_alive_timeout, server_time }
     }
 
     /// Sends a request, and reads the response to its last byte.
@@ -206,6 +197,7 @@ impl ThreadHttpClient {
     /// of an idle connection counts as refused.
     fn classify_failure(
         &self,
+        origin: &OriginEndpoint,
         outgoing: &OutgoingRequest<'_>,
         lease: &LeasedConnection,
         failure: &SendFailure,
@@ -218,7 +210,7 @@ impl ThreadHttpClient {
         let has_crossed_close = outgoing.request.safe
             && lease.idle_since.is_some_and(|since| sent_at.since(since) >= MIN_IDLE_TIME)
             && self.settings.clock.now().since(sent_at)
-                <= outgoing.origin.last_connect_time() + MAX_CLOSE_DELAY;
+                <= origin.last_connect_time() + MAX_CLOSE_DELAY;
         match failure.processing {
             Processing::Possible if has_crossed_close => Processing::Refused,
             processing => processing,
@@ -229,47 +221,45 @@ impl ThreadHttpClient {
     /// server did not process it. Any other failure is the server's.
     async fn send_until_first_byte(
         &self,
+        origin: &Rc<OriginEndpoint>,
         outgoing: &OutgoingRequest<'_>,
+        inspect: &impl Fn(&ResponseHead<'_>) -> InspectedHead,
     ) -> Result<UnreadResponse, TransportError> {
-        let origin = outgoing.origin;
         let clock = &self.settings.clock;
         let mut budget = ResendBudget::default();
         let mut first_sent_at = None;
         let mut queue_time = Micros::ZERO;
         let mut ticket = None;
         loop {
+            let mut sent_at = clock.now();
             let idle = match first_sent_at {
-                None if !outgoing.is_single_use => self.take_idle_connection(origin).await,
+                None if !outgoing.is_single_use => {
+                    self.take_idle_connection(origin, &mut sent_at).await
+                }
                 _ => None,
             };
             let mut lease = match idle {
                 Some(idle) => idle,
-                None => Box::pin(self.open_or_share_connection(
-                    origin,
-                    outgoing.is_single_use,
-                    &mut ticket,
-                ))
-                .await
-                .map_err(|error| self.add_certificate_advice(origin, error))?,
+                None => {
+                    let opening =
+                        self.open_or_share_connection(origin, outgoing.is_single_use, &mut ticket);
+                    let opened = Box::pin(opening).await;
+                    sent_at = clock.now();
+                    opened.map_err(|error| self.add_certificate_advice(origin, error))?
+                }
             };
             if first_sent_at.is_none() {
                 queue_time += lease.queue_time;
             }
 
-            let mut request = self.build_http_request(outgoing)?;
-            lease.connection.set_request_target(&mut request, &origin.address, outgoing.path)?;
-            let sent_at = clock.now();
-            let failure = match lease.connection.send(request).await {
-                Ok(response) => {
+            let failure = match lease.connection.send(outgoing, inspect).await {
+                Ok((head, body)) => {
                     origin.record_response(&lease.connection);
                     let sent_at = first_sent_at.unwrap_or(sent_at);
-                    return Ok(UnreadResponse {
-                        response,
-                        lease,
-                        sent_at,
-                        queue_time,
-                        first_byte_at: clock.now(),
-                    });
+                    return Ok(UnreadResponse { head, body, lease, sent_at, queue_time });
+                }
+                Err(SendFailure { error, processing: Processing::Impossible, .. }) => {
+                    return Err(error);
                 }
                 Err(failure) => failure,
             };
@@ -279,7 +269,7 @@ impl ThreadHttpClient {
             if !failure.was_sent && lease.idle_since.is_some() {
                 continue;
             }
-            let processing = self.classify_failure(outgoing, &lease, &failure, sent_at);
+            let processing = self.classify_failure(origin, outgoing, &lease, &failure, sent_at);
             if !budget.try_spend(processing) {
                 return Err(self.explain_failure(origin, failure));
             }
@@ -335,41 +325,6 @@ impl ThreadHttpClient {
         error
     }
 
-    fn build_http_request(
-        &self,
-        outgoing: &OutgoingRequest<'_>,
-    ) -> Result<HttpRequest, TransportError> {
-        let protocol::ProtocolRequest { method, body, binary_body, headers, .. } = outgoing.request;
-        let body = binary_body
-            .clone()
-            .map_or_else(|| Bytes::copy_from_slice(body.as_bytes()), Bytes::from_owner);
-        let has_body = !body.is_empty();
-        let mut request = Request::new(body);
-        *request.method_mut() = match method {
-            HttpMethod::Get => hyper::Method::GET,
-            HttpMethod::Post => hyper::Method::POST,
-            HttpMethod::Put => hyper::Method::PUT,
-            HttpMethod::Delete => hyper::Method::DELETE,
-            HttpMethod::Patch => hyper::Method::PATCH,
-            HttpMethod::Head => hyper::Method::HEAD,
-            HttpMethod::Options => hyper::Method::OPTIONS,
-        };
-        *request.headers_mut() =
-            self.cached_request_headers(outgoing.origin, headers, outgoing.with_key)?;
-        if let Some(trace) = &outgoing.trace {
-            request.headers_mut().insert("traceparent", trace.clone());
-        }
-        if outgoing.is_single_use {
-            request.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
-        }
-        if has_body {
-            request.headers_mut().entry(header::CONTENT_TYPE).or_insert(headers::TEXT_CONTENT_TYPE);
-        } else if matches!(method, HttpMethod::Post | HttpMethod::Put | HttpMethod::Patch) {
-            request.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from_static("0"));
-        }
-        Ok(request)
-    }
-
     /// Follows a response's redirect, or reports its target as the leader.
     async fn handle_redirects(
         &self,
@@ -416,45 +371,44 @@ impl ThreadHttpClient {
     /// Copies the headers that the engine needs for the reply's status.
     fn copy_response_headers(
         &self,
-        headers: &HeaderMap,
+        head: &ResponseHead<'_>,
         found: &ResponseHeaders<'_>,
-        request: &protocol::ProtocolRequest<'_>,
+        request: &ProtocolRequest<'_>,
         reply: &mut TransportResponse,
     ) {
-        let header_text = |name: &str| headers::header_as_string(headers, name);
+        let header_text = |name: &str| head.text(name).map(str::to_owned);
         if reply.status >= 400 {
             reply.leader = header_text("fwit-leader").map(Into::into);
         }
         if matches!(reply.status, 429 | 503) {
-            reply.retry_after = headers::parse_retry_after(headers);
+            reply.retry_after = head.retry_after();
         }
         reply.leader_hint =
             self.settings.leader_hint_header.as_deref().and_then(header_text).map(Into::into);
         reply.served_by = found.served_by.map(str::to_owned).map(Into::into);
-        if reply.id.is_none() {
-            reply.id = found.request_id.map(str::to_owned).map(Into::into);
-        }
+        reply.id = found.request_id.map(str::to_owned).map(Into::into);
         for name in &request.headers.captured {
-            let values = headers
-                .get_all(name)
-                .into_iter()
-                .filter_map(|value| str::from_utf8(value.as_bytes()).ok());
+            let values = head.values(name).filter_map(|value| str::from_utf8(value).ok());
             reply.headers.extend(values.map(|value| (name.clone(), value.to_owned())));
         }
     }
 
-    /// An idle connection that the node has not closed, as far as is known.
-    async fn take_idle_connection(&self, origin: &OriginEndpoint) -> Option<LeasedConnection> {
+    /// An idle connection that the node has not closed, as far as is known. Updates `now` if it waits.
+    async fn take_idle_connection(
+        &self,
+        origin: &OriginEndpoint,
+        now: &mut Micros,
+    ) -> Option<LeasedConnection> {
         loop {
             let idle = origin.idle.pop()?;
-            let now = self.settings.clock.now();
-            if idle.is_expired(now) {
+            if idle.is_expired(*now) {
                 continue;
             }
             let IdleConnection { mut connection, since, .. } = idle;
             if now.since(since) > IDLE_RECHECK_THRESHOLD {
                 // Lets the runtime poll all connections before this continues.
                 tokio::task::yield_now().await;
+                *now = self.settings.clock.now();
             }
             if connection.is_ready().await {
                 return Some(LeasedConnection {
@@ -482,7 +436,7 @@ impl ThreadHttpClient {
         let mut lease = match grant {
             Grant::Stream(connection, stream) => LeasedConnection {
                 stream: Some(Box::new(stream)),
-                ..LeasedConnection::new(HttpConnection::Http2(connection))
+                ..LeasedConnection::new(HttpConnection::Http2(Box::new(connection)))
             },
             Grant::Unshared(connection) => LeasedConnection::new(connection),
             // Boxed, because the state of a TLS handshake would be copied for every shared stream.
@@ -514,12 +468,9 @@ impl ThreadHttpClient {
 }
 
 /// Fails if the response is a forwarding proxy's own error, and not the node's.
-fn check_proxy_error(
-    origin: &OriginEndpoint,
-    response: &Response<ResponseBody>,
-) -> Result<(), TransportError> {
+fn check_proxy_error(origin: &OriginEndpoint, status: u16) -> Result<(), TransportError> {
     let Some(proxy) = origin.address.forwarding_proxy() else { return Ok(()) };
-    match proxy.own_error(response.status(), &origin.address.host_and_port()) {
+    match proxy.own_error(status, &origin.address.host_and_port()) {
         Some(error) => Err(error),
         None => Ok(()),
     }
@@ -536,7 +487,7 @@ impl ResendBudget {
     /// Counts a failed attempt, and returns whether another one may follow.
     fn try_spend(&mut self, processing: Processing) -> bool {
         match processing {
-            Processing::Possible => return false,
+            Processing::Possible | Processing::Impossible => return false,
             Processing::Refused => self.refusals += 1,
             Processing::Postponed => {}
         }
@@ -546,19 +497,15 @@ impl ResendBudget {
 }
 
 /// The absolute URL to which a response redirects, if it does.
-fn redirect_url(
-    status: u16,
-    headers: &HeaderMap,
-    outgoing: &OutgoingRequest<'_>,
-) -> Option<String> {
-    if !matches!(status, 301 | 302 | 303 | 307 | 308) {
+fn redirect_url(head: &ResponseHead<'_>, outgoing: &OutgoingRequest<'_>) -> Option<String> {
+    if !matches!(head.status, 301 | 302 | 303 | 307 | 308) {
         return None;
     }
-    let location = String::from_utf8_lossy(headers.get(header::LOCATION)?.as_bytes());
+    let location = String::from_utf8_lossy(head.values("location").next()?);
     let mut sent_headers = outgoing.request.headers.list.iter();
     let host = sent_headers.find(|(name, _)| name.eq_ignore_ascii_case("host"));
     let host = host.map(|(_, host)| host.as_str());
-    Some(resolve_redirect_url(&location, &outgoing.origin.address.base, outgoing.path, host))
+    Some(resolve_redirect_url(&location, &outgoing.address.base, outgoing.path, host))
 }
 
 /// The absolute URL for the `Location` header of a response, without credentials and fragment. An
@@ -585,53 +532,62 @@ fn resolve_redirect_url(location: &str, from: &BaseUrl, path: &str, host: Option
     }
 }
 
-/// One request, and where it goes.
-struct OutgoingRequest<'a> {
-    origin: &'a Rc<OriginEndpoint>,
-    /// Path and query, with the base's own path.
-    path: &'a str,
-    request: &'a protocol::ProtocolRequest<'a>,
-    with_key: bool,
-    /// Whether it gets a connection of its own, which is closed afterwards.
-    is_single_use: bool,
-    /// The header `traceparent`.
-    trace: Option<HeaderValue>,
-}
-
 /// Whether the same request may be sent to the redirect's target.
 fn keeps_method(call: &TransportRequest<'_>, status: u16, target: &str) -> bool {
     method_after_redirect(call.base, call.request, status, target, false)
         == Some(call.request.method)
 }
 
+/// What the head of a response has said.
+struct InspectedHead {
+    /// It lacks what depends on the body.
+    completed: Box<CompletedResponse>,
+    /// Set if the text is needed.
+    text: Option<Box<BodyTextReader>>,
+    arrived_at: Micros,
+    keep_alive_timeout: Option<Micros>,
+    server_time: Option<Micros>,
+}
+
 /// A response whose body has not been read yet, with its times.
 struct UnreadResponse {
-    response: Response<ResponseBody>,
+    head: InspectedHead,
+    body: ResponseBody,
     lease: LeasedConnection,
     /// When the first attempt was sent.
     sent_at: Micros,
     /// How long that attempt waited for a free stream.
     queue_time: Micros,
-    first_byte_at: Micros,
 }
 
 impl UnreadResponse {
+    /// Reads the body to its end, or until its text exceeds [`MAX_BODY_BYTES`]. Returns the number of bytes.
+    async fn read_body(&mut self, on_progress: impl Fn(u64)) -> Result<u64, TransportError> {
+        let mut bytes = 0_u64;
+        on_progress(bytes);
+        while let Some(data) = self.lease.connection.next_chunk(&mut self.body).await? {
+            bytes += data.len() as u64;
+            on_progress(bytes);
+            match &mut self.head.text {
+                Some(_) if bytes > MAX_BODY_BYTES => break,
+                Some(text) => text.push_chunk(data)?,
+                None => {}
+            }
+        }
+        Ok(bytes)
+    }
+
     /// `connect_start` is set if the latency includes the connection's setup.
-    fn network_timing(
-        &self,
-        connect_start: Option<Micros>,
-        response_end: Micros,
-        server_time: Option<Micros>,
-    ) -> NetworkTiming {
+    fn network_timing(&self, connect_start: Option<Micros>, response_end: Micros) -> NetworkTiming {
         NetworkTiming {
             request_start: connect_start.unwrap_or(self.sent_at),
             queue: self.queue_time,
-            response_start: Some(self.first_byte_at),
+            response_start: Some(self.head.arrived_at),
             response_end,
             connect: self.lease.connect_time.unwrap_or_default(),
             new_connection: self.lease.connect_time.is_some(),
             from_cache: false,
-            server: server_time,
+            server: self.head.server_time,
             http_version: self.lease.connection.http_version(),
         }
     }
@@ -673,27 +629,6 @@ impl CompletedResponse {
         }
         Ok(())
     }
-}
-
-/// Reads a body to its end, or until its text exceeds [`MAX_BODY_BYTES`]. Returns the number of bytes.
-async fn read_body(
-    body: &mut ResponseBody,
-    mut text: Option<&mut BodyTextReader>,
-    on_progress: impl Fn(u64),
-) -> Result<u64, TransportError> {
-    let mut bytes = 0_u64;
-    on_progress(bytes);
-    while let Some(data) = body.next_chunk().await {
-        let data = data?;
-        bytes += data.len() as u64;
-        on_progress(bytes);
-        match &mut text {
-            Some(_) if bytes > MAX_BODY_BYTES => break,
-            Some(text) => text.push_chunk(&data)?,
-            None => {}
-        }
-    }
-    Ok(bytes)
 }
 
 struct LeasedConnection {

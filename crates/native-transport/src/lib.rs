@@ -12,15 +12,19 @@
 
 mod address;
 mod body;
+mod byte_stream;
 pub mod clock;
 mod connection;
 pub mod cpu_usage;
 pub mod events;
 mod headers;
+mod http1;
+mod http2;
 pub mod http_client;
 pub mod open_file_limit;
 pub mod options;
 mod origin;
+mod outgoing_request;
 mod proxy;
 mod resolver;
 mod resource_exhaustion;

@@ -8,14 +8,15 @@ use std::time::{Duration, Instant};
 use fwit_engine::environment::TransportError;
 use fwit_plan::protocol::RequestHeaders;
 use fwit_quantities::units::Micros;
-use hyper::header::HeaderMap;
+use http::HeaderMap;
 use tokio::sync::Notify;
 use tokio::task::{AbortHandle, spawn_local};
 use tokio::time::timeout;
 
 use crate::address::OriginAddress;
-use crate::connection::{Http2Connection, HttpConnection};
+use crate::connection::HttpConnection;
 use crate::headers::build_request_headers;
+use crate::http2::Http2Connection;
 use crate::settings::HttpClientSettings;
 
 /// An address with its connections.
@@ -52,9 +53,8 @@ impl OriginEndpoint {
         &self,
         set: &RequestHeaders,
         with_key: bool,
-        empty_map: impl FnOnce() -> HeaderMap,
-    ) -> Result<HeaderMap, TransportError> {
-        self.headers.get_or_build(&self.address, set, with_key, empty_map)
+    ) -> Result<Rc<HeaderMap>, TransportError> {
+        self.headers.get_or_build(&self.address, set, with_key)
     }
 
     /// Only HTTP/2 connections can be shared, and the node may have chosen HTTP/1.1.
@@ -304,7 +304,7 @@ fn open_connections(origin: &Rc<OriginEndpoint>, limit: usize) {
 async fn open_slot(origin: Rc<OriginEndpoint>, slot: Rc<Slot>) {
     let shared = &origin.shared;
     match HttpConnection::open(&origin.address).await {
-        Ok(HttpConnection::Http2(connection)) => drop(slot.connection.set(connection)),
+        Ok(HttpConnection::Http2(connection)) => drop(slot.connection.set(*connection)),
         Ok(connection) => {
             shared.remove(&slot);
             shared.is_http1.set(true);
@@ -436,7 +436,7 @@ impl Drop for StreamLease {
 
 /// Builds each of a protocol's sets of headers only once for an address.
 #[derive(Debug, Default)]
-struct HeaderCache(RefCell<BTreeMap<CacheKey, HeaderMap>>);
+struct HeaderCache(RefCell<BTreeMap<CacheKey, Rc<HeaderMap>>>);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct CacheKey {
@@ -445,27 +445,23 @@ struct CacheKey {
 }
 
 impl HeaderCache {
-    /// The headers of a set, and the credentials if `with_key`. Cached ones are copied into the map
-    /// that `empty_map` returns. A set without an index is built each time.
+    /// The headers of a set, and the credentials if `with_key`. A set without an index is built
+    /// each time.
     fn get_or_build(
         &self,
         address: &OriginAddress,
         set: &RequestHeaders,
         with_key: bool,
-        empty_map: impl FnOnce() -> HeaderMap,
-    ) -> Result<HeaderMap, TransportError> {
+    ) -> Result<Rc<HeaderMap>, TransportError> {
         let cache_key = set.index.map(|set_index| CacheKey { set_index, with_key });
         if let Some(key) = cache_key
             && let Some(known) = self.0.borrow().get(&key)
         {
-            let mut headers = empty_map();
-            for (name, value) in known {
-                headers.append(name, value.clone());
-            }
-            return Ok(headers);
+            return Ok(known.clone());
         }
         let credentials = if with_key { &address.settings.credentials[..] } else { &[] };
-        let new = build_request_headers(set, &address.base, &address.authority, credentials)?;
+        let new =
+            Rc::new(build_request_headers(set, &address.base, &address.authority, credentials)?);
         self.0.borrow_mut().extend(cache_key.map(|key| (key, new.clone())));
         Ok(new)
     }

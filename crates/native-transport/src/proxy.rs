@@ -1,24 +1,24 @@
 //! An HTTP proxy. It forwards plain HTTP/1.1 requests, and opens a tunnel for everything else.
 
 use std::fmt;
+use std::io::Cursor;
 use std::str::FromStr;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use bytes::Bytes;
 use fwit_engine::environment::TransportError;
 use fwit_plan::protocol::percent_decode;
 use fwit_plan::url_parts::split_scheme;
-use fwit_process::format_error_chain;
-use http_body_util::Empty;
-use hyper::client::conn::http1;
-use hyper::header::{HOST, HeaderMap, HeaderValue, PROXY_AUTHORIZATION};
-use hyper::upgrade::Upgraded;
-use hyper::{Request, StatusCode};
-use hyper_util::rt::TokioIo;
+use http::HeaderValue;
+use http::header::{HOST, PROXY_AUTHORIZATION};
+use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
-use tokio::task::spawn_local;
 use url::Url;
+
+use crate::byte_stream::SocketStream;
+use crate::http1::Http1Connection;
+
+const AUTHENTICATION_REQUIRED: u16 = 407;
 
 #[derive(Clone)]
 pub struct Proxy {
@@ -52,10 +52,8 @@ impl Proxy {
         self.authorization.as_ref()?.to_str().ok()
     }
 
-    pub(crate) fn add_authorization(&self, headers: &mut HeaderMap) {
-        if let Some(authorization) = &self.authorization {
-            headers.insert(PROXY_AUTHORIZATION, authorization.clone());
-        }
+    pub(crate) fn authorization_header(&self) -> Option<&HeaderValue> {
+        self.authorization.as_ref()
     }
 
     /// `problem` continues the sentence “the proxy …”.
@@ -66,42 +64,44 @@ impl Proxy {
     /// Asks the proxy at the other end of `socket` for a tunnel to `HOST:PORT`.
     pub(crate) async fn open_tunnel(
         &self,
-        socket: TcpStream,
+        mut socket: TcpStream,
         target: &str,
-    ) -> Result<TokioIo<Upgraded>, TransportError> {
-        let failed = |error: &(dyn std::error::Error + 'static)| {
-            self.error(&format!("opened no tunnel to {target}: {}", format_error_chain(error)))
+    ) -> Result<impl SocketStream + use<>, TransportError> {
+        let failed = |error: &dyn fmt::Display| {
+            self.error(&format!("opened no tunnel to {target}: {error}"))
         };
-        let request = Request::connect(target).header(HOST, target).body(Empty::<Bytes>::new());
-        let mut request = request.map_err(|error| failed(&error))?;
-        self.add_authorization(request.headers_mut());
-        let (mut sender, task) =
-            http1::handshake(TokioIo::new(socket)).await.map_err(|error| failed(&error))?;
-        // The request reports an error of the connection.
-        spawn_local(async { drop(task.with_upgrades().await) });
-        let response = sender.send_request(request).await.map_err(|error| failed(&error))?;
-        if !response.status().is_success() {
-            return Err(self.refusal(response.status(), target));
+        let host = HeaderValue::from_str(target).map_err(|error| failed(&error))?;
+        let mut connection = Http1Connection::new(&mut socket);
+        connection.write_request_line("CONNECT", [target, ""]);
+        connection.write_header(&HOST, &host);
+        if let Some(authorization) = &self.authorization {
+            connection.write_header(&PROXY_AUTHORIZATION, authorization);
         }
-        let tunnel = hyper::upgrade::on(response).await.map_err(|error| failed(&error))?;
-        Ok(TokioIo::new(tunnel))
+        connection.write_body(&[]);
+        let status = connection.read_head(&|head| head.status).await;
+        match status.map_err(|error| failed(&error))? {
+            200..300 => {}
+            status => return Err(self.refusal(status, target)),
+        }
+        // A server with HTTP/2 may speak first.
+        let received = Cursor::new(connection.unread_bytes().to_vec());
+        let (reader, writer) = socket.into_split();
+        Ok(tokio::io::join(received.chain(reader), writer))
     }
 
     /// The error for a status which proves that the request was not passed on. Any other error of the
     /// proxy may be the node's fault, whoever wrote the response.
-    pub(crate) fn own_error(&self, status: StatusCode, target: &str) -> Option<TransportError> {
-        (status == StatusCode::PROXY_AUTHENTICATION_REQUIRED).then(|| self.refusal(status, target))
+    pub(crate) fn own_error(&self, status: u16, target: &str) -> Option<TransportError> {
+        (status == AUTHENTICATION_REQUIRED).then(|| self.refusal(status, target))
     }
 
-    fn refusal(&self, status: StatusCode, target: &str) -> TransportError {
+    fn refusal(&self, status: u16, target: &str) -> TransportError {
         let advice = match (status, &self.authorization) {
-            (StatusCode::PROXY_AUTHENTICATION_REQUIRED, None) => {
-                ". Write --proxy http://USER:PASSWORD@HOST:PORT"
-            }
-            (StatusCode::PROXY_AUTHENTICATION_REQUIRED, Some(_)) => ". Check its user and password",
+            (AUTHENTICATION_REQUIRED, None) => ". Write --proxy http://USER:PASSWORD@HOST:PORT",
+            (AUTHENTICATION_REQUIRED, Some(_)) => ". Check its user and password",
             _ => "",
         };
-        self.error(&format!("did not connect to {target}: HTTP {}{advice}", status.as_u16()))
+        self.error(&format!("did not connect to {target}: HTTP {status}{advice}"))
     }
 }
 

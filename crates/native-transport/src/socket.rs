@@ -19,12 +19,9 @@ use tokio::time::{Instant, timeout};
 use tokio_rustls::TlsConnector;
 
 use crate::address::OriginAddress;
+use crate::byte_stream::SocketStream;
 use crate::options::HttpVersionChoice;
 use crate::resource_exhaustion::ExhaustedResource;
-
-/// TCP, with or without TLS.
-pub(crate) trait SocketStream: AsyncRead + AsyncWrite + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Unpin> SocketStream for T {}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SocketUse {

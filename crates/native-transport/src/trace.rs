@@ -2,7 +2,7 @@
 
 use std::hash::{BuildHasher as _, RandomState};
 
-use hyper::header::HeaderValue;
+use http::HeaderValue;
 
 /// The id of a new trace, and the header that starts it.
 pub(crate) fn new_trace_context() -> (String, HeaderValue) {
