@@ -23,7 +23,7 @@ use crate::body::{BodyTextReader, BudgetedBuffer, DecodedBytes, ExceededBodyLimi
 use crate::connection::{HttpConnection, ResponseBody};
 use crate::headers::{ResponseHead, ResponseHeaders};
 use crate::options::HttpVersionChoice;
-use crate::origin::{Grant, IdleConnection, OriginEndpoint, StreamLease, acquire_stream};
+use crate::origin::{Grant, OriginEndpoint, StreamLease, acquire_stream};
 use crate::outgoing_request::{OutgoingRequest, Processing, SendFailure};
 use crate::settings::HttpClientSettings;
 use crate::trace;
@@ -40,10 +40,6 @@ const MIN_IDLE_TIME: Micros = Micros(50_000);
 const MAX_CLOSE_DELAY: Micros = Micros(100_000);
 
 const MAX_REDIRECTS: usize = 5;
-
-/// After this time without a request, the runtime may not have noticed yet that the node has closed
-/// a connection.
-const IDLE_RECHECK_THRESHOLD: Micros = Micros(1_000);
 
 /// The HTTP client of one thread, with its connections.
 #[derive(Debug)]
@@ -230,12 +226,13 @@ impl ThreadHttpClient {
         let mut first_sent_at = None;
         let mut queue_time = Micros::ZERO;
         let mut ticket = None;
+        // The runtime then has noticed which connections are closed. And the requests of all clients
+        // are written in a row, which wakes a server less often.
+        tokio::task::yield_now().await;
         loop {
             let mut sent_at = clock.now();
             let idle = match first_sent_at {
-                None if !outgoing.is_single_use => {
-                    self.take_idle_connection(origin, &mut sent_at).await
-                }
+                None if !outgoing.is_single_use => take_idle_connection(origin, sent_at).await,
                 _ => None,
             };
             let mut lease = match idle {
@@ -393,32 +390,6 @@ impl ThreadHttpClient {
         }
     }
 
-    /// An idle connection that the node has not closed, as far as is known. Updates `now` if it waits.
-    async fn take_idle_connection(
-        &self,
-        origin: &OriginEndpoint,
-        now: &mut Micros,
-    ) -> Option<LeasedConnection> {
-        loop {
-            let idle = origin.idle.pop()?;
-            if idle.is_expired(*now) {
-                continue;
-            }
-            let IdleConnection { mut connection, since, .. } = idle;
-            if now.since(since) > IDLE_RECHECK_THRESHOLD {
-                // Lets the runtime poll all connections before this continues.
-                tokio::task::yield_now().await;
-                *now = self.settings.clock.now();
-            }
-            if connection.is_ready().await {
-                return Some(LeasedConnection {
-                    idle_since: Some(since),
-                    ..LeasedConnection::new(connection)
-                });
-            }
-        }
-    }
-
     /// A new connection, or a shared one if the number of HTTP/2 connections is limited. A request
     /// keeps its `ticket` when it is sent again.
     async fn open_or_share_connection(
@@ -463,6 +434,17 @@ impl ThreadHttpClient {
                 HttpConnection::open(&origin.address).await
             }
             opened => opened,
+        }
+    }
+}
+
+/// An idle connection that the node has not closed, as far as is known.
+async fn take_idle_connection(origin: &OriginEndpoint, now: Micros) -> Option<LeasedConnection> {
+    loop {
+        let mut idle = origin.idle.pop()?;
+        if !idle.is_expired(now) && idle.connection.is_ready().await {
+            let idle_since = Some(idle.since);
+            return Some(LeasedConnection { idle_since, ..LeasedConnection::new(idle.connection) });
         }
     }
 }

@@ -233,6 +233,8 @@ async fn execute_request_job(client: Rc<ThreadHttpClient>, job: RequestJob) {
             // The request timed out, or the load ended.
             Either::Right(_) => return,
         };
+    // Responses that are passed on in a row wake the engine's thread once.
+    tokio::task::yield_now().await;
     // The engine may have stopped waiting in the meantime.
     drop(response_sender.send(reply));
 }
