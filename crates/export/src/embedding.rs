@@ -15,7 +15,7 @@ use maud::html;
 /// Packs a run or experiment file for [`embed_files_in_report`]. Secrets in the plan's headers are
 /// removed.
 pub fn pack_file_for_report(json: &str) -> String {
-    let mut packed = GzEncoder::new(Vec::new(), Compression::best());
+    let mut packed = GzEncoder::new(Vec::new(), Compression::default());
     // Writing to memory does not fail.
     let packed = packed
         .write_all(redact_secrets_in_json_text(json).as_bytes())
