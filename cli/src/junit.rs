@@ -111,8 +111,9 @@ mod tests {
             use quick_xml::events::Event;
             match reader.read_event().unwrap() {
                 Event::Start(tag) | Event::Empty(tag) => {
-                    assert!(tag.attributes().all(|a| a.unwrap().unescape_value().is_ok()));
-                    names.push(String::from_utf8(tag.name().as_ref().to_vec()).unwrap());
+                    let version = quick_xml::XmlVersion::Explicit1_0;
+                    assert!(tag.attributes().all(|a| a.unwrap().normalized_value(version).is_ok()));
+                    names.push(tag.name().0.to_owned());
                 }
                 Event::Eof => break,
                 _ => {}

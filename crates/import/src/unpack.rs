@@ -204,8 +204,9 @@ fn unpack_zip(name: &str, reader: impl ReadSeek, on_entry: &mut EntryCallback<'_
         return;
     }
     for i in 0..archive.len() {
-        let file = match archive.by_index(i) {
-            Ok(file) => file,
+        let named = archive.by_index(i).and_then(|file| Ok((file.name()?.into_owned(), file)));
+        let (path, file) = match named {
+            Ok(entry) => entry,
             Err(error) => {
                 let entry_name = format!("{name}, file {}", i + 1);
                 if !on_entry(&entry_name, Err(explain_zip_error(&quote_line(&error.to_string())))) {
@@ -214,10 +215,10 @@ fn unpack_zip(name: &str, reader: impl ReadSeek, on_entry: &mut EntryCallback<'_
                 continue;
             }
         };
-        if file.is_dir() || is_hidden_archive_entry(file.name()) {
+        if file.is_dir() || is_hidden_archive_entry(&path) {
             continue;
         }
-        let entry_name = quote_line(file.name());
+        let entry_name = quote_line(&path);
         if !unpack_stream(&entry_name, Box::new(file), 1, on_entry) {
             return;
         }

@@ -11,8 +11,8 @@
 //!   redirect hop, an image of a page) is not counted, as in JMeter's own summary.
 //! - Not in the file: the method, unless the label begins with it.
 
-use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
+use quick_xml::{Reader, XmlVersion};
 
 use super::run::{JmeterRun, JtlFileProfile, JtlFormat, runs_into_drafts, try_start_next_run};
 use super::sample::JtlSample;
@@ -40,27 +40,27 @@ fn sample_from_element(element: &BytesStart<'_>) -> JtlSample {
     let mut row = JtlSample::default();
     for attribute in element.attributes().with_checks(false).flatten() {
         let target = match attribute.key.as_ref() {
-            b"ts" => &mut row.started,
-            b"t" => &mut row.elapsed,
-            b"lb" => &mut row.label,
-            b"rc" => &mut row.code,
-            b"rm" => &mut row.message,
-            b"tn" => &mut row.thread,
-            b"s" => row.success.get_or_insert_default(),
-            b"na" => &mut row.active_threads,
-            b"dt" => &mut row.data_type,
+            "ts" => &mut row.started,
+            "t" => &mut row.elapsed,
+            "lb" => &mut row.label,
+            "rc" => &mut row.code,
+            "rm" => &mut row.message,
+            "tn" => &mut row.thread,
+            "s" => row.success.get_or_insert_default(),
+            "na" => &mut row.active_threads,
+            "dt" => &mut row.data_type,
             _ => continue,
         };
-        *target = match attribute.unescape_value() {
+        *target = match attribute.normalized_value(XmlVersion::Implicit1_0) {
             Ok(text) => truncate_name(text.trim()).to_string(),
-            Err(_) => truncate_name(&String::from_utf8_lossy(&attribute.value)).to_string(),
+            Err(_) => truncate_name(&attribute.value).to_string(),
         };
     }
     row
 }
 
-fn is_sample_element(name: &[u8]) -> bool {
-    matches!(name, b"httpSample" | b"sample")
+fn is_sample_element(name: &str) -> bool {
+    matches!(name, "httpSample" | "sample")
 }
 
 /// Samples that are nested deeper count as sub-samples.
@@ -107,7 +107,7 @@ fn parse_jtl_xml(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
         match xml.read_event_into(&mut buffer) {
             Ok(Event::Eof) => break (state.depth > 0).then(|| "it ends in an element".to_string()),
             Ok(Event::Start(e)) => {
-                if state.depth == 0 && samples > 0 && e.name().as_ref() == b"testResults" {
+                if state.depth == 0 && samples > 0 && e.name().as_ref() == "testResults" {
                     if !try_start_next_run(&mut runs, JtlFormat::Xml) {
                         break None;
                     }
@@ -122,14 +122,14 @@ fn parse_jtl_xml(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
                 samples += state.close_element_and_count_sample(&mut runs);
             }
             Ok(Event::End(_)) => samples += state.close_element_and_count_sample(&mut runs),
-            Ok(Event::Text(text)) => state.add_text(&text.decode().unwrap_or_default()),
-            Ok(Event::CData(text)) => state.add_text(&text.decode().unwrap_or_default()),
+            Ok(Event::Text(text)) => state.add_text(&text),
+            Ok(Event::CData(text)) => state.add_text(&text),
             Ok(Event::GeneralRef(name)) => state.add_text(match &*name {
-                b"amp" => "&",
-                b"lt" => "<",
-                b"gt" => ">",
-                b"quot" => "\"",
-                b"apos" => "'",
+                "amp" => "&",
+                "lt" => "<",
+                "gt" => ">",
+                "quot" => "\"",
+                "apos" => "'",
                 _ => " ",
             }),
             Ok(_) => {}
@@ -161,7 +161,7 @@ impl XmlParserState {
         let name = element.name();
         if is_sample_element(name.as_ref()) {
             let row = sample_from_element(element);
-            let is_http = name.as_ref() == b"httpSample";
+            let is_http = name.as_ref() == "httpSample";
             let can_nest =
                 self.sub_sample_depth.is_none() && self.samples.len() < MAX_TRANSACTION_DEPTH;
             let is_request = match self.samples.last_mut() {
@@ -193,8 +193,8 @@ impl XmlParserState {
             }
         }
         self.text_field = match name.as_ref() {
-            b"java.net.URL" if self.sub_sample_depth.is_none() => Some(SampleTextField::Url),
-            b"failureMessage" if self.sub_sample_depth.is_none() => Some(SampleTextField::Failure),
+            "java.net.URL" if self.sub_sample_depth.is_none() => Some(SampleTextField::Url),
+            "failureMessage" if self.sub_sample_depth.is_none() => Some(SampleTextField::Failure),
             _ => None,
         };
     }
